@@ -38,6 +38,7 @@ distributed_sources = files(
   'link/handlers.c',
   'link/session_state.c',
   'link/link.c',
+  'link/partial_read.c',
   'link/local_groups.c',
   'link/memory_channel.c',
   'link/participant.c',

@@ -217,8 +217,11 @@ static unsigned flags_of_method(HttpExchange *x)
 {
     const GrpcService *service = NULL;
     const GrpcMethod *method = method_of(http_path(x), &service);
-    return method == NULL || method->step == NULL ? ROUTE_IS_LOCAL
-                                                  : method->flags | (method->is_anonymous ? ROUTE_IS_LOCAL : 0);
+    if (method == NULL || method->step == NULL) {
+        return ROUTE_IS_LOCAL;
+    }
+    return method->flags | (method->is_anonymous ? ROUTE_IS_LOCAL : 0) |
+           (method->more_flags != NULL ? method->more_flags(x) : 0);
 }
 
 static GrpcCode code_of_failure(HttpExchange *x, const Call *call)

@@ -50,7 +50,8 @@ typedef struct GrpcMethod {
     bool is_anonymous;                         /* otherwise http_login has succeeded before the first step */
     unsigned
         flags; /* ROUTE_ENDLESS, ROUTE_NEEDS_LEADER, ROUTE_IS_STICKY, ROUTE_IS_PROBE. An anonymous method is local */
-    size_t state_bytes; /* of grpc_state, zeroed */
+    unsigned (*more_flags)(HttpExchange *x); /* by the call's metadata; may be NULL */
+    size_t state_bytes;                      /* of grpc_state, zeroed */
     /* As HttpRoute.step. NULL: the method answers UNIMPLEMENTED with 0A000. */
     Status (*step)(HttpExchange *x);
     void (*close)(HttpExchange *x); /* as HttpRoute.close; may be NULL */

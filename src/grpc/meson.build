@@ -5,6 +5,7 @@ grpc_sources = files(
   'events.c',
   'flight/actions.c',
   'flight/catalog.c',
+  'flight/endpoints.c',
   'flight/execution.c',
   'flight/handles.c',
   'flight/messages.c',

@@ -33,6 +33,7 @@ enum {
     ROUTE_IS_LOCAL = 1u << 3,     /* the node that is asked answers, also without a majority */
     ROUTE_NEEDS_LEADER = 1u << 4, /* whatever cluster_route says */
     ROUTE_IS_STICKY = 1u << 5,    /* it keeps state between requests, so they go to the same replica */
+    ROUTE_STAYS_HERE = 1u << 8,   /* as with cluster_route = local */
     /* For monitoring, which must work under any load: */
     ROUTE_IS_PROBE = 1u << 6,     /* it is served on a surplus connection, and its task is a TASK_PROBE */
     ROUTE_IS_IMMEDIATE = 1u << 7, /* one step completes it and never waits, so it runs without a task */

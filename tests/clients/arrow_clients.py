@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Arrow's own libraries against the server: tests/clients/arrow_clients.py PROGRAM FOLDER.
 
-pyarrow and the C++ client of Flight SQL are installed from conda-forge into FOLDER, and the peers for Parquet
+pyarrow, Dask and the C++ client of Flight SQL are installed from conda-forge into FOLDER, and the peers for Parquet
 into FOLDER-parquet.
 """
 import pathlib
@@ -28,14 +28,15 @@ def flight_sql(program, prefix):
 def main():
     program = pathlib.Path(sys.argv[1]).resolve()
     programs = conda.environment(pathlib.Path(sys.argv[2]), "python=3.12", "pyarrow=23.0.1",
-                                 "libarrow-flight-sql=23.0.1")
+                                 "libarrow-flight-sql=23.0.1", "distributed", "pandas")
     if programs is None:
         sys.exit("micromamba is missing")
     command = [HERE.parents[1] / "tools/oracle.sh", programs / "python", HERE / "arrow_pyarrow.py", program]
     peers = conda.environment(pathlib.Path(f"{sys.argv[2]}-parquet"), "python=3.12", "pyarrow=25.0.0",
                               "python-duckdb=1.5.1", "pandas")
     parquet = subprocess.run([peers / "python", HERE / "parquet_peers.py", program], check=False).returncode
-    return subprocess.run(command, check=False).returncode | parquet | flight_sql(program, programs.parent)
+    dask = subprocess.run([programs / "python", HERE / "arrow_dask.py", program], check=False).returncode
+    return subprocess.run(command, check=False).returncode | parquet | dask | flight_sql(program, programs.parent)
 
 
 if __name__ == "__main__":

@@ -87,6 +87,7 @@ TRIALS = {
         """SET LOCAL postgres_version = 17;
            SELECT n_tup_newpage_upd <= n_tup_upd FROM pg_stat_all_tables WHERE relid = '{0}.moved'::regclass""",
         "INSERT INTO {0}.moved SELECT generate_series(1, 20), 0; UPDATE {0}.moved SET n = 1", None),
+    "PARTIAL_READS": None,  # SQL does not show it, and it stores nothing
     "SEALED_SECRETS": None,  # SQL does not show it: see try_backup
     "EVENT_GENERATIONS": Trial(
         """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};

@@ -44,6 +44,7 @@ wire_scripts = [
   'test_http_rules',
   'test_http_transport',
   'test_flight',
+  'test_flight_groups',
   'test_import',
   'test_import_formats',
   'test_index_kill',

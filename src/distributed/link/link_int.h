@@ -122,6 +122,10 @@ typedef struct Coordinator {
     GroupList unasked; /* members that were left out of that round, and have not joined since */
     const Portal *last_of_batch; /* session_foresee_batch; only compared */
     Confirmed confirmed;         /* confirm.h */
+    struct {
+        GroupId group; /* 0: the transaction is none */
+        uint64_t fingerprint;
+    } partial; /* distributed/partial_read.h */
     bool has_exported;
     bool is_committed; /* by the only participant, together with its run */
 } Coordinator;
@@ -273,5 +277,10 @@ STATUS view_admit(RemoteView *v, const Request *r, Ts *out_snapshot);
 void view_note_start(RemoteView *v, Link *link);
 
 extern const ExecRemote RUN_OPS; /* `arg` is to be a RemoteView */
+
+/* The groups import the coordinator's `snapshot`, if a session of its group has exported it there. */
+STATUS snapshot_import_into(Session *s, const GroupList *groups, const GroupList *needed);
+/* For the query of a partial read: leaves only its group in the reach. 40001 if the plan is not the exporter's. */
+STATUS partial_read_narrow(Session *s, const Plan *p, RemoteReach *io_reach);
 
 #endif

@@ -354,6 +354,7 @@ void remote_transaction_ended(Session *s, bool committed)
     co->scope.bind_ends_batch = false;
     co->last_command = 0;
     co->sharing = SHARING_NONE;
+    co->partial.group = 0;
     co->asked.n = co->unasked.n = 0;
     co->last_of_batch = NULL;
     co->has_exported = co->is_committed = false;

@@ -99,6 +99,7 @@ static Status hold_new_view(Session *s, const void *owner, TxnNewerRows newer, R
                       .newer = is_read_committed ? TXN_NEWER_HIDDEN : newer};
     v->ops.arg = v;
     v->ops.here = session_group(s);
+    v->ops.only = co->partial.group;
     v->id = is_read_committed || newer != TXN_NEWER_HIDDEN ? coordinator_new_id(co) : VIEW_OF_TRANSACTION;
     co->holds.v[co->holds.n++] = (ViewHold){owner, v};
     *out_view = v;
@@ -291,6 +292,15 @@ static Status take_import(void *arg, Link *link, Str answer)
     return ST_OK;
 }
 
+Status snapshot_import_into(Session *s, const GroupList *groups, const GroupList *needed)
+{
+    char step[1 + sizeof(uint64_t)] = {STEP_IMPORT};
+    store_u64(step + 1, s->own->coordinator->snapshot.v);
+    const Broadcast b = {
+        .groups = groups, .needed = needed, .how = SEND_JOINS, .parts = {{step, sizeof step}}, .take = take_import};
+    return link_broadcast(s, &b);
+}
+
 Status remote_import_snapshot(Session *s)
 {
     Coordinator *co = NULL;
@@ -302,14 +312,7 @@ Status remote_import_snapshot(Session *s)
     TRY(coordinator_get(s, &co));
     co->sharing = SHARING_IMPORTED;
     co->snapshot = txn_snapshot_ts(s->txn);
-    char step[1 + sizeof(uint64_t)] = {STEP_IMPORT};
-    store_u64(step + 1, co->snapshot.v);
-    const Broadcast b = {.groups = &others,
-                         .needed = &(GroupList){0},
-                         .how = SEND_JOINS,
-                         .parts = {{step, sizeof step}},
-                         .take = take_import};
-    return link_broadcast(s, &b);
+    return snapshot_import_into(s, &others, &(GroupList){0});
 }
 
 /* Under cluster_single_group the first group that a statement uses becomes the transaction's. */
@@ -521,6 +524,8 @@ static Status find_reach(Session *s, const Plan *p, const void *owner, const Exe
     RemoteReach reach = {0};
     asking.remote = &here;
     TRY(reaches_others || (split != NULL && split->is_cut) ? exec_remote_reach(&asking, p->physical, &reach) : ST_OK);
+    const Coordinator *co = s->own->coordinator;
+    TRY(co != NULL && co->partial.group != 0 ? partial_read_narrow(s, p, &reach) : ST_OK);
     *out_only = only_group(&reach);
     TRY(call_note_statement(s, p, &reach));
     if (session_is_participant(s) && owner == s->own->live && owner != NULL &&

@@ -72,7 +72,8 @@ static Status find_groups(Op *op, Gather *s)
     if (l->groups == REMOTE_FIXED) {
         group_list_add(&s->groups, l->group);
     } else if (l->groups == REMOTE_ALL) {
-        s->groups = l->relation->placement->colocation.groups;
+        const GroupId only = op->exec->env->remote->only;
+        s->groups = only != 0 ? (GroupList){.n = 1, .v = {only}} : l->relation->placement->colocation.groups;
     }
     for (uint32_t i = l->n_keys; i-- > 0;) {
         s->shard = remote_key_groups(plan_of(op), i, &s->call.params[l->keys[i].value], &s->groups);

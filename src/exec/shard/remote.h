@@ -28,6 +28,7 @@ typedef struct RemoteStart {
 typedef struct ExecRemote {
     void *arg;
     GroupId here;
+    GroupId only; /* a fragment for all groups runs in this one alone; 0 = in all */
     /* `rel` and `shard` (from 0; UINT32_MAX = all of the group's) are for errors, such as a group that is down. `rel` may be NULL. */
     Status (*open)(void *arg, const Fragment *fragment, GroupId group, const CatRelation *rel, uint32_t shard,
                    RemoteRun **out_run);

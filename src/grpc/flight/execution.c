@@ -7,6 +7,7 @@
 
 #include "arrow/writer.h"
 #include "base/try.h"
+#include "distributed/partial_read.h"
 #include "grpc/flight/parameters.h"
 #include "session/deferral.h"
 
@@ -34,6 +35,15 @@ Status execution_enter(Execution *e, HttpExchange *x, Str transaction_id)
     }
     e->session = session;
     return ST_OK;
+}
+
+Status execution_failed(Execution *e, HttpExchange *x)
+{
+    const Status st = http_session_failed(x);
+    if (!session_ends_with(st)) {
+        (void)!session_end_of_batch(e->session);
+    }
+    return st;
 }
 
 /* ---- describing ---- */
@@ -72,13 +82,10 @@ Status execution_describe(Execution *e, HttpExchange *x, Str query, Description 
 {
     Statement *statement = NULL;
     if (session_statement_new(e->session, query.p, query.len, &statement) != ST_OK) {
-        const Status st = http_session_failed(x);
-        if (!session_ends_with(st)) {
-            (void)!session_end_of_batch(e->session);
-        }
-        return st;
+        return execution_failed(e, x);
     }
     const Status st = describe(http_ctx(x), statement, out_description);
+    partial_read_groups(e->session, statement, &out_description->groups, &out_description->fingerprint);
     session_statement_free(e->session, statement);
     return st;
 }

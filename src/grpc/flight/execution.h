@@ -10,6 +10,7 @@
 #define RDB_GRPC_FLIGHT_EXECUTION_H
 
 #include "arrow/field.h"
+#include "catalog/shard/groups.h"
 #include "grpc/flight/handles.h"
 #include "http/sql_run.h"
 
@@ -29,10 +30,14 @@ typedef struct Description {
     bool has_rows, only_reads;
     const ArrowField *columns, *params;
     uint32_t n_columns, n_params;
+    GroupList groups; /* see partial_read_groups */
+    uint64_t fingerprint;
 } Description;
 
 /* Gets the session of the transaction, or with an empty id any session. May return ST_WOULD_BLOCK. */
 STATUS execution_enter(Execution *e, HttpExchange *x, Str transaction_id);
+/* Takes over the error of a call of the session. */
+STATUS execution_failed(Execution *e, HttpExchange *x);
 /* Analyses one statement without running it. */
 STATUS execution_describe(Execution *e, HttpExchange *x, Str query, Description *out_description);
 /* Outside of a transaction of the client's: all runs from now on commit together, in execution_finish. */

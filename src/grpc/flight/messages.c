@@ -14,6 +14,7 @@ static const ProtobufCMessageDescriptor *const TYPES[] = {
     FLIGHT_SQL_TYPE(command_prepared_statement_query),
     FLIGHT_SQL_TYPE(command_prepared_statement_update),
     FLIGHT_SQL_TYPE(ticket_statement_query),
+    FLIGHT_SQL_TYPE(ticket_group_query),
     FLIGHT_SQL_TYPE(action_create_prepared_statement_request),
     FLIGHT_SQL_TYPE(action_close_prepared_statement_request),
     FLIGHT_SQL_TYPE(action_begin_transaction_request),

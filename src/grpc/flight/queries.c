@@ -4,10 +4,11 @@
  * Key idea: a statement runs once, and in the call where that is safe. Clients may never fetch a result, cancel the
  * fetch, or go on with their transaction while it is underway. So only a query that only reads, outside of a
  * transaction, waits for DoGet and streams from there. Every other statement runs in GetFlightInfo, and DoGet sends its
- * result from a spool. Either way the ticket is good for one DoGet.
+ * result from a spool. Either way the ticket is good for one DoGet, unlike those of endpoints.h.
  */
 #include "base/try.h"
 #include "grpc/flight/catalog.h"
+#include "grpc/flight/endpoints.h"
 #include "grpc/flight/methods.h"
 
 /* ---- GetFlightInfo and GetSchema ---- */
@@ -65,19 +66,15 @@ Status flight_get_schema(HttpExchange *x)
 }
 
 static Status send_info(HttpExchange *x, const FLIGHT(FlightDescriptor) * descriptor, const Description *d,
-                        ProtobufCBinaryData ticket_bytes, int64_t rows)
+                        Endpoints *endpoints, int64_t rows)
 {
     FLIGHT(FlightInfo) info = ARROW__FLIGHT__PROTOCOL__FLIGHT_INFO__INIT;
-    FLIGHT(FlightEndpoint) endpoint = ARROW__FLIGHT__PROTOCOL__FLIGHT_ENDPOINT__INIT, *endpoints = &endpoint;
-    FLIGHT(Ticket) ticket = ARROW__FLIGHT__PROTOCOL__TICKET__INIT;
-    ticket.ticket = ticket_bytes;
-    endpoint.ticket = &ticket;
     info.flight_descriptor = (FLIGHT(FlightDescriptor) *)descriptor;
-    info.endpoint = &endpoints;
-    info.n_endpoint = 1;
+    info.endpoint = endpoints->v;
+    info.n_endpoint = endpoints->n;
     info.total_records = rows;
     info.total_bytes = -1;
-    info.ordered = true;
+    info.ordered = endpoints->n == 1;
     TRY(flight_schema_bytes(x, d->columns, d->n_columns, &info.schema));
     return grpc_send(x, &info.base);
 }
@@ -124,22 +121,30 @@ Status flight_get_flight_info(HttpExchange *x)
     FlightCall *call = flight_call(x);
     const FLIGHT(FlightDescriptor) *descriptor = NULL;
     ProtobufCBinaryData ticket = {0};
+    Endpoints endpoints = {0};
     Description d = {0};
     Query query = {0};
     TRY(read_command(x, call, &descriptor));
     if (flight_catalog_schema(call->command, &d.columns, &d.n_columns)) {
-        return send_info(x, descriptor, &d, descriptor->cmd, -1); /* the command is its own ticket */
+        TRY(endpoints_add(&endpoints, x, 0, descriptor->cmd)); /* the command is its own ticket */
+        return send_info(x, descriptor, &d, &endpoints, -1);
     }
     TRY(describe_query(x, call, "GetFlightInfo", &query, &d));
     if (d.n_params > 0 && query.parameters.len == 0) {
         return err_set(http_error(x), ST_UNDEFINED_PARAMETER, "no values are bound to the parameters of the statement");
     }
+    const bool waits = d.only_reads && query.transaction_id.len == 0;
+    if (waits && d.groups.n > 0 && endpoints_are_wanted(x)) {
+        TRY(endpoints_divide(&endpoints, &call->execution, x, query.text, &d));
+        TRY(send_info(x, descriptor, &d, &endpoints, -1));
+        return execution_finish(&call->execution, x);
+    }
     TRY(d.has_rows ? handle_new(x, HANDLE_RESULT, &call->doomed) : ST_OK);
     TRY(make_ticket(x, call->doomed, &ticket));
-    const bool waits = d.only_reads && query.transaction_id.len == 0;
+    TRY(endpoints_add(&endpoints, x, GROUP_HOME, ticket));
     TRY(waits ? put_off(x, &query, call->doomed) : run_now(x, call, &query, call->doomed));
     TRY(execution_finish(&call->execution, x));
-    TRY(flight_after_commit(x, send_info(x, descriptor, &d, ticket, waits ? -1 : call->result.rows)));
+    TRY(flight_after_commit(x, send_info(x, descriptor, &d, &endpoints, waits ? -1 : call->result.rows)));
     handle_release(x, call->doomed);
     call->doomed = NULL;
     return ST_OK;
@@ -190,6 +195,14 @@ static Status get_result(HttpExchange *x, FlightCall *call)
     return stream(x, call, &request, strbuf_str(&h->parameters));
 }
 
+static Status get_group(HttpExchange *x, FlightCall *call)
+{
+    const FLIGHT_SQL(TicketGroupQuery) *ticket = (const void *)call->command;
+    SqlRequest request = {.query = str_from(ticket->query), .format = &FORMAT_FLIGHT};
+    TRY(call->has_started ? ST_OK : endpoints_enter(&call->execution, x, ticket));
+    return stream(x, call, &request, STR_LIT(""));
+}
+
 static Status get_catalog(HttpExchange *x, FlightCall *call)
 {
     SqlRequest request = {0};
@@ -209,6 +222,9 @@ Status flight_do_get(HttpExchange *x)
     TRY(call->command == NULL ? flight_open(x, ticket->ticket, &call->command) : ST_OK);
     if (call->command->descriptor == FLIGHT_SQL_TYPE(ticket_statement_query)) {
         return get_result(x, call);
+    }
+    if (call->command->descriptor == FLIGHT_SQL_TYPE(ticket_group_query)) {
+        return get_group(x, call);
     }
     if (call->command->descriptor == FLIGHT_SQL_TYPE(command_get_sql_info)) {
         return sql_info_send(x, (const void *)call->command);

@@ -2,6 +2,7 @@
  * grpc/flight/service.c: the table of Flight's methods, the end of every call, and Handshake.
  */
 #include "base/try.h"
+#include "grpc/flight/endpoints.h"
 #include "grpc/flight/methods.h"
 #include "grpc/services.h"
 
@@ -87,20 +88,31 @@ static Status handshake(HttpExchange *x)
     }
 }
 
+/* A client that follows endpoints has its handles at the leader, and takes each ticket to its location. */
+static unsigned at_handles(HttpExchange *x)
+{
+    return endpoints_are_wanted(x) ? ROUTE_NEEDS_LEADER : ROUTE_IS_STICKY;
+}
+
+static unsigned at_location(HttpExchange *x)
+{
+    return endpoints_are_wanted(x) ? ROUTE_STAYS_HERE : ROUTE_IS_STICKY;
+}
+
 #define METHOD(method, type, function, where)                                                                          \
     {                                                                                                                  \
-        .name = (method), .request = FLIGHT_TYPE(type), .state_bytes = sizeof(FlightCall), .step = (function),         \
-        .flags = (where), .close = close_call                                                                          \
+        .name = (method), .request = FLIGHT_TYPE(type), .state_bytes = sizeof(FlightCall), .step = (function), where,  \
+        .close = close_call                                                                                            \
     }
 
 static const GrpcMethod METHODS[] = {
-    METHOD("GetFlightInfo", flight_descriptor, flight_get_flight_info, ROUTE_IS_STICKY),
-    METHOD("DoGet", ticket, flight_do_get, ROUTE_IS_STICKY),
-    METHOD("DoPut", flight_data, flight_do_put, ROUTE_IS_STICKY),
-    METHOD("DoAction", action, flight_do_action, ROUTE_IS_STICKY),
-    METHOD("GetSchema", flight_descriptor, flight_get_schema, ROUTE_IS_STICKY),
-    METHOD("Handshake", handshake_request, handshake, ROUTE_NEEDS_LEADER),
-    METHOD("ListActions", empty, flight_list_actions, ROUTE_IS_STICKY),
+    METHOD("GetFlightInfo", flight_descriptor, flight_get_flight_info, .more_flags = at_handles),
+    METHOD("DoGet", ticket, flight_do_get, .more_flags = at_location),
+    METHOD("DoPut", flight_data, flight_do_put, .more_flags = at_handles),
+    METHOD("DoAction", action, flight_do_action, .more_flags = at_handles),
+    METHOD("GetSchema", flight_descriptor, flight_get_schema, .more_flags = at_handles),
+    METHOD("Handshake", handshake_request, handshake, .flags = ROUTE_NEEDS_LEADER),
+    METHOD("ListActions", empty, flight_list_actions, .more_flags = at_handles),
     {.name = "ListFlights"},
     {.name = "PollFlightInfo"},
     {.name = "DoExchange"},

@@ -23,6 +23,7 @@ static Status read_route(HttpExchange *x, unsigned flags)
         err_hint(&x->error, "Leave the route out, or use PostgreSQL's protocol.");
         return st;
     }
+    value.i = (flags & ROUTE_STAYS_HERE) != 0 ? CLUSTER_ROUTE_LOCAL : value.i;
     const bool needs_leader = (flags & ROUTE_NEEDS_LEADER) != 0 || value.i == CLUSTER_ROUTE_ANY;
     x->cluster_route = needs_leader ? CLUSTER_ROUTE_LEADER : (ClusterRoute)value.i;
     return ST_OK;
