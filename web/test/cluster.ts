@@ -51,4 +51,9 @@ consoleTest('the groups and shards of a distributed table are shown', 'Cluster',
     .waitFor();
 });
 
+consoleTest('work that crosses groups gets advice', 'Cluster', '', async (page) => {
+  await sql(`do $$ begin for i in 1..1500 loop perform count(*) from spread; commit; end loop; end $$`);
+  await page.getByLabel('Locality', { exact: true }).getByText('Filter by the distribution key').waitFor();
+});
+
 void runCases(process.argv[2] ?? '').finally(closeBrowser);

@@ -40,6 +40,54 @@ const TABLES = `
   from (select table_name::text as name, distributed_by as key, group_id, count(shard) as n from rustdb_shards group by 1, 2, 3) s
   group by name, key order by name`;
 
+interface Work {
+  id: number;
+  address: string | null;
+  local: number;
+  remote: number;
+  spanning: number;
+  advice: string | null;
+}
+
+const WORK = `
+  select group_id as id, address, local_commits as local, remote_commits as remote, spanning_commits as spanning, advice
+  from rustdb_locality order by 1`;
+
+function Advice({ work: { advice } }: { work: Work }) {
+  if (advice === null) return <>–</>;
+  return (
+    <div class="wrapped">
+      <Badge tone="warn">crosses groups</Badge> {advice}
+    </div>
+  );
+}
+
+function Locality() {
+  const work = useRows<Work>(WORK, [], 5000);
+  if (work.problem?.code === '42P01') return null; // the view comes when all nodes are upgraded
+  return (
+    <Card title="Locality" note="transactions of each group's clients in the last five minutes">
+      <Await data={work}>
+        {(rows) => (
+          <Table
+            rows={rows}
+            rowKey={({ id }) => id}
+            empty="No groups."
+            columns={[
+              { title: 'Group', value: (w) => w.id, show: (w) => <b>{w.id}</b> },
+              { title: 'Address', value: (w) => w.address },
+              { title: 'Local', kind: 'number', value: (w) => w.local },
+              { title: 'In another group', kind: 'number', value: (w) => w.remote },
+              { title: 'In several', kind: 'number', value: (w) => w.spanning },
+              { title: 'Advice', kind: 'wide', show: (w) => <Advice work={w} /> },
+            ]}
+          />
+        )}
+      </Await>
+    </Card>
+  );
+}
+
 function Moving({ group: { arriving, leaving } }: { group: Group }) {
   if (arriving > 0) return <Badge tone="info">{`${arriving} arriving`}</Badge>;
   return leaving > 0 ? <Badge tone="info">{`${leaving} leaving`}</Badge> : <>–</>;
@@ -105,6 +153,7 @@ export function Shards() {
   return (
     <>
       <Await data={groups}>{(rows) => <Groups groups={rows} />}</Await>
+      <Locality />
       <Await data={tables}>{(rows) => <Tables tables={rows} />}</Await>
     </>
   );
