@@ -191,6 +191,7 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 	tests/clients/versions.py $(BUILD)/rustdb
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
+	tests/clients/pools_manual.py $(BUILD)/rustdb $(BUILD)/node
 	$(NINJA) -C $(BUILD) library tests/s3_test_service
 	tests/clients/object_storage.py $(BUILD)
 	tests/lib/test_dist.py $(BUILD) all

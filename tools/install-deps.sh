@@ -64,7 +64,7 @@ prometheus prometheus-postgres-exporter
 application_packages='
 default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
 python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
-libodbc2 python3-dev python3-setuptools python3-psycopg
+libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool
 '
 application_packages="$application_packages $release_application_packages"
 plugin_packages='golang-go'

@@ -66,7 +66,7 @@ TRIALS = {
            END""",
         "SELECT {0}.put(3) = 1",
         "ALTER TABLE {0}.t RENAME id TO key; ALTER TABLE {0}.t RENAME TO u; ALTER SEQUENCE {0}.s RENAME TO z", "0A000"),
-    "MOVING_SESSIONS": None,  # SQL does not show it: a relay of the old program would pass the state on to its client
+    "MOVING_SESSIONS": None,  # SQL does not show it: see the session that an old node relays
     "LOCALITY": None,  # it stores nothing, and the old program lacks the functions
     "CHAIN_TAGS": Trial(
         """CREATE TABLE {0}.long (id int, body text) {1}; ALTER TABLE {0}.long ALTER body SET STORAGE EXTERNAL;
@@ -307,7 +307,9 @@ def an_encrypted_cluster_is_upgraded():
                 prepare_features(second, "by_new")
                 try_features(second, are_active=False)
                 try_backup(second, OLD, key.name)
-                restart(second, OLD, load)  # the way back is open
+                with contextlib.closing(first.connect()) as relayed:  # an old relay would pass its state to the client
+                    restart(second, OLD, load)  # the way back is open
+                    assert relayed.buffer.read(1) == b"E"
                 try_features(cluster.leader(), are_active=False)
                 restart(second, NEW, load)
                 restart(first, NEW, load)

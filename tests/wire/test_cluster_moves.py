@@ -11,18 +11,21 @@ import pathlib
 import socket
 import struct
 import sys
+import tempfile
 import threading
 import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+import web  # noqa: E402
 from answers import one, sqlstate  # noqa: E402
 from cluster import PATIENCE_SECONDS, Cluster, wait_until  # noqa: E402
 
 PROGRAM = sys.argv[1]
 SETTINGS = ("buffer_pool_size=16MB", "cluster_election_timeout=5s", "cluster_drain_timeout=1min")
 OPTIONS = [word for setting in SETTINGS for word in ("--set", setting)]
+RULES = "host all proved all scram-sha-256\nhost all all all trust\n"
 
 
 def message(kind, body=b""):
@@ -176,6 +179,22 @@ def pinned_sessions_and_those_without_rights_end():
     assert one(unpinned, "select 1") == "1"
 
 
+def host_rules_are_checked_again():
+    front = front_of(c)
+    front.rows("create user trusted; create user proved password 'secret'")
+    (token,), = front.rows("select rustdb_create_token('proved', '1 hour')", user="proved", password="secret")
+    trusted = connect(front, user="trusted")
+    proved = [connect(front, user="proved", password="secret"),
+              *(web.websocket(front, "proved", password=secret) for secret in ("secret", token))]
+    rules.write_text("host all trusted all scram-sha-256\n" + RULES, encoding="ascii")
+    for node in c.nodes:
+        node.rows("select pg_reload_conf()", cluster_route="local")
+        wait_until(lambda n=node: sqlstate(lambda: n.local(user="trusted").close()), "the new rule")
+    switch(c, front)
+    assert sqlstate(trusted.read_results) == "28000"
+    assert [one(s, "select current_user") for s in proved] == ["proved"] * 3
+
+
 def the_mark_means_nothing_from_a_client():
     s = connect(front_of(c))
     assert one(s, "select repeat('>', 100000)") == ">" * 100000
@@ -201,8 +220,11 @@ def the_planted_move_forgets_role_is_found():
         assert role_after_the_stop_of_the_leader(planted) == "postgres"
 
 
-with Cluster(PROGRAM, *OPTIONS) as c, contextlib.ExitStack() as stack:
+with contextlib.ExitStack() as stack:
+    rules = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="rustdb-test-")), "rules")
+    rules.write_text(RULES, encoding="ascii")
+    c = stack.enter_context(Cluster(PROGRAM, *OPTIONS, "--set", f"hba_file={rules}"))
     tap.run(the_state_follows_three_moves, the_cancel_key_works_at_every_node, each_request_of_a_pipeline_runs_once,
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
-            the_mark_means_nothing_from_a_client, a_session_outlives_the_stop_of_its_leader,
-            the_planted_move_forgets_role_is_found)
+            host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
+            a_session_outlives_the_stop_of_its_leader, the_planted_move_forgets_role_is_found)

@@ -12,6 +12,8 @@
 #include "session/audit/audit.h"
 #include "session/auth/credentials.h"
 #include "session/client_text.h"
+#include "session/cluster/carry.h"
+#include "session/cluster/cluster_key.h"
 #include "session/engine/start_check.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
@@ -388,6 +390,97 @@ SessionReadState session_read_state(const Session *s)
 void session_yield_to_replay(Session *s)
 {
     (void)s;
+    abort();
+}
+
+const char *session_why_pinned(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+void session_set_mobile(Session *s, bool may_leave)
+{
+    (void)s, (void)may_leave;
+    abort();
+}
+
+bool session_is_mobile(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+bool session_needs_home(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+bool session_is_at_home(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+void session_carry(const Session *s, StrBuf *out)
+{
+    (void)s, (void)out;
+    abort();
+}
+
+Status carried_login(Str state, Error *err, CarriedLogin *out_login)
+{
+    (void)state, (void)err, (void)out_login;
+    abort();
+}
+
+GroupId cluster_key_owner(Session *s)
+{
+    (void)s;
+    abort();
+}
+
+bool engine_moves_sessions(const Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+void engine_owe_answer(Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+void engine_note_answered(Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+Status engine_audit_event(Engine *e, const AuditClient *client, bool superuser, AuditClass cls, Str object,
+                          const char *event, Error *err)
+{
+    (void)e, (void)client, (void)superuser, (void)cls, (void)object, (void)event, (void)err;
+    abort();
+}
+
+Status engine_token_create(Ctx *cx, Engine *e, const CatTokenOrder *order, StrBuf *out, TokenClaims *out_claims)
+{
+    (void)cx, (void)e, (void)order, (void)out, (void)out_claims;
+    abort();
+}
+
+Status engine_token_renew(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s)
+{
+    (void)cx, (void)e, (void)id, (void)lifetime_s;
+    abort();
+}
+
+Status engine_token_revoke(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES])
+{
+    (void)cx, (void)e, (void)id;
     abort();
 }
 
