@@ -16,7 +16,7 @@
 
 typedef struct PartialRead {
     GroupId group;
-    uint64_t fingerprint; /* of the tables' storage and placement, the views, and the result's columns */
+    uint64_t fingerprint; /* of the tables' storage, placement and columns, the views, and the result's columns */
     Ts snapshot;
     char snapshot_name[TXN_SNAPSHOT_NAME_BYTES]; /* at home's leader */
 } PartialRead;

@@ -101,6 +101,7 @@ def tickets_share_one_snapshot_and_can_be_read_again():
         before = leader.rows("SELECT now()")[0][0]
         times = set(read_all(c.info(f"SELECT (1000 * extract(epoch FROM now() - '{before}'))::int FROM t")))
         assert len(times) == 1 and min(times) >= 0
+        assert read_all(c.info("SELECT k FROM t WHERE now() = 'now' AND now() = statement_timestamp()")) == ALL
     wait_until(lambda: states(info) == {"34000"}, "the snapshot ends with the session")
 
 
@@ -157,6 +158,16 @@ def changed_tables_fail_their_readers():
             assert states(info) == {"40001"}, change
 
 
+def changed_columns_of_a_condition_fail_their_readers():
+    leader.rows(TABLE.format("swapped"))
+    for change in ("ALTER TABLE swapped DROP n, ADD n int DEFAULT 1, ADD m int",
+                   "ALTER TABLE swapped RENAME n TO old; ALTER TABLE swapped RENAME m TO n"):
+        with client() as c:
+            info = c.info("SELECT k FROM swapped WHERE n < 5")
+            leader.rows(change)
+            assert states(info) == {"40001"}, change
+
+
 def the_planted_reader_of_a_truncated_table_is_found():
     if b"partial_read_ignores_ddl" not in pathlib.Path(sys.argv[1]).read_bytes():
         raise tap.Skip("needs a build with slow checks")
@@ -186,4 +197,5 @@ with Cluster(sys.argv[1], "--set", "buffer_pool_size=32MB", "--set", "cluster_el
     tap.run(each_node_gives_its_own_rows, only_unions_of_groups_are_divided,
             tickets_share_one_snapshot_and_can_be_read_again, each_reader_has_its_own_rights, a_snapshot_expires,
             edited_tickets_are_refused, changed_tables_fail_their_readers,
+            changed_columns_of_a_condition_fail_their_readers,
             the_planted_reader_of_a_truncated_table_is_found, a_single_server_has_one_endpoint)

@@ -29,6 +29,12 @@ static const LogicalRemote *only_fragment(const PhysicalPlan *plan)
     return remote != NULL && remote->groups == REMOTE_ALL && remote->n_order == 0 ? remote : NULL;
 }
 
+static uint64_t hash_column(uint64_t hash, const char *name, const ValueType *type)
+{
+    return session_state_hash(mix64(mix64(hash + type->oid) + type->collation) + (uint32_t)type->typmod,
+                              str_from(name));
+}
+
 static uint64_t fingerprint_of(const LogicalStatement *l)
 {
     const LogicalColumns *output = &l->query->output;
@@ -38,9 +44,13 @@ static uint64_t fingerprint_of(const LogicalStatement *l)
         hash = mix64(mix64(hash + rel->oid) + rel->object.id.v);
         hash = rel->view_text != NULL ? session_state_hash(hash, str_from(rel->view_text)) : hash;
         hash = rel->placement != NULL ? mix64(hash + rel->placement->colocation.valid_from.v) : hash;
+        for (uint16_t k = 0; k < rel->n_columns; k++) {
+            const CatColumn *c = &rel->columns[k];
+            hash = c->dropped ? mix64(hash + 1) : hash_column(hash, c->name, &c->value_type);
+        }
     }
     for (const LogicalColumn *c = output->v; c < output->v + output->n; c++) {
-        hash = session_state_hash(mix64(hash + c->type.oid) + (uint32_t)c->type.typmod, str_from(c->name));
+        hash = hash_column(hash, c->name, &c->type);
     }
     return hash;
 }
@@ -66,7 +76,7 @@ Status partial_read_narrow(Session *s, const Plan *p, RemoteReach *io_reach)
         return st;
     }
     io_reach->reads = (GroupList){.n = 1, .v = {co->partial.group}};
-    s->facts.statement_us = s->facts.transaction_us = commit_ts_time(co->snapshot) - EPOCH_2000_US;
+    s->facts.statement_us = s->facts.transaction_us;
     return ST_OK;
 }
 
@@ -121,7 +131,8 @@ static Status import_snapshot(Session *s, const PartialRead *read)
     co->partial.group = read->group;
     co->partial.fingerprint = read->fingerprint;
     TRY(read->group == session_group(s) ? import_here(s, read, &is_found) : import_elsewhere(s, read, &is_found));
-    if (is_found) {
+    if (is_found) { /* The binder needs the time already, for literals such as 'now'. */
+        s->facts.transaction_us = commit_ts_time(read->snapshot) - EPOCH_2000_US;
         return ST_OK;
     }
     const Status st =
