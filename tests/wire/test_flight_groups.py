@@ -66,6 +66,7 @@ def only_unions_of_groups_are_divided():
         CREATE TABLE plain AS TABLE ref; CREATE VIEW v AS SELECT * FROM t WHERE n > 4;
         CREATE TABLE p (k int, n int) PARTITION BY RANGE (n); CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (5);
         CREATE TABLE p2 PARTITION OF p DEFAULT;
+        CREATE FUNCTION is_low(int) RETURNS bool IMMUTABLE RETURN $1 < 5;
         CREATE FUNCTION most() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(n) FROM t); END'""")
     leader.rows("SELECT rustdb_distribute('p', 'k')")
     cluster.settle()
@@ -78,7 +79,7 @@ def only_unions_of_groups_are_divided():
              "k FROM t WHERE k = 5", "k FROM t JOIN plain USING (n)", "k FROM t WHERE random() < 2", "1",
              "n FROM ref LEFT JOIN t USING (n)", "k FROM t WHERE n = (SELECT max(n) FROM t)", "k FROM t FOR SHARE",
              "k FROM t WHERE n = most()", "a.k FROM t a JOIN t b ON a.n = b.k", "k FROM t UNION ALL SELECT 0",
-             "(rank() OVER (ORDER BY n))::int FROM t")
+             "(rank() OVER (ORDER BY n))::int FROM t", "k FROM t WHERE is_low(n)")
     for text in divided + whole:
         with client() as c:
             info = c.info("SELECT " + text)

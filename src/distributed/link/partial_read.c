@@ -55,10 +55,11 @@ static uint64_t fingerprint_of(const LogicalStatement *l)
     return hash;
 }
 
+/* The fingerprint does not cover the bodies of functions. */
 void partial_read_groups(const Session *s, const Statement *st, GroupList *out_groups, uint64_t *out_fingerprint)
 {
     const bool may = st->plan != NULL && st->plan->physical != NULL && st->n_params == 0 &&
-                     !setting_on(s->settings, SETTING_cluster_single_group) &&
+                     !st->plan->logical->inlines_routine && !setting_on(s->settings, SETTING_cluster_single_group) &&
                      feature_is_active(s->engine->catalog, FEATURE_PARTIAL_READS);
     const LogicalRemote *remote = may ? only_fragment(st->plan->physical) : NULL;
     *out_groups = remote != NULL ? remote->relation->placement->colocation.groups : (GroupList){0};
