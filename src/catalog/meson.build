@@ -71,6 +71,7 @@ catalog_sources = files(
   'salvage/salvage.c',
   'salvage/tables.c',
   'objects/routine.c',
+  'objects/role_lock.c',
   'objects/rule.c',
   'objects/search.c',
   'objects/sequence.c',

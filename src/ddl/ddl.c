@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/objects/role_lock.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
@@ -413,16 +414,9 @@ STATUS ddl_creation_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)
     return keep_schema(d, *out_schema);
 }
 
-/* DROP ROLE takes the lock alone, then looks for what depends on the role. */
 STATUS ddl_keep_role(Ddl *d, Oid role)
 {
-    CatObject o;
-    if (role < OID_FIRST_NORMAL) { /* cannot be dropped */
-        return ST_OK;
-    }
-    TRY(ddl_lock_object(d, CAT_ROLE, role, LOCK_ACCESS_SHARE));
-    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &o));
-    return o.oid != 0 ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role %u was concurrently dropped", role);
+    return catalog_keep_role(d->cx, d->v, role);
 }
 
 STATUS ddl_view_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)

@@ -202,13 +202,22 @@ Oid facts_known_role(const Session *s, Str name)
     return known != NULL && !str_eq(name, STR_LIT("none")) ? known->oid : 0;
 }
 
-/* `wanted`, unless it is none or has been dropped; else the role with this OID. */
+/* A role that the session has switched to stays in force when it is dropped, without privileges (S10). */
+static Status read_role(Session *s, Oid oid, CatObject *out)
+{
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, oid, out));
+    if (out->oid == 0 && oid != s->own->login_role) {
+        *out = (CatObject){.oid = oid};
+        (void)snprintf(out->name, sizeof out->name, "unknown (OID=%u)", oid);
+    }
+    return ST_OK;
+}
+
+/* `wanted`, unless it is none; else the role with this OID. */
 static Status role_or(Session *s, Str wanted, Oid other, CatObject *out)
 {
     const Oid known = facts_known_role(s, wanted);
-    out->oid = 0;
-    TRY(known != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, known, out) : ST_OK);
-    return out->oid != 0 ? ST_OK : catalog_object(&s->cx, &s->view, CAT_ROLE, other, out);
+    return read_role(s, known != 0 ? known : other, out);
 }
 
 static Status find_role(Session *s)
@@ -220,7 +229,7 @@ static Status find_role(Session *s)
     TRY(own->frame->user != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, own->frame->user, &role) : ST_OK);
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role with OID %u does not exist",
-                       own->login_role);
+                       own->frame->user != 0 ? own->frame->user : own->login_role);
     }
     s->session_role = s->sys.session_role = user.oid;
     s->role = s->view.role = s->sys.role = role.oid;

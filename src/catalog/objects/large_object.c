@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/role_lock.h"
 #include "catalog/shard/whole.h"
 #include "txn/snapshot.h"
 
@@ -118,6 +119,7 @@ static Status delete_pages_from(Ctx *cx, CatView *v, Oid oid, int32_t first)
 Status large_object_create(Ctx *cx, CatView *v, Oid *io_oid)
 {
     TRY(whole_require_home(cx, v, "a large object"));
+    TRY(catalog_keep_role(cx, v, v->role));
     /* A client may have chosen an OID that the counter has yet to reach. */
     for (bool taken = *io_oid == 0; taken;) {
         CatRow row;
