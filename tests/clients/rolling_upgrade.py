@@ -363,12 +363,13 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
             restart(first, NEW, load)
             keeps_old_format(cluster)
             restart(third, NEW, load)
-            has_new_format(cluster)
-            try_features(cluster.leader(), are_active=True)
-            groups = value(first, "SELECT count(DISTINCT group_id) FROM rustdb_replicas")
+            cluster.settle()  # also waits for a group whose lead is just returning to that node
             upgraded = set(re.findall(rf"(group \d+: )?upgrade: step to format {NEW_FORMAT}",
                                       "".join(node.log() for node in cluster.nodes)))
+            groups = value(first, "SELECT count(DISTINCT group_id) FROM rustdb_replicas")
             assert len(upgraded) == int(groups) == 4, upgraded
+            has_new_format(cluster)
+            try_features(cluster.leader(), are_active=True)
             for number, view in enumerate(NEW_VIEWS):  # a definition runs in all groups
                 first.rows(f"CREATE VIEW v{number} AS TABLE {view}")
             refuses_old_program(cluster.followers()[0])

@@ -66,6 +66,7 @@ static bool is_converting(void *groups, uint32_t key_id)
     return converts;
 }
 
+/* A group's leader speaks for it. Between two leaders, as after the last restart of a rolling upgrade, its followers do. */
 static bool is_upgrading(void *groups)
 {
     Groups *g = groups;
@@ -74,7 +75,9 @@ static bool is_upgrading(void *groups)
     for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
         const bool is_up = n->status != NULL && neighbour_is_up_locked(g, n, os_monotonic_us());
         for (uint32_t i = 0; is_up && i < n->status->count; i++) {
-            upgrades |= (n->status->at[i].flags & NODE_IS_UPGRADING) != 0;
+            const ReplicaStatus *r = &n->status->at[i], *leader = NULL;
+            upgrades |=
+                (r->flags & NODE_IS_UPGRADING) != 0 && (r->leads || groups_leader_locked(g, r->group, &leader) == NULL);
         }
     }
     mutex_unlock(&g->mutex);

@@ -150,7 +150,8 @@ void node_stop_upgrading(ClusterNode *node)
 
 bool node_is_upgrading(const ClusterNode *node)
 {
-    return atomic_load(&node->phase) == NODE_LEADING && engine_active_format(node->engine) < CATALOG_FORMAT;
+    const NodePhase phase = atomic_load(&node->phase);
+    return phase >= NODE_FOLLOWING && phase <= NODE_LEADING && engine_active_format(node->engine) < CATALOG_FORMAT;
 }
 
 /* A failure is the engine's, which reports it elsewhere. */
