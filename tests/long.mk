@@ -3,7 +3,7 @@
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
         restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
-        oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves release-check
+        oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves cluster-soak release-check
 
 # Each run of the simulator is a new process, and would spend a third of its time in page faults.
 FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
@@ -98,12 +98,19 @@ cluster-sim: configure-test ## whole clusters under the deterministic scheduler 
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 5 + 1)) --shards
 
+cluster-soak: plugin deps-test ## silent connections, one-way loss, new addresses and slow disks under a pool, for CLUSTER_MINUTES (30): no lost commit, no stall
+	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
+	tests/cluster/soak.py $(BUILD)/rustdb --minutes $${CLUSTER_MINUTES:-30}
+
 cluster-plants: configure-test ## show that each planted bug of a cluster is found within a minute
-	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers
+	$(NINJA) -C $(BUILD)-test rustdb tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers
 	@$(call with_plugin,$(BUILD)-test)
 	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
+	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100 --seconds 60
+	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault stall_disk --plant stale_leader_keeps_channels --runs 100 --seconds 60
+	RDB_PLANT=slow_reader_is_silent RDB_CASE=slow_reader tests/wire/test_cluster_silence.py $(BUILD)-test/rustdb | grep -E '^not ok|SKIP'
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 	$(BUILD)-test/tests/raft_test_group # plants lease_outlives_pause, broken_promise and rest_outlives_leader
 	$(BUILD)-test/tests/peer_test_peers # plants credit_is_not_spent, no_idle_worker and close_is_ignored
@@ -193,8 +200,8 @@ SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECOND
     CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100
 RELEASE_STEPS := lint-all asan clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
-    test-via-follower cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants \
-    corpus coverage
+    test-via-follower cluster-sim cluster-soak cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak \
+    shard-plants corpus coverage
 
 release-check: ## what a release needs beyond CI: real clients, short forms of the long runs, coverage; STEPS picks some
 	@for log in $(wildcard soak.log kill.log history.log); do echo "Move $$log away: its run would only resume."; exit 1; done

@@ -58,7 +58,7 @@ openssl postgresql-client python3-psycopg2
 git procps python3-pytest python3-venv valgrind
 curl iproute2 nginx-light python3-h2 python3-yaml
 python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
-chromium qemu-user shellcheck sqlsmith strace util-linux zstd
+chromium iproute2 nftables qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter
 '
 application_packages='

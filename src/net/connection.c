@@ -6,6 +6,7 @@
 #include "net/cluster/uplink.h"
 #include "net/protocol_guard.h"
 #include "net/server_int.h"
+#include "tls/tls_node.h"
 
 enum { GENERATION_SHIFT = 32, VECTORS_MAX = 32, ACCEPTED_AT_ONCE = 64 };
 
@@ -297,6 +298,12 @@ Connection *connection_new_client(Server *s, int fd, const NetAddr *peer)
     return c;
 }
 
+/* The socket of a relayed client leads to another node, and keeps the keepalive of such connections. */
+static bool takes_keepalive(const Connection *c)
+{
+    return c->peer.family != NET_UNIX && !tls_has_watcher(c->tls);
+}
+
 Status connection_watch(Connection *c, Error *err)
 {
     Server *s = c->server;
@@ -307,7 +314,7 @@ Status connection_watch(Connection *c, Error *err)
         .user_timeout_ms = (int)(engine_setting(s->engine, "tcp_user_timeout") / 1000),
     };
     connection_set_deadline(c, DEADLINE_LOGIN, engine_setting(s->engine, "authentication_timeout"));
-    Status st = c->peer.family != NET_UNIX ? net_set_keepalive(c->fd, &c->keepalive, err) : ST_OK;
+    Status st = takes_keepalive(c) ? net_set_keepalive(c->fd, &c->keepalive, err) : ST_OK;
     if (st == ST_OK) {
         st = net_poller_watch(&s->poller, c->fd, connection_key(c), true, false, err);
     }
@@ -654,7 +661,7 @@ static void note(Connection *c, uint32_t bits)
 
 void connection_set_keepalive(Connection *c, const NetKeepalive *k)
 {
-    if (c->peer.family == NET_UNIX || memcmp(k, &c->keepalive, sizeof *k) == 0) {
+    if (!takes_keepalive(c) || memcmp(k, &c->keepalive, sizeof *k) == 0) {
         return;
     }
     Error *err = &c->scratch->err;

@@ -30,6 +30,7 @@ os_sources = files(
   'sim/simdisk.c',
   'net/notify.c',
   uring_dep.found() ? 'net/ring.c' : 'net/no_ring.c',
+  'net/silence.c',
   'net/socket.c',
   'sync.c',
   'temp.c',

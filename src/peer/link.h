@@ -10,6 +10,7 @@
 #include "peer/peer.h"
 
 enum { LINK_WAIT_SLICE_US = 50 * 1000 }; /* a thread that waits looks at its interrupts this often */
+enum { LINK_REMOTE_BYTES = 80 };
 
 typedef struct HostPort {
     char host[256];
@@ -30,7 +31,7 @@ typedef struct Link {
     NodeId node;      /* the other side, after the handshake; 0 = a guest */
     bool may_read;    /* of a watched link: set by `poll`, cleared by the `read` that finds nothing more */
     bool wants_write; /* after ST_WOULD_BLOCK: the link waits for room, not for bytes */
-    char remote[80];  /* for messages */
+    char remote[LINK_REMOTE_BYTES]; /* for messages */
     /* After an incoming handshake has failed; see PeerStats. */
     bool is_distrusted, is_of_foreign_member;
 } Link;
@@ -41,7 +42,9 @@ typedef struct EndpointOptions {
     PeerPublicKey authority;
     const PeerIdentity *identity; /* NULL for a guest */
     SimHost *host;
-    bool is_tenant; /* it only watches links that another endpoint has made: `listen` binds no port */
+    Log *log;
+    int64_t silence_us; /* as in PeersConfig */
+    bool is_tenant;     /* it only watches links that another endpoint has made: `listen` binds no port */
 } EndpointOptions;
 
 typedef unsigned LinkEvents;

@@ -5,8 +5,9 @@
 
 #include "base/try.h"
 #include "os/net/dial.h"
+#include "os/net/silence.h"
 #include "os/thread.h"
-#include "peer/link.h"
+#include "peer/watchdog.h"
 #include "tls/tls_node.h"
 
 enum { BACKLOG = 512, EVENTS_MAX = 64 };
@@ -20,13 +21,11 @@ typedef struct ClusterName {
     char text[PEER_CLUSTER_TEXT_BYTES + sizeof CLUSTER_NAME_SUFFIX]; /* "" for a guest */
 } ClusterName;
 
-/* A stream whose other side has vanished ends after half a minute, also one without a timeout. */
-static const NetKeepalive KEEPALIVE = {.idle_s = 15, .interval_s = 5, .count = 3};
-
 typedef struct SocketEndpoint {
     Endpoint base;
     HostPort own;
     TlsContext *context;
+    Watchdog *watchdog; /* NULL for a tenant */
     ClusterName cluster;
     bool is_tenant, is_listening;
     NetListener listener;
@@ -46,6 +45,35 @@ typedef struct SocketLink {
 static int to_ms(int64_t timeout_us)
 {
     return timeout_us < 0 ? -1 : timeout_us > INT32_MAX ? INT32_MAX / 1000 : (int)((timeout_us + 999) / 1000);
+}
+
+/* ---- signs of life ---- */
+
+static int64_t silent_us(uintptr_t fd)
+{
+    return net_silent_us((int)fd);
+}
+
+static void end_silent(uintptr_t fd)
+{
+    net_abort((int)fd);
+}
+
+static const WatchdogOps WATCHDOG_OPS = {silent_us, end_silent};
+
+static void unwatch(void *watched)
+{
+    watchdog_remove(watched);
+}
+
+/* The watch hangs on the Tls, and so goes on when the link is detached. TCP itself gives up later than the watchdog. */
+static Status add_to_watchdog(SocketEndpoint *e, SocketLink *l, Error *err)
+{
+    const int period_s = watchdog_period_s(e->watchdog);
+    const NetKeepalive keepalive = {.idle_s = period_s, .interval_s = period_s, .count = 3 * WATCHDOG_CHECKS_PER_LIMIT};
+    Watched *watched = watchdog_add(e->watchdog, &l->base, (uintptr_t)l->fd);
+    tls_set_watcher(l->tls, unwatch, watched);
+    return watched != NULL ? net_set_keepalive(l->fd, &keepalive, err) : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
 /* ---- links ---- */
@@ -76,11 +104,11 @@ static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is
     *l = (SocketLink){.base = {.ops = e->base.ops}, .budget = e->base.budget, .fd = fd, .cluster = e->cluster};
     net_addr_text(remote, host);
     (void)snprintf(l->base.remote, sizeof l->base.remote, "%s", host);
-    Status st = net_set_keepalive(fd, &KEEPALIVE, err);
+    const char *server_name = e->cluster.text[0] != '\0' ? e->cluster.text : host;
+    Status st = is_client ? tls_connect(e->context, l->budget, fd, server_name, err, &l->tls)
+                          : tls_accept(e->context, l->budget, fd, STR_LIT(""), err, &l->tls);
     if (st == ST_OK) {
-        const char *server_name = e->cluster.text[0] != '\0' ? e->cluster.text : host;
-        st = is_client ? tls_connect(e->context, l->budget, fd, server_name, err, &l->tls)
-                       : tls_accept(e->context, l->budget, fd, STR_LIT(""), err, &l->tls);
+        st = add_to_watchdog(e, l, err);
     }
     if (st != ST_OK) {
         close_link(&l->base);
@@ -359,6 +387,7 @@ static void free_endpoint(Endpoint *endpoint)
         net_poller_done(&e->accepting);
     }
     tls_context_release(e->context);
+    watchdog_release(e->watchdog);
     mem_free(endpoint->budget, e, sizeof *e);
 }
 
@@ -405,7 +434,10 @@ Status socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
         peer_cluster_text(identity, cluster);
         (void)snprintf(e->cluster.text, sizeof e->cluster.text, "%s" CLUSTER_NAME_SUFFIX, cluster);
     }
-    const Status st = e->is_tenant ? ST_OK : tls_node_context(&tls, options->budget, err, &e->context);
+    Status st = e->is_tenant ? ST_OK : tls_node_context(&tls, options->budget, err, &e->context);
+    if (st == ST_OK && !e->is_tenant) {
+        st = watchdog_new(options, &WATCHDOG_OPS, err, &e->watchdog);
+    }
     if (st != ST_OK) {
         free_endpoint(&e->base);
         return st;

@@ -14,5 +14,6 @@ peer_sources = files(
   'simnet.c',
   'small_file.c',
   'stream.c',
+  'watchdog.c',
   'wire.c',
 )

@@ -16,6 +16,7 @@
  * P3  The poller never waits for the network, except in peers_poll. Other threads resolve names, connect and shake hands.
  * P4  Two nodes talk only if they have the same authority, agree on all terms, and neither knows that the other was removed.
  * P5  Every frame, queue and count of connections has a bound.
+ * P6  A connection whose packets are lost ends within seconds at both ends, also an idle or a detached one.
  */
 #ifndef RDB_PEER_PEER_H
 #define RDB_PEER_PEER_H
@@ -56,16 +57,17 @@ typedef struct PeerTerm {
 /* peers_open copies all of it. The budget, log, Vfs and host must outlive the Peers. */
 typedef struct PeersConfig {
     Budget *budget;
-    Log *log;                     /* may be NULL */
+    Log *log;                     /* may be NULL; must also outlive the hub and detached connections */
     const PeerIdentity *identity; /* its contacts are the first known addresses */
     const char *address;          /* advertised: where the others reach this node */
     const char *
         listen_address; /* NULL or "": the advertised one. Outgoing connections bind its host, unless that is a wildcard */
     const PeerTerm *terms; /* cluster/join.h has join_terms */
     unsigned term_count;
-    Vfs *vfs;        /* keeps the ids of removed nodes in PEER_REMOVED_FILE; NULL: they are forgotten at the close */
-    SimHost *host;   /* NULL: real sockets */
-    int64_t dead_us; /* a connection for messages is given up after this much silence; 0: three seconds */
+    Vfs *vfs;           /* keeps the ids of removed nodes in PEER_REMOVED_FILE; NULL: they are forgotten at the close */
+    SimHost *host;      /* NULL: real sockets */
+    int64_t dead_us;    /* a connection for messages is given up after this much silence; 0: three seconds */
+    int64_t silence_us; /* P6 ends any connection after this long, rounded up to five seconds or a multiple */
     /* Another node has refused this one because it was removed. Called on any thread, perhaps often; must not wait. May be NULL. */
     void (*on_removed)(void *arg);
     void *arg;
@@ -207,7 +209,7 @@ STATUS peers_call(Ctx *cx, Peers *p, NodeId to, const char *service, Str request
 
 /*
  * Hands the connection over; either side, between two pieces. The caller gets a non-blocking socket and its open Tls, and ends
- * them with tls_free and net_close. The Tls may hold bytes that have arrived already, so read before waiting. It is charged to
+ * them with tls_free, then net_close. The Tls may hold bytes that have arrived already, so read before waiting. It is charged to
  * PeersConfig.budget, and may outlive the Peers. The stream must still be closed. 0A000 on the simulated network.
  */
 STATUS peer_stream_detach(PeerStream *s, Error *err, int *out_fd, Tls **out_tls);

@@ -323,8 +323,12 @@ static void run_acceptor(void *arg)
 static Status start(Peers *p, const PeersConfig *config, Error *err)
 {
     const bool listens_elsewhere = config->listen_address != NULL && config->listen_address[0] != '\0';
-    EndpointOptions options = {
-        .budget = config->budget, .identity = &p->identity, .host = config->host, .is_tenant = config->tenant != 0};
+    EndpointOptions options = {.budget = config->budget,
+                               .identity = &p->identity,
+                               .host = config->host,
+                               .log = config->log,
+                               .silence_us = config->silence_us,
+                               .is_tenant = config->tenant != 0};
     TRY(host_port_parse(listens_elsewhere ? config->listen_address : config->address, err, &options.own));
     TRY(peer_public_key(p->identity.authority_key, err, &options.authority));
     TRY(endpoint_new(&options, err, &p->endpoint));

@@ -13,7 +13,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "os/thread.h"
-#include "peer/link.h"
+#include "peer/watchdog.h"
 
 enum { WINDOW_BYTES = 256 * 1024, RETRANSMIT_US = 200 * 1000 };
 static const SimWeather FAIR_WEATHER = {.delay_us_min = 100, .delay_us_max = 300};
@@ -40,7 +40,10 @@ typedef struct Side {
     size_t queued_bytes;
     SimEndpoint *listener; /* until it is accepted */
     SimEndpoint *watcher;
+    Watched *watched;
+    int64_t acknowledged_us; /* when its watchdog last found both directions open */
     bool is_closed, is_reset;
+    bool is_lost;       /* nothing that it sends arrives, not even a reset */
     bool is_mute;       /* its host has lost power since the connection was made */
     bool has_room_anew; /* for the watcher */
     bool is_reported;   /* await_events has told of bytes, and no read has come to their end since */
@@ -51,7 +54,8 @@ typedef struct Side {
 struct SimEndpoint {
     Endpoint base;
     SimHost *host;
-    SimEndpoint *next; /* in SimHost.listeners */
+    SimEndpoint *next;  /* in SimHost.listeners */
+    Watchdog *watchdog; /* NULL for a tenant */
     uint16_t port;
     bool is_tenant;
     NodeId node;
@@ -65,6 +69,7 @@ struct SimHost {
     char name[32];
     uint32_t blocked; /* a bit for each host that it cannot reach */
     bool is_isolated, is_off;
+    int64_t stale_until_us; /* of its name */
     SimEndpoint *listeners;
 };
 
@@ -134,6 +139,11 @@ static bool reaches(const SimHost *from, const SimHost *to)
     return from == to || ((from->blocked & bit_of(to)) == 0 && !from->is_isolated && !to->is_isolated);
 }
 
+static bool gets_through(const Side *from)
+{
+    return !from->is_lost && !from->other->is_mute && reaches(from->host, from->other->host);
+}
+
 static bool happens(SimNet *net, unsigned one_in)
 {
     return one_in != 0 && rng_below(&net->rng, one_in) == 0;
@@ -164,6 +174,14 @@ static void reset_side_locked(Side *side)
     notify_locked(side);
 }
 
+static void reset_locked(Side *side)
+{
+    reset_side_locked(side);
+    if (!side->is_lost) {
+        reset_side_locked(side->other);
+    }
+}
+
 static void send_locked(Side *from, Str bytes)
 {
     SimNet *net = from->host->net;
@@ -189,7 +207,7 @@ static int64_t readable_at(const Side *side)
     if (side->is_reset) {
         return 0;
     }
-    const bool is_coming = side->first != NULL && !side->is_mute && reaches(side->other->host, side->host);
+    const bool is_coming = side->first != NULL && gets_through(side->other);
     return is_coming ? side->first->arrives_us : NEVER;
 }
 
@@ -261,8 +279,7 @@ static Status write_link(Link *link, Str bytes, Error *err, size_t *out_bytes)
     ASSERT(bytes.len > 0);
     mutex_lock(&net->mutex);
     if (!side->is_mute && happens(net, net->weather.reset_one_in)) {
-        reset_side_locked(side);
-        reset_side_locked(side->other);
+        reset_locked(side);
     }
     const Status st = side->is_reset ? ST_END : has_room(side) ? ST_OK : ST_WOULD_BLOCK;
     if (st == ST_OK) {
@@ -326,9 +343,51 @@ static void close_locked(Side *side)
 static void close_link(Link *link)
 {
     SimNet *net = ((Side *)link)->host->net;
+    watchdog_remove(((Side *)link)->watched);
     mutex_lock(&net->mutex);
     close_locked((Side *)link);
     mutex_unlock(&net->mutex);
+}
+
+/* ---- signs of life ---- */
+
+/* Each check stands for a keepalive. */
+static int64_t silent_us(uintptr_t connection)
+{
+    Side *side = (Side *)connection;
+    mutex_lock(&side->host->net->mutex);
+    const int64_t now_us = os_monotonic_us();
+    if (side->is_reset || (gets_through(side) && gets_through(side->other))) {
+        side->acknowledged_us = now_us;
+    }
+    mutex_unlock(&side->host->net->mutex);
+    return now_us - side->acknowledged_us;
+}
+
+static void end_silent(uintptr_t connection)
+{
+    Side *side = (Side *)connection;
+    mutex_lock(&side->host->net->mutex);
+    send_locked(side, STR_LIT(""));
+    reset_side_locked(side);
+    mutex_unlock(&side->host->net->mutex);
+}
+
+static const WatchdogOps WATCHDOG_OPS = {silent_us, end_silent};
+
+/* Takes the link, also when it fails. */
+static Status add_to_watchdog(const SimEndpoint *e, Link *link, Error *err, Link **out_link)
+{
+    Side *side = (Side *)link;
+    ASSERT(side != NULL);
+    side->acknowledged_us = os_monotonic_us();
+    side->watched = watchdog_add(e->watchdog, link, (uintptr_t)side);
+    if (side->watched == NULL) {
+        close_link(link);
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    *out_link = link;
+    return ST_OK;
 }
 
 /* ---- shared links ---- */
@@ -425,7 +484,8 @@ static SimEndpoint *find_listener(const SimHost *host, uint16_t port)
 static Status connect_locked(SimEndpoint *e, const HostPort *to, Error *err, Link **out_link)
 {
     const SimHost *host = find_host(e->host->net, to->host);
-    if (host != NULL && (host->is_off || e->host->is_off || !reaches(e->host, host) || !reaches(host, e->host))) {
+    if (host != NULL && (host->is_off || e->host->is_off || !reaches(e->host, host) || !reaches(host, e->host) ||
+                         os_monotonic_us() < host->stale_until_us)) {
         return ST_WOULD_BLOCK;
     }
     SimEndpoint *listener = host != NULL ? find_listener(host, to->port) : NULL;
@@ -447,13 +507,14 @@ static Status connect_to(Ctx *cx, Endpoint *endpoint, const HostPort *to, int64_
     SimEndpoint *e = (SimEndpoint *)endpoint;
     SimNet *net = e->host->net;
     for (int64_t wait_us = FAIR_WEATHER.delay_us_max; os_monotonic_us() < deadline_us; wait_us = RETRANSMIT_US) {
+        Link *link = NULL;
         os_sleep_us(wait_us);
         TRY(ctx_poll(cx));
         mutex_lock(&net->mutex);
-        const Status st = connect_locked(e, to, cx->err, out_link);
+        const Status st = connect_locked(e, to, cx->err, &link);
         mutex_unlock(&net->mutex);
         if (st != ST_WOULD_BLOCK) {
-            return st;
+            return st == ST_OK ? add_to_watchdog(e, link, cx->err, out_link) : st;
         }
     }
     return err_set(cx->err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "it does not answer");
@@ -490,7 +551,6 @@ static Status accept_link(Endpoint *endpoint, int64_t timeout_us, Error *err, Li
     SimNet *net = e->host->net;
     const int64_t deadline_us = deadline_after(timeout_us);
     Side *side = NULL;
-    (void)err;
     mutex_lock(&net->mutex);
     for (bool is_waiting = true; is_waiting;) {
         const uint32_t seen = atomic_load(&e->accept_word);
@@ -500,10 +560,9 @@ static Status accept_link(Endpoint *endpoint, int64_t timeout_us, Error *err, Li
     }
     if (side != NULL) {
         side->listener = NULL;
-        *out_link = &side->base;
     }
     mutex_unlock(&net->mutex);
-    return side != NULL ? ST_OK : ST_WOULD_BLOCK;
+    return side != NULL ? add_to_watchdog(e, &side->base, err, out_link) : ST_WOULD_BLOCK;
 }
 
 static void wake_acceptor(Endpoint *endpoint)
@@ -573,6 +632,7 @@ static void free_endpoint(Endpoint *endpoint)
         close_locked(side);
     }
     mutex_unlock(&net->mutex);
+    watchdog_release(e->watchdog);
     mem_free(endpoint->budget, e, sizeof *e);
 }
 
@@ -610,6 +670,11 @@ Status simnet_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
     e->is_tenant = options->is_tenant;
     e->node = options->identity != NULL ? options->identity->node : 0;
     e->authority = options->authority;
+    const Status st = e->is_tenant ? ST_OK : watchdog_new(options, &WATCHDOG_OPS, err, &e->watchdog);
+    if (st != ST_OK) {
+        free_endpoint(&e->base);
+        return st;
+    }
     *out_endpoint = &e->base;
     return ST_OK;
 }
@@ -682,11 +747,29 @@ void simnet_reset(SimHost *a, SimHost *b)
     mutex_lock(&a->net->mutex);
     for (Side *side = a->net->sides; side != NULL; side = side->next) {
         if (side->host == a && side->other->host == b) {
-            reset_side_locked(side);
-            reset_side_locked(side->other);
+            reset_locked(side);
         }
     }
     mutex_unlock(&a->net->mutex);
+}
+
+void simnet_silence(SimHost *from, SimHost *to)
+{
+    mutex_lock(&from->net->mutex);
+    for (Side *side = from->net->sides; side != NULL; side = side->next) {
+        side->is_lost |= side->host == from && side->other->host == to;
+    }
+    mutex_unlock(&from->net->mutex);
+}
+
+void simnet_move(SimHost *host, int64_t stale_us)
+{
+    mutex_lock(&host->net->mutex);
+    host->stale_until_us = os_monotonic_us() + stale_us;
+    for (Side *side = host->net->sides; side != NULL; side = side->next) {
+        side->is_lost |= side->host == host || side->other->host == host;
+    }
+    mutex_unlock(&host->net->mutex);
 }
 
 void simnet_power(SimHost *host, bool is_on)
@@ -701,8 +784,7 @@ void simnet_power(SimHost *host, bool is_on)
                 reset_side_locked(side);
             }
         } else if (side->host == host && side->is_mute) {
-            reset_side_locked(side);
-            reset_side_locked(side->other);
+            reset_locked(side);
         }
     }
     mutex_unlock(&host->net->mutex);
@@ -714,6 +796,7 @@ void simnet_heal(SimNet *net)
     for (unsigned i = 0; i < net->host_count; i++) {
         net->hosts[i].blocked = 0;
         net->hosts[i].is_isolated = false;
+        net->hosts[i].stale_until_us = 0;
     }
     net->weather = FAIR_WEATHER;
     notify_all_locked(net);

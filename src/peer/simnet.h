@@ -40,12 +40,16 @@ void simnet_block(SimHost *from, SimHost *to, bool is_blocked);
 void simnet_isolate(SimHost *host, bool is_isolated);
 /* Resets all connections between the two. */
 void simnet_reset(SimHost *a, SimHost *b);
+/* The open connections between the two lose for good what `from` sends, as when a firewall forgets them. New ones work. */
+void simnet_silence(SimHost *from, SimHost *to);
+/* The host gets another address: its open connections fall silent, and for `stale_us` its name leads nowhere. */
+void simnet_move(SimHost *host, int64_t stale_us);
 /*
  * Off: the host is gone without a word, as in a power cut. Whatever its threads still write or close reaches nobody. On again: the
  * others find their old connections reset.
  */
 void simnet_power(SimHost *host, bool is_on);
-/* Ends all blocks and isolation, and restores the initial delays, losses and resets. */
+/* Ends all blocks, isolation and stale names, and restores the initial weather. Silent connections stay silent. */
 void simnet_heal(SimNet *net);
 
 #endif

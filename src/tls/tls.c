@@ -29,6 +29,8 @@ struct Tls {
     bool ended;
     char *early; /* bytes read before TLS began; NULL: none left */
     size_t early_bytes, early_at;
+    void (*unwatch)(void *watcher); /* may be NULL */
+    void *watcher;
 };
 
 /* ---- the socket, as libssl sees it ---- */
@@ -209,6 +211,9 @@ void tls_free(Tls *t)
         ERR_clear_error();
         (void)SSL_shutdown(t->ssl); /* "close notify"; nobody waits for the other side's */
     }
+    if (t->unwatch != NULL) {
+        t->unwatch(t->watcher);
+    }
     SSL_free(t->ssl);
     if (t->early != NULL) {
         mem_free(t->budget, t->early, t->early_bytes);
@@ -347,6 +352,17 @@ static void forget_errors(void)
 void tls_keep_buffers(Tls *t)
 {
     SSL_clear_mode(t->ssl, SSL_MODE_RELEASE_BUFFERS);
+}
+
+void tls_set_watcher(Tls *t, void (*unwatch)(void *watcher), void *watcher)
+{
+    t->unwatch = unwatch;
+    t->watcher = watcher;
+}
+
+bool tls_has_watcher(const Tls *t)
+{
+    return t != NULL && t->unwatch != NULL;
 }
 
 Status tls_read(Tls *t, void *p, size_t bytes, Error *err, size_t *out_bytes)

@@ -45,4 +45,8 @@ const char *tls_node_server_name(const Tls *t);
 /* For the few connections that are always busy: their 33 kB of buffers are not freed after each record. */
 void tls_keep_buffers(Tls *t);
 
+/* For whoever watches the socket while the connection changes hands: tls_free calls `unwatch`. */
+void tls_set_watcher(Tls *t, void (*unwatch)(void *watcher), void *watcher);
+bool tls_has_watcher(const Tls *t); /* It owns the socket's keepalive settings. False for NULL. */
+
 #endif

@@ -48,7 +48,8 @@ void visit_done(Visit *v)
 
 static bool open_session(Visit *v, Engine *engine)
 {
-    static const char *const settings[] = {"statement_timeout", "5s", "cluster_offload_cost", "-1"};
+    /* A timeout tries cancelling, but could hide a wait without a bound. */
+    const char *const settings[] = {"statement_timeout", v->is_patient ? "0" : "5s", "cluster_offload_cost", "-1"};
     const SessionOptions options = {.user = "postgres",
                                     .database = "postgres",
                                     .pid = engine_new_pid(engine),
@@ -160,12 +161,16 @@ static Status run_text(Visit *v, const char *text)
 {
     err_clear(&v->err);
     TRY(ctx_poll(&v->cx));
-    const Status st = run_batch(v, text);
+    v->running = text;
+    v->running_since_us = os_monotonic_us();
+    Status st = run_batch(v, text);
     if (st != ST_OK) {
         check_failure(v, text);
-        return st;
+    } else {
+        st = wal_wait(&v->cx, engine_store(v->engine), session_gate(v->session));
     }
-    return wal_wait(&v->cx, engine_store(v->engine), session_gate(v->session));
+    v->running = NULL;
+    return st;
 }
 
 Status visit_run(Visit *v, const char *fmt, ...)
@@ -316,6 +321,7 @@ void client_main(void *world)
     visit_init(w, &v);
     while (!w->are_clients_done) {
         Machine *m = w->has_shards || draw(w, 2) == 0 ? machine_that_leads(w) : &w->machines[draw(w, MACHINES)];
+        v.is_patient = draw(w, 2) == 0;
         if (has_work(w) && visit_begin(&v, m)) {
             for (uint64_t turns = draw(w, 12); turns-- > 0 && has_work(w) && take_turn(&v);) {
                 os_park(&v.intr, 0, (int64_t)draw(w, 300) * MS);

@@ -83,6 +83,32 @@ static void reset_connections(World *w)
     simnet_reset(a->host, b->host);
 }
 
+/* Healing does not bring these connections back. */
+static void silence_connections(World *w)
+{
+    Machine *a = victim(w), *b = any_member(w);
+    const uint64_t directions = 1 + draw(w, 3);
+    for (unsigned i = 0; i < 2; i++) {
+        const Machine *from = i == 0 ? a : b, *to = i == 0 ? b : a;
+        if ((directions >> i & 1) != 0) {
+            note(w, "the open connections lose what m%u sends to m%u", from->number, to->number);
+            simnet_silence(from->host, to->host);
+        }
+    }
+}
+
+/* While it runs, or as a container does that is started again elsewhere. */
+static void change_address(World *w)
+{
+    Machine *m = victim(w);
+    note(w, "m%u gets another address", m->number);
+    simnet_move(m->host, draw_time_us(w));
+    if (draw(w, 2) == 0) {
+        machine_stop(m, END_POWER_CUT);
+        machine_start(m);
+    }
+}
+
 static void spoil_weather(World *w)
 {
     SimWeather weather = {.delay_us_min = 100};
@@ -316,17 +342,62 @@ static void destroy_vote(World *w)
     }
 }
 
+/* ---- lasting faults of one node of a whole cluster, which the others must get over ---- */
+
+static void lose_one_direction(World *w)
+{
+    settle(w);
+    if (count_members(w) >= 3) {
+        const Machine *m = victim(w);
+        const bool is_deaf = draw(w, 2) == 0;
+        note(w, "m%u %s nobody", m->number, is_deaf ? "hears" : "reaches");
+        for (const Machine *other = w->machines; other < w->machines + MACHINES; other++) {
+            simnet_block(is_deaf ? other->host : m->host, is_deaf ? m->host : other->host, true);
+        }
+        expect_progress(w, m);
+    }
+}
+
+static void stall_disk(World *w)
+{
+    settle(w);
+    if (count_members(w) >= 3) {
+        const Machine *m = victim(w);
+        const bool hangs = draw(w, 2) == 0;
+        const int64_t sync_us = hangs ? 11 * SECONDS : (int64_t)draw(w, 150 * MS);
+        note(w, "a sync of m%u takes %" PRId64 " ms", m->number, sync_us / MS);
+        w->idle_until_us = 0;
+        simdisk_set_latency(m->disk, 0, 100, sync_us);
+        expect_progress(w, hangs ? m : NULL);
+        simdisk_set_latency(m->disk, 0, 20, w->sync_us);
+        w->idle_until_us = os_monotonic_us() + sync_us;
+        os_sleep_us(sync_us); /* for the syncs that have begun */
+    }
+}
+
+#define NAMED(function) (#function), (function)
+
 static const struct {
+    const char *name;
     void (*inflict)(World *w);
     unsigned weight;
 } FAULTS[] = {
-    {isolate, 4},    {block_one_way, 3}, {reset_connections, 1}, {spoil_weather, 2}, {heal_network, 6}, {start_all, 6},
-    {crash_one, 5},  {restart_one, 2},   {black_out, 2},         {pause_one, 3},     {jump_clock, 1},   {slow_disk, 2},
-    {outrun_one, 2}, {add_node, 2},      {switch_over, 3},       {remove_node, 1},   {destroy_vote, 1}, {settle, 2},
-    {fill_disk, 2},  {move_shard, 3},    {send_clients_away, 2},
+    {NAMED(isolate), 4},           {NAMED(block_one_way), 3},
+    {NAMED(reset_connections), 1}, {NAMED(spoil_weather), 2},
+    {NAMED(heal_network), 6},      {NAMED(start_all), 6},
+    {NAMED(crash_one), 5},         {NAMED(restart_one), 2},
+    {NAMED(black_out), 2},         {NAMED(pause_one), 3},
+    {NAMED(jump_clock), 1},        {NAMED(slow_disk), 2},
+    {NAMED(outrun_one), 2},        {NAMED(add_node), 2},
+    {NAMED(switch_over), 3},       {NAMED(remove_node), 1},
+    {NAMED(destroy_vote), 1},      {NAMED(settle), 2},
+    {NAMED(fill_disk), 2},         {NAMED(move_shard), 3},
+    {NAMED(send_clients_away), 2}, {NAMED(silence_connections), 4},
+    {NAMED(change_address), 2},    {NAMED(lose_one_direction), 2},
+    {NAMED(stall_disk), 2},
 };
 
-void inflict_fault(World *w)
+static size_t draw_fault(World *w)
 {
     unsigned total = 0;
     size_t i = 0;
@@ -336,6 +407,22 @@ void inflict_fault(World *w)
     for (uint64_t lot = draw(w, total); lot >= FAULTS[i].weight; i++) {
         lot -= FAULTS[i].weight;
     }
+    return i;
+}
+
+static size_t find_fault(const World *w, const char *name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(FAULTS); i++) {
+        if (strcmp(FAULTS[i].name, name) == 0) {
+            return i;
+        }
+    }
+    violation(w, "there is no fault %s", name);
+}
+
+void inflict_fault(World *w)
+{
+    const size_t i = w->frequent_fault != NULL && draw(w, 3) == 0 ? find_fault(w, w->frequent_fault) : draw_fault(w);
     machines_reap(w);
     FAULTS[i].inflict(w);
     os_sleep_us(draw_time_us(w));

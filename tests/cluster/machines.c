@@ -186,6 +186,14 @@ void machines_reap(World *w)
     }
 }
 
+void machines_revive(World *w)
+{
+    machines_reap(w);
+    for (Machine *m = w->machines; m < w->machines + MACHINES; m++) {
+        machine_start(m);
+    }
+}
+
 Machine *machine_that_leads(World *w)
 {
     const uint64_t first = draw(w, MACHINES);

@@ -18,13 +18,13 @@
 
 enum { RUN_SECONDS_MAX = 500, ENCRYPTED_ONE_IN = 4, EXIT_USAGE = 2 };
 
-static const char USAGE[] =
-    "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--shards] [--plant NAME] [--verbose]\n";
+static const char USAGE[] = "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--shards] [--fault NAME]"
+                            " [--plant NAME] [--verbose]\n";
 
 typedef struct Options {
     uint64_t seed, runs;
     int64_t seconds; /* no run begins after that long; 0 = no limit */
-    const char *plant;
+    const char *plant, *fault;
     bool has_shards, is_verbose;
 } Options;
 
@@ -50,6 +50,7 @@ static void run_in_child(Simulator *s, uint64_t seed)
     world_init(&w, seed, is_encrypted ? s->key_file : NULL);
     w.first_disk = s->first[is_encrypted].first_disk;
     w.has_shards = s->options.has_shards;
+    w.frequent_fault = s->options.fault;
     w.is_verbose = s->options.is_verbose;
     const unsigned switch_one_in = draw(&w, 2) == 0 ? 10 : 100;
     must(&w, sched_run(seed, switch_one_in, run_world, &w, NULL, &s->result->stats), NULL, "starting the scheduler");
@@ -113,8 +114,9 @@ static bool run_all(Simulator *s)
     bool does_replay = true;
     for (; runs < o->runs && (runs == 0 || has_time(s)); runs++) {
         if (!passes(s, o->seed + runs)) {
-            printf("# to see it: cluster_simulator --seed %" PRIu64 "%s --verbose\n", o->seed + runs,
-                   o->has_shards ? " --shards" : "");
+            printf("# to see it: cluster_simulator --seed %" PRIu64 "%s%s%s --verbose\n", o->seed + runs,
+                   o->has_shards ? " --shards" : "", o->fault != NULL ? " --fault " : "",
+                   o->fault != NULL ? o->fault : "");
             failures++;
             continue;
         }
@@ -135,13 +137,10 @@ static bool run_all(Simulator *s)
 static bool parse_options(int argc, char **argv, Options *o)
 {
     static const struct option known[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"runs", required_argument, NULL, 'r'},
-        {"seconds", required_argument, NULL, 't'},
-        {"plant", required_argument, NULL, 'p'},
-        {"verbose", no_argument, NULL, 'v'},
-        {"shards", no_argument, NULL, 'g'},
-        {0},
+        {"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
+        {"seconds", required_argument, NULL, 't'}, {"plant", required_argument, NULL, 'p'},
+        {"fault", required_argument, NULL, 'f'},   {"verbose", no_argument, NULL, 'v'},
+        {"shards", no_argument, NULL, 'g'},        {0},
     };
     *o = (Options){.seed = 1, .runs = 1};
     for (int c; (c = getopt_long(argc, argv, "", known, NULL)) != -1;) {
@@ -150,6 +149,7 @@ static bool parse_options(int argc, char **argv, Options *o)
         case 'r': o->runs = strtoull(optarg, NULL, 10); break;
         case 't': o->seconds = strtoll(optarg, NULL, 10); break;
         case 'p': o->plant = optarg; break;
+        case 'f': o->fault = optarg; break;
         case 'g': o->has_shards = true; break;
         case 'v': o->is_verbose = true; break;
         default: return false;

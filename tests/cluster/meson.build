@@ -2,10 +2,11 @@ cluster_tests = [] # it is the name of the unit tests of src/cluster too, which 
 
 # The deterministic simulator. `make cluster-sim` runs it for longer, and `make cluster-plants` with each planted bug.
 simulator_spies = []
-foreach name : ['entry_log_append', 'entry_log_commit', 'entry_log_open', 'entry_log_set_vote', 'entry_log_sync', 'store_open']
+foreach name : ['entry_log_append', 'entry_log_close', 'entry_log_commit', 'entry_log_open', 'entry_log_set_vote',
+                'entry_log_sync', 'store_open']
   simulator_spies += '-Wl,--wrap=' + name
 endforeach
-simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'machines.c', 'main.c', 'run.c', 'spies.c',
+simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'machines.c', 'main.c', 'progress.c', 'run.c', 'spies.c',
   dependencies: engine_dep,
   link_args: simulator_spies,
 )

@@ -134,11 +134,8 @@ static bool is_whole(World *w, const char *rows)
 
 static bool has_settled(World *w, Visit *v)
 {
-    machines_reap(w);
     ask_for_tokens(w);
-    for (Machine *m = w->machines; m < w->machines + MACHINES; m++) {
-        machine_start(m);
-    }
+    machines_revive(w);
     const char *query = "SELECT address, status FROM rustdb_nodes UNION ALL"
                         " SELECT kind, detail FROM rustdb_cluster_jobs WHERE state = 'running'";
     return visit_once(v, machine_that_leads(w), "%s", query) && is_whole(w, v->rows.p);
@@ -155,6 +152,7 @@ void settle(World *w)
         sched_pause_machine(m->number, 0);
         simdisk_set_latency(m->disk, 0, 20, w->sync_us);
     }
+    expect_progress(w, NULL);
     while (!has_settled(w, &v)) {
         if (os_monotonic_us() > deadline_us) {
             violation(w, "no progress after healing; the last answer was: %s", v.rows.p);

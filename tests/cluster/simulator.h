@@ -38,6 +38,9 @@ typedef struct Visit {
     _Atomic uint32_t intr;
     Ctx cx;
     Error err;
+    bool is_patient;     /* its session has no statement_timeout */
+    const char *running; /* the text of its statements; NULL = none */
+    int64_t running_since_us;
     StrBuf rows; /* of the last statement: values with "|" after each */
 } Visit;
 
@@ -71,8 +74,9 @@ typedef enum Outcome { UNKNOWN, ACKNOWLEDGED, ROLLED_BACK } Outcome;
 struct World {
     uint64_t seed;
     bool is_verbose;
-    bool has_shards;           /* accounts and receipts are distributed, so each node leads a group */
-    const SimDisk *first_disk; /* a single server with the tables */
+    bool has_shards;            /* accounts and receipts are distributed, so each node leads a group */
+    const char *frequent_fault; /* a third of all faults; may be NULL */
+    const SimDisk *first_disk;  /* a single server with the tables */
     const char *settings[2 * SETTINGS_MAX];
     uint32_t setting_count;
     Budget hardware, memory;
@@ -120,6 +124,7 @@ void machine_start(Machine *m); /* nothing if it runs, or is no member */
 typedef enum Ending { END_ORDERLY, END_KILL, END_POWER_CUT } Ending;
 void machine_stop(Machine *m, Ending how); /* nothing if it is down */
 void machine_cut_power(Machine *m);        /* the first half of END_POWER_CUT, which takes no time */
+void machines_revive(World *w);            /* reaps, and starts all members */
 /* Frees the nodes that have ended by themselves, if they had a reason. */
 void machines_reap(World *w);
 Machine *machine_that_leads(World *w); /* one that believes so; NULL = none */
@@ -141,6 +146,14 @@ void client_main(void *world);
 bool write_receipt(Visit *v); /* true if it was acknowledged */
 /* Compares the tables with what the clients were told, and leaves a digest of all rows in v->rows. */
 Status check_contents(Visit *v);
+
+/* ---- progress.c ---- */
+
+/*
+ * A majority can talk from now on. Within ten seconds, all statements that it runs now must end, and new ones must succeed.
+ * `cut_off` is no part of that majority, and may be NULL.
+ */
+void expect_progress(World *w, const Machine *cut_off);
 
 /* ---- faults.c ---- */
 

@@ -21,6 +21,7 @@ void spies_watch(World *w)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): the linker's names */
 #define SPY(name) __typeof__(name) __real_##name, __wrap_##name
 SPY(entry_log_append);
+SPY(entry_log_close);
 SPY(entry_log_commit);
 SPY(entry_log_open);
 SPY(entry_log_set_vote);
@@ -158,9 +159,6 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
     if (st != ST_OK || watched == NULL) {
         return st;
     }
-    for (Machine *former; (former = machine_of(*out_log, NULL)) != NULL;) { /* the address is used again */
-        former->entry_log = NULL;
-    }
     note_group(*out_log, vfs);
     if (m == NULL) {
         return ST_OK;
@@ -178,6 +176,19 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
     m->compared_index = bounds.base.index;
     note_synced(m, bounds.synced.index);
     return ST_OK;
+}
+
+/* The address may be used again by the founding of a group, which appends to a log that it has not opened. */
+void __wrap_entry_log_close(EntryLog *log)
+{
+    Machine *m = machine_of(log, NULL);
+    if (m != NULL) {
+        m->entry_log = NULL;
+    }
+    if (watched != NULL) {
+        (void)u64map_remove(&watched->group_of_log, (uintptr_t)log, NULL);
+    }
+    __real_entry_log_close(log);
 }
 
 Status __wrap_entry_log_append(Ctx *cx, EntryLog *log, const Entry *entries, size_t n, uint64_t commit)

@@ -4,7 +4,8 @@
  * Channels share such streams (mux_channels.c). While the cluster may have nodes of format 3, each has a stream of its own.
  *
  * The dialer's first piece is its NodeKey, and all further ones are the user's. A channel sends no keepalives, since there may be
- * thousands: each end asks the status whether the two nodes still hear each other.
+ * thousands: each end asks the status whether the two nodes still hear each other. That finds a node that hangs. A connection that
+ * loses its packets ends by itself (P6 of peer/peer.h).
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "base/planted.h"
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
 
@@ -15,7 +16,7 @@ enum {
     DOWN_AFTER_TIMEOUTS = 2,
     DOWN_AFTER_US_MIN = 1500 * 1000
 };
-/* The kind of a status message says whether the sender hears the receiver. */
+/* The kind of a status message says whether the sender hears the receiver. Without that, their channels end. */
 enum { MESSAGE_STATUS_UNHEARD = 1, MESSAGE_STATUS_HEARD = 2, MESSAGE_ORDER = 3 };
 #define STATUS_SENDER_TENANT UINT32_MAX
 
@@ -234,15 +235,32 @@ static void send_locked(Groups *g, const Neighbour *to, uint8_t kind, const StrB
     }
 }
 
+/*
+ * Has a leader on this node missed that it was replaced? That lasts only while its Raft waits for a stalled disk. Its
+ * connections are sound, but it answers no request, and its transactions hold locks in other groups.
+ */
+static bool has_stale_leader_locked(Groups *g)
+{
+    const NodeStatus *own = g->neighbours[0].status;
+    for (const ReplicaStatus *r = own->at; r < own->at + own->count; r++) {
+        const ReplicaStatus *newest = NULL;
+        if (r->leads && groups_leader_locked(g, r->group, &newest) != g->neighbours) {
+            return !PLANTED("stale_leader_keeps_channels");
+        }
+    }
+    return false;
+}
+
 static void send_status_locked(Groups *g, int64_t now_us)
 {
+    const bool answers = !has_stale_leader_locked(g);
     StrBuf message;
     strbuf_init(&message, g->budget);
     node_status_write(g->neighbours[0].status, &message);
     for (const Neighbour *n = g->neighbours + 1; n < g->neighbours + NEIGHBOURS_MAX; n++) {
         const bool is_up = neighbour_is_up_locked(g, n, now_us);
         if (n->id != 0 || is_up) {
-            send_locked(g, n, is_up ? MESSAGE_STATUS_HEARD : MESSAGE_STATUS_UNHEARD, &message);
+            send_locked(g, n, is_up && answers ? MESSAGE_STATUS_HEARD : MESSAGE_STATUS_UNHEARD, &message);
         }
     }
     strbuf_done(&message);

@@ -203,6 +203,7 @@ Status node_open_peers(ClusterNode *node, Error *err)
                                 .term_count = term_count,
                                 .vfs = node->vfs,
                                 .host = node->options.host,
+                                .silence_us = node_setting(node, SETTING_cluster_election_timeout),
                                 .on_removed = on_removed,
                                 .arg = node,
                                 .hub = node->entry != NULL ? replica_entry_hub(node->entry) : NULL,

@@ -37,7 +37,7 @@ class FaultyCluster(Cluster):
     def new_node(self, *options, data=None):
         node = super().new_node(*options, data=data)
         node.machine = pathlib.Path(node.folder, "machine")
-        node.machine.write_bytes(bytes(16))
+        node.machine.write_bytes(bytes(24))
         if self.preload:
             node.environment = {"LD_PRELOAD": str(self.preload), "MACHINE_FAULTS": str(node.machine)}
         node.steps = Steps(node, random.choice(SKEWS_MS)) if self.shards else None

@@ -1,5 +1,5 @@
 /*
- * A machine whose clock jumps and whose disk fills up, preloaded into a node by faults.py. The file $MACHINE_FAULTS holds a
+ * A machine whose clock jumps and whose disk fills up or is slow, preloaded into a node. The file $MACHINE_FAULTS holds a
  * Faults, which the test changes while the node runs.
  */
 #include <dlfcn.h>
@@ -18,6 +18,7 @@ enum { DISK_HAS_ROOM, DISK_GIVES_NO_NEW_BLOCKS, DISK_TAKES_NO_WRITES /* as a ful
 typedef struct Faults {
     _Atomic int64_t clock_offset_s;
     _Atomic int64_t disk;
+    _Atomic int64_t sync_delay_us;
 } Faults;
 
 static Faults *faults;
@@ -81,6 +82,19 @@ ssize_t pwrite(int fd, const void *p, size_t len, off_t at)
         return -1;
     }
     return real(fd, p, len, at);
+}
+
+int fdatasync(int fd)
+{
+    enum { SLICE_US = 20 * 1000 };
+    static int (*real)(int);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "fdatasync");
+    }
+    for (int64_t slept_us = 0; faults != NULL && slept_us < faults->sync_delay_us; slept_us += SLICE_US) {
+        usleep(SLICE_US);
+    }
+    return real(fd);
 }
 
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
