@@ -200,7 +200,7 @@ class Pgbench:
 
     def __init__(self, cluster, *options):
         self.cluster, self.options = cluster, options
-        self.acknowledged, self.ended = 0, threading.Event()
+        self.acknowledged, self.last_output, self.ended = 0, "", threading.Event()
         self.thread = threading.Thread(target=self.work, daemon=True)
 
     def run(self, *options):
@@ -210,7 +210,9 @@ class Pgbench:
 
     def work(self):
         while not self.ended.wait(0.05):
-            done = self.run("-n", "-c", "2", "-T", "1", "-R", "40", *self.options)
+            # A count, since a time would include the logins, which can use it up on a busy machine.
+            done = self.run("-n", "-c", "2", "-t", "10", "-R", "40", *self.options)
+            self.last_output = done.stdout + done.stderr
             self.acknowledged += sum(map(int, re.findall(r"actually processed: (\d+)", done.stdout)))
 
     def goes_on(self):
@@ -222,10 +224,12 @@ class Pgbench:
         self.goes_on()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, kind, *_):
         self.ended.set()
         self.thread.join()
         print(f"# pgbench: {self.acknowledged} transactions acknowledged")
+        if kind:
+            print(f"# its last output: {self.last_output!r}")
 
 
 def restart(node, program, load):
