@@ -38,7 +38,8 @@ typedef struct Link {
 
 typedef struct EndpointOptions {
     Budget *budget;
-    HostPort own; /* to listen on, and to connect from */
+    HostPort address; /* at which the others call it; only for one that listens */
+    HostPort own;     /* to listen on, and to connect from */
     PeerPublicKey authority;
     const PeerIdentity *identity; /* NULL for a guest */
     SimHost *host;

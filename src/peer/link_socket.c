@@ -7,26 +7,18 @@
 #include "os/net/dial.h"
 #include "os/net/silence.h"
 #include "os/thread.h"
+#include "peer/server_name.h"
 #include "peer/watchdog.h"
 #include "tls/tls_node.h"
 
 enum { BACKLOG = 512, EVENTS_MAX = 64 };
-
-/*
- * A member names its cluster as the server that it wants (SNI). It breaks the handshake off when it sees a foreign
- * certificate, so that name is all that the other side learns.
- */
-#define CLUSTER_NAME_SUFFIX ".rustdb.invalid"
-typedef struct ClusterName {
-    char text[PEER_CLUSTER_TEXT_BYTES + sizeof CLUSTER_NAME_SUFFIX]; /* "" for a guest */
-} ClusterName;
 
 typedef struct SocketEndpoint {
     Endpoint base;
     HostPort own;
     TlsContext *context;
     Watchdog *watchdog; /* NULL for a tenant */
-    ClusterName cluster;
+    ServerName name;
     bool is_tenant, is_listening;
     NetListener listener;
     NetPoller accepting, polling;
@@ -39,7 +31,7 @@ typedef struct SocketLink {
     Tls *tls;
     NetPoller *poller;    /* that watches it */
     NetPoller own_poller; /* of a shared link */
-    ClusterName cluster;
+    ServerName name;
 } SocketLink;
 
 static int to_ms(int64_t timeout_us)
@@ -92,8 +84,9 @@ static void close_link(Link *link)
     mem_free(l->budget, l, sizeof *l);
 }
 
-/* Takes the socket, also when it fails. */
-static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is_client, Error *err, Link **out_link)
+/* Takes the socket, also when it fails. `callee` is NULL for a link that was accepted. */
+static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, const ServerName *callee, Error *err,
+                       Link **out_link)
 {
     char host[SOCKET_ADDR_TEXT_BYTES];
     SocketLink *l = mem_alloc0(e->base.budget, sizeof *l);
@@ -101,12 +94,12 @@ static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is
         net_close(fd);
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    *l = (SocketLink){.base = {.ops = e->base.ops}, .budget = e->base.budget, .fd = fd, .cluster = e->cluster};
+    *l = (SocketLink){.base = {.ops = e->base.ops}, .budget = e->base.budget, .fd = fd, .name = e->name};
     net_addr_text(remote, host);
     (void)snprintf(l->base.remote, sizeof l->base.remote, "%s", host);
-    const char *server_name = e->cluster.text[0] != '\0' ? e->cluster.text : host;
-    Status st = is_client ? tls_connect(e->context, l->budget, fd, server_name, err, &l->tls)
-                          : tls_accept(e->context, l->budget, fd, STR_LIT(""), err, &l->tls);
+    const char *server_name = callee != NULL && callee->text[0] != '\0' ? callee->text : host;
+    Status st = callee != NULL ? tls_connect(e->context, l->budget, fd, server_name, err, &l->tls)
+                               : tls_accept(e->context, l->budget, fd, STR_LIT(""), err, &l->tls);
     if (st == ST_OK) {
         st = add_to_watchdog(e, l, err);
     }
@@ -116,13 +109,6 @@ static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is
     }
     *out_link = &l->base;
     return ST_OK;
-}
-
-static bool names_other_cluster(const SocketLink *l)
-{
-    const char *name = tls_node_server_name(l->tls);
-    return name != NULL && strlen(name) == strlen(l->cluster.text) && strstr(name, CLUSTER_NAME_SUFFIX) != NULL &&
-           strcmp(name, l->cluster.text) != 0;
 }
 
 static Status shake(Link *link, Error *err)
@@ -139,7 +125,7 @@ static Status shake(Link *link, Error *err)
         return st;
     }
     link->is_distrusted = strstr(cause.message, "alert bad certificate") != NULL;
-    link->is_of_foreign_member = names_other_cluster(l);
+    server_name_judge(&l->name, tls_node_server_name(l->tls), link);
     if (tls_node_is_foreign(l->tls)) {
         return link_foreign(err);
     }
@@ -258,8 +244,8 @@ static Status await_connection(Ctx *cx, int fd, int64_t deadline_us)
     return net_dial_outcome(fd, cx->err);
 }
 
-static Status connect_one(Ctx *cx, SocketEndpoint *e, const NetAddr *to, const NetAddr *from, int64_t deadline_us,
-                          Link **out_link)
+static Status connect_one(Ctx *cx, SocketEndpoint *e, const ServerName *callee, const NetAddr *to, const NetAddr *from,
+                          int64_t deadline_us, Link **out_link)
 {
     int fd = -1;
     TRY(net_dial(to, from, cx->err, &fd));
@@ -268,20 +254,22 @@ static Status connect_one(Ctx *cx, SocketEndpoint *e, const NetAddr *to, const N
         net_close(fd);
         return st;
     }
-    return new_link(e, fd, to, true, cx->err, out_link);
+    return new_link(e, fd, to, callee, cx->err, out_link);
 }
 
 /* Names are resolved anew each time, so a node may come back with another IP address. Each address gets a share of the time. */
 static Status connect_to(Ctx *cx, Endpoint *endpoint, const HostPort *to, int64_t deadline_us, Link **out_link)
 {
     SocketEndpoint *e = (SocketEndpoint *)endpoint;
+    const ServerName callee = server_name_of(e->name, to);
     NetResolved targets, own = {0};
     TRY(net_resolve(to->host, to->port, cx->err, &targets));
     TRY(host_is_wildcard(e->own.host) ? ST_OK : net_resolve(e->own.host, 0, cx->err, &own));
     for (unsigned i = 0;; i++) {
         const int64_t now_us = os_monotonic_us();
         const int64_t until_us = now_us + (deadline_us - now_us) / (targets.count - i);
-        const Status st = connect_one(cx, e, &targets.at[i], source_for(&own, &targets.at[i]), until_us, out_link);
+        const Status st =
+            connect_one(cx, e, &callee, &targets.at[i], source_for(&own, &targets.at[i]), until_us, out_link);
         if (st != ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION || i + 1 == targets.count) {
             return st;
         }
@@ -334,7 +322,7 @@ static Status accept_link(Endpoint *endpoint, int64_t timeout_us, Error *err, Li
     int fd = -1;
     TRY(net_poller_wait(&e->accepting, events, ARRAY_LEN(events), to_ms(timeout_us), err, &count));
     TRY(e->is_tenant ? ST_WOULD_BLOCK : net_accept(&e->listener, err, &fd, &remote));
-    return new_link(e, fd, &remote, false, err, out_link);
+    return new_link(e, fd, &remote, NULL, err, out_link);
 }
 
 static void wake_acceptor(Endpoint *endpoint)
@@ -429,11 +417,7 @@ Status socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
     e->base = (Endpoint){&SOCKET_OPS, options->budget};
     e->own = options->own;
     e->is_tenant = options->is_tenant;
-    if (identity != NULL) {
-        char cluster[PEER_CLUSTER_TEXT_BYTES];
-        peer_cluster_text(identity, cluster);
-        (void)snprintf(e->cluster.text, sizeof e->cluster.text, "%s" CLUSTER_NAME_SUFFIX, cluster);
-    }
+    e->name = server_name_own(options);
     Status st = e->is_tenant ? ST_OK : tls_node_context(&tls, options->budget, err, &e->context);
     if (st == ST_OK && !e->is_tenant) {
         st = watchdog_new(options, &WATCHDOG_OPS, err, &e->watchdog);

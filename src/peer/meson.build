@@ -11,6 +11,7 @@ peer_sources = files(
   'mux_serve.c',
   'peers.c',
   'removed.c',
+  'server_name.c',
   'simnet.c',
   'small_file.c',
   'stream.c',

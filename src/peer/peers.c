@@ -331,6 +331,7 @@ static Status start(Peers *p, const PeersConfig *config, Error *err)
                                .is_tenant = config->tenant != 0};
     TRY(host_port_parse(listens_elsewhere ? config->listen_address : config->address, err, &options.own));
     TRY(peer_public_key(p->identity.authority_key, err, &options.authority));
+    TRY(host_port_parse(config->address, err, &options.address));
     TRY(endpoint_new(&options, err, &p->endpoint));
     TRY(p->endpoint->ops->listen(p->endpoint, err));
     TRY(peers_load_removed(p, err));

@@ -15,7 +15,7 @@ from cluster import Node, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB"
-WAITS = "to resolve to this machine"
+REFUSED, WAITS = "refused a connection from", "to resolve to this machine"
 
 
 @contextlib.contextmanager
@@ -54,7 +54,33 @@ def the_planted_impatience_is_found():
         assert not outlasts(node, WAITS)
 
 
+def survives_calls_for_another_node(plant):
+    """A lone server listens where a cluster's second node did: first as it founds its cluster, then with its data."""
+    names.publish({"db1": "127.0.0.11", "db2": "127.0.0.12", "shop": "127.0.0.12"})
+    with named("shop", plant) as shop, named("db1") as first, named("db2") as second:
+        first.start()
+        second.join_with(wait_until(lambda: first.rows(f"SELECT rustdb_add_node('{second.address}')"), "a token")[0][0])
+        second.start().kill()
+        shop.options = "--cluster", second.address.replace("db2", "shop"), *OPTIONS
+        for _ in range(2):
+            outlasts(shop, REFUSED)
+            wait_until(lambda: not shop.is_running() or shop.rows("SELECT pg_sleep(2)"), "an answer")
+            if not shop.is_running():
+                return False
+            shop.kill()
+        return True
+
+
+def a_call_under_a_stale_name_stops_no_lone_server():
+    assert survives_calls_for_another_node("")
+
+
+def the_planted_answer_to_any_name_is_found():
+    assert not survives_calls_for_another_node("any_name_counts")
+
+
 if not names.enter():
     print("1..0 # SKIP it needs ip and the right to make namespaces")
     sys.exit()
-tap.run(a_node_waits_for_its_name_and_heeds_a_stop_meanwhile, the_planted_impatience_is_found)
+tap.run(a_node_waits_for_its_name_and_heeds_a_stop_meanwhile, the_planted_impatience_is_found,
+        a_call_under_a_stale_name_stops_no_lone_server, the_planted_answer_to_any_name_is_found)

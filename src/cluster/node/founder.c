@@ -8,6 +8,7 @@
  *   rustdb.founder   "alone", or "called" after such a call; the node then refuses to start until the file is removed
  *
  * A caller proves nothing. Once the cluster has data, only one that says it is a member counts, not a failed handshake as such.
+ * A call for another HOST:PORT never counts (peer/server_name.h).
  */
 #include "base/try.h"
 #include "cluster/node/node_int.h"
