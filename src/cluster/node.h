@@ -49,7 +49,7 @@ enum {
     NODE_IS_ENCRYPTED = 1u << 2,
     NODE_IS_DAMAGED = 1u << 3, /* it has met a damaged page, and will return under a new id */
     /*
-     * Its engine runs, and its program has a later format than its group. The programs of two successive formats use different
+     * Its program has a later format than its group. The programs of two successive formats use different
      * bits, or the earlier one would wait in rustdb_cluster_wait() for an upgrade that it holds up itself.
      */
     NODE_IS_UPGRADING = 1u << (4 + CATALOG_FORMAT % 2),

@@ -151,7 +151,10 @@ void node_stop_upgrading(ClusterNode *node)
 bool node_is_upgrading(const ClusterNode *node)
 {
     const NodePhase phase = atomic_load(&node->phase);
-    return phase >= NODE_FOLLOWING && phase <= NODE_LEADING && engine_active_format(node->engine) < CATALOG_FORMAT;
+    if (phase < NODE_FOLLOWING || phase > NODE_LEADING) { /* After a start, the engine waits for the first leader. */
+        return node->format.is_known && node->format.stored < CATALOG_FORMAT;
+    }
+    return engine_active_format(node->engine) < CATALOG_FORMAT;
 }
 
 /* A failure is the engine's, which reports it elsewhere. */
