@@ -6,8 +6,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
+from pgwire import PgError  # noqa: E402
 
 ROWS = "select i, repeat('x', 900) from generate_series(1, 4000) i"
 PAGES = "select pg_relation_size('t') / current_setting('block_size')::int"
