@@ -110,7 +110,7 @@ TRIALS = {
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),
     "ZONES": Trial(
         "CREATE VIEW {0}.nodes AS SELECT * FROM rustdb_nodes", "SELECT count(*) >= 3 FROM {0}.nodes",
-        "SELECT zone FROM rustdb_nodes", "42703"),
+        "SELECT zone FROM rustdb_zones", "42P01"),
     "VACANCIES": None,  # SQL does not show it. Each pass of the manager would read its table.
     "DUE_JOBS": Trial(
         "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('{0}', '1 seconds', 'SELECT 1')",

@@ -134,7 +134,7 @@ def write_and_read(pod):
 
 def await_whole():
     await_ready(*PODS)
-    query = """SELECT rustdb_cluster_wait(); SELECT zone, status, count(*) FROM rustdb_nodes
+    query = """SELECT rustdb_cluster_wait(); SELECT zone, status, count(*) FROM rustdb_nodes NATURAL JOIN rustdb_zones
                LEFT JOIN rustdb_replicas ON node = id AND role <> 'learner' GROUP BY 1, 2 ORDER BY 1"""
     wait_until(lambda: PODS[1].rows(query) == [(pod.zone, "up", "3") for pod in PODS], "all replicas")
     write_and_read(PODS[0])

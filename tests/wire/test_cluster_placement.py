@@ -21,7 +21,8 @@ PROGRAM = os.path.abspath(sys.argv[1])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB"
 TABLE = "CREATE TABLE t (k int PRIMARY KEY) WITH (distributed_by = k, shards = 6)"
 SHARDS = "SELECT shard, group_id FROM rustdb_shards ORDER BY 1"
-VOTERS = "FROM rustdb_replicas LEFT JOIN rustdb_nodes ON id = node WHERE role <> 'learner' GROUP BY group_id"
+VOTERS = """FROM rustdb_replicas LEFT JOIN (rustdb_nodes NATURAL JOIN rustdb_zones) ON id = node
+            WHERE role <> 'learner' GROUP BY group_id"""
 
 
 def ask(cluster, sql):
@@ -69,7 +70,7 @@ def six_nodes_get_zones_and_outlast_the_loss_of_one():
                 raise AssertionError(bad)
             except PgError as error:
                 assert error.sqlstate == "22023"
-        assert ask(c, "SELECT count(zone) FROM rustdb_nodes") == [("0",)]
+        assert ask(c, "SELECT count(zone) FROM rustdb_zones") == [("0",)]
         shards, zones = ask(c, SHARDS), dict(zip(c.nodes, "aabbcc"))
         with writes(c) as go_on:
             for node, zone in zones.items():
@@ -87,7 +88,7 @@ def six_nodes_get_zones_and_outlast_the_loss_of_one():
         assert ask(c, SHARDS) == shards
         learner = c.followers()[-1]  # After its restart it knows the zones of the dead only from the catalog.
         learner.kill()
-        down = "SELECT zone FROM rustdb_nodes WHERE status = 'down'"
+        down = "SELECT zone FROM rustdb_nodes NATURAL JOIN rustdb_zones WHERE status = 'down'"
         learner.start()
         wait_until(lambda: learner.rows(down, cluster_route="local") == [(lost * 63,)] * 2, "the stored zones")
 

@@ -1,5 +1,5 @@
 /*
- * distributed/roster/views.c: the rows of rustdb_nodes and rustdb_cluster_jobs, and the members in
+ * distributed/roster/views.c: the rows of rustdb_nodes, rustdb_zones and rustdb_cluster_jobs, and the members in
  * pg_stat_replication.
  *
  * Everybody sees the nodes' ids, states, zones and roles. Addresses, load and jobs are for members of pg_read_all_stats.
@@ -15,7 +15,7 @@
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
 
-enum { OID_GET_NODES = 15428, OID_GET_CLUSTER_JOBS = 15430 };
+enum { OID_GET_NODES = 15428, OID_GET_CLUSTER_JOBS = 15430, OID_GET_ZONES = 16165 };
 
 static StrView view_of(const char *text)
 {
@@ -55,7 +55,7 @@ static Status begin_listing(FnCtx *fx, SrfState *state, Listing *out)
     return ST_OK;
 }
 
-/* ---- rustdb_nodes ---- */
+/* ---- rustdb_nodes and rustdb_zones ---- */
 
 static const char *status_of(const RosterNode *node, const SurveyMember *member)
 {
@@ -106,17 +106,16 @@ static Status capabilities_of(const Listing *l, const SurveyMember *member, StrV
 
 static Status add_node(const Listing *l, const RosterNode *node)
 {
-    enum { ID, ADDRESS, STATUS_WORD, CAPABILITIES, CPU, MEMORY, CONNECTIONS, DISK_FREE, ZONE, COLUMNS };
+    enum { ID, ADDRESS, STATUS_WORD, CAPABILITIES, CPU, MEMORY, CONNECTIONS, DISK_FREE, COLUMNS };
     const SurveyMember *m = survey_member(&l->survey, node->id);
-    const StrView address = view_of(node->address), status = view_of(status_of(node, m)), zone = view_of(node->zone);
+    const StrView address = view_of(node->address), status = view_of(status_of(node, m));
     const double cpu = m != NULL ? m->cpu_permille / 1000.0 : 0;
     StrView capabilities = {0};
     TRY(capabilities_of(l, m, &capabilities));
     const void *cells[COLUMNS] = {[ID] = &node->id,
                                   [ADDRESS] = l->with_details ? &address : NULL,
                                   [STATUS_WORD] = &status,
-                                  [CAPABILITIES] = &capabilities,
-                                  [ZONE] = zone.len > 0 ? &zone : NULL};
+                                  [CAPABILITIES] = &capabilities};
     if (l->with_details && m != NULL && m->is_up && m->has_report) {
         cells[CPU] = &cpu;
         cells[MEMORY] = &m->memory_bytes;
@@ -133,6 +132,19 @@ static Status get_nodes(FnCtx *fx, SrfState *state, const void *const *values)
     TRY(begin_listing(fx, state, &l));
     for (uint32_t i = 0; l.roster != NULL && i < l.roster->node_count; i++) {
         TRY(add_node(&l, &l.roster->nodes[i]));
+    }
+    return ST_OK;
+}
+
+static Status get_zones(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Listing l;
+    (void)values;
+    TRY(begin_listing(fx, state, &l));
+    for (uint32_t i = 0; l.roster != NULL && i < l.roster->node_count; i++) {
+        const StrView zone = view_of(l.roster->nodes[i].zone);
+        const void *cells[] = {&l.roster->nodes[i].id, zone.len > 0 ? &zone : NULL};
+        TRY(srf_add(fx, state, cells));
     }
     return ST_OK;
 }
@@ -171,6 +183,7 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
 void cluster_views_register(Registry *registry)
 {
     static const SrfDef srfs[] = {{.fn = OID_GET_NODES, .rows = get_nodes, .flags = FN_READS_SESSION},
+                                  {.fn = OID_GET_ZONES, .rows = get_zones, .flags = FN_READS_SESSION},
                                   {.fn = OID_GET_CLUSTER_JOBS, .rows = get_jobs, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     cluster_replicas_register(registry);

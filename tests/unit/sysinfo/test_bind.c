@@ -49,6 +49,7 @@ static const SrfDef registered_above[] = {
     {.fn = 16070}, /* rustdb_get_paused_work */
     {.fn = 16080}, /* rustdb_get_index_advice */
     {.fn = 16164}, /* rustdb_get_locality */
+    {.fn = 16165}, /* rustdb_get_zones */
     {.fn = 16260}, /* rustdb_get_subscriptions */
 };
 
