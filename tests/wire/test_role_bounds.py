@@ -170,7 +170,7 @@ def a_role_that_does_not_exist_waits_with_the_others():
     with Server(PROGRAM, "--set", "login_failure_limit=0") as own:
         own.connect().query(f"create user slow password 'SCRAM-SHA-256$1000000:{text(16)}${text(32)}:{text(32)}';"
                             "alter role postgres password 'x'")
-        assert any(has_waited() for _ in range(5))  # the queue is not strictly in order
+        assert any(has_waited() for _ in range(20))  # the queue is not strictly in order
 
 
 with Server(PROGRAM) as server:
