@@ -14,8 +14,15 @@ static void plan_with(const NodeStatus *status, LayoutPlan *plan)
     Layout layout = {
         .voters_wanted = 3, .keeps_sessions = status->count % 2 == 0, .groups = rows, .group_count = ARRAY_LEN(rows)};
     for (uint32_t id = 1; id <= 3; id++) {
-        layout.nodes[layout.node_count++] =
-            (LayoutNode){id, id, status->address, (NodeStance)(id - 1), true, true, false, status, id < 3 ? "a" : ""};
+        layout.nodes[layout.node_count++] = (LayoutNode){.id = id,
+                                                         .key = id,
+                                                         .address = status->address,
+                                                         .stance = (NodeStance)(id - 1),
+                                                         .serves = true,
+                                                         .is_up = true,
+                                                         .is_given_up = false,
+                                                         .status = status,
+                                                         .zone = id < 3 ? "a" : ""};
     }
     layout_plan(&layout, plan);
     for (uint32_t i = 0; i < plan->order_count; i++) {
