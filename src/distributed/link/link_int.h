@@ -123,7 +123,7 @@ typedef struct Coordinator {
     const Portal *last_of_batch; /* session_foresee_batch; only compared */
     Confirmed confirmed;         /* confirm.h */
     struct {
-        GroupId group; /* 0: the transaction is none */
+        GroupId group; /* 0: this is no partial read */
         uint64_t fingerprint;
     } partial; /* distributed/partial_read.h */
     bool has_exported;
