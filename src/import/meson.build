@@ -30,6 +30,7 @@ import_sources = files(
   'survey.c',
   'table.c',
   'text.c',
+  'totals.c',
   'units.c',
   'value.c',
 )

@@ -2,6 +2,7 @@
  * import/survey.c: the first reading of the file. Its start tells the format; all of it tells what each column holds.
  */
 #include "import/import_int.h"
+#include "import/totals_int.h"
 
 enum { SAMPLE_BYTES = 256 * 1024, SAMPLE_RECORDS_MIN = 3, TEXT_VALUES_ENOUGH = 100 };
 
@@ -156,53 +157,23 @@ static void look_at_row(Import *im, const Record *record)
     }
 }
 
-/* A last row that begins with the word "Total" would be summed with the others. */
-static bool is_total(const Record *record)
-{
-    for (uint32_t i = 0; i < record->n; i++) {
-        Str text = str_trim(record->fields[i].text);
-        if (text.len > 0) {
-            text.len -= text.p[text.len - 1] == ':';
-            return text.len >= 3 && text.len <= 11 && strchr("tTsSgG", text.p[0]) != NULL &&
-                   (is_one_of(text, "total totals sum summe gesamt gesamtsumme totaal totale totalt suma summa ") ||
-                    str_eq_ascii_nocase(text, STR_LIT("grand total")));
-        }
-    }
-    return false;
-}
-
-static Status fail_total(Import *im, uint64_t line, const Shown *raw)
-{
-    (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT,
-                  "line %" PRIu64 ", the last, looks like a total rather than data", line);
-    err_detail(im->cx->err, "The line is %s.", raw->text);
-    err_hint(im->cx->err, "--footer 1 leaves it out, and --footer 0 loads it.");
-    return ST_BAD_COPY_FILE_FORMAT;
-}
-
 static Status look_at_rows(Import *im)
 {
-    const bool seek_total = !im->is_json && !im->options->has_footer && im->shape.width > 1;
     const Record *record;
-    uint64_t totals = 0, total_row = 0, total_line = 0;
-    Shown total;
+    Totals totals = {0};
     Status st;
     while ((st = rows_next(im, &record)) == ST_OK) {
         while (im->columns.n < record->n) {
             TRY(survey_add_column(im, im->keys.names.v[im->columns.n]));
         }
         look_at_row(im, record);
-        if (seek_total && is_total(record) && totals++ == 0) {
-            total_row = im->rows.count;
-            total_line = record->line;
-            total = import_show(record->raw);
-        }
+        totals_note(im, &totals, record);
     }
     if (st != ST_END) {
         return st;
     }
     TRY(quoting_check(im));
-    return total_row > 1 && total_row == im->rows.count ? fail_total(im, total_line, &total) : ST_OK;
+    return totals_check(im, &totals);
 }
 
 Status survey_values(Import *im)
