@@ -99,7 +99,7 @@ class Clients(contextlib.ExitStack):
             process.send_signal(number)
 
     def warm_up(self) -> None:
-        """Statements are prepared, and a session ships a procedure only after four calls."""
+        """Statements are prepared, and a session ships a procedure only after up to four calls."""
         enough = self.transactions() + WARM_TRANSACTIONS * CLIENTS * self.warehouses
         while self.transactions() < enough:
             self.signal(signal.SIGCONT)

@@ -68,6 +68,27 @@ def a_call_takes_one_request():
         same_shop(t)
 
 
+def a_key_outlasts_analyze_and_other_ddl():
+    with shop("lasting") as t:
+        call = define(t, "null")
+        for statement in "analyze line", "create table other ()":
+            t.run(statement)
+            assert requests_of(db, lambda: t.run(call)) == 1
+        t.run("drop table line, note, audit, rates; drop sequence numbers")
+        t.run(SCHEMA)
+        assert [requests_of(db, lambda: t.run(call)) > 1 for _ in range(3)][::2] == [True, False]
+        same_shop(t)
+
+
+def one_long_call_shows_the_key_unless_two_arguments_agree():
+    with shop("long") as t:
+        for name, u in ("agrees", t.key), ("differs", "null"):
+            t.run(f"create procedure {name}(u int, t int) language plpgsql as $$ begin {'; '.join([WORK] * 4)}; end $$")
+            call = f"call {name}({u}, {t.key})"
+            assert (requests_of(db, lambda call=call: t.run(call)) < 20) == (name == "differs")
+        same_shop(t)
+
+
 def functions_are_shipped_too():
     with shop("functions") as t:
         t.run(f"""create type total as (k int, n int, amount numeric(9, 2));
@@ -168,4 +189,5 @@ with tempfile.TemporaryDirectory() as FAULTS, mock.patch.dict(os.environ, RDB_CO
         Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     tap.run(a_call_takes_one_request, functions_are_shipped_too, a_call_reaches_other_groups_and_fails_whole,
             what_needs_the_session_runs_there_once, the_session_learns_of_numbers_and_notifications,
-            a_call_has_the_rights_of_its_caller, a_lost_call_is_not_repeated)
+            a_call_has_the_rights_of_its_caller, a_lost_call_is_not_repeated, a_key_outlasts_analyze_and_other_ddl,
+            one_long_call_shows_the_key_unless_two_arguments_agree)

@@ -3,7 +3,12 @@
  *
  * Key idea: the session observes a few calls of a routine. An argument that hashes to the shard of most of their
  * statements is its key. A wrong choice costs only time, and is given up.
+ *
+ * Any DDL or ANALYZE empties the cache of routines, with their profiles. So the coordinator remembers the keys.
  */
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include "catalog/upgrade/features.h"
 #include "distributed/call/call_int.h"
 #include "distributed/link/participant_int.h"
@@ -12,6 +17,7 @@
 enum {
     KEY_ARGS_MAX = 16,
     OBSERVED_CALLS = 4,
+    CLEAR_LEAD = 16,    /* an argument that has placed so many statements more than any other ends the observation */
     PAUSED_CALLS = 256, /* after which a routine without a key is observed again */
     MISS_COST = 4,      /* in calls that have paid */
     DEBT_MAX = 3 * MISS_COST,
@@ -101,13 +107,43 @@ static void start_over(const Routine *r, uint32_t n_paused, CallProfile *profile
     }
 }
 
-static void choose_key(const Routine *r, CallProfile *profile)
+/* In Coordinator.call_keys, whose values are a table and the place of an argument. */
+static uint64_t name_of(const Routine *r)
 {
-    profile->key = profile->args;
-    for (uint32_t i = 1; i < KEY_ARGS_MAX; i++) {
-        profile->key = profile->args[i].n_statements > profile->key->n_statements ? &profile->args[i] : profile->key;
+    return XXH3_64bits(r->source.p, r->source.len) << 32 | r->oid;
+}
+
+static void recall_key(const Coordinator *co, const Routine *r, CallProfile *profile)
+{
+    uint64_t known = 0;
+    if (co != NULL && u64map_get(&co->call_keys, name_of(r), &known) && known % KEY_ARGS_MAX < r->n_inputs) {
+        profile->args[known % KEY_ARGS_MAX].table = (Oid)(known / KEY_ARGS_MAX);
+        profile->key = &profile->args[known % KEY_ARGS_MAX];
     }
-    if (2 * profile->key->n_statements <= profile->n_statements) {
+}
+
+static void forget_key(Session *s, CachedRoutine *r, uint32_t n_paused)
+{
+    (void)u64map_remove(&s->own->coordinator->call_keys, name_of(&r->routine), NULL);
+    start_over(&r->routine, n_paused, r->profile);
+}
+
+static void choose_key(Coordinator *co, const Routine *r, CallProfile *profile)
+{
+    uint32_t best = 0;
+    uint64_t runner_up = 0;
+    for (uint32_t i = 1; i < KEY_ARGS_MAX; i++) {
+        const uint32_t lesser = profile->args[i].n_statements > profile->args[best].n_statements ? best : i;
+        runner_up = profile->args[lesser].n_statements > runner_up ? profile->args[lesser].n_statements : runner_up;
+        best = lesser == i ? best : i;
+    }
+    const struct Candidate *key = &profile->args[best];
+    const bool is_last = ++profile->n_observed == OBSERVED_CALLS;
+    if (2 * key->n_statements > profile->n_statements && (is_last || key->n_statements >= runner_up + CLEAR_LEAD)) {
+        profile->key = key;
+        /* Without memory the key is found again. */
+        (void)!u64map_put(&co->call_keys, name_of(r), (uint64_t)key->table * KEY_ARGS_MAX + best);
+    } else if (is_last) {
         start_over(r, PAUSED_CALLS, profile);
     }
 }
@@ -120,9 +156,7 @@ static Status observe(Session *s, const Invocation *call)
     co->observed = &observed;
     const Status st = GUARDED(&s->cx, routine_invoke_here(s, call));
     co->observed = NULL;
-    if (++observed.profile->n_observed == OBSERVED_CALLS) {
-        choose_key(&call->routine->routine, observed.profile);
-    }
+    choose_key(co, &call->routine->routine, observed.profile);
     return st;
 }
 
@@ -149,8 +183,11 @@ static Status find_link(Session *s, const Invocation *call, Link **out_link)
     Link *link = NULL;
     Status st = catalog_relation(&s->cx, &s->view, call->routine->profile->key->table, &rel);
     st = st == ST_OK ? lock_owner_of(s, rel, call, &group) : st;
+    if (st == ST_UNDEFINED_TABLE || (st == ST_OK && !cat_is_distributed(rel))) {
+        forget_key(s, call->routine, 0);
+    }
     catalog_release(rel);
-    TRY(st == ST_UNDEFINED_TABLE ? ST_OK : st); /* dropped this moment; no error is recorded */
+    TRY(st == ST_UNDEFINED_TABLE ? ST_OK : st); /* no error is recorded */
     TRY(group != session_group(s) ? link_get(s, group, &link) : ST_OK);
     if (link != NULL && (txn_isolation(s->txn) == TXN_READ_COMMITTED || link->snapshot != SNAPSHOT_NONE)) {
         *out_link = link;
@@ -170,7 +207,7 @@ static Status ship(Session *s, const Invocation *call)
     TRY(call_ship(link, call, &shipping));
     profile->debt = shipping != SHIPPING_PAID ? profile->debt + MISS_COST : profile->debt - (profile->debt > 0);
     if (profile->debt >= DEBT_MAX) {
-        start_over(&call->routine->routine, PAUSED_CALLS, profile);
+        forget_key(s, call->routine, PAUSED_CALLS);
     }
     return shipping == SHIPPING_GIVEN_BACK ? routine_invoke_here(s, call) : ST_OK;
 }
@@ -218,6 +255,7 @@ Status call_invoke(Session *s, const Invocation *call)
             return ctx_nomem(&s->cx, sizeof *r->profile);
         }
         start_over(&r->routine, 0, r->profile);
+        recall_key(s->own->coordinator, &r->routine, r->profile);
     }
     if (r->profile->n_paused > 0) {
         r->profile->n_paused--;

@@ -34,6 +34,7 @@ Status coordinator_get(Session *s, Coordinator **out_coordinator)
             return ctx_nomem(&s->cx, sizeof *co);
         }
         u64map_init(&co->by_group, &s->budget);
+        u64map_init(&co->call_keys, &s->budget);
         strbuf_init(&co->temporaries.hashes, &s->budget);
         co->links.budget = co->holds.budget = &s->budget;
         s->own->coordinator = co;

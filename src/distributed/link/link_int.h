@@ -110,6 +110,7 @@ typedef struct Coordinator {
     const void *replans; /* this owner of a view plans again after ST_RETRY, as a portal does */
     uint64_t n_callbacks;
     const struct ObservedCall *observed; /* call/call.h; NULL = none */
+    U64Map call_keys;                    /* call/choose.c */
     struct HomeClient *home;             /* home/home.h; NULL in home, and until it is needed */
     uint32_t last_id;                    /* of views and runs */
 

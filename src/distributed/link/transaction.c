@@ -394,6 +394,7 @@ void remote_done(Session *s)
     fragment_plans_done(s, &co->called_plans);
     strbuf_done(&co->temporaries.hashes);
     u64map_done(&co->by_group);
+    u64map_done(&co->call_keys);
     VEC_DONE(&co->links);
     VEC_DONE(&co->holds);
     mem_free(&s->budget, co, sizeof *co);
