@@ -137,10 +137,13 @@ static uint32_t zone_mates(Planner *p, const Group *g, const Host *h)
     return count;
 }
 
-/* A replica goes to the host for which this is lowest, and leaves that for which it is highest (G8). */
+/*
+ * A replica goes to the host for which this is lowest, and leaves that for which it is highest (G8). Every node has a
+ * replica of home, but a learner gets its entries in batches and so has less work.
+ */
 static uint32_t burden(uint32_t mates, const Host *h)
 {
-    return mates * GROUPS_MAX + h->replicas;
+    return 2 * (mates * GROUPS_MAX + h->replicas) + h->node->votes_in_home;
 }
 
 /* ---- orders ---- */
@@ -667,7 +670,9 @@ static void even_out(Planner *p)
     EACH_HOST (h, p) {
         is_all_up &= !stays(h) || takes_work(h);
     }
-    if (!even_out_zones(p) && !even_out_leads(p) && is_all_up) {
+    /* The replicas of the next group go to the emptiest nodes, and need no copy of data. */
+    const bool awaits_group = p->plan->nodes.idle_node != 0 && p->group_count + 1 < p->plan->nodes.n;
+    if (!even_out_zones(p) && !even_out_leads(p) && is_all_up && !awaits_group) {
         even_out_replicas(p);
     }
 }

@@ -23,6 +23,7 @@ typedef struct LayoutNode {
     const NodeStatus *status; /* the last; NULL = none */
     const char *zone;         /* "" = none, which it shares with no other node */
     bool is_down_in_home;     /* known also before the first further group, when no node sends a status */
+    bool votes_in_home;
 } LayoutNode;
 
 typedef struct Layout {

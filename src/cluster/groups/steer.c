@@ -74,6 +74,7 @@ static LayoutNode describe_locked(Groups *g, const RosterNode *node, const Clust
                       .address = node->address,
                       .zone = node->zone,
                       .is_down_in_home = member == NULL || !member->is_up,
+                      .votes_in_home = member != NULL && member->is_voter,
                       .stance = node->state == ROSTER_LEAVING    ? STANCE_LEAVES
                                 : node->state == ROSTER_DRAINING ? STANCE_DRAINS
                                                                  : STANCE_STAYS,

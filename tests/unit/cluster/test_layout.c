@@ -74,9 +74,14 @@ static void add_node(Model *m)
             const uint32_t id = ++m->last_node;
             status->count = 0;
             (void)snprintf(status->address, sizeof status->address, "n%u:1", id);
-            m->layout.nodes[m->layout.node_count++] = (LayoutNode){
-                id,   node_key(status->address), status->address, STANCE_STAYS, true, true, false, status, draw_zone(m),
-                false};
+            m->layout.nodes[m->layout.node_count++] = (LayoutNode){.id = id,
+                                                                   .key = node_key(status->address),
+                                                                   .address = status->address,
+                                                                   .serves = true,
+                                                                   .is_up = true,
+                                                                   .status = status,
+                                                                   .zone = draw_zone(m),
+                                                                   .votes_in_home = id <= 3};
             return;
         }
     }
@@ -510,6 +515,17 @@ static void test_a_new_leader_of_home_moves_no_data(void **state)
     free(m);
 }
 
+static void test_each_of_five_nodes_votes_in_three_groups(void **state)
+{
+    Model *m = model_new(1, 5, 3);
+    (void)state;
+    for (const LayoutNode *node = m->layout.nodes; node < m->layout.nodes + m->layout.node_count; node++) {
+        assert_int_equal(node->status->count + node->votes_in_home, 3);
+    }
+    assert_int_equal(m->joins, 2 * m->layout.group_count); /* no replica has moved */
+    free(m);
+}
+
 static void test_a_group_gets_no_data_before_the_key_of_home(void **state)
 {
     Model *m = model_new(1, 3, 3);
@@ -612,6 +628,7 @@ int main(void)
         cmocka_unit_test(test_the_planted_disregard_of_zones_is_found),
         cmocka_unit_test(test_the_successor_of_a_dead_node_changes_no_group),
         cmocka_unit_test(test_a_new_leader_of_home_moves_no_data),
+        cmocka_unit_test(test_each_of_five_nodes_votes_in_three_groups),
         cmocka_unit_test(test_a_group_gets_no_data_before_the_key_of_home),
         cmocka_unit_test(test_a_voter_of_a_group_without_a_leader_is_not_locked_out),
         cmocka_unit_test(test_a_group_without_clients_moves_first),
