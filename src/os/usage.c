@@ -32,7 +32,7 @@ static void read_memory(OsUsage *out)
     (void)fclose(f);
 }
 
-static int64_t count_descriptors(void)
+int64_t os_open_descriptors(void)
 {
     DIR *dir = opendir("/proc/self/fd");
     if (dir == NULL) {
@@ -48,7 +48,7 @@ static int64_t count_descriptors(void)
 
 OsUsage os_usage(void)
 {
-    OsUsage usage = {.resident_bytes = -1, .virtual_bytes = -1, .open_descriptors = count_descriptors()};
+    OsUsage usage = {.resident_bytes = -1, .virtual_bytes = -1};
     struct rusage self;
     if (getrusage(RUSAGE_SELF, &self) == 0) {
         usage.cpu_us = microseconds(self.ru_utime) + microseconds(self.ru_stime);

@@ -10,9 +10,10 @@
 typedef struct OsUsage {
     int64_t cpu_us; /* in user mode and in the kernel */
     int64_t resident_bytes, virtual_bytes;
-    int64_t open_descriptors;
 } OsUsage;
 OsUsage os_usage(void);
+/* Takes time for each of them; -1 without /proc. */
+int64_t os_open_descriptors(void);
 
 /* Of the file system that holds `path`; -1 if it cannot be asked. */
 typedef struct OsDiskSpace {

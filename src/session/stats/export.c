@@ -195,14 +195,15 @@ static void write_disk(Engine *e, StrBuf *out)
 static void write_process(const Engine *e, StrBuf *out)
 {
     const OsUsage usage = os_usage();
+    const int64_t descriptors = os_open_descriptors();
     metrics_write_gauge(out, "process_start_time_seconds", "When the server started, in seconds since 1970.",
                         seconds(e->start_us + EPOCH_2000_US));
     metrics_write_counter(out, "process_cpu_seconds_total", "Processor time, in user mode and in the kernel.",
                           seconds(usage.cpu_us));
     metrics_write_gauge(out, "process_max_fds", "Limit of open file descriptors.",
                         os_descriptor_limit(DESCRIPTOR_ENGINE));
-    if (usage.open_descriptors >= 0) {
-        metrics_write_gauge(out, "process_open_fds", "Open file descriptors.", (double)usage.open_descriptors);
+    if (descriptors >= 0) {
+        metrics_write_gauge(out, "process_open_fds", "Open file descriptors.", (double)descriptors);
     }
     if (usage.resident_bytes >= 0) {
         metrics_write_gauge(out, "process_resident_memory_bytes", "Resident memory.", (double)usage.resident_bytes);
