@@ -41,7 +41,8 @@ typedef struct Cron {
     VEC(CronRun *) runs;
     size_t next_to_start; /* so that all get their turn under cron.max_running_jobs */
     CronClock clock;
-    int64_t saved_minute; /* the `utc_minute` that this leader has stored last */
+    int64_t saved_minute;  /* the `utc_minute` that this leader has stored last */
+    int64_t failed_minute; /* the last that it has warned of */
 } Cron;
 
 static int by_key(const void *a, const void *b)
@@ -435,8 +436,9 @@ static bool save_minute(Cron *c)
     err_clear(&err);
     if (save_due_jobs(c, &added, &removed, &err) == ST_OK) {
         c->saved_minute = c->clock.utc_minute;
-    } else {
-        log_error(e->log, LOG_DEBUG, &err, "storing the jobs that are due");
+    } else if (c->failed_minute != c->clock.utc_minute && engine_state(e, NULL) == ST_OK) {
+        c->failed_minute = c->clock.utc_minute;
+        log_error(e->log, LOG_WARNING, &err, "no cron job starts until the due jobs can be stored");
     }
     VEC_DONE(&added.keys);
     VEC_DONE(&removed.keys);
