@@ -24,6 +24,7 @@ fuzzers = files(
   'plpgsql_fuzz_body.c',
   'raft_fuzz_wire.c',
   'replication_fuzz_command.c',
+  'session_fuzz_carried.c',
   'session_fuzz_participant.c',
   'session_fuzz_published.c',
   'session_fuzz_statements.c',
