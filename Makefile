@@ -82,7 +82,7 @@ deb: plugin ## build a Debian package: build/rustdb_VERSION_ARCH.deb
 
 DIST := $(BUILD)/dist
 
-dist: plugin ## build an archive that runs on any Linux with glibc 2.36: build/dist/rustdb-VERSION-linux-ARCH.tar.gz
+dist: plugin ## build an archive that runs on any Linux with glibc 2.34: build/dist/rustdb-VERSION-linux-ARCH.tar.gz
 	@tools/install-deps.sh dist
 	$(NINJA) -C $(BUILD) library
 	@tools/package/dist.py archive $(BUILD) $(DIST)

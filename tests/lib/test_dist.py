@@ -4,6 +4,7 @@
     tests/lib/test_dist.py BUILD [all]
 
 `all` also installs from a git URL, and runs Python's examples with conda-forge's pandas, polars and SQLAlchemy 2.
+It runs the archive with conda-forge's glibc 2.34 too.
 """
 import importlib.util
 import json
@@ -16,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / part) for part in ("tests", "tests/unit/build", "tests/clients", "tools/manual")]
@@ -67,6 +69,35 @@ def its_program_and_library_work_where_they_are_unpacked():
     assert "Ada" in run(work / "people", work / "d")
     with cluster.Cluster(work / "rustdb", size=1) as one:
         assert one.leader().rows("SELECT count(*) FROM rustdb_nodes") == [("1",)]
+
+
+def it_runs_with_glibc_2_34():
+    """The programs get that release's loader, which binds all symbols at the start."""
+    programs = conda.environment(BUILD / "conda-glibc", f"sysroot_linux-{os.uname().machine.removeprefix('x86_')}=2.34")
+    if programs is None or os.confstr("CS_GNU_LIBC_VERSION") != "glibc 2.36":
+        raise tap.Skip("needs micromamba and Debian 12")
+    (loader,) = programs.parent.glob("*-conda-linux-gnu/sysroot/lib64/ld-linux*")
+    work = new_folder()
+    old = shutil.copytree(FOLDER, work / "old")
+    private, program = old / "lib/rustdb", old / "bin/rustdb"
+    for name in "libc.so.6", "libm.so.6", "libresolv.so.2":
+        (private / name).symlink_to(loader.with_name(name))
+    # jemalloc cannot be loaded late, and the program has it.
+    binaries = [path for path in (old / "lib").rglob("*.so*") if not path.is_symlink() and "jemalloc" not in path.name]
+    run("gcc", ROOT / "tests/lib/glibc/probe.c", private / "libgcc_s-rustdb.so.1",
+        private / "libcompat-rustdb.so", "-Wl,--no-as-needed", "-lm", f"-Wl,-rpath,{private}", "-o", work / "probe")
+    for binary in program, work / "probe":
+        run("patchelf", "--set-interpreter", loader, binary)
+    with unittest.mock.patch.dict(os.environ, LD_BIND_NOW="1"):
+        assert run(work / "probe", *binaries) == "2.34"
+        with cluster.Cluster(program, size=1) as one:
+            one.leader().rows("CREATE TABLE p AS SELECT point(i, i) FROM generate_series(1, 2000) i")
+            one.leader().rows("CREATE INDEX ON p USING gist (point)")  # Its search calls hypot.
+            one.leader().rows("CREATE EXTENSION pgcrypto")
+            assert one.leader().rows("SELECT length(crypt('a', gen_salt('bf')))") == [("60",)]
+            nearest = "SELECT point::text FROM p ORDER BY point <-> '(7,7.2)' LIMIT 2"
+            assert "Index" in str(one.leader().rows(f"EXPLAIN {nearest}"))
+            assert one.leader().rows(nearest) == [("(7,7)",), ("(8,8)",)]
 
 
 def a_killed_program_leaves_no_server(work, *command):
@@ -146,4 +177,5 @@ with tempfile.TemporaryDirectory(prefix="rustdb-test-") as top:
     os.environ["RUSTDB_DIST"] = str(FOLDER)
     tap.run(the_archive_needs_only_glibc, its_program_and_library_work_where_they_are_unpacked,
             the_wheel_runs_the_examples, the_package_for_npm_runs_the_examples,
-            *([pip_installs_from_git_beside_other_builds_of_its_libraries, npm_installs_from_git] if IS_ALL else []))
+            *([pip_installs_from_git_beside_other_builds_of_its_libraries, npm_installs_from_git] if IS_ALL else []),
+            *([it_runs_with_glibc_2_34] if IS_ALL else []))

@@ -1,4 +1,4 @@
-"""Makes a folder of a finished build that runs wherever glibc is new enough.
+"""Makes a folder of a finished build that runs with glibc 2.34, if it was built on Debian 12.
 
     bin/rustdb   include/rustdb.h   lib/librustdb.so.0   share/doc/rustdb/
     lib/rustdb/  the plug-in, all shared libraries but glibc's, OpenSSL's legacy provider, and the time zones
@@ -11,6 +11,8 @@ import re
 import shutil
 import subprocess
 import sys
+
+import glibc
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GLIBC = re.compile(r"(ld-linux.*|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl))\.so\.\d+")
@@ -55,17 +57,23 @@ def copy_binary(source: pathlib.Path, target: pathlib.Path) -> None:
 def relink(binary: pathlib.Path, to_libraries: str) -> None:
     """Makes it need the private libraries, at the relative path `to_libraries`."""
     needed = [name for name in output("patchelf", "--print-needed", binary).split() if not GLIBC.fullmatch(name)]
+    needs_compat = glibc.lower(binary)
+    if needs_compat:
+        output("patchelf", "--add-needed", glibc.COMPAT, binary)
     if needed:
         renames = [word for name in needed for word in ("--replace-needed", name, private_name(name))]
         output("patchelf", *renames, binary)
+    if needed or needs_compat:
         output("patchelf", "--set-rpath", f"$ORIGIN{to_libraries}", binary)
+
+
+def binaries_in(folder: pathlib.Path) -> list[pathlib.Path]:
+    return [folder / "bin/rustdb", *(folder / "lib").rglob("*.so*")]
 
 
 def oldest_glibc(folder: pathlib.Path) -> tuple[int, int]:
     """The oldest release of glibc that has every symbol that the folder's binaries use."""
-    binaries = [folder / "bin/rustdb", *(folder / "lib").rglob("*.so*")]
-    versions = re.findall(r"Name: GLIBC_(\d+)\.(\d+)", output("readelf", "--version-info", *binaries))
-    return max((int(major), int(minor)) for major, minor in versions)
+    return max(map(glibc.needed_by, binaries_in(folder)))
 
 
 def package_of(file: pathlib.Path) -> str:
@@ -93,7 +101,8 @@ def write_licences(build: pathlib.Path, foreign_files: list[pathlib.Path], doc: 
     sources += (build / "rustdb-raft.sources").read_text(encoding="utf-8")
     (licences / "SOURCES.txt").write_text(
         "The files of lib/rustdb come from these source packages of Debian, which https://snapshot.debian.org keeps.\n"
-        "The shared libraries differ from Debian's only in their names and search paths, and may be replaced.\n\n"
+        "The shared libraries differ from Debian's only in their names, search paths and references to glibc,\n"
+        f"and may be replaced. {glibc.COMPAT} is a part of RustDB.\n\n"
         + "".join(f"{line}\n" for line in sorted(set(sources.splitlines()))), encoding="utf-8")
 
 
@@ -120,6 +129,8 @@ def make_folder(build: pathlib.Path, folder: pathlib.Path) -> None:
         copy_binary(source, target)
         output("patchelf", "--set-soname", target.name, target)
         relink(target, "")
+    glibc.build_compat(private)
+    glibc.check(binaries_in(folder))
 
     shutil.copytree(ZONES, private / "zoneinfo", ignore=shutil.ignore_patterns("posix", "right", "localtime"))
     (folder / "lib/librustdb.so").symlink_to(library.name)
