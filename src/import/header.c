@@ -4,6 +4,7 @@
  *
  * A mistake loses or invents a row, so each decision needs evidence. Without it the user is asked for an option.
  */
+#include "import/container/marks.h"
 #include "import/import_int.h"
 
 enum { LINES_MAX = 200, TITLE_LINES_MAX = 40, UNIT_ROWS_SOUGHT = 3, YEAR_MIN = 1800, YEAR_MAX = 2200 };
@@ -28,6 +29,7 @@ typedef enum Verdict {
 typedef struct Line {
     Record record;
     uint32_t filled;
+    unsigned marks;
 } Line;
 
 typedef struct Lines {
@@ -48,7 +50,7 @@ static Status keep_line(Lines *lines, const Record *record)
                        record->n, IMPORT_COLUMNS_MAX);
     }
     Line *line = &lines->v[lines->n++];
-    *line = (Line){*record, record_filled(record)};
+    *line = (Line){*record, record_filled(record), marks_of(&lines->im->content, record)};
     line->record.fields = arena_copy(&lines->arena, record->fields, record->n * sizeof *record->fields);
     return line->record.fields != NULL ? ST_OK : ctx_nomem(lines->im->cx, record->n * sizeof *record->fields);
 }
@@ -72,6 +74,9 @@ static Status read_lines(Lines *lines, const Sample *sample)
         }
         if (!record_is_blank(&record) || (lines->n > 0 && lines->v[lines->n - 1].filled > 0)) {
             TRY(keep_line(lines, &record));
+        }
+        if (record_is_blank(&record) && lines->n > 1) { /* a pane may end with a blank row below the header */
+            lines->v[lines->n - 2].marks |= marks_of(&lines->im->content, &record) & (MARK_FROZEN | MARK_PRINT_TITLE);
         }
         record.line += split.lines;
     }
@@ -99,7 +104,7 @@ static Str cell(const Line *line, uint32_t column)
 
 typedef struct Evidence {
     uint32_t text_above_typed, typed_above_typed;
-    uint32_t years; /* 2023, 2024 above other numbers */
+    uint32_t periods; /* 2023, 2024 above other numbers; dates or times above numbers */
     uint32_t labels, known;
     uint32_t styled;  /* text in another style than the text below it */
     uint32_t repeats; /* text that comes again below it, or that is an address */
@@ -136,7 +141,7 @@ static bool is_year(Str text)
 
 /* The values of one column below a line. */
 typedef struct Below {
-    uint32_t values, typed, years, same_as_head;
+    uint32_t values, typed, numbers, years, same_as_head;
     unsigned common_style;
 } Below;
 
@@ -164,6 +169,7 @@ static Below look_below(const Lines *lines, uint32_t head, uint32_t last, uint32
         } else if (traits != 0 && !looks_missing(text) && !(i <= header + UNIT_ROWS_SOUGHT && looks_like_unit(text))) {
             below.values++;
             below.typed += !(traits & HAS(TEXT));
+            below.numbers += (traits & HAS(NUMBER)) != 0;
             below.years += is_year(text);
             below.same_as_head += str_eq(text, cell(top, column));
             below.common_style &= style_of(text);
@@ -182,9 +188,12 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
     Below below = look_below(lines, head, head, column);
     bool typed_below = below.values > 0 && 2 * below.typed >= below.values;
     if (!(traits & HAS(TEXT))) {
-        bool year = is_year(text) && 2 * below.years < below.values;
-        e->years += year;
-        e->typed_above_typed += !year && (typed_below || below.values == 0);
+        const bool is_moment = (traits & (HAS(DATE) | HAS(TIME))) != 0;
+        const bool is_period = is_moment ? below.numbers > 0 && below.numbers == below.typed
+                                         : is_year(text) && 2 * below.years < below.values;
+        e->periods += is_period;
+        /* The columns of the months to come are still empty. */
+        e->typed_above_typed += !is_period && (typed_below || (below.values == 0 && e->periods == 0));
         return;
     }
     Name name = name_simplified(text);
@@ -211,17 +220,41 @@ static Verdict judge(const Lines *lines, uint32_t head)
     if (e.known > 0 && 2 * e.known >= line->filled) {
         return VERDICT_HEADER;
     }
-    bool signs = e.text_above_typed + e.labels > 0 || e.years > 1;
+    bool signs = e.text_above_typed + e.labels > 0 || e.periods > 1;
     if (e.typed_above_typed > 0) {
         return e.text_above_typed > 0 && e.labels > 0 ? VERDICT_LIKELY_HEADER : signs ? VERDICT_UNCLEAR : VERDICT_DATA;
     }
     if (e.text_above_typed > 0 || (signs && e.repeats == 0)) {
-        return e.text_above_typed + e.labels > e.repeats || e.years > 1 ? VERDICT_HEADER : VERDICT_UNCLEAR;
+        return e.text_above_typed + e.labels > e.repeats || e.periods > 1 ? VERDICT_HEADER : VERDICT_UNCLEAR;
     }
     if (e.repeats > 0) {
         return signs || e.styled > 0 ? VERDICT_UNCLEAR : VERDICT_DATA;
     }
-    return 2 * e.styled >= line->filled && e.years == 0 ? VERDICT_LIKELY_HEADER : VERDICT_UNCLEAR;
+    return 2 * e.styled >= line->filled && e.periods == 0 ? VERDICT_LIKELY_HEADER : VERDICT_UNCLEAR;
+}
+
+enum { SIGNS_OF_TABLE = 5 }; /* more than all others together */
+
+/* In how many ways a workbook sets the line off as the first. A title is often bold or frozen too, but mostly empty. */
+static int signs_of(const Lines *lines, const Line *line)
+{
+    if (line->filled > 0 && (line->marks & (MARK_TABLE_HEADER | MARK_TABLE_DATA))) {
+        return SIGNS_OF_TABLE;
+    }
+    return 2 * line->filled > lines->width
+               ? __builtin_popcount(line->marks & (MARK_FILTER | MARK_FROZEN | MARK_PRINT_TITLE | MARK_BOLD))
+               : 0;
+}
+
+/* One sign settles a doubt, and it takes two to overrule the values. */
+static Verdict judge_first(const Lines *lines, uint32_t head)
+{
+    const Verdict verdict = judge(lines, head);
+    const int signs = signs_of(lines, &lines->v[head]);
+    if (lines->v[head].marks & MARK_TABLE_DATA) {
+        return verdict == VERDICT_HEADER ? VERDICT_UNCLEAR : VERDICT_DATA;
+    }
+    return signs == 0 ? verdict : signs == 1 && verdict == VERDICT_DATA ? VERDICT_UNCLEAR : VERDICT_HEADER;
 }
 
 /* ---- where does the table begin? ---- */
@@ -289,7 +322,8 @@ static bool are_titles(const Lines *lines, uint32_t start)
 static Status check_second_header(const Lines *lines, uint32_t start)
 {
     for (uint32_t i = start + 2; i < lines->n && i < start + TITLE_LINES_MAX; i++) {
-        if (lines->v[i - 1].filled == 0 && has_table_width(lines, i) &&
+        const bool is_note = lines->v[i].filled == 1 && (i + 1 == lines->n || lines->v[i + 1].filled <= 1);
+        if (!is_note && lines->v[i - 1].filled == 0 && has_table_width(lines, i) &&
             !str_eq(lines->v[i].record.raw, lines->v[start].record.raw) && judge(lines, i) == VERDICT_HEADER) {
             const Record *first = &lines->v[start].record, *second = &lines->v[i].record;
             Error *err = lines->im->cx->err;
@@ -303,10 +337,68 @@ static Status check_second_header(const Lines *lines, uint32_t start)
     return ST_OK;
 }
 
+static bool has_number(const Line *line)
+{
+    for (uint32_t i = 0; i < line->record.n; i++) {
+        if (line->record.fields[i].kind == FIELD_JSON_NUMBER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the lines above one with signs of a header are titles. A pane may end, and a filter begin, amid the data. */
+static bool has_only_titles_above(const Lines *lines, uint32_t head)
+{
+    const Line *line = &lines->v[head];
+    uint32_t wide = 0, full = 0, rows = 0;
+    for (const Line *above = lines->v; above < line; above++) {
+        wide += 2 * above->filled > line->filled;
+        full += above->filled >= line->filled;
+        rows += wide > 1 && 2 * above->filled > line->filled && has_number(above);
+    }
+    if (head == 0 || (line->marks & MARK_TABLE_HEADER)) {
+        return rows == 0;
+    }
+    if (line->marks & MARK_TABLE_DATA) { /* a wide line above it is its header */
+        return wide == 0;
+    }
+    const Verdict verdict = judge(lines, head);
+    if (rows > 0 || (has_number(line) && has_number(line - 1)) ||
+        (verdict == VERDICT_DATA && signs_of(lines, line) == 1)) {
+        return false;
+    }
+    const bool is_apart = line[-1].filled == 0 && line->marks != MARK_BOLD;
+    return wide == 0 || (verdict == VERDICT_HEADER && (is_apart || (full == 0 && wide == 1)));
+}
+
+/* The first of the lines that a workbook sets off most; lines->n if there is none. */
+static uint32_t find_stated_start(const Lines *lines)
+{
+    uint32_t best = lines->n;
+    int most = 0;
+    for (uint32_t i = 0; i < lines->n && lines->im->options->header != IMPORT_HEADER_NO; i++) {
+        const int signs = signs_of(lines, &lines->v[i]);
+        if (signs > most && has_only_titles_above(lines, i)) {
+            best = i;
+            most = signs;
+        }
+    }
+    return best;
+}
+
 static Status find_start(const Lines *lines, uint32_t *out_start)
 {
     *out_start = 0;
-    if (lines->im->options->has_skip || lines->width == 1) {
+    if (lines->im->options->has_skip) {
+        return ST_OK;
+    }
+    const uint32_t stated = find_stated_start(lines);
+    if (stated < lines->n) {
+        *out_start = stated;
+        return lines->width > 1 ? check_second_header(lines, stated) : ST_OK;
+    }
+    if (lines->width == 1) {
         return ST_OK;
     }
     uint32_t start = find_candidate(lines);
@@ -336,7 +428,7 @@ static Status decide_header(const Lines *lines, uint32_t start)
     if (im->options->header != IMPORT_HEADER_DETECT) {
         return ST_OK;
     }
-    Verdict verdict = judge(lines, start);
+    Verdict verdict = judge_first(lines, start);
     if (verdict == VERDICT_UNCLEAR && !lines->malformed) {
         const Record *record = &lines->v[start].record;
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",
@@ -430,6 +522,7 @@ static Status count_unit_rows(const Lines *lines, uint32_t head, uint64_t *out_c
         if (verdict != VERDICT_DATA) {
             count = rows;
             lowest = &line->record;
+            certain = line->marks & (MARK_FILTER | MARK_FROZEN | MARK_PRINT_TITLE) ? count : certain;
         }
     }
     *out_count = count;
@@ -470,6 +563,7 @@ static Status detect(Lines *lines, const Sample *sample)
     const Line *first = &lines->v[start];
     im->shape.skip = first->record.line - 1;
     im->shape.header_line = first->record.line;
+    im->shape.table_end = marks_table_end(&im->content, &first->record);
     if (start > 0) {
         im->shape.title = import_show(lines->v[0].filled == 1 ? cell(&lines->v[0], 0) : lines->v[0].record.raw);
     }

@@ -17,6 +17,7 @@ typedef struct Shape {
     Shown title;   /* the first of them that is not blank; "" if there is none */
     bool has_header;
     uint64_t header_line;
+    uint64_t table_end;              /* the last line of the table, if a workbook declares it; otherwise 0 */
     Str units[IMPORT_UNIT_ROWS_MAX]; /* the rows below the header that are not data, as they stand in the file */
     uint32_t n_units;
 } Shape;
@@ -60,6 +61,7 @@ typedef struct Rows {
     Record null_row;
     uint32_t below_header; /* rows of units since the last header; n_units after a row of data */
     Seen blank, headers, units, padded, multiline, footer;
+    Seen totals, loaded_totals; /* stated ones, which are left out, and doubtful ones */
     Quoting quoting;
 } Rows;
 

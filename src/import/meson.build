@@ -4,6 +4,8 @@ import_sources = files(
   'columns.c',
   'container/cell.c',
   'container/content.c',
+  'container/formula.c',
+  'container/marks.c',
   'container/part.c',
   'container/sheet.c',
   'container/workbook.c',

@@ -96,6 +96,8 @@ Status report_file(Import *im)
     TRY(report_seen(im, "left out", r->blank, "line", " without values"));
     TRY(report_seen(im, "left out", r->headers, "repeated header", ""));
     TRY(report_seen(im, "left out", r->footer, "row", " at the end"));
+    TRY(report_seen(im, "totals", r->totals, "row", " left out, which --footer 0 loads"));
+    TRY(report_seen(im, "totals", r->loaded_totals, "row", " loaded that may sum up other rows"));
     TRY(report_seen(im, "note", r->padded, "short row", " filled up with NULL"));
     TRY(report_seen(im, "note", r->multiline, "row", " with a line break in quotes"));
     return report_seen(im, "note", r->quoting.strays, "row",

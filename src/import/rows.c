@@ -1,9 +1,9 @@
 /*
- * import/rows.c: one pass over the data rows: without titles, header, units, blank lines and footer, and all of one width.
+ * import/rows.c: one pass over the data rows: without titles, header, units, blank lines, totals and footer, all of one width.
  *
  * The survey, the load and the search for a refused row all read through here, so they agree on which row is which.
  */
-#include "import/import_int.h"
+#include "import/totals_int.h"
 
 void rows_done(Import *im)
 {
@@ -193,6 +193,10 @@ Status rows_next(Import *im, const Record **out_record)
         TRY(jsonl_parse(r->json, record));
     } else {
         TRY(next_delimited(im, &record));
+        while (im->content.packing == PACKED_SHEET && totals_is_stated(im, record)) {
+            seen_note(&r->totals, record->line);
+            TRY(next_delimited(im, &record));
+        }
         TRY(fit_width(im, record));
     }
     r->count++;

@@ -213,6 +213,7 @@ static Status survey_in_charset(Import *im)
         im->shape.width = 0; /* the first record is malformed, or there is none */
     }
     TRY(find_row_limit(im, &limit));
+    TRY(totals_lower_limit(im, &limit));
     TRY(rows_open(im, limit));
     return look_at_rows(im);
 }

@@ -1,18 +1,31 @@
 /*
- * import/totals_int.h: what a survey notes of rows that sum up other rows.
+ * import/totals_int.h: rows that sum up other rows.
+ *
+ * A *stated* total is one that a workbook leaves no doubt about. rows.c leaves it out, wherever it stands. The *tail* is
+ * what may be no data at the end of a file: other totals, notes below any total, and rows below a declared table.
  */
 #ifndef RDB_IMPORT_TOTALS_INT_H
 #define RDB_IMPORT_TOTALS_INT_H
 
 #include "import/import_int.h"
 
+typedef enum TailCause { TAIL_NONE, TAIL_WORD, TAIL_FORMULA, TAIL_NOTE, TAIL_BELOW_TABLE } TailCause;
+
 /* Zero-initialized before the first row of a file. */
 typedef struct Totals {
-    uint64_t row, line; /* of the first total; 0 if there is none */
-    Shown raw;
+    TailCause cause;           /* of the tail, if the file ended here */
+    uint64_t rows_above, line; /* of the tail; stated totals count as rows */
+    Shown raw;                 /* that line */
+    Shown word;                /* the last one like "Total" that began a row */
+    uint64_t last_line;        /* of the row before */
+    uint64_t last_stated;      /* the stated totals above that row */
 } Totals;
 
-void totals_note(const Import *im, Totals *t, const Record *record); /* for each row that rows_next delivers */
-STATUS totals_check(Import *im, const Totals *t);                    /* after the last: asks about a total */
+bool totals_is_stated(const Import *im, const Record *record);
+/* Lowers the number of rows above the footer by the stated totals among them. It may take a pass. */
+STATUS totals_lower_limit(Import *im, uint64_t *io_limit);
+
+void totals_note(Import *im, Totals *t, const Record *record); /* for each row that rows_next delivers */
+STATUS totals_check(Import *im, const Totals *t);              /* after the last: asks about a tail */
 
 #endif

@@ -4,6 +4,7 @@
  * Describing a file is the importer's survey of all of it. A reader then takes the wanted columns from the importer's COPY data.
  */
 #include "access/value_filter.h"
+#include "session/services.h"
 #include "sources/text_int.h"
 
 enum { CHUNK_BYTES = 1 << 20, ARENA_BYTES = 4096 };
@@ -55,6 +56,16 @@ static Status explain_options(Error *err, Status st)
 
 /* ---- describing ---- */
 
+/* A query has no report, and its sums depend on which totals are among the rows. */
+static void notify_of_totals(Ctx *cx, const char *path, const ImportReport *report)
+{
+    for (uint32_t i = 0; i < report->n_findings && cx->session != NULL; i++) {
+        if (strcmp(report->findings[i].topic, "totals") == 0) {
+            session_notice(cx->session, "NOTICE", ST_OK, NULL, "totals in \"%s\": %s", path, report->findings[i].text);
+        }
+    }
+}
+
 static ValueType type_of_column(const TextOptions *o, const ImportColumn *c)
 {
     for (uint32_t i = 0; i < o->declared.n; i++) {
@@ -102,6 +113,7 @@ static Status describe_file(FnCtx *fx, StoreAccess *a, const void *options, Tabl
     input_init(&input, a);
     Status st = import_open(fx->cx, &input.source, &o->import, &table, &im);
     if (st == ST_OK) {
+        notify_of_totals(fx->cx, input.source.name, import_report(im));
         st = keep_description(fx, o, im, io_file);
     }
     import_free(im);

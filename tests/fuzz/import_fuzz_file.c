@@ -3,9 +3,13 @@
  *
  * Bytes 0 and 1 choose the options and whether the table exists. An import may fail with a message. If it does not, it
  * yields valid UTF-8 with as many rows and columns as it has announced. A new table's types must take every value.
+ *
+ * With the highest bit of byte 0, the rest is the parts of a workbook: names and contents, each ended by a zero byte. They
+ * are packed here, since a changed archive would not get past its checksums.
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <zlib.h>
 
 #include "import/import.h"
 
@@ -27,6 +31,59 @@ static Status read_memory(void *arg, uint64_t offset, char *out, size_t bytes, E
     (void)err;
     memcpy(out, (const char *)arg + offset, bytes);
     return ST_OK;
+}
+
+static Str take_text(Str *io)
+{
+    const Str text = {io->p, strnlen(io->p, io->len)};
+    const size_t bytes = text.len + (text.len < io->len);
+    *io = (Str){io->p + bytes, io->len - bytes};
+    return text;
+}
+
+static void put_number(StrBuf *out, uint64_t value, int bytes)
+{
+    for (; bytes > 0; bytes--, value >>= 8) {
+        strbuf_putc(out, (char)value);
+    }
+}
+
+/* What a member's header and its entry in the directory have in common. */
+static void put_facts(StrBuf *out, Str name, Str content)
+{
+    put_number(out, 0, 10); /* version, flags, method, time */
+    put_number(out, crc32_z(0, (const Bytef *)content.p, content.len), 4);
+    put_number(out, content.len, 4);
+    put_number(out, content.len, 4);
+    put_number(out, (uint16_t)name.len, 4);
+}
+
+static Str pack(Str parts, StrBuf *zip)
+{
+    StrBuf directory;
+    uint64_t n = 0;
+    strbuf_init(&directory, zip->budget);
+    for (; parts.len > 0; n++) {
+        const Str name = take_text(&parts), content = take_text(&parts);
+        strbuf_append(&directory, "PK\1\2\0\0", 6);
+        put_facts(&directory, name, content);
+        put_number(&directory, 0, 10); /* comment, disk, attributes */
+        put_number(&directory, zip->len, 4);
+        strbuf_append(&directory, name.p, name.len);
+        strbuf_puts(zip, "PK\3\4");
+        put_facts(zip, name, content);
+        strbuf_append(zip, name.p, name.len);
+        strbuf_append(zip, content.p, content.len);
+    }
+    const size_t directory_at = zip->len;
+    strbuf_append(zip, directory.p, directory.len);
+    strbuf_append(zip, "PK\5\6\0\0\0\0", 8);
+    put_number(zip, n, 2);
+    put_number(zip, n, 2);
+    put_number(zip, directory.len, 4);
+    put_number(zip, directory_at, 6);
+    strbuf_done(&directory);
+    return strbuf_str(zip);
 }
 
 static ImportOptions options_of(uint8_t flags, uint8_t choices)
@@ -74,15 +131,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     const bool exists = (data[0] & 1) != 0;
     const ImportOptions options = options_of(data[0], data[1]);
-    const ImportSource source = {"", size - 2, (void *)(data + 2), read_memory};
     const ImportTable table = {NULL, "t", exists, COLUMNS, exists ? ARRAY_LEN(COLUMNS) : 0};
     Budget budget;
     Error err;
     Ctx cx;
+    StrBuf zip;
     Import *im = NULL;
     budget_init(&budget, "fuzz", NULL, 0, 0);
     err_clear(&err);
     ctx_init(&cx, &err, &budget, NULL);
+    strbuf_init(&zip, &budget);
+    const Str rest = {(const char *)data + 2, size - 2}, file = data[0] & 128 ? pack(rest, &zip) : rest;
+    const ImportSource source = {"", file.len, (void *)file.p, read_memory};
     Status st = import_open(&cx, &source, &options, &table, &im);
     if (st == ST_OK) {
         st = check_rows(im);
@@ -90,6 +150,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     check(st == err.status && st != ST_END, "status and error differ");
     import_free(im);
+    strbuf_done(&zip);
     budget_done(&budget);
     return 0;
 }

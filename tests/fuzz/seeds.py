@@ -24,6 +24,26 @@ COPIES = [  # the copy of lib_fuzz_copy.c, the size of pieces, data
 IMPORTS = [b'Title\n\nname;n;d\r\n"a""\n";1.234,5;31.01.2024\r\nZo\xeb 2";-7;1 Feb 2024 3:04 PM\nTotal;;\n', b"a,b,c\n'x, y',1.5e3,2024-01-02T03:04:05.6+01:00\n",
            b'{"name":"\\ud83d\\ude00","n":1.5,"j":[{"a":null}]}\n{"d":"01/13/24"}\n', "name\tn\n\U0001f600\ttrue\n".encode("utf-16"),
            gzip.compress(b"sep=|\nname|n\n\xcc\xee\xf1\xea\xe2\xe0|007\n", mtime=0)]
+WORKBOOK = "\0".join([
+    "xl/workbook.xml", '<workbook><sheet name="a" id="1"/><definedName name="_xlnm.Print_Titles" localSheetId="0">'
+    "'a'!$A:$A,a!$1:$2</definedName></workbook>",
+    "xl/_rels/workbook.xml.rels", '<r><r Id="1" Type="/worksheet" Target="w/a"/><r Type="/styles" Target="/f"/>'
+    '<r Type="/sharedStrings" Target="/s"/></r>',
+    "s", "<sst><si><t>name</t></si><si><t>Total_x0020_a</t></si></sst>",
+    "f", '<s><numFmts><n numFmtId="164" formatCode="[>9]d/m;000"/></numFmts><fonts><font/><font><b val="1"/></font></fonts>'
+    '<cellXfs><xf/><xf fontId="1" numFmtId="164"/></cellXfs></s>',
+    "xl/w/_rels/a.rels", '<r><r Id="1" Type="/table" Target="../t"/><r Id="2" Type="/pivotTable" Target="/p"/></r>',
+    "p", '<p><location ref="D20:E29" firstDataRow="2"/><rowFields count="1"/><rowItems><i t="grand"/></rowItems><colItems/></p>',
+    "xl/t", '<table ref="A2:B7" headerRowCount="1" totalsRowCount="1"/>',
+    "xl/w/a", '<w><sheetViews><sheetView topLeftCell="A1"><pane ySplit="2" state="frozen"/></sheetView></sheetViews><sheetData>'
+    '<row><c t="str"><v>Title</v></c></row>'
+    '<row r="2"><c s="1" t="s"><v>0</v></c><c s="1" t="inlineStr"><v>n</v><is><t>n</t></is></c></row>'
+    '<row><c s="1"><v>45000</v></c><c><v>1</v></c></row><row><c t="s"><v>1</v></c><c><f>SUM($B$3:B3)+B6</f><v>3</v></c></row>'
+    '<row><c r="B5"><f>MAX(B3,B4)</f><v>3</v></c></row><row><c t="b"><v>1</v></c><c><v>2</v></c></row>'
+    '<row><c r="B7"><f>SUBTOTAL(9,B3:B6)</f><v>9</v></c></row>NOTE'
+    '</sheetData><autoFilter ref="A2:B6"/><tableParts><tablePart id="1"/></tableParts></w>']).encode()
+WORKBOOKS = [WORKBOOK.replace(b"NOTE", note).replace(b'<tablePart id="1"/>', table)
+             for note in (b"", b'<row r="9"><c t="str"><v>note</v></c></row>') for table in (b"", b'<tablePart id="1"/>')]
 MESSAGES = [b"\n\1t\n\3s.u\x12\x140/1@0123456789abcdef",
             b"\n\1q\x12\3\x1a\1a\x12\2\x08\0\x12\t\x11\0\0\0\0\0\0\xf0?", b"\x12\x11\x32\x0f\n\r\x2a\x0b\n\t\n\1k\x12\4\x20\1\x20\0",
             b"\n\1h\x2a\5\n\1t\x10\7", b"rustdb.v1.Column.name", b"100m"]
@@ -91,7 +111,8 @@ def main():
     elif fuzzer == "grpc_fuzz_request":
         seeds = (bytes([method, 2]) + prefix + data for method in range(8) for data in MESSAGES for prefix in (b"", len(data).to_bytes(5, "big")))
     elif fuzzer == "import_fuzz_file":
-        seeds = (bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS)
+        seeds = [bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS]
+        seeds += [bytes([128 + variant, 0]) + data for variant in (0, 1, 16) for data in WORKBOOKS]
     elif fuzzer == "parquet_fuzz_file":
         seeds = (path.read_bytes() for path in (ROOT / "tests/wire/parquet").glob("*.parquet"))
     elif fuzzer == "audit_fuzz_file":

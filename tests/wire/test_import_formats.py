@@ -62,6 +62,18 @@ def workbook(hidden=(), **sheets):
     return data.getvalue()
 
 
+def stating(lines, *statements):
+    """A statement is a method of XlsxWriter's sheet with its arguments. Every formula has the result 0."""
+    data = io.BytesIO()
+    with xlsxwriter.Workbook(data) as book:
+        sheet, bold = book.add_worksheet("it's!1"), book.add_format({"bold": True})
+        for method, *arguments in statements:
+            getattr(sheet, method)(*(bold if argument == "bold" else argument for argument in arguments))
+        for i, line in enumerate(lines):
+            sheet.write_row(i, 0, line)
+    return data.getvalue()
+
+
 def zipped(members, method=zipfile.ZIP_DEFLATED):
     data = io.BytesIO()
     with zipfile.ZipFile(data, "w", method) as archive:
@@ -70,9 +82,13 @@ def zipped(members, method=zipfile.ZIP_DEFLATED):
     return data.getvalue()
 
 
-def with_sheet_changed(data, old, new):
+def parts_of(data):
     with zipfile.ZipFile(io.BytesIO(data)) as archive:
-        parts = {name: archive.read(name) for name in archive.namelist()}
+        return {name: archive.read(name) for name in archive.namelist()}
+
+
+def with_sheet_changed(data, old, new):
+    parts = parts_of(data)
     assert old in parts[SHEET], parts[SHEET]
     return zipped({**parts, SHEET: parts[SHEET].replace(old, new)})
 
@@ -117,6 +133,78 @@ def escapes_are_units_of_utf16():
         book.add_worksheet().write_column("A1", ["word", "PLACE"])
     escaped = with_sheet_changed(data.getvalue(), b"PLACE", b"_x00e4__x20AC__xD834__xDD1E_ _xD834_ _x0000_ _x12G4_")
     assert loaded(escaped, "--header") == [["ä€\U0001D11E _xD834_ _x0000_ _x12G4_"]]
+
+
+def a_cell_with_two_texts_has_the_one_that_its_type_names():
+    for cell in (b'inlineStr"><v>9</v><is><t>4</t></is>', b'inlineStr"><is><t>4</t></is><v>9</v>',
+                 b'inlineStr"><v>4</v>', b'n"><v>4</v><is><t>9</t></is>', b'n"><is><t>9</t></is><v>4</v>'):
+        assert loaded(with_sheet_changed(workbook(a=PARTS), b'n"><v>4</v>', cell), "--header") == [["bolt", "4"]]
+
+
+def the_header_is_the_row_that_the_workbook_sets_off():
+    words = [["Who", "Whence"], ["Lee", "Oslo"], ["Kim", "Rome"]]
+    refused(stating(words), "could be a header")
+    signs = [("add_table", "A2:B4"), ("autofilter", "A2:B4"), ("freeze_panes", 2, 0), ("repeat_rows", 0, 1),
+             ("set_row", 1, None, "bold")]
+    for sign in signs:
+        assert loaded(stating([["Guests"], *words], sign)) == words[1:], sign
+    assert loaded(stating([["Guests"], *words], ("add_table", "A2:B4", {"header_row": False}))) == words
+    assert loaded(stating(words, ("add_table", "A1:B3")), "--no-header") == words
+    numbers = [[], [1, 2], [5, 6], [7, 8]]
+    refused(stating(numbers, signs[2]), "line 2 could be a header")
+    assert loaded(stating(numbers, *signs[2:])) == [["5", "6"], ["7", "8"]]
+    for sign in signs[1:]:  # amid the data
+        assert len(loaded(stating([*PARTS, ["nut", 7]], sign))) == 2, sign
+        refused(stating(words, sign), "line 1 could be a header")
+    assert len(loaded(stating([*PARTS, ["nut", 7], ["pin", 1]], ("add_table", "D3:E4")), "--header")) == 3
+
+
+def stated_totals_are_left_out_and_reported():
+    parts, expected = [*PARTS, ["nut", 7]], [["bolt", "4"], ["nut", "7"]]
+    for total in [None, "=SUM(B2:B3)"], ["Total stock", "=B2+$B$3"], ["Ergebnis", "=ROUND(SUBTOTAL(9,B2:B3),2)"]:
+        assert loaded(stating([*parts, total])) == expected, total
+    assert loaded(stating([*parts, ["All", 11]], ("add_table", "A1:B4", {"total_row": True}))) == expected
+    groups = stating([*PARTS, ["Subtotal", "=SUM(B2:B2)"], ["nut", 7], [], ["Total", "=SUM(B3,B4)"]])
+    assert loaded(groups) == loaded(groups, "--footer", "1") == expected
+    assert loaded(groups, "--footer", "2") == expected[:1] and len(loaded(groups, "--footer", "0")) == 4
+    assert "2 rows left out, which --footer 0 loads (first: line 3)" in run(groups, ()).stdout
+    query = f"""SELECT sum(stock) FROM read_csv('{server.folder}/t.data', '{{"format": "xlsx"}}')"""
+    done = subprocess.run([PROGRAM, "shell", "-h", server.host, "-p", str(server.port), "-Atc", query],
+                          timeout=120, capture_output=True, text=True)
+    assert done.stdout == "11\n" and "2 rows left out" in done.stderr and "t.data" in done.stderr, done
+    for formula in "=B3", "=MAX(B2:B3)+1", "=SUM(B2:B3)*2", "=SUM(C2:C3)", "=SUM(B2!B2:B3)", "=B3-B2":
+        assert len(loaded(stating([*parts, [None, formula]]))) == 3, formula
+
+
+def a_pivot_table_states_its_header_and_total():
+    parts = parts_of(stating([["Sum of stock", "size"], ["part", 8], ["bolt", 4], ["All", 4]]))
+    parts["xl/worksheets/_rels/sheet1.xml.rels"] = '<r><r Id="1" Type="/pivotTable" Target="../p.xml"/></r>'
+    pivot = ('<p><location ref="A1:B4" firstDataRow="2"/>'
+             '<rowItems><i/>{}</rowItems><colItems><i t="grand"/></colItems></p>')
+    assert loaded(zipped({**parts, "xl/p.xml": pivot.format('<i t="grand"/>')})) == [["bolt", "4"]]
+    assert len(loaded(zipped({**parts, "xl/p.xml": pivot.format("<i/>")}))) == 2
+
+
+def parts_that_no_cell_needs_may_be_missing():
+    parts = parts_of(stating([[1, 2], [3, 4]], ("add_table", "A1:B2")))
+    del parts["xl/tables/table1.xml"], parts["xl/sharedStrings.xml"]
+    assert loaded(zipped(parts)) == [["1", "2"], ["3", "4"]]
+
+
+def doubtful_totals_and_notes_are_asked_about():
+    parts = [*PARTS, ["nut", 7]]
+    for tail, cause, *statements in [([["set", "=SUM(B2:B3)"]], "line 4, the last, has a formula"),
+                                     ([[None, "=AVERAGE(B2:B3)"], ["Draft"]], "line 4 has a formula"),
+                                     ([["Total", "=SUM(B2:B3)"], ["Draft"]], "line 5 stands below a total"),
+                                     ([["Draft"], ["version", 2]], "line 4 stands below the table",
+                                      ("add_table", "A1:B3"))]:
+        data = stating(parts + tail, *statements)
+        refused(data, cause)
+        refused(data, f"--footer {len(tail)} ")
+        assert len(loaded(data, "--footer", str(len(tail)))) == 2
+    assert len(loaded(stating(parts, ("add_table", "A1:B2")))) == 2
+    for row in ["set", "=SUM(B2:B3)"], ["Total", "=SUM(B2:B3)", 5]:
+        assert "1 row loaded that may sum up" in run(stating([*parts, row, ["pin", 1]]), ()).stdout
 
 
 def a_tag_has_a_bound():
@@ -186,6 +274,12 @@ with Server(PROGRAM) as server:
     tap.run(
         cells_keep_their_values_below_titles,
         escapes_are_units_of_utf16,
+        a_cell_with_two_texts_has_the_one_that_its_type_names,
+        the_header_is_the_row_that_the_workbook_sets_off,
+        stated_totals_are_left_out_and_reported,
+        a_pivot_table_states_its_header_and_total,
+        parts_that_no_cell_needs_may_be_missing,
+        doubtful_totals_and_notes_are_asked_about,
         a_tag_has_a_bound,
         days_around_the_false_leap_day,
         one_sheet_is_chosen_or_asked_for,

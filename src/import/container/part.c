@@ -37,6 +37,13 @@ Str xlsx_attribute(const Part *p, const char *name)
     return STR_LIT("");
 }
 
+size_t xlsx_index(const Part *p, const char *attribute)
+{
+    int64_t index = 0;
+    const Status st = int_parse(NULL, xlsx_attribute(p, attribute), INT32_MIN, INT32_MAX, "integer", &index);
+    return st == ST_OK && index >= 0 ? (size_t)index : SIZE_MAX;
+}
+
 static void stop_unless(Part *p, Status st)
 {
     if (st != ST_OK && p->status == ST_OK) {

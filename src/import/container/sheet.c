@@ -4,6 +4,8 @@
 #include "base/try.h"
 #include "import/container/workbook.h"
 
+enum { BOLD_ROWS_SOUGHT = 1000 };
+
 static Status begin_row(SheetReader *r)
 {
     uint32_t row;
@@ -28,7 +30,7 @@ static Status begin_cell(SheetReader *r)
     }
     r->column = column;
     r->type = (char)(type.len == 0 ? 'n' : str_eq(type, STR_LIT("str")) ? 'f' : type.p[0]);
-    r->has_formula = false;
+    r->has_formula = r->in_copy = false;
     strbuf_reset(&r->part.text);
     return xlsx_number(&r->part, xlsx_attribute(&r->part, "s"), INT32_MAX, &r->style);
 }
@@ -58,11 +60,15 @@ static Status find_string(const SheetReader *r, Str *io_value)
     return ST_OK;
 }
 
+static const CellFormat *format_of_cell(const SheetReader *r)
+{
+    static const CellFormat general;
+    return r->style < r->workbook->styles.n ? &r->workbook->styles.v[r->style] : &general;
+}
+
 static Status put_cell(SheetReader *r, Str value)
 {
     const Workbook *w = r->workbook;
-    static const CellFormat general;
-    const CellFormat *format = r->style < w->styles.n ? &w->styles.v[r->style] : &general;
     if (w->places[r->column - 1] <= r->place) {
         return xlsx_fail(&r->part, "cells out of order");
     }
@@ -71,7 +77,7 @@ static Status put_cell(SheetReader *r, Str value)
     case 's': strbuf_append(&r->lines, value.p, value.len); break;
     case 'b': strbuf_puts(&r->lines, strchr("1tT", value.p[0]) != NULL ? "true" : "false"); break;
     case 'n':
-        return cell_put_number(value, format, w->counts_from_1904, &r->lines)
+        return cell_put_number(value, format_of_cell(r), w->counts_from_1904, &r->lines)
                    ? ST_OK
                    : xlsx_fail(&r->part, "an invalid number");
     default: cell_put_string(value, &r->lines);
@@ -88,6 +94,37 @@ static Status fail_formula(const SheetReader *r)
     return ST_DATA_EXCEPTION;
 }
 
+static void note_cell(SheetReader *r)
+{
+    r->workbook->places[r->column - 1] = 1;
+    r->facts.has_bold |= format_of_cell(r)->is_bold;
+    r->facts.has_plain |= !format_of_cell(r)->is_bold;
+    r->facts.has_constant |= r->type == 'n' && !r->has_formula;
+}
+
+static void note_formula(SheetReader *r)
+{
+    StrBuf *text = &r->part.text;
+    if (r->formula_at < text->len && r->column > 0) {
+        r->facts.marks |= formula_marks((Str){text->p + r->formula_at, text->len - r->formula_at}, r->column, r->row);
+        text->len = r->formula_at;
+    }
+}
+
+/* A number that somebody has typed beside a sum may be data. */
+static Status mark_row(SheetReader *r)
+{
+    const struct RowFacts facts = r->facts;
+    r->facts = (struct RowFacts){0};
+    if (facts.has_plain) {
+        TRY(marks_add(r->workbook, r->bold_row, MARK_BOLD));
+        r->bold_row = 0;
+    } else if (facts.has_bold) {
+        r->bold_row = r->row <= BOLD_ROWS_SOUGHT ? r->row : 0;
+    }
+    return facts.marks != 0 ? marks_add(r->workbook, r->row, facts.has_constant ? MARK_SUMMARY : facts.marks) : ST_OK;
+}
+
 static Status end_cell(SheetReader *r)
 {
     Str value = r->type == 'f' || r->type == 'i' ? strbuf_str(&r->part.text) : str_trim(strbuf_str(&r->part.text));
@@ -98,8 +135,24 @@ static Status end_cell(SheetReader *r)
     r->has_value = true;
     switch (r->pass) {
     case PASS_FIRST_VALUE: return ST_END;
-    case PASS_COLUMNS: r->workbook->places[r->column - 1] = 1; return ST_OK;
+    case PASS_COLUMNS: note_cell(r); return ST_OK;
     default: return value.len > 0 ? put_cell(r, value) : fail_formula(r);
+    }
+}
+
+static void choose_text(SheetReader *r, const char *element)
+{
+    Part *p = &r->part;
+    const bool is_inline = strcmp(element, "is") == 0;
+    if (is_inline || strcmp(element, "v") == 0) {
+        r->in_copy = is_inline != (r->type == 'i') && p->text.len > 0;
+        p->text.len = r->in_copy ? p->text.len : 0;
+    }
+    p->in_text &= !r->in_copy;
+    if (strcmp(element, "f") == 0) {
+        r->has_formula = true;
+        r->formula_at = p->text.len;
+        p->in_text = r->pass == PASS_COLUMNS;
     }
 }
 
@@ -108,9 +161,9 @@ static Status on_begin(Part *p, const char *element)
     SheetReader *r = p->arg;
     if (!r->in_data) {
         r->in_data = strcmp(element, "sheetData") == 0;
-        return ST_OK;
+        return r->pass == PASS_COLUMNS ? marks_read_setting(r, element) : ST_OK;
     }
-    r->has_formula |= strcmp(element, "f") == 0;
+    choose_text(r, element);
     return strcmp(element, "c") == 0 ? begin_cell(r) : strcmp(element, "row") == 0 ? begin_row(r) : ST_OK;
 }
 
@@ -119,6 +172,12 @@ static Status on_end(Part *p, const char *element)
     SheetReader *r = p->arg;
     if (r->in_data && strcmp(element, "c") == 0) {
         return end_cell(r);
+    }
+    if (r->in_data && r->pass == PASS_COLUMNS) {
+        TRY(strcmp(element, "row") == 0 ? mark_row(r) : ST_OK);
+        if (strcmp(element, "f") == 0) {
+            note_formula(r);
+        }
     }
     if (r->place > 0 && strcmp(element, "row") == 0) {
         move_to(r, r->workbook->width);

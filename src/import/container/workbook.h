@@ -9,7 +9,9 @@
 #define RDB_IMPORT_CONTAINER_WORKBOOK_H
 
 #include "base/map.h"
+#include "import/container/marks.h"
 #include "import/container/zip.h"
+#include "import/value_int.h"
 #include "types/xml/meter.h"
 
 #define WORKBOOK_PART "xl/workbook.xml"
@@ -25,7 +27,8 @@ struct Part {
     Ctx *cx;
     PartEvent *begin, *end; /* `end` may be NULL; ST_END from either ends the reading */
     void *arg;
-    StrBuf text; /* the characters of the elements <v> and <t>, without phonetic guides; the events empty it */
+    StrBuf text;  /* the characters of the elements <v> and <t>, without phonetic guides; the events empty it */
+    bool in_text; /* `begin` may change whether the element's characters go there */
     bool has_ended;
 
     ZipMember member;
@@ -33,7 +36,7 @@ struct Part {
     XmlMeter meter;
     const char **attributes;
     int n_attributes, depth;
-    bool in_text, in_guide;
+    bool in_guide;
     Status status;
 };
 
@@ -43,6 +46,7 @@ STATUS xlsx_step(Part *p); /* reads a few kilobytes */
 void xlsx_done(Part *p);
 STATUS xlsx_read(Part *p, ZipArchive *a, const char *path);               /* all three, to the end */
 Str xlsx_attribute(const Part *p, const char *name);                      /* during `begin`; empty if there is none */
+size_t xlsx_index(const Part *p, const char *attribute);                  /* SIZE_MAX if it has no valid one */
 STATUS xlsx_fail(const Part *p, const char *what);                        /* says that the workbook is damaged there */
 STATUS xlsx_number(const Part *p, Str text, uint32_t max, uint32_t *out); /* an empty text is 0 */
 
@@ -66,6 +70,7 @@ typedef struct CellFormat {
         CellStyle style;
     } conditions[FORMAT_CONDITIONS];
     CellStyle otherwise;
+    bool is_bold;
 } CellFormat;
 
 CellFormat format_of_code(Str code);
@@ -73,12 +78,33 @@ CellStyle style_of_built_in(uint32_t id);
 void cell_put_string(Str text, StrBuf *out);
 bool cell_put_number(Str text, const CellFormat *format, bool counts_from_1904, StrBuf *out); /* false if it is none */
 
+/* ---- formula.c ---- */
+
+/* Counted from 1, with both ends. Whole rows have the columns 0, and whole columns the rows 0. */
+typedef struct CellRange {
+    uint32_t left, top, right, bottom;
+} CellRange;
+
+CellRange range_take(Str *io);           /* B2:C7, $B$2, 1:3 or 3; all 0 if the text begins with none */
+uint32_t formula_title_row(Str formula); /* 2 for Plan!$A:$A,Plan!$1:$2; 0 if it names no rows */
+unsigned formula_marks(Str formula, uint32_t column, uint32_t row); /* what the formula of that cell says of its row */
+
 /* ---- workbook.c ---- */
+
+enum { SHEET_TABLES_MAX = 256 }; /* further ones are read as plain cells */
+
+typedef struct SheetTable {
+    const char *relation, *path;
+    CellRange range;
+    uint32_t fields_begin, fields_end; /* its columns within a record */
+    bool has_header, has_totals;
+} SheetTable;
 
 typedef struct Sheet {
     const char *name, *relation;
     const char *path; /* NULL for a chart */
     bool is_hidden;
+    uint32_t title_row; /* the lowest that each printed page repeats, or 0 */
 } Sheet;
 
 struct Workbook {
@@ -91,7 +117,10 @@ struct Workbook {
     VEC(CellFormat) styles;
     StrBuf strings; /* the shared ones, as cell_put_string writes them */
     VEC(size_t) string_ends;
+    size_t titled; /* the sheet whose print titles are being read */
     const Sheet *chosen;
+    VEC(SheetTable) tables;
+    U64Map marks;                       /* by row */
     uint32_t width;                     /* its columns with values */
     uint16_t places[SHEET_COLUMNS_MAX]; /* of each column among those, from 1; 0 = it has no value */
 };
@@ -99,6 +128,9 @@ struct Workbook {
 /* `sheet` is a name, a number from 1, or NULL for the only visible sheet with values. Free it even if this fails. */
 STATUS workbook_open(Ctx *cx, ZipArchive *a, const char *sheet, Workbook **out_workbook);
 void workbook_free(Workbook *w);
+STATUS workbook_add_table(Workbook *w, Str relation);
+/* Reads a part that no value depends on, as far as it is there and sound. `path` may be NULL. */
+STATUS workbook_read_optional(Workbook *w, const char *path, PartEvent *begin, void *arg);
 
 /* ---- sheet.c ---- */
 
@@ -114,13 +146,30 @@ typedef struct SheetReader {
     uint32_t style;
     char type; /* the first letter of the attribute t; 'f' for the text that a formula gave */
     bool in_data, has_formula, has_value;
+    bool in_copy; /* of a cell that has both <v> and <is>: the one that its type does not name */
+
+    /* For the marks, in PASS_COLUMNS. */
+    struct RowFacts {
+        unsigned marks;
+        bool has_bold, has_plain, has_constant;
+    } facts;
+    uint32_t bold_row; /* the last row with values, if all are bold; otherwise 0 */
+    uint32_t rows_above_view;
+    size_t formula_at; /* in part.text */
+    bool in_views;
 } SheetReader;
 
 STATUS sheet_has_value(Workbook *w, const Sheet *sheet, bool *out_has);
-STATUS sheet_find_columns(Workbook *w); /* of the chosen one */
+STATUS sheet_find_columns(Workbook *w); /* of the chosen one; also the marks that its own part has */
 /* Starts on the chosen sheet. Call sheet_done even if this fails. */
 STATUS sheet_open(SheetReader *r, Workbook *w);
 STATUS sheet_next(SheetReader *r, Str *out_text); /* valid until the next call; empty at the end */
 void sheet_done(SheetReader *r);
+
+/* ---- marks.c ---- */
+
+STATUS marks_add(Workbook *w, uint32_t row, uint64_t marks);    /* does nothing for row 0 */
+STATUS marks_read_setting(SheetReader *r, const char *element); /* for each element of a sheet outside its cells */
+STATUS marks_read_table(Workbook *w, size_t index);             /* after sheet_find_columns */
 
 #endif

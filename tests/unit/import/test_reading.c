@@ -108,6 +108,9 @@ static void headers(void **state)
     LOADS("land,2023,2024\nPeru,5,6\n", "land text, _2023 bigint, _2024 bigint: Peru|5|6/", "", NO_OPTIONS);
     LOADS("Lee,n/a\nKim,\n3,4\n", "column1 text, column2 text: Lee|n/a/Kim|~/3|4/", "",
           .options.header = IMPORT_HEADER_NO);
+    LOADS("land,2024-01-01,2024-02-01,2024-03-01\nPeru,5,6,\n",
+          "land text, _2024_01_01 bigint, _2024_02_01 bigint, _2024_03_01 text: Peru|5|6|~/", "", NO_OPTIONS);
+    REFUSES("land,2024-01-01\nPeru,5\n", "line 1 could be a header", "--header", NO_OPTIONS);
     REFUSES("Lee,Oslo\nKim,Rome\n", "line 1 could be a header", "--no-header", NO_OPTIONS);
     REFUSES("Lee,unknown,3\nKim,1,4\n", "line 1 could be a header", "--header", NO_OPTIONS);
     LOADS("Lee,Oslo\nKim,Rome\n", "lee text, oslo text: Kim|Rome/", "", .options.header = IMPORT_HEADER_YES);
@@ -126,6 +129,10 @@ static void blank_short_and_last_lines(void **state)
     REFUSES("part,stock\n\"a\nb\",4\n\nnut\npin,1\n", "line 5 has 1 field", "--pad", NO_OPTIONS);
     LOADS("part,stock\nbolt,4\nnut\n", PARTS "bolt|4/nut|~/", "1 short row", .options.pad = true);
     REFUSES("part,stock\nbolt,4\nnut,7\nTotal,11\n", "line 4, the last, looks like a total", "--footer 1", NO_OPTIONS);
+    REFUSES("part,stock\nbolt,4\nTotal,4\n\nNotes,\n", "line 3 looks like a total", "--footer 2", NO_OPTIONS);
+    REFUSES("part,stock\nbolt,4\nSubtotal,4\nnut,7\nTotal,11\n", "line 5, the last", "--footer 1", NO_OPTIONS);
+    LOADS("part,stock\nTotal,4\nnut,7\nTotal,7\n", PARTS "Total|4/nut|7/Total|7/", "", NO_OPTIONS);
+    LOADS("part,stock\nbolt,4\nTotal,4\nnut,7\n", PARTS "bolt|4/Total|4/nut|7/", "", NO_OPTIONS);
     LOADS("part,stock\nbolt,4\nTotal,4\n(1 row)\n\n", PARTS "bolt|4/", "2 rows at the end",
           .options = {.has_footer = true, .footer = 2});
     LOADS("part,stock\nbolt,4\nTotal,4\n", PARTS "bolt|4/Total|4/", "", .options.has_footer = true);
