@@ -318,12 +318,25 @@ static bool are_titles(const Lines *lines, uint32_t start)
     return judge(lines, start) >= (apart ? VERDICT_UNCLEAR : single ? VERDICT_LIKELY_HEADER : VERDICT_HEADER);
 }
 
+/* A single word, such as "Notes", with neither numbers nor a fuller line below it. */
+static bool is_note(const Lines *lines, uint32_t i)
+{
+    if (lines->v[i].filled != 1 || (i + 1 < lines->n && lines->v[i + 1].filled > 1)) {
+        return false;
+    }
+    for (uint32_t column = 0; column < lines->width; column++) {
+        if (look_below(lines, i, i, column).typed > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Lines such as "Exported,2024-01-31" above a table of two columns look like a table themselves. */
 static Status check_second_header(const Lines *lines, uint32_t start)
 {
     for (uint32_t i = start + 2; i < lines->n && i < start + TITLE_LINES_MAX; i++) {
-        const bool is_note = lines->v[i].filled == 1 && (i + 1 == lines->n || lines->v[i + 1].filled <= 1);
-        if (!is_note && lines->v[i - 1].filled == 0 && has_table_width(lines, i) &&
+        if (lines->v[i - 1].filled == 0 && !is_note(lines, i) && has_table_width(lines, i) &&
             !str_eq(lines->v[i].record.raw, lines->v[start].record.raw) && judge(lines, i) == VERDICT_HEADER) {
             const Record *first = &lines->v[start].record, *second = &lines->v[i].record;
             Error *err = lines->im->cx->err;
