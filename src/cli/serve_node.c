@@ -145,6 +145,14 @@ static void on_ended(void *arg)
     os_signal_raise();
 }
 
+/* The waiting room may have parked clients. */
+static void on_releasing(void *arg)
+{
+    Serving *s = arg;
+    waiting_close(s->waiting);
+    s->waiting = NULL;
+}
+
 /* ---- the main thread ---- */
 
 static Status start_node(void *arg, Error *err)
@@ -234,12 +242,16 @@ int serve_node(const NodeArguments *arguments, const EngineOptions *o, const Run
 {
     static const Protocol *const group_protocols[] = {&PGWIRE_PROTOCOL, NULL};
     Serving s = {.log = log, .waiting = waiting};
-    s.options = (NodeOptions){
-        .engine = *o,
-        .address = arguments->address,
-        .join_token = arguments->token_file != NULL ? arguments->token : NULL,
-        .group_protocols = group_protocols,
-        .hooks = {.arg = &s, .ready = on_ready, .reloaded = on_reloaded, .closing = on_closing, .ended = on_ended}};
+    s.options = (NodeOptions){.engine = *o,
+                              .address = arguments->address,
+                              .join_token = arguments->token_file != NULL ? arguments->token : NULL,
+                              .group_protocols = group_protocols,
+                              .hooks = {.arg = &s,
+                                        .ready = on_ready,
+                                        .reloaded = on_reloaded,
+                                        .closing = on_closing,
+                                        .ended = on_ended,
+                                        .releasing = on_releasing}};
     err_clear(&s.err);
     if (serve_open_heeding_signals(start_node, &s, &log->log, NULL, &s.err) != ST_OK) {
         waiting_close(s.waiting);
@@ -248,6 +260,5 @@ int serve_node(const NodeArguments *arguments, const EngineOptions *o, const Run
     serve_tell_user(&log->log, who);
     attend(&s);
     stop(&s);
-    waiting_close(s.waiting);
     return tell_outcome(&s);
 }

@@ -92,8 +92,10 @@ typedef struct NodeHooks {
     void (*reloaded)(void *arg, Engine *engine);
     /* The engine closes when this returns. The hook closes all sessions that the user has opened. */
     void (*closing)(void *arg, Engine *engine, NodeClosing how);
-    /* The node has ended by itself, and cluster_node_stop tells why. Called once, and the last. */
+    /* The node has ended by itself, and cluster_node_stop tells why. Called once. */
     void (*ended)(void *arg);
+    /* The last hook, however the node ends. Whatever is charged to cluster_node_budget must be freed now. */
+    void (*releasing)(void *arg);
 } NodeHooks;
 
 typedef struct NodeOptions {

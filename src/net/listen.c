@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/try.h"
+#include "net/cluster/parked.h"
 #include "net/server.h"
 #include "settings/settings.h"
 
@@ -96,4 +97,5 @@ void listeners_close(Listeners *l)
     }
     free(l->held);
     l->held = NULL;
+    parked_release(&l->parked, NULL);
 }

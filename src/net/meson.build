@@ -5,6 +5,7 @@ net_sources = files(
   'choose.c',
   'cluster/fence.c',
   'cluster/member.c',
+  'cluster/parked.c',
   'cluster/relayed.c',
   'cluster/uplink.c',
   'connection.c',

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/cluster/parked.h"
 #include "net/server_int.h"
 #include "os/process.h"
 #include "session/auth/credentials.h"
@@ -195,7 +196,7 @@ static void resume_accepting(Server *s)
 {
     Error err;
     err_clear(&err);
-    if (!atomic_exchange(&s->accept_paused, false) || atomic_load(&s->listeners_taken)) {
+    if (!atomic_exchange(&s->accept_paused, false) || atomic_load(&s->next_listeners) != NULL) {
         return;
     }
     for (unsigned i = 0; i < s->listen.n; i++) {
@@ -267,6 +268,11 @@ static void take_held_clients(Server *s)
     free(s->listen.held);
     s->listen.held = NULL;
     s->listen.n_held = 0;
+    mutex_lock(&s->cluster.mutex); /* the server may be deposed already, and park clients */
+    struct ParkedClient *parked = s->listen.parked;
+    s->listen.parked = NULL;
+    mutex_unlock(&s->cluster.mutex);
+    parked_release(&parked, s);
 }
 
 Status server_start(const ServerOptions *o, Error *err, Server **out_server)
@@ -453,9 +459,8 @@ static void stop_listening(Server *s)
 
 void server_take_listeners(Server *s, Listeners *out)
 {
-    atomic_store(&s->listeners_taken, true);
+    atomic_store(&s->next_listeners, out);
     stop_listening(s);
-    *out = s->listen;
 }
 
 void server_free(Server *s)
@@ -482,7 +487,9 @@ void server_free(Server *s)
     }
     engine_set_server_usage(s->engine, NULL, NULL);
     engine_set_start_check(s->engine, NULL);
-    if (!atomic_load(&s->listeners_taken)) {
+    if (atomic_load(&s->next_listeners) != NULL) {
+        *atomic_load(&s->next_listeners) = s->listen;
+    } else {
         listeners_close(&s->listen);
     }
     member_done(s);

@@ -32,6 +32,7 @@ typedef struct Listeners {
     uint16_t port;    /* of all */
     HeldClient *held; /* from malloc; they go with the sockets to whoever serves those next */
     uint32_t n_held;
+    struct ParkedClient *parked; /* a list, which goes along too (net/cluster/parked.h) */
 } Listeners;
 
 /* What the connections of a protocol share. It lives as long as the server. */
@@ -91,7 +92,7 @@ void server_free(Server *s);
  * A server with ServerOptions.cluster does the same by itself when it finds its engine stopped. Any thread, more than once.
  */
 void server_depose(Server *s);
-/* The server takes no more connections, and server_free leaves the sockets open. They must not be closed before server_free. */
+/* The server takes no more connections, and server_free moves the open sockets to *out. */
 void server_take_listeners(Server *s, Listeners *out);
 
 #endif

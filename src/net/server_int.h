@@ -131,7 +131,7 @@ struct Server {
     NetPoller poller;
     Listeners listen;
     StartCheck start_check;
-    _Atomic bool listeners_taken; /* by server_take_listeners */
+    Listeners *_Atomic next_listeners; /* of server_take_listeners */
     _Atomic bool accept_paused;   /* no descriptors: tried again by the clock */
 
     Mutex table; /* down to `tls` */

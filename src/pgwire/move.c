@@ -13,6 +13,8 @@
  *                                          OFFERING ----parcel------------> ARRIVING
  *                                          a relay <----mark--------------- a session
  *
+ * A front that gives up the lead keeps its own sessions SEEKING, and parks them for its successor on the same node.
+ *
  * A relay keeps no requests. So the old server says how many bytes it has used, and sends all later ones back.
  *
  * M1  Only a server's hello announces a parcel (RelayedClient.parcel_bytes), and the mark stands where a server begins a
@@ -20,6 +22,7 @@
  * M2  A session leaves only when all its answers have left, so none passes a gate or a fence (asserted in `leave`).
  * M3  No request is sent before the new server has opened the session. So an offer can be repeated.
  */
+#include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
 #include "net/task.h"
 #include "pgwire/pgwire_int.h"
@@ -223,15 +226,21 @@ static bool stay(Connection *c, const char *why)
     return true;
 }
 
+/* Is this a client of the front that would outlast a switchover? */
+static bool may_park(const Connection *c)
+{
+    return c->tunnel == NULL && !server_is_draining(c->server) && engine_state(server_engine(c->server), NULL) == ST_OK;
+}
+
 bool move_if_due(Connection *c)
 {
     PgState *state = pg(c);
     if (state->route != CLUSTER_ROUTE_LEADER && state->route != CLUSTER_ROUTE_ANY) {
         return false;
     }
-    /* The front's own sessions would gain nothing by leaving, because their sockets close with it. */
-    session_set_mobile(state->session, c->relayed != NULL);
-    const bool must_leave = c->relayed != NULL && server_evicts(c->server);
+    const bool keeps_client = c->relayed != NULL || may_park(c);
+    session_set_mobile(state->session, keeps_client);
+    const bool must_leave = keeps_client && server_evicts(c->server);
     if (LIKELY(!must_leave && !has_better_server(c)) || c->terminated) {
         return false;
     }
@@ -383,6 +392,10 @@ static void seek(Connection *c)
     Move *m = pg(c)->move;
     const ParcelHead head = head_of(m);
     const int64_t now_us = os_monotonic_us();
+    if (server_evicts(c->server)) { /* a relay would end with this server */
+        task_wake_at(c, now_us + AGAIN_US);
+        return;
+    }
     const bool goes_home = head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
     RelayedClient client;
     connection_relayed_client(c, &client);
@@ -424,6 +437,13 @@ static void await_answer(Connection *c)
     }
 }
 
+bool move_park(Connection *c)
+{
+    const Move *m = pg(c)->move;
+    const bool has_parcel = (m->phase == MOVE_SEEKING || m->phase == MOVE_OFFERING) && !m->bytes.failed; /* M3 */
+    return has_parcel && c->tunnel == NULL && connection_park(c, strbuf_str(&m->bytes), (uint32_t)m->parcel_bytes);
+}
+
 /* ---- a turn ---- */
 
 /* A switchover may take all of cluster_drain_timeout before its election. */
@@ -439,6 +459,9 @@ static void advance(Connection *c)
     if (m->phase == MOVE_RETURNING) {
         return_requests(c);
         return;
+    }
+    if (server_is_deposed(c->server)) {
+        return; /* its next turn abandons the connection */
     }
     if (os_monotonic_us() >= until_us || (c->relayed == NULL && (c->terminated || c->draining))) {
         give_up(c);

@@ -118,6 +118,8 @@ void move_take_parcel(Connection *c, Str bytes, size_t parcel_bytes);
 /* A relay that has sent so many bytes has read RELAY_MARK, and these behind it. */
 void move_collect(Connection *c, Str first_bytes, uint64_t sent_bytes);
 bool move_is_behind_relay(const Connection *c); /* the socket leads to a relay, and not to the client */
+/* For a deposed server. True: the client waits for the node's next server, and the connection is closed. */
+bool move_park(Connection *c);
 Turn move_turn(Connection *c);
 void move_free(Connection *c);
 

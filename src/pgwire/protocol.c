@@ -70,6 +70,11 @@ static Str refusal(Status why)
 {
 #define NO_MEMORY "SFATAL\0VFATAL\0C53200\0Mout of memory\0\0"
 #define NO_PLACE "SFATAL\0VFATAL\0C53300\0Msorry, too many clients already\0\0"
+#define NO_SERVER "SFATAL\0VFATAL\0C57P01\0Mterminating connection due to a failover\0\0"
+    STATIC_ASSERT(4 + sizeof NO_SERVER - 1 == 0x44, "the length of the message");
+    if (why == ST_ADMIN_SHUTDOWN) {
+        return STR_LIT("E\0\0\0\x44" NO_SERVER);
+    }
     STATIC_ASSERT(4 + sizeof NO_MEMORY - 1 == 0x29 && 4 + sizeof NO_PLACE - 1 == 0x3b, "the lengths of the messages");
     return why == ST_OUT_OF_MEMORY ? STR_LIT("E\0\0\0\x29" NO_MEMORY) : STR_LIT("E\0\0\0\x3b" NO_PLACE);
 }
@@ -109,8 +114,8 @@ static void abandon_connection(Connection *c, bool had_output)
             return; /* the queue of a relay is cut anywhere */
         }
     } else if (pg(c)->move != NULL) {
-        if (had_output || move_is_behind_relay(c)) {
-            return; /* that relay knows what to do */
+        if (had_output || move_is_behind_relay(c) || move_park(c)) {
+            return; /* that relay knows what to do, as does the next server */
         }
         (void)fence_lost_server(&problem);
     } else if (!pg(c)->has_logged_in) {

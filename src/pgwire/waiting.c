@@ -11,6 +11,7 @@
  */
 #include <stdlib.h>
 
+#include "net/cluster/parked.h"
 #include "net/firewall.h"
 #include "net/protocol.h"
 #include "os/thread.h"
@@ -248,6 +249,7 @@ static int end_holding_if_due(WaitingRoom *w)
         return (int)(left_us / 1000 + 1);
     }
     w->holds_until_us = 0;
+    parked_release(&w->listen.parked, NULL);
     while (w->listen.n_held > 0) {
         const HeldClient *held = &w->listen.held[--w->listen.n_held];
         look_after(w, give_seat(w, held->fd, &held->peer), false);

@@ -109,6 +109,19 @@ def the_state_follows_three_moves():
     assert one(s, "select current_user || current_setting('work_mem')") == "ada5MB"
 
 
+def the_leaders_own_clients_stay_connected():
+    old = c.leader()
+    sessions, pinned = [connect(old) for _ in range(20)], connect(old)
+    pinned.query("listen news")
+    for number, s in enumerate(sessions):
+        s.query(f"set app.tenant = {number}; prepare tenant as select current_setting('app.tenant')")
+    sessions[0].query(f"select rustdb_switchover({(target := front_of(c)).node_id()})")
+    await_switch(c, target)
+    assert [one(s, "execute tenant") for s in sessions] == [str(number) for number in range(20)]
+    assert {one(s, "select rustdb_node_id()") for s in sessions} == {str(target.node_id())}
+    assert sqlstate(pinned.read_results) == "57P01"
+
+
 def the_cancel_key_works_at_every_node():
     front = front_of(c)
     s = connect(front)
@@ -138,7 +151,8 @@ def each_request_of_a_pipeline_runs_once():
     halved, request = connect(front), message(b"Q", b"select 7\0")
     halved.sock.sendall(request[:7])
     with concurrent.futures.ThreadPoolExecutor() as threads:
-        writers = [threads.submit(write, connect(front), client) for client in range(2)]
+        writers = [threads.submit(write, connect(node), client)
+                   for client, node in enumerate((front, c.leader()) * 2)]
         try:
             switch(c, front)
         finally:
@@ -210,7 +224,9 @@ def role_after_the_stop_of_the_leader(cluster):
 
 
 def a_session_outlives_the_stop_of_its_leader():
+    own = connect(c.leader())
     assert role_after_the_stop_of_the_leader(c) == "pg_monitor"
+    assert sqlstate(own.read_results) == "57P01"
 
 
 def the_planted_move_forgets_role_is_found():
@@ -226,5 +242,5 @@ with contextlib.ExitStack() as stack:
     c = stack.enter_context(Cluster(PROGRAM, *OPTIONS, "--set", f"hba_file={rules}"))
     tap.run(the_state_follows_three_moves, the_cancel_key_works_at_every_node, each_request_of_a_pipeline_runs_once,
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
-            host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
+            the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
             a_session_outlives_the_stop_of_its_leader, the_planted_move_forgets_role_is_found)

@@ -130,6 +130,9 @@ static void node_main(void *arg)
     if (atomic_load(&node->stop) == STOP_NOT_ASKED && hooks->ended != NULL) {
         hooks->ended(hooks->arg);
     }
+    if (hooks->releasing != NULL) {
+        hooks->releasing(hooks->arg);
+    }
 }
 
 /* ---- start and stop ---- */

@@ -13,8 +13,8 @@
  *
  *     at the start     waiting_open with ServerOptions.holds_clients
  *     ready hook       waiting_take_listeners, then server_start with ServerOptions.cluster = router_for_server(router)
- *     closing hook     server_depose if the engine is aborted, or else the orderly stop; then server_take_listeners,
- *                      waiting_open with those listeners and holds_clients, and server_free
+ *     closing hook     server_take_listeners; server_depose if the engine is aborted, or else the orderly stop; then
+ *                      server_free, and waiting_open with those listeners and holds_clients
  */
 #ifndef RDB_CLUSTER_ROUTE_ROUTE_H
 #define RDB_CLUSTER_ROUTE_ROUTE_H

@@ -170,8 +170,9 @@ static void poke(void *arg, Connection *c)
 
 bool member_depose(Server *s)
 {
-    atomic_store(&s->draining, true);
-    return !atomic_exchange(&s->cluster.is_deposed, true);
+    const bool is_news = !atomic_exchange(&s->cluster.is_deposed, true);
+    atomic_store(&s->draining, true); /* second, so that no connection takes this for an orderly stop */
+    return is_news;
 }
 
 void server_depose(Server *s)
