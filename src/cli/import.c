@@ -21,7 +21,7 @@ static ConnectOptions connect_to;
 /* \import has the rows above those of the connection. */
 enum { CONNECTION_ROWS = 10 };
 static const Option options[] = {
-    {NULL, 0, "FILE", "text may be in gzip, zstd or ZIP; - = standard input", &given.file, NULL, true},
+    {NULL, 0, "FILE", "also gzip, zstd, ZIP or a folder; - = standard input", &given.file, NULL, true},
     {"table", 't', "NAME", "the table: created if there is none, else appended to\n(default: named after the file)",
      &given.table, NULL, false},
     {"dry-run", 'n', NULL, "reads the file and says what it found, but loads nothing", &given.dry_run, NULL, false},

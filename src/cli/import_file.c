@@ -101,11 +101,27 @@ Status import_file_open(ImportFile *f, const char *path, Error *err)
     f->fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     struct stat facts;
     if (f->fd >= 0 && fstat(f->fd, &facts) == 0 && S_ISDIR(facts.st_mode)) {
-        errno = EISDIR;
-    } else if (f->fd >= 0) {
-        return ST_OK;
+        size_t len = strlen(path);
+        while (len > 1 && path[len - 1] == '/') {
+            len--;
+        }
+        (void)snprintf(f->folder, sizeof f->folder, "%.*s", (int)len, path);
+        f->source.name = f->folder;
     }
-    return fail_errno(err, "open", name_of(f));
+    return f->fd >= 0 ? ST_OK : fail_errno(err, "open", name_of(f));
+}
+
+Status import_file_switch(ImportFile *f, const char *path, Error *err)
+{
+    struct stat facts;
+    import_file_close(f);
+    f->source.name = path;
+    f->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (f->fd < 0 || fstat(f->fd, &facts) != 0) {
+        return fail_errno(err, "open", path);
+    }
+    f->source.bytes = (uint64_t)facts.st_size;
+    return ST_OK;
 }
 
 static Status write_all(int fd, Str data, const char *dir, Error *err)
@@ -167,6 +183,9 @@ Status import_file_prepare(ImportFile *f, Shell *shell, Error *err)
 {
     struct stat facts;
     f->shell = shell;
+    if (f->folder[0] != '\0') {
+        return ST_OK;
+    }
     off_t start = lseek(f->fd, 0, SEEK_CUR);
     if (fstat(f->fd, &facts) != 0 || !S_ISREG(facts.st_mode) || start < 0 || facts.st_size <= start) {
         return spool(f, err);

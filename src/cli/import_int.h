@@ -5,6 +5,8 @@
 #ifndef RDB_CLI_IMPORT_INT_H
 #define RDB_CLI_IMPORT_INT_H
 
+#include <limits.h>
+
 #include "cli/shell_state.h"
 #include "import/import.h"
 
@@ -19,7 +21,8 @@ typedef struct ImportFile {
     ImportSource source; /* set by import_file_prepare */
     Shell *shell;
     int fd;
-    uint64_t start; /* the offset of the first byte; standard input need not stand at 0 */
+    char folder[PATH_MAX]; /* its path, if the file is a folder; otherwise empty */
+    uint64_t start;        /* the offset of the first byte; standard input need not stand at 0 */
 
     const char *activity; /* shown with the progress; NULL: no progress is shown */
     int64_t next_show_us;
@@ -32,6 +35,8 @@ typedef struct ImportFile {
 STATUS import_file_open(ImportFile *f, const char *path, Error *err);
 /* Copies input that cannot be read twice, such as a pipe, to a temporary file. Reads fail after Ctrl-C in `shell`. */
 STATUS import_file_prepare(ImportFile *f, Shell *shell, Error *err);
+/* Goes on to another regular file, of the folder. */
+STATUS import_file_switch(ImportFile *f, const char *path, Error *err);
 /* Names what the next reads are for, or NULL, and takes the progress line off the screen. */
 void import_file_activity(ImportFile *f, const char *activity);
 void import_file_close(ImportFile *f);

@@ -8,6 +8,8 @@
 
 #include "base/try.h"
 #include "cli/import_int.h"
+#include "import/data_set.h"
+#include "sources/sources.h"
 
 enum { INDENT = 2, GAP = 2 };
 
@@ -22,6 +24,8 @@ typedef struct Load {
     StrBuf sql;
     ImportTable table;
     Import *import;
+    ImportFiles files; /* of a folder */
+    const char **paths;
     bool nested; /* in a transaction of the user */
     bool commit_in_doubt;
 } Load;
@@ -206,10 +210,22 @@ static Status interruptibly(Load *l, Status (*step)(Load *l))
     return st == ST_OK ? import_check_canceled(l->s, &l->err) : st;
 }
 
+static Status choose_file(void *arg, uint32_t file)
+{
+    Load *l = arg;
+    return import_file_switch(l->file, l->paths[file], &l->err);
+}
+
 static Status survey(Load *l)
 {
     TRY(import_file_prepare(l->file, l->s, &l->err));
     import_file_activity(l->file, "Examining");
+    if (l->file->folder[0] != '\0') {
+        uint32_t n = 0;
+        TRY(sources_list_folder(&l->cx, l->file->folder, &l->paths, &n));
+        l->files = (ImportFiles){.n = n, .arg = l, .source = &l->file->source, .choose = choose_file};
+        return import_open_files(&l->cx, &l->files, &l->job->options, &l->table, &l->arena, &l->import);
+    }
     return import_open(&l->cx, &l->file->source, &l->job->options, &l->table, &l->import);
 }
 
@@ -286,7 +302,8 @@ void import_run(Shell *s, const ImportJob *job, ImportFile *file)
     if (st == ST_OK) {
         say_outcome(&l);
     } else {
-        err_context(&l.err, "importing %s; %s", file->source.name[0] != '\0' ? job->path : "standard input",
+        const char *path = l.files.current < l.files.n ? l.paths[l.files.current] : job->path;
+        err_context(&l.err, "importing %s; %s", file->source.name[0] != '\0' ? path : "standard input",
                     l.commit_in_doubt ? "it is not known whether the commit took place" : "nothing was loaded");
     }
     Status restored = set_encoding(&l, client_encoding);

@@ -167,6 +167,7 @@ typedef struct CopyTo {
     uint32_t row;
     bool begun, ended;
     ParquetWriter *parquet;
+    bool is_whole; /* Parquet: the footer is written */
     size_t given; /* Parquet: bytes of `out` */
 } CopyTo;
 

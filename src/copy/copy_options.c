@@ -267,6 +267,10 @@ static Status read_parquet_option(Reader *r, const AstDefElem *e)
         o->parquet.group_rows = (uint64_t)rows;
         return ST_OK;
     }
+    if (!from && str_eq(e->name, STR_LIT("numeric_as"))) {
+        o->parquet.numerics_as_text = str_eq_ascii_nocase(word(e), STR_LIT("text"));
+        return expect_value(r, e, o->parquet.numerics_as_text || str_eq_ascii_nocase(word(e), STR_LIT("decimal")), "decimal or text");
+    }
     if (from && str_eq(e->name, STR_LIT("match_by"))) {
         o->matches_by_position = str_eq_ascii_nocase(word(e), STR_LIT("position"));
         return expect_value(r, e, o->matches_by_position || str_eq_ascii_nocase(word(e), STR_LIT("name")),
@@ -423,7 +427,7 @@ Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOpti
     r.client_encoding = client != NULL ? client->encoding : ENC_UTF8;
     *out = (CopyOptions){.format = COPY_TEXT,
                          .encoding = r.client_encoding,
-                         .parquet = {PARQUET_SNAPPY, PARQUET_GROUP_ROWS},
+                         .parquet = {.codec = PARQUET_SNAPPY, .group_rows = PARQUET_GROUP_ROWS},
                          .lists_columns = stmt->columns.count > 0};
     const bool is_parquet = asks_for_parquet(stmt);
     for (uint32_t i = 0; i < stmt->options.count; i++) {

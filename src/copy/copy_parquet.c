@@ -218,12 +218,19 @@ Status copy_parquet_load(Copy *c)
     facts.extra_float_digits = 1;
     Load l = {.c = c, .fx = {.cx = cx, .arena = cx->arena, .facts = &facts}};
     l.columns = ARENA_ARRAY(cx->arena, uint32_t, c->n_columns);
-    if (l.columns == NULL) {
+    ValueType *types = ARENA_ARRAY(cx->arena, ValueType, c->n_columns);
+    const char **names = ARENA_ARRAY(cx->arena, const char *, c->n_columns);
+    if (l.columns == NULL || types == NULL || names == NULL) {
         return ctx_nomem(cx, c->n_columns * sizeof *l.columns);
     }
+    for (uint32_t i = 0; i < c->n_columns; i++) {
+        types[i] = c->columns[i].type;
+        names[i] = c->columns[i].name;
+    }
+    const RecordFields targets = {c->n_columns, types, c->o.matches_by_position ? NULL : names};
     TRY(c->file == NULL ? copy_parquet_receive(c, "", 0) : ST_OK);
-    TRY(c->file == NULL ? sources_describe_upload(&l.fx, c->in.upload, c->in.upload_bytes, &l.table)
-                        : sources_describe_parquet(&l.fx, c->file, &l.table));
+    TRY(c->file == NULL ? sources_describe_upload(&l.fx, c->in.upload, c->in.upload_bytes, &targets, &l.table)
+                        : sources_describe_parquet(&l.fx, c->file, &targets, &l.table));
     l.fx.arena = &c->in.batch;
     strbuf_init(&l.text, cx->budget);
     const Status st = load(&l);

@@ -251,6 +251,18 @@ static Status next_chunk(Copy *c)
     return ST_OK;
 }
 
+static Status finish_parquet(Copy *c)
+{
+    TRY(parquet_writer_finish(c->to.parquet, &c->to.out, &c->to.is_whole));
+    for (uint32_t i = 0; c->to.is_whole && i < c->n_columns; i++) {
+        const char *why = parquet_writer_why_text(c->to.parquet, i);
+        if (why != NULL) {
+            session_notice(c->s, "NOTICE", ST_OK, why, "the numbers of column \"%s\" are written as text", c->columns[i].name);
+        }
+    }
+    return ST_OK;
+}
+
 /* Parquet has no rows to send. A row group goes out in pieces. */
 static Status read_parquet(Copy *c, Str *out_data)
 {
@@ -259,12 +271,12 @@ static Status read_parquet(Copy *c, Str *out_data)
     if (to->given == to->out.len) {
         to->given = to->out.len = 0; /* the memory is kept for the next row group */
     }
-    while (to->out.len == 0 && !to->ended) {
-        if (to->chunk == NULL || to->row == chunk_rows(to->chunk)) {
+    while (to->out.len == 0 && !to->is_whole) {
+        if (!to->ended && (to->chunk == NULL || to->row == chunk_rows(to->chunk))) {
             TRY(next_chunk(c));
             c->rows += to->ended ? 0 : chunk_rows(to->chunk);
         }
-        TRY(to->ended ? parquet_writer_finish(to->parquet, &to->out)
+        TRY(to->ended ? finish_parquet(c)
                       : parquet_write(to->parquet, to->chunk, &to->row, &to->out));
     }
     const size_t left = to->out.len - to->given;
@@ -320,6 +332,8 @@ static Status open_parquet(Copy *c)
         names[i] = c->columns[i].name;
     }
     const RecordFields columns = {c->n_columns, plan_physical(c->plan)->root->types, names};
+    c->o.parquet.vfs = c->env.vfs;
+    c->o.parquet.temp_quota = c->env.temp_quota;
     return parquet_writer_new(cx, c->env.facts, &columns, c->o.parquet, &c->to.parquet);
 }
 

@@ -236,14 +236,30 @@ static Status judge_census(Ctx *cx, const Census *c, Charset *out_charset)
     return ST_OK;
 }
 
-Status charset_detect(Ctx *cx, const Content *content, Charset *out_charset)
+Status charset_detect(Ctx *cx, const Content *content, Str more_lines, Charset *out_charset)
 {
     Census c = {.line = 1};
     strbuf_init(&c.piece, cx->budget);
     strbuf_init(&c.sample, cx->budget);
     Status st = take_census(cx, content, &c);
-    st = st == ST_OK ? judge_census(cx, &c, out_charset) : st;
+    strbuf_append(&c.sample, more_lines.p, more_lines.len);
+    if (st == ST_OK) {
+        st = c.sample.failed ? ctx_nomem(cx, more_lines.len) : judge_census(cx, &c, out_charset);
+    }
     strbuf_done(&c.piece);
     strbuf_done(&c.sample);
     return st;
+}
+
+Status charset_gather(Ctx *cx, const Content *content, StrBuf *io_lines)
+{
+    Census c = {.line = 1};
+    strbuf_init(&c.piece, cx->budget);
+    strbuf_init(&c.sample, cx->budget);
+    const Status st = take_census(cx, content, &c);
+    strbuf_append(io_lines, c.sample.p, c.sample.len);
+    strbuf_done(&c.piece);
+    strbuf_done(&c.sample);
+    TRY(st);
+    return io_lines->failed ? ctx_nomem(cx, SAMPLE_BYTES) : io_lines->len >= SAMPLE_BYTES ? ST_END : ST_OK;
 }

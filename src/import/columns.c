@@ -31,6 +31,12 @@ static Status drop_empty_columns(Import *im)
                : report_add(im, "left out", "%u column%s without heading and values", dropped, plural(dropped));
 }
 
+static Status drop_index(Import *im, Column *index)
+{
+    index->ignored = true;
+    return report_add(im, "left out", "the index %s", import_show(index->heading).text);
+}
+
 /* --columns */
 static Status rename_columns(Import *im, Name *names)
 {
@@ -48,6 +54,9 @@ static Status rename_columns(Import *im, Name *names)
     }
     for (size_t i = 0; i < im->columns.n; i++) {
         needed += !im->columns.v[i].ignored;
+    }
+    if (given + 1 == needed && parquet_rows_index(im) != NULL) {
+        return drop_index(im, parquet_rows_index(im));
     }
     if (given != needed) {
         return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "--columns has %u name%s, but the file has %u column%s",
@@ -77,9 +86,9 @@ static Status note_shared_names(Import *im)
     return st;
 }
 
-static Status name_columns(Import *im)
+/* `given` is the text of --columns, or NULL. A part has only places then. */
+static Status name_columns(Import *im, const char *given)
 {
-    const char *given = im->options->columns;
     Name *names = ARENA_ARRAY(&im->arena, Name, im->columns.n);
     if (names == NULL) {
         return ctx_nomem(im->cx, im->columns.n * sizeof *names);
@@ -91,8 +100,13 @@ static Status name_columns(Import *im)
         names[i] = name_of(im, given == NULL ? im->columns.v[i].heading : STR_LIT(""));
         im->columns.v[i].name = names[i].text;
     }
-    TRY(given != NULL ? rename_columns(im, names) : note_shared_names(im));
+    TRY(given == NULL ? note_shared_names(im) : im->set == NULL ? rename_columns(im, names) : ST_OK);
     return names_make_unique(im->cx, names, (uint32_t)im->columns.n);
+}
+
+Status columns_name_part(Import *im)
+{
+    return name_columns(im, im->is_json ? NULL : im->options->columns);
 }
 
 static void list_name(StrBuf *list, const char *name)
@@ -282,8 +296,9 @@ static Status match_by_name(Matching *m)
         }
     }
     for (size_t i = 0; i < im->columns.n; i++) {
-        if (!im->columns.v[i].ignored && im->columns.v[i].type == NULL) {
-            return fail_unmatched(m, &im->columns.v[i]);
+        Column *c = &im->columns.v[i];
+        if (!c->ignored && c->type == NULL) {
+            TRY(c == parquet_rows_index(im) ? drop_index(im, c) : fail_unmatched(m, c));
         }
     }
     const char *untaken = untaken_columns(m);
@@ -326,7 +341,7 @@ Status columns_bind(Import *im)
 {
     uint32_t loaded = 0;
     TRY(drop_empty_columns(im));
-    TRY(name_columns(im));
+    TRY(name_columns(im, im->options->columns));
     TRY(apply_options(im));
     for (size_t i = 0; i < im->columns.n; i++) {
         loaded += !im->columns.v[i].ignored;

@@ -203,8 +203,12 @@ static Status put_field(Import *im, const Column *c, const Field *field, uint64_
 Status convert_row(Import *im, const Record *record, StrBuf *out)
 {
     ASSERT(record->n >= im->columns.n);
-    for (size_t i = 0; i < im->columns.n; i++) {
-        if (!im->columns.v[i].ignored) {
+    const size_t n = im->order != NULL ? im->report.n_columns : im->columns.n;
+    for (size_t place = 0; place < n; place++) {
+        const size_t i = im->order != NULL ? im->order[place] : place;
+        if (i == NOT_LOADED) {
+            strbuf_puts(out, "\\N\t");
+        } else if (!im->columns.v[i].ignored) {
             TRY(put_field(im, &im->columns.v[i], &record->fields[i], record->line, out));
             strbuf_putc(out, '\t');
         }

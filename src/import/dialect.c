@@ -172,3 +172,10 @@ Status dialect_detect(Import *im, const Sample *sample, char declared_separator)
     im->shape.width = t.width;
     return ST_OK;
 }
+
+bool dialect_fits(Import *im, const Sample *sample, Dialect dialect)
+{
+    const Trial t = try_dialect(im, sample, dialect);
+    return t.width == im->shape.width && t.misquoted + t.others == 0 &&
+           (dialect.quote == '"' || memchr(sample->text.p, '"', sample->text.len) == NULL);
+}

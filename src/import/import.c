@@ -3,7 +3,7 @@
  */
 #include <stdlib.h>
 
-#include "import/import_int.h"
+#include "import/data_set_int.h"
 #include "parse/keywords.h"
 
 enum { DATA_BYTES = 64 * 1024 };
@@ -14,20 +14,20 @@ static Status plan(Import *im)
 {
     ASSERT(im->table->n_columns <= IMPORT_COLUMNS_MAX);
     TRY(survey_run(im));
+    TRY(survey_check_columns(im));
     TRY(report_file(im));
     TRY(columns_bind(im));
     TRY(im->parquet != NULL ? parquet_rows_settle(im) : ST_OK);
-    TRY(infer_types(im));
+    TRY(infer_types(im, im));
     TRY(report_columns(im));
     rows_done(im);
     return ST_OK;
 }
 
-/* `survey` is NULL if there has been none. */
-static Status start(const Import *given, const ImportSurvey *survey, const bool *is_wanted, Import **out_import)
+Status import_new(const Import *given, Import **out_import)
 {
     Ctx *cx = given->cx;
-    Import *im = mem_alloc0(cx->budget, sizeof *im);
+    Import *im = *out_import = mem_alloc0(cx->budget, sizeof *im);
     if (im == NULL) {
         return ctx_nomem(cx, sizeof *im);
     }
@@ -37,9 +37,11 @@ static Status start(const Import *given, const ImportSurvey *survey, const bool 
     nameset_init(&im->keys, cx->budget);
     strbuf_init(&im->data, cx->budget);
     im->fields = mem_alloc0(cx->budget, FIELDS_BYTES);
-    const Status st = im->fields == NULL ? ctx_nomem(cx, FIELDS_BYTES)
-                      : survey != NULL   ? kept_restore(im, survey, is_wanted)
-                                         : plan(im);
+    return im->fields != NULL ? ST_OK : ctx_nomem(cx, FIELDS_BYTES);
+}
+
+Status import_hand_over(Import *im, Status st, Import **out_import)
+{
     if (st != ST_OK) {
         import_free(im);
         return st;
@@ -51,14 +53,9 @@ static Status start(const Import *given, const ImportSurvey *survey, const bool 
 Status import_open(Ctx *cx, const ImportSource *source, const ImportOptions *options, const ImportTable *table,
                    Import **out_import)
 {
-    return start(&(Import){.cx = cx, .source = source, .options = options, .table = table}, NULL, NULL, out_import);
-}
-
-Status import_reopen(Ctx *cx, const ImportSource *source, const ImportSurvey *survey, const bool *is_wanted,
-                     Import **out_import)
-{
-    ASSERT(survey != NULL);
-    return start(&(Import){.cx = cx, .source = source}, survey, is_wanted, out_import);
+    Import *im = NULL;
+    const Status st = import_new(&(Import){.cx = cx, .source = source, .options = options, .table = table}, &im);
+    return import_hand_over(im, st == ST_OK ? plan(im) : st, out_import);
 }
 
 void import_free(Import *im)
@@ -67,6 +64,7 @@ void import_free(Import *im)
         return;
     }
     rows_done(im);
+    import_free(im->part);
     content_done(&im->content);
     strbuf_done(&im->data);
     VEC_DONE(&im->findings);
@@ -116,7 +114,7 @@ static Status check_unchanged(const Import *im)
     return hash == im->hash ? ST_OK : err_set(im->cx->err, ST_DATA_EXCEPTION, "the file has changed while it was read");
 }
 
-Status import_next(Import *im, Str *out_data)
+static Status next_of_file(Import *im, Str *out_data)
 {
     const Record *record;
     Status st = im->rows.record.fields == NULL ? rows_open(im, im->report.rows) : ST_OK;
@@ -132,9 +130,31 @@ Status import_next(Import *im, Str *out_data)
     return ST_OK;
 }
 
+Status import_next(Import *im, Str *out_data)
+{
+    if (im->files == NULL) {
+        return next_of_file(im, out_data);
+    }
+    Status st = im->part != NULL ? next_of_file(im->part, out_data) : ST_END;
+    for (uint32_t i = im->part != NULL ? im->files->current + 1 : 0; st == ST_END && i < im->files->n; i++) {
+        TRY(kept_enter(im, i));
+        st = next_of_file(im->part, out_data);
+    }
+    im->files->current = st == ST_END ? im->files->n : im->files->current;
+    return st;
+}
+
 /* Finds row number `row`, counted from 1. */
 static Status find_row(Import *im, uint64_t row, const Record **out_record)
 {
+    if (im->files != NULL) {
+        uint32_t file = 0;
+        for (; row > im->parts[file].rows && file + 1 < im->files->n; file++) {
+            row -= im->parts[file].rows;
+        }
+        TRY(kept_enter(im, file));
+        im = im->part;
+    }
     TRY(rows_open(im, im->report.rows));
     do {
         TRY(rows_next(im, out_record));

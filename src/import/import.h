@@ -116,19 +116,12 @@ typedef struct ImportFinding {
     const char *text;
 } ImportFinding;
 
-typedef struct ImportHeading {
-    Str text;
-    bool is_named_by_place; /* it gives no name, or the same as another heading, so their order decides */
-} ImportHeading;
-
 typedef struct ImportReport {
     uint64_t rows;
     const ImportFinding *findings;
     uint32_t n_findings;
     const ImportColumn *columns; /* those that are loaded */
     uint32_t n_columns;
-    const bool *is_empty; /* for each of them: the survey has met no value */
-    const ImportHeading *headings;
 } ImportReport;
 
 typedef struct Import Import;
@@ -152,13 +145,6 @@ STATUS import_open(Ctx *cx, const ImportSource *source, const ImportOptions *opt
                    Import **out_import);
 void import_free(Import *im);
 const ImportReport *import_report(const Import *im);
-
-/* What import_open has settled for a new table and a file that is not Parquet. Immutable; the options must outlive it. */
-typedef struct ImportSurvey ImportSurvey;
-STATUS import_keep_survey(const Import *im, Arena *arena, const ImportSurvey **out_survey);
-/* An import for import_next alone, without another survey. `is_wanted` selects at least one of the report's columns. */
-STATUS import_reopen(Ctx *cx, const ImportSource *source, const ImportSurvey *survey, const bool *is_wanted,
-                     Import **out_import);
 
 void import_put_create(const Import *im, StrBuf *out); /* CREATE TABLE, for a table that does not exist */
 void import_put_copy(const Import *im, StrBuf *out);   /* COPY ... FROM STDIN */

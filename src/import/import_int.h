@@ -86,6 +86,7 @@ typedef struct Target {
 } Target;
 
 typedef struct Example {
+    const char *file; /* NULL: there is only one */
     uint64_t line;
     uint8_t len;
     char text[SHOWN_BYTES];
@@ -98,8 +99,8 @@ typedef struct Column {
     const char *stated_type; /* by a Parquet file; otherwise NULL */
     const char *remark;
     bool ignored;
-    bool is_named_by_place;
-    bool type_given; /* by --type */
+    bool is_named_by_place; /* its heading gives no name, or the same as another, so their order decides */
+    bool type_given;        /* by --type */
     Target target;
     char decimal;
     ImportDateOrder order;
@@ -107,8 +108,11 @@ typedef struct Column {
     /* What the survey has seen. */
     Traits traits;
     uint64_t n_text, n_typed;
+    bool needs_other_files;        /* in some file the values do not show their decimal mark or date order */
     Example examples[TRAIT_COUNT]; /* the first value with each trait */
 } Column;
+
+enum { NOT_LOADED = UINT16_MAX };
 
 struct Import {
     Ctx *cx;
@@ -119,7 +123,7 @@ struct Import {
     Content content;
     Charset charset;
     bool is_json;
-    const struct ParquetFile *parquet; /* NULL: the file is text */
+    struct ParquetFile *parquet; /* NULL: the file is text */
     JsonLayout layout;
     Shape shape;
     NameSet keys; /* of a JSON file */
@@ -130,6 +134,14 @@ struct Import {
     VEC(ImportFinding) findings;
     ImportReport report;
     StrBuf data; /* for COPY */
+
+    /* Of several files (data_set_int.h). In the whole: */
+    struct ImportFiles *files;
+    struct ImportPart *parts;
+    Import *part; /* the one that is being loaded */
+    /* In a part: */
+    struct DataSet *set; /* during the survey */
+    uint16_t *order;     /* for each column of the whole's report its own, or NOT_LOADED; NULL: as in the file */
 };
 
 static inline Shown example_shown(const Column *c, Trait trait)
@@ -156,6 +168,8 @@ typedef struct Sample {
 
 /* Sets im->shape.dialect and im->shape.width. */
 STATUS dialect_detect(Import *im, const Sample *sample, char declared_separator);
+/* Whether it splits the sample into regular records of im->shape.width. */
+bool dialect_fits(Import *im, const Sample *sample, Dialect dialect);
 /* Finds the table's first line, whether that is a header, and its units. Sets the rest of im->shape, and the columns. */
 STATUS header_detect(Import *im, const Sample *sample);
 
@@ -177,20 +191,20 @@ void rows_done(Import *im);
 
 STATUS
 parquet_rows_detect(Import *im); /* if the file is Parquet: sets im->parquet, the columns and the number of rows */
+/* The column for an index of pandas, or NULL. A table and --columns may leave it out. */
+Column *parquet_rows_index(const Import *im);
 STATUS parquet_rows_settle(Import *im); /* after columns_bind: gives every column a type */
 STATUS parquet_rows_open(Import *im);
 STATUS parquet_rows_next(Import *im, Record *record);
 void parquet_rows_close(Import *im);
 STATUS parquet_rows_hash(const Import *im, uint64_t *out_hash); /* of the end of the footer */
 
-/* ---- kept.c ---- */
-
-STATUS kept_restore(Import *im, const ImportSurvey *s, const bool *is_wanted);
-
 /* ---- survey.c ---- */
 
 /* Reads the whole file. Sets the shape, the columns with their traits, the number of rows and the hash. */
 STATUS survey_run(Import *im);
+STATUS survey_check_columns(const Import *im); /* fails if there are none */
+STATUS survey_fill_sample(TextReader *text);
 STATUS survey_add_column(Import *im, Str heading);
 STATUS survey_values(Import *im); /* only the traits, of columns that are known */
 /* The first option given that only a delimited file can obey, or NULL. */
@@ -200,11 +214,15 @@ const char *survey_delimited_option(const ImportOptions *o);
 
 /* Names the columns, applies --columns, --ignore and --type, and matches the columns with those of an existing table. */
 STATUS columns_bind(Import *im);
+/* Gives the columns of one file the names by which they match those of other files. */
+STATUS columns_name_part(Import *im);
 
 /* ---- infer.c ---- */
 
 /* Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. */
-STATUS infer_types(Import *im);
+STATUS infer_types(Import *im, const Import *whole); /* `whole` is `im`, or has its values among others */
+/* Sets the decimal mark and date order that a column of one file among several proves, or else needs_other_files. */
+STATUS infer_own_conventions(Import *im, Column *c);
 
 /* ---- convert.c ---- */
 

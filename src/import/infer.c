@@ -5,6 +5,8 @@
  * (1,234; 01/02/2024), only the other values of its column or the user can decide. Columns come from different sources,
  * so another column can cast doubt on the usual reading, but never proves one.
  */
+#include <stdio.h>
+
 #include "import/import_int.h"
 
 #define POINT_TRAITS (HAS(DECIMAL_POINT) | HAS(COMMA_GROUPS))
@@ -41,6 +43,20 @@ static Trait seen_trait(const Column *c, Traits traits, bool last)
     return best;
 }
 
+typedef struct Place {
+    char text[1024];
+} Place;
+
+static Place place_of(const Column *c, Trait trait)
+{
+    const Example *e = &c->examples[trait];
+    const Str file = str_from(e->file != NULL ? e->file : "");
+    Place place;
+    (void)snprintf(place.text, sizeof place.text, "line %" PRIu64 "%s%.*s%s", e->line, file.len > 0 ? " of \"" : "",
+                   (int)utf8_clip(file.p, file.len, sizeof place.text - SHOWN_BYTES), file.p, file.len > 0 ? "\"" : "");
+    return place;
+}
+
 /* The mark that the traits prove, or 0. */
 static char proven_mark(Traits t)
 {
@@ -73,7 +89,7 @@ static Status keep_as_text(Import *im, Column *c, Traits culprits, const char *w
 {
     Trait t = seen_trait(c, culprits, true);
     c->type = "text";
-    return add_remark(im, c, "line %" PRIu64 " has %s%s", c->examples[t].line, example_shown(c, t).text, why);
+    return add_remark(im, c, "%s has %s%s", place_of(c, t).text, example_shown(c, t).text, why);
 }
 
 static Status infer_number(Import *im, Column *c, Traits file)
@@ -180,17 +196,17 @@ static Status infer_type(Import *im, Column *c, Traits file)
 static Status fail_conflict(Import *im, const Column *c, Traits one, Traits other, const char *what)
 {
     Trait a = seen_trait(c, one, false), b = seen_trait(c, other, false);
-    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION,
-                  "column %s: line %" PRIu64 " has %s and line %" PRIu64 " has %s, which differ in %s", c->name,
-                  c->examples[a].line, example_shown(c, a).text, c->examples[b].line, example_shown(c, b).text, what);
+    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION, "column %s: %s has %s and %s has %s, which differ in %s",
+                  c->name, place_of(c, a).text, example_shown(c, a).text, place_of(c, b).text, example_shown(c, b).text,
+                  what);
     return ST_INVALID_TEXT_REPRESENTATION;
 }
 
 static Status fail_ambiguous(Import *im, const Column *c, Traits traits, const char *doubt, const char *hint)
 {
     Trait t = seen_trait(c, traits, false);
-    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION, "line %" PRIu64 ", column %s: in %s %s",
-                  c->examples[t].line, c->name, example_shown(c, t).text, doubt);
+    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION, "%s, column %s: in %s %s", place_of(c, t).text, c->name,
+                  example_shown(c, t).text, doubt);
     err_detail(im->cx->err, "The other values of the column do not decide it.");
     err_hint(im->cx->err, "%s%s", hint,
              im->table->exists ? "" : " --all-text, or --type with text, keeps the values as they are written.");
@@ -296,9 +312,28 @@ static Traits file_traits(const Import *im)
     return file;
 }
 
-Status infer_types(Import *im)
+Status infer_own_conventions(Import *im, Column *c)
 {
-    const Traits file = file_traits(im);
+    const Traits doubts = HAS(DECIMAL_COMMA) | HAS(MONTH_FIRST);
+    const Status st =
+        choose_mark(im, c, doubts) == ST_OK ? settle_order(im, c, doubts) : ST_INVALID_TEXT_REPRESENTATION;
+    c->needs_other_files = st == ST_INVALID_TEXT_REPRESENTATION;
+    TRY(c->needs_other_files ? ST_OK : st);
+    err_clear(im->cx->err);
+    return ST_OK;
+}
+
+/* Files may contradict each other if none leaves a doubt. Each is then read in its own way. */
+static bool is_left_to_files(const Import *im, const Column *c)
+{
+    const Traits t = c->traits;
+    return im->set != NULL && !c->needs_other_files &&
+           (((t & POINT_TRAITS) && (t & COMMA_TRAITS)) || ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))));
+}
+
+Status infer_types(Import *im, const Import *whole)
+{
+    const Traits file = file_traits(im) | (file_traits(whole) & HAS(MONTH_FIRST));
     for (size_t i = 0; i < im->columns.n; i++) {
         Column *c = &im->columns.v[i];
         bool inferred = c->type == NULL;
@@ -314,6 +349,8 @@ Status infer_types(Import *im)
         }
         if (inferred) {
             TRY(infer_type(im, c, file));
+        } else if (is_left_to_files(im, c)) {
+            continue;
         }
         if (target_is_number(target_of(c->type))) {
             TRY(settle_decimal(im, c, file, inferred));

@@ -83,8 +83,10 @@ typedef struct Charset {
 
 /* Decides by the option, a byte order mark or the zero bytes of UTF-16. Refuses well-known binary formats by name. */
 STATUS charset_begin(Ctx *cx, const Content *content, const char *option, Charset *out_charset);
-/* Finds the encoding of a file that is not UTF-8, from all its lines with bytes beyond ASCII. */
-STATUS charset_detect(Ctx *cx, const Content *content, Charset *out_charset);
+/* Finds the encoding of a file that is not UTF-8, from all its lines with bytes beyond ASCII and `more_lines`. */
+STATUS charset_detect(Ctx *cx, const Content *content, Str more_lines, Charset *out_charset);
+/* Appends the lines of a file that are not UTF-8. ST_END: there are enough. */
+STATUS charset_gather(Ctx *cx, const Content *content, StrBuf *io_lines);
 
 const char *charset_name(const Charset *c);
 

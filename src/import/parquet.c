@@ -67,11 +67,19 @@ Status parquet_rows_detect(Import *im)
     return ST_OK;
 }
 
+Column *parquet_rows_index(const Import *im)
+{
+    return im->parquet != NULL && im->parquet->has_index ? &im->columns.v[im->columns.n - 1] : NULL;
+}
+
 Status parquet_rows_settle(Import *im)
 {
     bool converts = false;
     for (Column *c = im->columns.v; c < im->columns.v + im->columns.n; c++) {
         c->type = c->type != NULL ? c->type : im->options->all_text ? "text" : c->stated_type;
+        if (target_is_number(target_of(c->type))) {
+            parquet_drop_unit(im->parquet, (uint32_t)(c - im->columns.v));
+        }
         converts |= !c->ignored && strcmp(c->type, c->stated_type) != 0;
     }
     return converts ? survey_values(im) : ST_OK;

@@ -107,22 +107,16 @@ Status report_file(Import *im)
 Status report_columns(Import *im)
 {
     ImportColumn *columns = ARENA_ARRAY(&im->arena, ImportColumn, im->columns.n);
-    bool *is_empty = ARENA_ARRAY(&im->arena, bool, im->columns.n);
-    ImportHeading *headings = ARENA_ARRAY(&im->arena, ImportHeading, im->columns.n);
-    if (columns == NULL || is_empty == NULL || headings == NULL) {
+    if (columns == NULL) {
         return ctx_nomem(im->cx, im->columns.n * sizeof *columns);
     }
     for (size_t i = 0; i < im->columns.n; i++) {
         const Column *c = &im->columns.v[i];
         if (!c->ignored) {
-            is_empty[im->report.n_columns] = c->traits == 0;
-            headings[im->report.n_columns] = (ImportHeading){c->heading, c->is_named_by_place};
             columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark};
         }
     }
     im->report.columns = columns;
-    im->report.is_empty = is_empty;
-    im->report.headings = headings;
     im->report.findings = im->findings.v;
     im->report.n_findings = (uint32_t)im->findings.n;
     return ST_OK;

@@ -1,7 +1,7 @@
 /*
  * import/survey.c: the first reading of the file. Its start tells the format; all of it tells what each column holds.
  */
-#include "import/import_int.h"
+#include "import/data_set_int.h"
 #include "import/totals_int.h"
 
 enum { SAMPLE_BYTES = 256 * 1024, SAMPLE_RECORDS_MIN = 3, TEXT_VALUES_ENOUGH = 100 };
@@ -50,7 +50,7 @@ static bool has_records(Str text)
     return ends == 2 * SAMPLE_RECORDS_MIN;
 }
 
-static Status fill_sample(TextReader *text)
+Status survey_fill_sample(TextReader *text)
 {
     for (;;) {
         Str window = text_window(text);
@@ -74,6 +74,11 @@ static char take_separator_line(TextReader *text)
     return w.p[4];
 }
 
+static bool has_other_files(const Import *im)
+{
+    return im->set != NULL && im->set->whole->files->n > 1;
+}
+
 static Status detect_table(Import *im, TextReader *text)
 {
     char separator = take_separator_line(text);
@@ -82,8 +87,8 @@ static Status detect_table(Import *im, TextReader *text)
     if (sample.scratch == NULL) {
         return ctx_nomem(im->cx, sample.text.len);
     }
-    Status st = dialect_detect(im, &sample, separator);
-    st = st == ST_OK ? header_detect(im, &sample) : st;
+    Status st = (has_other_files(im) ? part_detect_shape : dialect_detect)(im, &sample, separator);
+    st = st == ST_OK && !has_other_files(im) ? header_detect(im, &sample) : st;
     mem_free(im->cx->budget, sample.scratch, sample.text.len + 1);
     return st;
 }
@@ -108,7 +113,7 @@ static Status read_start(Import *im, TextReader *text)
         st = text_line(text, &unused);
     }
     TRY(st == ST_END ? ST_OK : st);
-    TRY(fill_sample(text));
+    TRY(survey_fill_sample(text));
     im->is_json = o->format == IMPORT_FORMAT_DETECT && im->content.packing != PACKED_SHEET
                       ? has_json_extension(im->content.name) || begins_as_json(text_window(text))
                       : o->format == IMPORT_FORMAT_JSONL;
@@ -245,15 +250,21 @@ Status survey_run(Import *im)
     Status st = survey_in_charset(im);
     if (st == ST_CHARACTER_NOT_IN_REPERTOIRE && im->charset.assumed) {
         err_clear(im->cx->err);
-        TRY(charset_detect(im->cx, &im->content, &im->charset));
+        TRY(has_other_files(im) ? part_detect_charset(im)
+                                : charset_detect(im->cx, &im->content, STR_LIT(""), &im->charset));
         st = survey_in_charset(im);
     }
     TRY(st);
+    im->report.rows = im->rows.count;
+    im->hash = bytes_hash(im->rows.text.bytes);
+    return ST_OK;
+}
+
+Status survey_check_columns(const Import *im)
+{
     if (im->columns.n == 0) {
         return err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "the file has no data%s",
                        im->options->skip > 0 ? " below the lines that --skip leaves out" : "");
     }
-    im->report.rows = im->rows.count;
-    im->hash = bytes_hash(im->rows.text.bytes);
     return ST_OK;
 }

@@ -70,6 +70,16 @@ Status parquet_leaf_limit(LeafReader *r, uint32_t *io_n)
     return ST_OK;
 }
 
+static Status set_dictionary(LeafReader *r, Str plain, uint32_t n)
+{
+    Bytes in = bytes_of(plain);
+    TRY(parquet_buffer_resize(r->pages.cx, &r->dictionary_values, n * phys_bytes((PhysType)r->values.phys)));
+    arena_reset(&r->dictionary_heap);
+    r->dictionary = r->dictionary_values.p;
+    r->n_dictionary = n;
+    return parquet_convert(r->pages.cx, r->leaf, &in, n, &r->dictionary_heap, r->dictionary_values.p);
+}
+
 static Status read_dictionary(LeafReader *r)
 {
     Ctx *cx = r->pages.cx;
@@ -86,12 +96,7 @@ static Status read_dictionary(LeafReader *r)
     } else {
         TRY(parquet_decompress(cx, r->pages.chunk->codec, stored, h->bytes, bytes));
     }
-    Bytes in = bytes_of((Str){bytes->p, bytes->len});
-    TRY(parquet_buffer_resize(cx, &r->dictionary_values, h->n_entries * phys_bytes((PhysType)r->values.phys)));
-    arena_reset(&r->dictionary_heap);
-    r->dictionary = r->dictionary_values.p;
-    r->n_dictionary = h->n_entries;
-    return parquet_convert(cx, r->leaf, &in, h->n_entries, &r->dictionary_heap, r->dictionary_values.p);
+    return set_dictionary(r, (Str){bytes->p, bytes->len}, h->n_entries);
 }
 
 static Runs take_runs(Bytes *in, uint64_t bytes, uint32_t max)
@@ -108,10 +113,8 @@ static Status open_levels(Ctx *cx, Bytes *in, uint32_t encoding, uint32_t max, R
 
 static Status open_booleans(LeafReader *r, Bytes in)
 {
-    static const uint8_t both[PACKED_SLACK] = {false, true};
     r->has_codes = true;
-    r->dictionary = both;
-    r->n_dictionary = 2;
+    TRY(set_dictionary(r, STR_LIT("\0\1"), 2));
     if (r->page.encoding == ENCODING_RLE) {
         r->code_runs = take_runs(&in, bytes_number(&in, LENGTH_BYTES), 1);
         return ST_OK;
@@ -125,7 +128,7 @@ static Status open_values(LeafReader *r, Bytes in)
 {
     Ctx *cx = r->pages.cx;
     r->plain = in;
-    if (r->leaf->type.oid == OID_BOOL) {
+    if ((r->leaf->stored != NULL ? r->leaf->stored : r->leaf)->type.oid == OID_BOOL) {
         return open_booleans(r, in);
     }
     if (r->has_codes) {

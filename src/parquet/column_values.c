@@ -35,6 +35,14 @@ static const struct {
     {OID_JSON, STORAGE_BYTES, 0, {.meaning = MEANS_JSON}},
 };
 
+static void set_decimal(ColumnWriter *c, int precision, int scale)
+{
+    c->storage = precision <= INT64_DIGITS ? STORAGE_INT64 : STORAGE_FIXED;
+    c->width = precision <= INT64_DIGITS ? sizeof(int64_t) : sizeof(Int128);
+    c->annotation = (Annotation){
+        .meaning = MEANS_DECIMAL, .precision = (uint32_t)precision, .scale = scale > 0 ? (uint32_t)scale : 0};
+}
+
 /* Parquet wants a scale from 0 to the precision, and most readers at most 38 digits. */
 static bool choose_decimal(ColumnWriter *c)
 {
@@ -44,14 +52,11 @@ static bool choose_decimal(ColumnWriter *c)
         scale = c->type.scale;
     }
     precision = scale < 0 ? precision - scale : scale > precision ? scale : precision;
-    c->storage = precision <= INT64_DIGITS ? STORAGE_INT64 : STORAGE_FIXED;
-    c->width = precision <= INT64_DIGITS ? sizeof(int64_t) : sizeof(Int128);
-    c->annotation = (Annotation){
-        .meaning = MEANS_DECIMAL, .precision = (uint32_t)precision, .scale = scale > 0 ? (uint32_t)scale : 0};
+    set_decimal(c, precision, scale);
     return precision > 0 && precision <= INT128_DIGITS;
 }
 
-void parquet_column_choose(ColumnWriter *c, const ValueType *type)
+void parquet_column_choose(ColumnWriter *c, const ValueType *type, bool numerics_as_text)
 {
     const Oid element = type_element(type->oid);
     c->is_list = element != 0 && type_array(element) == type->oid; /* not int2vector */
@@ -70,6 +75,7 @@ void parquet_column_choose(ColumnWriter *c, const ValueType *type)
         c->width = 0;
         c->annotation = (Annotation){.meaning = c->type.oid == OID_JSONB ? MEANS_JSON : MEANS_STRING};
         c->is_printed = true;
+        c->is_open = c->type.oid == OID_NUMERIC && !numerics_as_text;
     }
 }
 
@@ -83,6 +89,16 @@ static Status refuse(const ParquetWriter *w, const ColumnWriter *c, const char *
 
 /* ---- values ---- */
 
+static void store_decimal(const ColumnWriter *c, Int128 digits, char *to)
+{
+    if (c->storage == STORAGE_INT64) {
+        store_u64(to, (uint64_t)digits);
+    } else {
+        store_be64(to, (uint64_t)(digits >> 64));
+        store_be64(to + sizeof(uint64_t), (uint64_t)digits);
+    }
+}
+
 static Status put_decimal(ParquetWriter *w, const ColumnWriter *c, const void *value, char *to)
 {
     Int128 digits = NUM_NAN_I128;
@@ -95,12 +111,7 @@ static Status put_decimal(ParquetWriter *w, const ColumnWriter *c, const void *v
     } else if (*(const int64_t *)value != NUM_NAN_I64) {
         digits = *(const int64_t *)value;
     }
-    if (c->storage == STORAGE_INT64) {
-        store_u64(to, (uint64_t)digits);
-    } else {
-        store_be64(to, (uint64_t)(digits >> 64));
-        store_be64(to + sizeof(uint64_t), (uint64_t)digits);
-    }
+    store_decimal(c, digits, to);
     return digits != NUM_NAN_I128 ? ST_OK : refuse(w, c, "the numeric NaN");
 }
 
@@ -137,6 +148,53 @@ static inline Status put_fixed(ParquetWriter *w, const ColumnWriter *c, Oid type
     return ST_OK;
 }
 
+static void measure(ColumnWriter *c, Str number)
+{
+    const char *first = number.p + (number.p[0] == '-'), *end = number.p + number.len;
+    const char *point = memchr(number.p, '.', number.len);
+    const size_t whole = *first == '0' ? 0 : (size_t)((point != NULL ? point : end) - first);
+    const size_t scale = point != NULL ? (size_t)(end - point - 1) : 0;
+    c->whole_digits = whole > c->whole_digits ? whole : c->whole_digits;
+    c->scale = scale > c->scale ? scale : c->scale;
+    c->why_text = !ascii_digit(*first) ? "A DECIMAL has neither NaN nor Infinity."
+                  : c->whole_digits + c->scale > INT128_DIGITS
+                      ? "A DECIMAL for all its values would have more than 38 digits."
+                      : NULL;
+    c->is_open = c->why_text == NULL;
+}
+
+static Int128 digits_of(Str number, size_t scale)
+{
+    Int128 digits = 0;
+    for (size_t i = number.p[0] == '-'; i < number.len; i++) {
+        if (number.p[i] == '.') {
+            scale -= number.len - i - 1;
+        } else {
+            digits = digits * 10 + (number.p[i] - '0');
+        }
+    }
+    return (number.p[0] == '-' ? -digits : digits) * pow10_i128[scale];
+}
+
+/* The precision is all that the width allows, so that exports of like values have one type. */
+Status parquet_column_settle(ParquetWriter *w, ColumnWriter *c)
+{
+    ASSERT(c->is_open && c->whole_digits + c->scale <= INT128_DIGITS);
+    set_decimal(c, c->whole_digits + c->scale <= INT64_DIGITS ? INT64_DIGITS : INT128_DIGITS, (int)c->scale);
+    TRY(parquet_buffer_resize(w->cx, &w->numbers, c->n_values * c->width));
+    Bytes texts = bytes_of(strbuf_str(&c->plain));
+    for (size_t i = 0; i < c->n_values; i++) {
+        const Str number = bytes_take(&texts, bytes_number(&texts, LENGTH_BYTES));
+        store_decimal(c, digits_of(number, c->scale), w->numbers.p + i * c->width);
+    }
+    for (size_t i = 0; i < c->pages.n; i++) {
+        c->pages.v[i].bytes = c->pages.v[i].values * c->width;
+    }
+    c->plain.len = 0;
+    strbuf_append(&c->plain, w->numbers.p, w->numbers.len);
+    return c->plain.failed ? ctx_nomem(w->cx, w->numbers.len) : ST_OK;
+}
+
 static Status add_printed(ParquetWriter *w, ColumnWriter *c, const void *value)
 {
     FnCtx fx = {.cx = w->cx, .arena = &w->scratch, .facts = &w->facts};
@@ -144,6 +202,9 @@ static Status add_printed(ParquetWriter *w, ColumnWriter *c, const void *value)
     TRY(type_out(&fx, &c->type, value, &w->page));
     strbuf_append(&c->plain, &(uint32_t){(uint32_t)w->page.len}, LENGTH_BYTES);
     strbuf_append(&c->plain, w->page.p, w->page.len);
+    if (c->is_open && !w->page.failed) {
+        measure(c, strbuf_str(&w->page));
+    }
     return w->page.failed ? ctx_nomem(w->cx, w->page.len) : ST_OK;
 }
 

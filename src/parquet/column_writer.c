@@ -289,9 +289,14 @@ Status parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out)
         TRY(put_data(w, c, i, n_dictionary, out));
     }
     put_metadata(w, c, start, n_dictionary);
+    parquet_column_reset(c);
+    return ST_OK;
+}
+
+void parquet_column_reset(ColumnWriter *c)
+{
     strbuf_reset(&c->plain);
     strbuf_reset(&c->definitions);
     strbuf_reset(&c->repetitions);
     c->n_values = c->pages.n = 0;
-    return ST_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * parquet/footer.c: the metadata at the end of a file. Of all that it may hold, the reader keeps the schema, and place and statistics of each chunk.
+ * parquet/footer.c: the metadata at the end of a file. Of all that it may hold, the reader keeps the schema, some keys, and place and statistics of each chunk.
  */
 #include <stdlib.h>
 
@@ -126,7 +126,7 @@ static Status read_elements(Footer *t, uint32_t n)
 
 static void read_orders(Footer *t, uint32_t n)
 {
-    ParquetLeaf *leaves = (ParquetLeaf *)(uintptr_t)t->file->leaves; /* the file is still being made */
+    ParquetLeaf *leaves = t->file->leaves;
     for (uint32_t i = 0; i < n && !t->in.failed; i++) {
         if (union_member((ThriftField){.in = &t->in}) != F_ORDER_OF_TYPE && i < t->file->n_leaves) {
             leaves[i].has_other_order = true;
@@ -153,7 +153,7 @@ static bool is_older(Str creator, const char *program, long major, long minor)
  */
 static void distrust_bounds(Footer *t, Str creator)
 {
-    ParquetLeaf *leaves = (ParquetLeaf *)(uintptr_t)t->file->leaves;
+    ParquetLeaf *leaves = t->file->leaves;
     const bool of_unsigned = is_older(creator, "parquet-cpp", 1, 3) || is_older(creator, "parquet-mr", 1, 10);
     const bool of_decimals = is_older(creator, "parquet-cpp", 4, 0) || is_older(creator, "parquet-cpp-arrow", 4, 0);
     for (uint32_t i = 0; i < t->file->n_leaves; i++) {
@@ -269,6 +269,7 @@ static Status read_groups(Footer *t, uint32_t n)
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(read_group(t, &groups[i]));
+        groups[i].first_row = file->n_rows;
         file->n_rows += groups[i].n_rows;
     }
     file->groups = groups;
@@ -313,16 +314,34 @@ static Status fetch(Footer *t, const ParquetInput *input)
     return ST_OK;
 }
 
+static void read_pairs(Bytes *in, uint32_t n, KeyValues *io)
+{
+    for (uint32_t i = 0; i < n && !in->failed; i++) {
+        Str key = STR_LIT(""), value = key;
+        for (ThriftField f = {.in = in}; thrift_next(&f);) {
+            if (f.id == F_PAIR_KEY || f.id == F_PAIR_VALUE) {
+                *(f.id == F_PAIR_KEY ? &key : &value) = thrift_binary(&f);
+            }
+        }
+        io->arrow = str_eq(key, STR_LIT("ARROW:schema")) ? value : io->arrow;
+        io->pandas = str_eq(key, STR_LIT("pandas")) ? value : io->pandas;
+        io->numerics = str_eq(key, STR_LIT(PARQUET_KEY_NUMERICS)) ? value : io->numerics;
+    }
+}
+
 static Status read_footer(Footer *t, const ParquetInput *input)
 {
     uint64_t n_rows = 0;
     Str creator = {0};
+    KeyValues values = {0};
+    FnCtx fx = {.cx = t->cx, .arena = &t->scratch, .facts = &session_facts_default};
     TRY(fetch(t, input));
     for (ThriftField f = {.in = &t->in}; thrift_next(&f);) {
         switch (f.id) {
         case F_FILE_SCHEMA: TRY(read_elements(t, thrift_structs(&f))); break;
         case F_FILE_ROWS: n_rows = thrift_u63(&f); break;
         case F_FILE_GROUPS: TRY(read_groups(t, thrift_structs(&f))); break;
+        case F_FILE_PAIRS: read_pairs(&t->in, thrift_structs(&f), &values); break;
         case F_FILE_CREATOR: creator = thrift_binary(&f); break;
         case F_FILE_ORDERS: read_orders(t, thrift_structs(&f)); break;
         case F_FILE_ENCRYPTION: return parquet_unsupported(t->cx, "encryption");
@@ -332,10 +351,15 @@ static Status read_footer(Footer *t, const ParquetInput *input)
     distrust_bounds(t, creator);
     /* Some writers have left the total at 0. */
     bytes_expect(&t->in, t->file->groups != NULL && (n_rows == 0 || n_rows == t->file->n_rows));
-    return check_parsed(t);
+    TRY(check_parsed(t));
+    if (creator.len < strlen(PARQUET_CREATOR) || memcmp(creator.p, PARQUET_CREATOR, strlen(PARQUET_CREATOR)) != 0) {
+        values.numerics.len = 0; /* another program has copied the key, and may have moved the columns */
+    }
+    TRY(parquet_read_metadata(&fx, t->arena, &values, t->file));
+    return parquet_make_columns(t->cx, t->arena, t->file);
 }
 
-Status parquet_describe(Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetFile **out_file)
+Status parquet_describe(Ctx *cx, Arena *arena, const ParquetInput *input, ParquetFile **out_file)
 {
     Footer t = {.cx = cx, .arena = arena, .file = ARENA_NEW(arena, ParquetFile)};
     arena_init(&t.scratch, cx->budget, 4096);

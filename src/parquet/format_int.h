@@ -8,6 +8,9 @@
 
 #define PARQUET_MAGIC "PAR1"
 #define PARQUET_MAGIC_ENCRYPTED "PARE"
+#define PARQUET_CREATOR "RustDB version "
+/* The value of this key has a digit for each leaf: 1 if its strings are the text of numerics, otherwise 0. */
+#define PARQUET_KEY_NUMERICS "rustdb.numerics"
 enum { MAGIC_BYTES = 4, LENGTH_BYTES = 4 };
 
 /* Parquet counts from 1970, and SQL values from 2000. The greatest integer and its negative are the infinities, as in DuckDB. */
@@ -47,9 +50,10 @@ typedef enum Meaning {
     MEANS_UUID,
     MEANS_FLOAT16,
     MEANS_VARIANT,
+    MEANS_DURATION = UINT16_MAX + 1, /* only Arrow's metadata can say so */
 } Meaning;
 
-typedef enum TimeUnit { UNIT_MILLIS = 1, UNIT_MICROS, UNIT_NANOS } TimeUnit;
+typedef enum TimeUnit { UNIT_SECONDS /* of a duration */, UNIT_MILLIS, UNIT_MICROS, UNIT_NANOS } TimeUnit;
 
 typedef struct Annotation {
     Meaning meaning;
@@ -76,8 +80,9 @@ enum {
 
 enum { PAGE_OF_DATA, PAGE_OF_INDEX, PAGE_OF_DICTIONARY, PAGE_OF_DATA_V2 };
 
-enum { F_FILE_VERSION = 1, F_FILE_SCHEMA, F_FILE_ROWS, F_FILE_GROUPS };
+enum { F_FILE_VERSION = 1, F_FILE_SCHEMA, F_FILE_ROWS, F_FILE_GROUPS, F_FILE_PAIRS };
 enum { F_FILE_CREATOR = 6, F_FILE_ORDERS, F_FILE_ENCRYPTION };
+enum { F_PAIR_KEY = 1, F_PAIR_VALUE };
 enum { F_ELEMENT_TYPE = 1, F_ELEMENT_LENGTH, F_ELEMENT_REPETITION, F_ELEMENT_NAME, F_ELEMENT_CHILDREN };
 enum { F_ELEMENT_CONVERTED = 6, F_ELEMENT_SCALE, F_ELEMENT_PRECISION, F_ELEMENT_LOGICAL = 10 };
 enum { F_DECIMAL_SCALE = 1, F_DECIMAL_PRECISION };

@@ -5,14 +5,17 @@ parquet_sources = files(
   'column_writer.c',
   'encoding.c',
   'footer.c',
+  'metadata.c',
   'nested.c',
   'page.c',
   'reader.c',
   'schema.c',
+  'spool.c',
   'statistics.c',
   'thrift.c',
   'value.c',
   'variant.c',
+  'widen.c',
   'writer.c',
 )
 parquet_deps = [

@@ -14,7 +14,7 @@ typedef struct ColumnReader {
     uint32_t number; /* in the file */
     LeafReader *leaves;
     bool is_read; /* for the current batch */
-    /* Of a nested column: */
+    /* Of a nested column, or an index: */
     Vector assembled;
     uint64_t rows_to_skip;
 } ColumnReader;
@@ -34,9 +34,9 @@ struct ParquetReader {
     ColumnReader *columns; /* those of the chunk first */
     uint32_t n_columns;
     ColumnReader **by_number;
-    Verdicts *verdicts; /* by predicate */
-    uint64_t rows_left;
-    Chunk chunk; /* its count is that of the batch */
+    Verdicts *verdicts;          /* by predicate */
+    uint64_t rows_left, end_row; /* of the row group */
+    Chunk chunk;                 /* its count is that of the batch */
     uint64_t selected[WORDS];
     uint16_t sel[VECTOR_SIZE];
 };
@@ -55,14 +55,15 @@ static Status add_column(ParquetReader *r, uint32_t number)
     const ParquetField *f = &r->file->fields[number];
     ColumnReader *c = r->by_number[number] = &r->columns[r->n_columns++];
     *c = (ColumnReader){.field = f, .number = number};
+    const PhysType phys = (PhysType)r->file->columns.types[number].phys;
     c->leaves = ARENA_ARRAY(&r->arena, LeafReader, f->end_leaf - f->first_leaf);
-    if (c->leaves == NULL || (f->kind != FIELD_LEAF && !vec_init(&c->assembled, P_STR, VECTOR_SIZE, &r->arena))) {
+    if (c->leaves == NULL || (f->kind != FIELD_LEAF && !vec_init(&c->assembled, phys, VECTOR_SIZE, &r->arena))) {
         return ctx_nomem(r->cx, sizeof *c->leaves);
     }
     for (uint32_t i = 0; i < count_leaves(c); i++) {
         TRY(parquet_leaf_init(&c->leaves[i], r->cx, &r->arena, &r->input, &r->file->leaves[f->first_leaf + i]));
     }
-    if (f->kind != FIELD_LEAF && r->request.capacity > NESTED_ROWS_MAX) {
+    if (f->kind != FIELD_LEAF && f->kind != FIELD_RANGE && r->request.capacity > NESTED_ROWS_MAX) {
         r->request.capacity = NESTED_ROWS_MAX;
     }
     return ST_OK;
@@ -121,6 +122,7 @@ void parquet_reader_seek(ParquetReader *r, uint32_t group)
     ASSERT(group < r->file->n_groups);
     const ParquetGroup *g = &r->file->groups[group];
     r->rows_left = g->n_rows;
+    r->end_row = g->first_row + g->n_rows;
     for (ColumnReader *c = r->columns; c < r->columns + r->n_columns; c++) {
         c->rows_to_skip = 0;
         for (uint32_t i = 0; i < count_leaves(c); i++) {
@@ -160,6 +162,19 @@ static Status read_nested(ParquetReader *r, ColumnReader *c)
     return ST_OK;
 }
 
+static Status read_index(ParquetReader *r, ColumnReader *c)
+{
+    const ParquetFile *file = r->file;
+    const uint32_t n = r->chunk.count;
+    uint64_t plain[VECTOR_SIZE];
+    for (uint32_t i = 0; i < n; i++) {
+        plain[i] = (uint64_t)file->index_start + (r->end_row - r->rows_left - n + i) * (uint64_t)file->index_step;
+    }
+    Bytes in = bytes_of((Str){(const char *)plain, n * sizeof *plain});
+    vec_reset(&c->assembled);
+    return parquet_convert(r->cx, &file->leaves[file->n_leaves], &in, n, &c->assembled.heap, c->assembled.data);
+}
+
 static Status read_column(ParquetReader *r, ColumnReader *c)
 {
     if (c->is_read) {
@@ -167,13 +182,18 @@ static Status read_column(ParquetReader *r, ColumnReader *c)
     }
     c->is_read = true;
     return in_column(r, c,
-                     c->field->kind == FIELD_LEAF ? parquet_leaf_read(c->leaves, r->chunk.count) : read_nested(r, c));
+                     c->field->kind == FIELD_LEAF    ? parquet_leaf_read(c->leaves, r->chunk.count)
+                     : c->field->kind == FIELD_RANGE ? read_index(r, c)
+                                                     : read_nested(r, c));
 }
 
 static const Vector *values_of(ColumnReader *c)
 {
+    if (c->field->kind != FIELD_LEAF) {
+        return &c->assembled;
+    }
     parquet_leaf_look_up(c->leaves);
-    return c->field->kind == FIELD_LEAF ? &c->leaves->values : &c->assembled;
+    return &c->leaves->values;
 }
 
 /* ---- predicates ---- */
@@ -219,7 +239,7 @@ static Status apply(ParquetReader *r, const HeapPredicate *p, Verdicts *verdicts
     const unsigned width = source_width(&r->file->columns.types[p->column]);
     ASSERT(c != NULL);
     TRY(read_column(r, c));
-    if (verdicts != NULL && width == HEAP_STRING && c->leaves->lacks_values) {
+    if (verdicts != NULL && width == HEAP_STRING && c->field->kind == FIELD_LEAF && c->leaves->lacks_values) {
         TRY(verdicts->are_known ? ST_OK : judge_dictionary(r->cx, c->leaves, p, verdicts));
         test_codes(c->leaves, p, verdicts->bytes.p, r->selected);
     } else {

@@ -24,23 +24,36 @@ typedef struct ParquetInput {
     Status (*read)(void *arg, uint64_t offset, char *out, size_t bytes, Error *err); /* all of them, or it fails */
 } ParquetInput;
 
-/* What the footer says. Immutable. */
+/* What the footer says. It does not change once it has a reader. */
 typedef struct ParquetFile {
     RecordFields columns; /* names are distinct, and fit an identifier */
     uint64_t n_rows;
     uint32_t n_groups;
+    bool has_index; /* the last column is not stored, but an index of pandas */
     /* Private: */
-    const struct ParquetField *fields; /* by column */
-    const struct ParquetLeaf *leaves;
+    int64_t index_start, index_step;
+    ValueType *types;            /* those of `columns` */
+    struct ParquetField *fields; /* by column */
+    struct ParquetLeaf *leaves;  /* one more than n_leaves: the last converts the index, and has no chunks */
     uint32_t n_leaves;
     const struct ParquetGroup *groups;
 } ParquetFile;
 
 /* Do these first bytes of a file say that it is Parquet? */
 bool parquet_has_magic(Str head);
-STATUS parquet_describe(Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetFile **out_file);
-/* Has the column the type of a writer that saw nothing but nulls? It is described as text. */
+STATUS parquet_describe(Ctx *cx, Arena *arena, const ParquetInput *input, ParquetFile **out_file);
+
+/* Has the column, or its lists, nothing but nulls? Its type is then a writer's guess. */
 bool parquet_is_untyped(const ParquetFile *file, uint32_t column);
+/*
+ * Makes *io_type one that also holds the values of `other`. ST_NOT_FOUND, without an error, if there is none. `target` is NULL, or
+ * the type that the caller converts the values to. Then numeric and text also serve to carry values of unlike types.
+ */
+STATUS parquet_widen(Ctx *cx, const ValueType *other, const ValueType *target, ValueType *io_type);
+/* Gives a column a type from parquet_widen, or an untyped column any type. ST_NOT_FOUND, without an error, if a list cannot have it. */
+STATUS parquet_retype(Ctx *cx, Arena *arena, uint32_t column, const ValueType *type, ParquetFile *io_file);
+/* If the column has durations, they become the integers that are stored. Not after parquet_retype. */
+void parquet_drop_unit(ParquetFile *io_file, uint32_t column);
 
 /* False if the statistics of a row group show that none of its rows passes. */
 bool parquet_group_may_pass(Ctx *cx, const ParquetFile *file, uint32_t group, SourcePredicates predicates);

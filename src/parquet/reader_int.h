@@ -27,11 +27,20 @@ typedef struct ParquetLeaf {
     Annotation annotation;
     ValueType type;
     uint32_t definition_max, repetition_max;
-    bool has_other_order; /* its statistics follow an order that is not known here */
+    bool has_other_order;             /* its statistics follow an order that is not known here */
+    const struct ParquetLeaf *stored; /* if `type` is not the one that the file states: the leaf with that type */
 } ParquetLeaf;
 
-/* FIELD_SHREDDED is a part of a variant, with the children `value` and `typed_value`. A variant also has `metadata`. */
-typedef enum FieldKind { FIELD_LEAF, FIELD_STRUCT, FIELD_LIST, FIELD_MAP, FIELD_VARIANT, FIELD_SHREDDED } FieldKind;
+/* FIELD_SHREDDED is a part of a variant, with the children `value` and `typed_value`. A variant also has `metadata`. FIELD_RANGE is an index. */
+typedef enum FieldKind {
+    FIELD_LEAF,
+    FIELD_STRUCT,
+    FIELD_LIST,
+    FIELD_MAP,
+    FIELD_VARIANT,
+    FIELD_SHREDDED,
+    FIELD_RANGE
+} FieldKind;
 
 typedef struct ParquetField {
     Str name;
@@ -41,6 +50,7 @@ typedef struct ParquetField {
     struct ParquetField *children; /* of a list the element, and of a map the key and the value */
     uint32_t n_children;
     uint32_t first_leaf, end_leaf;
+    bool is_document; /* a list is read as jsonb, although an array could hold it */
 } ParquetField;
 
 typedef struct ParquetChunk {
@@ -52,14 +62,31 @@ typedef struct ParquetChunk {
 } ParquetChunk;
 
 typedef struct ParquetGroup {
-    uint64_t n_rows;
+    uint64_t first_row, n_rows;
     const ParquetChunk *chunks; /* by leaf */
 } ParquetGroup;
 
 /* ---- schema.c ---- */
 
-/* Sets the columns, fields and leaves of the file. */
+/* Sets the fields, the leaves and the number of columns of the file. There is room for one more of each. */
 STATUS parquet_read_schema(Ctx *cx, Arena *arena, const Element *elements, uint32_t n, ParquetFile *io_file);
+STATUS parquet_make_columns(Ctx *cx, Arena *arena, ParquetFile *io_file); /* their names and types */
+ValueType parquet_column_type(const ParquetFile *file, const ParquetField *f);
+
+/* ---- metadata.c ---- */
+
+/* The values of the keys that are read; empty if the footer lacks one. */
+typedef struct KeyValues {
+    Str arrow, pandas, numerics;
+} KeyValues;
+
+/* Corrects the types of leaves, and may add a field. fx->arena is scratch. */
+STATUS parquet_read_metadata(FnCtx *fx, Arena *arena, const KeyValues *values, ParquetFile *io_file);
+
+/* ---- widen.c ---- */
+
+STATUS parquet_retype_leaf(Ctx *cx, Arena *arena, const ValueType *type, ParquetLeaf *io_leaf);
+STATUS parquet_convert_retyped(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out);
 
 /* ---- value.c ---- */
 
@@ -138,7 +165,7 @@ STATUS parquet_assemble(FnCtx *fx, const ParquetField *field, LeafReader *leaves
 STATUS parquet_skip_rows(LeafReader *r, uint64_t n);
 static inline bool field_is_array(const ParquetField *f)
 {
-    return f->kind == FIELD_LIST && f->children[0].kind == FIELD_LEAF;
+    return f->kind == FIELD_LIST && f->children[0].kind == FIELD_LEAF && !f->is_document;
 }
 STATUS parquet_variant_to_jsonb(FnCtx *fx, Str metadata, Str value, Str *out);
 

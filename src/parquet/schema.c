@@ -28,7 +28,7 @@ static Status read_children(Schema *s, uint32_t n, Levels levels, ParquetField *
     }
     io->kind = FIELD_STRUCT;
     io->n_children = n;
-    io->children = ARENA_ARRAY(s->arena, ParquetField, n);
+    io->children = ARENA_ARRAY(s->arena, ParquetField, n + (levels.depth == 0));
     if (io->children == NULL) {
         return ctx_nomem(s->cx, n * sizeof *io->children);
     }
@@ -142,11 +142,11 @@ static Status read_field(Schema *s, Levels above, ParquetField *out)
 
 /* ---- columns ---- */
 
-static ValueType column_type(const Schema *s, const ParquetField *f)
+ValueType parquet_column_type(const ParquetFile *file, const ParquetField *f)
 {
-    const ValueType *leaf = &s->leaves[f->first_leaf].type;
+    const ValueType *leaf = &file->leaves[f->first_leaf].type;
     if (!field_is_array(f)) {
-        return f->kind == FIELD_LEAF ? *leaf : value_type_of(OID_JSONB);
+        return f->kind == FIELD_LEAF || f->kind == FIELD_RANGE ? *leaf : value_type_of(OID_JSONB);
     }
     ValueType array = value_type_of(type_array(leaf->oid));
     array.typmod = leaf->typmod;
@@ -154,7 +154,7 @@ static ValueType column_type(const Schema *s, const ParquetField *f)
 }
 
 /* Names that have become too long by a suffix are cut further, and get a suffix again. */
-static bool fit_names(Schema *s, Str *names, uint32_t n)
+static bool fit_names(Ctx *cx, Arena *arena, Str *names, uint32_t n)
 {
     enum { SUFFIX_BYTES_MAX = 5 };
     bool is_cut = true;
@@ -166,30 +166,33 @@ static bool fit_names(Schema *s, Str *names, uint32_t n)
                 is_cut = true;
             }
         }
-        if (is_cut && !names_make_distinct(names, n, s->arena, s->cx->budget)) {
+        if (is_cut && !names_make_distinct(names, n, arena, cx->budget)) {
             return false;
         }
     }
     return true;
 }
 
-static Status make_columns(Schema *s, const ParquetField *fields, uint32_t n, RecordFields *out)
+Status parquet_make_columns(Ctx *cx, Arena *arena, ParquetFile *io_file)
 {
-    ValueType *types = ARENA_ARRAY(s->arena, ValueType, n);
-    const char **names = ARENA_ARRAY(s->arena, const char *, n);
-    Str *fitted = ARENA_ARRAY(s->arena, Str, n);
+    const ParquetField *fields = io_file->fields;
+    const uint32_t n = io_file->columns.n;
+    ValueType *types = ARENA_ARRAY(arena, ValueType, n);
+    const char **names = ARENA_ARRAY(arena, const char *, n);
+    Str *fitted = ARENA_ARRAY(arena, Str, n);
     bool ok = types != NULL && names != NULL && fitted != NULL;
     for (uint32_t i = 0; ok && i < n; i++) {
-        types[i] = column_type(s, &fields[i]);
+        types[i] = parquet_column_type(io_file, &fields[i]);
         fitted[i] = fields[i].name.len > 0 ? fields[i].name : STR_LIT("unnamed");
     }
-    ok = ok && fit_names(s, fitted, n);
+    ok = ok && fit_names(cx, arena, fitted, n);
     for (uint32_t i = 0; ok && i < n; i++) {
-        names[i] = arena_strndup(s->arena, fitted[i].p, fitted[i].len);
+        names[i] = arena_strndup(arena, fitted[i].p, fitted[i].len);
         ok = names[i] != NULL;
     }
-    *out = (RecordFields){n, types, names};
-    return ok ? ST_OK : ctx_nomem(s->cx, n * sizeof *types);
+    io_file->types = types;
+    io_file->columns = (RecordFields){n, types, names};
+    return ok ? ST_OK : ctx_nomem(cx, n * sizeof *types);
 }
 
 Status parquet_read_schema(Ctx *cx, Arena *arena, const Element *elements, uint32_t n, ParquetFile *io_file)
@@ -207,12 +210,6 @@ Status parquet_read_schema(Ctx *cx, Arena *arena, const Element *elements, uint3
     io_file->fields = root.children;
     io_file->leaves = s.leaves;
     io_file->n_leaves = s.n_leaves;
-    return s.n_leaves > 0 ? make_columns(&s, root.children, root.n_children, &io_file->columns)
-                          : parquet_unsupported(cx, "no columns");
-}
-
-bool parquet_is_untyped(const ParquetFile *file, uint32_t column)
-{
-    const ParquetField *f = &file->fields[column];
-    return f->kind == FIELD_LEAF && file->leaves[f->first_leaf].annotation.meaning == MEANS_NULL;
+    io_file->columns.n = root.n_children;
+    return s.n_leaves > 0 ? ST_OK : parquet_unsupported(cx, "no columns");
 }

@@ -272,6 +272,9 @@ static bool to_date(const ParquetLeaf *leaf, const char *p, int32_t *out)
 /* Nanoseconds are rounded down. */
 static Int128 microseconds(int64_t n, TimeUnit unit)
 {
+    if (unit == UNIT_SECONDS) {
+        return (Int128)n * THOUSAND * THOUSAND;
+    }
     return unit == UNIT_MILLIS ? (Int128)n * THOUSAND : unit == UNIT_MICROS ? n : n / THOUSAND - (n % THOUSAND < 0);
 }
 
@@ -298,7 +301,11 @@ static bool to_timestamp(const ParquetLeaf *leaf, const char *p, int64_t *out)
 
 static bool to_interval(const ParquetLeaf *leaf, const char *p, Interval *out)
 {
-    (void)leaf;
+    if (leaf->annotation.meaning == MEANS_DURATION) {
+        const Int128 us = microseconds(load_integer(leaf, p), leaf->annotation.unit);
+        *out = (Interval){.time_us = (int64_t)us};
+        return us == out->time_us;
+    }
     *out = (Interval){.months = (int32_t)load_u32(p),
                       .days = (int32_t)load_u32(p + 4),
                       .time_us = (int64_t)load_u32(p + 8) * THOUSAND};
@@ -348,6 +355,9 @@ static bool convert_fixed(const ParquetLeaf *restrict leaf, const char *p, size_
 
 Status parquet_convert(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out)
 {
+    if (leaf->stored != NULL) {
+        return parquet_convert_retyped(cx, leaf, in, n, heap, out);
+    }
     if (leaf->type.oid == OID_NUMERIC && (leaf->storage != STORAGE_INT64 || leaf->type.phys != P_I64)) {
         return convert_decimals(cx, leaf, in, n, heap, out);
     }

@@ -23,7 +23,7 @@ static Status add_columns(ParquetWriter *w, const RecordFields *columns)
         strbuf_init(&c->plain, budget);
         strbuf_init(&c->definitions, budget);
         strbuf_init(&c->repetitions, budget);
-        parquet_column_choose(c, &columns->types[w->n_columns]);
+        parquet_column_choose(c, &columns->types[w->n_columns], w->options.numerics_as_text);
     }
     return ST_OK;
 }
@@ -46,6 +46,7 @@ Status parquet_writer_new(Ctx *cx, const SessionFacts *facts, const RecordFields
     strbuf_init(&w->groups, cx->budget);
     strbuf_init(&w->dictionary, cx->budget);
     strbuf_init(&w->page, cx->budget);
+    strbuf_init(&w->spool.newest, cx->budget);
     TRY(parquet_limit(cx, columns->n, SOURCE_COLUMNS_MAX, "columns"));
     return columns->n > 0 ? add_columns(w, columns) : parquet_unsupported(cx, "no columns");
 }
@@ -69,6 +70,8 @@ void parquet_writer_free(ParquetWriter *w)
     strbuf_done(&w->groups);
     strbuf_done(&w->dictionary);
     strbuf_done(&w->page);
+    strbuf_done(&w->spool.newest);
+    temp_free(w->spool.file);
     arena_done(&w->scratch);
     arena_done(&w->arena);
     mem_free(w->cx->budget, w, sizeof *w);
@@ -76,6 +79,7 @@ void parquet_writer_free(ParquetWriter *w)
 
 /* ---- row groups ---- */
 
+/* Writes the oldest row group. */
 static Status flush_group(ParquetWriter *w, StrBuf *out)
 {
     const uint64_t plain_start = w->plain_bytes;
@@ -83,6 +87,10 @@ static Status flush_group(ParquetWriter *w, StrBuf *out)
     if (w->offset == 0) {
         strbuf_puts(out, PARQUET_MAGIC);
         w->offset = MAGIC_BYTES;
+    }
+    TRY(w->spool.n_groups > 0 ? parquet_spool_pop(w) : ST_OK);
+    for (uint32_t i = 0; i < w->n_columns; i++) {
+        TRY(w->columns[i].is_open ? parquet_column_settle(w, &w->columns[i]) : ST_OK);
     }
     if (w->group_rows == 0) {
         return ST_OK;
@@ -98,6 +106,35 @@ static Status flush_group(ParquetWriter *w, StrBuf *out)
     w->n_rows += w->group_rows;
     w->group_rows = 0;
     return out->failed || w->groups.failed ? ctx_nomem(w->cx, out->len) : ST_OK;
+}
+
+/* Moves the row group to the temporary file. If that has no room, the open columns stay text. */
+static Status hold_group(ParquetWriter *w)
+{
+    TRY(parquet_spool_push(w));
+    const Status st = parquet_spool_store(w);
+    if (st != ST_CONFIGURATION_LIMIT && st != ST_DISK_FULL) {
+        return st;
+    }
+    err_clear(w->cx->err);
+    for (ColumnWriter *c = w->columns; c < w->columns + w->n_columns; c++) {
+        c->why_text = c->is_open ? "No temporary file can hold the rows until its scale is known." : c->why_text;
+        c->is_open = false;
+    }
+    w->is_settled = true;
+    return ST_OK;
+}
+
+static Status end_group(ParquetWriter *w, bool is_last, StrBuf *out)
+{
+    for (uint32_t i = 0; i < w->n_columns && !is_last; i++) {
+        if (w->columns[i].is_open) {
+            return hold_group(w);
+        }
+    }
+    w->is_settled = true;
+    TRY(w->spool.n_groups > 0 && w->group_rows > 0 ? parquet_spool_push(w) : ST_OK);
+    return flush_group(w, out);
 }
 
 /* Pages end only between two calls of parquet_column_add, so each call gets no more than a page of strings. */
@@ -118,6 +155,9 @@ Status parquet_write(ParquetWriter *w, const Chunk *chunk, uint32_t *io_row, Str
     uint32_t n = chunk_rows(chunk) - *io_row;
     size_t bytes = 0;
     ASSERT(n > 0 && n <= VECTOR_SIZE);
+    if (w->is_settled && w->spool.n_groups > 0) {
+        return flush_group(w, out);
+    }
     n = n < room ? n : (uint32_t)room;
     for (uint32_t i = 0; i < n; i++) {
         rows[i] = (uint16_t)sel_row(chunk->sel, *io_row + i);
@@ -133,7 +173,7 @@ Status parquet_write(ParquetWriter *w, const Chunk *chunk, uint32_t *io_row, Str
     }
     *io_row += n;
     w->group_rows += n;
-    return n == room || bytes >= PARQUET_GROUP_BYTES ? flush_group(w, out) : ST_OK;
+    return n == room || bytes >= PARQUET_GROUP_BYTES ? end_group(w, false, out) : ST_OK;
 }
 
 /* ---- the footer ---- */
@@ -215,9 +255,28 @@ static void put_schema(const ParquetWriter *w, ThriftWriter *file)
     }
 }
 
-Status parquet_writer_finish(ParquetWriter *w, StrBuf *out)
+const char *parquet_writer_why_text(const ParquetWriter *w, uint32_t column)
 {
-    TRY(flush_group(w, out));
+    return w->columns[column].why_text;
+}
+
+static void put_numerics(const ParquetWriter *w, ThriftWriter *file)
+{
+    char marks[SOURCE_COLUMNS_MAX] = "";
+    ThriftWriter pair = {.out = file->out};
+    for (uint32_t i = 0; i < w->n_columns; i++) {
+        marks[i] = w->columns[i].why_text != NULL ? '1' : '0';
+    }
+    if (memchr(marks, '1', w->n_columns) != NULL) {
+        thrift_put_list(file, F_FILE_PAIRS, THRIFT_STRUCT, 1);
+        thrift_put_binary(&pair, F_PAIR_KEY, STR_LIT(PARQUET_KEY_NUMERICS));
+        thrift_put_binary(&pair, F_PAIR_VALUE, (Str){marks, w->n_columns});
+        thrift_put_end(&pair);
+    }
+}
+
+static Status put_footer(const ParquetWriter *w, StrBuf *out)
+{
     const size_t start = out->len;
     ThriftWriter file = {.out = out};
     thrift_put_i32(&file, F_FILE_VERSION, 1);
@@ -225,7 +284,8 @@ Status parquet_writer_finish(ParquetWriter *w, StrBuf *out)
     thrift_put_i64(&file, F_FILE_ROWS, w->n_rows);
     thrift_put_list(&file, F_FILE_GROUPS, THRIFT_STRUCT, w->n_groups);
     strbuf_append(out, w->groups.p, w->groups.len);
-    thrift_put_binary(&file, F_FILE_CREATOR, STR_LIT("RustDB version " RDB_VERSION));
+    put_numerics(w, &file);
+    thrift_put_binary(&file, F_FILE_CREATOR, STR_LIT(PARQUET_CREATOR RDB_VERSION));
     thrift_put_list(&file, F_FILE_ORDERS, THRIFT_STRUCT, w->n_columns);
     for (uint32_t i = 0; i < w->n_columns; i++) {
         ThriftWriter order = {.out = out};
@@ -237,4 +297,11 @@ Status parquet_writer_finish(ParquetWriter *w, StrBuf *out)
     strbuf_append(out, &(uint32_t){(uint32_t)(out->len - start)}, LENGTH_BYTES);
     strbuf_puts(out, PARQUET_MAGIC);
     return out->failed ? ctx_nomem(w->cx, out->len) : ST_OK;
+}
+
+Status parquet_writer_finish(ParquetWriter *w, StrBuf *out, bool *out_is_done)
+{
+    TRY(end_group(w, true, out));
+    *out_is_done = w->spool.n_groups == 0;
+    return *out_is_done ? put_footer(w, out) : ST_OK;
 }

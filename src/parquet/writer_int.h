@@ -26,12 +26,22 @@ typedef struct ColumnWriter {
     Storage storage;
     uint32_t width; /* of a plain value; 0 for STORAGE_BYTES. A boolean takes a byte until its page is made */
     Annotation annotation;
-    bool is_printed; /* the file has the type's text */
+    bool is_printed; /* it collects the type's text */
+    /* Of a numeric whose values choose its type: */
+    bool is_open; /* a DECIMAL holds all of them so far */
+    size_t whole_digits, scale;
+    const char *why_text;
     StrBuf plain;
     size_t n_values;
     StrBuf definitions, repetitions; /* a byte for each entry */
     VEC(PageEnd) pages;
 } ColumnWriter;
+
+typedef struct Spool {
+    TempFile *file;
+    StrBuf newest; /* follows the file */
+    uint64_t file_bytes, read_bytes, n_groups;
+} Spool;
 
 struct ParquetWriter {
     Ctx *cx;
@@ -44,6 +54,8 @@ struct ParquetWriter {
     uint64_t offset;      /* bytes of the file so far */
     uint64_t plain_bytes; /* the same before compression */
     StrBuf groups;        /* their part of the footer */
+    Spool spool;
+    bool is_settled; /* the types are, so row groups can go out */
     /* For one chunk or page at a time: */
     StrBuf dictionary, page;
     PageBuffer slots, codes, numbers, compressed;
@@ -51,7 +63,9 @@ struct ParquetWriter {
 
 /* ---- column_values.c ---- */
 
-void parquet_column_choose(ColumnWriter *c, const ValueType *type);
+void parquet_column_choose(ColumnWriter *c, const ValueType *type, bool numerics_as_text);
+/* After the last row: gives an open column its DECIMAL, and turns the texts that it has collected into values of that. */
+STATUS parquet_column_settle(ParquetWriter *w, ColumnWriter *c);
 STATUS parquet_column_add(ParquetWriter *w, ColumnWriter *c, const Vector *v, const uint16_t *rows, uint32_t n);
 
 /* ---- column_writer.c ---- */
@@ -59,5 +73,12 @@ STATUS parquet_column_add(ParquetWriter *w, ColumnWriter *c, const Vector *v, co
 STATUS parquet_column_end_page(ParquetWriter *w, ColumnWriter *c, bool only_if_full);
 /* Appends the chunk to `out` and its metadata to w->groups, and empties the column. */
 STATUS parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out);
+void parquet_column_reset(ColumnWriter *c);
+
+/* ---- spool.c ---- */
+
+STATUS parquet_spool_push(ParquetWriter *w);  /* takes the row group out of the columns */
+STATUS parquet_spool_store(ParquetWriter *w); /* makes room for another. After a failure all can still be popped */
+STATUS parquet_spool_pop(ParquetWriter *w);   /* puts the oldest into the columns */
 
 #endif

@@ -57,21 +57,13 @@ static Oid type_of_text(Str value)
     return is_date ? OID_DATE : OID_TEXT;
 }
 
-static bool has_column(const TableFile *file, Str name)
-{
-    bool has = false;
-    for (uint32_t i = 0; i < file->columns.n && !has; i++) {
-        has = str_eq(str_from(file->columns.names[i]), name);
-    }
-    return has;
-}
-
 static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t column, const ValueType *type)
 {
     for (uint32_t i = 0; i < t->n_files; i++) {
         HeapValue *to = &t->files[i].constants[column];
         uint64_t value[2] VALUE_ALIGNED = {0};
-        Str text = has_column(&t->files[i], key) ? (Str){0} : value_of(t->files[i].stored.path, key);
+        Str text =
+            place_in_file(t, &t->files[i], column) != NOT_STORED ? (Str){0} : value_of(t->files[i].stored.path, key);
         to->state = text.p != NULL ? HEAP_PRESENT : HEAP_NULL;
         if (text.p != NULL) {
             const StoreAccess access = {.cx = fx->cx, .file = &t->files[i].stored};

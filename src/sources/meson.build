@@ -1,6 +1,7 @@
 sources_sources = files(
   'folder_keys.c',
   'parquet_format.c',
+  'parquet_schema.c',
   'part.c',
   'pattern.c',
   'reader.c',

@@ -12,22 +12,18 @@ static ParquetInput input_of(StoreAccess *a)
     return (ParquetInput){a->file->state.bytes, a->place.store->read_bytes_min, a, a->place.store->read};
 }
 
-static Status describe_file(FnCtx *fx, StoreAccess *a, const void *options, TableFile *io_file)
+static Status describe_files(TableBuilder *b)
 {
-    (void)options;
-    const ParquetInput input = input_of(a);
-    const ParquetFile *file = NULL;
-    TRY(parquet_describe(fx->cx, fx->arena, &input, &file));
-    bool *is_untyped = ARENA_ARRAY(fx->arena, bool, file->columns.n);
-    for (uint32_t i = 0; is_untyped != NULL && i < file->columns.n; i++) {
-        is_untyped[i] = parquet_is_untyped(file, i);
+    for (uint32_t i = 0; i < b->t->n_files; i++) {
+        ParquetFile *file = NULL;
+        TRY(file_table_choose(b, i));
+        const ParquetInput input = input_of(&b->access);
+        TRY(access_blame(&b->access, parquet_describe(b->fx->cx, b->fx->arena, &input, &file)));
+        b->t->files[i].n_rows = file->n_rows;
+        b->t->files[i].n_parts = file->n_groups;
+        b->t->files[i].details = file;
     }
-    io_file->columns = file->columns;
-    io_file->is_untyped = is_untyped;
-    io_file->n_rows = file->n_rows;
-    io_file->n_parts = file->n_groups;
-    io_file->details = file;
-    return is_untyped != NULL ? ST_OK : ctx_nomem(fx->cx, file->columns.n);
+    return parquet_unite_files(b->fx, &b->call->declared, b->t, &b->columns);
 }
 
 /* How many values fit into the range. */
@@ -97,8 +93,7 @@ static void close_file(void *reader)
 
 static Status describe_table(FnCtx *fx, TableCall call, const SourceTable **out_table)
 {
-    static const FileFormat format = {describe_file, NULL, estimate,   may_pass, open_file,
-                                      seek,          next, close_file, FILE_TAIL};
+    static const FileFormat format = {describe_files, estimate, may_pass, open_file, seek, next, close_file, FILE_TAIL};
     call.source = &PARQUET_SOURCE;
     call.format = &format;
     return file_table_describe(fx, &call, out_table);
@@ -106,18 +101,20 @@ static Status describe_table(FnCtx *fx, TableCall call, const SourceTable **out_
 
 static Status describe(FnCtx *fx, const SourceCall *call, const SourceTable **out_table)
 {
-    const TableCall table = {.path = strview_str(call->args[0]), .with_filename = *(const bool *)call->args[1]};
+    const TableCall table = {
+        .declared = call->declared, .path = strview_str(call->args[0]), .with_filename = *(const bool *)call->args[1]};
     return sources_audit(fx, table.path, describe_table(fx, table, out_table));
 }
 
 const TableSource PARQUET_SOURCE = FILE_SOURCE(describe);
 
-Status sources_describe_parquet(FnCtx *fx, const char *path, const SourceTable **out_table)
+Status sources_describe_parquet(FnCtx *fx, const char *path, const RecordFields *targets, const SourceTable **out_table)
 {
-    return describe_table(fx, (TableCall){.path = str_from(path)}, out_table);
+    return describe_table(fx, (TableCall){.declared = *targets, .path = str_from(path)}, out_table);
 }
 
-Status sources_describe_upload(FnCtx *fx, TempFile *file, uint64_t bytes, const SourceTable **out_table)
+Status sources_describe_upload(FnCtx *fx, TempFile *file, uint64_t bytes, const RecordFields *targets,
+                               const SourceTable **out_table)
 {
-    return describe_table(fx, (TableCall){.upload = file, .upload_bytes = bytes}, out_table);
+    return describe_table(fx, (TableCall){.declared = *targets, .upload = file, .upload_bytes = bytes}, out_table);
 }

@@ -150,7 +150,9 @@ Status pattern_find_files(StoreAccess *a, Arena *arena, const char *path, Stored
     TRY(list(&s, path));
     if (io_files->n == 0) {
         (void)err_set(err, ST_FILE_NOT_FOUND, "no file matches \"%s\"", path);
-        err_hint(err, "It is the server that reads the files. rustdb import and \\copy read those of the client.");
+        if (a->cx->session != NULL) {
+            err_hint(err, "It is the server that reads the files. rustdb import and \\copy read those of the client.");
+        }
         return ST_FILE_NOT_FOUND;
     }
     return sort_array(a->cx, io_files->v, io_files->n, sizeof *io_files->v, by_path, NULL);

@@ -1,97 +1,43 @@
 /*
- * sources/table.c: describes each file, and unites their columns by name.
+ * sources/table.c: finds the files, has the format describe them, and adds the columns that they do not store.
  */
-#include "import/import.h"
 #include "sources/table_int.h"
 
-/* The headings that have given a column its name. */
-typedef struct Headings {
-    Str first, other; /* p NULL: there is none */
-    bool is_named_by_place;
-} Headings;
-
-typedef struct Builder {
-    FnCtx *fx;
-    const TableCall *call;
-    FileTable *t;
-    StoreAccess access;
-    StoredFiles found;
-    uint32_t n; /* columns */
-    const char *names[SOURCE_COLUMNS_MAX];
-    ValueType types[SOURCE_COLUMNS_MAX];
-    const TableFile *typed_by[SOURCE_COLUMNS_MAX]; /* NULL: no file has values of it so far */
-    Headings headings[SOURCE_COLUMNS_MAX];
-    bool is_key[SOURCE_COLUMNS_MAX]; /* of a folder */
-} Builder;
-
-/* Finds the column, or adds it. Files mostly have their columns in the same order, so the search begins at *io_column. */
-static Status column_named(Builder *b, Str name, uint32_t *io_column)
+Status file_table_check_room(Ctx *cx, uint32_t n_columns)
 {
-    for (uint32_t i = 0; i < b->n; i++) {
-        if (str_eq(str_from(b->names[(*io_column + i) % b->n]), name)) {
-            *io_column = (*io_column + i) % b->n;
+    return n_columns < SOURCE_COLUMNS_MAX
+               ? ST_OK
+               : err_set(cx->err, ST_TOO_MANY_COLUMNS, "the files have more than %d columns", SOURCE_COLUMNS_MAX);
+}
+
+/* Finds the column, or adds it. Paths mostly have their keys in the same order, so the search begins at *io_column. */
+static Status column_named(TableBuilder *b, Str name, uint32_t *io_column)
+{
+    for (uint32_t i = 0; i < b->columns.n; i++) {
+        if (str_eq(str_from(b->columns.names[(*io_column + i) % b->columns.n]), name)) {
+            *io_column = (*io_column + i) % b->columns.n;
             return ST_OK;
         }
     }
-    if (b->n == SOURCE_COLUMNS_MAX) {
-        return err_set(b->fx->cx->err, ST_TOO_MANY_COLUMNS, "the files have more than %d columns", SOURCE_COLUMNS_MAX);
-    }
-    *io_column = b->n++;
-    b->types[*io_column] = value_type_of(OID_TEXT);
-    b->names[*io_column] = arena_strndup(b->fx->arena, name.p, name.len);
-    return b->names[*io_column] != NULL ? ST_OK : ctx_nomem(b->fx->cx, name.len);
+    TRY(file_table_check_room(b->fx->cx, b->columns.n));
+    *io_column = b->columns.n++;
+    b->columns.types[*io_column] = value_type_of(OID_TEXT);
+    b->columns.names[*io_column] = arena_strndup(b->fx->arena, name.p, name.len);
+    return b->columns.names[*io_column] != NULL ? ST_OK : ctx_nomem(b->fx->cx, name.len);
 }
 
-static Status refuse_type(const Builder *b, uint32_t column, const ValueType *type)
+Status file_table_choose(TableBuilder *b, uint32_t file)
 {
-    StrBuf text;
-    strbuf_init(&text, b->fx->cx->budget);
-    type_format(type->oid, type->typmod, &text);
-    strbuf_puts(&text, ", but of type ");
-    type_format(b->types[column].oid, b->types[column].typmod, &text);
-    const Status st = err_set(b->fx->cx->err, ST_DATATYPE_MISMATCH, "column \"%s\" is of type %s in \"%s\"",
-                              b->names[column], text.p, b->typed_by[column]->stored.path);
-    err_hint(b->fx->cx->err, b->call->format->widen != NULL
-                                 ? "Give the types in a column definition list."
-                                 : "Read these files by separate calls, and join those by UNION ALL.");
-    strbuf_done(&text);
-    return st;
-}
-
-/* "Type" in one file and "type" in another are one column. If a file has both, they are two, whose values must not mix. */
-static Status check_heading(Builder *b, uint32_t column, const ImportHeading *heading)
-{
-    Headings *h = &b->headings[column];
-    h->first = h->first.p != NULL ? h->first : heading->text;
-    h->other = str_eq(h->first, heading->text) ? h->other : heading->text;
-    h->is_named_by_place |= heading->is_named_by_place;
-    if (h->other.p == NULL || !h->is_named_by_place) {
-        return ST_OK;
-    }
-    (void)err_set(b->fx->cx->err, ST_AMBIGUOUS_COLUMN,
-                  "column \"%s\" would be \"%s\" in one file and \"%s\" in another", b->names[column], h->first.p,
-                  h->other.p);
-    err_hint(b->fx->cx->err, "Give the option \"keep-names\": true, or read these files by separate calls.");
-    return ST_AMBIGUOUS_COLUMN;
-}
-
-static Status add_file(Builder *b, TableFile *file)
-{
-    const FileFormat *format = b->call->format;
+    const FileTable *t = b->t;
+    access_choose(&b->access, &b->found.v[file]);
     TRY(ctx_poll(b->fx->cx));
-    TRY(format->describe(b->fx, &b->access, b->call->options, file));
-    for (uint32_t i = 0, column = 0; i < file->columns.n; i++, column++) {
-        const ValueType *type = &file->columns.types[i];
-        TRY(column_named(b, str_from(file->columns.names[i]), &column));
-        TRY(file->headings != NULL ? check_heading(b, column, &file->headings[i]) : ST_OK);
-        ValueType *common = &b->types[column];
-        if (b->typed_by[column] == NULL) {
-            *common = *type;
-            b->typed_by[column] = file->is_untyped[i] ? NULL : file;
-        } else if (!file->is_untyped[i] && (type->oid != common->oid || type->typmod != common->typmod)) {
-            TRY(format->widen != NULL && format->widen(common, type) ? ST_OK : refuse_type(b, column, type));
-        }
-    }
+    return t->place.store->prefetch != NULL
+               ? t->place.store->prefetch(&b->access, t->n_files - file, t->format->described_by)
+               : ST_OK;
+}
+
+static Status add_parts(TableBuilder *b, TableFile *file)
+{
     if (file->n_parts > INT32_MAX - b->t->table.n_parts) {
         return err_set(b->fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the files have too many row groups");
     }
@@ -101,37 +47,38 @@ static Status add_file(Builder *b, TableFile *file)
     return ST_OK;
 }
 
-/* From here on the file's columns have the types of the table. */
-static Status place_columns(Builder *b, TableFile *file)
+static Status place_columns(TableBuilder *b, TableFile *file)
 {
     Arena *arena = b->fx->arena;
     ValueType *types = ARENA_ARRAY(arena, ValueType, file->columns.n);
+    const char **names = ARENA_ARRAY(arena, const char *, file->columns.n);
     file->places = ARENA_ARRAY(arena, uint16_t, b->t->n_stored);
-    file->constants = ARENA_ARRAY(arena, HeapValue, b->n);
-    if (types == NULL || file->places == NULL || file->constants == NULL) {
-        return ctx_nomem(b->fx->cx, b->n * sizeof *types);
+    file->constants = ARENA_ARRAY(arena, HeapValue, b->columns.n);
+    if (types == NULL || names == NULL || file->places == NULL || file->constants == NULL) {
+        return ctx_nomem(b->fx->cx, b->columns.n * sizeof *types);
     }
     for (uint32_t column = 0; column < b->t->n_stored; column++) {
         file->places[column] = NOT_STORED;
         file->constants[column].state = HEAP_NULL;
     }
-    for (uint32_t i = 0, column = 0; i < file->columns.n; i++, column++) {
-        TRY(column_named(b, str_from(file->columns.names[i]), &column));
-        types[i] = b->types[column];
-        file->places[column] = file->is_untyped[i] && types[i].oid != OID_TEXT ? NOT_STORED : (uint16_t)i;
+    for (uint32_t i = 0; i < file->columns.n; i++) {
+        types[i] = b->columns.types[file->numbers[i]];
+        names[i] = b->columns.names[file->numbers[i]];
+        file->places[file->numbers[i]] = (uint16_t)i;
     }
+    file->columns.names = names;
     file->columns.types = types;
     if (b->call->with_filename) {
         const HeapView path = heap_view(file->stored.path, (uint32_t)strlen(file->stored.path));
-        file->constants[b->n - 1] = (HeapValue){.view = path, .state = HEAP_PRESENT};
+        file->constants[b->columns.n - 1] = (HeapValue){.view = path, .state = HEAP_PRESENT};
     }
     return ctx_poll(b->fx->cx);
 }
 
-static Status add_constants(Builder *b)
+static Status add_constants(TableBuilder *b)
 {
     FileTable *t = b->t;
-    uint32_t column = t->n_stored = b->n;
+    uint32_t column = t->n_stored = b->columns.n;
     for (uint32_t i = 0; i < t->n_files && b->call->upload == NULL; i++) {
         Str key, value;
         for (const char *path = t->files[i].stored.path; folder_next_key(&path, &key, &value);) {
@@ -139,7 +86,7 @@ static Status add_constants(Builder *b)
             b->is_key[column] = true;
         }
     }
-    const uint32_t keys_end = b->n;
+    const uint32_t keys_end = b->columns.n;
     TRY(b->call->with_filename ? column_named(b, STR_LIT("filename"), &column) : ST_OK);
     if (b->call->with_filename && column < keys_end) {
         return err_set(b->fx->cx->err, ST_DUPLICATE_COLUMN, "the files have a column \"filename\" already");
@@ -148,13 +95,14 @@ static Status add_constants(Builder *b)
         TRY(place_columns(b, &t->files[i]));
     }
     for (column = 0; column < keys_end; column++) {
-        TRY(b->is_key[column] ? folder_read_values(b->fx, t, str_from(b->names[column]), column, &b->types[column])
-                              : ST_OK);
+        TRY(b->is_key[column]
+                ? folder_read_values(b->fx, t, str_from(b->columns.names[column]), column, &b->columns.types[column])
+                : ST_OK);
     }
     return ST_OK;
 }
 
-static Status find_files(Builder *b)
+static Status find_files(TableBuilder *b)
 {
     if (b->call->upload != NULL) {
         const StoredFile upload = {.state.bytes = b->call->upload_bytes};
@@ -166,7 +114,7 @@ static Status find_files(Builder *b)
     return pattern_find_files(&b->access, b->fx->arena, path, &b->found);
 }
 
-static Status build(Builder *b, const SourceTable **out_table)
+static Status build(TableBuilder *b, const SourceTable **out_table)
 {
     Arena *arena = b->fx->arena;
     TRY(find_files(b));
@@ -178,17 +126,17 @@ static Status build(Builder *b, const SourceTable **out_table)
     *t = (FileTable){{.source = b->call->source}, b->call->format, b->access.place, files, (uint32_t)b->found.n, 0};
     for (uint32_t i = 0; i < t->n_files; i++) {
         files[i].stored = b->found.v[i];
-        access_choose(&b->access, &b->found.v[i]);
-        TRY(t->place.store->prefetch != NULL
-                ? t->place.store->prefetch(&b->access, t->n_files - i, t->format->described_by)
-                : ST_OK);
-        TRY(access_blame(&b->access, add_file(b, &files[i])));
+    }
+    TRY(t->format->describe(b));
+    for (uint32_t i = 0; i < t->n_files; i++) {
+        TRY(add_parts(b, &files[i]));
     }
     TRY(add_constants(b));
-    t->table.columns = (RecordFields){b->n, arena_copy(arena, b->types, b->n * sizeof *b->types),
-                                      arena_copy(arena, b->names, b->n * sizeof *b->names)};
+    t->table.columns =
+        (RecordFields){b->columns.n, arena_copy(arena, b->columns.types, b->columns.n * sizeof *b->columns.types),
+                       arena_copy(arena, b->columns.names, b->columns.n * sizeof *b->columns.names)};
     if (t->table.columns.types == NULL || t->table.columns.names == NULL) {
-        return ctx_nomem(b->fx->cx, b->n * sizeof *b->types);
+        return ctx_nomem(b->fx->cx, b->columns.n * sizeof *b->columns.types);
     }
     *out_table = &t->table;
     return ST_OK;
@@ -196,7 +144,7 @@ static Status build(Builder *b, const SourceTable **out_table)
 
 Status file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable **out_table)
 {
-    Builder *b = mem_alloc0(fx->cx->budget, sizeof *b);
+    TableBuilder *b = mem_alloc0(fx->cx->budget, sizeof *b);
     if (b == NULL) {
         return ctx_nomem(fx->cx, sizeof *b);
     }
@@ -208,6 +156,35 @@ Status file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable *
     access_done(&b->access);
     VEC_DONE(&b->found);
     mem_free(fx->cx->budget, b, sizeof *b);
+    return st;
+}
+
+static Status list_paths(Ctx *cx, const char *folder, StoredFiles *found, const char ***out_paths)
+{
+    StoreAccess access = {.cx = cx};
+    Str key, value;
+    TRY(place_of_path(&(FnCtx){.cx = cx, .arena = cx->arena}, folder, &access.place));
+    TRY(pattern_find_files(&access, cx->arena, folder, found));
+    const char **paths = ARENA_ARRAY(cx->arena, const char *, found->n);
+    for (size_t i = 0; paths != NULL && i < found->n; i++) {
+        paths[i] = found->v[i].path;
+        if (folder_next_key(&(const char *){paths[i] + strlen(folder)}, &key, &value)) {
+            (void)err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                          "the column \"%.*s\" in the path \"%s\" cannot be imported", (int)key.len, key.p, paths[i]);
+            err_hint(cx->err, "read_csv and read_json read such a folder on the server.");
+            return ST_FEATURE_NOT_SUPPORTED;
+        }
+    }
+    *out_paths = paths;
+    return paths != NULL ? ST_OK : ctx_nomem(cx, found->n * sizeof *paths);
+}
+
+Status sources_list_folder(Ctx *cx, const char *folder, const char ***out_paths, uint32_t *out_n)
+{
+    StoredFiles found = {.budget = cx->budget};
+    const Status st = list_paths(cx, folder, &found, out_paths);
+    *out_n = (uint32_t)found.n;
+    VEC_DONE(&found);
     return st;
 }
 

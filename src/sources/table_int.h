@@ -14,12 +14,11 @@ enum { NOT_STORED = UINT16_MAX };
 typedef struct TableFile {
     StoredFile stored;
     /* Set by the format: */
-    RecordFields columns;
-    const bool *is_untyped;               /* by column: it has no values, so it fits any type */
-    const struct ImportHeading *headings; /* by column; NULL: the names are as in the file */
+    RecordFields columns; /* only how many; the table adds its names and types */
+    uint16_t *numbers;    /* by column of the file: its number in the table */
     uint64_t n_rows;
     uint32_t n_parts;
-    const void *details;
+    void *details;
     /* Set by the table: */
     uint32_t first_part;
     uint16_t *places;     /* by column of the table, up to n_stored: its number in the file, or NOT_STORED */
@@ -35,11 +34,26 @@ typedef struct FileTable {
     uint32_t n_stored; /* columns */
 } FileTable;
 
-/* As a TableSource, for one file, which the access has chosen. Columns and parts are numbered as in the file. */
+typedef struct TableColumns {
+    uint32_t n;
+    const char *names[SOURCE_COLUMNS_MAX];
+    ValueType types[SOURCE_COLUMNS_MAX];
+} TableColumns;
+
+/* A table that is being described. */
+typedef struct TableBuilder {
+    FnCtx *fx;
+    const struct TableCall *call;
+    FileTable *t;
+    StoreAccess access;
+    StoredFiles found;
+    TableColumns columns;
+    bool is_key[SOURCE_COLUMNS_MAX]; /* of a folder */
+} TableBuilder;
+
+/* As a TableSource. A reader has one file, which the access has chosen, and numbers columns and parts as in the file. */
 typedef struct FileFormat {
-    Status (*describe)(FnCtx *fx, StoreAccess *a, const void *options, TableFile *io_file);
-    /* Makes *io a type that the reader can also give for a column of type `other`; false: there is none. May be NULL. */
-    bool (*widen)(ValueType *io, const ValueType *other);
+    Status (*describe)(TableBuilder *b); /* sets the stored columns, and the format's part of each file */
     /* For a column of the table that some file stores. May be NULL. */
     Status (*estimate)(StoreAccess *a, const FileTable *t, uint32_t column, SourceEstimate *out_estimate);
     bool (*may_pass)(Ctx *cx, const TableFile *file, uint32_t part, SourcePredicates predicates); /* may be NULL */
@@ -61,6 +75,7 @@ typedef struct TableCall {
     const TableSource *source;
     const FileFormat *format;
     const void *options; /* of the format */
+    RecordFields declared;
     Str path;
     TempFile *upload; /* in the place of a path */
     uint64_t upload_bytes;
@@ -69,6 +84,13 @@ typedef struct TableCall {
 
 STATUS file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable **out_table);
 STATUS file_table_estimate(Ctx *cx, const SourceTable *table, uint32_t column, SourceEstimate *out_estimate);
+STATUS file_table_choose(TableBuilder *b, uint32_t file);  /* for b->access, to describe it */
+STATUS file_table_check_room(Ctx *cx, uint32_t n_columns); /* for one more */
+
+/* ---- parquet_schema.c ---- */
+
+/* The details of each file are a ParquetFile. Sets the stored columns, and gives the files their types and numbers. */
+STATUS parquet_unite_files(FnCtx *fx, const RecordFields *declared, FileTable *t, TableColumns *out_columns);
 
 /* ---- part.c ---- */
 

@@ -1,7 +1,7 @@
 /*
  * sources/text_format.c: read_csv and read_json(path, options, filename), by the importer. A part is a file.
  *
- * Describing a file is the importer's survey of all of it. A reader then takes the wanted columns from the importer's COPY data.
+ * Describing is the importer's survey of all files. A reader then takes the wanted columns from the importer's COPY data.
  */
 #include "access/value_filter.h"
 #include "session/services.h"
@@ -56,16 +56,6 @@ static Status explain_options(Error *err, Status st)
 
 /* ---- describing ---- */
 
-/* A query has no report, and its sums depend on which totals are among the rows. */
-static void notify_of_totals(Ctx *cx, const char *path, const ImportReport *report)
-{
-    for (uint32_t i = 0; i < report->n_findings && cx->session != NULL; i++) {
-        if (strcmp(report->findings[i].topic, "totals") == 0) {
-            session_notice(cx->session, "NOTICE", ST_OK, NULL, "totals in \"%s\": %s", path, report->findings[i].text);
-        }
-    }
-}
-
 static ValueType type_of_column(const TextOptions *o, const ImportColumn *c)
 {
     for (uint32_t i = 0; i < o->declared.n; i++) {
@@ -78,60 +68,71 @@ static ValueType type_of_column(const TextOptions *o, const ImportColumn *c)
     return value_type_of(row != NULL ? row->oid : OID_TEXT);
 }
 
-static Status keep_description(FnCtx *fx, const TextOptions *o, const Import *im, TableFile *io_file)
+static Status keep_description(TableBuilder *b, const Import *im)
 {
     const ImportReport *report = import_report(im);
-    const ImportSurvey *survey = NULL;
-    ValueType *types = ARENA_ARRAY(fx->arena, ValueType, report->n_columns);
-    const char **names = ARENA_ARRAY(fx->arena, const char *, report->n_columns);
-    bool *is_untyped = ARENA_ARRAY(fx->arena, bool, report->n_columns);
-    ImportHeading *headings = arena_copy(fx->arena, report->headings, report->n_columns * sizeof *headings);
-    bool ok = types != NULL && names != NULL && is_untyped != NULL && headings != NULL;
-    for (uint32_t i = 0; ok && i < report->n_columns; i++) {
-        types[i] = type_of_column(o, &report->columns[i]);
-        is_untyped[i] = o->declared.n == 0 && report->is_empty[i];
-        names[i] = arena_strdup(fx->arena, report->columns[i].name);
-        headings[i].text.p = arena_strndup(fx->arena, headings[i].text.p, headings[i].text.len);
-        ok = names[i] != NULL && headings[i].text.p != NULL;
+    b->columns.n = report->n_columns;
+    for (uint32_t i = 0; i < report->n_columns; i++) {
+        b->columns.types[i] = type_of_column(b->call->options, &report->columns[i]);
+        b->columns.names[i] = arena_strdup(b->fx->arena, report->columns[i].name);
+        TRY(b->columns.names[i] != NULL ? ST_OK : ctx_nomem(b->fx->cx, IMPORT_NAME_BYTES_MAX));
     }
-    TRY(ok ? import_keep_survey(im, fx->arena, &survey) : ctx_nomem(fx->cx, report->n_columns * sizeof *types));
-    io_file->columns = (RecordFields){report->n_columns, types, names};
-    io_file->is_untyped = is_untyped;
-    io_file->headings = headings;
-    io_file->n_rows = report->rows;
-    io_file->n_parts = 1;
-    io_file->details = survey;
+    for (uint32_t i = 0; i < b->t->n_files; i++) {
+        TableFile *file = &b->t->files[i];
+        const ImportPart *part = file->details = import_part(im, i);
+        file->columns.n = part->n_columns;
+        file->numbers = part->numbers;
+        file->n_rows = part->rows;
+        file->n_parts = 1;
+    }
     return ST_OK;
 }
 
-static Status describe_file(FnCtx *fx, StoreAccess *a, const void *options, TableFile *io_file)
+/* A query shows no report, so the findings that change its result are notices. */
+static void announce(Session *s, const ImportReport *report)
 {
-    const TextOptions *o = options;
-    const ImportTable table = {.name = ""};
-    Import *im = NULL;
-    Input input;
-    input_init(&input, a);
-    Status st = import_open(fx->cx, &input.source, &o->import, &table, &im);
-    if (st == ST_OK) {
-        notify_of_totals(fx->cx, input.source.name, import_report(im));
-        st = keep_description(fx, o, im, io_file);
-    }
-    import_free(im);
-    strbuf_done(&input.window);
-    return explain_options(fx->cx->err, st);
-}
-
-static bool widen(ValueType *io, const ValueType *other)
-{
-    static const Oid pairs[][2] = {{OID_INT8, OID_NUMERIC}, {OID_DATE, OID_TIMESTAMP}};
-    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
-        if ((io->oid == pairs[i][0] && other->oid == pairs[i][1]) ||
-            (io->oid == pairs[i][1] && other->oid == pairs[i][0])) {
-            *io = value_type_of(pairs[i][1]);
-            return true;
+    const char *detail = "The column is text in all files. A column definition list gives it another type.";
+    for (uint32_t i = 0; s != NULL && i < report->n_findings; i++) {
+        const ImportFinding *f = &report->findings[i];
+        if (strcmp(f->topic, IMPORT_TOPIC_TEXT) == 0) {
+            session_notice(s, "NOTICE", ST_OK, detail, "%s", f->text);
+        } else if (strcmp(f->topic, "totals") == 0) {
+            session_notice(s, "NOTICE", ST_OK, NULL, "totals: %s", f->text);
         }
     }
-    return false;
+}
+
+typedef struct Survey {
+    TableBuilder *builder;
+    Input input;
+} Survey;
+
+static Status choose_file(void *arg, uint32_t file)
+{
+    Survey *s = arg;
+    TRY(file_table_choose(s->builder, file));
+    strbuf_done(&s->input.window);
+    input_init(&s->input, &s->builder->access);
+    return ST_OK;
+}
+
+static Status describe_files(TableBuilder *b)
+{
+    Ctx *cx = b->fx->cx;
+    const TextOptions *o = b->call->options;
+    const ImportTable table = {.name = ""};
+    Survey s = {.builder = b};
+    ImportFiles files = {.n = b->t->n_files, .arg = &s, .source = &s.input.source, .choose = choose_file};
+    Import *im = NULL;
+    strbuf_init(&s.input.window, cx->budget);
+    Status st = explain_options(cx->err, import_open_files(cx, &files, &o->import, &table, b->fx->arena, &im));
+    if (st == ST_OK) {
+        announce(cx->session, import_report(im));
+        st = keep_description(b, im);
+    }
+    import_free(im);
+    strbuf_done(&s.input.window);
+    return files.current < files.n ? access_blame(&b->access, st) : st;
 }
 
 /* ---- reading ---- */
@@ -287,7 +288,7 @@ static Status next(void *reader, SourcePredicates hints, Chunk **out_chunk)
 
 static Status describe(FnCtx *fx, const TableSource *source, const SourceCall *call, const SourceTable **out_table)
 {
-    static const FileFormat format = {describe_file, widen, NULL, NULL, open_file, seek, next, close_file, FILE_HEAD};
+    static const FileFormat format = {describe_files, NULL, NULL, open_file, seek, next, close_file, FILE_HEAD};
     TextOptions *options = ARENA_NEW(fx->arena, TextOptions);
     if (options == NULL) {
         return ctx_nomem(fx->cx, sizeof *options);

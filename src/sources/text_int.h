@@ -4,7 +4,7 @@
 #ifndef RDB_SOURCES_TEXT_INT_H
 #define RDB_SOURCES_TEXT_INT_H
 
-#include "import/import.h"
+#include "import/data_set.h"
 #include "sources/table_int.h"
 
 typedef struct TextOptions {

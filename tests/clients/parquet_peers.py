@@ -180,12 +180,19 @@ def variants_become_jsonb():
         assert [json.loads(text) for text in values_of(f"SELECT v FROM {READ}")] == expected
 
 
+def both_read_numerics_as_decimals():
+    for values in ["9.5", "-10.25", "0"], ["1", "-1e-17", "9" * 21]:
+        db.query(f"COPY (SELECT unnest(ARRAY{values}::numeric[]) AS v) TO '{FILE}' (FORMAT parquet, ROW_GROUP_SIZE 2)")
+        for table in pq.read_table(FILE), duck.sql(f"FROM {READ}").to_arrow_table():
+            assert table["v"].to_pylist() == list(map(D, values))
+
+
 def both_read_what_the_server_writes():
     as_text = ", ".join(f"c{i}::text" if c[1] in ("jsonb", "numeric(76,30)") else f"c{i}"
                         for i, c in enumerate(COLUMNS))
     for codec, rows in ("snappy", 4500), ("zstd", 9), ("gzip", 1), ("brotli", 50), ("lz4", 50), ("none", 0):
         db.query(f"COPY (SELECT * FROM whole ORDER BY id LIMIT {rows}) TO '{FILE}' "
-                 f"(FORMAT parquet, COMPRESSION '{codec}', ROW_GROUP_SIZE 3000)")
+                 f"(FORMAT parquet, COMPRESSION '{codec}', ROW_GROUP_SIZE 3000, NUMERIC_AS text)")
         for table in pq.read_table(FILE, page_checksum_verification=True), duck.sql(f"FROM {READ}").to_arrow_table():
             check(f"(SELECT id, {as_text} FROM whole ORDER BY id LIMIT {rows}) w", table.to_pylist())
 
@@ -229,6 +236,18 @@ def values_and_shapes_beyond_the_limits_are_refused():
     assert len(set(names)) == 5 and all(0 < len(name.encode()) <= 63 for name in names), names
 
 
+def write_with_metadata(path):
+    """The index is described as pandas does it."""
+    table = pa.table({
+        "took": pa.array([-5, None, 90], pa.duration("s")),
+        "laps": pa.array([[], None, [90]], pa.list_(pa.duration("ms"))),
+        "pair": pa.array([None, None, (1, 90000)], pa.struct([("a", pa.int64()), ("b", pa.duration("ns"))])),
+        "at": pa.array([0, None, 90], pa.timestamp("s", "Europe/Paris"))})
+    index = {"kind": "range", "name": "id", "start": 103, "stop": 94, "step": -3}
+    pq.write_table(table.replace_schema_metadata({"pandas": json.dumps({"index_columns": [index]})}), path,
+                   compression="none", row_group_size=2, use_deprecated_int96_timestamps=True)
+
+
 def write_samples():
     folder, table = ROOT / "tests/wire/parquet", table_of(12)
     folder.mkdir(exist_ok=True)
@@ -239,6 +258,7 @@ def write_samples():
     rows = values_of(f"SELECT to_json(t) FROM read_parquet('{folder}/delta.parquet') t")
     (folder / "rows.jsonl").write_text("\n".join(rows) + "\n", encoding="utf-8")
     write_variants(VARIANTS, folder / "variant.parquet")
+    write_with_metadata(folder / "metadata.parquet")
 
 
 with Server(sys.argv[1]) as server:
@@ -251,4 +271,5 @@ with Server(sys.argv[1]) as server:
         each_type_of_pyarrow_arrives, each_encoding_codec_and_page_version_gives_the_same,
         statistics_rule_out_no_row_that_passes, files_of_duckdb_arrive, variants_become_jsonb,
         both_read_what_the_server_writes, the_statistics_of_the_server_are_those_of_pyarrow,
-        their_partitioned_folders_arrive, values_and_shapes_beyond_the_limits_are_refused])
+        both_read_numerics_as_decimals, their_partitioned_folders_arrive,
+        values_and_shapes_beyond_the_limits_are_refused])

@@ -3,6 +3,7 @@
  *
  * Bytes 0 and 1 choose the options and whether the table exists. An import may fail with a message. If it does not, it
  * yields valid UTF-8 with as many rows and columns as it has announced. A new table's types must take every value.
+ * Form feeds cut a text into the files of a data set.
  *
  * With the highest bit of byte 0, the rest is the parts of a workbook: names and contents, each ended by a zero byte. They
  * are packed here, since a changed archive would not get past its checksums.
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <zlib.h>
 
-#include "import/import.h"
+#include "import/data_set.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -86,6 +87,29 @@ static Str pack(Str parts, StrBuf *zip)
     return strbuf_str(zip);
 }
 
+typedef struct Parts {
+    Str v[8];
+    ImportSource source;
+} Parts;
+
+static Status choose_part(void *arg, uint32_t file)
+{
+    Parts *parts = arg;
+    parts->source = (ImportSource){"part", parts->v[file].len, (void *)parts->v[file].p, read_memory};
+    return ST_OK;
+}
+
+static ImportFiles cut(Str rest, Parts *out)
+{
+    uint32_t n = 0;
+    for (const char *end; n + 1 < ARRAY_LEN(out->v) && (end = memchr(rest.p, '\f', rest.len)) != NULL; n++) {
+        out->v[n] = (Str){rest.p, (size_t)(end - rest.p)};
+        rest = (Str){end + 1, rest.len - out->v[n].len - 1};
+    }
+    out->v[n] = rest;
+    return (ImportFiles){.n = n + 1, .arg = out, .source = &out->source, .choose = choose_part};
+}
+
 static ImportOptions options_of(uint8_t flags, uint8_t choices)
 {
     static const char separators[] = {0, ' ', ';', IMPORT_NONE};
@@ -143,13 +167,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     strbuf_init(&zip, &budget);
     const Str rest = {(const char *)data + 2, size - 2}, file = data[0] & 128 ? pack(rest, &zip) : rest;
     const ImportSource source = {"", file.len, (void *)file.p, read_memory};
-    Status st = import_open(&cx, &source, &options, &table, &im);
+    Arena arena;
+    Parts parts;
+    ImportFiles files = cut(file, &parts);
+    arena_init(&arena, &budget, 4096);
+    Status st = files.n > 1 && !(data[0] & 128) ? import_open_files(&cx, &files, &options, &table, &arena, &im)
+                                                : import_open(&cx, &source, &options, &table, &im);
     if (st == ST_OK) {
         st = check_rows(im);
         check(st == ST_OK || exists, err.message);
     }
     check(st == err.status && st != ST_END, "status and error differ");
     import_free(im);
+    arena_done(&arena);
     strbuf_done(&zip);
     budget_done(&budget);
     return 0;

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 typedef struct Pass {
     FnCtx fx;
     Str bytes;
-    bool filters;
+    bool filters, widens;
     ParquetReader *reader;
     ParquetWriter *writer;
     uint32_t columns[SOURCE_COLUMNS_MAX];
@@ -47,23 +47,37 @@ static Status take_chunk(Pass *p, const ParquetFile *file, const Chunk *chunk)
     return p->text.failed ? ST_OUT_OF_MEMORY : ST_OK;
 }
 
+/* As if another file had the type of the next column here. */
+static Status widen(Ctx *cx, ParquetFile *file, uint32_t column)
+{
+    ValueType type = file->columns.types[(column + 1) % file->columns.n];
+    const ValueType *own = &file->columns.types[column];
+    Status st = parquet_is_untyped(file, column) ? ST_OK : parquet_widen(cx, own, column % 2 == 0 ? own : NULL, &type);
+    if (st == ST_OK) {
+        st = parquet_retype(cx, cx->arena, column, &type, file);
+    }
+    return st == ST_NOT_FOUND ? ST_OK : st;
+}
+
 static Status read_all(Pass *p)
 {
     Ctx *cx = p->fx.cx;
     const ParquetInput input = {.bytes = p->bytes.len, .arg = &p->bytes, .read = read_range};
-    const ParquetFile *file = NULL;
+    ParquetFile *file = NULL;
     TRY(parquet_describe(cx, cx->arena, &input, &file));
     ASSERT(file->columns.n > 0);
     for (uint32_t i = 0; i < file->columns.n; i++) {
         double unused = 0;
         p->columns[i] = i;
+        TRY(p->widens ? widen(cx, file, i) : ST_OK);
         parquet_add_statistics(cx, file, i, &(SourceEstimate){0}, &unused);
     }
     const HeapPredicate test = {.column = (uint16_t)(p->bytes.len % file->columns.n), .test = HEAP_IS_NOT_NULL};
     const SourceRequest request = {
         p->columns, file->columns.n, {&test, p->filters}, p->filters ? 1 : VECTOR_SIZE, NULL};
     TRY(file->n_rows <= ROWS_MAX ? parquet_reader_new(cx, file, &input, &request, &p->reader) : ST_END);
-    TRY(parquet_writer_new(cx, p->fx.facts, &file->columns, (ParquetOptions){PARQUET_LZ4, ROWS_MAX}, &p->writer));
+    const ParquetOptions options = {.codec = PARQUET_LZ4, .group_rows = ROWS_MAX, .numerics_as_text = true};
+    TRY(parquet_writer_new(cx, p->fx.facts, &file->columns, options, &p->writer));
     for (uint32_t group = 0; group < file->n_groups; group++) {
         Chunk *chunk = NULL;
         parquet_reader_seek(p->reader, group);
@@ -72,7 +86,7 @@ static Status read_all(Pass *p)
             TRY(chunk != NULL ? take_chunk(p, file, chunk) : ST_OK);
         }
     }
-    return parquet_writer_finish(p->writer, &p->copy);
+    return parquet_writer_finish(p->writer, &p->copy, &(bool){false});
 }
 
 static Status run(Ctx *cx, Pass *p)
@@ -89,7 +103,7 @@ static Status run(Ctx *cx, Pass *p)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     MemFault fault = {.countdown = size > 2 && data[0] != 'P' ? load_u16(data) % 2048 : -1};
-    Pass first = {.bytes = {(const char *)data, size}, .filters = size % 2 == 0};
+    Pass first = {.bytes = {(const char *)data, size}, .filters = size % 2 == 0, .widens = size % 3 == 0};
     Budget budget;
     Arena arena;
     Error err;

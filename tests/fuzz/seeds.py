@@ -113,6 +113,7 @@ def main():
     elif fuzzer == "import_fuzz_file":
         seeds = [bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS]
         seeds += [bytes([128 + variant, 0]) + data for variant in (0, 1, 16) for data in WORKBOOKS]
+        seeds += [bytes(2) + data.replace(b"\n", b"\n\f", 2) + b"\f" + data for data in IMPORTS]
     elif fuzzer == "parquet_fuzz_file":
         seeds = (path.read_bytes() for path in (ROOT / "tests/wire/parquet").glob("*.parquet"))
     elif fuzzer == "audit_fuzz_file":

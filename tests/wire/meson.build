@@ -34,6 +34,7 @@ wire_scripts = [
   'test_start_after_crash',
   'test_read_text',
   'test_damage',
+  'test_data_sets',
   'test_definitions_in_use',
   'test_descriptors',
   'test_empty_tables',

@@ -56,7 +56,7 @@ def many_files_are_one_table():
         assert answer("SELECT sum(price), max(day) + 1 FROM read_csv('@/set')") == [("199990000.5", "2024-02-01")]
         assert answer("SELECT price FROM read_csv('@/set') WHERE id = 19998") == [("19998",)]
     file("set/k=3/c.csv", "id,price\nx7,1\n")
-    assert answer("SELECT * FROM read_csv('@/set')").startswith("42804")
+    assert answer("SELECT max(id) FROM read_csv('@/set')") == [("x7",)]
     assert answer("SELECT max(id) FROM read_csv('@/set') AS (id text)") == [("x7",)]
     assert answer("SELECT max(k) FROM read_csv('@/set') AS (k int)") == [("3",)]
     assert answer("SELECT * FROM read_csv('@/set/k=3') AS (other int)").startswith("42703")

@@ -27,6 +27,19 @@ static Status read_memory(void *arg, uint64_t offset, char *out, size_t bytes, E
     return ST_OK;
 }
 
+typedef struct TwoFiles {
+    Trial *trial;
+    ImportSource source;
+} TwoFiles;
+
+static Status choose_file(void *arg, uint32_t file)
+{
+    TwoFiles *two = arg;
+    Str *text = file == 0 ? &two->trial->file : &two->trial->next_file;
+    two->source = (ImportSource){"part", text->len, text, read_memory};
+    return ST_OK;
+}
+
 static void write_report(const ImportReport *r)
 {
     for (uint32_t i = 0; i < r->n_findings; i++) {
@@ -76,7 +89,12 @@ Outcome outcome_of(Trial trial)
     err_clear(&err);
     ctx_init(&cx, &err, &budget, NULL);
     loaded_text[0] = said_text[0] = '\0';
-    Status st = import_open(&cx, &source, &trial.options, &table, &im);
+    Arena parts;
+    arena_init(&parts, &budget, 256);
+    TwoFiles two = {.trial = &trial};
+    ImportFiles files = {.n = 2, .arg = &two, .source = &two.source, .choose = choose_file};
+    Status st = trial.next_file.p != NULL ? import_open_files(&cx, &files, &trial.options, &table, &parts, &im)
+                                          : import_open(&cx, &source, &trial.options, &table, &im);
     if (st == ST_OK) {
         trial.file = trial.changed.p != NULL ? trial.changed : trial.file;
         write_report(import_report(im));
@@ -89,6 +107,7 @@ Outcome outcome_of(Trial trial)
                err.hint != NULL ? err.hint : "");
     }
     import_free(im);
+    arena_done(&parts);
     Outcome outcome = {st, loaded_text, said_text, budget_peak(&budget)};
     budget_done(&budget);
     return outcome;

@@ -10,11 +10,12 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "import/import.h"
+#include "import/data_set.h"
 
 typedef struct Trial {
     Str file;
-    Str changed; /* if set: what the file holds after the survey */
+    Str next_file; /* if set: the two are a data set */
+    Str changed;   /* if set: what the file holds after the survey */
     ImportOptions options;
     const ImportColumn *table; /* an existing table's columns, up to one without a name */
     MemFault *fault;

@@ -192,6 +192,8 @@ static void every_allocation_may_fail(void **state)
     (void)state;
     static const ImportColumn table[] = {{"part", "text", ""}, {"stock", "numeric", ""}, {"more", "date", ""}, {0}};
     const Trial trials[] = {
+        {.file = STR_LIT("Part;Stock\n"), .next_file = STR_LIT("b\xfcgel;1,5\n")},
+        {.file = STR_LIT("Part;Stock\na;1,5\n"), .next_file = STR_LIT("stock,part\n2.5,b\n"), .table = table},
         {.file = STR_LIT("Title\n\nPart;Stock\n\"b\xfc\"\"gel\";1,5\n"), .table = table},
         {.file = STR_LIT("{\"a\":\"\\n\",\"A\":1}\n")},
     };
