@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -185,8 +186,65 @@ static Status new_file(Vfs *v, const char *path, Error *err, File **out_file)
     return ST_OK;
 }
 
+/* A child of fork() would share the locks of these files, and keep them after our end. So it closes them at once. */
+static File *locked_files;
+static pthread_mutex_t locked_files_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static void enter_locked_files(void)
+{
+    pthread_mutex_lock(&locked_files_mutex);
+}
+
+static void leave_locked_files(void)
+{
+    pthread_mutex_unlock(&locked_files_mutex);
+}
+
+static void close_locked_files(void)
+{
+    for (; locked_files != NULL; locked_files = locked_files->next_locked) {
+        close(locked_files->fd);
+        locked_files->fd = -1;
+        locked_files->is_locked = false;
+    }
+    leave_locked_files();
+}
+
+static void watch_forks(void)
+{
+    pthread_atfork(enter_locked_files, leave_locked_files, close_locked_files);
+}
+
+static void note_locked(File *f)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, watch_forks);
+    enter_locked_files();
+    f->is_locked = true;
+    f->next_locked = locked_files;
+    locked_files = f;
+    leave_locked_files();
+}
+
+/* Closing would not do: a new child may not have run yet. */
+static void unlock(File *f)
+{
+    (void)fcntl(f->fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK, .l_whence = SEEK_SET});
+    (void)flock(f->fd, LOCK_UN);
+    enter_locked_files();
+    File **link = &locked_files;
+    while (*link != f) {
+        link = &(*link)->next_locked;
+    }
+    *link = f->next_locked;
+    leave_locked_files();
+}
+
 static void posix_close(File *f)
 {
+    if (f->is_locked) {
+        unlock(f);
+    }
     if (f->fd >= 0) {
         close(f->fd); /* errors were reported by the sync that mattered; after EINTR the descriptor is gone on Linux */
     }
@@ -365,6 +423,7 @@ Status posix_take_lock(File *f, Error *err)
 {
     const int os_errno = try_lock_fd(f->fd, f->is_readonly);
     if (os_errno == 0) {
+        note_locked(f);
         return ST_OK;
     }
     const bool is_held = os_errno == EAGAIN || os_errno == EACCES || os_errno == EWOULDBLOCK;

@@ -67,7 +67,9 @@ struct File {
     uint32_t alignment;
     bool is_direct;
     bool is_readonly;
-    int fd; /* -1 on the simulated disk */
+    bool is_locked;
+    int fd;            /* -1 on the simulated disk */
+    File *next_locked; /* posix.c */
 };
 
 /* Fill the head; the caller has zeroed the rest. Both copy the text. False = no memory, nothing to undo. */
