@@ -27,8 +27,8 @@
  * says RDB_DONE or RDB_OK returns (unless synchronous_commit is off).
  *
  * THREADS. An engine may be used by any number of threads at once. A connection, and all its statements with it, by one thread at a time;
- * it may be another thread at each call. To work side by side, open a connection for each thread: it costs little. rdb_interrupt alone
- * may be called at any time from anywhere. After fork() the child must not use what was opened before: every call fails with 55000.
+ * it may be another thread at each call. To work side by side, open a connection for each thread: it costs little. Only rdb_interrupt and
+ * rdb_request_poll may be called at any time from anywhere. After fork() the child must not use what was opened before: every call fails with 55000.
  *
  * ONE PROCESS AT A TIME opens a directory; a second rdb_open of it fails with 55006. The library installs no signal handlers, sets no
  * locale, writes to no standard stream and never ends your process, but for abort() where its own state would be found corrupt.
@@ -290,6 +290,50 @@ static inline const char *rdb_string_bytes(const rdb_string *string)
  * ends the run as rdb_reset does, and is returned. So does a value that Arrow cannot hold, with RDB_ERROR.
  */
 RDB_API int rdb_write_arrow(rdb_stmt *stmt, int (*write)(void *arg, const void *bytes, size_t length), void *arg);
+
+/* Of Arrow's C data and stream interfaces. Take their definitions from Arrow. */
+struct ArrowSchema;
+struct ArrowArray;
+struct ArrowArrayStream;
+
+/*
+ * As rdb_write_arrow, but gives record batches. To keep one, `take` moves it: it copies the structure and sets batch->release to NULL.
+ * *schema is filled before the first batch, and is yours to release after RDB_DONE. Both may outlive the engine.
+ */
+RDB_API int rdb_export_arrow(rdb_stmt *stmt, struct ArrowSchema *schema, int (*take)(void *arg, struct ArrowArray *batch), void *arg);
+/*
+ * As rdb_add_row for each row of a stream of record batches and then rdb_step, but holds one batch at a time. The columns are the
+ * parameters, in their order. Each value is read as its text would be by rdb_bind_text. Structs, maps and unions fail with 0A000,
+ * times finer than a microsecond with 22008. The stream stays yours, and must not use the connection.
+ */
+RDB_API int rdb_insert_arrow(rdb_stmt *stmt, struct ArrowArrayStream *stream);
+
+/* ---- for drivers of other languages ---- */
+
+/*
+ * As rdb_exec, but returns the last statement of the text, to be stepped through once and freed by rdb_free. Until its first step nothing
+ * else can run on the connection, and after its last one it has no columns. If it could change anything, an early end fails its transaction.
+ */
+RDB_API rdb_stmt *rdb_query(rdb_conn *conn, const char *sql, size_t length);
+/*
+ * For a cache of statements. 1: rdb_prepare would give the same statement now. 0: perhaps not, since a definition or a setting has
+ * changed, or it has a literal such as 'today'. It waits for the locks that rdb_prepare would wait for, and can fail likewise.
+ */
+RDB_API int rdb_is_current(rdb_stmt *stmt);
+/* 1: it takes rdb_add_row, and no trigger, subquery or the like could tell that from a run for each row. Otherwise 0. */
+RDB_API int rdb_may_add_rows(const rdb_stmt *stmt);
+/* 1: its other rows may be read late or never, since computing them changes nothing and no timeout is running. Otherwise 0. */
+RDB_API int rdb_may_pause(const rdb_stmt *stmt);
+/* Runs the statement that has rows left, if any, to its end, and keeps them for it, as before another statement. RDB_OK. */
+RDB_API int rdb_set_aside(rdb_conn *conn);
+/*
+ * Sets the function, or NULL, that the library may call on this thread in the middle of a long call, as an interpreter needs for its
+ * signal handlers. It may use other connections. On the one that is running it may only call rdb_interrupt.
+ * `waits_for_lock`: the call waits for the lock of a table or another object, which a statement with rows left can hold.
+ */
+RDB_API void rdb_on_poll(void (*poll)(int waits_for_lock));
+/* From any thread: the statement that runs now calls the `poll` of its thread soon, wherever it computes or waits, and goes on. */
+RDB_API void rdb_request_poll(rdb_conn *conn);
 
 /* ---- LISTEN and NOTIFY ---- */
 

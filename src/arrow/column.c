@@ -490,10 +490,10 @@ static uint32_t invert_nulls(ArrowColumn *c)
     return count;
 }
 
-uint32_t column_finish(ArrowColumn *c, ArrowArray *out_arrays)
+uint32_t column_finish(ArrowColumn *c, ArrowBuffers *out_arrays)
 {
-    ArrowArray *a = out_arrays;
-    *a = (ArrowArray){.length = c->length, .null_count = invert_nulls(c)};
+    ArrowBuffers *a = out_arrays;
+    *a = (ArrowBuffers){.length = c->length, .null_count = invert_nulls(c)};
     a->buffers[a->n_buffers++] = strbuf_str(&c->nulls);
     if (has_offsets(c)) {
         a->buffers[a->n_buffers++] = c->length > 0 ? strbuf_str(&c->offsets) : STR_LIT("\0\0\0\0");

@@ -30,6 +30,6 @@ STATUS column_append(ArrowColumn *c, FnCtx *fx, const ValueType *type, const Vec
 void column_truncate(ArrowColumn *c, uint32_t length);
 size_t column_bytes(const ArrowColumn *c);
 /* Fills one array, or two for a list, and returns their number. Only column_truncate to 0 may follow. */
-uint32_t column_finish(ArrowColumn *c, ArrowArray *out_arrays);
+uint32_t column_finish(ArrowColumn *c, ArrowBuffers *out_arrays);
 
 #endif

@@ -105,7 +105,7 @@ static size_t padding_after(size_t bytes)
 size_t arrow_body_bytes(const ArrowBatch *batch)
 {
     size_t bytes = 0;
-    for (const ArrowArray *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
+    for (const ArrowBuffers *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
         for (unsigned i = 0; i < a->n_buffers; i++) {
             bytes += a->buffers[i].len + padding_after(a->buffers[i].len);
         }
@@ -124,7 +124,7 @@ void arrow_put_batch_header(const ArrowBatch *batch, StrBuf *out)
     flat_set(&b, table, BATCH_ROWS, batch->rows);
     size_t node = flat_add_vector(&b, flat_open(&b, table, BATCH_NODES), batch->n_arrays, sizeof(NodeEntry));
     size_t buffer = flat_add_vector(&b, flat_open(&b, table, BATCH_BUFFERS), n_buffers, sizeof(BufferEntry));
-    for (const ArrowArray *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
+    for (const ArrowBuffers *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
         flat_store(&b, node, &(NodeEntry){a->length, a->null_count}, sizeof(NodeEntry));
         node += sizeof(NodeEntry);
         for (unsigned i = 0; i < a->n_buffers; i++) {
@@ -142,7 +142,7 @@ void arrow_put_body(const ArrowBatch *batch, StrBuf *out)
     if (!strbuf_reserve(out, arrow_body_bytes(batch))) {
         return;
     }
-    for (const ArrowArray *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
+    for (const ArrowBuffers *a = batch->arrays; a < batch->arrays + batch->n_arrays; a++) {
         for (unsigned i = 0; i < a->n_buffers; i++) {
             strbuf_append(out, a->buffers[i].p, a->buffers[i].len);
             strbuf_append(out, ZEROS, padding_after(a->buffers[i].len));

@@ -10,15 +10,15 @@
 #include "arrow/field.h"
 
 /* The values of one field, without those of its children. */
-typedef struct ArrowArray {
+typedef struct ArrowBuffers {
     uint32_t length, null_count;
     unsigned n_buffers;
     Str buffers[3];
-} ArrowArray;
+} ArrowBuffers;
 
 typedef struct ArrowBatch {
     uint32_t rows;
-    const ArrowArray *arrays; /* a field's array, then its children's, then the next field's */
+    const ArrowBuffers *arrays; /* a field's array, then its children's, then the next field's */
     uint32_t n_arrays;
 } ArrowBatch;
 

@@ -7,9 +7,7 @@
 #include "base/try.h"
 
 enum {
-    DEPTH_MAX = 6,  /* of lists in lists: the dimensions of an SQL array */
     PAIRS_MAX = 16, /* of a field's metadata that are looked at */
-    DECIMAL_SCALE_MAX = 1000,
     /* An array of nulls takes no bytes, so a few bytes could claim any amount of work. */
     LENGTH_WITHOUT_BYTES_MAX = 1 << 20,
 };

@@ -6,7 +6,8 @@
 
 #include "arrow/reader.h"
 
-enum { VIEW_BYTES = 16, VIEW_INLINE_BYTES = 12 };
+enum { VIEW_BYTES = 16, VIEW_INLINE_BYTES = 12, DECIMAL_SCALE_MAX = 1000 };
+enum { DEPTH_MAX = 6 }; /* of lists in lists: the dimensions of an SQL array */
 
 /* All buffers lie in the body, and `validity` and `slots` are long enough. The offsets in them are not checked yet. */
 struct ArrowSource {
@@ -17,7 +18,43 @@ struct ArrowSource {
     Str slots;    /* one for each value: the value itself, its bit, its view, or its offset, with one more at the end */
     Str bytes;    /* what offsets point into; for views, the whole body */
     Str view_buffers; /* the BufferEntry of each buffer that views point into */
+    /* Only from the C data interface: */
+    const void *const *view_pointers; /* in place of view_buffers */
+    ArrowSource *dictionary;          /* the slots are rows of this */
+    uint8_t first_bit;                /* of `validity`, and of slots that are bits */
+    bool is_exact;                    /* nanoseconds are refused instead of rounded */
 };
+
+static inline int64_t load_signed(const char *p, size_t bytes)
+{
+    ASSERT(bytes >= 1 && bytes <= sizeof(int64_t));
+    const size_t unused_bits = 64 - 8 * bytes;
+    return (int64_t)(load_few(p, bytes) << unused_bits) >> unused_bits;
+}
+
+static inline bool source_bit(const ArrowSource *s, Str bits, size_t row)
+{
+    const size_t i = s->first_bit + row;
+    return ((uint8_t)bits.p[i / 8] >> (i % 8) & 1) != 0;
+}
+
+/* Where a value stands: in `s` or in its dictionary, at a row that is not checked yet. NULL: the value is NULL. */
+static inline const ArrowSource *source_find(const ArrowSource *s, size_t *io_row)
+{
+    for (; *io_row < s->length; s = s->dictionary) {
+        if (s->field.kind == ARROW_NULL || (s->validity.len > 0 && !source_bit(s, s->validity, *io_row))) {
+            return NULL;
+        }
+        if (s->dictionary == NULL) {
+            break;
+        }
+        *io_row = load_few(s->slots.p + *io_row * s->field.width, s->field.width);
+    }
+    return s;
+}
+
+/* Of a text or binary. */
+STATUS source_bytes(Ctx *cx, const ArrowSource *s, size_t row, Str *out_bytes);
 
 /* Of the offsets of a text, binary or list. 0: the kind has none. */
 static inline size_t offset_bytes(ArrowKind kind)

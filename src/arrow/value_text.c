@@ -13,13 +13,6 @@
 
 /* ---- numbers ---- */
 
-static int64_t load_signed(const char *p, size_t bytes)
-{
-    ASSERT(bytes >= 1 && bytes <= sizeof(int64_t));
-    const size_t unused_bits = 64 - 8 * bytes;
-    return (int64_t)(load_few(p, bytes) << unused_bits) >> unused_bits;
-}
-
 static Status put_as(Ctx *cx, Oid type, const void *value, StrBuf *out)
 {
     FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = &session_facts_default};
@@ -162,6 +155,10 @@ static Status find_viewed(Ctx *cx, const ArrowSource *s, const char *view, Str *
         *out_bytes = (Str){view + 4, length};
         return ST_OK;
     }
+    if (s->view_pointers != NULL) {
+        *out_bytes = (Str){(const char *)s->view_pointers[buffer] + offset, length};
+        return ST_OK;
+    }
     if (buffer < s->view_buffers.len / sizeof e) {
         memcpy(&e, s->view_buffers.p + buffer * sizeof e, sizeof e);
     }
@@ -172,7 +169,7 @@ static Status find_viewed(Ctx *cx, const ArrowSource *s, const char *view, Str *
     return ST_OK;
 }
 
-static Status find_bytes(Ctx *cx, const ArrowSource *s, size_t row, Str *out_bytes)
+Status source_bytes(Ctx *cx, const ArrowSource *s, size_t row, Str *out_bytes)
 {
     if (s->field.kind == ARROW_UTF8_VIEW || s->field.kind == ARROW_BINARY_VIEW) {
         return find_viewed(cx, s, s->slots.p + row * VIEW_BYTES, out_bytes);
@@ -197,7 +194,7 @@ static Status put_bytes(Ctx *cx, const ArrowSource *s, size_t row, bool is_eleme
 {
     const ArrowKind kind = s->field.kind;
     Str bytes = STR_LIT("");
-    TRY(find_bytes(cx, s, row, &bytes));
+    TRY(source_bytes(cx, s, row, &bytes));
     if (kind != ARROW_UTF8 && kind != ARROW_LARGE_UTF8 && kind != ARROW_UTF8_VIEW) {
         strbuf_puts(out, s->field.is_uuid ? "" : is_element ? "\\\\x" : "\\x");
         put_hex(bytes, out);
@@ -212,15 +209,10 @@ static Status put_bytes(Ctx *cx, const ArrowSource *s, size_t row, bool is_eleme
     return ctx_work(cx, bytes.len);
 }
 
-static bool bit_at(Str bits, size_t i)
-{
-    return ((uint8_t)bits.p[i / 8] >> (i % 8) & 1) != 0;
-}
-
 static bool is_null(const ArrowSource *s, size_t row)
 {
     ASSERT(row < s->length);
-    return s->field.kind == ARROW_NULL || (s->validity.len > 0 && !bit_at(s->validity, row));
+    return source_find(s, &row) == NULL;
 }
 
 static Status put_value(Ctx *cx, const ArrowSource *s, size_t row, bool is_element, StrBuf *out);
@@ -250,13 +242,21 @@ static Status put_list(Ctx *cx, const ArrowSource *s, size_t row, StrBuf *out)
 
 static Status put_value(Ctx *cx, const ArrowSource *s, size_t row, bool is_element, StrBuf *out)
 {
+    s = source_find(s, &row);
+    if (s == NULL || row >= s->length) {
+        return source_malformed(cx, "an index of a dictionary is out of bounds");
+    }
     const ArrowField *f = &s->field;
     if (s->elements != NULL) {
         return put_list(cx, s, row, out);
     }
     const char *p = s->slots.p + row * f->width;
+    const bool has_ns = f->unit == (f->kind == ARROW_INTERVAL ? ARROW_MONTH_DAY_NANO : ARROW_NANOSECONDS);
+    if (s->is_exact && has_ns && load_signed(p + f->width - 8, 8) % 1000 != 0) {
+        return err_set(cx->err, ST_DATETIME_FIELD_OVERFLOW, "a time has nanoseconds: round it to microseconds first");
+    }
     switch (f->kind) {
-    case ARROW_BOOL: strbuf_puts(out, bit_at(s->slots, row) ? "true" : "false"); return ST_OK;
+    case ARROW_BOOL: strbuf_puts(out, source_bit(s, s->slots, row) ? "true" : "false"); return ST_OK;
     case ARROW_INT:
         if (f->is_unsigned) {
             strbuf_printf(out, "%" PRIu64, load_few(p, f->width));

@@ -27,7 +27,7 @@ Status arrow_fields_of(Ctx *cx, Arena *arena, const LogicalColumns *columns, con
 Status arrow_writer_init(ArrowWriter *w, Ctx *cx, Arena *arena, const ArrowField *fields, uint32_t n_fields)
 {
     *w = (ArrowWriter){.columns = ARENA_ARRAY(arena, ArrowColumn, n_fields),
-                       .arrays = ARENA_ARRAY(arena, ArrowArray, 2 * (size_t)n_fields)}; /* a list has two */
+                       .arrays = ARENA_ARRAY(arena, ArrowBuffers, 2 * (size_t)n_fields)}; /* a list has two */
     bool has_memory = w->columns != NULL && w->arrays != NULL;
     for (; has_memory && w->n_columns < n_fields; w->n_columns++) {
         const ArrowField *field = &fields[w->n_columns];

@@ -16,7 +16,7 @@ enum { ARROW_BATCH_BYTES = 512 * 1024, ARROW_BATCH_ROWS = 64 * 1024 };
 typedef struct ArrowWriter {
     struct ArrowColumn *columns;
     uint32_t n_columns;
-    ArrowArray *arrays;
+    ArrowBuffers *arrays;
     uint32_t rows; /* of the batch so far */
     size_t bytes;
 } ArrowWriter;

@@ -3,6 +3,10 @@
  */
 #include "base/ctx.h"
 
+#include "base/host_poll.h"
+
+_Thread_local HostPoll host_poll;
+
 typedef struct Interrupt {
     uint32_t bit;
     Status status;
@@ -41,6 +45,11 @@ Status ctx_interrupted(Ctx *cx)
 {
     if (cx->intr == NULL) {
         return ST_OK;
+    }
+    if ((atomic_load(cx->intr) & INTR_HOST_POLL) != 0 && host_may_poll()) {
+        atomic_fetch_and((_Atomic uint32_t *)cx->intr, ~(uint32_t)INTR_HOST_POLL);
+        const WaitEvent event = cx->tally != NULL ? atomic_load(&cx->tally->waits_for) : WAIT_NONE;
+        host_poll.call(event == WAIT_LOCK_TABLE || event == WAIT_LOCK_OBJECT);
     }
     /* Relaxed: the bits say that something happened, they publish nothing else. */
     uint32_t pending = atomic_load_explicit(cx->intr, memory_order_relaxed) &

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/host_poll.h"
 #include "boot/boot.h"
 #include "lib/lib_int.h"
 #include "os/process.h"
@@ -230,6 +231,16 @@ char rdb_transaction_state(const rdb_conn *conn)
 void rdb_interrupt(rdb_conn *conn)
 {
     session_interrupt(conn->session, INTR_CANCEL);
+}
+
+void rdb_on_poll(void (*poll)(int waits_for_lock))
+{
+    host_poll.call = poll;
+}
+
+void rdb_request_poll(rdb_conn *conn)
+{
+    session_interrupt(conn->session, INTR_HOST_POLL);
 }
 
 /* ---- notices ---- */

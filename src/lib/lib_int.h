@@ -15,6 +15,7 @@
 
 #include "rustdb.h"
 #include "base/map.h"
+#include "session/statement/direct.h"
 #include "session/statement/param_rows.h"
 
 struct rdb_engine {
@@ -64,12 +65,16 @@ struct rdb_stmt {
     rdb_conn *conn;
     rdb_stmt *prev, *next; /* of the connection */
     Statement *statement;  /* NULL: a statement of a text */
+    uint64_t definitions; /* session_definitions before it was prepared */
     Portal *portal;        /* the run; NULL = none */
     /* The chunk being read, and the row in it; at == rows: no row. */
     const Chunk *chunk;
     uint32_t at, rows;
     bool running;                  /* from the first step to the last; without a portal: it was closed by others */
     bool failed;                   /* a statement of a text: nothing behind it may run */
+    bool is_query; /* of rdb_query: a statement of a text, which the host frees */
+    bool ends_text; /* ... and that text has not been ended yet */
+    bool is_timeless; /* it is known to have no literal such as 'today' */
     bool has_texts;                /* in `texts`, of this row */
     const LogicalColumns *columns; /* NULL: returns no rows */
     rdb_vector *vectors;           /* of rdb_next_chunk */
@@ -111,6 +116,8 @@ void conn_interrupted(void *conn, uint32_t bits);
 
 /* ---- statements (statement.c, run.c) ---- */
 
+/* A handle without a statement, for rdb_free. NULL: the connection has the error. */
+rdb_stmt *stmt_new(rdb_conn *c);
 void stmt_init(rdb_stmt *t, rdb_conn *c);
 void stmt_done(rdb_stmt *t);
 /* Gives back what it has of the session, which is about to close. */

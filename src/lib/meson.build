@@ -1,4 +1,5 @@
 lib_sources = files(
+  'arrow_insert.c',
   'arrow_stream.c',
   'connection.c',
   'notification.c',

@@ -9,7 +9,8 @@
 
 int rdb_column_count(const rdb_stmt *stmt)
 {
-    return stmt != NULL && stmt->columns != NULL ? (int)stmt->columns->n : 0;
+    /* The columns of a run go with its portal. */
+    return stmt != NULL && stmt->columns != NULL && (stmt->portal != NULL || !stmt->is_query) ? (int)stmt->columns->n : 0;
 }
 
 static bool has_column(const rdb_stmt *t, int column)

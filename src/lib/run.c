@@ -19,6 +19,39 @@ static void forget_row(rdb_stmt *t)
     }
 }
 
+/* What is implicitly one transaction is not to be committed, and a block fails. */
+static void give_up(rdb_conn *c)
+{
+    Error err;
+    err_clear(&err);
+    (void)err_set(&err, ST_QUERY_CANCELED, NULL);
+    session_fail(c->session, &err);
+}
+
+/* `answer` is that of the text's statements. */
+static int end_text(rdb_conn *c, int answer)
+{
+    if (answer != RDB_OK && session_status(c->session) == 'I') {
+        give_up(c);
+    }
+    Status st = session_end_of_batch(c->session);
+    if (answer != RDB_OK) {
+        return answer;
+    }
+    if (st != ST_OK) {
+        return conn_failed(c);
+    }
+    conn_tell_notices(c);
+    return conn_durable(c) ? RDB_OK : RDB_ERROR;
+}
+
+static bool end_text_of(rdb_stmt *t)
+{
+    const bool is_due = t->ends_text;
+    t->ends_text = false;
+    return !is_due || end_text(t->conn, RDB_OK) == RDB_OK;
+}
+
 /* The run is over: done, failed or given up. */
 static void end_run(rdb_stmt *t)
 {
@@ -27,7 +60,13 @@ static void end_run(rdb_stmt *t)
     if (c->reading == t) {
         c->reading = NULL;
     }
-    if (t->statement != NULL) {
+    if (t->is_query) {
+        (void)end_text_of(t); /* nothing is left to commit */
+        if (t->portal != NULL) {
+            session_run_end(c->session, t->portal);
+        }
+        t->columns = NULL;
+    } else if (t->statement != NULL) {
         const Oid *types;
         uint32_t n;
         if (t->portal != NULL) {
@@ -41,8 +80,11 @@ static void end_run(rdb_stmt *t)
 
 void rdb_reset(rdb_stmt *stmt)
 {
-    if (stmt == NULL || stmt->statement == NULL || *stmt->conn->engine->here == 0) {
+    if (stmt == NULL || (stmt->statement == NULL && !stmt->is_query) || *stmt->conn->engine->here == 0) {
         return;
+    }
+    if (stmt->ends_text && stmt->portal != NULL && !portal_may_stop(stmt->portal)) {
+        give_up(stmt->conn);
     }
     if (stmt->running) {
         end_run(stmt);
@@ -69,8 +111,9 @@ static int done(rdb_stmt *t)
     size_t len = strlen(tag);
     ASSERT(len < STMT_TAG_BYTES);
     memcpy(t->tag, tag, len + 1);
+    const bool has_ended = end_text_of(t);
     end_run(t);
-    return conn_durable(t->conn) ? RDB_DONE : RDB_ERROR;
+    return has_ended && conn_durable(t->conn) ? RDB_DONE : RDB_ERROR;
 }
 
 /* Asks the portal. On RDB_ROW t->chunk has rows, and none of them is the current one. */
@@ -161,12 +204,21 @@ bool stmt_set_aside(rdb_stmt *t)
         c->reading = NULL;
         return true;
     }
+    if (t->ends_text && t->chunk == NULL) {
+        conn_fail(c, ST_OBJECT_IN_USE, "the connection is in the middle of a text");
+        return false;
+    }
     portal_unread(t->portal, t->rows - t->at);
     if (session_set_aside(c->session, t->portal) != ST_OK) {
         conn_failed(c);
+        (void)end_text_of(t);
         return false;
     }
     c->reading = NULL;
+    if (!end_text_of(t)) {
+        forget_row(t);
+        return false;
+    }
     t->has_texts = false; /* those of the row stay valid, as the row does */
     bool good = true;
     if (on_row) {
@@ -177,6 +229,16 @@ bool stmt_set_aside(rdb_stmt *t)
     t->at = 0;
     t->has_texts = has_texts;
     return good;
+}
+
+int rdb_may_pause(const rdb_stmt *stmt)
+{
+    return stmt == NULL || stmt->conn->reading != stmt || stmt->portal == NULL || portal_may_pause(stmt->portal);
+}
+
+int rdb_set_aside(rdb_conn *conn)
+{
+    return conn_turn(conn, NULL) && conn_durable(conn) ? RDB_OK : RDB_ERROR;
 }
 
 /* ---- chunks ---- */
@@ -230,7 +292,7 @@ int rdb_next_chunk(rdb_stmt *stmt, rdb_chunk *chunk)
     }
     const Chunk *c = stmt->chunk;
     const rdb_vector *vectors = chunk_vectors(stmt);
-    if (vectors == NULL) {
+    if (vectors == NULL && stmt->columns->n > 0) {
         return conn_fail(stmt->conn, ST_OUT_OF_MEMORY, "out of memory");
     }
     *chunk = (rdb_chunk){.row_count = stmt->rows, .column_count = stmt->columns->n, .rows = c->sel, .columns = vectors};
@@ -319,13 +381,18 @@ static int finish_statement(rdb_stmt *t)
     return answer == RDB_DONE ? RDB_OK : answer;
 }
 
-static int run_text(rdb_conn *c, Str sql, int (*each)(void *arg, rdb_stmt *stmt), void *arg)
+/* With `last`, the last statement is only opened, and *last holds its portal. */
+static int run_text(rdb_conn *c, Str sql, int (*each)(void *arg, rdb_stmt *stmt), void *arg, Portal **last)
 {
     rdb_stmt t;
     Portal *p;
     int answer = RDB_OK;
     Status st = session_submit(c->session, sql.p, sql.len);
     while (st == ST_OK && answer == RDB_OK && (st = session_next_statement(c->session, &p)) == ST_OK) {
+        if (last != NULL && portal_is_last(p)) {
+            portal_set_holder(p, last);
+            break;
+        }
         stmt_init(&t, c);
         t.portal = p;
         t.columns = portal_columns(p);
@@ -343,36 +410,31 @@ static int run_text(rdb_conn *c, Str sql, int (*each)(void *arg, rdb_stmt *stmt)
     return st == ST_OK || st == ST_END ? answer : conn_failed(c);
 }
 
-/* What is implicitly one transaction is not to be committed. */
-static void give_up(rdb_conn *c)
-{
-    Error err;
-    err_clear(&err);
-    (void)err_set(&err, ST_QUERY_CANCELED, NULL);
-    session_fail(c->session, &err);
-}
-
 int rdb_exec_each(rdb_conn *conn, const char *sql, size_t length, int (*each)(void *arg, rdb_stmt *stmt), void *arg)
 {
-    if (!conn_turn(conn, NULL)) {
-        return RDB_ERROR;
-    }
-    int answer = run_text(conn, (Str){sql, length}, each, arg);
-    if (answer != RDB_OK && session_status(conn->session) == 'I') {
-        give_up(conn);
-    }
-    Status st = session_end_of_batch(conn->session);
-    if (answer != RDB_OK) {
-        return answer;
-    }
-    if (st != ST_OK) {
-        return conn_failed(conn);
-    }
-    conn_tell_notices(conn);
-    return conn_durable(conn) ? RDB_OK : RDB_ERROR;
+    return conn_turn(conn, NULL) ? end_text(conn, run_text(conn, (Str){sql, length}, each, arg, NULL)) : RDB_ERROR;
 }
 
 int rdb_exec(rdb_conn *conn, const char *sql)
 {
     return rdb_exec_each(conn, sql, strlen(sql), NULL, NULL);
+}
+
+rdb_stmt *rdb_query(rdb_conn *conn, const char *sql, size_t length)
+{
+    rdb_stmt *t = stmt_new(conn);
+    if (t == NULL) {
+        return NULL;
+    }
+    t->is_query = true;
+    const int answer = run_text(conn, (Str){sql, length}, NULL, NULL, &t->portal);
+    if (t->portal != NULL) {
+        t->columns = portal_columns(t->portal);
+        t->running = t->ends_text = true;
+        conn->reading = t;
+    } else if (end_text(conn, answer) != RDB_OK) {
+        rdb_free(t);
+        return NULL;
+    }
+    return t;
 }

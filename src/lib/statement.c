@@ -80,6 +80,7 @@ static Status prepare(rdb_stmt *t, const char *sql)
     const Oid *types;
     uint32_t n;
     err_clear(&t->conn->err);
+    t->definitions = session_definitions(t->conn->session);
     Status st = session_statement_new(t->conn->session, sql, strlen(sql), &t->statement);
     if (st != ST_OK) {
         err_copy(&t->conn->err, session_error(t->conn->session));
@@ -89,7 +90,7 @@ static Status prepare(rdb_stmt *t, const char *sql)
     return make_params(t, types, n);
 }
 
-rdb_stmt *rdb_prepare(rdb_conn *conn, const char *sql)
+rdb_stmt *stmt_new(rdb_conn *conn)
 {
     if (!conn_turn(conn, NULL)) {
         return NULL;
@@ -100,15 +101,6 @@ rdb_stmt *rdb_prepare(rdb_conn *conn, const char *sql)
         return NULL;
     }
     stmt_init(t, conn);
-    Status st = prepare(t, sql);
-    conn_tell_notices(conn);
-    if (st != ST_OK) {
-        error_out(&conn->err, &conn->last_error);
-        session_statement_free(conn->session, t->statement);
-        stmt_done(t);
-        mem_free(conn_budget(conn), t, sizeof *t);
-        return NULL;
-    }
     conn->references++;
     t->next = conn->statements;
     if (t->next != NULL) {
@@ -116,6 +108,36 @@ rdb_stmt *rdb_prepare(rdb_conn *conn, const char *sql)
     }
     conn->statements = t;
     return t;
+}
+
+rdb_stmt *rdb_prepare(rdb_conn *conn, const char *sql)
+{
+    rdb_stmt *t = stmt_new(conn);
+    if (t != NULL && prepare(t, sql) != ST_OK) {
+        error_out(&conn->err, &conn->last_error);
+        conn_tell_notices(conn);
+        rdb_free(t);
+        return NULL;
+    }
+    if (t != NULL) {
+        conn_tell_notices(conn);
+    }
+    return t;
+}
+
+int rdb_is_current(rdb_stmt *stmt)
+{
+    bool is_current = false;
+    if (stmt == NULL || !conn_turn(stmt->conn, NULL)) {
+        return RDB_ERROR;
+    }
+    if (stmt->statement == NULL || (!stmt->is_timeless && statement_names_a_time(stmt->statement))) {
+        return 0;
+    }
+    stmt->is_timeless = true;
+    return session_statement_is_current(stmt->conn->session, stmt->statement, stmt->definitions, &is_current) == ST_OK
+               ? is_current
+               : conn_failed(stmt->conn);
 }
 
 void rdb_free(rdb_stmt *stmt)
@@ -345,6 +367,11 @@ static bool copy_param(rdb_stmt *t, uint32_t i, ExprParam *out)
     }
     const StrView bound = out->value.str;
     return heap_str(&t->added.strings, strview_ptr(&bound), bound.len, &out->value.str);
+}
+
+int rdb_may_add_rows(const rdb_stmt *stmt)
+{
+    return stmt != NULL && stmt->statement != NULL && statement_rows_are_independent(stmt->statement);
 }
 
 int rdb_add_row(rdb_stmt *stmt)

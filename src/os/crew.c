@@ -3,7 +3,7 @@
  */
 #include "os/crew.h"
 
-#include "base/guard.h"
+#include "base/host_poll.h"
 #include "os/crash_watch.h"
 
 enum { HELPERS_MAX = 1024 };
@@ -146,8 +146,10 @@ static void call_helpers_locked(Crew *crew, const Job *job)
 
 void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, void *arg)
 {
+    enum { HOST_POLL_US = 50 * 1000 };
     ASSERT(n_tasks > 0);
     Job job = {.fn = fn, .arg = arg, .work = watched_work_current(), .helpers_max = helpers_max, .n_tasks = n_tasks};
+    const bool polls_host = host_may_poll(); /* helpers cannot do it in our place */
     cond_init(&job.ended);
     mutex_lock(&crew->mutex);
     Job **end = &crew->jobs;
@@ -160,12 +162,20 @@ void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, 
         const uint32_t task = take_task_locked(crew, &job);
         mutex_unlock(&crew->mutex);
         guard_hold(); /* helpers use this frame, so only a guard of the task can contain a failed assertion */
+        host_poll.crew_holds++;
         fn(arg, task, true);
+        host_poll.crew_holds--;
         guard_release();
         mutex_lock(&crew->mutex);
     }
     while (job.running > 0) {
-        cond_wait(&job.ended, &crew->mutex);
+        if (!polls_host) {
+            cond_wait(&job.ended, &crew->mutex);
+        } else if (!cond_wait_for(&job.ended, &crew->mutex, HOST_POLL_US)) {
+            mutex_unlock(&crew->mutex);
+            host_poll.call(false);
+            mutex_lock(&crew->mutex);
+        }
     }
     mutex_unlock(&crew->mutex);
     cond_done(&job.ended);

@@ -25,8 +25,8 @@ static void write_messages(const uint8_t *choice, StrBuf *schema, StrBuf *header
                              .is_utc = choice[1] >> 6 & 1};
     const ArrowKind lists[] = {ARROW_LIST, ARROW_LARGE_LIST, ARROW_FIXED_LIST};
     const ArrowField list = {.name = "v", .kind = lists[choice[2] % 3], .width = 1, .children = &item, .n_children = 1};
-    const ArrowArray arrays[] = {{ROWS, 1, list.kind == ARROW_FIXED_LIST ? 1 : 2, {STR_LIT("\7"), zeros}},
-                                 {ROWS, 1, 3, {STR_LIT("\7"), zeros, STR_LIT("some \"bytes\"")}}};
+    const ArrowBuffers arrays[] = {{ROWS, 1, list.kind == ARROW_FIXED_LIST ? 1 : 2, {STR_LIT("\7"), zeros}},
+                                   {ROWS, 1, 3, {STR_LIT("\7"), zeros, STR_LIT("some \"bytes\"")}}};
     const bool is_list = choice[2] >= 128;
     const ArrowBatch batch = {ROWS, &arrays[!is_list], 1u + is_list};
     arrow_put_schema_header(is_list ? &list : &item, 1, schema);

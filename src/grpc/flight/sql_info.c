@@ -129,7 +129,7 @@ Status sql_info_send(HttpExchange *x, const FLIGHT_SQL(CommandGetSqlInfo) * comm
         }
     }
     const uint32_t *n = c.counts;
-    const ArrowArray arrays[] = {
+    const ArrowBuffers arrays[] = {
         {c.rows, 0, 2, {none, BUFFER(c.ids, c.rows)}},
         {c.rows, 0, 2, {BUFFER(c.variants, c.rows), BUFFER(c.places, c.rows)}},
         {n[IS_STRING], 0, 3, {none, BUFFER(c.text_offsets, n[IS_STRING] + 1), {c.texts, c.text_offsets[n[IS_STRING]]}}},

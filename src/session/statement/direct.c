@@ -4,6 +4,9 @@
  * A run is a portal without a name. It has no Sync behind it, so what a batch does for clients of the protocol is done here: outside of a
  * block a run's transaction ends with the run. One that must give way to another call is set aside: a cursor WITH HOLD from then on.
  */
+#include "session/statement/direct.h"
+
+#include "bind/derive/functions_used.h"
 #include "session/core.h"
 
 /* Outside of a block: the end of the transaction that calls have begun implicitly. */
@@ -34,6 +37,32 @@ Status session_statement_new(Session *s, const char *text, size_t len, Statement
     }
     *out = &source->statements[0];
     return ST_OK;
+}
+
+uint64_t session_definitions(Session *s)
+{
+    return atomic_load(&s->engine->definitions) + s->own->own_definitions;
+}
+
+static Status lock_statement(Session *s, Statement *st, bool *out_good)
+{
+    TRY(block_admits(s, st->tree));
+    TRY(session_prepare(s));
+    return plan_lock(s, st->plan, out_good);
+}
+
+Status session_statement_is_current(Session *s, Statement *st, uint64_t definitions, bool *out_is)
+{
+    *out_is = false;
+    if (st->plan == NULL || definitions != session_definitions(s)) {
+        return ST_OK;
+    }
+    session_settings_refresh(s->settings);
+    session_enter(s);
+    session_running_prepared(s, st);
+    const Status status = SESSION_GUARDED(s, lock_statement(s, st, out_is));
+    *out_is &= definitions == session_definitions(s);
+    return session_leave(s, status == ST_OK ? end_implicit(s) : status);
 }
 
 void session_statement_free(Session *s, Statement *st)
@@ -102,6 +131,7 @@ static Status hold(Session *s, Portal *p)
         TRY(portal_collect(p));
     }
     p->held = true;
+    s->own->simple = s->own->simple == p ? NULL : s->own->simple; /* it outlives its text */
     return end_implicit(s);
 }
 
@@ -151,6 +181,25 @@ void portal_unread(Portal *p, uint32_t n)
 void portal_leave_open(Portal *p)
 {
     p->ends_text = false;
+}
+
+void portal_set_holder(Portal *p, Portal **holder)
+{
+    p->holder = holder;
+    *holder = p;
+}
+
+bool portal_may_stop(const Portal *p)
+{
+    return p->session->own->block.state != BLOCK_IMPLICIT &&
+           (!p->begun || (p->exec != NULL && p->plan->logical->read_only && logical_calls_only(p->plan->logical, NULL)));
+}
+
+bool portal_may_pause(const Portal *p)
+{
+    const SessionPrivate *own = p->session->own;
+    return own->statement_timeout_us == 0 && own->transaction_timeout_us == 0 && own->role_share.statements_max == 0 &&
+           portal_may_stop(p);
 }
 
 Status session_set_aside(Session *s, Portal *p)

@@ -3,7 +3,74 @@
  */
 #include "session/statement/param_rows.h"
 
+#include "bind/derive/walk.h"
 #include "session/core.h"
+#include "session/statement/direct.h"
+
+/* ---- whether rows can tell that they are one statement ---- */
+
+static bool is_plain_cell(const AstNode *cell)
+{
+    while (cell->tag == AST_TYPE_CAST) {
+        cell = ((const AstTypeCast *)cell)->arg;
+    }
+    return cell->tag == AST_PARAM_REF || cell->tag == AST_CONST || cell->tag == AST_SET_TO_DEFAULT;
+}
+
+static bool is_plain_insert(const AstInsertStmt *q)
+{
+    const AstSelectStmt *from = (const AstSelectStmt *)q->source;
+    const AstOnConflict *conflict = q->on_conflict;
+    if (from == NULL || from->values.count != 1 || from->order_by.count > 0 || from->limit != NULL ||
+        from->offset != NULL || from->with != NULL || q->with != NULL || q->returning.count > 0 ||
+        (conflict != NULL &&
+         (conflict->action == AST_CONFLICT_UPDATE || (conflict->infer != NULL && conflict->infer->where != NULL)))) {
+        return false;
+    }
+    const AstList *cells = &((const AstNodeList *)from->values.items[0])->items;
+    bool is_plain = true;
+    for (size_t i = 0; i < cells->count; i++) {
+        is_plain &= is_plain_cell(cells->items[i]);
+    }
+    for (size_t i = 0; i < q->columns.count; i++) {
+        is_plain &= ((const AstResTarget *)q->columns.items[i])->path.count == 0;
+    }
+    return is_plain;
+}
+
+static bool is_plain_table(const CatRelation *rel)
+{
+    bool is_plain = rel->kind == 'r' && rel->n_triggers == 0 && rel->n_rules == 0;
+    for (uint16_t i = 0; i < rel->n_references; i++) {
+        is_plain &= rel->references[i].table != rel->oid;
+    }
+    return is_plain;
+}
+
+/* Defaults, checks and policies could read the table. */
+static ExprVisit find_reader(void *found, const Expr *e)
+{
+    *(bool *)found |= e->kind == EXPR_SUBLINK || (e->kind == EXPR_CALL && e->u.call->call.fn != NULL &&
+                                                  e->u.call->call.fn->oid >= OID_FIRST_NORMAL);
+    return EXPR_DESCEND;
+}
+
+bool statement_rows_are_independent(const Statement *st)
+{
+    if (st->plan == NULL || st->tree->tag != AST_INSERT_STMT || !is_plain_insert((const AstInsertStmt *)st->tree)) {
+        return false;
+    }
+    const LogicalStatement *l = st->plan->logical;
+    bool depends = false;
+    Error ignored;
+    err_clear(&ignored);
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        depends |= !is_plain_table(l->relations[i]);
+    }
+    return logical_walk_exprs(l->query, find_reader, &depends, &ignored) == ST_OK && !depends;
+}
+
+/* ---- the run ---- */
 
 /* The copy shares what the original's analysis found, and the original outlives its runs. */
 static Status make_copy_for_rows(Session *s, Statement *st)
@@ -46,6 +113,7 @@ static Status make_chunk(Portal *p)
     }
     ASSERT(input->n_columns == p->statement->n_params);
     const uint32_t capacity = feed->n_rows < p->env.vector_size ? (uint32_t)feed->n_rows : p->env.vector_size;
+    feed->types = input->types;
     feed->chunk = ARENA_NEW(&p->arena, Chunk);
     return feed->chunk != NULL && chunk_init(feed->chunk, input->types, input->n_columns, capacity, &p->arena)
                ? ST_OK
@@ -68,21 +136,21 @@ static void fill_column(Vector *v, const ExprParam *from, size_t stride, uint32_
     }
 }
 
-/* NULL: all rows have been fed. */
-static const Chunk *next_rows(ParamFeed *feed)
+/* Leaves the chunk empty when all rows have been fed. */
+static Status next_rows(ParamFeed *feed)
 {
     Chunk *c = feed->chunk;
     const size_t left = feed->n_rows - feed->fed;
-    if (left == 0) {
-        return NULL;
-    }
     chunk_reset(c);
+    if (feed->fill != NULL) {
+        return feed->fill(feed->fill_arg, feed->types, c);
+    }
     c->count = left < c->capacity ? (uint32_t)left : c->capacity;
-    for (uint32_t i = 0; i < c->ncolumns; i++) {
+    for (uint32_t i = 0; left > 0 && i < c->ncolumns; i++) {
         fill_column(&c->columns[i], &feed->values[feed->fed * c->ncolumns + i], c->ncolumns, c->count);
     }
     feed->fed += c->count;
-    return c;
+    return ST_OK;
 }
 
 Status param_rows_next(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
@@ -90,7 +158,8 @@ Status param_rows_next(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
     TRY(p->feed->chunk == NULL ? make_chunk(p) : ST_OK);
     TRY(exec_next(p->exec, out_chunk, out_answer));
     while (*out_answer == EXEC_BLOCKED) {
-        exec_feed(p->exec, next_rows(p->feed));
+        TRY(next_rows(p->feed));
+        exec_feed(p->exec, p->feed->chunk->count > 0 ? p->feed->chunk : NULL);
         TRY(exec_next(p->exec, out_chunk, out_answer));
     }
     return ST_OK;

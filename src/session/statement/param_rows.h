@@ -13,8 +13,12 @@
 typedef struct ParamFeed {
     const ExprParam *values; /* row by row, one for each parameter of the statement */
     size_t n_rows;
+    /* If set, it takes the place of `values`, and n_rows is a bound. It fills an empty chunk, or leaves it so at the end. */
+    Status (*fill)(void *fill_arg, const ValueType *types, Chunk *chunk);
+    void *fill_arg;
     /* Private, and zero at first: */
     size_t fed;
+    const ValueType *types;
     Chunk *chunk; /* on the portal's arena */
 } ParamFeed;
 

@@ -19,6 +19,7 @@
 #include "parse/parse.h"
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/direct.h"
 #include "session/statement/plan_tables.h"
 #include "session/statement/rewritten.h"
 #include "storage/frozen/frozen.h"
@@ -794,8 +795,7 @@ static bool suits_isolation(const Session *s, const Plan *p)
     return s->own->block.isolation != ISOLATION_SERIALIZABLE || p->narrow_reads || !txn_records_reads(s->txn);
 }
 
-/* Locks what the plan uses and asks whether all of it is still the same. */
-static Status plan_lock(Session *s, Plan *p, bool *out_good)
+Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
     if (!role_is_same(s, p) || !names_are_same(s, p) || !definitions_are_same(s, p) || !suits_isolation(s, p) ||

@@ -20,6 +20,7 @@
 #include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "session/core.h"
+#include "session/statement/direct.h"
 
 enum { TEXT_BYTES_MAX = 8192, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
 enum { LIST_ITEMS_MAX = 16 }; /* a longer list needs the hash table that only constants get */
@@ -243,6 +244,11 @@ static bool names_a_time(const AstNode *node)
         }
     }
     return false;
+}
+
+bool statement_names_a_time(const Statement *st)
+{
+    return st->tree != NULL && tree_has(st->tree, names_a_time);
 }
 
 /* ---- the cache ---- */

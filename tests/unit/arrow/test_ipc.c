@@ -254,7 +254,7 @@ static void a_lack_of_memory_is_reported_and_leaks_nothing(void **state)
 
 static const char *read_array(ArrowField field, uint32_t rows, Str slots, Str bytes)
 {
-    const ArrowArray array = {rows, 0, bytes.p != NULL ? 3 : 2, {STR_LIT(""), slots, bytes}};
+    const ArrowBuffers array = {rows, 0, bytes.p != NULL ? 3 : 2, {STR_LIT(""), slots, bytes}};
     field.name = "v";
     strbuf_reset(&schema);
     arrow_put_schema_header(&field, 1, &schema);
