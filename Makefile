@@ -84,7 +84,7 @@ DIST := $(BUILD)/dist
 
 dist: plugin ## build an archive that runs on any Linux with glibc 2.34: build/dist/rustdb-VERSION-linux-ARCH.tar.gz
 	@tools/install-deps.sh dist
-	$(NINJA) -C $(BUILD) library
+	$(NINJA) -C $(BUILD) library rustdb_core.abi3.so
 	@tools/package/dist.py archive $(BUILD) $(DIST)
 
 python-package: dist ### build the package for Python: build/dist/rustdb-VERSION-*.whl
@@ -192,9 +192,10 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	tests/clients/versions.py $(BUILD)/rustdb
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
 	tests/clients/pools_manual.py $(BUILD)/rustdb $(BUILD)/node
-	$(NINJA) -C $(BUILD) library tests/s3_test_service
+	$(NINJA) -C $(BUILD) library rustdb_core.abi3.so tests/s3_test_service
 	tests/clients/object_storage.py $(BUILD)
 	tests/lib/test_dist.py $(BUILD) all
+	tests/clients/python_dialect.py $(BUILD)
 
 format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format
 	@tools/lint.sh format

@@ -128,7 +128,20 @@ rustdb_static = custom_target('librustdb.a',
   install_dir: get_option('libdir'),
 )
 
-alias_target('library', rustdb_shared, rustdb_static)
+# The core of the Python package stands beside the library. Only it needs Python's headers.
+subdir('packages/python/core')
+python_core = shared_module('rustdb_core', python_core_sources,
+  name_prefix: '',
+  name_suffix: 'abi3.so',
+  c_args: ['-isystem', python_headers],
+  include_directories: include_directories('include', 'src'),
+  dependencies: common_deps,
+  link_with: rustdb_shared,
+  gnu_symbol_visibility: 'hidden',
+  build_by_default: has_python_headers and not sanitized,
+)
+
+alias_target('library', [rustdb_shared, rustdb_static] + (has_python_headers ? [python_core] : []))
 
 install_headers('include/rustdb.h')
 install_data('LICENSE', install_dir: get_option('datadir') / 'doc/rustdb')

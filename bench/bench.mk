@@ -97,6 +97,11 @@ bench-files: all deps-test ## only Parquet files beside DuckDB of it, 3 minutes:
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/files.py $(BUILD) $(BENCH)
 
+.PHONY: bench-python
+bench-python: all deps-test ## the Python package beside sqlite3 and DuckDB, 2 minutes: bench/PYTHON.md
+	$(NINJA) -C $(BUILD) rustdb_core.abi3.so
+	bench/python.py $(BUILD) $(BENCH)
+
 .PHONY: bench-estimates
 bench-estimates: all deps-test ## the same queries with all estimates 10 to 1,000 times too low and too high: bench/ESTIMATES.md
 	@tools/install-deps.sh bench

@@ -69,7 +69,7 @@ libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool
 application_packages="$application_packages $release_application_packages"
 plugin_packages='golang-go'
 deb_packages="dpkg-dev $plugin_packages"
-dist_packages="patchelf $plugin_packages"
+dist_packages="patchelf libpython3-dev $plugin_packages"
 # A Node from elsewhere brings its own npm, and Debian's would conflict with it.
 console_packages=$(command -v npm >/dev/null || echo ca-certificates nodejs npm)
 

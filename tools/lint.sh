@@ -69,6 +69,7 @@ each() {
 
 c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
     -isystem /usr/include/libxml2 -isystem /usr/include/fuse3 -isystem /usr/include/valgrind)
+c_flags+=(-isystem "$(/usr/bin/python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')")
 
 # Some sources include headers that the build generates.
 generated=$(mktemp -d)

@@ -16,3 +16,9 @@ def environment(folder, *packages):
                         "--channel", "conda-forge", *packages], stdout=subprocess.DEVNULL, check=True)
         stamp.write_text(wanted, encoding="utf-8")
     return folder.resolve() / "bin"
+
+
+def for_python_package(build):
+    """The libraries with which the Python package is tested and measured."""
+    return environment(build / "conda-python", "python=3.12", "pip", "pytest", "psycopg2", "pyarrow", "pandas",
+                       "polars", "python-duckdb", "sqlalchemy=2.0")

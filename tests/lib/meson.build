@@ -15,8 +15,11 @@ test('lib/test_package', python, args: [files('test_package.py'), meson.project_
 test('lib/test_entry_point', python, args: [files('test_entry_point.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
 test('lib/test_kubernetes', python, args: [files('test_kubernetes.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
 if not sanitized
-  test('lib/test_python', python, args: [files('test_python.py'), meson.project_build_root()], depends: [rustdb_shared, rustdb_program],
+  foreach name : ['test_python', 'test_python_core', 'test_python_frames']
+    test('lib/' + name, python, args: [files(name + '.py'), meson.project_build_root()], depends: [python_core, rustdb_program],
+      suite: 'lib', protocol: 'tap', timeout: 600)
+  endforeach
+  test('lib/test_dist', python, args: [files('test_dist.py'), meson.project_build_root()], depends: python_core,
     suite: 'lib', protocol: 'tap', timeout: 600)
-  test('lib/test_dist', python, args: [files('test_dist.py'), meson.project_build_root()], suite: 'lib', protocol: 'tap', timeout: 600)
   test('lib/test_deb', python, args: [files('test_deb.py'), meson.project_build_root()], suite: 'lib', protocol: 'tap', timeout: 600)
 endif

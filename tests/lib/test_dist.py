@@ -6,6 +6,7 @@
 `all` also installs from a git URL, and runs Python's examples with conda-forge's pandas, polars and SQLAlchemy 2.
 It runs the archive with conda-forge's glibc 2.34 too.
 """
+import email
 import importlib.util
 import json
 import os
@@ -18,6 +19,7 @@ import sys
 import tempfile
 import time
 import unittest.mock
+import zipfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / part) for part in ("tests", "tests/unit/build", "tests/clients", "tools/manual")]
@@ -83,7 +85,8 @@ def it_runs_with_glibc_2_34():
     for name in "libc.so.6", "libm.so.6", "libresolv.so.2":
         (private / name).symlink_to(loader.with_name(name))
     # jemalloc cannot be loaded late, and the program has it.
-    binaries = [path for path in (old / "lib").rglob("*.so*") if not path.is_symlink() and "jemalloc" not in path.name]
+    binaries = [path for path in (old / "lib").rglob("*.so*")
+                if not path.is_symlink() and ".abi3" not in path.name and "jemalloc" not in path.name]
     run("gcc", ROOT / "tests/lib/glibc/probe.c", private / "libgcc_s-rustdb.so.1",
         private / "libcompat-rustdb.so", "-Wl,--no-as-needed", "-lm", f"-Wl,-rpath,{private}", "-o", work / "probe")
     for binary in program, work / "probe":
@@ -136,7 +139,8 @@ def try_node(source):
     work = new_folder()
     (work / "package.json").write_text("{}")
     run("npm", "install", "--offline", "--no-audit", "--no-fund", "--cache", work / "cache", source, cwd=work)
-    assert json.loads((work / "node_modules/rustdb/package.json").read_text())["version"] == VERSION
+    manifest = json.loads((work / "node_modules/rustdb/package.json").read_text())
+    assert (manifest["version"], manifest["libc"]) == (VERSION, ["glibc"]) and "LGPL" in manifest["license"]
     assert run(work / "node_modules/.bin/rustdb", "--version") == f"rustdb {VERSION}"
     for text in (text for language, text in EXAMPLES if language == "js"):
         (work / "example.mjs").write_text(text, encoding="utf-8")
@@ -149,7 +153,15 @@ def try_node(source):
 
 
 def the_wheel_runs_the_examples():
-    try_python(sys.executable, make("python", FOLDER), False)
+    wheel = make("python", FOLDER)
+    with zipfile.ZipFile(wheel) as package:
+        metadata = email.message_from_bytes(package.read(f"rustdb-{VERSION}.dist-info/METADATA"))
+        assert all(package.read(f"rustdb-{VERSION}.dist-info/licenses/{name}").decode()
+                   for name in metadata.get_all("License-File"))
+    if os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36":  # Debian 12
+        assert "-cp311-abi3-manylinux_2_34_" in wheel
+        assert metadata["License-Expression"] == json.loads((ROOT / "package.json").read_text())["license"]
+    try_python(sys.executable, wheel, False)
 
 
 def the_package_for_npm_runs_the_examples():
@@ -157,12 +169,12 @@ def the_package_for_npm_runs_the_examples():
 
 
 def pip_installs_from_git_beside_other_builds_of_its_libraries():
-    programs = conda.environment(BUILD / "conda-python", "python=3.12", "pip", "pytest", "psycopg2", "pyarrow",
-                                 "pandas", "polars", "sqlalchemy>=2")
+    programs = conda.for_python_package(BUILD)
     if programs is None:
         raise tap.Skip("micromamba is missing")
     try_python(programs / "python", f"git+file://{ROOT}", True)
-    run(programs / "python", ROOT / "tests/lib/test_python.py", BUILD)
+    for test in ROOT.glob("tests/lib/test_python*.py"):
+        run(programs / "python", test, BUILD)
 
 
 def npm_installs_from_git():

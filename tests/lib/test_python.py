@@ -2,53 +2,18 @@
 
     tests/lib/test_python.py BUILD
 """
-import contextlib
 import datetime
 import decimal
-import importlib
 import io
 import math
 import os
-import pathlib
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import uuid
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/unit/build"), str(ROOT / "packages/python")]
-import rustdb  # noqa: E402
-import tap  # noqa: E402
-
-BUILD = pathlib.Path(sys.argv[1]).resolve()
-TOP = tempfile.TemporaryDirectory(prefix="rustdb-test-")
-FOLDER = pathlib.Path(TOP.name)
-(FOLDER / "lib").symlink_to(BUILD)
-rustdb.native.FOLDER, rustdb.native.PROGRAM = FOLDER, BUILD / "rustdb"
-ENGINE = rustdb.Engine()
-
-
-@contextlib.contextmanager
-def raises(kind, text=""):
-    try:
-        yield
-    except kind as error:
-        assert text in str(error), error
-    else:
-        raise AssertionError(f"no {kind.__name__}")
-
-
-def optional(name):
-    try:
-        return importlib.import_module(name)
-    except ImportError:
-        raise tap.Skip(f"{name} is not installed") from None
-
-
-def one(c, sql, *parameters):
-    return c.execute(sql, parameters or None).fetchone()[0]
+from python_package import BUILD, ENGINE, FOLDER, one, optional, raises, run, rustdb
 
 
 def values_come_back_as_they_went():
@@ -89,6 +54,50 @@ def chunks_with_filters_nulls_and_constants_are_read_whole():
         assert cursor.fetchone() is None and cursor.rowcount == len(rows)
         assert rows == [(n, n % 3 or None, str(n % 5) if n % 5 else None, 7, None, n / 2, n % 3 == 1 if n % 3 else None)
                         for n in range(1, 5001) if n % 7]
+
+
+def a_list_is_an_array_or_json_or_a_vector_as_its_place_needs():
+    with ENGINE.connect() as c:
+        c.execute("create extension vector; create temp table t(j jsonb, a int[], v vector, h halfvec)")
+        for value in [], [1, 2], ["a"], [1, "a", None], [{"k": [1.5]}], [[1], [2, 3]]:
+            row = c.execute("insert into t values (%s, %s, %s, %s) returning *", [value, [1], [0.5], [2]]).fetchone()
+            assert row == (value, [1], "[0.5]", "[2]") and one(c, "select %s::json", value) == value
+        assert one(c, "select (v <-> %s) + (h <-> %s) from t", [1.5], [4]) == 3
+        assert one(c, "select %s::jsonb - %s::text[]", {"a": 1, "b": 2}, ["a"]) == {"b": 2}
+        with raises(rustdb.ProgrammingError, "integer[]"):
+            one(c, "select 1 + %s", [1])
+        c.rollback()
+
+
+def values_of_numpy_and_paths_are_parameters():
+    np = optional("numpy")
+    path = FOLDER / "it's 100% $$ ü.csv"
+    path.write_text("name;n\na;1\nb;2\n")
+    with ENGINE.connect() as c:
+        for value, back in ((np.bool_(True), True), (np.uint64(2**64 - 1), 2**64 - 1), (np.float32(0.5), 0.5),
+                            (np.str_("a"), "a"), (np.eye(2, dtype="i1"), [[1, 0], [0, 1]]), (np.array(3), 3),
+                            (np.datetime64("NaT", "s"), None),
+                            (np.timedelta64(10**9, "ns"), datetime.timedelta(seconds=1)),
+                            (np.array(["2020-01-02", "NaT"], "M8[ns]"), [datetime.datetime(2020, 1, 2), None]),
+                            (path, str(path))):
+            assert one(c, "select %s", value) == back, value
+        assert one(c, "select %s::jsonb", {"a": np.arange(2), "b": np.int8(1)}) == {"a": [0, 1], "b": 1}
+        with raises(rustdb.Warning, "nanoseconds"):
+            one(c, "select %s", np.datetime64(1, "ns"))
+        assert one(c, "select count(*) from read_csv(%s)", str(path)) == 2
+        assert one(c, "select %s || name || '{0}' from READ_CSV (%s, %s) where n > %s",
+                   ">", path, {"header": True}, 1) == ">b{0}"
+
+
+def a_result_may_have_no_columns_and_ends_with_its_connection():
+    with ENGINE.connect() as c:
+        assert c.execute("select").fetchall() == [()] and c.execute("select where %s", [False]).fetchall() == []
+        cursor = c.execute("select 1 as n")
+    with raises(rustdb.InterfaceError):
+        cursor.fetchone()
+    cursor.close()
+    assert (cursor.rowcount, cursor.statusmessage, cursor.description[0].name) == (1, "SELECT 1", "n")
+    assert [row for row in ENGINE.connect().execute("select 1")] == [(1,)]
 
 
 def wrong_parameters_are_refused_before_the_statement_runs():
@@ -145,6 +154,17 @@ def a_directory_is_shared_in_the_process_and_free_afterwards():
     assert one(rustdb.connect(FOLDER / "d"), "table t") == 1 and not rustdb.engine.by_path
     with raises(rustdb.OperationalError):
         rustdb.connect(FOLDER / "none", must_exist=True)
+
+
+def a_forked_child_holds_no_lock():
+    """The directory's user ends without closing it, while its own child waits for the end of a pipe."""
+    script = ("import os; from python_package import rustdb, TOP\n"
+              f"c = rustdb.connect({str(FOLDER / 'f')!r}); TOP.cleanup()\n"
+              "if os.fork() == 0: os.write(1, b'x'); os.read(0, 1)\nos._exit(0)")
+    with subprocess.Popen([sys.executable, "-c", script, BUILD], cwd=os.path.dirname(__file__), stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE) as user:
+        assert user.stdout.read(1) == b"x" and user.wait(100) == 0
+        rustdb.connect(FOLDER / "f", must_exist=True).close()
 
 
 def copy_notifications_and_cancel():
@@ -219,6 +239,17 @@ def sqlalchemy_maps_and_reflects():
         session.expunge(found)
         with raises(sa.exc.IntegrityError):
             session.commit()
+    with engine.connect().execution_options(stream_results=True) as c:
+        assert c.execute(sa.text("select generate_series(1, 1e15::int8)")).first() == (1,)
+    if hasattr(pg, "CITEXT"):
+        with engine.begin() as c:
+            c.exec_driver_sql("create extension citext")
+            assert c.scalar(sa.select(sa.literal_column("'A'::citext", pg.CITEXT) == "a"))
+        with raises(sa.exc.DataError), engine.connect() as c:
+            try:
+                c.exec_driver_sql("select 1 / 0")
+            finally:
+                c.commit()
 
 
 def a_server_has_a_password_and_copies_its_databases():
@@ -242,9 +273,10 @@ def a_server_has_a_password_and_copies_its_databases():
         rustdb.start(settings={"no_such": 1})
 
 
-with TOP:
-    tap.run(values_come_back_as_they_went, chunks_with_filters_nulls_and_constants_are_read_whole,
-            wrong_parameters_are_refused_before_the_statement_runs, transactions_errors_and_changed_tables,
-            a_directory_is_shared_in_the_process_and_free_afterwards, copy_notifications_and_cancel,
-            arrow_streams_end_or_fail, pyarrow_reads_the_rows_that_a_cursor_gives, sqlalchemy_maps_and_reflects,
-            a_server_has_a_password_and_copies_its_databases)
+run(values_come_back_as_they_went, chunks_with_filters_nulls_and_constants_are_read_whole,
+    a_list_is_an_array_or_json_or_a_vector_as_its_place_needs, values_of_numpy_and_paths_are_parameters,
+    a_result_may_have_no_columns_and_ends_with_its_connection, wrong_parameters_are_refused_before_the_statement_runs,
+    transactions_errors_and_changed_tables, a_directory_is_shared_in_the_process_and_free_afterwards,
+    a_forked_child_holds_no_lock, copy_notifications_and_cancel, arrow_streams_end_or_fail,
+    pyarrow_reads_the_rows_that_a_cursor_gives, sqlalchemy_maps_and_reflects,
+    a_server_has_a_password_and_copies_its_databases)

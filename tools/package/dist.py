@@ -11,6 +11,7 @@ RUSTDB_DIST names a portable folder.
 """
 import base64
 import hashlib
+import json
 import os
 import pathlib
 import platform
@@ -19,27 +20,31 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import tempfile
 import zipfile
 
+import licences
 import portable
 from portable import ROOT
 
-GLIBC_AIMED_AT = (2, 36)
-METADATA = """Metadata-Version: 2.1
+GLIBC_AIMED_AT = (2, 34)
+PYTHON_CORE = "rustdb_core.abi3.so"
+NODE_CPUS = {"x86_64": "x64", "aarch64": "arm64"}
+METADATA = """Metadata-Version: 2.4
 Name: rustdb
 Version: {version}
 Summary: A database with PostgreSQL's SQL, in your process or as a throw-away server
-License: PostgreSQL
+Classifier: Operating System :: POSIX :: Linux
 Requires-Python: >=3.11
 Provides-Extra: arrow
-Requires-Dist: pyarrow; extra == "arrow"
+Requires-Dist: pyarrow>=14; extra == "arrow"
 Provides-Extra: sqlalchemy
 Requires-Dist: sqlalchemy>=1.4; extra == "sqlalchemy"
 Provides-Extra: pandas
-Requires-Dist: pyarrow; extra == "pandas"
+Requires-Dist: pyarrow>=14; extra == "pandas"
 Requires-Dist: pandas; extra == "pandas"
 Provides-Extra: polars
-Requires-Dist: polars; extra == "polars"
+Requires-Dist: polars>=1.3; extra == "polars"
 """
 ENTRY_POINTS = """[console_scripts]
 rustdb = rustdb.__main__:main
@@ -74,6 +79,10 @@ def write_tar(path: pathlib.Path, members: Files) -> pathlib.Path:
 def archive(build: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     folder = output / "rustdb"
     portable.make_folder(build, folder)
+    core = folder / "lib" / PYTHON_CORE  # A wheel is made from the folder alone.
+    portable.copy_binary(build / PYTHON_CORE, core)
+    portable.output("strip", "--strip-debug", core)
+    portable.output("patchelf", "--set-rpath", "$ORIGIN", core)
     glibc = portable.oldest_glibc(folder)
     if glibc > GLIBC_AIMED_AT:
         print("This archive needs glibc {}.{}. One that is built on Debian 12 runs on more systems.".format(*glibc),
@@ -84,7 +93,7 @@ def archive(build: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
 
 def wheel(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     version = portable.version_of(folder / "bin/rustdb")
-    tag = "py3-none-manylinux_{}_{}_{}".format(*portable.oldest_glibc(folder), platform.machine())
+    tag = "cp311-abi3-manylinux_{}_{}_{}".format(*portable.oldest_glibc(folder), platform.machine())
     info, path = f"rustdb-{version}.dist-info", output / f"rustdb-{version}-{tag}.whl"
     record: list[str] = []
 
@@ -96,10 +105,13 @@ def wheel(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
         record.append(f"{name},sha256={digest},{len(content)}\n")
 
     files = files_in(ROOT / "packages/python/rustdb", "rustdb") | files_in(folder, "rustdb/native")
+    texts = {"LICENSE": ROOT / "LICENSE"} | files_in(folder / licences.FOLDER, "bundled")
+    files |= {f"{info}/licenses/{name}": source for name, source in texts.items()}
+    metadata = METADATA.format(version=version) + f"License-Expression: {licences.expression(folder)}\n"
     with zipfile.ZipFile(path, "w") as package:
-        for name, source in (files | {f"{info}/LICENSE": ROOT / "LICENSE"}).items():
+        for name, source in files.items():
             add(name, source.read_bytes(), os.access(source, os.X_OK))
-        add(f"{info}/METADATA", METADATA.format(version=version).encode())
+        add(f"{info}/METADATA", (metadata + "".join(f"License-File: {name}\n" for name in texts)).encode())
         add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
         add(f"{info}/WHEEL", f"Wheel-Version: 1.0\nGenerator: rustdb\nRoot-Is-Purelib: false\nTag: {tag}\n".encode())
         add(f"{info}/RECORD", "".join([*record, f"{info}/RECORD,,\n"]).encode())
@@ -109,14 +121,21 @@ def wheel(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
 def for_node(folder: pathlib.Path, prefix: str) -> Files:
     """Node runs the program only."""
     return {name: path for name, path in files_in(folder, prefix).items()
-            if not re.search(r"/(librustdb\.so\.0|rustdb\.h|rustdb\.pc)$", name)}
+            if not re.search(r"/(librustdb\.so\.0|rustdb\.h|rustdb\.pc)$", name) and path.name != PYTHON_CORE}
 
 
 def node_package(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
-    members = {f"package/{name}": ROOT / name for name in ("package.json", "LICENSE")}
+    """The checkout's package.json is for an install from git, which builds for the machine that it runs on."""
+    manifest = json.loads((ROOT / "package.json").read_text(encoding="utf-8"))
+    manifest |= {"cpu": [NODE_CPUS[platform.machine()]], "license": licences.expression(folder)}
+    manifest["engines"]["glibc"] = ">={}.{}".format(*portable.oldest_glibc(folder))
+    members = {"package/LICENSE": ROOT / "LICENSE"}
     members |= {f"package/packages/node/{path.name}": path for path in sorted((ROOT / "packages/node").glob("*.*"))}
     members |= for_node(folder, "package/packages/node/native")
-    return write_tar(output / f"rustdb-{portable.version_of(folder / 'bin/rustdb')}.tgz", members)
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as written:
+        print(json.dumps(manifest, indent=2), file=written, flush=True)
+        return write_tar(output / f"rustdb-{portable.version_of(folder / 'bin/rustdb')}.tgz",
+                         {"package/package.json": pathlib.Path(written.name)} | members)
 
 
 def folder_from_source() -> pathlib.Path:
@@ -138,7 +157,8 @@ def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
     name = f"rustdb-{version}"
     portable.output("git", "-C", ROOT, "archive", f"--prefix={name}/", "--output",
                     pathlib.Path(sdist_directory, f"{name}.tar.gz").resolve(),
-                    f"--add-virtual-file=\"{name}/PKG-INFO\":{METADATA.format(version=version)}", "HEAD")
+                    f"--add-virtual-file=\"{name}/PKG-INFO\":{METADATA.format(version=version)}"
+                    "Dynamic: License-Expression\nDynamic: License-File\n", "HEAD")
     return f"{name}.tar.gz"
 
 

@@ -1,16 +1,18 @@
 """Engines. The library opens a directory only once, so all connections of a process to it share one handle."""
-import ctypes
+import collections
 import dataclasses
 import functools
 import os
 import threading
 import weakref
 from collections.abc import Mapping
-from typing import Self
+from typing import Any, Self
 
 from . import native
-from .connection import Connection, Session
+from .connection import Connection
 from .errors import InterfaceError, ProgrammingError
+
+NOTICES_MAX = 100
 
 Directory = str | os.PathLike[str] | None
 Settings = Mapping[str, object]
@@ -18,7 +20,7 @@ Settings = Mapping[str, object]
 
 @dataclasses.dataclass
 class Opened:
-    handle: int
+    handle: Any  # The engine closes when this is dropped.
     path: str | None  # None: temporary
     settings: dict[str, str]
     users: int = 0  # engines and connections
@@ -43,13 +45,9 @@ def setting_texts(settings: Settings | None) -> dict[str, str]:
             for name, value in (settings or {}).items()}
 
 
-def open_handle(path: str | None, settings: dict[str, str], must_exist: bool) -> int:
-    words = [native.c_string(word) for pair in settings.items() for word in pair]
-    options, report = native.Options(must_exist, (ctypes.c_char_p * (len(words) + 1))(*words)), native.Report()
-    handle: int | None = native.library().rdb_open(path and os.fsencode(path), options, report)
-    if handle is None:
-        raise report.exception()
-    return handle
+def open_handle(path: str | None, settings: dict[str, str], must_exist: bool) -> Any:
+    words = tuple(word for pair in settings.items() for word in pair)
+    return native.core().open(os.fsencode(path or ""), words, must_exist)
 
 
 def acquire(directory: Directory, settings: dict[str, str], must_exist: bool) -> Opened:
@@ -71,7 +69,7 @@ def release(opened: Opened) -> None:
         opened.users -= 1
         if opened.users == 0 and opened.pid == os.getpid():
             by_path.pop(opened.path or "", None)
-            native.library().rdb_close(opened.handle)
+            opened.handle = None
 
 
 class Engine:
@@ -83,16 +81,17 @@ class Engine:
         self._close = weakref.finalize(self, release, self._opened)
 
     def connect(self, *, user: str = "postgres", database: str = "postgres", autocommit: bool = False) -> Connection:
-        names, report = (native.c_string(user), native.c_string(database)), native.Report()
+        notices: collections.deque[str] = collections.deque(maxlen=NOTICES_MAX)
         with lock:
             if not self._close.alive:
                 raise InterfaceError("the engine is closed")
             self._opened.users += 1
-        conn = native.library().rdb_connect(self._opened.handle, *names, report)
-        if conn is None:
+        try:
+            session = native.core().connect(self._opened.handle, user, database, notices)
+        except BaseException:
             release(self._opened)
-            raise report.exception()
-        return Connection(Session(conn, functools.partial(release, self._opened)), autocommit)
+            raise
+        return Connection(session, notices, functools.partial(release, self._opened), autocommit)
 
     def close(self) -> None:
         self._close()

@@ -3,7 +3,7 @@ import builtins
 
 
 class Warning(builtins.Warning):
-    """Never raised: what the engine warns of is in Connection.notices."""
+    """Issued through `warnings` when a value has to be rounded. What the engine warns of is in Connection.notices."""
 
 
 class Error(Exception):
@@ -73,3 +73,9 @@ def from_fields(sqlstate: str, message: str, detail: str = "", hint: str = "", *
     error = BY_CLASS.get(sqlstate[:2], DatabaseError)(text)
     vars(error).update(more, sqlstate=sqlstate, message=message, detail=detail, hint=hint)
     return error
+
+
+def from_report(position: int, *texts: bytes) -> DatabaseError:
+    """For the core: an rdb_error."""
+    names = "sqlstate", "message", "detail", "hint", "schema_name", "table_name", "column_name", "constraint_name"
+    return from_fields(position=position, **{name: text.decode(errors="replace") for name, text in zip(names, texts)})

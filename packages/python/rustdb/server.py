@@ -19,6 +19,7 @@ from typing import IO, Any, Self
 
 from . import errors, native
 from .engine import Settings, setting_texts
+from .statement import quoted
 
 HOST = "127.0.0.1"
 USER = "postgres"
@@ -28,10 +29,6 @@ READY = re.compile(r"ready for connections on .*, port (\d+)")
 DEFAULTS = {"password_verifiers": "scram-sha-256"}
 
 running: set["Server"] = set()  # so that `start().url` outlasts the garbage collector
-
-
-def quoted(name: str) -> str:
-    return '"' + name.replace('"', '""') + '"'
 
 
 class Database:

@@ -5,6 +5,8 @@
 """
 # mypy: allow-subclassing-any, disable-error-code="import, no-any-return, override, no-untyped-call, type-arg"
 import decimal
+import importlib
+import sys
 import threading
 from collections.abc import Callable
 from types import ModuleType
@@ -60,15 +62,32 @@ class Jsonb(Parsed, postgresql.JSONB):
     pass
 
 
-class Text(types.String):
-    """A string has no type of its own as a parameter, and functions such as concat() need one."""
+class NumbersWithSpaces:
+    """int2vector and oidvector, which reflection reads."""
 
-    render_bind_cast = True
+    def result_processor(self, dialect: Any, coltype: Any) -> Processor:
+        return lambda value: None if value is None else list(map(int, value.split()))
+
+
+def types_of_version_2() -> dict[Any, Any]:
+    """A string or None has no type of its own as a parameter, and places such as concat() and IS NULL need one."""
+    catalog = importlib.import_module("sqlalchemy.dialects.postgresql.pg_catalog")
+    cast = types.String, types.Date, types.DateTime, types.Time
+    vectors = [getattr(catalog, name) for name in ("INT2VECTOR", "OIDVECTOR") if hasattr(catalog, name)]
+    citext = [postgresql.CITEXT] if hasattr(postgresql, "CITEXT") else []  # As a string it would be cast to varchar.
+    return ({kind: type(kind.__name__, (kind,), {"render_bind_cast": True}) for kind in (*cast, *citext)} |
+            {kind: type(kind.__name__, (NumbersWithSpaces, kind), {}) for kind in vectors})
 
 
 class UuidOfVersion1(postgresql.UUID):
     def result_processor(self, dialect: Any, coltype: Any) -> Processor:
         return None if self.as_uuid else lambda value: None if value is None else str(value)
+
+
+class ExecutionContext(base.PGExecutionContext):
+    def create_server_side_cursor(self) -> Any:
+        """Every cursor streams."""
+        return self.create_default_cursor()
 
 
 class Dialect(base.PGDialect):
@@ -77,19 +96,19 @@ class Dialect(base.PGDialect):
     supports_statement_cache = True
     supports_sane_multi_rowcount = True
     supports_native_decimal = True
-    supports_server_side_cursors = False
+    supports_server_side_cursors = True
+    execution_ctx_cls = ExecutionContext
     supports_unicode_statements = True
     supports_unicode_binds = True
+    supports_native_json_deserialization = True
     returns_native_bytes = True
     colspecs = {**base.PGDialect.colspecs, types.Numeric: Numeric, types.Float: Float, types.JSON: Json,
                 postgresql.JSONB: Jsonb,
-                **({postgresql.UUID: UuidOfVersion1} if IS_VERSION_1 else {types.String: Text})}
+                **({postgresql.UUID: UuidOfVersion1} if IS_VERSION_1 else types_of_version_2())}
     if not IS_VERSION_1:
         bind_typing = sqlalchemy.engine.interfaces.BindTyping.RENDER_CASTS
 
     def __init__(self, **options: Any) -> None:
-        if options.get("json_deserializer") is not None:
-            raise exc.ArgumentError("this dialect does not take a json_deserializer")
         super().__init__(**options)
         self._temporary: rustdb.Engine | None = None
         self._temporary_lock = threading.Lock()
@@ -119,9 +138,25 @@ class Dialect(base.PGDialect):
             self._temporary = self._temporary or rustdb.Engine(settings=settings)
         return self._temporary.connect(**options)
 
+    def on_connect(self) -> Callable[[Any], None] | None:
+        load = self._json_deserializer
+        return load and (lambda connection: connection._session.loaders().update(rustdb.values.loaders(load)))
+
+    def detect_autocommit_setting(self, dbapi_connection: Any) -> bool:
+        return bool(dbapi_connection.autocommit)
+
     def is_disconnect(self, e: Exception, connection: Any, cursor: Any) -> bool:
         """After XX000 the library refuses every further call on that connection."""
         return getattr(connection, "closed", False) or getattr(e, "sqlstate", "") in ("08003", "57P01", "XX000")
+
+    def do_commit(self, dbapi_connection: Any) -> None:
+        """pandas commits while the error that has failed the transaction is on its way. Ours would hide that one."""
+        is_unwinding = sys.exception() is not None
+        try:
+            dbapi_connection.commit()
+        except rustdb.OperationalError as error:
+            if error.sqlstate or not is_unwinding:
+                raise
 
     def do_ping(self, dbapi_connection: Any) -> bool:
         dbapi_connection.execute("")

@@ -1,15 +1,21 @@
-"""Python's values as parameters, and results as Python's values. Both pass as PostgreSQL's texts."""
+"""Python's values as parameters, and results as Python's values.
+
+The core converts the most common types itself. The others pass as PostgreSQL's texts, through dump and LOADERS.
+"""
 import datetime
 import decimal
 import functools
 import json
 import numbers
+import os
 import re
+import sys
 import uuid
+import warnings
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from .errors import DataError, ProgrammingError
+from .errors import ProgrammingError, Warning
 
 # ---- the constructors and type objects of DB-API 2 ----
 
@@ -46,58 +52,140 @@ STRING = TypeGroup(18, 19, 25, 1042, 1043)
 
 # ---- parameters ----
 
-BYTES = (bytes, bytearray, memoryview)
 NUMBERS_BY_WIDTH = ("int4", "int8", "numeric", "float8")
+# The types to which parameters are cast. The core knows the first six by their numbers.
+KINDS = ["", "bool", "int4", "int8", "float8", "bytea", "numeric", "date", "time", "timetz", "timestamp", "timestamptz",
+         "interval", "uuid"]
+KINDS += [f"{name}[]" for name in KINDS if name]
+KIND_OF = {name: kind for kind, name in enumerate(KINDS)}
+JSON_TYPES, VECTOR_TYPES = (114, 3802), (1073020000, 1073020002)  # vector and halfvec have fixed OIDs
+WRITTEN_AS_JSON = JSON_TYPES + VECTOR_TYPES
+
+Typed = tuple[str, str | None]  # an SQL type and a text. Without a type, the value's place decides.
 
 
-def integer_type(value: int) -> str:
-    return "int4" if -2**31 <= value < 2**31 else "int8" if -2**63 <= value < 2**63 else "numeric"
+def is_of(value: Any, library: str, *classes: str) -> bool:
+    """isinstance, for a library that need not be installed."""
+    return isinstance(value, tuple(getattr(sys.modules.get(library), name, ()) for name in classes))
 
 
-def dump(value: Any) -> tuple[str, str]:
-    """Gives the SQL type and the text of a value that is not None. Without a type, its place decides."""
-    match value:
-        case str():
-            return "", value
-        case bool():
-            return "bool", "t" if value else "f"
-        case int() | numbers.Integral():
-            return integer_type(int(value)), str(int(value))
-        case decimal.Decimal():
-            return "numeric", str(value)
-        case float() | numbers.Real():
-            return "float8", repr(float(value))
-        case datetime.datetime():
-            return "timestamp" if value.utcoffset() is None else "timestamptz", value.isoformat()
-        case datetime.date():
-            return "date", value.isoformat()
-        case datetime.time():
-            return "time" if value.utcoffset() is None else "timetz", value.isoformat()
-        case datetime.timedelta():  # With every sign given, IntervalStyle does not matter.
-            return "interval", f"{value.days:+} days {value.seconds:+}.{value.microseconds:06} seconds"
-        case uuid.UUID():
-            return "uuid", str(value)
-        case bytes() | bytearray() | memoryview():
-            return "bytea", "\\x" + value.hex()
-        case dict():
-            return "", json.dumps(value)
-        case list():
-            types: set[str] = set()
-            text = dump_array(value, types)
-            return array_type(types), text
-    raise ProgrammingError(f"a value of type {type(value).__name__} cannot be a parameter")
+def warn_of_nanoseconds() -> None:
+    warnings.warn("a parameter has nanoseconds, and a time in SQL has only microseconds", Warning)
 
 
-def dump_array(values: list[Any], out_types: set[str]) -> str:
+def from_numpy_time(value: Any) -> Any:
+    if isinstance(value.item(), int):  # Python's classes lack its unit or its year.
+        coarse = value.astype(f"{value.dtype.kind}8[us]")
+        if isinstance(coarse.item(), int) or not value.dtype.name.endswith("s]"):
+            raise ProgrammingError(f"{value!r} cannot be a parameter")
+        if coarse != value:
+            warn_of_nanoseconds()
+        return coarse.item()
+    return value.item()
+
+
+def plain(value: Any) -> Any:
+    """Gives Python's own value for a path, or for a value of numpy or pandas. Any other one stays."""
+    if type(value) in WRITERS:
+        return value
+    if is_of(value, "numpy", "datetime64", "timedelta64"):
+        return from_numpy_time(value)
+    if is_of(value, "numpy", "ndarray") and value.dtype.kind in "mM":
+        return list(value) if value.ndim else plain(value[()])
+    if is_of(value, "numpy", "ndarray", "generic") or is_of(value, "pandas", "Series", "Index"):
+        return value.tolist()
+    if any(value is getattr(sys.modules.get("pandas"), name, None) for name in ("NaT", "NA")):
+        return None
+    if getattr(value, "nanosecond", 0) or getattr(value, "nanoseconds", 0):
+        warn_of_nanoseconds()
+    return os.fsdecode(value) if isinstance(value, os.PathLike) else value
+
+
+def json_text(value: Any) -> str:
+    def other(part: Any) -> Any:
+        return json.JSONEncoder().default(part) if type(found := plain(part)) is type(part) else found
+    return json.dumps(value, default=other)
+
+
+def typed_integer(value: Any) -> Typed:
+    n = int(value)
+    return "int4" if -2**31 <= n < 2**31 else "int8" if -2**63 <= n < 2**63 else "numeric", str(n)
+
+
+def typed_list(value: list[Any]) -> Typed:
+    types: set[str] = set()
+    text = array_text(value, types)
+    return array_type(types), text
+
+
+# A subclass has the first one that fits.
+WRITERS: dict[type, Callable[[Any], Typed]] = {
+    type(None): lambda _: ("", None),
+    str: lambda value: ("", value),
+    bool: lambda value: ("bool", "t" if value else "f"),
+    **dict.fromkeys((int, numbers.Integral), typed_integer),
+    decimal.Decimal: lambda value: ("numeric", str(value)),
+    **dict.fromkeys((float, numbers.Real), lambda value: ("float8", repr(float(value)))),
+    datetime.datetime: lambda value: ("timestamp" if value.utcoffset() is None else "timestamptz", value.isoformat()),
+    datetime.date: lambda value: ("date", value.isoformat()),
+    datetime.time: lambda value: ("time" if value.utcoffset() is None else "timetz", value.isoformat()),
+    # With every sign given, IntervalStyle does not matter.
+    datetime.timedelta: lambda d: ("interval", f"{d.days:+} days {d.seconds:+}.{d.microseconds:06} seconds"),
+    uuid.UUID: lambda value: ("uuid", str(value)),
+    **dict.fromkeys((bytes, bytearray, memoryview), lambda value: ("bytea", "\\x" + value.hex())),
+    dict: lambda value: ("", json_text(value)),
+    list: typed_list,
+}
+
+
+@functools.lru_cache(256)
+def writer_of(kind: type) -> Callable[[Any], Typed]:
+    for base, writer in WRITERS.items():
+        if issubclass(kind, base):
+            return writer
+    raise ProgrammingError(f"a value of type {kind.__name__} cannot be a parameter")
+
+
+def typed(value: Any) -> Typed:
+    """For a value that is plain."""
+    kind: type = type(value)
+    return writer_of(kind)(value)
+
+
+def dump_list(value: list[Any]) -> tuple[int, Callable[[int], str | None]]:
+    """Its text depends on the type that its place takes. One that can be no array may still be JSON."""
+    try:
+        name, text = typed_list(value)
+    except ProgrammingError:
+        name, text = "", None
+    return KIND_OF[name], lambda oid: json_text(value) if oid in WRITTEN_AS_JSON else text or typed_list(value)[1]
+
+
+def dump(value: Any) -> tuple[int, Any]:
+    """For the core: the kind of a parameter, and None, its text, its bytes, or what dump_list gives."""
+    value = plain(value)
+    if isinstance(value, list):
+        return dump_list(value)
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return KIND_OF["bytea"], bytes(value)
+    name, text = typed(value)
+    return KIND_OF[name], text
+
+
+def array_text(values: list[Any], out_types: set[str]) -> str:
     def element(value: Any) -> str:
-        if value is None:
-            return "NULL"
         if isinstance(value, list):
-            return dump_array(value, out_types)
-        name, text = dump(value)
+            return array_text(value, out_types)
+        name, text = typed(value)
+        if text is None:
+            return "NULL"
         out_types.add(name)
         return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'
-    return "{" + ",".join(map(element, values)) + "}"
+
+    if set(map(type, values)) == {float}:  # an embedding
+        out_types.add("float8")
+        return "{" + ",".join(map(repr, values)) + "}"
+    return "{" + ",".join(map(element, map(plain, values))) + "}"
 
 
 def array_type(types: set[str]) -> str:
@@ -156,14 +244,11 @@ TYPES: tuple[tuple[int, int, Loader], ...] = (
     (1114, 1115, datetime.datetime.fromisoformat), (1184, 1185, datetime.datetime.fromisoformat),
     (1186, 1187, load_interval), (1266, 1270, datetime.time.fromisoformat), (1700, 1231, decimal.Decimal),
     (2950, 2951, uuid.UUID), (3802, 3807, json.loads))
-LOADERS: dict[int, Loader] = {oid: loader for oid, _, loader in TYPES}
-LOADERS |= {oid: functools.partial(load_array, loader) for _, oid, loader in TYPES}
 
 
-def load(oid: int, texts: list[bytes | None]) -> list[Any]:
-    """Reads the values of one column."""
-    loader = LOADERS.get(oid, str)
-    try:
-        return [None if text is None else loader(text.decode()) for text in texts]
-    except (ValueError, OverflowError) as error:
-        raise DataError(f"a value has no counterpart in Python, so cast its column to text: {error}") from None
+def loaders(load_json: Loader) -> dict[int, Loader]:
+    scalars = {oid: load_json if oid in JSON_TYPES else loader for oid, _, loader in TYPES}
+    return scalars | {array: functools.partial(load_array, scalars[oid]) for oid, array, _ in TYPES}
+
+
+LOADERS = loaders(json.loads)

@@ -1,0 +1,242 @@
+/*
+ * frame_types.c: types with which a frame can compute, for the columns whose SQL type does not settle one.
+ *
+ * A numeric without a precision comes as text, and an interval as months, days and nanoseconds. One pass over all
+ * batches finds the type that holds every value, and a second one converts them.
+ */
+#include "core.h"
+
+#include <stdio.h>
+
+enum { INT64_DIGITS = 18, DECIMAL128_DIGITS = 38, LIMBS = 4, WIDE_TEXT_BYTES = 96, FORMAT_BYTES = 32 };
+
+#define DAY_US INT64_C(86400000000)
+
+typedef struct Column {
+    Batches *batches;
+    int64_t number;
+    ArrowSchema *field; /* of the values, which may be the elements of lists */
+    int wide_scale;     /* of values that come as decimals of 256 bits; -1: they come as text */
+    /* What the first pass has found: */
+    int whole_digits, scale;
+    int needed_scale; /* without trailing zeros */
+    bool has_special; /* NaN, an infinity, or months */
+    bool is_too_long; /* for a duration */
+    size_t width;     /* of a converted value */
+} Column;
+
+/* `out` is the place of the converted value. In the first pass it has eight bytes, which are dropped. */
+typedef void Visit(Column *c, const ArrowArray *a, int64_t row, void *out);
+
+static Column column_of(Batches *b, int64_t number)
+{
+    ArrowSchema *field = b->schema.children[number];
+    return (Column){.batches = b, .number = number, .field = field->n_children > 0 ? field->children[0] : field};
+}
+
+static ArrowArray *values_of(const Column *c, size_t batch)
+{
+    ArrowArray *a = c->batches->v[batch].children[c->number];
+    return a->n_children > 0 ? a->children[0] : a;
+}
+
+static void visit_values(Column *c, const ArrowArray *a, Visit *visit, char *out, size_t width)
+{
+    const uint8_t *validity = a->buffers[0];
+    for (int64_t row = 0; row < a->length; row++) {
+        if (validity == NULL || (validity[row / 8] >> (row % 8) & 1) != 0) {
+            visit(c, a, row, out + (size_t)row * width);
+        }
+    }
+}
+
+static void survey(Column *c, Visit *visit)
+{
+    for (size_t i = 0; i < c->batches->n; i++) {
+        visit_values(c, values_of(c, i), visit, (char *)&(int64_t){0}, 0);
+    }
+}
+
+static Change convert(Column *c, Visit *visit, const char *format, size_t width, Change outcome)
+{
+    c->width = width;
+    for (size_t i = 0; i < c->batches->n; i++) {
+        ArrowArray *from = values_of(c, i), to;
+        const size_t n = (size_t)from->length, bytes[] = {from->null_count > 0 ? (n + 7) / 8 : 0, n * width};
+        if (!arrow_array_new(from->length, bytes, 2, 0, &to)) {
+            return CHANGE_NO_MEMORY;
+        }
+        to.null_count = from->null_count;
+        if (to.null_count > 0) {
+            memcpy((void *)to.buffers[0], from->buffers[0], bytes[0]);
+            memset((void *)to.buffers[1], 0, bytes[1]);
+        }
+        visit_values(c, from, visit, (char *)to.buffers[1], width);
+        ARROW_RELEASE(from);
+        *from = to;
+    }
+    ArrowSchema field;
+    if (!arrow_schema_new(format, c->field->name, 0, &field)) {
+        return CHANGE_NO_MEMORY;
+    }
+    ARROW_RELEASE(c->field);
+    *c->field = field;
+    return outcome;
+}
+
+/* ---- numbers ---- */
+
+typedef struct Number {
+    bool is_negative;
+    const char *whole, *fraction; /* digits; `whole` may also be NaN or Infinity */
+    int n_whole, n_fraction;
+} Number;
+
+static void negate(uint64_t limbs[LIMBS])
+{
+    bool carries = true;
+    for (int i = 0; i < LIMBS; i++) {
+        limbs[i] = ~limbs[i] + carries;
+        carries &= limbs[i] == 0;
+    }
+}
+
+static Number wide_number(const void *value, int scale, char digits[WIDE_TEXT_BYTES])
+{
+    uint64_t limbs[LIMBS];
+    memcpy(limbs, value, sizeof limbs);
+    const bool is_negative = limbs[LIMBS - 1] > INT64_MAX;
+    if (is_negative) {
+        negate(limbs);
+    }
+    int n = 0;
+    do {
+        unsigned __int128 rest = 0;
+        for (int i = LIMBS; i-- > 0; rest %= 10) {
+            rest = rest << 64 | limbs[i];
+            limbs[i] = (uint64_t)(rest / 10);
+        }
+        digits[WIDE_TEXT_BYTES - ++n] = (char)('0' + rest);
+    } while (n <= scale || (limbs[0] | limbs[1] | limbs[2] | limbs[3]) != 0);
+    return (Number){is_negative, digits + WIDE_TEXT_BYTES - n, digits + WIDE_TEXT_BYTES - scale, n - scale, scale};
+}
+
+static Number number_at(const Column *c, const ArrowArray *a, int64_t row, char room[WIDE_TEXT_BYTES])
+{
+    if (c->wide_scale >= 0) {
+        return wide_number((const uint64_t *)a->buffers[1] + row * LIMBS, c->wide_scale, room);
+    }
+    const int32_t *offsets = a->buffers[1];
+    const char *text = (const char *)a->buffers[2] + offsets[row],
+               *end = (const char *)a->buffers[2] + offsets[row + 1];
+    const char *whole = text + (text[0] == '-'), *point = memchr(whole, '.', (size_t)(end - whole));
+    return point != NULL ? (Number){whole > text, whole, point + 1, (int)(point - whole), (int)(end - point - 1)}
+                         : (Number){whole > text, whole, end, (int)(end - whole), 0};
+}
+
+static char digit_at(const Number *n, int i)
+{
+    return (char)(i < n->n_whole ? n->whole[i] : i < n->n_whole + n->n_fraction ? n->fraction[i - n->n_whole] : '0');
+}
+
+static int larger(int a, int b)
+{
+    return a > b ? a : b;
+}
+
+static void measure_number(Column *c, const ArrowArray *a, int64_t row, void *Py_UNUSED(out))
+{
+    char room[WIDE_TEXT_BYTES];
+    Number n = number_at(c, a, row, room);
+    c->has_special |= n.whole[0] > '9';
+    c->whole_digits = larger(c->whole_digits, n.whole[0] == '0' ? 0 : n.n_whole);
+    c->scale = larger(c->scale, n.n_fraction);
+    while (n.n_fraction > c->needed_scale && n.fraction[n.n_fraction - 1] == '0') {
+        n.n_fraction--;
+    }
+    c->needed_scale = larger(c->needed_scale, n.n_fraction);
+}
+
+static void write_decimal(Column *c, const ArrowArray *a, int64_t row, void *out)
+{
+    char room[WIDE_TEXT_BYTES];
+    const Number n = number_at(c, a, row, room);
+    uint64_t limbs[LIMBS] = {0};
+    for (int i = 0; i < n.n_whole + c->scale; i++) {
+        unsigned __int128 carry = (unsigned)(digit_at(&n, i) - '0');
+        for (int k = 0; k < (i < INT64_DIGITS ? 1 : LIMBS); k++, carry >>= 64) {
+            carry += (unsigned __int128)limbs[k] * 10;
+            limbs[k] = (uint64_t)carry;
+        }
+    }
+    if (n.is_negative) {
+        negate(limbs);
+    }
+    memcpy(out, limbs, c->width);
+}
+
+/* strtod gets digits and an exponent, since a point would depend on the locale. */
+static void write_double(Column *c, const ArrowArray *a, int64_t row, void *out)
+{
+    enum { DIGITS = 60 };
+    char room[WIDE_TEXT_BYTES], text[DIGITS + FORMAT_BYTES];
+    const Number n = number_at(c, a, row, room);
+    int first = 0;
+    while (first < n.n_whole + n.n_fraction && digit_at(&n, first) == '0') {
+        first++;
+    }
+    for (int i = 0; i < DIGITS; i++) {
+        text[i] = digit_at(&n, first + i);
+    }
+    (void)snprintf(text + DIGITS, FORMAT_BYTES, "e%d", n.n_whole - first - DIGITS);
+    *(double *)out = n.is_negative ? -strtod(text, NULL) : strtod(text, NULL);
+}
+
+Change column_to_numbers(Batches *b, int64_t column, int digits_max)
+{
+    Column c = column_of(b, column);
+    char *rest = NULL, format[FORMAT_BYTES];
+    if (c.field->format[0] == 'd' && PyOS_strtol(c.field->format + 2, &rest, 10) <= digits_max) {
+        return CHANGE_EXACT;
+    }
+    c.wide_scale = rest != NULL ? (int)PyOS_strtol(rest + 1, &rest, 10) : -1;
+    survey(&c, measure_number);
+    if (c.whole_digits + c.scale > DECIMAL128_DIGITS) {
+        c.scale = larger(c.needed_scale, DECIMAL128_DIGITS - c.whole_digits);
+    }
+    /* Arrow's arithmetic needs spare precision, and so do sums in the column's own type. */
+    const int digits = larger(c.whole_digits + c.scale, INT64_DIGITS);
+    if (c.has_special || digits > digits_max) {
+        return convert(&c, write_double, "g", sizeof(double), CHANGE_ROUNDED);
+    }
+    if (c.scale == 0 && digits == INT64_DIGITS) {
+        return convert(&c, write_decimal, "l", sizeof(int64_t), CHANGE_EXACT);
+    }
+    (void)snprintf(format, sizeof format, "d:%d,%d%s", digits, c.scale, digits > DECIMAL128_DIGITS ? ",256" : "");
+    return convert(&c, write_decimal, format, digits > DECIMAL128_DIGITS ? 32 : 16, CHANGE_EXACT);
+}
+
+/* ---- durations ---- */
+
+/* A year has 365 days and a month 30, as in a cursor's rows. */
+static void visit_interval(Column *c, const ArrowArray *a, int64_t row, void *out)
+{
+    const struct Interval {
+        int32_t months, days;
+        int64_t ns;
+    } *v = (const struct Interval *)a->buffers[1] + row;
+    const __int128 us = ((__int128)(v->months / 12) * 365 + v->months % 12 * 30 + v->days) * DAY_US + v->ns / 1000;
+    c->has_special |= v->months != 0;
+    c->is_too_long |= us != (int64_t)us;
+    *(int64_t *)out = (int64_t)us;
+}
+
+Change column_to_durations(Batches *b, int64_t column, int is_needed)
+{
+    Column c = column_of(b, column);
+    survey(&c, visit_interval);
+    if (c.is_too_long || (c.has_special && !is_needed)) {
+        return is_needed ? CHANGE_OUT_OF_RANGE : CHANGE_EXACT;
+    }
+    return convert(&c, visit_interval, "tDu", sizeof(int64_t), c.has_special ? CHANGE_ROUNDED : CHANGE_EXACT);
+}

@@ -1,0 +1,107 @@
+"""Frames in and out of the Python package. `make clients` has the libraries that most of the cases need.
+
+    tests/lib/test_python_frames.py BUILD
+"""
+import datetime
+import math
+import uuid
+import warnings
+from decimal import Decimal
+
+from python_package import ENGINE, one, optional, raises, run, rustdb
+
+
+def a_result_loads_as_it_came():
+    sql = ("select n, n::int2 s, n::oid o, n > 9 b, n / 4::real f, repeat('ü', n % 20) t, int4send(n) y,"
+           " date '1960-01-01' + n d, time '1:00' + n * interval '1 s' m, to_timestamp(n) z, n * interval '1:00' i,"
+           " n * interval '1 mon' months, -n / 7.0 q, -n::numeric whole, -n * 1e50 wide, n::numeric(9, 2) fixed,"
+           " array[n * 0.5, null] a from generate_series(1, 5000) g, nullif(g, g / 9 * 9) n")
+    with ENGINE.connect() as c:
+        assert c.load("t", rustdb.frames.read(c._session, sql, None, "pandas"), schema="pg_temp") == 5000
+        assert c.execute("table t").fetchall() == c.execute(sql).fetchall()
+
+
+def numbers_are_exact_or_come_with_a_warning():
+    optional("pandas"), optional("polars")
+    sql = "select unnest(%s::numeric[]) n"
+    with ENGINE.connect() as c:
+        for texts in ["9.50", "-10.255", None], ["1e30", "-1e-7"], ["1"] * 70000 + ["0.5"], ["1." + "0" * 90], []:
+            numbers = [text and Decimal(text) for text in texts]
+            assert c.arrow(sql, [texts])["n"].to_pylist() == numbers == c.polars(sql, [texts])["n"].to_list()
+        assert (c.pandas(sql, [["9.50", "10.25"]])["n"] * 2).sum() == 39.5
+        assert c.polars("select -1.25::numeric(60, 2), (-0.05)::numeric(60, 3)").row(0) == (-1.25, Decimal("-0.05"))
+        for texts in ["-Infinity", "-0.001"], ["1e100", "0", "12.5"]:
+            with raises(rustdb.Warning, '"n"'):
+                c.arrow(sql, [texts])
+            with warnings.catch_warnings(action="ignore"):
+                assert c.polars(sql, [texts])["n"].to_list() == list(map(float, texts))
+                assert math.isnan(c.polars(sql, [["NaN"]]).item())
+        assert optional("pyarrow.ipc").open_stream(c.arrow_stream(sql, [["1.5"]])).read_all()[0][0].as_py() == "1.5"
+
+
+def names_are_distinct_and_intervals_are_durations():
+    optional("pandas"), optional("polars")
+    with ENGINE.connect() as c:
+        for read in c.pandas, c.polars:
+            assert list(read("select 1 a, 'x' a, 3 a_1").columns) == ["a", "a_2", "a_1"]
+            assert read("select interval '1 day -90 s' i")["i"].mean() == datetime.timedelta(1, -90)
+        assert c.pandas("select interval '1 mon' i")["i"][0].months == 1
+        with raises(rustdb.Warning, "months"):
+            c.polars("select interval '1 mon'")
+
+
+def every_layout_loads_from_any_offset():
+    pa = optional("pyarrow")
+    now, texts = datetime.datetime(1969, 2, 3, 4, 5, 6), ["a", 'a "long" \\ text, with ü']
+    kinds = [(pa.bool_(), [True, False]), (pa.int8(), [-128, 1]), (pa.uint8(), [255, 1]), (pa.uint64(), [2**64 - 1, 1]),
+             (pa.float32(), [0.5, math.inf]), (pa.decimal128(30, 2), [Decimal("-0.01"), Decimal("1e20")]),
+             (pa.large_string(), texts), (pa.string_view(), texts), (pa.dictionary(pa.int8(), pa.string()), texts),
+             (pa.binary(2), [b"\0a", b"bc"]), (pa.date64(), [now.date()] * 2), (pa.time32("s"), [now.time()] * 2),
+             (pa.timestamp("ns"), [now] * 2), (pa.timestamp("s", "Asia/Tokyo"), [now.astimezone()] * 2),
+             (pa.duration("ms"), [datetime.timedelta(-1, 5)] * 2), (pa.list_(pa.string()), [texts, [None]]),
+             (pa.list_(pa.int32(), 2), [[1, 2], [3, None]]), (pa.null(), [None] * 2),
+             (pa.uuid(), [uuid.uuid4().bytes] * 2)]
+    whole = pa.table({str(kind): pa.array([*values, None] * 9, kind) for kind, values in kinds})
+    table = pa.concat_tables([whole.slice(11, 7), whole.slice(0, 0), whole])
+    with ENGINE.connect() as c:
+        assert c.load('a "%s"', table, schema="pg_temp") == 34
+        assert c.execute('table "a ""%s"""').fetchall() == [tuple(row.values()) for row in table.to_pylist()]
+
+
+def columns_go_by_name_into_the_types_of_a_table():
+    pd, pl = optional("pandas"), optional("polars")
+    with ENGINE.connect() as c:
+        c.execute("create extension vector; create type size as enum ('big');"
+                  "create table t(id serial, n int, s size, v vector(2), j jsonb, k text)")
+        data = {"k": ["a", "b"], "j": [[1], []], "v": [[1.0, 2.0], None], "s": ["big", None], "n": [2.0, None]}
+        for frame in (pd.DataFrame(data, index=[7, 3]), pd.DataFrame(data).astype({"s": "category"}).set_index("k"),
+                      pl.DataFrame(data).cast({"s": pl.Categorical})):
+            c.execute("truncate t restart identity")
+            c.load("t", frame)
+            assert c.execute("table t").fetchall() == [(1, 2, "big", "[1,2]", [1], "a"), (2, None, None, None, [], "b")]
+        assert c.execute("select %s::date, %s::int", [pd.NaT, pd.NA]).fetchone() == (None, None)
+        c.rollback()
+
+
+def a_load_that_fails_leaves_nothing():
+    pa = optional("pyarrow")
+
+    def batches():
+        yield pa.record_batch({"n": range(3000)})
+        c.execute("select 1")
+
+    with ENGINE.connect(autocommit=True) as c:
+        c.execute("create temp table old(n int)")
+        for name, values, cause in (("old", [1.0] * 3000 + [1.5], 'column "n"'), ("old", [2**31], "out of range"),
+                                    ("new", pa.array([1], pa.timestamp("ns")), "nanoseconds"), ("new", ["\0"], "0x00"),
+                                    ("new", pa.array([b"\xff"]).view(pa.string()), "0xff"),
+                                    ("new", [{"a": 1}], "struct")):
+            with raises(rustdb.DatabaseError, cause):
+                c.load(name, pa.table({"n": values}))
+        with raises(rustdb.DataError, "middle"):
+            c.load("old", pa.RecordBatchReader.from_batches(pa.schema({"n": pa.int64()}), batches()))
+        assert one(c, "select count(*) from old") == 0 and one(c, "select to_regclass('new')") is None
+
+
+run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
+    every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing)
