@@ -72,6 +72,11 @@ bench-vectors: all deps-test $(PEER_18) ## vector indexes beside pgvector and Fa
 	@tools/install-deps.sh bench
 	$(VECTOR_BENCH) $(BENCH)
 
+.PHONY: bench-vector-forms
+bench-vector-forms: all deps-test $(PEER_18) ## the ways to write a vector search, beside pgvector, 3 minutes: bench/VECTOR_FORMS.md
+	@tools/install-deps.sh bench
+	bench/vector_forms.py $(BUILD) --pgvector "$(abspath $(PG18))" $(KEPT_DATA) $(BENCH)
+
 .PHONY: bench-small
 bench-small: all deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/SMALL.md
 	@tools/install-deps.sh bench

@@ -43,6 +43,17 @@ def recall(c, values, source="t", distance="v <-> {}", tail="limit 10"):
     return right / total
 
 
+def assert_pages(c, sql):
+    """Pages of uneven sizes are full and sorted, and have the 60 rows of one long page. `sql` gives id and distance."""
+    assert "Order By" in plan(c, f"{sql} limit 10"), plan(c, f"{sql} limit 10")
+    ids = []
+    for size in 7, 10, 3, 25, 15:
+        page = rows(c, f"{sql} limit {size}" + (f" offset {len(ids)}" if ids else ""))
+        assert len(page) == size and page == sorted(page, key=lambda row: float(row[1])), (sql, page)
+        ids += [row[0] for row in page]
+    assert sorted(ids) == sorted({row[0] for row in rows(c, f"{sql} limit 60")}), (sql, ids)
+
+
 def assert_sound(server):
     checked = subprocess.run([server.program, "check", server.data], capture_output=True, text=True, check=False)
     assert checked.returncode == 0, checked.stdout + checked.stderr

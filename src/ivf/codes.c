@@ -67,3 +67,40 @@ float probe_init(Probe *probe, size_t width, const float *query, const float *ce
     probe->intercept = 2 * step * (float)(2 * bias + all) - margin * deviation;
     return deviation;
 }
+
+/* The sum of the distances of the elements of (query - centroid) * factor from their levels. */
+static float level_errors(size_t width, const float *query, const float *centroid, float factor)
+{
+    enum { LANES = 8 };
+    const float rounder = 0x1.8p23F; /* a sum with it has no fraction */
+    float sums[LANES] = {0}, sum = 0;
+    for (size_t at = 0; at < width; at += LANES) {
+        for (size_t i = 0; i < LANES; i++) {
+            const float x = fabsf((query[at + i] - centroid[at + i]) * factor);
+            const float rounding = fabsf(x - (x + rounder - rounder)), excess = x - QUERY_LEVELS;
+            sums[i] += excess > rounding ? excess : rounding;
+        }
+    }
+    for (size_t i = 0; i < LANES; i++) {
+        sum += sums[i];
+    }
+    return sum;
+}
+
+/*
+ * By the definition of the scale, |r|^2 = scale <s, r>. So r lies on the sphere whose diameter goes from 0 to scale s,
+ * and 2 <r, u> is at most scale (<s, u> + |s| |u|) for u = q - c. The slack covers the rounding of floats, here and in
+ * the distance that SQL computes.
+ */
+void probe_init_bound(Probe *probe, size_t width, const float *query, const float *centroid, float scale_max)
+{
+    const float slack = 1e-4F, underflow = 1e-30F;
+    (void)probe_init(probe, width, query, centroid, 0);
+    const float step = probe->slope / -4, reach = sqrtf(probe->offset) * sqrtf((float)width);
+    const float error = step > 0 ? step * level_errors(width, query, centroid, 1 / step) : 0;
+    const float squares =
+        distance_kernels()->dot(query, query, width) + probe->offset + scale_max * scale_max * (float)width;
+    probe->slope /= 2;
+    probe->intercept = probe->intercept / 2 - error - reach;
+    probe->offset -= slack * squares + underflow;
+}

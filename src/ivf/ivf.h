@@ -5,6 +5,7 @@
  *   point      a value as the index sees it: floats, scaled as its metric needs, and rotated
  *   list       the rows whose points lie around one centroid
  *   code       a row's TID, and one bit for each dimension of its point minus the list's centroid
+ *   irregular  a row whose distance may be NULL or NaN, or does not follow from its point
  *   directory  the centroids of all lists, in memory
  *
  * Codes belong to no transaction. A code may name a row that is gone, and a row may have several codes. So a search
@@ -32,9 +33,18 @@ typedef struct IvfSpace {
     uint32_t width;      /* floats of a point: a multiple of 32 */
 } IvfSpace;
 
+/* The numbers are stored. */
+typedef enum IvfKind {
+    IVF_REGULAR,
+    IVF_NULL,
+    IVF_EXTREME /* so long that its square may overflow, or under cosine of a length near 0 */
+} IvfKind;
+
 IvfSpace ivf_space(Oid type, IvfMetric metric, uint32_t dimensions);
 /* Writes `width` floats. False: the value has other dimensions, or no distance to any value (0 under cosine). */
-MUST_CHECK bool ivf_point(const IvfSpace *space, Str value, float *out_point);
+MUST_CHECK bool ivf_point(const IvfSpace *space, Str value, float *out_point, IvfKind *out_kind);
+/* Does the distance of two values follow from their points? Otherwise it only tends to rise with that of the points. */
+bool ivf_space_is_exact(const IvfSpace *space);
 
 /* ---- an index ---- */
 
@@ -71,6 +81,16 @@ typedef struct IvfVacuum {
 /* Rewrites the lists that name rows which are gone. */
 STATUS ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
 
+/* ---- irregular rows (irregular.c, stored.c) ---- */
+
+/* Gets from 1 to IVF_BATCH_MAX rows. */
+typedef Status IvfTidsFn(void *arg, const Tid *tids, size_t n);
+
+/* Adds a row that is in the table already to the set of its kind, unless that has it. */
+STATUS ivf_add_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid);
+STATUS ivf_has_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid, bool *out_found);
+STATUS ivf_each_irregular(Ctx *cx, const Ivf *x, IvfKind kind, IvfTidsFn *fn, void *arg);
+
 /* ---- building (build.c) ---- */
 
 typedef Status IvfTask(void *arg, Ctx *cx, const IvfRows *rows, size_t number);
@@ -96,18 +116,26 @@ enum { IVF_BATCH_MAX = 64 };
 typedef struct IvfSearch {
     Str query;
     uint64_t k;
-    double effort; /* above 0; 1 aims at a recall of at least 0.95 */
+    double effort;  /* above 0; 1 aims at a recall of at least 0.95 */
+    bool is_exact;  /* no regular row within the bound may be missed */
+    double ceiling; /* the greatest distance that counts; may be infinite */
     /* Gives the distances of up to IVF_BATCH_MAX rows, and NaN for one that does not count. */
     Status (*measure)(void *arg, const Tid *tids, uint32_t n, double *out_distances);
     void *arg;
-    const double *bound; /* the k-th least distance so far, which `measure` keeps; at first the greatest that counts */
+    const double *bound; /* the k-th least distance so far, which `measure` keeps; at first the ceiling */
 } IvfSearch;
 
+typedef struct IvfSearcher IvfSearcher;
+
 /*
- * Has rows measured until the k nearest are likely among them, or the index has no more. Statuses: those of `measure`,
- * and ST_END if the query has no point, or is too long for estimates.
+ * Has rows measured until the k nearest are likely among them, or the index has no more. *io_searcher is NULL at first;
+ * a further call for the same query and a greater k goes on from there. The caller frees it, also after a failure.
+ * Statuses: those of `measure`, and ST_END if the query is irregular, or an exact search is not possible.
  */
-STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search);
+STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, IvfSearcher **io_searcher);
+void ivf_searcher_free(IvfSearcher *s);
+/* Estimates the share of the rows that an exact search within this distance measures; 1 if it is not possible. */
+STATUS ivf_share_within(Ctx *cx, const Ivf *x, Str query, double ceiling, double *out_share);
 
 /* ---- whole indexes that nobody changes (verify.c) ---- */
 

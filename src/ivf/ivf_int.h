@@ -18,9 +18,6 @@ enum { IVF_ARENA_BYTES = 64 * 1024 };
 
 /* ---- space.c ---- */
 
-/* Does the distance of two values follow from their points? Otherwise it only tends to rise with that of the points. */
-bool space_is_exact(const IvfSpace *space);
-bool point_may_be_shortened(const float *point, size_t width);
 void point_scale(float *io_point, size_t width, float factor);
 void point_add(float *restrict io_sum, const float *restrict point, size_t width);
 
@@ -62,6 +59,8 @@ void code_get(uint8_t *blocks, size_t width, size_t number, Code *out);
  * estimate for a code whose scale is 1.
  */
 float probe_init(Probe *probe, size_t width, const float *query, const float *centroid, float margin);
+/* Prepares results that are never above the true ones, for codes whose scale is at most `scale_max`. */
+void probe_init_bound(Probe *probe, size_t width, const float *query, const float *centroid, float scale_max);
 
 /* ---- stored.c: the tree's entries ---- */
 
@@ -95,7 +94,14 @@ STATUS list_codes_reset(Ctx *cx, size_t width, size_t n, ListCodes *io_codes);
 STATUS stored_add_locked(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
 STATUS stored_append_locked(Ctx *cx, const Ivf *x, uint64_t id, const Code *code, ListSize *io_size);
 STATUS stored_remove_locked(Ctx *cx, const Ivf *x, uint64_t id);
+STATUS stored_add_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid);
+STATUS stored_remove_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, const Tid *tids, size_t n);
 STATUS stored_repair_locked(Ctx *cx, const Ivf *x);
+
+/* ---- irregular.c: its parts of ivf_vacuum and ivf_copy ---- */
+
+STATUS irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
+STATUS irregular_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to);
 
 /* ---- directory.c ---- */
 

@@ -2,6 +2,7 @@ ivf_sources = files(
   'build.c',
   'codes.c',
   'directory.c',
+  'irregular.c',
   'kernels.c',
   'kmeans.c',
   'ranking.c',

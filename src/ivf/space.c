@@ -24,7 +24,7 @@ IvfSpace ivf_space(Oid type, IvfMetric metric, uint32_t dimensions)
                                             : width};
 }
 
-bool space_is_exact(const IvfSpace *space)
+bool ivf_space_is_exact(const IvfSpace *space)
 {
     return space->dimensions <= space->width && space->metric != IVF_L1 && space->metric != IVF_JACCARD;
 }
@@ -97,20 +97,19 @@ static double length_of(const float *point, size_t width)
     return sqrt(squares);
 }
 
-bool point_may_be_shortened(const float *point, size_t width)
+bool ivf_point(const IvfSpace *space, Str value, float *out_point, IvfKind *out_kind)
 {
-    return length_of(point, width) > LENGTH_MAX / 2;
-}
-
-bool ivf_point(const IvfSpace *space, Str value, float *out_point)
-{
+    *out_kind = IVF_EXTREME;
     memset(out_point, 0, space->width * sizeof *out_point);
     if (!(space->type == OID_BIT ? read_bits(space, value, out_point) : read_embedding(space, value, out_point))) {
         return false;
     }
     const double length = length_of(out_point, space->width);
+    if (length <= LENGTH_MAX / 2 && (space->metric != IVF_COSINE || length >= 1 / LENGTH_MAX)) {
+        *out_kind = IVF_REGULAR;
+    }
     if (length == 0) {
-        return space->metric != IVF_COSINE || !space_is_exact(space);
+        return space->metric != IVF_COSINE || !ivf_space_is_exact(space);
     }
     if (space->metric == IVF_COSINE || space->metric == IVF_JACCARD) {
         point_scale(out_point, space->width, (float)(1 / length));

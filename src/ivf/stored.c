@@ -86,14 +86,19 @@ Status stored_list_ids(Ctx *cx, const Ivf *x, Tids *out_ids)
     return read_numbers(cx, x, &MARKS_KEY, out_ids);
 }
 
-Status stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found)
+static Status has_entry(Ctx *cx, const Ivf *x, Key key, uint64_t number, bool *out_found)
 {
     Tid first = TID_NONE;
     BTreeBatch batch = {.tids = &first, .max = 1};
     bool more = false;
-    TRY(btree_lookup_from(cx, x->tree, bytes_of(&MARKS_KEY), (Tid){id}, &batch, &more));
-    *out_found = batch.n > 0 && first.v == id;
+    TRY(btree_lookup_from(cx, x->tree, bytes_of(&key), (Tid){number}, &batch, &more));
+    *out_found = batch.n > 0 && first.v == number;
     return ST_OK;
+}
+
+Status stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found)
+{
+    return has_entry(cx, x, MARKS_KEY, id, out_found);
 }
 
 /* Sets io->bytes and io->size.parts. */
@@ -275,6 +280,49 @@ Status stored_remove_locked(Ctx *cx, const Ivf *x, uint64_t id)
     TRY(remove_numbers(cx, x, &MARKS_KEY, &(Tid){id}, 1));
     TRY(raise_version(cx, x));
     return remove_parts(cx, x, id);
+}
+
+/* ---- irregular rows ---- */
+
+/* No list has an id of the length 0. */
+static Key irregular_key(IvfKind kind)
+{
+    ASSERT(kind != IVF_REGULAR);
+    return (Key){{SECTION_LISTS, (uint8_t)kind}, 2};
+}
+
+Status ivf_has_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid, bool *out_found)
+{
+    return has_entry(cx, x, irregular_key(kind), tid.v, out_found);
+}
+
+Status ivf_each_irregular(Ctx *cx, const Ivf *x, IvfKind kind, IvfTidsFn *fn, void *arg)
+{
+    const Key key = irregular_key(kind);
+    Tid tids[IVF_BATCH_MAX], from = {0};
+    for (bool more = true; more;) {
+        BTreeBatch batch = {.tids = tids, .max = IVF_BATCH_MAX};
+        TRY(btree_lookup_from(cx, x->tree, bytes_of(&key), from, &batch, &more));
+        if (batch.n > 0) {
+            from.v = tids[batch.n - 1].v + 1;
+            TRY(fn(arg, tids, batch.n));
+        }
+    }
+    return ST_OK;
+}
+
+Status stored_add_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid)
+{
+    const Key key = irregular_key(kind);
+    bool found = false;
+    TRY(has_entry(cx, x, key, tid.v, &found));
+    return found ? ST_OK : put_entry(cx, x, &key, tid.v, NULL, 0);
+}
+
+Status stored_remove_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, const Tid *tids, size_t n)
+{
+    const Key key = irregular_key(kind);
+    return remove_numbers(cx, x, &key, tids, n);
 }
 
 /* ---- after a crash or a failure ---- */

@@ -79,5 +79,6 @@ static Status copy_list(void *arg, Ctx *cx, const Ivf *x, const List *list, List
 
 Status ivf_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to)
 {
+    TRY(irregular_copy(cx, from, moved, to));
     return each_list(cx, from, copy_list, &(Copying){moved, to});
 }

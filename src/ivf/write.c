@@ -166,6 +166,7 @@ Status ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *h
 {
     ListCodes codes = {.bytes = {.budget = cx->budget}};
     Directory *d = NULL;
+    TRY(irregular_vacuum(cx, x, rows, how));
     Status st = directory_acquire(cx, x, &d);
     for (uint32_t i = 0; st == ST_OK && i < d->n; i++) {
         st = vacuum_list(cx, x, rows, d->lists[i], how, &codes);

@@ -7,6 +7,7 @@
 #include "plan/cte_conditions.h"
 #include "plan/equal_values.h"
 #include "plan/join/join.h"
+#include "plan/nearest.h"
 #include "plan/order.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
@@ -287,7 +288,9 @@ static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, const 
     Exprs below = {0}, above = *conds;
     TRY(build_take_leakproof(p, &above, &below));
     TRY(build_rel(p, r->left, below, order, out));
-    return build_filter(p, &above, out);
+    TRY(build_filter(p, &above, out));
+    const bool filters_order = above.n > 0 && (*out)->kind == PHYSICAL_FILTER && (*out)->order.n > 0;
+    return filters_order ? nearest_pass_thresholds(p, *out) : ST_OK;
 }
 
 typedef struct Names {

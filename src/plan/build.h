@@ -60,7 +60,7 @@ STATUS build_order_of(Planner *p, const Logical *sort, PlanOrder *out);
 /* build_nearest.c: fits the scans by distance below *io to that LIMIT, and may put a sort above it. */
 STATUS build_nearest(Planner *p, const Rel *limit, Physical **io);
 /* Makes the scans by distance exact whose order a GROUP BY takes. */
-STATUS build_nearest_grouped(Planner *p, const Physical *input);
+STATUS build_nearest_grouped(Planner *p, Physical *input);
 
 /* build_window.c */
 PhysicalWindowFn build_window_function(const FnRow *fn);

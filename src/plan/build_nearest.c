@@ -1,28 +1,80 @@
 /*
  * plan/build_nearest.c: a LIMIT over scans by distance.
  *
- * An approximate scan that is asked for more rows than it has searched for may find one that is nearer than a row which
- * it has given. Where the LIMIT gets every row of the scan, the scan is told the count, and searches once. Where a join
- * or the like lies between, the scan gives such a row out of order, and the rows of the LIMIT are sorted again.
- * Where neither is possible, as below groups or a window over a join, the scan is exact.
+ * An approximate scan may find a row that is nearer than one which it has given. The nodes between the LIMIT and the
+ * scan decide what becomes of that row (NearestMode). Where it can neither come out of order nor be left out, as below
+ * groups, the scan is exact.
  */
 #include <math.h>
 
-#include "catalog/method/method.h"
 #include "plan/build.h"
+#include "plan/nearest.h"
 #include "plan/order.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_nearest.h"
+
+/* Input i of those whose order the node hands on; NULL: there are no more. */
+static Physical *ordered_input(const Physical *n, uint32_t i)
+{
+    Physical *left = i == 0 ? n->left : NULL;
+    switch (n->kind) {
+    case PHYSICAL_MEMBER_SCAN: return i < n->u.members->n_scans ? n->u.members->scans[i].node : NULL;
+    case PHYSICAL_MERGE_APPEND: return i == 1 ? n->right : left;
+    case PHYSICAL_SORT: return n->u.sort.n_presorted > 0 ? left : NULL;
+    case PHYSICAL_NESTED_LOOP:
+        return i == 0 && n->order.n > 0 && n->order.keys == n->right->order.keys ? n->right : left;
+    case PHYSICAL_PROJECT:
+    case PHYSICAL_WINDOW:
+    case PHYSICAL_FILTER:
+    case PHYSICAL_DISTINCT:
+    case PHYSICAL_LOCK_ROWS:
+    case PHYSICAL_HASH_JOIN: return left;
+    default: return NULL;
+    }
+}
+
+static bool is_nearest(const Physical *n)
+{
+    return n->kind == PHYSICAL_INDEX_SCAN && n->u.scan.nearest != NULL && n->order.n > 0;
+}
+
+/* ---- thresholds above a barrier ---- */
+
+/* It passes only the nodes in which no row has an effect on the others. */
+static Status pass_threshold(Planner *p, const Expr *cond, Physical *n)
+{
+    const bool passes =
+        n->kind == PHYSICAL_FILTER || n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_MEMBER_SCAN;
+    TRY(plan_deeper(p));
+    for (uint32_t i = 0; passes && ordered_input(n, i) != NULL; i++) {
+        TRY(pass_threshold(p, cond, ordered_input(n, i)));
+    }
+    return is_nearest(n) ? nearest_add_threshold(p, cond, &n->u.scan) : ST_OK;
+}
+
+Status nearest_pass_thresholds(Planner *p, Physical *filter)
+{
+    ASSERT(filter->kind == PHYSICAL_FILTER);
+    const Expr *all = filter->u.filter.condition.exprs[0];
+    for (uint32_t i = 0; i < (all->kind == EXPR_AND ? all->nargs : 1); i++) {
+        TRY(pass_threshold(p, all->kind == EXPR_AND ? all->args[i] : all, filter->left));
+    }
+    return ST_OK;
+}
+
+/* ---- the LIMIT ---- */
 
 typedef struct Limiting {
     Planner *p;
     const Rel *limit; /* NULL: the rows are grouped */
     bool sorts_again;
+    uint32_t n_exact; /* scans that had to be made so */
 } Limiting;
 
 /* What holds of the nodes from the LIMIT down to here. */
 typedef struct Path {
     bool keeps_rows;
+    bool is_direct; /* they are projects, and the LIMIT takes no ties */
     bool bears_disorder;
 } Path;
 
@@ -31,58 +83,104 @@ static bool is_repeatable(const Expr *e)
     return e == NULL || (e->facts & EXPR_HAS_VOLATILE) == 0;
 }
 
-static Status tell_scan(Limiting *l, const PhysicalScan *scan, Path path)
+/* A group of shards is not told the OFFSET, so its first rows must be the same for any LIMIT. */
+static NearestMode mode_for(const CatRelation *table, Path path)
 {
-    PhysicalNearest *nearest = scan->nearest;
-    const bool is_approximate = index_is_vector(&scan->relation->indexes[scan->index]);
-    if (path.keeps_rows || (is_approximate && !path.bears_disorder)) {
-        nearest->rows_wanted = INFINITY; /* a count that turns out to be NULL asks for all rows too */
+    if (path.keeps_rows && (table->placement != NULL || !(path.is_direct || path.bears_disorder))) {
+        return NEAREST_STRICT;
     }
-    if (path.keeps_rows) {
-        TRY(place_expr(l->p, l->limit->count, &nearest->bounds[NEAREST_COUNT]));
-        return l->limit->offset != NULL ? place_expr(l->p, l->limit->offset, &nearest->bounds[NEAREST_OFFSET]) : ST_OK;
+    return path.is_direct ? NEAREST_PAGED : path.bears_disorder ? NEAREST_RELAXED : NEAREST_EXACT;
+}
+
+static Status tell_scan(Limiting *l, const Physical *n, Path path)
+{
+    PhysicalNearest *nearest = n->u.scan.nearest;
+    if (n->order.is_approximate) {
+        nearest->mode = mode_for(n->u.scan.relation, path);
+        l->sorts_again |= nearest->mode == NEAREST_RELAXED;
+        l->n_exact += nearest->mode == NEAREST_EXACT;
     }
-    nearest->is_sorted_again = path.bears_disorder && is_approximate;
-    l->sorts_again |= nearest->is_sorted_again;
-    return ST_OK;
+    if (!path.keeps_rows) {
+        return ST_OK;
+    }
+    nearest->rows_wanted = INFINITY; /* a count that turns out to be NULL asks for all rows */
+    TRY(place_expr(l->p, l->limit->count, &nearest->bounds[NEAREST_COUNT]));
+    return l->limit->offset != NULL ? place_expr(l->p, l->limit->offset, &nearest->bounds[NEAREST_OFFSET]) : ST_OK;
+}
+
+static Status sort_again(Planner *p, const PlanOrder *order, Physical **io_limit)
+{
+    order_promise(*io_limit, NULL, 0);
+    cost_node(p, *io_limit);
+    return order_complete(p, order, io_limit);
+}
+
+static Status find_scans(Limiting *l, Physical *n, Path path);
+
+/* Ranks depend on earlier rows only. So the LIMIT can be repeated below their window, and its rows be sorted again there. */
+static Status limit_ranks(const Limiting *l, Physical *window)
+{
+    const PhysicalWindow *w = &window->u.window;
+    const PhysicalOrder *given = &window->left->order;
+    const PlanOrder order = {.keys = given->keys, .order = given->directions, .n = given->n};
+    bool suits = l->limit->offset == NULL && order.n > 0 && order.n == w->n_order && w->n_partition == 0;
+    for (const PhysicalWindowCall *c = w->calls; c < w->calls + w->n_calls; c++) {
+        suits &= c->fn == WINDOW_ROW_NUMBER || c->fn == WINDOW_RANK || c->fn == WINDOW_DENSE_RANK;
+    }
+    if (!suits) {
+        return ST_OK;
+    }
+    TRY(find_scans(&(Limiting){.p = l->p}, window->left, (Path){.bears_disorder = true}));
+    TRY(build_node(l->p, PHYSICAL_LIMIT, window->left, NULL, &window->left));
+    TRY(place_exprs(l->p, &l->limit->count, 1, &window->left->u.limit.count));
+    return sort_again(l->p, &order, &window->left);
 }
 
 /* Follows the order down to the scans that give it. */
-static Status find_scans(Limiting *l, const Physical *n, Path path)
+static Status find_scans(Limiting *l, Physical *n, Path path)
 {
+    const bool is_window = n->kind == PHYSICAL_WINDOW, is_project = n->kind == PHYSICAL_PROJECT;
+    const bool reorders =
+        n->kind == PHYSICAL_SORT || n->kind == PHYSICAL_MEMBER_SCAN || n->kind == PHYSICAL_MERGE_APPEND;
+    const Path below = {.keeps_rows = path.keeps_rows && (is_window || is_project || reorders),
+                        .is_direct = path.is_direct && is_project,
+                        .bears_disorder = path.bears_disorder && !is_window};
     TRY(plan_deeper(l->p));
-    switch (n->kind) {
-    case PHYSICAL_INDEX_SCAN: return n->u.scan.nearest != NULL ? tell_scan(l, &n->u.scan, path) : ST_OK;
-    case PHYSICAL_MEMBER_SCAN:
-        for (uint32_t i = 0; i < n->u.members->n_scans; i++) {
-            TRY(find_scans(l, n->u.members->scans[i].node, path));
-        }
-        return ST_OK;
-    case PHYSICAL_MERGE_APPEND: TRY(find_scans(l, n->right, path)); return find_scans(l, n->left, path);
-    case PHYSICAL_PROJECT: return find_scans(l, n->left, path);
-    case PHYSICAL_SORT: return n->u.sort.n_presorted > 0 ? find_scans(l, n->left, path) : ST_OK;
-    case PHYSICAL_WINDOW: return find_scans(l, n->left, (Path){.keeps_rows = path.keeps_rows});
-    case PHYSICAL_FILTER:
-    case PHYSICAL_DISTINCT:
-    case PHYSICAL_LOCK_ROWS:
-    case PHYSICAL_NESTED_LOOP:
-    case PHYSICAL_HASH_JOIN: return find_scans(l, n->left, (Path){.bears_disorder = path.bears_disorder});
-    default: return ST_OK;
+    for (uint32_t i = 0; ordered_input(n, i) != NULL; i++) {
+        TRY(find_scans(l, ordered_input(n, i), below));
     }
+    TRY(is_window && path.is_direct && l->n_exact > 0 ? limit_ranks(l, n) : ST_OK);
+    return is_nearest(n) ? tell_scan(l, n, path) : ST_OK;
 }
 
-/* The ORDER BY of the LIMIT's own query, if its keys can be computed again; otherwise NULL. */
+/* The ORDER BY of the LIMIT's own query or of the subquery that it filters, if its keys can be computed again; otherwise NULL. */
 static const Logical *sort_of(const Rel *limit)
 {
     const Logical *l = limit->l->left;
     while (l->kind == LOGICAL_DISTINCT || l->kind == LOGICAL_LOCK) {
         l = l->left;
     }
+    const Rel *source = limit->left->kind == LOGICAL_FILTER ? limit->left->left : limit->left;
+    l = source->kind == LOGICAL_SORT ? source->l : l;
     bool serves = l->kind == LOGICAL_SORT && !limit->l->u.limit.with_ties;
     for (uint32_t i = 0; serves && i < l->u.sort.n; i++) {
         serves = is_repeatable(l->u.sort.keys[i].key);
     }
     return serves ? l : NULL;
+}
+
+Status nearest_orders_limit(Planner *p, const Rel *limit, bool *out)
+{
+    const Logical *sort = sort_of(limit);
+    const Expr *key = NULL;
+    DistanceForm f;
+    TRY(sort != NULL ? place_aliases(p, sort->u.sort.keys[0].key, &key) : ST_OK);
+    const Column *c = key != NULL && key->kind == EXPR_COLUMN ? plan_column(p, key->u.column) : NULL;
+    if (c != NULL && c->producer != NULL && c->producer->kind == LOGICAL_PROJECT) {
+        key = c->producer->u.project.v[c->index];
+    }
+    *out = key != NULL && form_of(key, &f) && form_is_of_vectors(&f);
+    return ST_OK;
 }
 
 Status build_nearest(Planner *p, const Rel *limit, Physical **io)
@@ -91,19 +189,18 @@ Status build_nearest(Planner *p, const Rel *limit, Physical **io)
     const bool has_count = limit->count != NULL && is_repeatable(limit->count) && is_repeatable(limit->offset);
     Limiting l = {.p = p, .limit = limit};
     PlanOrder order;
-    TRY(find_scans(&l, (*io)->left, (Path){.keeps_rows = has_count, .bears_disorder = sort != NULL}));
-    if ((*io)->order.is_approximate || l.sorts_again) {
+    const Path path = {.keeps_rows = has_count,
+                       .is_direct = has_count && !limit->l->u.limit.with_ties,
+                       .bears_disorder = sort != NULL};
+    TRY(find_scans(&l, (*io)->left, path));
+    if ((*io)->order.is_approximate) {
         order_promise(*io, NULL, 0);
     }
-    if (!l.sorts_again) {
-        return ST_OK;
-    }
-    cost_node(p, *io);
-    TRY(build_order_of(p, sort, &order));
-    return order_complete(p, &order, io);
+    TRY(l.sorts_again ? build_order_of(p, sort, &order) : ST_OK);
+    return l.sorts_again ? sort_again(p, &order, io) : ST_OK;
 }
 
-Status build_nearest_grouped(Planner *p, const Physical *input)
+Status build_nearest_grouped(Planner *p, Physical *input)
 {
     return find_scans(&(Limiting){.p = p}, input, (Path){0});
 }

@@ -5,6 +5,7 @@
 
 #include "base/code_paths.h"
 #include "plan/build.h"
+#include "plan/nearest.h"
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
 #include "types/agg/agg_select.h"
@@ -368,11 +369,11 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above
 }
 
 /* Rows that will be read below a LIMIT; -1: all. A count or offset that is not known yet is taken for that of a page of results. */
-static double limit_rows(const Rel *r)
+static double limit_rows(const Rel *r, bool of_first_page)
 {
     enum { PAGE_ROWS = 50 };
     double rows = 0;
-    const Expr *both[2] = {r->count, r->offset};
+    const Expr *both[2] = {r->count, of_first_page ? NULL : r->offset};
     for (uint32_t i = 0; i < 2; i++) {
         if (both[i] != NULL && !expr_is_null_const(both[i])) {
             rows += expr_is_const(both[i]) ? fmax(0, (double)both[i]->u.value->i64) : PAGE_ROWS;
@@ -402,7 +403,9 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
 {
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
-    PlanOrder first = {.limit = limit_rows(r)};
+    bool is_by_distance = false;
+    TRY(r->offset != NULL ? nearest_orders_limit(p, r, &is_by_distance) : ST_OK);
+    PlanOrder first = {.limit = limit_rows(r, is_by_distance)};
     TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {

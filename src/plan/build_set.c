@@ -2,6 +2,7 @@
  * plan/build_set.c: UNION, INTERSECT, EXCEPT and WITH RECURSIVE: two inputs with equal columns by position.
  */
 #include "plan/build.h"
+#include "plan/nearest.h"
 #include "plan/order.h"
 
 /* What columns of a set operation are on one side. */
@@ -36,13 +37,16 @@ static Status build_side(Planner *p, const Rel *r, const Rel *from, Exprs *conds
 }
 
 /* A merge evaluates its keys for rows that a join or filter above may yet remove, so they must neither fail nor tell their arguments. */
-static PlanOrder leakproof_prefix(const PlanOrder *o)
+static Status leakproof_prefix(Planner *p, const PlanOrder *o, PlanOrder *out)
 {
-    uint32_t n = 0;
+    bool is_distance = false;
+    TRY(o->n > 0 ? nearest_is_harmless(p, o->keys[0], &is_distance) : ST_OK);
+    uint32_t n = is_distance;
     while (n < o->n && expr_is_leakproof(o->keys[n])) {
         n++;
     }
-    return order_prefix(o, n);
+    *out = order_prefix(o, n);
+    return ST_OK;
 }
 
 /* For how many keys the sides are merged. If one has the order, the other is sorted. */
@@ -61,7 +65,8 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, const Pla
     Exprs again = *conds;
     Side sides[2] = {{.l = l->left}, {.l = l->right}};
     order = is_union && order_is_limited(order) ? order : NULL;
-    const PlanOrder safe = order != NULL ? leakproof_prefix(order) : (PlanOrder){0};
+    PlanOrder safe = {0};
+    TRY(order != NULL ? leakproof_prefix(p, order, &safe) : ST_OK);
     TRY(build_side(p, r, r->left, &again, order != NULL ? &safe : NULL, &sides[0]));
     TRY(build_side(p, r, r->right, conds, order != NULL ? &safe : NULL, &sides[1]));
     const uint32_t n_keys = merged_keys(sides);

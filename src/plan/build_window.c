@@ -11,6 +11,7 @@
 #include "base/code_paths.h"
 #include "expr/pred.h"
 #include "parse/ast.h"
+#include "plan/nearest.h"
 #include "plan/order.h"
 #include "plan/window_hashed.h"
 
@@ -309,6 +310,18 @@ static bool gives_rows_early(const LogicalWindow *w)
     return early;
 }
 
+/* Are the first rows wanted by their rank of distance, as in hybrid searches? The window gives them in that order. */
+static Status is_wanted_by_rank(Planner *p, const Rel *r, const PlanOrder *above, bool *out)
+{
+    const LogicalWindow *w = &r->l->u.window;
+    const Expr *key = NULL;
+    *out = order_is_limited(above) && above->n == 1 && !above->order[0].descending && above->keys[0]->kind == EXPR_COLUMN &&
+           plan_column(p, above->keys[0]->u.column)->producer == r->l && looks_back(w) && w->partition.n == 0 && w->n_order > 0;
+    TRY(*out ? place_aliases(p, w->order[0].key, &key) : ST_OK);
+    *out = *out && nearest_may_order(key);
+    return ST_OK;
+}
+
 /* How many rows of its input the window will read, given the conditions on its rows and the wish of those above; -1: all. */
 static Status rows_wanted(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *above, double *out)
 {
@@ -365,9 +378,14 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *ord
     }
     TRY(build_push_by_keys(p, r, &w->partition, conds, &below));
     double limit;
-    TRY(rows_wanted(p, r, conds, order, &limit));
+    bool is_by_rank = false;
+    TRY(is_wanted_by_rank(p, r, order, &is_by_rank));
+    TRY(rows_wanted(p, r, conds, is_by_rank ? &(PlanOrder){.limit = order->limit} : order, &limit));
     TRY(build_sorted(p, r, below, limit, &from, &unsorted));
     TRY(build_node(p, PHYSICAL_WINDOW, from, NULL, out));
+    if (is_by_rank && conds->n == 0) {
+        order_promise(*out, order, 1);
+    }
     PhysicalWindow *x = &(*out)->u.window;
     for (uint32_t i = 0; i < w->partition.n + w->n_order; i++) {
         const Expr *key = i < w->partition.n ? w->partition.v[i] : w->order[i - w->partition.n].key;

@@ -89,10 +89,15 @@ static void check_exprs(void *check, PhysicalExprs *e)
 /* ---- order (P5) ---- */
 
 /* `directions` NULL: any. */
+static bool is_sorted(const Physical *child, const PhysicalSortKey *directions, uint32_t n)
+{
+    return child->order.n >= n &&
+           (n == 0 || directions == NULL || memcmp(child->order.directions, directions, n * sizeof *directions) == 0);
+}
+
 static void check_sorted(const Physical *child, const PhysicalSortKey *directions, uint32_t n)
 {
-    ASSERT(child->order.n >= n);
-    ASSERT(n == 0 || directions == NULL || memcmp(child->order.directions, directions, n * sizeof *directions) == 0);
+    ASSERT(is_sorted(child, directions, n));
 }
 
 static void check_needed_order(const Physical *n)
@@ -120,9 +125,11 @@ static void check_promised_order(const Physical *n)
     case PHYSICAL_SORT:
     case PHYSICAL_MERGE_APPEND: ASSERT(n->order.n == n->u.sort.keys.n && n->order.directions == n->u.sort.order); break;
     case PHYSICAL_AGGREGATE: ASSERT(n->u.aggregate.sorted); break;
+    case PHYSICAL_WINDOW: check_sorted(n->left, n->order.n > 1 ? n->order.directions : NULL, n->order.n); break; /* or a rank's */
     default:
         ASSERT(order_is_kept_by(n->kind) || (n->kind == PHYSICAL_NESTED_LOOP && n->u.join.fallback == NULL));
-        check_sorted(n->left, n->order.directions, n->order.n);
+        ASSERT(is_sorted(n->left, n->order.directions, n->order.n) ||
+               (n->right != NULL && n->u.join.restarts && is_sorted(n->right, n->order.directions, n->order.n)));
     }
 }
 

@@ -9,6 +9,7 @@ plan_sources = files(
   'build_window.c',
   'check.c',
   'scan/computed.c',
+  'scan/distance_form.c',
   'conditions.c',
   'cost.c',
   'cte_conditions.c',

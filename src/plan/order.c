@@ -4,6 +4,7 @@
 #include "plan/order.h"
 
 #include "plan/build.h"
+#include "plan/nearest.h"
 
 PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
 {
@@ -77,23 +78,6 @@ Status order_find_checked(Planner *p, Physical *node)
     return ST_OK;
 }
 
-/*
- * A select list that computes the distance from the value of a subquery: an index may give that order.
- * *out stays as it is unless the key is such a column of `l`, and its subqueries run once.
- */
-static Status distance_below(Planner *p, const Logical *l, const Expr *key, const Expr **out)
-{
-    for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && key->kind == EXPR_COLUMN && i < l->columns.n; i++) {
-        const Expr *e = l->u.project.v[i];
-        bool varies = (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
-        if (l->columns.v[i].id == key->u.column && e->kind == EXPR_CALL &&
-            (e->type.phys == P_F32 || e->type.phys == P_F64)) {
-            return varies || build_is_correlated(e) ? ST_OK : place_aliases(p, e, out);
-        }
-    }
-    return ST_OK;
-}
-
 Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o, PlanOrder *out)
 {
     Exprs keys = {0};
@@ -102,10 +86,8 @@ Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_
         TRY(build_rewrite_below(p, l, v, n, o->keys[i], &key));
         TRY(key != NULL ? place_aliases(p, key, &key) : ST_OK);
         const bool same = key != NULL && key->type.collation == o->keys[i]->type.collation &&
-                          !(key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
-        key = same ? key : NULL;
-        TRY(same ? ST_OK : distance_below(p, l, o->keys[i], &key));
-        TRY(key != NULL ? PUSH(p, &keys, key) : ST_OK);
+                          (!(key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) || nearest_may_order(key));
+        TRY(same ? PUSH(p, &keys, key) : ST_OK);
     }
     *out = order_prefix(o, keys.n);
     out->keys = keys.v;

@@ -129,6 +129,13 @@ TRIALS = {
         "CREATE TABLE {0}.sized (id int) {1}; INSERT INTO {0}.sized SELECT generate_series(1, 20)",
         "SELECT pg_relation_size('{0}.sized') >= pg_table_size('{0}.sized')",
         "INSERT INTO {0}.sized VALUES (0)", None),
+    "IRREGULAR_VECTORS": Trial(
+        """CREATE EXTENSION IF NOT EXISTS vector; CREATE TABLE {0}.embedded (id int, v vector(2)) {1};
+           CREATE INDEX ON {0}.embedded USING hnsw (v vector_cosine_ops);
+           INSERT INTO {0}.embedded VALUES (1, '[1,1]'), (2, NULL)""",
+        "SET LOCAL enable_seqscan = off; SELECT id = 2 FROM {0}.embedded ORDER BY 1 - (v <=> '[1,2]') DESC LIMIT 1",
+        "CREATE INDEX ON {0}.embedded USING hnsw (v vector_cosine_ops); INSERT INTO {0}.embedded VALUES (3, '[0,0]')",
+        None),
     "INDEX_PAYLOADS": Trial(
         """CREATE TABLE {0}.covered (id int, k int, n int) {1};
            INSERT INTO {0}.covered SELECT i, i, i FROM generate_series(1, 20) i""",

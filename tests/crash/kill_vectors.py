@@ -12,7 +12,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from answers import one  # noqa: E402
 from cluster import Cluster, wait_until  # noqa: E402
-from nearest import assert_sound, fill, queries, recall  # noqa: E402
+from nearest import assert_pages, assert_sound, fill, queries, recall  # noqa: E402
 from server import Server  # noqa: E402
 from shards import Shards  # noqa: E402
 
@@ -106,6 +106,11 @@ def each_group_searches_its_shards():
         c.query(SCHEMA.format("with (distributed_by = 'id', shards = 6)"))
         c.query(fill(1, 3000))
         assert recall(c, queries(c)) >= 0.95 and recall(c, queries(c), "t where id % 100 = 0") >= 0.95
+        c.query("insert into t (id, v) values (0, null); set hnsw.ef_search = 1")
+        for value in queries(c, 3):
+            assert_pages(c, f"select id, v <-> {value} from t order by 2")
+            assert_pages(c, f"select id, v <-> {value} from t order by -(v <-> {value}) desc nulls last, id")
+            assert one(c, f"select id from t order by -(v <-> {value}) desc limit 1") == "0"
 
 
 tap.run(every_row_keeps_its_code_through_kills, repair_rebuilds_a_damaged_index, followers_search_and_take_over,

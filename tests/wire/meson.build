@@ -109,6 +109,7 @@ wire_scripts = [
   'test_row_locks',
   'test_saved_files',
   'test_sealed_scratch',
+  'test_search_forms',
   'test_setting_classes',
   'test_system',
   'test_settings',

@@ -86,13 +86,17 @@ Status vector_index_check(Ctx *cx, const CatIndex *x)
     return st;
 }
 
-Status vector_index_open(Ctx *cx, const CatIndex *x, BTree *tree, Ivf *out)
+IvfSpace vector_index_space(const CatIndex *x)
 {
     const ValueType *type = &x->columns[0].type;
     ASSERT(index_is_vector(x));
+    return ivf_space(type->oid, (IvfMetric)x->sections->classes[0]->distances->strategy, (uint32_t)type->typmod);
+}
+
+Status vector_index_open(Ctx *cx, const CatIndex *x, BTree *tree, Ivf *out)
+{
     TRY(check_type(cx, x));
-    const IvfMetric metric = (IvfMetric)x->sections->classes[0]->distances->strategy;
-    return ivf_open(cx, tree, ivf_space(type->oid, metric, (uint32_t)type->typmod), out);
+    return ivf_open(cx, tree, vector_index_space(x), out);
 }
 
 /* ---- rows ---- */
@@ -104,9 +108,16 @@ static Status point_of_row(Ctx *cx, VectorTable *t, const HeapValue *row, float 
     Ctx without_routines = *cx;
     without_routines.session = NULL;
     TRY(catalog_index_values(&without_routines, t->keys, t->index, row, &value, &kind));
+    t->kind = kind != CAT_KEY_ABSENT ? IVF_NULL : IVF_REGULAR;
     *out_found = kind != CAT_KEY_ABSENT && value.state == HEAP_PRESENT &&
-                 ivf_point(&t->ivf.space, cat_get_str(&value), out_point);
+                 ivf_point(&t->ivf.space, cat_get_str(&value), out_point, &t->kind);
+    t->kind = vector_has_irregular(&t->keys->rel->indexes[t->index]) ? t->kind : IVF_REGULAR;
     return ST_OK;
+}
+
+static Status add_if_irregular(Ctx *cx, const VectorTable *t, Tid tid)
+{
+    return t->kind != IVF_REGULAR ? ivf_add_irregular(cx, &t->ivf, t->kind, tid) : ST_OK;
 }
 
 static Status find_columns(Ctx *cx, VectorTable *t)
@@ -158,9 +169,10 @@ static Status read_point(void *arg, Ctx *cx, Tid tid, float *out_point, bool *ou
     const ArenaMark mark = arena_mark(&t->arena);
     Ctx sub = *cx;
     sub.arena = &t->arena;
+    t->kind = IVF_REGULAR;
     const Status st = GUARDED(&sub, fetch_point(&sub, t, tid, out_point, out_found));
     arena_rewind(&t->arena, mark);
-    return st;
+    return st == ST_OK && t->is_new ? add_if_irregular(cx, t, tid) : st; /* a build reads every row */
 }
 
 Status vector_table_open(Ctx *cx, VectorTable *t)
@@ -195,16 +207,20 @@ Status vector_table_tids(Ctx *cx, const VectorTable *t, VectorTids *io_tids)
 
 /* ---- what is done with an index ---- */
 
-Status vector_insert(Ctx *cx, VectorTable t, const HeapValue *const *rows, const Tid *tids, uint32_t n)
+static Status insert_row(Ctx *cx, VectorTable *t, const HeapValue *row, Tid tid)
 {
     float point[IVF_WIDTH_MAX];
+    bool found = false;
+    TRY(point_of_row(cx, t, row, point, &found));
+    TRY(add_if_irregular(cx, t, tid));
+    return found ? ivf_insert(cx, &t->ivf, &t->rows, point, tid) : ST_OK;
+}
+
+Status vector_insert(Ctx *cx, VectorTable t, const HeapValue *const *rows, const Tid *tids, uint32_t n)
+{
     Status st = vector_table_open(cx, &t);
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
-        bool found = false;
-        st = point_of_row(cx, &t, rows[i], point, &found);
-        if (st == ST_OK && found) {
-            st = ivf_insert(cx, &t.ivf, &t.rows, point, tids[i]);
-        }
+        st = insert_row(cx, &t, rows[i], tids[i]);
     }
     vector_table_close(&t);
     return st;
@@ -220,10 +236,12 @@ static Status count_lacking(Ctx *cx, VectorTable *t, U64Map *coded, VectorTids *
     *out_rows = *out_lacking = 0;
     for (size_t i = 0; i < tids->n; i++) {
         const bool has_code = u64map_get(coded, tids->v[i].v, &(uint64_t){0});
-        bool lacks_code = false;
+        bool lacks_code = false, is_listed = true;
         TRY(has_code ? ST_OK : read_point(t, cx, tids->v[i], point, &lacks_code));
-        *out_rows += has_code || lacks_code;
-        *out_lacking += lacks_code;
+        const bool is_irregular = !has_code && t->kind != IVF_REGULAR;
+        TRY(is_irregular ? ivf_has_irregular(cx, &t->ivf, t->kind, tids->v[i], &is_listed) : ST_OK);
+        *out_rows += has_code || lacks_code || is_irregular;
+        *out_lacking += lacks_code || !is_listed;
     }
     return ST_OK;
 }

@@ -16,6 +16,13 @@ const IndexClass *vector_class(const char *name);
 /* Fails as pgvector does if the key's type has no number of dimensions, or too great a one. 0A000 for a routine. */
 STATUS vector_index_check(Ctx *cx, const CatIndex *x);
 STATUS vector_index_open(Ctx *cx, const CatIndex *x, BTree *tree, Ivf *out);
+IvfSpace vector_index_space(const CatIndex *x);
+
+/* Does the index list its irregular rows? Its storage then has the mark that stands for payloads in a B+tree. */
+static inline bool vector_has_irregular(const CatIndex *x)
+{
+    return index_is_vector(x) && x->has_payloads;
+}
 
 /* An index with its table, for one thread. The caller sets the fields before `ivf`. It must not move once it is open. */
 typedef struct VectorTable {
@@ -32,6 +39,7 @@ typedef struct VectorTable {
     uint16_t *columns; /* that the index reads; NULL until a row is read */
     unsigned n_columns;
     HeapValue *fetched, *row;
+    IvfKind kind; /* the set that the row which was read last belongs in; IVF_REGULAR: none */
 } VectorTable;
 
 STATUS vector_table_open(Ctx *cx, VectorTable *t);
@@ -43,7 +51,7 @@ STATUS vector_table_tids(Ctx *cx, const VectorTable *t, VectorTids *io_tids);
 
 /* These open and close `t`. The rows are as for catalog_index_key, and are in the table. */
 STATUS vector_insert(Ctx *cx, VectorTable t, const HeapValue *const *rows, const Tid *tids, uint32_t n);
-/* Counts the visible rows that are to have a code, and those of them that have none which fits. */
+/* Counts the visible rows that are to have a code or another entry, and those of them that have none which fits. */
 STATUS vector_verify(Ctx *cx, VectorTable t, uint64_t *out_rows, uint64_t *out_lacking);
 
 /* ivf_vacuum for each such index of the table. */

@@ -190,7 +190,7 @@ static Status open_right(Op *op, NestedLoop *s)
     }
     COUNT_PATH(loop_with_parameters);
     s->lookups++;
-    TRY(op->node->right->kind == PHYSICAL_INDEX_SCAN ? read_ahead(op, s) : ST_OK);
+    TRY(op->node->right->kind == PHYSICAL_INDEX_SCAN && op->node->right->u.scan.nearest == NULL ? read_ahead(op, s) : ST_OK);
     set_params(op, s, s->row);
     return op_restart(op->child[1]);
 }

@@ -8,8 +8,10 @@
 
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
 #include "exec/scan/scan_reads.h"
+#include "ivf/ivf.h"
 #include "storage/prefetch.h"
 
 enum { STRINGS_CHUNK_BYTES = 256 * 1024, CONDITION_BYTES = 4096, SEEN_AT_FIRST = 180 };
@@ -38,6 +40,7 @@ Status measured_open(Op *op, Measured *m)
     for (size_t kind = 0; kind < DISTANCE_KINDS; kind++) {
         m->waiting[kind].budget = budget;
     }
+    m->late.budget = budget;
     m->counts = relation_tally_find(op->exec->tally, m->index->oid);
     u64map_init(&m->seen, budget);
     arena_init(&m->strings, budget, STRINGS_CHUNK_BYTES);
@@ -54,6 +57,9 @@ static void free_rows(Measured *m)
         VEC_DONE(&m->waiting[kind]);
     }
     VEC_DONE(&m->best);
+    VEC_DONE(&m->late);
+    ivf_searcher_free(m->searcher);
+    m->searcher = NULL;
     u64map_done(&m->seen);
     arena_done(&m->strings);
 }
@@ -147,8 +153,13 @@ static Status keep(Measured *m, Tid tid, const Vector *distances, uint32_t row, 
     const void *value = vec_at(distances, row);
     const double distance = is_null ? NAN : distances->phys == P_F32 ? *(const float *)value : *(const double *)value;
     const DistanceKind kind = is_null ? DISTANCE_NULL : isnan(distance) ? DISTANCE_NAN : DISTANCE_NUMBER;
-    if (distance < m->least) {
+    if (distance > m->ceiling) {
+        m->n_rejected++;
         return ST_OK;
+    }
+    if (distance < m->least) {
+        return min_heap_push(&m->late, (MinItem){distance, tid.v}) ? ST_OK
+                                                                   : ctx_nomem(m->op->exec->cx, sizeof(MinItem));
     }
     if (!min_heap_push(&m->waiting[kind], (MinItem){kind == DISTANCE_NUMBER ? distance : (double)tid.v, tid.v}) ||
         (remembers && !u64map_put(&m->seen, tid.v, load_u64(&distance)))) {
@@ -212,6 +223,9 @@ static bool is_table_cheaper(const Measured *m)
 {
     enum { REJECTED_MIN = 4096, TABLE_ROWS_FOR_ONE = 6, REJECTED_FOR_A_KEPT = 16, FORECAST_MAX = 8 };
     const double rejected = (double)m->n_rejected, kept = (double)m->seen.count - rejected;
+    if (m->is_exact && index_is_vector(m->index)) { /* its bounds may rule out no row at all */
+        return rejected + kept > op_threshold(m->op, REJECTED_MIN) + m->plan->table_rows / TABLE_ROWS_FOR_ONE;
+    }
     const double expected = rejected * fmin(FORECAST_MAX, fmax(1, 2 * (double)m->k / (kept + 1)));
     return rejected > op_threshold(m->op, REJECTED_MIN) + REJECTED_FOR_A_KEPT * kept &&
            expected * TABLE_ROWS_FOR_ONE > m->plan->table_rows;

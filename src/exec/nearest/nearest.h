@@ -11,7 +11,6 @@
 
 enum { NEAREST_BATCH = 64 };
 
-/* Distances in their order. */
 typedef enum DistanceKind { DISTANCE_NUMBER, DISTANCE_NAN, DISTANCE_NULL, DISTANCE_KINDS } DistanceKind;
 
 /* The rows that a scan has measured since its start. */
@@ -19,13 +18,16 @@ typedef struct Measured {
     Op *op;
     const CatIndex *index;
     const PhysicalNearest *plan;
-    const void *query; /* a physical value */
-    uint64_t k;        /* rows to search for, with those that were given */
-    double ceiling;    /* the filter passes no row that is farther; may be infinite */
-    double bound;      /* the k-th least distance, or the ceiling while there are fewer rows */
-    uint64_t n_given;
+    const void *query;               /* a physical value */
+    uint64_t k;                      /* rows to search for, with those that were given */
+    double ceiling;                  /* the filter passes no row that is farther; may be infinite */
+    double bound;                    /* the k-th least distance, or the ceiling while there are fewer rows */
+    bool is_exact;                   /* no row may be missed */
+    uint64_t n_given;                /* of DISTANCE_NUMBER */
     double least;                    /* nearer rows come too late, and do not count */
     MinHeap waiting[DISTANCE_KINDS]; /* the TIDs of the rows that count and were not given, by distance */
+    MinHeap late;                    /* those that came too late */
+    struct IvfSearcher *searcher;
     ScanMap map;
     ScanFilter filter;
     Arena strings;          /* of op->out */

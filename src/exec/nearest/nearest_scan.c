@@ -1,10 +1,14 @@
 /*
  * exec/nearest/nearest_scan.c: rows by rising distance from a value.
  *
- * The scan searches for the k nearest rows, and gives them. When it is asked for more it searches again, for several
- * times as many. Once the index has too few, it measures the rest of the table.
+ * The scan searches for the k nearest rows, and gives them. When it is asked for more it searches again, for a
+ * greater k. Once the index has too few, it measures the rest of the table.
+ *
+ * An approximate scan takes the same values of k whatever the LIMIT and OFFSET are. So all pages of a query are parts of
+ * one sequence of rows (N3).
  */
 #include <math.h>
+#include <stdlib.h>
 
 #include "base/try.h"
 #include "catalog/method/method.h"
@@ -19,13 +23,17 @@ typedef struct NearestScan {
     OpExprs bounds;
     ScanMap output_map;
     bool started;
-    bool has_all; /* every row that counts has been measured */
+    bool has_all;                 /* every row that counts has been measured */
+    VEC(MinItem) chosen;          /* the next rows, in their order */
+    size_t n_fetched;             /* of those */
+    uint64_t n_skipped, n_wanted; /* rows that are yet to be chosen together: those before a page, and its own */
 } NearestScan;
 
 static Status nearest_open(Op *op)
 {
     NearestScan *s = op->state;
     op->capacity = op->capacity < NEAREST_BATCH ? op->capacity : NEAREST_BATCH;
+    s->chosen.budget = &op->exec->budget;
     TRY(measured_open(op, &s->rows));
     TRY(measured_map(op, s->rows.plan->unused, &s->output_map));
     TRY(op_exprs_open(op, &op->node->u.scan.bounds, 1, &s->bounds));
@@ -34,12 +42,36 @@ static Status nearest_open(Op *op)
 
 /* ---- searching ---- */
 
-static double bound_or(const NearestScan *s, NearestBound which, double otherwise)
+static double bound_or(const NearestScan *s, uint32_t which, double otherwise)
 {
     const Vector *v = s->bounds.values[which];
     return vec_is_null(v, 0)  ? otherwise
            : v->phys == P_F64 ? *(const double *)vec_at(v, 0)
                               : (double)*(const int64_t *)vec_at(v, 0);
+}
+
+static bool is_query(const NearestScan *s, uint32_t bound)
+{
+    const Vector *a = s->bounds.values[NEAREST_QUERY], *b = s->bounds.values[bound];
+    if (vec_is_null(a, 0) || vec_is_null(b, 0)) {
+        return false;
+    }
+    return a->phys == P_STR ? str_eq(strview_str(vec_at(a, 0)), strview_str(vec_at(b, 0)))
+                            : memcmp(vec_at(a, 0), vec_at(b, 0), phys_bytes((PhysType)a->phys)) == 0;
+}
+
+/* Drivers send one vector as several parameters, so only now is it known which thresholds are about the query. */
+static double ceiling_of(const NearestScan *s)
+{
+    const PhysicalNearest *plan = s->rows.plan;
+    FormRange range = {-INFINITY, INFINITY};
+    double ceiling = INFINITY;
+    for (uint32_t i = NEAREST_THRESHOLDS; i < plan->n_bounds; i++) {
+        const bool ends = plan->ops[i] == FORM_NONE;
+        ceiling = ends && is_query(s, i) ? fmin(ceiling, range.high) : ceiling;
+        range = form_step_back(plan->ops[i], ends ? 0 : bound_or(s, i, NAN), range);
+    }
+    return ceiling;
 }
 
 static Status search(Op *op, NearestScan *s, uint64_t k)
@@ -55,7 +87,7 @@ static Status search(Op *op, NearestScan *s, uint64_t k)
 
 static Status start(Op *op, NearestScan *s)
 {
-    const double rounding = 1e-12, rows_max = 1e15;
+    const double rows_max = 1e15;
     Measured *m = &s->rows;
     ASSERT(m->index->valid_from.v <= txn_snapshot_ts(op->exec->env->txn).v); /* P4 of physical.h */
     s->started = true;
@@ -65,26 +97,95 @@ static Status start(Op *op, NearestScan *s)
                                                                      : ST_OK);
     TRY(op_exprs_eval(&s->bounds, NULL, NULL, 1));
     const Vector *query = s->bounds.values[NEAREST_QUERY];
-    const double ceiling = bound_or(s, NEAREST_CEILING, INFINITY), less = bound_or(s, NEAREST_SUBTRAHEND, 0);
-    const double rows = bound_or(s, NEAREST_COUNT, m->plan->rows_wanted) + bound_or(s, NEAREST_OFFSET, 0);
-    m->query = vec_is_null(query, 0) || rows >= rows_max ? NULL : vec_at(query, 0);        /* NULL: read the table */
-    m->ceiling = fmin(INFINITY, ceiling - less + (fabs(ceiling) + fabs(less)) * rounding); /* fmin drops a NaN */
+    const double count = fmax(0, bound_or(s, NEAREST_COUNT, m->plan->rows_wanted));
+    const double offset = fmax(0, bound_or(s, NEAREST_OFFSET, 0)), rows = fmin(rows_max, count + offset);
+    m->ceiling = ceiling_of(s);
     m->least = -INFINITY;
-    return search(op, s, (uint64_t)fmin(rows_max, fmax(rows, index_is_vector(m->index) ? APPROXIMATE_ROWS_MIN : 1)));
+    m->is_exact = m->plan->mode == NEAREST_EXACT || rows == rows_max;
+    const bool reads_table = vec_is_null(query, 0) || (rows == rows_max && m->ceiling == INFINITY);
+    m->query = reads_table ? NULL : vec_at(query, 0);
+    s->n_skipped = !m->is_exact && m->plan->mode == NEAREST_PAGED ? (uint64_t)offset : 0;
+    s->n_wanted = !m->is_exact && m->plan->mode != NEAREST_RELAXED ? (uint64_t)rows - s->n_skipped : 0;
+    return search(op, s, m->is_exact ? (uint64_t)fmax(1, rows) : APPROXIMATE_ROWS_MIN);
 }
 
-/* ---- giving rows ---- */
+/* An approximate search goes on where it was, so small steps cost little: 10, 20, 30, 45, 67, 100, ... */
+static uint64_t next_k(const Measured *m)
+{
+    const uint64_t more = m->is_exact ? (GROWTH - 1) * m->n_given : m->n_given / 2;
+    return m->n_given + (more > APPROXIMATE_ROWS_MIN ? more : APPROXIMATE_ROWS_MIN);
+}
+
+/* ---- choosing rows ---- */
 
 /* The heap whose first row is next; NULL: that is not known, or there is none. */
 static MinHeap *next_rows(NearestScan *s)
 {
-    for (MinHeap *h = s->rows.waiting; h < s->rows.waiting + (s->has_all ? DISTANCE_KINDS : 1); h++) {
-        if (h->n > 0 && (s->has_all || h->v[0].priority <= s->rows.bound)) {
-            return h;
+    Measured *m = &s->rows;
+    MinHeap *numbers = &m->waiting[DISTANCE_NUMBER], *nans = &m->waiting[DISTANCE_NAN],
+            *nulls = &m->waiting[DISTANCE_NULL];
+    if (m->plan->nulls_first && nulls->n > 0) {
+        return nulls;
+    }
+    if (m->plan->descends && nans->n > 0) {
+        return nans;
+    }
+    if (numbers->n > 0 && (s->has_all || numbers->v[0].priority <= m->bound)) {
+        return numbers;
+    }
+    if (!s->has_all) {
+        return NULL;
+    }
+    return s->n_wanted > 0 && m->late.n > 0 ? &m->late : nans->n > 0 ? nans : nulls->n > 0 ? nulls : NULL;
+}
+
+static int by_distance(const void *left, const void *right)
+{
+    const MinItem *a = left, *b = right;
+    return a->priority != b->priority ? (a->priority < b->priority ? -1 : 1)
+                                      : (a->value > b->value) - (a->value < b->value);
+}
+
+/* Chooses up to `most` rows, and searches only while it has fewer than `least`. Those that were found late are sorted in. */
+static Status choose(Op *op, NearestScan *s, uint64_t least, uint64_t most)
+{
+    Measured *m = &s->rows;
+    size_t n_numbers = 0, numbers_end = 0;
+    bool is_sorted = true;
+    while (s->chosen.n < most) {
+        MinHeap *h = next_rows(s);
+        if (h == NULL && (s->has_all || s->chosen.n >= least)) {
+            break;
+        }
+        if (h == NULL) {
+            TRY(search(op, s, next_k(m)));
+            continue;
+        }
+        const MinItem row = min_heap_pop(h);
+        TRY(VEC_PUSH(&s->chosen, row) ? ST_OK : ctx_nomem(op->exec->cx, s->chosen.n * sizeof row));
+        if (h == &m->waiting[DISTANCE_NUMBER] || h == &m->late) {
+            is_sorted &= n_numbers++ == 0 || s->chosen.v[numbers_end - 1].priority <= row.priority;
+            numbers_end = s->chosen.n;
+            m->least = m->plan->mode == NEAREST_STRICT ? row.priority : m->least; /* N2 */
+            m->n_given++;
         }
     }
-    return NULL;
+    if (!is_sorted) {
+        qsort(s->chosen.v + numbers_end - n_numbers, n_numbers, sizeof(MinItem), by_distance);
+    }
+    return ST_OK;
 }
+
+static Status choose_next(Op *op, NearestScan *s)
+{
+    uint64_t *together = s->n_skipped > 0 ? &s->n_skipped : &s->n_wanted;
+    s->chosen.n = s->n_fetched = 0;
+    TRY(*together > 0 ? choose(op, s, *together, *together) : choose(op, s, 1, op->capacity));
+    *together = 0;
+    return ST_OK;
+}
+
+/* ---- giving rows ---- */
 
 static Status give_rows(Op *op, NearestScan *s)
 {
@@ -92,8 +193,8 @@ static Status give_rows(Op *op, NearestScan *s)
     Chunk *out = op->out;
     arena_reset(&m->strings);
     chunk_reset(out);
-    for (MinHeap *h = next_rows(s); h != NULL && out->count < op->capacity; h = next_rows(s)) {
-        const MinItem row = min_heap_pop(h);
+    while (s->n_fetched < s->chosen.n && out->count < op->capacity) {
+        const MinItem row = s->chosen.v[s->n_fetched++];
         bool found = false;
         for (uint32_t i = 0; i < m->map.n; i++) {
             if (m->plan->unused[m->map.column[i]]) {
@@ -101,8 +202,6 @@ static Status give_rows(Op *op, NearestScan *s)
             }
         }
         TRY(scan_fetch(op, &op->node->u.scan, &s->output_map, (Tid){row.value}, &m->strings, out, out->count, &found));
-        m->least = m->plan->is_sorted_again ? m->least : row.priority; /* N2 */
-        m->n_given++;
         out->count += found;
     }
     relation_count(m->counts, RELATION_ROWS_FETCHED, out->count);
@@ -117,7 +216,7 @@ static Status give_pinned(Op *op, NearestScan *s, Tid tid)
     TRY(!s->started && tid.v != 0
             ? scan_fetch(op, &op->node->u.scan, &s->rows.map, tid, &s->rows.strings, op->out, 0, &found)
             : ST_OK);
-    s->started = s->has_all = true;
+    s->started = true;
     op->out->count = found;
     return scan_filter(op, &s->rows.filter, NULL, 0, op->out);
 }
@@ -131,10 +230,10 @@ static Status nearest_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         TRY(give_pinned(op, s, pinned->tid));
     } else {
         TRY(s->started ? ST_OK : start(op, s));
-        TRY(!s->has_all && next_rows(s) == NULL ? search(op, s, GROWTH * s->rows.n_given) : ST_OK);
+        TRY(s->n_fetched == s->chosen.n ? choose_next(op, s) : ST_OK);
         TRY(give_rows(op, s));
     }
-    *out_answer = op->out->count == 0 && s->has_all ? EXEC_DONE : EXEC_OUTPUT;
+    *out_answer = op->out->count == 0 && s->chosen.n == 0 ? EXEC_DONE : EXEC_OUTPUT;
     return ST_OK;
 }
 
@@ -142,6 +241,7 @@ static Status nearest_restart(Op *op)
 {
     NearestScan *s = op->state;
     s->started = s->has_all = false;
+    s->chosen.n = s->n_fetched = 0;
     measured_reset(&s->rows);
     op_exprs_restart(&s->bounds);
     return ST_OK;
@@ -150,6 +250,7 @@ static Status nearest_restart(Op *op)
 static void nearest_end(Op *op)
 {
     NearestScan *s = op->state;
+    VEC_DONE(&s->chosen);
     measured_end(&s->rows);
     op_exprs_end(&s->bounds);
     if (op->out != NULL) {

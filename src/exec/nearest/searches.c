@@ -11,6 +11,11 @@
 #include "types/extensions/extension.h"
 #include "types/extensions/index_classes.h"
 
+static Status measure_rows(void *arg, const Tid *tids, size_t n)
+{
+    return measured_add(arg, tids, n, NULL);
+}
+
 /* ---- vectors ---- */
 
 static Status measure_vectors(void *arg, const Tid *tids, uint32_t n, double *out_distances)
@@ -28,23 +33,27 @@ static Status search_vectors(Measured *m)
     const IvfSearch search = {.query = strview_str(m->query),
                               .k = m->k,
                               .effort = probes ? sqrt(env->probes) : env->ef_search / ef_search_default,
+                              .is_exact = m->is_exact,
+                              .ceiling = m->ceiling,
                               .measure = measure_vectors,
                               .arg = m,
                               .bound = &m->bound};
     Ivf index;
-    if (probes && env->probes >= m->index->sections->lists) {
+    if ((probes && env->probes >= m->index->sections->lists) || (m->is_exact && !vector_has_irregular(m->index))) {
         return ST_END;
     }
     TRY(vector_index_open(env->cx, m->index, m->index->tree, &index));
-    return ivf_search(env->cx, &index, &search);
+    /* NaN is greater than any number, so it comes first among similarities, and passes their thresholds. */
+    if (m->searcher == NULL && (m->is_exact || m->plan->descends || m->ceiling < INFINITY)) {
+        TRY(ivf_each_irregular(env->cx, &index, IVF_EXTREME, measure_rows, m));
+    }
+    if (m->searcher == NULL && m->plan->nulls_first && m->ceiling == INFINITY) {
+        TRY(ivf_each_irregular(env->cx, &index, IVF_NULL, measure_rows, m));
+    }
+    return ivf_search(env->cx, &index, &search, &m->op->exec->budget, &m->searcher);
 }
 
 /* ---- trigrams ---- */
-
-static Status measure_texts(void *arg, const Tid *tids, size_t n)
-{
-    return measured_add(arg, tids, n, NULL);
-}
 
 static Status add_similar(Measured *m, double threshold)
 {
@@ -59,7 +68,7 @@ static Status add_similar(Measured *m, double threshold)
     Status st = key_search_add(&search, m->plan->column, m->plan->strategy, false,
                                &m->plan->bounds[NEAREST_QUERY]->type, m->query);
     if (st == ST_OK) {
-        st = key_search_run(&search, NULL, &(TidSink){measure_texts, m});
+        st = key_search_run(&search, NULL, &(TidSink){measure_rows, m});
     }
     key_search_end(&search);
     arena_done(&arena);

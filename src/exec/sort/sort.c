@@ -21,6 +21,7 @@ typedef struct SortState {
     const Vector **columns;
     bool finished;
     /* Incremental: */
+    bool is_approximate; /* as PhysicalOrder has it */
     KeyChanges changes;
     uint8_t *marks;
     uint16_t *sel;
@@ -35,6 +36,7 @@ static STATUS open_incremental(Op *op)
     const PhysicalSort *sort = &op->node->u.sort;
     Arena *a = &op->exec->arena;
     ValueType *types = ARENA_ARRAY(a, ValueType, sort->n_presorted);
+    s->is_approximate = op->node->order.is_approximate;
     s->marks = SCRATCH(a, uint8_t, op->capacity);
     s->sel = SCRATCH(a, uint16_t, op->capacity);
     if (types == NULL || s->marks == NULL || s->sel == NULL) {
@@ -107,11 +109,24 @@ static STATUS add_rows(SortState *s, const Chunk *in, uint32_t first, uint32_t e
     return first < end ? sorter_add(&s->sorter, s->columns, s->keys.values, sel, end - first) : ST_OK;
 }
 
+/* Rows of an approximate order are sorted group by group, so that no limit has a say in where a late one comes. */
+static void cut_at_next_change(SortState *s, const Chunk *in, uint32_t from)
+{
+    for (s->cut = from; s->cut < chunk_rows(in) && s->marks[sel_row(in->sel, s->cut)] == 0;) {
+        s->cut++;
+    }
+    s->waiting = s->cut < chunk_rows(in) ? in : NULL;
+}
+
 /* Ends the batch at the chunk's last change of the presorted keys, if it is long enough then. */
 static STATUS find_cut(SortState *s, const Chunk *in)
 {
     const uint64_t enough = s->sorter.top < BATCH_ROWS ? s->sorter.top : BATCH_ROWS;
     TRY(changes_mark(&s->changes, s->keys.values, in->sel, chunk_rows(in), s->marks));
+    if (s->is_approximate) {
+        cut_at_next_change(s, in, s->collected == 0);
+        return ST_OK;
+    }
     for (uint32_t at = chunk_rows(in); at-- > 0 && s->collected + at >= enough;) {
         if (s->marks[sel_row(in->sel, at)] != 0) {
             s->waiting = in;
@@ -147,8 +162,13 @@ static STATUS next_batch(SortState *s)
     sorter_clear(&s->sorter);
     s->waiting = NULL;
     s->collected = 0;
-    s->finished = false;
-    return add_rows(s, in, s->cut, chunk_rows(in));
+    const uint32_t first = s->cut;
+    if (s->is_approximate) {
+        cut_at_next_change(s, in, first + 1);
+    }
+    TRY(add_rows(s, in, first, s->waiting != NULL ? s->cut : chunk_rows(in)));
+    s->finished = s->waiting != NULL;
+    return s->finished ? sorter_finish(&s->sorter) : ST_OK;
 }
 
 static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
@@ -169,7 +189,11 @@ static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     TRY(sorter_read(&s->sorter, &op->out));
     if (op->out == NULL && s->waiting != NULL && s->sorter.given < s->sorter.top) {
-        return next_batch(s);
+        TRY(next_batch(s));
+        if (!s->finished) {
+            return ST_OK;
+        }
+        TRY(sorter_read(&s->sorter, &op->out));
     }
     *out_answer = op->out != NULL ? EXEC_OUTPUT : EXEC_DONE;
     return ST_OK;

@@ -102,6 +102,7 @@ struct JoinTree {
     uint64_t leaves;
     uint64_t near;
     JoinMethod method;
+    bool has_right_order; /* a JOIN_LOOP whose left side has one row at most (join_first.c) */
     const JoinTree *left, *right;
     PhysicalCost cost;
     double saved;          /* what frozen pages take off the cost, or add to it; it counts for the choice only */
@@ -182,8 +183,11 @@ STATUS join_imply(Group *g);
 /* ---- join_order.c ---- */
 
 STATUS join_order(Group *g, const JoinTree **out);
-/* After join_order: a greedy order that begins with this leaf, which needs no other and has this cost. */
-STATUS join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const JoinTree **out);
+/*
+ * After join_order: a greedy order that begins with the leaf `first`, which needs no other and has this cost. `giver`,
+ * unless 0, is the set of one leaf of a single row, which stands before it in a loop.
+ */
+STATUS join_order_from(Group *g, uint64_t giver, uint32_t first, const PhysicalCost *cost, const JoinTree **out);
 
 /* ---- join_first.c ---- */
 

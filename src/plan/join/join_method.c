@@ -267,7 +267,7 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     TRY(make_join(g, t, needy != NULL ? needy->kind : LOGICAL_INNER, &conds, out));
     TRY(needy != NULL ? join_has_one_partner(g, t->right->leaves, &conds, &(*out)->u.join.at_most_one) : ST_OK);
     (*out)->cost = t->cost;
-    (*out)->order = g->keeps_order ? (*out)->left->order : (PhysicalOrder){0};
+    (*out)->order = g->keeps_order ? (t->has_right_order ? (*out)->right : (*out)->left)->order : (PhysicalOrder){0};
     TRY(build_filter(g->p, &above, out));
     (*out)->cost = t->cost;
     return test_late(g, t, out);

@@ -159,7 +159,7 @@ static Status best_next(Group *g, const JoinTree *have, const JoinTree *leaves, 
     return ST_OK;
 }
 
-Status join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const JoinTree **out)
+Status join_order_from(Group *g, uint64_t giver, uint32_t first, const PhysicalCost *cost, const JoinTree **out)
 {
     JoinTree *leaves = ARENA_ARRAY(g->scratch, JoinTree, 2 * (size_t)g->n);
     if (leaves == NULL) {
@@ -170,7 +170,20 @@ Status join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const
     }
     leaves[first].cost = *cost;
     const JoinTree *have = &leaves[first];
-    for (uint32_t i = 1; i < g->n; i++) {
+    if (giver != 0) {
+        JoinTree *loop = &leaves[g->n];
+        *loop = *have;
+        loop->method = JOIN_LOOP;
+        loop->has_right_order = true;
+        loop->left = &leaves[join_first(giver)];
+        loop->right = have;
+        loop->leaves |= giver;
+        loop->near |= loop->left->near;
+        loop->cost.startup += loop->left->cost.total;
+        loop->cost.total += loop->left->cost.total;
+        have = loop;
+    }
+    for (uint32_t i = giver != 0 ? 2 : 1; i < g->n; i++) {
         JoinTree *next = &leaves[g->n + i];
         TRY(best_next(g, have, leaves, true, next));
         if (next->leaves == 0) { /* only what is not there yet ties the others */
@@ -197,5 +210,5 @@ Status join_order(Group *g, const JoinTree **out)
     }
     COUNT_PATH(plan_join_order_greedy);
     const uint32_t first = choose_first(g);
-    return join_order_from(g, first, &g->v[first].plan->cost, out);
+    return join_order_from(g, 0, first, &g->v[first].plan->cost, out);
 }

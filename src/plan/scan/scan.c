@@ -284,7 +284,7 @@ static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_
     if (m->nearest != NULL) {
         io->index = m->number;
         io->nearest = m->nearest;
-        io->bounds = (PhysicalExprs){.exprs = m->nearest->bounds, .n = NEAREST_BOUNDS};
+        io->bounds = (PhysicalExprs){.exprs = m->nearest->bounds, .n = m->nearest->n_bounds};
         return ST_OK;
     }
     io->table_rows = s->rows;
@@ -454,7 +454,7 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     TRY(make_node(&s, &m, out));
     order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
-    (*out)->order.is_approximate = m.nearest != NULL && index_is_vector(m.index);
+    (*out)->order.is_approximate = m.nearest != NULL && m.nearest->mode != NEAREST_EXACT;
     return never ? build_first(p, 0, out) : ST_OK;
 }
 

@@ -1,124 +1,333 @@
 /*
- * plan/scan/scan_nearest.c: what an index can do for ORDER BY a distance with LIMIT.
+ * plan/scan/scan_nearest.c: what an index can do for an order by distance, and for thresholds of a distance.
+ *
+ * Only ORDER BY with LIMIT may be approximate. A cursor, and a threshold by itself (a *radius*), get exact searches.
  */
 #include "plan/scan/scan_nearest.h"
 
 #include <math.h>
 
-#include "catalog/method/method.h"
+#include "catalog/method/vectors.h"
+#include "plan/nearest.h"
 #include "plan/scan/scan.h"
 
-/* ---- the order ---- */
+/* ---- forms ---- */
+
+bool nearest_may_order(const Expr *key)
+{
+    DistanceForm f;
+    return form_of(key, &f) && !build_is_correlated(key);
+}
+
+/* A distance fails only for vectors of different dimensions. */
+Status nearest_is_harmless(Planner *p, const Expr *key, bool *out)
+{
+    DistanceForm f;
+    *out = form_of(key, &f) && form_is_of_vectors(&f) && !build_is_correlated(key);
+    for (uint32_t i = 0; *out && i < f.n + 2; i++) {
+        const Expr *e = i < 2 ? f.distance->args[i] : f.steps[i - 2].operand;
+        *out = e == NULL || !(e->facts & EXPR_HAS_COLUMN) || (i < 2 && e->kind == EXPR_COLUMN && e->type.typmod > 0);
+    }
+    TRY(*out ? form_fold(&p->b, &f) : ST_OK);
+    *out = *out && !form_may_fail(&f);
+    return ST_OK;
+}
 
 static bool is_fixed(const Expr *placed)
 {
-    return (placed->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
+    return placed == NULL || (placed->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
 }
 
-/* Sets io->distance if the first key of the order is a distance between key k of the index and a value. */
-static Status match_key(const Scan *s, const Match *m, uint32_t k, PhysicalNearest *io)
+/* The folded form of a placed expression, if nothing but its distance depends on the row. */
+static Status fixed_form(Planner *p, const Expr *placed, DistanceForm *out, bool *out_found)
 {
-    const Expr *order = s->order->keys[0];
-    for (unsigned arg = 0; arg < 2 && io->distance.n == 0; arg++) {
-        const IndexOperator *known = index_class_distance(m->index->sections->classes[k], order->u.call->call.fn, arg);
+    *out_found = form_of(placed, out);
+    for (uint32_t i = 0; *out_found && i < out->n; i++) {
+        *out_found = is_fixed(out->steps[i].operand);
+    }
+    TRY(*out_found ? form_fold(&p->b, out) : ST_OK);
+    for (uint32_t i = 0; *out_found && i < out->n; i++) {
+        const Expr *e = out->steps[i].operand;
+        *out_found =
+            e == NULL || expr_is_const(e) || (e->facts & ~EXPR_HAS_LEAK) != 0; /* otherwise folding has failed */
+    }
+    return ST_OK;
+}
+
+/* Sets io->distance if the form's distance is one between a key of the index and a value. */
+static Status match_distance(const Scan *s, const Match *m, const DistanceForm *f, PhysicalNearest *io)
+{
+    const Expr *call = f->distance;
+    for (uint32_t i = 0; i < 2U * m->index->n_keys && io->distance.n == 0; i++) {
+        const uint32_t k = i / 2, arg = i % 2;
+        const IndexOperator *known = index_class_distance(m->index->sections->classes[k], f->fn, arg);
         PhysicalExprs placed = {0};
         bool is_key = false;
-        TRY(known != NULL ? scan_is_method_key(s, m, k, order, arg, &is_key) : ST_OK);
-        TRY(is_key ? place_exprs(s->p, &order, 1, &placed) : ST_OK);
+        TRY(known != NULL ? scan_is_method_key(s, m, k, call, arg, &is_key) : ST_OK);
+        TRY(is_key ? place_exprs(s->p, &call, 1, &placed) : ST_OK);
         if (is_key && placed.exprs[0]->kind == EXPR_CALL && is_fixed(placed.exprs[0]->args[1 - arg])) {
             *io = (PhysicalNearest){.column = k,
                                     .strategy = known->strategy,
+                                    .key_arg = arg,
                                     .bounds = {placed.exprs[0]->args[1 - arg]},
+                                    .n_bounds = NEAREST_THRESHOLDS,
                                     .distance = placed};
         }
     }
     return ST_OK;
 }
 
-/* ---- a greatest distance ---- */
+/* ---- the order ---- */
 
-static bool calls(const Expr *e, const char *src)
+static bool is_column(void *column, ColumnId id)
 {
-    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
-    return fn != NULL && fn == fn_by_oid(fn->oid) && strcmp(fn->src, src) == 0;
+    return id == *(const ColumnId *)column;
 }
 
-/* Knows `distance < x`, and `y - distance > x` as similarities are written. */
-static Status match_ceiling(const Scan *s, const Expr *cond, PhysicalNearest *io, bool *out_found)
+static bool passes_nulls(const Scan *s, const Expr *key)
 {
-    const bool descends = calls(cond, "float8gt") || calls(cond, "float8ge");
-    *out_found = false;
-    if (!descends && !calls(cond, "float8lt") && !calls(cond, "float8le")) {
+    ColumnId id = key->kind == EXPR_COLUMN ? key->u.column : NO_COLUMN;
+    bool passes = true;
+    for (uint32_t i = 0; i < s->conds->n && id != NO_COLUMN; i++) {
+        passes &= !expr_rejects_nulls(s->conds->v[i], is_column, &id);
+    }
+    return passes;
+}
+
+/* A merge of partitions computes the key also for rows that a policy or a view will remove, so there it must not fail. */
+static Status match_similarity(Scan *s, PhysicalNearest *io)
+{
+    const Expr *key = NULL;
+    DistanceForm f;
+    bool found = false;
+    TRY(place_expr(s->p, s->order->keys[0], &key));
+    TRY(params_put(s->p, key, &key));
+    TRY(fixed_form(s->p, key, &f, &found));
+    io->descends =
+        found && form_is_similarity(&f, io->strategy == IVF_PRODUCT) && !(s->p->planning_member && form_may_fail(&f));
+    io->nulls_first = s->order->order[0].nulls_first && passes_nulls(s, io->distance.exprs[0]->args[io->key_arg]);
+    io->distance.n = io->descends;
+    s->wants_params |= found && !io->descends && (key->facts & EXPR_HAS_PARAM); /* the sign of a factor, perhaps */
+    return ST_OK;
+}
+
+/*
+ * An order without NULLs is that of min(), which must not be approximate. As in PostgreSQL, a function call is exact
+ * too, and so is an ascending order by anything but the distance itself.
+ */
+static Status match_order(Scan *s, const Match *m, PhysicalNearest *io)
+{
+    const PlanOrder *o = s->order;
+    DistanceForm f;
+    if (o == NULL || (o->n > 1 && !o->partial) || o->no_nulls || !form_of(o->keys[0], &f) ||
+        f.distance->u.call->oper == 0) {
         return ST_OK;
     }
-    const Expr *less = cond->args[descends], *more = cond->args[!descends];
-    const bool subtracts = is_fixed(less) && calls(more, "float8mi");
-    const Expr *ceiling = subtracts ? more->args[0] : more;
-    TRY(is_fixed(ceiling)
-            ? expr_equal(subtracts ? more->args[1] : less, io->distance.exprs[0], s->p->cx->err, out_found)
-            : ST_OK);
-    if (*out_found) {
-        io->bounds[NEAREST_CEILING] = ceiling;
-        io->bounds[NEAREST_SUBTRAHEND] = subtracts ? less : NULL;
+    const bool descends = o->order[0].descending;
+    const bool may_serve = descends ? f.n > 0 && vector_has_irregular(m->index) : f.n == 0 && !o->order[0].nulls_first;
+    TRY(may_serve ? match_distance(s, m, &f, io) : ST_OK);
+    return descends && io->distance.n > 0 ? match_similarity(s, io) : ST_OK;
+}
+
+/* ---- thresholds ---- */
+
+/* Operands that are not known yet count as 1 if they are compared with, added or subtracted. */
+static bool may_have_ceiling(const DistanceForm *f)
+{
+    FormRange range = {-INFINITY, INFINITY};
+    for (const FormStep *s = f->steps; s < f->steps + f->n; s++) {
+        if (isnan(s->value) && s->op > FORM_MINUS_FROM) {
+            return true;
+        }
+        range = form_step_back(s->op, isnan(s->value) ? 1 : s->value, range);
+    }
+    return range.high < INFINITY;
+}
+
+/* Sets *out to the other argument if the form's distance is the scan's, but perhaps for that argument. */
+static Status match_call(Planner *p, const PhysicalNearest *nearest, DistanceForm *f, const Expr **out)
+{
+    const Expr *own = nearest->distance.exprs[0], *call = f->distance;
+    const bool of_vectors = form_is_of_vectors(f);
+    const bool is_negated = of_vectors && nearest->strategy == IVF_PRODUCT && f->n < FORM_STEPS_MAX &&
+                            strcmp(f->fn->name, "inner_product") == 0;
+    if (is_negated) {
+        f->steps[f->n++] = (FormStep){.op = FORM_MINUS_FROM};
+    }
+    for (unsigned arg = 0; arg < 2 && (is_negated || f->fn->oid == own->u.call->call.fn->oid); arg++) {
+        bool is_key = (of_vectors || arg == nearest->key_arg) && is_fixed(call->args[1 - arg]);
+        TRY(is_key ? expr_equal(call->args[arg], own->args[nearest->key_arg], p->cx->err, &is_key) : ST_OK);
+        *out = is_key ? call->args[1 - arg] : *out;
     }
     return ST_OK;
 }
 
-static Status fill_bounds(const Scan *s, PhysicalNearest *io)
+/* fixed_form, also of an optional threshold, as in $2 IS NULL OR distance < $2. It then compares with NULL while it is off. */
+static Status threshold_form(Planner *p, const Expr *cond, DistanceForm *out, bool *out_found)
 {
-    static const ValueType number = {.oid = OID_INT8, .typmod = -1, .phys = P_I64};
-    const Expr *null = NULL;
+    const bool is_optional =
+        cond->kind == EXPR_OR && cond->nargs == 2 && is_fixed(cond->args[0]) != is_fixed(cond->args[1]);
+    const bool at = is_optional && is_fixed(cond->args[0]);
+    TRY(fixed_form(p, is_optional ? cond->args[at] : cond, out, out_found));
+    if (!*out_found || !is_optional) {
+        return ST_OK;
+    }
+    const Expr *arms[] = {cond->args[!at], NULL, out->steps[0].operand};
+    TRY(expr_const_null(&p->b, &arms[2]->type, &arms[1]));
+    return expr_case(&p->b, false, arms, ARRAY_LEN(arms), -1, &out->steps[0].operand);
+}
+
+/* NaN passes FORM_AT_LEAST, and only a vector index finds such rows. */
+static Status add_threshold(Planner *p, const Expr *cond, PhysicalNearest *io)
+{
+    const ValueType float8 = value_type_of(OID_FLOAT8);
+    const Expr *query = NULL;
+    DistanceForm f;
     bool found = false;
-    for (uint32_t i = 0; i < s->conds->n && !found; i++) {
-        TRY(match_ceiling(s, s->conds->v[i], io, &found));
+    TRY(threshold_form(p, cond, &f, &found));
+    TRY(found && (form_is_of_vectors(&f) || f.steps[0].op != FORM_AT_LEAST) ? match_call(p, io, &f, &query) : ST_OK);
+    if (query == NULL || !may_have_ceiling(&f) || io->n_bounds + f.n >= NEAREST_BOUNDS_MAX) {
+        return ST_OK;
     }
-    TRY(expr_const(&s->p->b, &number, NULL, -1, &null));
-    for (size_t i = 0; i < NEAREST_BOUNDS; i++) {
-        io->bounds[i] = io->bounds[i] != NULL ? io->bounds[i] : null;
+    for (const FormStep *s = f.steps; s < f.steps + f.n; s++, io->n_bounds++) {
+        io->ops[io->n_bounds] = s->op;
+        io->bounds[io->n_bounds] = s->operand;
+        TRY(s->operand == NULL ? expr_const(&p->b, &float8, &s->value, -1, &io->bounds[io->n_bounds]) : ST_OK);
     }
+    io->ops[io->n_bounds] = FORM_NONE;
+    io->bounds[io->n_bounds++] = query;
+    return ST_OK;
+}
+
+Status nearest_add_threshold(Planner *p, const Expr *cond, PhysicalScan *io)
+{
+    TRY(add_threshold(p, cond, io->nearest));
+    io->bounds.n = io->nearest->n_bounds;
+    return ST_OK;
+}
+
+/* Takes the distance of the first threshold that the index serves. */
+static Status match_radius(const Scan *s, const Match *m, PhysicalNearest *io)
+{
+    for (uint32_t i = 0; i < s->conds->n && io->distance.n == 0; i++) {
+        DistanceForm f;
+        bool found = false;
+        TRY(fixed_form(s->p, s->conds->v[i], &f, &found));
+        TRY(found && may_have_ceiling(&f) ? match_distance(s, m, &f, io) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* *out_rows: how many satisfy the conditions that are no thresholds. */
+static Status fill_bounds(const Scan *s, PhysicalNearest *io, double *out_rows)
+{
+    const ValueType int8 = value_type_of(OID_INT8);
+    Exprs others = {0};
+    TRY(expr_const_null(&s->p->b, &int8, &io->bounds[NEAREST_COUNT]));
+    io->bounds[NEAREST_OFFSET] = io->bounds[NEAREST_COUNT];
+    for (uint32_t i = 0; i < s->conds->n; i++) {
+        const uint32_t n_before = io->n_bounds;
+        TRY(add_threshold(s->p, s->conds->v[i], io));
+        TRY(io->n_bounds == n_before ? PUSH(s->p, &others, s->conds->v[i]) : ST_OK);
+    }
+    *out_rows =
+        others.n < s->conds->n ? fmax(s->rows_out, s->rows * cost_conditions(s->p, &others, s->rows)) : s->rows_out;
     return ST_OK;
 }
 
 /* ---- the cost ---- */
 
 /*
- * The search tries a few rows for each one that it gives, and more as the filter passes fewer. Its pages count as
- * sequential ones, since the costs of other scans leave out the distance of each row.
+ * The search tries a few rows for each one that it gives, and more as the filter passes fewer; thresholds only end it
+ * sooner. Its pages count as sequential ones, since the costs of other scans leave out the distance of each row.
  */
-static void cost_nearest(const Scan *s, Match *m)
+static void cost_nearest(const Scan *s, double passing, Match *m)
 {
     enum { TRIED_FOR_A_ROW = 3, MORE_ROWS = 10, START_OPERATIONS = 1000, OPERATIONS_FOR_A_LIST = 20 };
     const PlanSettings *c = s->p->settings;
-    m->part = m->predicate != NULL ? cost_selectivity(s->p, m->predicate, s->rows) : 1;
-    const double rows = fmax(s->rows_out, s->rows * m->part), row_cost = TRIED_FOR_A_ROW * c->cpu_tuple_cost;
-    const double tried = fmin(rows, TRIED_FOR_A_ROW * (s->order->limit + MORE_ROWS) * rows / s->rows_out);
+    const double rows = fmax(passing, s->rows * m->part), row_cost = TRIED_FOR_A_ROW * c->cpu_tuple_cost;
+    const double tried = fmin(rows, TRIED_FOR_A_ROW * (s->order->limit + MORE_ROWS) * rows / passing);
     m->cost.startup = scan_unbounded_cost(s) +
                       (START_OPERATIONS + OPERATIONS_FOR_A_LIST * sqrt(rows)) * c->cpu_operator_cost +
                       scan_page_fetches(s->pages, tried, 1) * c->seq_page_cost + tried * row_cost;
-    m->cost.total = m->cost.startup + s->pages * c->seq_page_cost + s->rows * row_cost;
+    m->cost.total = m->cost.startup + (s->pages * c->seq_page_cost + s->rows * row_cost) * s->rows_out / passing;
 }
 
-/* An order without NULLs is that of min(), which must not be approximate. As in PostgreSQL, a function call is exact too. */
+/* The share of the rows that a radius reads, by its first threshold. Only the index can tell, and only for constants. */
+static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest *nearest, double *out)
+{
+    FormRange range = {-INFINITY, INFINITY};
+    Ivf index;
+    *out = 1;
+    for (uint32_t i = NEAREST_THRESHOLDS; i < nearest->n_bounds && x->tree != NULL; i++) {
+        const Expr *e = nearest->bounds[i];
+        if (!expr_is_const(e) || e->u.value == NULL) {
+            s->wants_params |= (e->facts & EXPR_HAS_PARAM) != 0;
+            break;
+        }
+        if (nearest->ops[i] == FORM_NONE) {
+            TRY(vector_index_open(s->p->cx, x, x->tree, &index));
+            return ivf_share_within(s->p->cx, &index, strview_str(&e->u.value->str), range.high, out);
+        }
+        range = form_step_back(nearest->ops[i], e->u.value->f64, range);
+    }
+    return ST_OK;
+}
+
+/* An exact search reads all codes, and this `share` of the rows. */
+static void cost_exact(const Scan *s, double share, Match *m)
+{
+    const double start_operations = 2000, codes_share = 0.25, reads_for_a_row = 6;
+    const PlanSettings *c = s->p->settings;
+    const double table = s->pages * c->seq_page_cost + s->rows * c->cpu_tuple_cost;
+    m->cost.startup = m->cost.total = scan_unbounded_cost(s) + start_operations * c->cpu_operator_cost +
+                                      table * (codes_share + reads_for_a_row * share);
+}
+
+/* ---- the match ---- */
+
+static bool searches_exactly(const CatIndex *x)
+{
+    if (!vector_has_irregular(x)) {
+        return false;
+    }
+    const IvfSpace space = vector_index_space(x);
+    return ivf_space_is_exact(&space);
+}
+
 Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
-    const PlanOrder *o = s->order;
+    enum { CURSOR_ROWS = 10 };
+    const bool can_be_exact = searches_exactly(&s->relation->indexes[number]);
+    const bool is_limited = s->order != NULL && s->order->limit >= 0;
+    const bool is_cursor = s->p->plan->statement->n_places > 0 && can_be_exact;
     PhysicalNearest nearest = {0};
-    *out_useful = o != NULL && o->limit >= 0 && (o->n == 1 || o->partial) && !o->no_nulls && !o->order[0].descending &&
-                  !o->order[0].nulls_first && o->keys[0]->kind == EXPR_CALL && o->keys[0]->u.call->oper != 0;
+    double passing = 0;
+    *out_useful =
+        (can_be_exact && s->p->settings->enable_indexscan) || (is_limited && nearest_may_order(s->order->keys[0]));
     TRY(*out_useful ? scan_match_computed(s, number, m, out_useful) : ST_OK);
-    for (uint32_t k = 0; *out_useful && k < m->index->n_keys; k++) {
-        TRY(match_key(s, m, k, &nearest));
-    }
+    TRY(*out_useful && (is_limited || is_cursor) ? match_order(s, m, &nearest) : ST_OK);
+    const bool has_order = nearest.distance.n > 0;
+    TRY(*out_useful && can_be_exact ? match_radius(s, m, &nearest) : ST_OK);
     *out_useful = nearest.distance.n > 0;
     if (!*out_useful) {
         return ST_OK;
     }
-    TRY(fill_bounds(s, &nearest));
-    nearest.rows_wanted = o->limit;
+    TRY(fill_bounds(s, &nearest, &passing));
+    m->part = m->predicate != NULL ? cost_selectivity(s->p, m->predicate, s->rows) : 1;
+    m->n_sorted = has_order;
+    m->ordered = has_order && s->order->n == 1;
     nearest.table_rows = s->rows;
+    if (has_order && is_limited) {
+        nearest.mode = index_is_vector(m->index) ? NEAREST_STRICT : NEAREST_EXACT;
+        nearest.rows_wanted = s->order->limit;
+        cost_nearest(s, passing, m);
+    } else {
+        nearest.rows_wanted = has_order ? CURSOR_ROWS : INFINITY;
+        double share = CURSOR_ROWS / passing;
+        TRY(has_order ? ST_OK : share_of_radius(s, m->index, &nearest, &share));
+        cost_exact(s, share, m);
+    }
     m->nearest = arena_copy(s->p->b.arena, &nearest, sizeof nearest);
-    m->n_sorted = 1;
-    m->ordered = o->n == 1;
-    cost_nearest(s, m);
     return m->nearest != NULL ? ST_OK : plan_nomem(s->p);
 }

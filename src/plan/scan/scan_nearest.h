@@ -5,26 +5,38 @@
 #define RDB_PLAN_SCAN_NEAREST_H
 
 #include "plan/physical.h"
+#include "plan/scan/distance_form.h"
 
 /* The places of values in the scan's `bounds`. Each but the query is NULL where it does not apply. */
 typedef enum NearestBound {
     NEAREST_QUERY,
-    /* The filter passes no row whose distance is above CEILING - SUBTRAHEND. */
-    NEAREST_CEILING,
-    NEAREST_SUBTRAHEND,
     /* Of a LIMIT that gets every row of the scan. */
     NEAREST_COUNT,
     NEAREST_OFFSET,
-    NEAREST_BOUNDS
+    /* From here on, for each threshold: the operands of its steps, then the value that its distance is measured from. */
+    NEAREST_THRESHOLDS,
+    NEAREST_BOUNDS_MAX = 32
 } NearestBound;
 
+/* What becomes of a *late* row, which a search finds after a farther one was chosen. */
+typedef enum NearestMode {
+    NEAREST_EXACT,   /* there is none */
+    NEAREST_RELAXED, /* it comes out of order, and the plan sorts the rows of its LIMIT again */
+    NEAREST_PAGED,   /* likewise, but the scan sorts the rows of the LIMIT itself */
+    NEAREST_STRICT   /* it is left out, unless the rows that are wanted would be too few without it */
+} NearestMode;
+
 typedef struct PhysicalNearest {
-    uint32_t column; /* of the index */
-    int strategy;    /* of one of its class's `distances` */
-    const Expr *bounds[NEAREST_BOUNDS];
+    uint32_t column;  /* of the index */
+    int strategy;     /* of one of its class's `distances` */
+    unsigned key_arg; /* the argument of `distance` that is the key */
+    const Expr *bounds[NEAREST_BOUNDS_MAX];
+    FormOp ops[NEAREST_BOUNDS_MAX]; /* of the thresholds' bounds; FORM_NONE for the last of each */
+    uint32_t n_bounds;
     PhysicalExprs distance;         /* one real or double precision, over the scan's chunk */
     double rows_wanted, table_rows; /* estimates */
-    bool is_sorted_again;           /* so a row that an approximate search finds late may come out of order */
+    NearestMode mode;
+    bool descends, nulls_first; /* the order is by a similarity, so NaN comes before numbers; and NULL before NaN */
     /* By the scan's columns: */
     const bool *unused; /* no node above reads it */
     const bool *not_in_filter, *not_in_distance;

@@ -111,12 +111,42 @@ static void estimates_have_the_stated_error(void **state)
     }
 }
 
+/* The bound is tight for a query at the point itself. Without the rotation, a few elements exceed the greatest level. */
+static void bounds_never_exceed_the_distance(void **state)
+{
+    (void)state;
+    for (const size_t *width = widths; width < widths + ARRAY_LEN(widths); width++) {
+        CodeBlock *block = calloc(BLOCK_CODES, code_bytes(*width));
+        for (unsigned trial = 0; trial < 120; trial++) {
+            float centroid[IVF_WIDTH_MAX], point[IVF_WIDTH_MAX], query[IVF_WIDTH_MAX], bounds[BLOCK_CODES];
+            Probe probe;
+            Code code;
+            for (size_t i = 0; i < *width; i++) {
+                const float wave = sinf((float)(i * i + trial));
+                const float residual = trial % 3 == 0 ? copysignf(1, wave) : trial % 3 == 1 ? wave : powf(wave, 99);
+                centroid[i] = trial % 2 == 0 ? 0 : 1000;
+                point[i] = centroid[i] + residual;
+                query[i] = centroid[i] + residual * ((float)(trial % 5) - 2);
+            }
+            code_of_point(*width, point, centroid, &code);
+            code_put((uint8_t *)block, *width, 0, &code);
+            probe_init_bound(&probe, *width, query, centroid, code.scale);
+            (void)code_kernels()->estimate(&probe, block, 0, bounds);
+            const float distance = distance_kernels()->l2_squared(point, query, *width);
+            assert_true(bounds[0] <= distance);
+            assert_true(trial % 30 != 0 || bounds[0] > distance / 2);
+        }
+        free(block);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_set_gives_the_scalar_results),
         cmocka_unit_test(the_rotation_is_that_of_stored_indexes),
         cmocka_unit_test(estimates_have_the_stated_error),
+        cmocka_unit_test(bounds_never_exceed_the_distance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
