@@ -9,8 +9,9 @@
 #include "contrib/cron/cron.h"
 #include "session/core.h"
 #include "session/engine/paused_work.h"
+#include "session/replica/series.h"
 
-enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024 };
+enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024, HELD_POLL_US = 20 * 1000 };
 enum { COMMAND, DATABASE, USER, SCHEDULE, LOGIN_ROLE, JOB_VALUES };
 
 typedef struct Run {
@@ -185,6 +186,18 @@ static Status run_job(Run *r)
     return r->job[COMMAND] != NULL ? record_outcome(r, run_command(r)) : ST_OK;
 }
 
+/* A switchover between the steps would lose the run, or record it as failed after it has committed. */
+static Status run_as_series(Run *r)
+{
+    while (!engine_begin_series(r->worker->engine)) {
+        TRY(atomic_load(&r->worker->is_stopping) ? ST_END : ST_OK);
+        os_sleep_us(HELD_POLL_US);
+    }
+    const Status st = run_job(r);
+    engine_end_series(r->worker->engine);
+    return st;
+}
+
 void cron_run_main(void *run)
 {
     CronRun *started = run;
@@ -196,7 +209,7 @@ void cron_run_main(void *run)
     err_clear(&r.err);
     WatchedWork work;
     background_begin(&work, e, BACKGROUND_JOB, r.key.database, r.key.id);
-    const Status st = run_job(&r);
+    const Status st = run_as_series(&r);
     watched_work_end(&work);
     if (st != ST_OK && st != ST_END && !atomic_load(&started->worker.is_stopping)) {
         log_line(e->log, LOG_WARNING, "cron job %" PRId64 " could not be read or recorded: %s", r.key.id,

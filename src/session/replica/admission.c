@@ -7,8 +7,11 @@
 #include <limits.h>
 
 #include "session/replica/replica_int.h"
+#include "session/replica/series.h"
 
 enum { POLL_US = 20 * 1000, DRAIN_POLL_US = 1000 };
+
+static _Thread_local bool is_in_series;
 
 void replica_set_admission(Replica *r, Admission to)
 {
@@ -49,7 +52,7 @@ static ReplicaUse use_of(const Session *s)
 static bool passes_hold(const Session *s)
 {
     const SessionPrivate *own = s->own;
-    return session_is_participant(s) || (own->options.internal && !own->stats.is_logged_in) ||
+    return is_in_series || session_is_participant(s) || (own->options.internal && !own->stats.is_logged_in) ||
            own->options.carried.len > 0 || (atomic_load(&own->is_mobile) && own->mobile_at == own->block.n_ended);
 }
 
@@ -126,6 +129,25 @@ void engine_note_answered(Engine *e)
     }
 }
 
+bool engine_begin_series(Engine *e)
+{
+    ASSERT(!is_in_series);
+    is_in_series = true;
+    engine_owe_answer(e);
+    if (engine_is_held(e)) {
+        engine_end_series(e);
+    }
+    return is_in_series;
+}
+
+void engine_end_series(Engine *e)
+{
+    if (is_in_series) {
+        is_in_series = false;
+        engine_note_answered(e);
+    }
+}
+
 Status session_await_admission(Session *s)
 {
     return wait_while(s, &s->engine->replica->admission, ADMISSION_HELD);
@@ -139,6 +161,7 @@ static void change_use(Session *s, ReplicaUse from, ReplicaUse to)
 
 void session_forgo_drain(Session *s)
 {
+    engine_end_series(s->engine);
     atomic_store(&s->own->is_mobile, false);
     change_use(s, USE_AS_LEADER, USE_NONE);
     change_use(s, USE_WATCHED, USE_NONE);
