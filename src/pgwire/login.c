@@ -8,7 +8,9 @@
 
 #include "base/try.h"
 #include "catalog/shard/groups.h"
+#include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
+#include "net/task.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
 #include "pgwire/relay_scan.h"
@@ -16,6 +18,7 @@
 #include "settings/value.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
+enum { HELD_POLL_US = 50 * 1000 };
 
 struct Login {
     size_t body_bytes;
@@ -612,18 +615,45 @@ static void begin_seeking(Connection *c)
     pg(c)->seeks_node = true;
 }
 
+/* The start-up packet, for another server of this node. Empty if the client has sent ahead. */
+static Str opening_of(const Connection *c)
+{
+    const Login *l = pg(c)->login;
+    const bool is_all_read = wire_pending_bytes(&pg(c)->in) == 0;
+    return (Str){(const char *)l + offsetof(Login, length), is_all_read ? sizeof l->length + l->body_bytes : 0};
+}
+
+static bool may_park(const Connection *c)
+{
+    return pg(c)->seeks_node && pg(c)->login != NULL && c->relayed == NULL && c->tunnel == NULL && opening_of(c).len > 0;
+}
+
+bool login_park(Connection *c)
+{
+    return may_park(c) && connection_park(c, opening_of(c), 0);
+}
+
+/* A session or a relay that began during a switchover would end with this server. */
+static bool awaits_switchover(const Connection *c)
+{
+    const Server *s = c->server;
+    return server_evicts(s) && (!server_is_draining(s) || server_is_deposed(s)) && may_park(c);
+}
+
 /* A login reads roles and databases, so it passes the fence like a statement. */
 bool login_seek_node(Connection *c)
 {
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
-    const bool is_all_read = wire_pending_bytes(&pg(c)->in) == 0; /* A client that sends ahead is relayed. */
-    const UplinkOrder order = {
-        .protocol = &PGWIRE_PROTOCOL,
-        .client = &l->from,
-        .group = pg(c)->key_group,
-        .opening = {(const char *)l + offsetof(Login, length), is_all_read ? sizeof l->length + l->body_bytes : 0},
-        .since_us = l->heard_us};
+    if (awaits_switchover(c)) {
+        task_wake_at(c, os_monotonic_us() + HELD_POLL_US);
+        return false;
+    }
+    const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL,
+                               .client = &l->from,
+                               .group = pg(c)->key_group,
+                               .opening = opening_of(c),
+                               .since_us = l->heard_us};
     err_clear(err);
     Status st = c->draining || server_is_draining(c->server) ? err_set(err, ST_CANNOT_CONNECT_NOW, NULL)
                 : l->is_served_here                          ? ST_OK

@@ -85,6 +85,7 @@ void login_start(Connection *c, Str body);  /* a start-up packet */
 void login_answer(Connection *c, Str body); /* a password or SASL message */
 /* With seeks_node: goes on with the login, here or by a relay. False: it waits, and SIGNAL_WAKE follows. */
 bool login_seek_node(Connection *c);
+bool login_park(Connection *c); /* as move_park, for a client whose start-up packet has had no answer */
 /* Opens a session from its carried state, under the cancel key in PgState. It sends nothing, and sets the scratch error. */
 STATUS login_continue(Connection *c, Str carried);
 void login_free(Connection *c);

@@ -71,9 +71,10 @@ static Str refusal(Status why)
 #define NO_MEMORY "SFATAL\0VFATAL\0C53200\0Mout of memory\0\0"
 #define NO_PLACE "SFATAL\0VFATAL\0C53300\0Msorry, too many clients already\0\0"
 #define NO_SERVER "SFATAL\0VFATAL\0C57P01\0Mterminating connection due to a failover\0\0"
-    STATIC_ASSERT(4 + sizeof NO_SERVER - 1 == 0x44, "the length of the message");
-    if (why == ST_ADMIN_SHUTDOWN) {
-        return STR_LIT("E\0\0\0\x44" NO_SERVER);
+#define NOT_NOW "SFATAL\0VFATAL\0C57P03\0Mthe cluster is failing over\0\0"
+    STATIC_ASSERT(4 + sizeof NO_SERVER - 1 == 0x44 && 4 + sizeof NOT_NOW - 1 == 0x37, "the lengths of the messages");
+    if (why == ST_ADMIN_SHUTDOWN || why == ST_CANNOT_CONNECT_NOW) {
+        return why == ST_ADMIN_SHUTDOWN ? STR_LIT("E\0\0\0\x44" NO_SERVER) : STR_LIT("E\0\0\0\x37" NOT_NOW);
     }
     STATIC_ASSERT(4 + sizeof NO_MEMORY - 1 == 0x29 && 4 + sizeof NO_PLACE - 1 == 0x3b, "the lengths of the messages");
     return why == ST_OUT_OF_MEMORY ? STR_LIT("E\0\0\0\x29" NO_MEMORY) : STR_LIT("E\0\0\0\x3b" NO_PLACE);
@@ -119,6 +120,9 @@ static void abandon_connection(Connection *c, bool had_output)
         }
         (void)fence_lost_server(&problem);
     } else if (!pg(c)->has_logged_in) {
+        if (!had_output && login_park(c)) {
+            return;
+        }
         (void)fence_not_begun(&problem);
     } else if (had_output || !is_idle(c) || wire_pending_bytes(&pg(c)->in) > 0) {
         (void)fence_unknown_outcome(&problem);

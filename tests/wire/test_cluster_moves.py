@@ -70,6 +70,18 @@ def switch(cluster, front):
     await_switch(cluster, begin_switch(cluster, front))
 
 
+@contextlib.contextmanager
+def held_by(call):
+    """The leader of `c` holds new transactions back for this call, and hands over after the block."""
+    old = c.leader()
+    obstacle, handed = connect(old), old.log().count("handing the lead to")
+    obstacle.query("begin")
+    wait_until(lambda: old.rows(f"select {call}"), "a job")
+    wait_until(lambda: old.log().count("handing the lead to") > handed, "the hold")
+    yield
+    obstacle.query("commit")
+
+
 def the_state_follows_three_moves():
     front = front_of(c)
     front.rows("""create role clerk; create role ada login in role clerk connection limit 1;
@@ -120,6 +132,27 @@ def the_leaders_own_clients_stay_connected():
     assert [one(s, "execute tenant") for s in sessions] == [str(number) for number in range(20)]
     assert {one(s, "select rustdb_node_id()") for s in sessions} == {str(target.node_id())}
     assert sqlstate(pinned.read_results) == "57P01"
+
+
+def a_login_at_the_leader_waits_for_the_next_one():
+    old, target = c.leader(), front_of(c)
+    with concurrent.futures.ThreadPoolExecutor() as threads, held_by(f"rustdb_switchover({target.node_id()})"):
+        login = threads.submit(old.rows, "select rustdb_node_id()")
+        assert not concurrent.futures.wait([login], timeout=3).done
+    await_switch(c, target)
+    assert login.result() == [(str(target.node_id()),)]
+
+
+def a_running_cron_job_ends_and_is_recorded():
+    gate, target = connect(c.leader()), front_of(c)
+    gate.query("""create extension pg_cron;
+                  select cron.schedule('once', '1 seconds', $$select pg_advisory_lock(7), cron.unschedule('once')$$),
+                         pg_advisory_lock(7)""")
+    wait_until(lambda: target.rows("select from pg_locks where locktype = 'advisory' and not granted"), "the run")
+    with held_by(f"rustdb_switchover({target.node_id()})"):
+        gate.close()
+    await_switch(c, target)
+    assert target.rows("select status from cron.job_run_details") == [("succeeded",)]
 
 
 def the_cancel_key_works_at_every_node():
@@ -229,6 +262,17 @@ def a_session_outlives_the_stop_of_its_leader():
     assert sqlstate(own.read_results) == "57P01"
 
 
+def a_removed_leader_ends_its_parked_clients():
+    for node in set(c.nodes) - set(c.running()):
+        node.start()
+    old = c.leader()
+    waiting, gone = connect(old), connect(old)
+    with held_by(f"rustdb_remove_node({old.node_id()})"):
+        gone.close()
+    assert sqlstate(waiting.read_results) == "57P01"
+    assert old.process.wait(PATIENCE_SECONDS) == 0
+
+
 def the_planted_move_forgets_role_is_found():
     if b"move_forgets_role" not in pathlib.Path(PROGRAM).read_bytes():
         raise tap.Skip("the build has no planted bugs")
@@ -243,4 +287,6 @@ with contextlib.ExitStack() as stack:
     tap.run(the_state_follows_three_moves, the_cancel_key_works_at_every_node, each_request_of_a_pipeline_runs_once,
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
             the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
-            a_session_outlives_the_stop_of_its_leader, the_planted_move_forgets_role_is_found)
+            a_login_at_the_leader_waits_for_the_next_one, a_running_cron_job_ends_and_is_recorded,
+            a_session_outlives_the_stop_of_its_leader, a_removed_leader_ends_its_parked_clients,
+            the_planted_move_forgets_role_is_found)

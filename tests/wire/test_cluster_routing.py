@@ -449,7 +449,7 @@ def logins_wait_for_a_switchover() -> None:
         for _ in range(3):
             old, new = cluster.leader(), cluster.followers()[0]
             wanted = str(new.node_id())
-            with contextlib.closing(old.connect()) as idle:
+            with contextlib.closing(old.connect(cluster_move_sessions="off")) as idle:
                 with contextlib.suppress(PgError):
                     old.rows(f"select rustdb_switchover({wanted})")
                 assert refusal(idle.read_results) == "57P01"

@@ -32,7 +32,8 @@ bool connection_park(Connection *c, Str opening, uint32_t parcel_bytes)
     RelayedClient facts;
     connection_relayed_client(c, &facts);
     facts.parcel_bytes = parcel_bytes;
-    *p = (ParkedClient){.socket = {c->fd, c->tls}, .refusal = c->protocol->refusal(ST_ADMIN_SHUTDOWN)};
+    const Status why = parcel_bytes > 0 ? ST_ADMIN_SHUTDOWN : ST_CANNOT_CONNECT_NOW;
+    *p = (ParkedClient){.socket = {c->fd, c->tls}, .refusal = c->protocol->refusal(why)};
     strbuf_init(&p->bytes, s->cluster.ops->budget);
     relayed_client_encode(&facts, &p->bytes);
     strbuf_puts(&p->bytes, c->protocol->alpn);

@@ -1,15 +1,18 @@
 /*
  * net/cluster/parked.h: clients that wait for the next server of their node.
  *
- * A node that gives up the lead closes its engine and its server. A client whose session has left by then is *parked*: its
- * socket, its TLS and its opening go with the listening sockets, and nobody reads from it meanwhile.
+ * A node that gives up the lead closes its engine and its server. A client whose session has left by then, or has
+ * not begun, is *parked*: its socket, its TLS and its opening go with the listening sockets, and nobody reads from it.
  */
 #ifndef RDB_NET_CLUSTER_PARKED_H
 #define RDB_NET_CLUSTER_PARKED_H
 
 #include "net/protocol.h"
 
-/* As connection_hand_back, for a client of this server whose protocol has a refusal for ST_ADMIN_SHUTDOWN. */
+/*
+ * As connection_hand_back, for a client of this server. Its protocol must have a refusal for ST_ADMIN_SHUTDOWN, and for
+ * ST_CANNOT_CONNECT_NOW if there is no parcel.
+ */
 MUST_CHECK bool connection_park(Connection *c, Str opening, uint32_t parcel_bytes);
 /* Gives the clients to the server. If that is NULL or has no room, they get that refusal. Call it before the node ends. */
 void parked_release(struct ParkedClient **io_list, Server *s);
