@@ -24,6 +24,8 @@ sys.path += [str(ROOT / "packages/python"), str(ROOT / "tests/clients")]
 ROWS, FRAME_ROWS = 100_000, 1_000_000
 TABLE = "create table t(id integer primary key, name text, price float8, kind int)"
 INSERT = "insert into t values (?, ?, ?, ?)"
+LOAD_CAUSE = ("Most of the time is the path of every insert: one thread makes rows for the WAL and spreads them over "
+              "pages, also in a temporary database. In memory, DuckDB writes no log.")
 use = importlib.import_module
 
 
@@ -113,7 +115,8 @@ def frames_beside_duckdb(build: pathlib.Path) -> Iterator[Figure]:
         with both(build, lambda path: use("duckdb").connect(path, config={"threads": 2}), is_stored) as pair:
             pair[0].autocommit = True
             for library, frame in frames().items():
-                yield beside(f"a million rows from {library}, {place}", functools.partial(load, frame), pair, "ms", 1.5)
+                yield beside(f"a million rows from {library}, {place}", functools.partial(load, frame), pair, "ms", 1.5,
+                             LOAD_CAUSE)
                 yield beside(f"a million rows to {library}, {place}", functools.partial(read, library), pair, "ms", 1.5)
             assert pair[0].arrow("select * from t order by id").equals(frames()["pyarrow"])
 

@@ -28,6 +28,7 @@ def numbers_are_exact_or_come_with_a_warning():
         for texts in ["9.50", "-10.255", None], ["1e30", "-1e-7"], ["1"] * 70000 + ["0.5"], ["1." + "0" * 90], []:
             numbers = [text and Decimal(text) for text in texts]
             assert c.arrow(sql, [texts])["n"].to_pylist() == numbers == c.polars(sql, [texts])["n"].to_list()
+        assert c.polars(sql, [["9e17"] * 20])["n"].sum() == 18 * 10**18
         assert (c.pandas(sql, [["9.50", "10.25"]])["n"] * 2).sum() == 39.5
         assert c.polars("select -1.25::numeric(60, 2), (-0.05)::numeric(60, 3)").row(0) == (-1.25, Decimal("-0.05"))
         for texts in ["-Infinity", "-0.001"], ["1e100", "0", "12.5"]:
@@ -83,6 +84,24 @@ def columns_go_by_name_into_the_types_of_a_table():
         c.rollback()
 
 
+def a_column_rounds_no_value():
+    with ENGINE.connect(autocommit=True) as c:
+        def load(value):
+            return c.load("t", rustdb.frames.read(c._session, f"values ({value}), (null)", None, "pandas"))
+
+        c.execute("create domain pg_temp.price as numeric(5, 2)")
+        for kind, good, bad in (("numeric(5, 2)", "9.99::float8", "1.005"), ("price", "1.500", "0.001::float8"),
+                                ("real", "0.1::float8", "pi()"), ("float8", "1e15::int8", 2**53 + 1),
+                                ("real", "float8 'NaN'", 2**24 + 1), ("interval(0)", "'1 s'", "interval '1 ms'"),
+                                ("date", "timestamp '2020-01-01'", "timestamp '2020-01-01 1:00'"),
+                                ("timestamptz(0)", "to_timestamp(1)", "to_timestamp(1.5)")):
+            c.execute(f"drop table if exists pg_temp.t; create temp table t(column1 {kind})")
+            assert load(good) == 2
+            with raises(rustdb.DataError, '"column1" would round'):
+                load(bad)
+            assert c.execute(f"select column1 = ({good})::{kind} from t").fetchall() == [(True,), (None,)]
+
+
 def a_load_that_fails_leaves_nothing():
     pa = optional("pyarrow")
 
@@ -104,4 +123,5 @@ def a_load_that_fails_leaves_nothing():
 
 
 run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
-    every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing)
+    every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
+    a_column_rounds_no_value)

@@ -18,6 +18,7 @@ typedef struct Column {
     ArrowSchema *field; /* of the values, which may be the elements of lists */
     int wide_scale;     /* of values that come as decimals of 256 bits; -1: they come as text */
     /* What the first pass has found: */
+    int64_t n_values;
     int whole_digits, scale;
     int needed_scale; /* without trailing zeros */
     bool has_special; /* NaN, an infinity, or months */
@@ -148,6 +149,7 @@ static void measure_number(Column *c, const ArrowArray *a, int64_t row, void *Py
 {
     char room[WIDE_TEXT_BYTES];
     Number n = number_at(c, a, row, room);
+    c->n_values++;
     c->has_special |= n.whole[0] > '9';
     c->whole_digits = larger(c->whole_digits, n.whole[0] == '0' ? 0 : n.n_whole);
     c->scale = larger(c->scale, n.n_fraction);
@@ -192,6 +194,16 @@ static void write_double(Column *c, const ArrowArray *a, int64_t row, void *out)
     *(double *)out = n.is_negative ? -strtod(text, NULL) : strtod(text, NULL);
 }
 
+/* A sum of integers would wrap around without an error. */
+static bool sum_fits_int64(const Column *c)
+{
+    int digits = c->whole_digits;
+    for (int64_t n = 1; n < c->n_values; n *= 10) {
+        digits++;
+    }
+    return c->scale == 0 && digits <= INT64_DIGITS;
+}
+
 Change column_to_numbers(Batches *b, int64_t column, int digits_max)
 {
     Column c = column_of(b, column);
@@ -204,12 +216,12 @@ Change column_to_numbers(Batches *b, int64_t column, int digits_max)
     if (c.whole_digits + c.scale > DECIMAL128_DIGITS) {
         c.scale = larger(c.needed_scale, DECIMAL128_DIGITS - c.whole_digits);
     }
-    /* Arrow's arithmetic needs spare precision, and so do sums in the column's own type. */
+    /* Not 38 for all, since Arrow refuses a product whose type would need more. */
     const int digits = larger(c.whole_digits + c.scale, INT64_DIGITS);
     if (c.has_special || digits > digits_max) {
         return convert(&c, write_double, "g", sizeof(double), CHANGE_ROUNDED);
     }
-    if (c.scale == 0 && digits == INT64_DIGITS) {
+    if (sum_fits_int64(&c)) {
         return convert(&c, write_decimal, "l", sizeof(int64_t), CHANGE_EXACT);
     }
     (void)snprintf(format, sizeof format, "d:%d,%d%s", digits, c.scale, digits > DECIMAL128_DIGITS ? ",256" : "");

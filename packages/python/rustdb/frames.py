@@ -2,6 +2,7 @@
 import contextlib
 import importlib
 import itertools
+import re
 import warnings
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -48,6 +49,12 @@ SQL_TYPES = {"n": "text", "b": "boolean", "c": "smallint", "C": "smallint", "s":
              "u": "text", "U": "text", "vu": "text", "z": "bytea", "Z": "bytea", "vz": "bytea", "w:": "bytea",
              "td": "date", "tt": "time", "tD": "interval", "ti": "interval"}
 EXTENSION_TYPES = {"arrow.uuid": "uuid", "arrow.json": "jsonb"}
+# By the OID of a type that can round: the one that holds such a value whole, then the types that need no check.
+UNROUNDED = {700: ("numeric", "smallint"), 701: ("numeric", "smallint", "integer", "real"), 1700: ("numeric",),
+             1082: ("timestamp without time zone",), 1083: ("time without time zone",), 1186: ("interval",),
+             1114: ("timestamp without time zone",), 1184: ("timestamp with time zone",)}
+DECLARED_TYPES = ("SELECT attname, pg_catalog.format_type(atttypid, atttypmod) FROM pg_catalog.pg_attribute"
+                  " WHERE attrelid = pg_catalog.to_regclass(%s)")
 
 
 class Field(NamedTuple):
@@ -64,7 +71,7 @@ def sql_type(field: Field, column: str) -> str:
     elif start in ("+l", "+L", "+w"):
         found = sql_type(Field(*field.children[0]), column) + "[]"
     elif start == "d:":
-        found = "numeric({}, {})".format(*map(int, arguments.split(",")))
+        found = "numeric({},{})".format(*map(int, arguments.split(",")))
     elif start == "ts":
         found = "timestamptz" if arguments else "timestamp"
     else:
@@ -87,11 +94,28 @@ def stream_of(frame: Any) -> Any:
     return frame.__arrow_c_stream__()
 
 
-def cell(number: int, type_name: str, target: int) -> str:
+def cell(number: int, type_name: str, target: int, declared: str | None) -> str:
     """A parameter has the type of its column, and reads the value's text. But that of a list is an array's."""
+    whole, *exact = UNROUNDED.get(target, (None,))
+    if whole and declared not in (None, whole, type_name) and type_name not in exact:
+        value, shown = f"${number}::{whole}", "::text::numeric" if target in (700, 701) else ""
+        # SQL has no expression that raises, so a cast fails in its place. refusing_to_round explains it.
+        failure = f"('rounded {number}: ' || {value})::boolean::text::{whole}"
+        return f"CASE WHEN {value}::{declared}{shown} <> {value} THEN {failure} ELSE {value} END"
     if target in values.JSON_TYPES and type_name not in ("text", "jsonb"):
         return f"pg_catalog.to_jsonb(${number}::{type_name})"
     return f"${number}::real[]" if target in values.VECTOR_TYPES and type_name.endswith("[]") else f"${number}"
+
+
+@contextlib.contextmanager
+def refusing_to_round(names: list[str]) -> Iterator[None]:
+    try:
+        yield
+    except errors.DataError as error:
+        if not error.hint and (found := re.search(r'"rounded (\d+): (.*)"', error.message)):
+            raise errors.from_fields("22000", f"column {names[int(found[1]) - 1]} would round the value {found[2]}",
+                                     hint="Round or cast the frame's column first.") from None
+        raise
 
 
 @contextlib.contextmanager
@@ -114,13 +138,14 @@ def load(session: Any, table: str, frame: Any, schema: str | None) -> int:
     fields = [Field(*child) for child in root.children]
     names, types = [quoted(field.name) for field in fields], [sql_type(field, field.name) for field in fields]
     target = quoted(table) if schema is None else f"{quoted(schema)}.{quoted(table)}"
-    is_new = next(session.execute("SELECT pg_catalog.to_regclass(%s) IS NULL", [target]))[0]
-    with transaction(session) if is_new and session.state() == "I" else contextlib.nullcontext():
-        if is_new:
+    declared = {quoted(name): type_name for name, type_name in session.execute(DECLARED_TYPES, [target])}
+
+    def insert(targets: Any) -> str:
+        cells = map(cell, itertools.count(1), types, targets or itertools.repeat(0), map(declared.get, names))
+        return f"INSERT INTO {target} ({', '.join(names)}) VALUES ({', '.join(cells)})"
+
+    with transaction(session) if not declared and session.state() == "I" else contextlib.nullcontext():
+        if not declared:
             session.execute(f"CREATE TABLE {target} ({', '.join(map(' '.join, zip(names, types)))})", None)
-
-        def insert(targets: Any) -> str:
-            cells = map(cell, itertools.count(1), types, targets or itertools.repeat(0))
-            return f"INSERT INTO {target} ({', '.join(names)}) VALUES ({', '.join(cells)})"
-
-        return int(session.load(lambda: insert(session.parameter_types(insert(None))), stream))
+        with refusing_to_round(names):
+            return int(session.load(lambda: insert(session.parameter_types(insert(None))), stream))
