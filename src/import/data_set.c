@@ -39,6 +39,7 @@ static void add_traits(const Column *from, const char *file, Column *to)
     }
     to->traits |= from->traits;
     to->needs_other_files |= from->needs_other_files;
+    to->is_text_alone |= from->is_text_alone;
     to->n_text += from->n_text;
     to->n_typed += from->n_typed;
 }
@@ -121,9 +122,7 @@ static Status add_part(Import *im, void *arg)
     }
     TRY(im->columns.n > 0 ? add_findings(im) : ST_OK);
     TRY(columns_name_part(im));
-    for (size_t i = 0; i < im->columns.n; i++) {
-        TRY(infer_own_conventions(im, &im->columns.v[i]));
-    }
+    TRY(infer_own_conventions(im));
     TRY(kept_survey(im, set->arena, part));
     Import **form = &set->forms[(uint8_t)im->shape.dialect.separator];
     TRY(*form == NULL ? new_member(set, form) : ST_OK);

@@ -62,8 +62,9 @@ typedef struct DataSet {
     NameSet headings;             /* all so far, simplified */
     StrBuf header;                /* the last line that was one */
     uint32_t n_headers;
-    bool has_other_headers; /* they have differed in their names or their order */
-    StrBuf legacy_lines;    /* of all parts, once one has too few to show its encoding */
+    bool has_values_in_header; /* the last has headings such as years */
+    bool has_other_headers;    /* they have differed in their names or their order */
+    StrBuf legacy_lines;       /* of all parts, once one has too few to show its encoding */
 } DataSet;
 
 /* ---- import.c ---- */

@@ -5,7 +5,7 @@
  * A mistake loses or invents a row, so each decision needs evidence. Without it the user is asked for an option.
  */
 #include "import/container/marks.h"
-#include "import/import_int.h"
+#include "import/totals_int.h"
 
 enum { LINES_MAX = 200, TITLE_LINES_MAX = 40, UNIT_ROWS_SOUGHT = 3, YEAR_MIN = 1800, YEAR_MAX = 2200 };
 
@@ -210,13 +210,19 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
     e->labels += below.same_as_head == 0 && is_label(&name);
 }
 
-static Verdict judge(const Lines *lines, uint32_t head)
+static Evidence weigh_line(const Lines *lines, uint32_t head)
 {
     Evidence e = {0};
-    const Line *line = &lines->v[head];
-    for (uint32_t column = 0; column < line->record.n; column++) {
+    for (uint32_t column = 0; column < lines->v[head].record.n; column++) {
         weigh_column(lines, head, column, &e);
     }
+    return e;
+}
+
+static Verdict judge(const Lines *lines, uint32_t head)
+{
+    const Evidence e = weigh_line(lines, head);
+    const Line *line = &lines->v[head];
     if (e.known > 0 && 2 * e.known >= line->filled) {
         return VERDICT_HEADER;
     }
@@ -318,9 +324,12 @@ static bool are_titles(const Lines *lines, uint32_t start)
     return judge(lines, start) >= (apart ? VERDICT_UNCLEAR : single ? VERDICT_LIKELY_HEADER : VERDICT_HEADER);
 }
 
-/* A single word, such as "Notes", with neither numbers nor a fuller line below it. */
-static bool is_note(const Lines *lines, uint32_t i)
+/* A single word, such as "Notes", with neither numbers nor a fuller line below it, where totals.c asks about it. */
+static bool is_note(const Lines *lines, uint32_t start, uint32_t i)
 {
+    if (!(lines->v[start].marks & MARK_TABLE_HEADER) && !totals_is_possible(lines->im, &lines->v[i - 2].record)) {
+        return false;
+    }
     if (lines->v[i].filled != 1 || (i + 1 < lines->n && lines->v[i + 1].filled > 1)) {
         return false;
     }
@@ -336,7 +345,7 @@ static bool is_note(const Lines *lines, uint32_t i)
 static Status check_second_header(const Lines *lines, uint32_t start)
 {
     for (uint32_t i = start + 2; i < lines->n && i < start + TITLE_LINES_MAX; i++) {
-        if (lines->v[i - 1].filled == 0 && !is_note(lines, i) && has_table_width(lines, i) &&
+        if (lines->v[i - 1].filled == 0 && !is_note(lines, start, i) && has_table_width(lines, i) &&
             !str_eq(lines->v[i].record.raw, lines->v[start].record.raw) && judge(lines, i) == VERDICT_HEADER) {
             const Record *first = &lines->v[start].record, *second = &lines->v[i].record;
             Error *err = lines->im->cx->err;
@@ -441,6 +450,8 @@ static Status decide_header(const Lines *lines, uint32_t start)
     if (im->options->header != IMPORT_HEADER_DETECT) {
         return ST_OK;
     }
+    const Evidence e = weigh_line(lines, start);
+    im->shape.is_clear_header = e.text_above_typed + e.labels + e.periods > 1;
     Verdict verdict = judge_first(lines, start);
     if (verdict == VERDICT_UNCLEAR && !lines->malformed) {
         const Record *record = &lines->v[start].record;

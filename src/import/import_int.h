@@ -16,6 +16,7 @@ typedef struct Shape {
     uint64_t skip; /* lines above the table */
     Shown title;   /* the first of them that is not blank; "" if there is none */
     bool has_header;
+    bool is_clear_header; /* it was detected by more than one sign */
     uint64_t header_line;
     uint64_t table_end;              /* the last line of the table, if a workbook declares it; otherwise 0 */
     Str units[IMPORT_UNIT_ROWS_MAX]; /* the rows below the header that are not data, as they stand in the file */
@@ -109,6 +110,7 @@ typedef struct Column {
     Traits traits;
     uint64_t n_text, n_typed;
     bool needs_other_files;        /* in some file the values do not show their decimal mark or date order */
+    bool is_text_alone;            /* some file alone would give it the type text */
     Example examples[TRAIT_COUNT]; /* the first value with each trait */
 } Column;
 
@@ -221,8 +223,8 @@ STATUS columns_name_part(Import *im);
 
 /* Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. */
 STATUS infer_types(Import *im, const Import *whole); /* `whole` is `im`, or has its values among others */
-/* Sets the decimal mark and date order that a column of one file among several proves, or else needs_other_files. */
-STATUS infer_own_conventions(Import *im, Column *c);
+/* Sets the decimal mark and date order that each column of one file among several proves, or else needs_other_files. */
+STATUS infer_own_conventions(Import *im);
 
 /* ---- convert.c ---- */
 

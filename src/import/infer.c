@@ -83,6 +83,14 @@ static bool has_semicolons_between(const Import *im)
     return !im->is_json && im->shape.dialect.separator == ';';
 }
 
+/* Files may contradict each other if none leaves a doubt. Each is then read in its own way. */
+static bool is_left_to_files(const Import *im, const Column *c)
+{
+    const Traits t = c->traits;
+    return im->set != NULL && !c->needs_other_files &&
+           (((t & POINT_TRAITS) && (t & COMMA_TRAITS)) || ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))));
+}
+
 /* ---- types ---- */
 
 static Status keep_as_text(Import *im, Column *c, Traits culprits, const char *why)
@@ -98,6 +106,10 @@ static Status infer_number(Import *im, Column *c, Traits file)
     const bool whole = !(t & DECIMALS);
     const bool mark_given =
         im->options->decimal != 0 && !im->is_json && !im->shape.dialect.is_typed; /* typed numbers have their own */
+    if (is_left_to_files(im, c) && !c->is_text_alone) {
+        c->type = "numeric";
+        return ST_OK;
+    }
     if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
         return keep_as_text(im, c, POINT_TRAITS | COMMA_TRAITS, ", with another decimal mark than other lines");
     }
@@ -133,7 +145,7 @@ static Status infer_date(Import *im, Column *c)
     if ((t & HAS(SHORT_YEAR)) && im->options->date_order == IMPORT_ORDER_DETECT) {
         return keep_as_text(im, c, HAS(SHORT_YEAR), "; --date-order reads dates with such a short year");
     }
-    if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))) {
+    if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST)) && (!is_left_to_files(im, c) || c->is_text_alone)) {
         return keep_as_text(im, c, HAS(DAY_FIRST) | HAS(MONTH_FIRST),
                             ", with day and month in another order than other lines");
     }
@@ -312,23 +324,20 @@ static Traits file_traits(const Import *im)
     return file;
 }
 
-Status infer_own_conventions(Import *im, Column *c)
+Status infer_own_conventions(Import *im)
 {
-    const Traits doubts = HAS(DECIMAL_COMMA) | HAS(MONTH_FIRST);
-    const Status st =
-        choose_mark(im, c, doubts) == ST_OK ? settle_order(im, c, doubts) : ST_INVALID_TEXT_REPRESENTATION;
-    c->needs_other_files = st == ST_INVALID_TEXT_REPRESENTATION;
-    TRY(c->needs_other_files ? ST_OK : st);
-    err_clear(im->cx->err);
+    const Traits file = file_traits(im), doubts = HAS(DECIMAL_COMMA) | HAS(MONTH_FIRST);
+    for (size_t i = 0; i < im->columns.n; i++) {
+        Column *c = &im->columns.v[i];
+        const Status st =
+            choose_mark(im, c, doubts) == ST_OK ? settle_order(im, c, doubts) : ST_INVALID_TEXT_REPRESENTATION;
+        c->needs_other_files = st == ST_INVALID_TEXT_REPRESENTATION;
+        TRY(c->needs_other_files ? ST_OK : st);
+        err_clear(im->cx->err);
+        TRY(infer_type(im, c, file));
+        c->is_text_alone = c->traits != 0 && strcmp(c->type, "text") == 0;
+    }
     return ST_OK;
-}
-
-/* Files may contradict each other if none leaves a doubt. Each is then read in its own way. */
-static bool is_left_to_files(const Import *im, const Column *c)
-{
-    const Traits t = c->traits;
-    return im->set != NULL && !c->needs_other_files &&
-           (((t & POINT_TRAITS) && (t & COMMA_TRAITS)) || ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))));
 }
 
 Status infer_types(Import *im, const Import *whole)
@@ -347,9 +356,8 @@ Status infer_types(Import *im, const Import *whole)
             c->target = target_of("text"); /* the values go on as they are */
             continue;
         }
-        if (inferred) {
-            TRY(infer_type(im, c, file));
-        } else if (is_left_to_files(im, c)) {
+        TRY(inferred ? infer_type(im, c, file) : ST_OK);
+        if (is_left_to_files(im, c)) {
             continue;
         }
         if (target_is_number(target_of(c->type))) {

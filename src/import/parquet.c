@@ -77,8 +77,9 @@ Status parquet_rows_settle(Import *im)
     bool converts = false;
     for (Column *c = im->columns.v; c < im->columns.v + im->columns.n; c++) {
         c->type = c->type != NULL ? c->type : im->options->all_text ? "text" : c->stated_type;
-        if (target_is_number(target_of(c->type))) {
-            parquet_drop_unit(im->parquet, (uint32_t)(c - im->columns.v));
+        const Target target = target_of(c->type);
+        if (target_is_number(target) || target.kind == TARGET_TIMESTAMP) {
+            parquet_read_as_stored(im->parquet, (uint32_t)(c - im->columns.v));
         }
         converts |= !c->ignored && strcmp(c->type, c->stated_type) != 0;
     }

@@ -323,7 +323,11 @@ static Status follow(Import *im, const Sample *sample, const Record *top, Words 
                                             : "is no header, and does not have the fields of the file before",
                                  "Use --header if each file has a header, or read these files separately.");
     }
-    if (has_header && words.values == 0 && (before->has_header || !is_named)) {
+    const bool is_like_header = has_header && (words.values == 0 || im->set->has_values_in_header);
+    if (has_header && before->has_header && (im->set->n_headers > 1 || (is_like_header && im->shape.is_clear_header))) {
+        return ST_OK;
+    }
+    if (is_like_header && (before->has_header || !is_named)) {
         return fail_unlike(im, top, "could be a header with new names, or continue the rows of the file before",
                            "Use --header if each file has a header, and --no-header if none has. Otherwise give each "
                            "file its header.");
@@ -367,6 +371,7 @@ static Status note_header(Import *im, const Sample *sample)
         set->has_other_headers |= !str_eq_ascii_nocase(before->columns[i].heading, im->columns.v[i].heading);
     }
     set->n_headers++;
+    set->has_values_in_header = words_of(im, &r, &set->headings).values > 0;
     strbuf_reset(&set->header);
     strbuf_append(&set->header, r.raw.p, r.raw.len);
     return set->header.failed ? ctx_nomem(im->cx, r.raw.len) : learn_names(im, &r, &set->headings);

@@ -34,10 +34,25 @@ static bool mentions_total(Str text)
     return false;
 }
 
+/* Formulas that are filled down compute data. A label may cast doubt on that: "Total men" above "Total women". */
+static unsigned weighed_marks(const Import *im, const Record *record)
+{
+    const unsigned marks = marks_of(&im->content, record);
+    if (!(marks & MARK_SERIES)) {
+        return marks;
+    }
+    return (marks & ~(unsigned)MARKS_OF_FORMULAS) | (mentions_total(record->fields[0].text) ? MARK_SUMMARY : 0);
+}
+
+bool totals_is_possible(const Import *im, const Record *record)
+{
+    return (weighed_marks(im, record) & MARKS_OF_FORMULAS) != 0 || leading_word(record).len > 0;
+}
+
 /* A sum under a name of its own may be data, as the price of a set is below those of its parts. */
 bool totals_is_stated(const Import *im, const Record *record)
 {
-    const unsigned marks = im->options->has_footer && im->options->footer == 0 ? 0 : marks_of(&im->content, record);
+    const unsigned marks = im->options->has_footer && im->options->footer == 0 ? 0 : weighed_marks(im, record);
     uint32_t labels = 0, names = 0;
     if ((marks & MARK_TABLE_TOTALS) || !(marks & (MARK_SUM | MARK_SUBTOTAL))) {
         return (marks & MARK_TABLE_TOTALS) != 0;
@@ -67,6 +82,16 @@ Status totals_lower_limit(Import *im, uint64_t *io_limit)
 
 /* ---- the tail ---- */
 
+static bool has_digit(Str text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (ascii_digit(text.p[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* It has no number, and is half empty or stands apart. */
 static bool is_note(const Import *im, const Record *record, bool is_apart)
 {
@@ -83,7 +108,7 @@ static TailCause cause_of(const Import *im, const Totals *t, const Record *recor
 {
     const uint64_t table_end = im->shape.table_end;
     const bool is_apart = record->line > t->last_line + stated + 1 && im->rows.blank.count > 0;
-    if (marks_of(&im->content, record) & (MARK_SUM | MARK_SUBTOTAL | MARK_SUMMARY)) {
+    if (weighed_marks(im, record) & MARKS_OF_FORMULAS) {
         return TAIL_FORMULA;
     }
     /* Programs append rows without widening the table, and a second table with the same header continues the first. */
@@ -94,7 +119,8 @@ static TailCause cause_of(const Import *im, const Totals *t, const Record *recor
     if (im->shape.width > 1 && leading_word(record).len > 0) {
         return TAIL_WORD;
     }
-    return (stated > 0 || t->cause != TAIL_NONE) && is_note(im, record, is_apart) ? TAIL_NOTE : TAIL_NONE;
+    const bool is_in_tail = t->cause == TAIL_WORD ? t->has_digits : t->cause != TAIL_NONE;
+    return (stated > 0 || is_in_tail) && is_note(im, record, is_apart) ? TAIL_NOTE : TAIL_NONE;
 }
 
 void totals_note(Import *im, Totals *t, const Record *record)
@@ -120,6 +146,7 @@ void totals_note(Import *im, Totals *t, const Record *record)
         t->cause = cause;
         t->rows_above = r->count - 1 + t->last_stated;
         t->line = record->line;
+        t->has_digits = has_digit(record->raw);
         t->raw = import_show(record->raw);
     }
     t->last_line = record->line;

@@ -16,11 +16,13 @@ typedef struct Totals {
     TailCause cause;           /* of the tail, if the file ended here */
     uint64_t rows_above, line; /* of the tail; stated totals count as rows */
     Shown raw;                 /* that line */
+    bool has_digits;           /* in that line. Without any, the rows below "Total" are no notes. */
     Shown word;                /* the last one like "Total" that began a row */
     uint64_t last_line;        /* of the row before */
     uint64_t last_stated;      /* the stated totals above that row */
 } Totals;
 
+bool totals_is_possible(const Import *im, const Record *record); /* by its first word or a formula */
 bool totals_is_stated(const Import *im, const Record *record);
 /* Lowers the number of rows above the footer by the stated totals among them. It may take a pass. */
 STATUS totals_lower_limit(Import *im, uint64_t *io_limit);

@@ -106,7 +106,7 @@ static bool read_range(Str index, ParquetFile *io)
 static Status add_index(Ctx *cx, Arena *arena, Str name, ParquetFile *io)
 {
     for (uint32_t i = 0; i < io->columns.n; i++) {
-        if (str_eq(io->fields[i].name, name)) {
+        if (str_eq_ascii_nocase(io->fields[i].name, name)) {
             return ST_OK;
         }
     }

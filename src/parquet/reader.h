@@ -52,8 +52,8 @@ bool parquet_is_untyped(const ParquetFile *file, uint32_t column);
 STATUS parquet_widen(Ctx *cx, const ValueType *other, const ValueType *target, ValueType *io_type);
 /* Gives a column a type from parquet_widen, or an untyped column any type. ST_NOT_FOUND, without an error, if a list cannot have it. */
 STATUS parquet_retype(Ctx *cx, Arena *arena, uint32_t column, const ValueType *type, ParquetFile *io_file);
-/* If the column has durations, they become the integers that are stored. Not after parquet_retype. */
-void parquet_drop_unit(ParquetFile *io_file, uint32_t column);
+/* Drops the unit of a duration, or the time zone of INT96, which Arrow's metadata gave. Not after parquet_retype. */
+void parquet_read_as_stored(ParquetFile *io_file, uint32_t column);
 
 /* False if the statistics of a row group show that none of its rows passes. */
 bool parquet_group_may_pass(Ctx *cx, const ParquetFile *file, uint32_t group, SourcePredicates predicates);

@@ -154,13 +154,14 @@ Status parquet_retype(Ctx *cx, Arena *arena, uint32_t column, const ValueType *t
     return f->is_document ? ST_OK : parquet_retype_leaf(cx, arena, &of_leaf, &io_file->leaves[f->first_leaf]);
 }
 
-void parquet_drop_unit(ParquetFile *io_file, uint32_t column)
+void parquet_read_as_stored(ParquetFile *io_file, uint32_t column)
 {
     const ParquetField *f = &io_file->fields[column];
     ParquetLeaf *leaf = &io_file->leaves[f->first_leaf];
-    if ((f->kind == FIELD_LEAF || field_is_array(f)) && leaf->annotation.meaning == MEANS_DURATION) {
+    const bool has_zone = leaf->storage == STORAGE_INT96 && leaf->type.oid == OID_TIMESTAMPTZ;
+    if ((f->kind == FIELD_LEAF || field_is_array(f)) && (has_zone || leaf->annotation.meaning == MEANS_DURATION)) {
         leaf->annotation.meaning = MEANS_NOTHING;
-        leaf->type = value_type_of(OID_INT8);
+        leaf->type = value_type_of(has_zone ? OID_TIMESTAMP : OID_INT8);
         io_file->types[column] = parquet_column_type(io_file, f);
     }
 }

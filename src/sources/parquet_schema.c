@@ -149,11 +149,11 @@ static Status check_type(const Union *u, const TableFile *file, uint32_t i, Stat
     return access_blame(&(StoreAccess){.cx = cx, .file = &file->stored}, st);
 }
 
-static bool takes_numbers(const ValueType *type)
+static bool lacks_unit_and_zone(const ValueType *type)
 {
     const Oid oid = type_element(type->oid) != 0 ? type_element(type->oid) : type->oid;
     return oid == OID_INT2 || oid == OID_INT4 || oid == OID_INT8 || oid == OID_NUMERIC || oid == OID_FLOAT4 ||
-           oid == OID_FLOAT8;
+           oid == OID_FLOAT8 || oid == OID_TIMESTAMP;
 }
 
 static Status add_type(Union *u, const TableFile *file, uint32_t i)
@@ -163,8 +163,8 @@ static Status add_type(Union *u, const TableFile *file, uint32_t i)
     const ValueType text = value_type_of(OID_TEXT), *own = &parquet->columns.types[i];
     const ValueType *target = u->targets[column] != NULL || u->declared->n == 0 ? u->targets[column] : &text;
     ValueType *common = &u->columns->types[column];
-    if (target != NULL && takes_numbers(target)) {
-        parquet_drop_unit(parquet, i);
+    if (target != NULL && lacks_unit_and_zone(target)) {
+        parquet_read_as_stored(parquet, i);
     }
     if (parquet_is_untyped(parquet, i)) {
         const bool says_more = common->oid == OID_TEXT || type_element(own->oid) != 0;

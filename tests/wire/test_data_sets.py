@@ -117,18 +117,32 @@ def files_of_other_programs_keep_their_form():
 def a_doubt_names_its_file():
     says(read("day,n\n2024-01-31,1\n", "day,n\n01/02/2024,2\n", "day,n\n"), 'line 2 of "', '/01"', "--date-order")
     says(read("day;n\n03.04.2024;1\n", "day,n\n03.25.2024,2\n"), '/00"', "--date-order")
-    says(read("a,b\n1,2\n", "c,d\n3,4\n"), '/01"', "new names", "--header")
-    assert read("a,b\n1,2\n", "c,d\n3,4\n", options='{"header": true}') == ["1|2|~|~", "~|~|3|4"]
+    parts = "who,points\nann,2\n", "cy,absent\ndi,4\n"
+    says(read(*parts), '/01"', "new names", "--header")
+    assert read(*parts, options='{"header": true}') == ["ann|2|~|~", "~|~|di|4"]
     says(read("a,b\n1,2\n", "b,a\n3,4\n", "5,6\n"), '/02"', "headers of the files before differ")
     says(read("a,b\n1,2\n", "3,4,5\n"), '/01"', "is no header")
     assert read("id\n1\n", "id\n(2)\n") == ["1", "(2)"]
     says(notices[-1]["M"], "column id: line 2", '/01" has "(2)"')
     says(read("", "\n"), "no data")
+
+
+def a_header_with_new_names_is_no_row():
+    for first, second in ("a,b", "c,d"), ("2022,2023", "2024,2025"):
+        assert read(f"{first}\n1,2\n", f"{second}\n3,4\n") == ["1|2|~|~", "~|~|3|4"]
+    assert read("a\n1\n", "a\n2\n", "b\n3\n") == ["1|~", "2|~", "~|3"]
+    assert read("a,b\n1,2\n", "2024,2025\n3,4\n") == ["1|2", "2024|2025", "3|4"]
+
+
+def files_that_leave_no_doubt_may_contradict_each_other():
+    assert read("k;v\na;1.25\n", "k;v\nb;2,5\nc;3\n") == ["a|1.25", "b|2.5", "c|3"]
+    assert read("k;v\na;1.25\n", "k;v\nb;192.168.100\n") == ["a|1.25", "b|192.168.100"]
     path = folder("day\n31/01/2024\n", "day\n01/31/2024\n")
-    assert answer(f"SELECT * FROM read_csv('{path}')") == ["31/01/2024", "01/31/2024"]
-    says(notices[-1]["M"], str(path), "another order")
+    assert answer(f"SELECT * FROM read_csv('{path}')") == ["2024-01-31"] * 2
     assert answer(f"SELECT * FROM read_csv('{path}') AS (day date)") == ["2024-01-31"] * 2
     (path / "02").write_text("day\n01/02/2024\n")
+    assert answer(f"SELECT * FROM read_csv('{path}')") == ["31/01/2024", "01/31/2024", "01/02/2024"]
+    says(notices[-1]["M"], str(path), "another order")
     says(answer(f"SELECT * FROM read_csv('{path}') AS (day date)"), '/00"', '/01"', "order of day and month")
 
 
@@ -206,6 +220,10 @@ def the_metadata_of_arrow_and_pandas_is_read():
         says(run_import(SAMPLE, "--table", "m"), "Appended")
         assert answer(f"SELECT count(*) FROM m WHERE m::text LIKE '{row}'") == ["3"]
         db.query("DROP TABLE m")
+    assert answer(f"SET LOCAL TimeZone = 'Asia/Tokyo'; "
+                  f"SELECT max(at) FROM read_parquet('{SAMPLE}') AS (at timestamp)") == ["1970-01-01 00:01:30"]
+    path = folder(SAMPLE.read_bytes().replace(b'"name": "id"', b'"name": "AT"'))
+    assert answer(f"SELECT * FROM read_parquet('{path}')")[-1].endswith("+00")
     for old, new in (b'"stop": 94', b'"stop": 90'), (b'"name": "id"', b'"name": null'), (b'"start":', b'"start";'):
         says(answer(f"SELECT id FROM read_parquet('{folder(SAMPLE.read_bytes().replace(old, new))}')"), "42703")
 
@@ -235,6 +253,7 @@ def exports_have_numbers():
 with Server(sys.argv[1]) as server:
     db = server.connect(timezone="UTC", on_notice=notices.append)
     tap.run(a_file_that_is_cut_at_any_rows_reads_as_before, files_of_other_programs_keep_their_form,
+            a_header_with_new_names_is_no_row, files_that_leave_no_doubt_may_contradict_each_other,
             a_doubt_names_its_file, a_folder_is_imported, parquet_types_widen, no_value_changes_in_silence,
             names_differ_in_case_only_where_both_are_used, the_metadata_of_arrow_and_pandas_is_read,
             exports_have_numbers)

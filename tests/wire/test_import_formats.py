@@ -176,6 +176,17 @@ def stated_totals_are_left_out_and_reported():
         assert len(loaded(stating([*parts, [None, formula]]))) == 3, formula
 
 
+def formulas_that_are_filled_down_compute_data():
+    for formula in "=SUBTOTAL(3,B$1:B{})", "=B{}+$B$2", "=AVERAGE(B$2:B{})":
+        for label in None, "nut":
+            assert len(loaded(stating([*PARTS, *([label, formula.format(i)] for i in (2, 3, 4))]))) == 4, formula
+    parts = [*PARTS, ["nut", 7]]
+    shared = with_sheet_changed(stating([*parts, [None, "=B2+B3"], [None, "=1"]]), b"<f>1", b'<f t="shared" si="0">')
+    assert len(loaded(with_sheet_changed(shared, b"<f>", b'<f t="shared" ref="B4:B5" si="0">'))) == 4
+    assert len(loaded(stating([*parts, *[["All", "=SUBTOTAL(9,B2:B3)"]] * 2]))) == 2
+    refused(stating([*parts, *parts[1:], ["Total bolts", "=B2+B4"], ["Total nuts", "=B3+B5"]]), "--footer 2")
+
+
 def a_pivot_table_states_its_header_and_total():
     parts = parts_of(stating([["Sum of stock", "size"], ["part", 8], ["bolt", 4], ["All", 4]]))
     parts["xl/worksheets/_rels/sheet1.xml.rels"] = '<r><r Id="1" Type="/pivotTable" Target="../p.xml"/></r>'
@@ -277,6 +288,7 @@ with Server(PROGRAM) as server:
         a_cell_with_two_texts_has_the_one_that_its_type_names,
         the_header_is_the_row_that_the_workbook_sets_off,
         stated_totals_are_left_out_and_reported,
+        formulas_that_are_filled_down_compute_data,
         a_pivot_table_states_its_header_and_total,
         parts_that_no_cell_needs_may_be_missing,
         doubtful_totals_and_notes_are_asked_about,

@@ -1,6 +1,7 @@
 /*
  * import/container/formula.c: references to cells, and whether a formula sums up its own column. Nothing is computed.
  */
+#include "base/rng.h"
 #include "import/container/workbook.h"
 
 static void advance(Str *io, size_t bytes)
@@ -100,4 +101,17 @@ unsigned formula_marks(Str formula, uint32_t column, uint32_t row)
         }
     }
     return cells < 2 ? 0 : marks != 0 ? marks : MARK_SUM;
+}
+
+uint64_t formula_hash(Str formula, uint32_t row)
+{
+    uint64_t hash = 0;
+    while (formula.len > 0) {
+        const char c = formula.p[0];
+        advance(&formula, 1);
+        const bool is_relative = is_letter(c) && formula.len > 0 && ascii_digit(formula.p[0]);
+        const uint64_t distance = is_relative ? take_cell(&formula).top - row : 0;
+        hash = mix64(hash + (distance << 8) + (uint8_t)c);
+    }
+    return hash;
 }

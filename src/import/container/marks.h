@@ -19,6 +19,8 @@ enum {
     MARK_SUM = 1 << 7,         /* a formula only adds other cells of its own column */
     MARK_SUBTOTAL = 1 << 8,    /* a formula applies SUBTOTAL or AGGREGATE to such cells */
     MARK_SUMMARY = 1 << 9,     /* AVERAGE and its like; or any of the totals beside values that may be data */
+    MARK_SERIES = 1 << 10,     /* those formulas are filled down over several rows, as for serial numbers */
+    MARKS_OF_FORMULAS = MARK_SUM | MARK_SUBTOTAL | MARK_SUMMARY,
 };
 
 /* These two return 0 for a file that is no workbook. */

@@ -106,7 +106,11 @@ static void note_formula(SheetReader *r)
 {
     StrBuf *text = &r->part.text;
     if (r->formula_at < text->len && r->column > 0) {
-        r->facts.marks |= formula_marks((Str){text->p + r->formula_at, text->len - r->formula_at}, r->column, r->row);
+        const Str formula = {text->p + r->formula_at, text->len - r->formula_at};
+        const unsigned marks = formula_marks(formula, r->column, r->row);
+        r->facts.marks |= marks;
+        r->facts.is_series |= marks != 0 && r->is_shared_down;
+        r->facts.formulas += marks != 0 ? formula_hash(formula, r->row) : 0;
         text->len = r->formula_at;
     }
 }
@@ -122,7 +126,15 @@ static Status mark_row(SheetReader *r)
     } else if (facts.has_bold) {
         r->bold_row = r->row <= BOLD_ROWS_SOUGHT ? r->row : 0;
     }
-    return facts.marks != 0 ? marks_add(r->workbook, r->row, facts.has_constant ? MARK_SUMMARY : facts.marks) : ST_OK;
+    if (facts.marks == 0) {
+        return ST_OK;
+    }
+    const bool is_copy = r->formula_row + 1 == r->row && r->formulas == facts.formulas;
+    r->formula_row = r->row;
+    r->formulas = facts.formulas;
+    TRY(is_copy ? marks_add(r->workbook, r->row - 1, MARK_SERIES) : ST_OK);
+    const unsigned marks = facts.has_constant ? MARK_SUMMARY : facts.marks;
+    return marks_add(r->workbook, r->row, is_copy || facts.is_series ? MARK_SERIES : marks);
 }
 
 static Status end_cell(SheetReader *r)
@@ -153,6 +165,8 @@ static void choose_text(SheetReader *r, const char *element)
         r->has_formula = true;
         r->formula_at = p->text.len;
         p->in_text = r->pass == PASS_COLUMNS;
+        Str sharers = xlsx_attribute(p, "ref");
+        r->is_shared_down = range_take(&sharers).bottom > r->row;
     }
 }
 

@@ -88,6 +88,7 @@ typedef struct CellRange {
 CellRange range_take(Str *io);           /* B2:C7, $B$2, 1:3 or 3; all 0 if the text begins with none */
 uint32_t formula_title_row(Str formula); /* 2 for Plan!$A:$A,Plan!$1:$2; 0 if it names no rows */
 unsigned formula_marks(Str formula, uint32_t column, uint32_t row); /* what the formula of that cell says of its row */
+uint64_t formula_hash(Str formula, uint32_t row);                   /* the same for a copy in another row */
 
 /* ---- workbook.c ---- */
 
@@ -151,11 +152,15 @@ typedef struct SheetReader {
     /* For the marks, in PASS_COLUMNS. */
     struct RowFacts {
         unsigned marks;
-        bool has_bold, has_plain, has_constant;
+        uint64_t formulas; /* the sum of formula_hash over those that gave marks */
+        bool has_bold, has_plain, has_constant, is_series;
     } facts;
-    uint32_t bold_row; /* the last row with values, if all are bold; otherwise 0 */
+    uint32_t formula_row; /* the last row with such formulas */
+    uint64_t formulas;    /* of that row */
+    uint32_t bold_row;    /* the last row with values, if all are bold; otherwise 0 */
     uint32_t rows_above_view;
-    size_t formula_at; /* in part.text */
+    size_t formula_at;   /* in part.text */
+    bool is_shared_down; /* the cells below have the formula too, without its text */
     bool in_views;
 } SheetReader;
 

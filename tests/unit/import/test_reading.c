@@ -132,6 +132,9 @@ static void blank_short_and_last_lines(void **state)
     REFUSES("part,stock\nbolt,4\nTotal,4\n\nNotes,\n", "line 3 looks like a total", "--footer 2", NO_OPTIONS);
     REFUSES("part,stock\nbolt,4\nSubtotal,4\nnut,7\nTotal,11\n", "line 5, the last", "--footer 1", NO_OPTIONS);
     REFUSES("part,stock\nbolt,4\n\nprice,\n1,\n2,\n", "at line 1 or at line 4", "--skip 3", NO_OPTIONS);
+    REFUSES("part,stock\nbolt,4\n\nname,\nLee,\n", "at line 1 or at line 4", "--skip 3", NO_OPTIONS);
+    LOADS("name,city\nEni,Rome\nTotal,Paris\nBP,\n", "name text, city text: Eni|Rome/Total|Paris/BP|~/", "",
+          NO_OPTIONS);
     LOADS("part,stock\nTotal,4\nnut,7\nTotal,7\n", PARTS "Total|4/nut|7/Total|7/", "", NO_OPTIONS);
     LOADS("part,stock\nbolt,4\nTotal,4\nnut,7\n", PARTS "bolt|4/Total|4/nut|7/", "", NO_OPTIONS);
     LOADS("part,stock\nbolt,4\nTotal,4\n(1 row)\n\n", PARTS "bolt|4/", "2 rows at the end",
