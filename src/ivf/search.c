@@ -367,11 +367,12 @@ static void scale_query(IvfSearcher *s)
 {
     const Directory *d = s->directory;
     const double norm = distance_kernels()->dot(s->query, s->query, d->width);
+    const double norm_min = 1e-30; /* below it, products lose digits to underflow, and a scale would magnify that */
     double usual = 0;
     for (uint32_t i = 0; i < d->n; i++) {
         usual += d->norms[i];
     }
-    const float scale = norm > 0 && usual > 0 ? (float)sqrt(usual / d->n / norm) : 1;
+    const float scale = norm > norm_min && usual > 0 ? (float)sqrt(usual / d->n / norm) : 1;
     s->query_scale = isnormal(scale) ? scale : 1;
     s->query_norm = norm * s->query_scale * s->query_scale;
     s->ranking.spread = (float)sqrt(s->query_norm / fmin(s->x->space.dimensions, s->x->space.width));

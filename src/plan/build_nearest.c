@@ -74,13 +74,18 @@ typedef struct Limiting {
 /* What holds of the nodes from the LIMIT down to here. */
 typedef struct Path {
     bool keeps_rows;
-    bool is_direct; /* they are projects, and the LIMIT takes no ties */
+    bool is_direct; /* they are projects or ranks, and the LIMIT takes no ties */
     bool bears_disorder;
 } Path;
 
 static bool is_repeatable(const Expr *e)
 {
     return e == NULL || (e->facts & EXPR_HAS_VOLATILE) == 0;
+}
+
+static bool has_count(const Rel *limit)
+{
+    return limit->count != NULL && is_repeatable(limit->count) && is_repeatable(limit->offset);
 }
 
 /* A group of shards is not told the OFFSET, so its first rows must be the same for any LIMIT. */
@@ -100,7 +105,7 @@ static Status tell_scan(Limiting *l, const Physical *n, Path path)
         l->sorts_again |= nearest->mode == NEAREST_RELAXED;
         l->n_exact += nearest->mode == NEAREST_EXACT;
     }
-    if (!path.keeps_rows) {
+    if (l->limit == NULL || !has_count(l->limit) || (!path.keeps_rows && nearest->mode != NEAREST_RELAXED)) {
         return ST_OK;
     }
     nearest->rows_wanted = INFINITY; /* a count that turns out to be NULL asks for all rows */
@@ -117,20 +122,25 @@ static Status sort_again(Planner *p, const PlanOrder *order, Physical **io_limit
 
 static Status find_scans(Limiting *l, Physical *n, Path path);
 
-/* Ranks depend on earlier rows only. So the LIMIT can be repeated below their window, and its rows be sorted again there. */
+/* Ranks depend on earlier rows only, and need no more of their order than that equal rows come together. */
+static bool has_only_ranks(const PhysicalWindow *w)
+{
+    bool only = w->n_partition == 0;
+    for (const PhysicalWindowCall *c = w->calls; c < w->calls + w->n_calls; c++) {
+        only &= c->fn == WINDOW_ROW_NUMBER || c->fn == WINDOW_RANK || c->fn == WINDOW_DENSE_RANK;
+    }
+    return only;
+}
+
+/* Repeats the LIMIT below a window of ranks, and sorts its rows again there. */
 static Status limit_ranks(const Limiting *l, Physical *window)
 {
-    const PhysicalWindow *w = &window->u.window;
     const PhysicalOrder *given = &window->left->order;
     const PlanOrder order = {.keys = given->keys, .order = given->directions, .n = given->n};
-    bool suits = l->limit->offset == NULL && order.n > 0 && order.n == w->n_order && w->n_partition == 0;
-    for (const PhysicalWindowCall *c = w->calls; c < w->calls + w->n_calls; c++) {
-        suits &= c->fn == WINDOW_ROW_NUMBER || c->fn == WINDOW_RANK || c->fn == WINDOW_DENSE_RANK;
-    }
-    if (!suits) {
+    if (l->limit->offset != NULL || order.n == 0 || order.n != window->u.window.n_order) {
         return ST_OK;
     }
-    TRY(find_scans(&(Limiting){.p = l->p}, window->left, (Path){.bears_disorder = true}));
+    TRY(find_scans(&(Limiting){.p = l->p, .limit = l->limit}, window->left, (Path){.bears_disorder = true}));
     TRY(build_node(l->p, PHYSICAL_LIMIT, window->left, NULL, &window->left));
     TRY(place_exprs(l->p, &l->limit->count, 1, &window->left->u.limit.count));
     return sort_again(l->p, &order, &window->left);
@@ -143,13 +153,13 @@ static Status find_scans(Limiting *l, Physical *n, Path path)
     const bool reorders =
         n->kind == PHYSICAL_SORT || n->kind == PHYSICAL_MEMBER_SCAN || n->kind == PHYSICAL_MERGE_APPEND;
     const Path below = {.keeps_rows = path.keeps_rows && (is_window || is_project || reorders),
-                        .is_direct = path.is_direct && is_project,
+                        .is_direct = path.is_direct && (is_window ? has_only_ranks(&n->u.window) : is_project),
                         .bears_disorder = path.bears_disorder && !is_window};
     TRY(plan_deeper(l->p));
     for (uint32_t i = 0; ordered_input(n, i) != NULL; i++) {
         TRY(find_scans(l, ordered_input(n, i), below));
     }
-    TRY(is_window && path.is_direct && l->n_exact > 0 ? limit_ranks(l, n) : ST_OK);
+    TRY(is_window && below.is_direct && l->n_exact > 0 ? limit_ranks(l, n) : ST_OK);
     return is_nearest(n) ? tell_scan(l, n, path) : ST_OK;
 }
 
@@ -186,11 +196,10 @@ Status nearest_orders_limit(Planner *p, const Rel *limit, bool *out)
 Status build_nearest(Planner *p, const Rel *limit, Physical **io)
 {
     const Logical *sort = sort_of(limit);
-    const bool has_count = limit->count != NULL && is_repeatable(limit->count) && is_repeatable(limit->offset);
     Limiting l = {.p = p, .limit = limit};
     PlanOrder order;
-    const Path path = {.keeps_rows = has_count,
-                       .is_direct = has_count && !limit->l->u.limit.with_ties,
+    const Path path = {.keeps_rows = has_count(limit),
+                       .is_direct = has_count(limit) && !limit->l->u.limit.with_ties,
                        .bears_disorder = sort != NULL};
     TRY(find_scans(&l, (*io)->left, path));
     if ((*io)->order.is_approximate) {

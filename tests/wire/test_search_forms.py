@@ -75,7 +75,9 @@ def other_conditions_set_no_ceiling():
     for condition in (f"v <=> {Q[1]} < 0.2", "v <-> $1 < 1", f"{D} * (select -1) < -1.8", f"{D} < id / 9000.0",
                       f"{D} * 0 < 1", f"{D} < 'NaN'", f"{D} < (select null::float)", f"1 / ({D} - 0.3) < 0.6",
                       f"abs(1 - {D}) > 0.8", f"{D} < 0.1 or id = 5", f"{D} < '-Infinity'",
-                      f"coalesce({D}, 0) < 0.1", f"{D}::numeric < 1e400", f"{D} < 0.1 or (select true)"):
+                      f"coalesce({D}, 0) < 0.1", f"{D}::numeric < 1e400", f"{D} < 0.1 or (select true)",
+                      "(select true) or v <=> (select '')::vector < 0.1",
+                      f"(select true) or {D} * (1 / (select 0)) < 1"):
         same(f"select count(*) from (select from item where {condition} order by {D} limit 300) s".replace("$1", Q[0]))
     c.query("reset enable_seqscan")
 
@@ -107,6 +109,25 @@ def a_radius_and_a_cursor_miss_no_row():
         same(f"select id from item where {condition} order by id".format(near=0.2, far=1.5).replace("$1", Q[2]))
     c.query(f"delete from uneven where v <=> {Q[0]} < 0.5; reset hnsw.ef_search; reset enable_seqscan")
     assert exact(f"select count(*) from uneven where v <=> {Q[0]} < 0.5") == [["0"]]
+
+
+def a_tiny_vector_finds_its_products():
+    c.query("create table shifted as select (v + array_fill(99, '{12}')::vector)::vector(12) as v from item limit 500;"
+            "create index on shifted using hnsw (v vector_ip_ops); set enable_seqscan = off")
+    for element in 3e-23, 4.5e-23, 5.8e-23:
+        key = f"v <#> '{[element] * 12}'"
+        same(f"select count(*) from shifted where {key} <= {one(c, f'select min({key}) from shifted')}")
+    c.query("reset enable_seqscan")
+
+
+def a_null_limit_gives_all_rows():
+    c.query("create table wide as select * from item where id < 4000; analyze wide;"
+            "create index on wide using hnsw (v vector_cosine_ops); set hnsw.ef_search = 1; set enable_seqscan = off")
+    for key in (f"v <=> {value}" for value in queries(c, 20)):
+        search = f"select id from wide join source using (id) where {key} < 0.3 order by {key} limit (select null::int)"
+        assert "Order By" in plan(c, search)
+        same(search)
+    c.query("reset hnsw.ef_search; reset enable_seqscan")
 
 
 def nulls_and_zeros_come_first_among_similarities():
@@ -141,7 +162,12 @@ def pages_have_each_row_once():
             for order in key, f"{key}, id", f"1 - {key} desc":
                 assert_pages(c, f"select id, {key} from {source} order by {order}")
         assert_pages(c, f"select id, {key}, rank() over (order by {key}) from whole order by 2")
+        assert_pages(c, f"select id, {key}, rank() over (order by {key}) from whole where id % 50 = 0 order by 3")
         assert_pages(c, f"select id, {key} from whole where id % 50 = 0 order by 2")
+    for key in (f"(v <=> {value})" for value in Q):
+        search = f"select id, row_number() over (order by {key}) from whole where {key} < 0.35 order by 2 limit 7"
+        ids, numbers = zip(*(row for offset in range(0, 70, 7) for row in rows(c, f"{search} offset {offset}")))
+        assert list(map(int, numbers)) == list(range(1, len(set(ids)) + 1)), (search, ids, numbers)
     c.query("reset hnsw.ef_search; reset enable_seqscan")
 
 
@@ -158,4 +184,5 @@ with Server(sys.argv[1], "--set", "autovacuum=off") as server:
     Q = queries(c)
     tap.run(the_index_serves_each_form, thresholds_pass_policies_and_see_no_hidden_row, a_row_at_the_threshold_passes,
             other_conditions_set_no_ceiling, other_orders_stay_exact, a_radius_and_a_cursor_miss_no_row,
+            a_tiny_vector_finds_its_products, a_null_limit_gives_all_rows,
             nulls_and_zeros_come_first_among_similarities, pages_have_each_row_once, the_verifier_agrees)

@@ -162,41 +162,48 @@ static Status match_call(Planner *p, const PhysicalNearest *nearest, DistanceFor
     return ST_OK;
 }
 
-/* fixed_form, also of an optional threshold, as in $2 IS NULL OR distance < $2. It then compares with NULL while it is off. */
-static Status threshold_form(Planner *p, const Expr *cond, DistanceForm *out, bool *out_found)
+/* Of an optional threshold, as in $2 IS NULL OR distance < $2: takes off the test that disables it. NULL: there is none. */
+static const Expr *take_disabling(const Expr **io_cond)
 {
-    const bool is_optional =
-        cond->kind == EXPR_OR && cond->nargs == 2 && is_fixed(cond->args[0]) != is_fixed(cond->args[1]);
-    const bool at = is_optional && is_fixed(cond->args[0]);
-    TRY(fixed_form(p, is_optional ? cond->args[at] : cond, out, out_found));
-    if (!*out_found || !is_optional) {
-        return ST_OK;
+    const Expr *cond = *io_cond;
+    if (cond->kind != EXPR_OR || cond->nargs != 2 || is_fixed(cond->args[0]) == is_fixed(cond->args[1])) {
+        return NULL;
     }
-    const Expr *arms[] = {cond->args[!at], NULL, out->steps[0].operand};
-    TRY(expr_const_null(&p->b, &arms[2]->type, &arms[1]));
-    return expr_case(&p->b, false, arms, ARRAY_LEN(arms), -1, &out->steps[0].operand);
+    const bool at = is_fixed(cond->args[0]);
+    *io_cond = cond->args[at];
+    return cond->args[!at];
+}
+
+/* The bounds of a disabled threshold are NULL, and are not computed, since that may fail. */
+static Status add_bound(Planner *p, const Expr *disabling, FormOp op, const Expr *value, PhysicalNearest *io)
+{
+    const Expr *arms[] = {disabling, NULL, value};
+    if (disabling != NULL) {
+        TRY(expr_const_null(&p->b, &value->type, &arms[1]));
+        TRY(expr_case(&p->b, false, arms, ARRAY_LEN(arms), -1, &value));
+    }
+    io->ops[io->n_bounds] = op;
+    io->bounds[io->n_bounds++] = value;
+    return ST_OK;
 }
 
 /* NaN passes FORM_AT_LEAST, and only a vector index finds such rows. */
 static Status add_threshold(Planner *p, const Expr *cond, PhysicalNearest *io)
 {
     const ValueType float8 = value_type_of(OID_FLOAT8);
-    const Expr *query = NULL;
+    const Expr *query = NULL, *disabling = take_disabling(&cond);
     DistanceForm f;
     bool found = false;
-    TRY(threshold_form(p, cond, &f, &found));
+    TRY(fixed_form(p, cond, &f, &found));
     TRY(found && (form_is_of_vectors(&f) || f.steps[0].op != FORM_AT_LEAST) ? match_call(p, io, &f, &query) : ST_OK);
     if (query == NULL || !may_have_ceiling(&f) || io->n_bounds + f.n >= NEAREST_BOUNDS_MAX) {
         return ST_OK;
     }
-    for (const FormStep *s = f.steps; s < f.steps + f.n; s++, io->n_bounds++) {
-        io->ops[io->n_bounds] = s->op;
-        io->bounds[io->n_bounds] = s->operand;
-        TRY(s->operand == NULL ? expr_const(&p->b, &float8, &s->value, -1, &io->bounds[io->n_bounds]) : ST_OK);
+    for (FormStep *s = f.steps; s < f.steps + f.n; s++) {
+        TRY(s->operand == NULL ? expr_const(&p->b, &float8, &s->value, -1, &s->operand) : ST_OK);
+        TRY(add_bound(p, disabling, s->op, s->operand, io));
     }
-    io->ops[io->n_bounds] = FORM_NONE;
-    io->bounds[io->n_bounds++] = query;
-    return ST_OK;
+    return add_bound(p, disabling, FORM_NONE, query, io);
 }
 
 Status nearest_add_threshold(Planner *p, const Expr *cond, PhysicalScan *io)

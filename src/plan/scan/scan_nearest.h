@@ -10,7 +10,7 @@
 /* The places of values in the scan's `bounds`. Each but the query is NULL where it does not apply. */
 typedef enum NearestBound {
     NEAREST_QUERY,
-    /* Of a LIMIT that gets every row of the scan. */
+    /* Of a LIMIT that gets every row of the scan, or that sorts them again. */
     NEAREST_COUNT,
     NEAREST_OFFSET,
     /* From here on, for each threshold: the operands of its steps, then the value that its distance is measured from. */
