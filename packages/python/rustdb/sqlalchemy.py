@@ -131,16 +131,18 @@ class Dialect(base.PGDialect):
         names = {"user": url.username or "postgres", "database": settings.pop("database", "postgres")}
         return [url.database or None], {**names, "settings": settings}
 
-    def connect(self, directory: str | None, settings: dict[str, Any], **options: Any) -> rustdb.Connection:
+    def _open(self, directory: str | None, settings: dict[str, Any], **options: Any) -> rustdb.Connection:
         if directory is not None:
             return rustdb.connect(directory, settings=settings, **options)
         with self._temporary_lock:
             self._temporary = self._temporary or rustdb.Engine(settings=settings)
         return self._temporary.connect(**options)
 
-    def on_connect(self) -> Callable[[Any], None] | None:
-        load = self._json_deserializer
-        return load and (lambda connection: connection._session.loaders().update(rustdb.values.loaders(load)))
+    def connect(self, directory: str | None, settings: dict[str, Any], **options: Any) -> rustdb.Connection:
+        connection = self._open(directory, settings, **options)
+        if self._json_deserializer is not None:
+            connection._session.loaders().update(rustdb.values.loaders(self._json_deserializer))
+        return connection
 
     def detect_autocommit_setting(self, dbapi_connection: Any) -> bool:
         return bool(dbapi_connection.autocommit)
