@@ -17,10 +17,11 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from figures import TURNS, Figure, main, medians
+from figures import Figure, main, medians
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(ROOT / "packages/python"), str(ROOT / "tests/clients")]
+TURNS = 3
 ROWS, FRAME_ROWS = 100_000, 1_000_000
 TABLE = "create table t(id integer primary key, name text, price float8, kind int)"
 INSERT = "insert into t values (?, ?, ?, ?)"
@@ -48,7 +49,7 @@ def seconds(work: Callable[[], object]) -> float:
 
 def beside(work: str, run: Callable[[Any], float], pair: tuple[Any, Any], unit: str, aim: float = 0,
            cause: str = "") -> Figure:
-    ours, theirs = medians([functools.partial(run, db) for db in pair])
+    ours, theirs = medians([functools.partial(run, db) for db in pair], TURNS)
     return Figure(work, f"{ours / theirs:.2f} x of {theirs:,.1f} {unit}", f"at most {aim} x" if aim else "",
                   not aim or ours <= aim * theirs, cause)
 
