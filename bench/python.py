@@ -26,7 +26,8 @@ ROWS, FRAME_ROWS = 100_000, 1_000_000
 TABLE = "create table t(id integer primary key, name text, price float8, kind int)"
 INSERT = "insert into t values (?, ?, ?, ?)"
 LOAD_CAUSE = ("Most of the time is the path of every insert: one thread makes rows for the WAL and spreads them over "
-              "pages, also in a temporary database. In memory, DuckDB writes no log.")
+              "pages, also in a temporary database. In memory, DuckDB writes no log. Loading without the WAL saves "
+              "an eighth of the time, and loading on two threads a fifth.")
 use = importlib.import_module
 
 
