@@ -93,6 +93,7 @@ def a_result_may_have_no_columns_and_ends_with_its_connection():
     with ENGINE.connect() as c:
         assert c.execute("select").fetchall() == [()] and c.execute("select where %s", [False]).fetchall() == []
         cursor = c.execute("select 1 as n")
+        c.close()
     with raises(rustdb.InterfaceError):
         cursor.fetchone()
     cursor.close()

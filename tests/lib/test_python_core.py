@@ -3,14 +3,17 @@
     tests/lib/test_python_core.py BUILD
 """
 import contextlib
+import gc
 import io
 import itertools
 import os
+import random
 import signal
 import subprocess
 import sys
 import threading
 import time
+import weakref
 
 from python_package import BUILD, ENGINE, one, raises, run, rustdb
 
@@ -142,6 +145,8 @@ def executemany_equals_a_loop_of_execute():
     cases = [("", plain, good), ("", plain, [(n, n) for n in range(2100)]),
              *(("", plain, [(1, "1"), (2, "2"), bad, (9, "9")]) for bad in ((1, "1"), (3, "x"), (3,), (3, object()))),
              ("", plain + " on conflict (k) do update set v = t.v + 1", [(1, 1)] * 3),
+             ("alter table t alter v type text, add unique (v)", plain,
+              [(1, "a"), (2, random.Random(1).randbytes(20000).hex())]),
              ("", plain + " on conflict do nothing", [(1, 1), (1, 2)]),
              ("", "insert into t values (%s, (select count(*) from t))", [[1], [2]]),
              (counter + "alter table t alter v set default pg_temp.f()", "insert into t values (%s)", [[1], [2]]),
@@ -163,6 +168,54 @@ def executemany_equals_a_loop_of_execute():
     for (setup, sql, sets), autocommit in itertools.product(cases, (False, True)):
         assert (outcome(autocommit, setup, lambda c: c.cursor().executemany(sql, sets).rowcount) ==
                 outcome(autocommit, setup, lambda c: sum(c.execute(sql, row).rowcount for row in sets))), (sql, sets)
+
+
+def a_batch_is_repeated_only_for_an_error_of_its_rows():
+    def handler():
+        holder.rollback()
+        raise rustdb.DataError("of the handler")
+
+    class LetsAnotherThreadRun(int):
+        def __int__(self):
+            thread = threading.Thread(target=lambda: answers.append(one(c, "select 7")))
+            thread.start()
+            thread.join()
+            return 9
+
+    sql, answers = "insert into b values (%s)", []
+    with ENGINE.connect(autocommit=True) as c, ENGINE.connect() as holder:
+        c.execute("create table b(n int unique)")
+        with raises(rustdb.IntegrityError):
+            c.cursor().executemany(sql, [[1], [1], [LetsAnotherThreadRun()]])
+        assert answers == [7] and c.execute("table b").fetchall() == [(1,)]
+        holder.execute(sql, [3])
+        with raises(rustdb.DataError, "of the handler"), _signalled(handler, "wait_event_type = 'Lock'"):
+            c.cursor().executemany(sql, [[2], [3]])
+
+
+def rows_that_were_read_outlast_a_with_block():
+    with ENGINE.connect() as c:
+        short, long = (c.execute("select generate_series(1, %s)", [n]) for n in (2, LONG))
+    assert c.closed and short.fetchall() == [(1,), (2,)]
+    with raises(rustdb.InterfaceError, "closed"):
+        long.fetchall()
+
+
+def a_cursor_can_be_subclassed_and_kept_in_its_connection():
+    class Scalars(rustdb.Cursor):
+        def __iter__(self):
+            return (row[0] for row in super().__iter__())
+
+    c = ENGINE.connect()
+    cursor = c.kept = Scalars(c).execute("select generate_series(1, 3)")
+    cursor.description, cursor.rowcount, cursor.statusmessage = ["a"], 9, "b"
+    assert (cursor.fetchone(), cursor.fetchmany(), cursor.fetchall()) == (1, [2], [3])
+    assert (cursor.description, cursor.rowcount, cursor.statusmessage) == (["a"], 9, "b")
+    assert list(cursor.execute("select 5")) == [5] and cursor.rowcount == 1
+    connection = weakref.ref(c)
+    del c, cursor
+    gc.collect()
+    assert connection() is None
 
 
 def the_iterator_of_executemany_may_use_the_connection():
@@ -203,4 +256,6 @@ run(a_handler_that_raises_cancels_any_call, a_handler_that_returns_cancels_nothi
     a_long_result_streams_and_outlasts_other_statements, changes_are_whole_though_no_row_is_fetched,
     a_cached_statement_means_what_a_new_one_would, a_cached_statement_follows_the_change_that_it_has_waited_for,
     executemany_equals_a_loop_of_execute, the_iterator_of_executemany_may_use_the_connection,
+    a_batch_is_repeated_only_for_an_error_of_its_rows, rows_that_were_read_outlast_a_with_block,
+    a_cursor_can_be_subclassed_and_kept_in_its_connection,
     threads_share_a_connection, the_interpreter_ends_with_calls_under_way)

@@ -94,6 +94,7 @@ def a_column_rounds_no_value():
                                 ("real", "0.1::float8", "pi()"), ("float8", "1e15::int8", 2**53 + 1),
                                 ("real", "float8 'NaN'", 2**24 + 1), ("interval(0)", "'1 s'", "interval '1 ms'"),
                                 ("date", "timestamp '2020-01-01'", "timestamp '2020-01-01 1:00'"),
+                                ("money", "1.25", "1.005"), ("money", "'$1.25'", "0.001::float8"),
                                 ("timestamptz(0)", "to_timestamp(1)", "to_timestamp(1.5)")):
             c.execute(f"drop table if exists pg_temp.t; create temp table t(column1 {kind})")
             assert load(good) == 2

@@ -10,29 +10,45 @@ enum { BATCH_ROWS_MAX = 2048, BATCH_BYTES_MAX = 1 << 20 };
 
 typedef struct Many {
     PyObject *sql;
-    Statement st;    /* open while it is Session.many */
-    bool may_repeat; /* Outside of a block each row commits alone, so a batch that fails has to be repeated by rows. */
-    bool is_alone;   /* outside of a block */
-    bool collects;   /* rows are added to `st` */
+    Statement st;     /* open while it is Session.many */
+    bool may_repeat;  /* Outside of a block each row commits alone, so a batch that fails has to be repeated by rows. */
+    bool is_alone;    /* outside of a block */
+    bool collects;    /* rows are added to `st` */
+    bool must_repeat; /* a batch has failed, and none of its rows is stored */
+    unsigned long thread;
     Py_ssize_t added, added_bytes;
     Py_ssize_t begun, done; /* sets of parameters. Those between are added, or have failed */
     int64_t count;          /* -1: a statement had none */
 } Many;
 
-static int run_to_end(rdb_stmt *stmt)
+/* Errors of a row's values or locks. After others, the statement may have committed, or is meant to end. */
+static bool is_caused_by_a_row(const rdb_error *error)
+{
+    static const char *const prefixes[] = {"0A", "22", "23", "40001", "40P01", "42", "54", "55P03", "P0", NULL};
+    const char *const *prefix = prefixes;
+    while (*prefix != NULL && strncmp(error->sqlstate, *prefix, strlen(*prefix)) != 0) {
+        prefix++;
+    }
+    return *prefix != NULL;
+}
+
+static int run_to_end(const Session *s, rdb_stmt *stmt, bool *out_row_failed)
 {
     rdb_chunk chunk;
     int answer;
     do {
         answer = rdb_next_chunk(stmt, &chunk);
     } while (answer == RDB_ROW);
+    *out_row_failed = answer == RDB_ERROR && s->raised.type == NULL && is_caused_by_a_row(rdb_last_error(s->conn));
     return answer;
 }
 
 static bool run(Session *s, Many *m, Py_ssize_t sets)
 {
+    bool row_failed = false;
     m->added = m->added_bytes = 0;
-    if (!answer_is_done(IN_ENGINE(s, run_to_end(m->st.stmt)))) {
+    if (!answer_is_done(IN_ENGINE(s, run_to_end(s, m->st.stmt, &row_failed)))) {
+        m->must_repeat = row_failed && m->collects && m->is_alone;
         return false;
     }
     const bool has_count = strpbrk(rdb_tag(m->st.stmt), "0123456789") != NULL;
@@ -55,6 +71,10 @@ bool many_flush(Session *s)
     }
     statement_close(s, &m->st);
     s->many = NULL;
+    if (!is_good && m->must_repeat && m->thread != s->owner && PyErr_ExceptionMatches(hooks.DatabaseError)) {
+        PyErr_Clear(); /* The thread of the executemany gets the error when it repeats the rows. */
+        return true;
+    }
     return is_good;
 }
 
@@ -162,26 +182,19 @@ static bool take_all(Session *s, Many *m, PyObject *sets)
     return finish(s, m);
 }
 
-/* Cancels, timeouts and the like are no fault of a row. */
-static bool is_to_be_repeated(const Session *s, const Many *m)
-{
-    return m->may_repeat && m->is_alone && m->begun > m->done + 1 && !s->is_closed &&
-           PyErr_ExceptionMatches(hooks.DatabaseError) && !PyErr_ExceptionMatches(hooks.OperationalError);
-}
-
 PyObject *session_execute_many(Session *s, PyObject *args)
 {
-    Many m = {0};
+    Many m = {.thread = PyThread_get_thread_ident()};
     PyObject *sets;
     if (!PyArg_ParseTuple(args, "UO", &m.sql, &sets)) {
         return NULL;
     }
     m.may_repeat = PyList_CheckExact(sets) || PyTuple_CheckExact(sets);
     bool is_done = take_all(s, &m, sets);
-    if (!is_done && is_to_be_repeated(s, &m)) {
+    if (!is_done && m.must_repeat && PyErr_ExceptionMatches(hooks.DatabaseError)) {
         PyErr_Clear();
         PyObject *rest = PySequence_GetSlice(sets, m.done, PY_SSIZE_T_MAX);
-        m = (Many){.sql = m.sql, .count = m.count};
+        m = (Many){.sql = m.sql, .thread = m.thread, .count = m.count};
         is_done = rest != NULL && take_all(s, &m, rest);
         Py_XDECREF(rest);
     }

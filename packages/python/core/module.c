@@ -52,7 +52,7 @@ const char *sql_text(PyObject *sql)
 void object_free(void *object)
 {
     PyObject *type = (PyObject *)Py_TYPE((PyObject *)object);
-    PyObject_Free(object);
+    (PyType_IS_GC((PyTypeObject *)type) ? PyObject_GC_Del : PyObject_Free)(object);
     Py_DECREF(type);
 }
 
@@ -149,7 +149,7 @@ static PyMethodDef functions[] = {
 
 static bool make_type(PyType_Spec *spec, PyTypeObject **out)
 {
-    spec->flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_DISALLOW_INSTANTIATION;
+    spec->flags |= Py_TPFLAGS_DEFAULT | Py_TPFLAGS_DISALLOW_INSTANTIATION;
     *out = (PyTypeObject *)PyType_FromSpec(spec);
     return *out != NULL;
 }

@@ -10,7 +10,7 @@ enum { READ_AHEAD_ROWS = 10000 };
 typedef struct Result {
     PyObject head;
     Session *session;
-    PyObject *connection; /* It would close if a loop over the rows were its last user. NULL: there is no loop */
+    PyObject *connection; /* It would close if a loop over the rows were its last user. NULL before a fetch */
     PyObject *columns;
     PyObject *rows; /* a list, of which the first `given` have been fetched */
     Py_ssize_t given;
@@ -209,7 +209,7 @@ static bool read_on(Result *r, Py_ssize_t wanted)
 static bool make_ready(Result *r, Py_ssize_t wanted)
 {
     if (r->tag != NULL || rows_ready(r) >= wanted) {
-        return session_is_open(r->session);
+        return true;
     }
     if (!session_enter(r->session, NULL)) {
         return false;
@@ -224,21 +224,6 @@ static bool make_ready(Result *r, Py_ssize_t wanted)
 static PyObject *next_row(Result *r)
 {
     return make_ready(r, 1) && rows_ready(r) > 0 ? Py_NewRef(PyList_GetItem(r->rows, r->given++)) : NULL;
-}
-
-static PyObject *fetch(Result *r, PyObject *count)
-{
-    Py_ssize_t n = PyNumber_AsSsize_t(count, NULL);
-    if (n < 0) {
-        return PyErr_Occurred() ? NULL : PyErr_Format(PyExc_ValueError, "a number of rows cannot be negative");
-    }
-    if (!make_ready(r, n)) {
-        return NULL;
-    }
-    n = n < rows_ready(r) ? n : rows_ready(r);
-    PyObject *rows = PyList_GetSlice(r->rows, r->given, r->given + n);
-    r->given += rows != NULL ? n : 0;
-    return rows;
 }
 
 static PyObject *tag(Result *r, PyObject *reads_on)
@@ -260,8 +245,16 @@ static PyObject *keep_alive(Result *r, PyObject *connection)
     return Py_NewRef(&r->head);
 }
 
+/* A program may keep a cursor in an attribute of its connection. */
+static int traverse(Result *r, visitproc visit, void *arg)
+{
+    Py_VISIT(r->connection);
+    return 0;
+}
+
 static void dealloc(Result *r)
 {
+    PyObject_GC_UnTrack(r);
     if (r->handle != NULL) {
         abandon(r);
     }
@@ -274,15 +267,12 @@ static void dealloc(Result *r)
 }
 
 static PyMethodDef methods[] = {
-    {"fetch", (PyCFunction)fetch, METH_O, "(count) -> rows"},
     {"tag", (PyCFunction)tag, METH_O, "(whether to read all rows for it) -> the command tag, or ''"},
     {"columns", (PyCFunction)columns, METH_NOARGS, "() -> (name, OID, name, OID, ...)"},
     {"keep_alive", (PyCFunction)keep_alive, METH_O, "(connection) -> itself"},
     {0},
 };
-static PyType_Slot slots[] = {{Py_tp_dealloc, dealloc},
-                              {Py_tp_methods, methods},
-                              {Py_tp_iter, PyObject_SelfIter},
-                              {Py_tp_iternext, next_row},
-                              {0}};
-PyType_Spec result_spec = {.name = "rustdb_core.Result", .basicsize = sizeof(Result), .slots = slots};
+static PyType_Slot slots[] = {{Py_tp_dealloc, dealloc},        {Py_tp_traverse, traverse}, {Py_tp_methods, methods},
+                              {Py_tp_iter, PyObject_SelfIter}, {Py_tp_iternext, next_row}, {0}};
+PyType_Spec result_spec = {
+    .name = "rustdb_core.Result", .basicsize = sizeof(Result), .flags = Py_TPFLAGS_HAVE_GC, .slots = slots};

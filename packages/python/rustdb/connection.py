@@ -1,6 +1,5 @@
 """The connection of DB-API 2: a session on an engine in this process."""
 import collections
-import contextlib
 import importlib
 import io
 import time
@@ -39,6 +38,7 @@ class Connection:
                  autocommit: bool) -> None:
         self._session, self._autocommit, self.notices = session, autocommit, notices
         self._close = weakref.finalize(self, close_session, session, release_engine)
+        self._allows_fetch = True
         session.set_autocommit(bool(autocommit))
 
     # ---- DB-API 2 ----
@@ -57,6 +57,7 @@ class Connection:
 
     def close(self) -> None:
         """Rolls back what was not committed. A statement that another thread is running is cancelled."""
+        self._allows_fetch = False
         self._close()
 
     # ---- more ----
@@ -84,9 +85,12 @@ class Connection:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        with contextlib.closing(self):
+        """Unlike close(), it lets cursors give the rows that they have read."""
+        try:
             if kind is None and not self.closed:
                 self.commit()
+        finally:
+            self._close()
 
     def execute(self, sql: str, parameters: Parameters | None = None) -> Cursor:
         return Cursor(self).execute(sql, parameters)

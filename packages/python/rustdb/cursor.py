@@ -1,5 +1,5 @@
 """The cursor of DB-API 2."""
-import sys
+import itertools
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
@@ -27,8 +27,10 @@ class Cursor:
     arraysize = 1
     closed = False
     _result: Any = None
-    _description: list[Column] | None = None  # made when it is asked for
-    _tag, _count = "", -1  # where there is no result
+    # None: the result is asked.
+    _description: list[Column] | None = None
+    _tag: str | None = None
+    _count: int | None = None
 
     def __init__(self, connection: "Connection") -> None:
         self.connection = connection
@@ -40,29 +42,36 @@ class Cursor:
             self._description = list(map(Column, columns[::2], columns[1::2])) or None
         return self._description
 
+    @description.setter
+    def description(self, value: list[Column] | None) -> None:
+        self._description = value
+
     @property
     def statusmessage(self) -> str:
         """Reads the rest of a long result into memory, as rowcount does."""
-        return self._tag if self._result is None else str(self._result.tag(not self.connection.closed))
+        if self._tag is None and self._result is not None:
+            return str(self._result.tag(not self.connection.closed))
+        return self._tag or ""
+
+    @statusmessage.setter
+    def statusmessage(self, value: str) -> None:
+        self._tag = value
 
     @property
     def rowcount(self) -> int:
+        if self._count is not None:
+            return self._count
         number = self.statusmessage.rpartition(" ")[2]
-        return int(number) if number.isdigit() else self._count
+        return int(number) if number.isdigit() else -1
+
+    @rowcount.setter
+    def rowcount(self, value: int) -> None:
+        self._count = value
 
     def _clear(self) -> None:
         if self.closed:
             raise InterfaceError("the cursor is closed")
-        self._result = self._description = None
-        self._count = -1
-
-    def _rows(self) -> Any:
-        result = self._result
-        if result is not None and (result.columns() or result.tag(True).startswith("SELECT")):
-            return result
-        if self.closed:
-            raise InterfaceError("the cursor is closed")
-        raise ProgrammingError("the last statement has given no rows to fetch")
+        self._result = self._description = self._tag = self._count = None
 
     def execute(self, sql: str, parameters: Parameters | None = None) -> Self:
         """Without parameters the text may have several statements. The last one gives the result."""
@@ -79,18 +88,23 @@ class Cursor:
         return self
 
     def __iter__(self) -> Iterator[Row]:
-        rows: Iterator[Row] = self._rows().keep_alive(self.connection)
+        """Every fetch goes through it, so a subclass can change the form of rows here."""
+        result, connection = self._result, self.connection
+        if self.closed or not connection._allows_fetch:
+            raise InterfaceError(f"the {'cursor' if self.closed else 'connection'} is closed")
+        if result is None or not (result.columns() or result.tag(True).startswith("SELECT")):
+            raise ProgrammingError("the last statement has given no rows to fetch")
+        rows: Iterator[Row] = result.keep_alive(connection)
         return rows
 
     def fetchone(self) -> Row | None:
-        return next(self._rows(), None)
+        return next(self.__iter__(), None)
 
     def fetchmany(self, size: int | None = None) -> list[Row]:
-        rows: list[Row] = self._rows().fetch(self.arraysize if size is None else size)
-        return rows
+        return list(itertools.islice(self, self.arraysize if size is None else size))
 
     def fetchall(self) -> list[Row]:
-        return self.fetchmany(sys.maxsize)
+        return list(self)
 
     def setinputsizes(self, sizes: Any) -> None:
         """Does nothing, as DB-API 2 allows."""
@@ -100,7 +114,7 @@ class Cursor:
 
     def close(self) -> None:
         if self._result is not None:
-            self._description, self._tag = self.description, self._result.tag(False)
+            self._description, self._tag = self.description, self._tag or self._result.tag(False)
         self.closed, self._result = True, None
 
     def __enter__(self) -> Self:

@@ -52,7 +52,7 @@ EXTENSION_TYPES = {"arrow.uuid": "uuid", "arrow.json": "jsonb"}
 # By the OID of a type that can round: the one that holds such a value whole, then the types that need no check.
 UNROUNDED = {700: ("numeric", "smallint"), 701: ("numeric", "smallint", "integer", "real"), 1700: ("numeric",),
              1082: ("timestamp without time zone",), 1083: ("time without time zone",), 1186: ("interval",),
-             1114: ("timestamp without time zone",), 1184: ("timestamp with time zone",)}
+             1114: ("timestamp without time zone",), 1184: ("timestamp with time zone",), 790: ("numeric", "text")}
 DECLARED_TYPES = ("SELECT attname, pg_catalog.format_type(atttypid, atttypmod) FROM pg_catalog.pg_attribute"
                   " WHERE attrelid = pg_catalog.to_regclass(%s)")
 
@@ -98,7 +98,7 @@ def cell(number: int, type_name: str, target: int, declared: str | None) -> str:
     """A parameter has the type of its column, and reads the value's text. But that of a list is an array's."""
     whole, *exact = UNROUNDED.get(target, (None,))
     if whole and declared not in (None, whole, type_name) and type_name not in exact:
-        value, shown = f"${number}::{whole}", "::text::numeric" if target in (700, 701) else ""
+        value, shown = f"${number}::{whole}", "::text::numeric" if target in (700, 701) else f"::{whole}"
         # SQL has no expression that raises, so a cast fails in its place. refusing_to_round explains it.
         failure = f"('rounded {number}: ' || {value})::boolean::text::{whole}"
         return f"CASE WHEN {value}::{declared}{shown} <> {value} THEN {failure} ELSE {value} END"
