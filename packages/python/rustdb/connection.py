@@ -1,5 +1,6 @@
 """The connection of DB-API 2: a session on an engine in this process."""
 import collections
+import contextlib
 import importlib
 import io
 import time
@@ -9,7 +10,7 @@ from typing import IO, Any, NamedTuple, Self
 
 from . import frames
 from .cursor import Cursor
-from .errors import OperationalError, ProgrammingError
+from .errors import DatabaseError, OperationalError, ProgrammingError
 from .statement import Parameters
 
 WAIT_STEP_SECONDS = 0.1  # Other threads can use the connection between two steps.
@@ -39,6 +40,7 @@ class Connection:
         self._session, self._autocommit, self.notices = session, autocommit, notices
         self._close = weakref.finalize(self, close_session, session, release_engine)
         self._allows_fetch = True
+        self._long_cursors: weakref.WeakValueDictionary[int, Cursor] = weakref.WeakValueDictionary()
         session.set_autocommit(bool(autocommit))
 
     # ---- DB-API 2 ----
@@ -85,10 +87,13 @@ class Connection:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        """Unlike close(), it lets cursors give the rows that they have read."""
+        """Unlike close(), it lets open cursors give their remaining rows afterwards."""
         try:
             if kind is None and not self.closed:
                 self.commit()
+                for cursor in list(self._long_cursors.values()):
+                    with contextlib.suppress(DatabaseError):  # Its fetch raises.
+                        cursor._read_all()
         finally:
             self._close()
 

@@ -77,7 +77,13 @@ class Cursor:
         """Without parameters the text may have several statements. The last one gives the result."""
         self._clear()
         self._result = self.connection._session.execute(sql, parameters)
+        if not self._result.tag(False):
+            self.connection._long_cursors[id(self)] = self
         return self
+
+    def _read_all(self) -> None:
+        if self._result is not None:
+            self._result.tag(True)
 
     def executemany(self, sql: str, sets_of_parameters: Iterable[Parameters]) -> Self:
         """Runs the statement once for each set, and keeps no rows."""
