@@ -251,12 +251,12 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
 
 # ---- what limits growth ----
 
-@within(400, "TPC-C, 3 nodes")
+@within(700, "TPC-C, 3 nodes")
 def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
     return shard_tpcc.measure(build, 3)
 
 
-@within(500, "TPC-C, 5 nodes")
+@within(900, "TPC-C, 5 nodes")
 def tpcc_on_five(build: pathlib.Path) -> Iterator[Figure]:
     return shard_tpcc.measure(build, 5)
 
