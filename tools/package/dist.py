@@ -82,7 +82,7 @@ def archive(build: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     core = folder / "lib" / PYTHON_CORE  # A wheel is made from the folder alone.
     portable.copy_binary(build / PYTHON_CORE, core)
     portable.output("strip", "--strip-debug", core)
-    portable.output("patchelf", "--set-rpath", "$ORIGIN", core)
+    portable.output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN", core)  # It goes before LD_LIBRARY_PATH.
     glibc = portable.oldest_glibc(folder)
     if glibc > GLIBC_AIMED_AT:
         print("This archive needs glibc {}.{}. One that is built on Debian 12 runs on more systems.".format(*glibc),
