@@ -150,7 +150,8 @@ wire_scripts = [
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
-test('wire/test_upgrade', python, args: [files('test_upgrade.py'), rustdb_program], depends: rustdb_shared,
+test('wire/test_upgrade', python, args: [files('test_upgrade.py'), rustdb_program],
+  depends: sanitized ? rustdb_shared : python_core,
   suite: 'wire', protocol: 'tap', timeout: 1200, priority: 1)
 # One backup, with its check and a start from it: the short form of test_backup.
 test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_program], env: ['RDB_CASE=manual'],

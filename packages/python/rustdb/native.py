@@ -13,7 +13,8 @@ PROGRAM = FOLDER / "bin/rustdb"
 
 @functools.cache
 def core() -> Any:
-    name, path = "rustdb_core", str(FOLDER / "lib/rustdb_core.abi3.so")
+    """It stands beside the library that it was built with, also if the package has only a link to that."""
+    name, path = "rustdb_core", str((FOLDER / "lib/librustdb.so.0").resolve().with_name("rustdb_core.abi3.so"))
     loader = importlib.machinery.ExtensionFileLoader(name, path)
     module = importlib.util.module_from_spec(importlib.machinery.ModuleSpec(name, loader, origin=path))
     module.set_hooks(vars(errors) | vars(statement) | vars(values))
