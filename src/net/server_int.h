@@ -103,6 +103,15 @@ typedef struct FenceWaiter {
     int64_t until_us;
 } FenceWaiter;
 
+enum { DIALED_SERVERS_MAX = 64 };
+
+/* The dials to one server of the cluster (cluster/uplink.c). */
+typedef struct Dialing {
+    uint64_t node;
+    uint32_t group, count; /* `count` are under way */
+    int64_t failed_us;     /* when the last one ended; 0 if it succeeded */
+} Dialing;
+
 /* Of a cluster's node, by the files in cluster/. */
 typedef struct ClusterState {
     const ServerCluster *ops; /* NULL on a single server */
@@ -112,6 +121,7 @@ typedef struct ClusterState {
     uint64_t ended_ticket;
     struct Uplink *idle;
     uint32_t n_idle;
+    Dialing dialing[DIALED_SERVERS_MAX];
 } ClusterState;
 
 struct Server {

@@ -13,6 +13,7 @@ import struct
 import sys
 import tempfile
 import threading
+import time
 import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -141,6 +142,31 @@ def a_login_at_the_leader_waits_for_the_next_one():
         assert not concurrent.futures.wait([login], timeout=3).done
     await_switch(c, target)
     assert login.result() == [(str(target.node_id()),)]
+
+
+def connections_to(node):
+    """The remote ends at its port for peers, also of connections that have just been closed."""
+    host, port = node.address.split(":")
+    own = f"{socket.inet_aton(host)[::-1].hex()}:{int(port):04x}".upper()
+    ends = [set(line.split()[1:3]) for line in pathlib.Path("/proc/net/tcp").read_text(encoding="ascii").splitlines()]
+    return {end for pair in ends if own in pair for end in pair}
+
+
+def a_waiting_pool_dials_in_turns():
+    old, (front, target) = c.leader(), c.followers()
+    pool = [connect(front) for _ in range(90)]
+    with held_by(f"rustdb_switchover({target.node_id()})"):
+        began, before, seen = time.monotonic(), connections_to(old), set()
+        for _ in range(20):
+            time.sleep(0.1)
+            seen |= connections_to(old)
+        dials = len(seen - before)
+        allowed = 30 + 20 * (time.monotonic() - began)  # the first ones, and then one every 50 ms
+    await_switch(c, target)
+    assert dials <= allowed, (dials, allowed)
+    for s in pool:
+        assert one(s, "select 1") == "1"
+        s.close()
 
 
 def a_running_cron_job_ends_and_is_recorded():
@@ -288,5 +314,6 @@ with contextlib.ExitStack() as stack:
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
             the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
             a_login_at_the_leader_waits_for_the_next_one, a_running_cron_job_ends_and_is_recorded,
+            a_waiting_pool_dials_in_turns,
             a_session_outlives_the_stop_of_its_leader, a_removed_leader_ends_its_parked_clients,
             the_planted_move_forgets_role_is_found)

@@ -15,6 +15,7 @@ enum {
     DIAL_MIN_US =
         1000 * 1000, /* a later attempt may take as long as the client has waited, for the sake of a slow node */
     DIAL_MAX_US = 4 * 1000 * 1000,
+    DIALS_MAX = 16, /* at once, to one server. A node cuts off its oldest handshake when it has 128 */
 };
 
 static void destroy(Server *s, Uplink *u)
@@ -157,6 +158,46 @@ static Status dial(Connection *c, ClusterTarget target, const UplinkOrder *order
     return st;
 }
 
+/* NULL: all entries are in use for other servers. */
+static Dialing *dialing_of_locked(ClusterState *cluster, ClusterTarget target)
+{
+    Dialing *spare = NULL;
+    for (Dialing *d = cluster->dialing; d < cluster->dialing + DIALED_SERVERS_MAX; d++) {
+        if (d->node == target.node && d->group == target.group) {
+            return d;
+        }
+        spare = d->count == 0 && (spare == NULL || d->failed_us < spare->failed_us) ? d : spare;
+    }
+    if (spare != NULL) {
+        *spare = (Dialing){.node = target.node, .group = target.group};
+    }
+    return spare;
+}
+
+/* F7. ST_WOULD_BLOCK: it is not this client's turn. A last attempt does not wait for one. */
+static Status dial_in_turn(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err,
+                           ClusterSocket *out_socket)
+{
+    ClusterState *cluster = &c->server->cluster;
+    mutex_lock(&cluster->mutex);
+    Dialing *d = order->is_last ? NULL : dialing_of_locked(cluster, target);
+    const bool has_turn = d != NULL && d->count < (d->failed_us != 0 ? 1 : DIALS_MAX) &&
+                          os_monotonic_us() >= d->failed_us + DIAL_AGAIN_US;
+    if (has_turn) {
+        d->count++;
+    }
+    mutex_unlock(&cluster->mutex);
+    if (!has_turn) {
+        return d == NULL ? dial(c, target, order, err, out_socket) : ST_WOULD_BLOCK;
+    }
+    const Status st = dial(c, target, order, err, out_socket);
+    mutex_lock(&cluster->mutex);
+    d->count--;
+    d->failed_us = st != ST_OK ? os_monotonic_us() : 0;
+    mutex_unlock(&cluster->mutex);
+    return st;
+}
+
 Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
 {
     Server *s = c->server;
@@ -171,7 +212,7 @@ Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order
     if (u == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    const Status st = dial(c, target, order, err, &u->socket);
+    const Status st = dial_in_turn(c, target, order, err, &u->socket);
     if (st != ST_OK) {
         mem_free(&s->budget, u, sizeof *u);
         return st;
@@ -257,7 +298,9 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
     }
     const int64_t now_us = os_monotonic_us();
     if (order->waits_on || now_us < order->since_us + CLUSTER_PATIENCE_US) {
-        task_wake_at(c, now_us + (is_chosen ? DIAL_AGAIN_US : CHOOSE_AGAIN_US));
+        /* Clients that all woke at once would leave the turns unused in between. */
+        const int64_t spread_us = DIAL_AGAIN_US * (int64_t)(c->slot % DIALS_MAX) / DIALS_MAX;
+        task_wake_at(c, now_us + (is_chosen ? DIAL_AGAIN_US + spread_us : CHOOSE_AGAIN_US));
         return ST_WOULD_BLOCK;
     }
     if (!is_chosen) {
@@ -268,8 +311,8 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
     const Status st = err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach %s %llu of the cluster",
                               target.group == 0 ? "node" : "group",
                               (unsigned long long)(target.group == 0 ? target.node : target.group));
-    log_error(c->server->log, LOG_WARNING, &why,
-              "relaying a client"); /* the client has not logged in: it learns no address */
+    /* The client has not logged in, so it learns no address. */
+    log_error(c->server->log, LOG_WARNING, why.status != ST_OK ? &why : err, "relaying a client");
     return st;
 }
 
