@@ -206,7 +206,7 @@ static Status open_session(Connection *c, Str carried)
         .user = l->attempt.who.user,
         .database = l->attempt.who.database,
         .application_name = application,
-        .pid = engine_new_pid(server_engine(s)),
+        .pid = carried.len > 0 ? carried_pid(server_engine(s), pg(c)->told_pid) : engine_new_pid(server_engine(s)),
         .settings = l->settings,
         .n_settings = l->n_settings,
         .client_address = host,

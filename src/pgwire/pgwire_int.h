@@ -42,7 +42,7 @@ typedef struct PgState {
     Relay *relay;             /* NULL unless another node serves the client */
     Move *move;               /* NULL unless the session is between two servers */
     uint64_t settings_seen;   /* see session_keepalive */
-    int32_t told_pid;         /* of the cancel key; a session gets another pid when it moves */
+    int32_t told_pid;         /* of the cancel key; a session may get another pid when it moves */
     uint8_t secret[SECRET_BYTES];
     uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
     uint8_t encryption_asked;

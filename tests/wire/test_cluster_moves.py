@@ -100,7 +100,7 @@ def the_state_follows_three_moves():
     parse(s, "empty", "")
     parse(s, "long", f"select $1::int + length('{'x' * 300000}')")
     state = """select row(current_user, session_user, currval('s'), lastval(), current_setting('app.tenant'),
-                          current_setting('app.unset'), inet_client_port(),
+                          current_setting('app.unset'), inet_client_port(), pg_backend_pid(),
                           array(select row(name, setting, source, reset_val) from pg_settings
                                 where source in ('session', 'user', 'client')),
                           array(select row(name, md5(statement), prepare_time, parameter_types, from_sql)
@@ -194,6 +194,18 @@ def the_cancel_key_works_at_every_node():
                 other.sendall(struct.pack("!ii", 16, 80877102) + key)
                 assert other.recv(1) == b""
         assert sqlstate(s.read_results) == "57014"
+
+
+def a_saved_pid_names_no_other_session():
+    old, front = c.leader(), front_of(c)
+    moved, ended = connect(front), connect(front)
+    ended.close()
+    switch(c, front)
+    switch(c, front)
+    assert c.leader() is old
+    assert not 0 <= ended.pid - connect(front).pid < 1000, "the node gives the same pids again"
+    assert front.rows(f"select pg_terminate_backend({moved.pid})") == [("t",)]
+    assert sqlstate(moved.read_results) == "57P01"
 
 
 def each_request_of_a_pipeline_runs_once():
@@ -314,6 +326,6 @@ with contextlib.ExitStack() as stack:
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
             the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
             a_login_at_the_leader_waits_for_the_next_one, a_running_cron_job_ends_and_is_recorded,
-            a_waiting_pool_dials_in_turns,
+            a_waiting_pool_dials_in_turns, a_saved_pid_names_no_other_session,
             a_session_outlives_the_stop_of_its_leader, a_removed_leader_ends_its_parked_clients,
             the_planted_move_forgets_role_is_found)

@@ -39,6 +39,8 @@ typedef struct CarriedLogin {
 } CarriedLogin;
 /* Fails with 08P01 if the state is malformed. */
 STATUS carried_login(Str state, Error *err, CarriedLogin *out_login);
+/* The session's pid in this engine. Between leaders of the home group it keeps that of its login, if that is free. */
+int32_t carried_pid(Engine *e, int32_t login_pid);
 
 /* For session_login, in place of all settings. 28000 if the names of the login now mean another role or database. */
 STATUS carry_restore(Session *s, Str state);

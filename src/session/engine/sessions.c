@@ -1,6 +1,7 @@
 /*
  * session/engine/sessions.c: sessions by pid: for cancel requests, pg_stat_activity and shutdown.
  */
+#include "session/cluster/carry.h"
 #include "session/core.h"
 #include "session/replica/engine_cluster.h"
 #include "session/replica/reads.h"
@@ -61,9 +62,19 @@ static void mark_group_pid(int32_t pid, bool is_listed)
     }
 }
 
+/*
+ * Where a counter of a node begins. Clients outlive the engine and the process that gave them a pid, and may still
+ * cancel or terminate by it. So the next engine must not give the same pids again.
+ */
+static uint32_t first_serial(void)
+{
+    return (uint32_t)(os_wall_us() / 1000 % (HALF_PIDS - 1));
+}
+
 /* A process has far fewer sessions than numbers. */
 static int32_t draw_group_serial(void)
 {
+    atomic_compare_exchange_strong(&group_pids.n_drawn, &(uint32_t){0}, first_serial());
     for (;;) {
         const uint32_t serial = atomic_fetch_add(&group_pids.n_drawn, 1) % HALF_PIDS;
         if ((atomic_load(&group_pids.listed[serial / PIDS_PER_WORD]) >> serial % PIDS_PER_WORD & 1) == 0) {
@@ -81,12 +92,24 @@ int32_t engine_new_pid(Engine *e)
     }
     const int32_t last = e->cluster != NULL || e->links != NULL ? base + (HALF_PIDS - 1) : INT32_MAX;
     mutex_lock(&e->sessions_mutex);
+    if (e->cluster != NULL && (e->last_pid <= base || e->last_pid > last)) {
+        e->last_pid = base + (int32_t)first_serial();
+    }
     do {
         e->last_pid = e->last_pid < base || e->last_pid >= last ? base + 1 : e->last_pid + 1;
     } while (u64map_get(&e->sessions, (uint64_t)e->last_pid, &taken));
     int32_t pid = e->last_pid;
     mutex_unlock(&e->sessions_mutex);
     return pid;
+}
+
+/* A pid of the upper half is not kept, because its node could give it to a session of another group. */
+int32_t carried_pid(Engine *e, int32_t login_pid)
+{
+    Oid role;
+    const bool is_kept = !is_further_group(e) && login_pid > 0 && (login_pid & HALF_PIDS) == 0 &&
+                         !sessions_login_role(e, login_pid, &role);
+    return is_kept ? login_pid : engine_new_pid(e);
 }
 
 /* ---- how many there are ---- */
