@@ -201,6 +201,10 @@ def batches_are_deleted_by_ctid() -> None:
               "insert into a select g % 50, g from generate_series(1, 400) g")
         t.run("""select count(*) from a where ctid >= '(0,0)'
                  and ctid < (select format('(%s,0)', pg_relation_size('a') / 16384)::tid)""")
+        for sql in ("select count(distinct ctid) from a", "select count(*) from (select from a group by ctid) x",
+                    "select max(n) from (select count(*) over (partition by ctid) n from a) x",
+                    "with x as materialized (select ctid c from a) select count(*) from x join x y using (c)"):
+            t.run(sql)
         batch = "select ctid from a order by v limit 7"
         for sql in (f"delete from a where ctid in ({batch})", f"delete from a where ctid = any (array({batch}))",
                     f"with b as ({batch} for update skip locked) delete from a using b where a.ctid = b.ctid",

@@ -3,7 +3,8 @@
  *
  * Equal ctids of different groups mean different rows. So a statement such as DELETE ... WHERE ctid IN (SELECT ctid ...
  * LIMIT n) reads ATTRIBUTE_CLUSTER_CTID, which has the group too. Such a value means nothing outside the statement, so
- * that is done only if its ctids are compared with each other and with nothing else.
+ * that is done only if its ctids are compared with each other and with nothing else. One scan is enough for such a
+ * comparison, as in count(DISTINCT ctid).
  */
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
@@ -77,7 +78,7 @@ static Status note_node(TreeWalk *w, const Logical *l)
 Status ctids_survey(Cutter *c)
 {
     const LogicalQuery *q = c->statement->query;
-    c->widens_ctids = c->n_ctids > 1 && lock_has_snapshot_ctid(c->options->view) && !any_holds_tids(&q->output);
+    c->widens_ctids = c->n_ctids > 0 && lock_has_snapshot_ctid(c->options->view) && !any_holds_tids(&q->output);
     return c->widens_ctids ? tree_walk(&(TreeWalk){.c = c, .node = note_node, .expr = note_expr}, q) : ST_OK;
 }
 
