@@ -771,11 +771,21 @@ void recover_drop_lists(TxnSystem *ts)
     u64map_init(&ts->pending_chains, ts->budget);
 }
 
+/* Until the losers are linked, sessions can take the disk space that their undo files and their rollback need. */
+static bool has_disk_to_share(const TxnSystem *ts)
+{
+    enum { FREE_PER_LOG_BYTE = 4 };
+    uint64_t free_bytes = 0;
+    return vfs_free_bytes(ts->vfs, NULL, &free_bytes) == ST_OK &&
+           free_bytes / FREE_PER_LOG_BYTE >= wal_end(ts->store).v - store_redo_at_open(ts->store).v;
+}
+
 /* A prepared transaction needs its undo now, and its carried locks need to know which rows are committed. */
 static bool may_defer(const TxnSystem *ts)
 {
     uint64_t id, unused;
-    bool may = ts->config.defers_losers && (ts->prepared.by_id.count == 0 || ts->places.n == 0);
+    bool may =
+        ts->config.defers_losers && has_disk_to_share(ts) && (ts->prepared.by_id.count == 0 || ts->places.n == 0);
     for (size_t cursor = 0; may && u64map_next(&ts->losers.late, &cursor, &id, &unused);) {
         may = !u64map_get(&ts->prepared.by_id, id, &unused);
     }

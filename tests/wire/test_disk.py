@@ -79,7 +79,7 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
     try:
         with server.Server(PROGRAM, data=folder) as s:
             c, other = s.connect(), s.connect()
-            c.query("create table t as select generate_series(1, 2000) a; create table unwanted (); checkpoint")
+            c.query("create table t as select generate_series(1, 4000) a; create table unwanted (); checkpoint")
             assert shutil.disk_usage(folder).used < 36 << 20
             other.query("begin; update t set a = 0")
             fill_up(folder)
@@ -87,7 +87,8 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
             s.connect().query("drop table unwanted")
             s.kill()
             c = s.start().connect()
-            assert c.query("select min(a), count(*) from t")[0].rows == [[b"1", b"2000"]]
+            assert c.query("select min(a), count(*) from t")[0].rows == [[b"1", b"4000"]]
+            assert "unfinished transactions can be used" not in s.log(), "clients could take the rollback's space"
             assert "COPY public.t " in dump_all(s)
             os.remove(f"{folder}/ballast")
         check(s)
