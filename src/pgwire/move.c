@@ -241,11 +241,11 @@ bool move_if_due(Connection *c)
     const bool keeps_client = c->relayed != NULL || may_park(c);
     session_set_mobile(state->session, keeps_client);
     const bool must_leave = keeps_client && server_evicts(c->server);
-    if (LIKELY(!must_leave && !has_better_server(c)) || c->terminated) {
+    /* A session that skips a message, such as the data of a COPY that has failed, leaves at its end. */
+    if (LIKELY(!must_leave && !has_better_server(c)) || c->terminated || !wire_is_between_messages(&state->in)) {
         return false;
     }
-    const char *why_pinned = wire_is_between_messages(&state->in) ? session_why_pinned(state->session)
-                                                                  : "The session is skipping a message.";
+    const char *why_pinned = session_why_pinned(state->session);
     if (why_pinned != NULL) {
         return stay(c, why_pinned);
     }

@@ -245,6 +245,19 @@ def a_transaction_that_has_only_begun_ends_first():
     await_switch(c, target)
 
 
+def the_data_of_a_failed_copy_end_first():
+    front, target = c.followers()
+    s, data = connect(front), message(b"d", bytes(100))
+    s.sock.sendall(message(b"Q", b"copy missing from stdin\0") + data[:50])
+    assert sqlstate(s.read_results) == "42P01"
+    with held_by(f"rustdb_switchover({target.node_id()})"):
+        pass
+    time.sleep(1)  # The switchover would be over if it did not wait.
+    s.sock.sendall(data[50:] + message(b"c"))
+    await_switch(c, target)
+    assert one(s, "select 1") == "1"
+
+
 def pinned_sessions_and_those_without_rights_end():
     front, expected = front_of(c), {}
     for pin in ("create temp table t ()", "declare c cursor with hold for select 1", "select pg_advisory_lock(1)",
@@ -326,6 +339,6 @@ with contextlib.ExitStack() as stack:
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
             the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
             a_login_at_the_leader_waits_for_the_next_one, a_running_cron_job_ends_and_is_recorded,
-            a_waiting_pool_dials_in_turns, a_saved_pid_names_no_other_session,
+            a_waiting_pool_dials_in_turns, a_saved_pid_names_no_other_session, the_data_of_a_failed_copy_end_first,
             a_session_outlives_the_stop_of_its_leader, a_removed_leader_ends_its_parked_clients,
             the_planted_move_forgets_role_is_found)
