@@ -118,6 +118,7 @@ PLACES = {
     "index's predicate": (IMMUTABLE, TABLE, "create index on t (id) where {id} = 1", "insert into t values (1, 1)"),
     "REINDEX": (IMMUTABLE, FILLED, INDEX, "reindex table t"),
     "rewrite": (IMMUTABLE, FILLED, INDEX, "alter table t alter other type numeric"),
+    "statistics": (IMMUTABLE, FILLED, "create statistics s on ({id}), other from t", "analyze t"),
     "view": (QUERY, PLAIN_VIEW, VIEW, "table v"),
     "view's condition": (QUERY, FILLED + "; create view v as table t; alter view v owner to {author}",
                          "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),
@@ -234,7 +235,8 @@ def a_child_of_a_lower_roles_table_lends_nothing():
 OF_TABLE = ["default", "check", "generated column", "index", "index's predicate"]
 AGAIN = "alter table t rename to old; create table t "
 HANDOVERS = {
-    "alter table t owner to boss": [*OF_TABLE, "validation", "trigger's condition", "rewrite", "rule", "partition key"],
+    "alter table t owner to boss": [*OF_TABLE, "validation", "trigger's condition", "rewrite", "rule", "partition key",
+                                    "statistics"],
     "alter view v owner to boss": ["view", "view's condition", "default of a view"],
     "alter domain d owner to boss": ["domain's check", "domain's validation", "domain's default"],
     AGAIN + "(like old including all)": OF_TABLE,

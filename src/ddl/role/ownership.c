@@ -103,6 +103,7 @@ static Status owner_of_holder(Ddl *d, CatAddress object, Oid *out_owner)
     } parts[] = {{CLASS_CONSTRAINT, pg_constraint_oid_index, pg_constraint_conrelid},
                  {CLASS_DEFAULT, pg_attrdef_oid_index, pg_attrdef_adrelid},
                  {CLASS_POLICY, pg_policy_oid_index, pg_policy_polrelid},
+                 {CLASS_STATISTICS, pg_statistic_ext_oid_index, pg_statistic_ext_stxrelid},
                  {CLASS_TRIGGER, pg_trigger_oid_index, pg_trigger_tgrelid}};
     Oid relation = object.class_id == CLASS_RELATION ? object.oid : 0;
     Oid type = object.class_id == CLASS_TYPE ? object.oid : 0;
