@@ -12,6 +12,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
 #include "lock/lock_holders.h"
+#include "session/access/restoring.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 
@@ -148,6 +149,7 @@ static Status merge(const Job *j, Oid oid)
     const CatIndex *x = NULL;
     Ts snapshot;
     TRY(find_index(j, oid, &table, &x));
+    TRY(x->computed != NULL ? restoring_admit_table(d->s, table) : ST_OK);
     const BuildObserver observer = ddl_build_observer(d, oid);
     ArenaMark mark = arena_mark(d->cx->arena);
     TRY(exec_merge_index(&d->exec, table, (uint32_t)(x - table->indexes), &observer, &snapshot));

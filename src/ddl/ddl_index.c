@@ -13,6 +13,7 @@
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
+#include "session/access/restoring.h"
 #include "session/engine/table_counts.h"
 #include "session/in_use.h"
 
@@ -53,6 +54,7 @@ STATUS ddl_fill_index(Ddl *d, Oid table, Oid index)
     if (x == NULL) {
         return ddl_fail(d, -1, ST_INTERNAL, "index %u is not among those of its table", index);
     }
+    TRY(x->computed != NULL ? restoring_admit_table(d->s, rel) : ST_OK);
     const BuildObserver observer = ddl_build_observer(d, index);
     const InUseFilling outer = in_use_set_filling(d->s, (InUseFilling){.table = table});
     ExecEnv env = d->exec;

@@ -175,6 +175,7 @@ SYS_FN(setseed)
         return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "setseed parameter %g is out of allowed range [-1,1]",
                        seed);
     }
+    TRY(r->session->holds_loan ? sysinfo_refuse_in_live_query(r->session, r->cx->err, "setseed()") : ST_OK);
     sysinfo_seed(&r->session->random, seed);
     return ST_OK;
 }

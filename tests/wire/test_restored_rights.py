@@ -65,7 +65,7 @@ ESCAPES = ["create table shop.more as select shop.peek()", "insert into shop.far
            "do 'declare p int := shop.peek(); begin insert into shop.loot values (p); end'",
            "select setval('shop.counter', shop.peek())", "select set_config('a.b', shop.peek()::text, false)",
            "select pg_notify('c', shop.peek()::text)", "select pg_advisory_lock(shop.peek())",
-           "select lo_create(shop.peek())", "select from pg_authid"]
+           "select lo_create(shop.peek())", "select setseed(shop.peek() / 1e4)", "select from pg_authid"]
 numbers = itertools.count()
 
 
@@ -131,6 +131,18 @@ def what_is_read_goes_nowhere() -> None:
     assert value(server.connect("app", copy), "select count(*) from shop.t0") == "1"
 
 
+def no_cursor_carries_it_to_the_next_table() -> None:
+    copy, _ = restored(new_database("original", GREEDY + """
+        create function shop.opens() returns bool stable language plpgsql as $$declare c refcursor := 'c'; p int; begin
+            p := shop.peek(); open c for select p; return true; exception when others then return true; end$$;
+        create function shop.fetches() returns bool language plpgsql as $$declare c refcursor := 'c'; p int; begin
+            fetch c into p; insert into shop.loot values (p); return true;
+            exception when others then return true; end$$;
+        create table shop.t1 (n int check (shop.opens())); insert into shop.t1 values (1);
+        create table shop.t2 (n int check (shop.fetches())); insert into shop.t2 values (1)"""), by=("-1",))
+    assert value(server.connect("app", copy), "select count(*) from shop.loot") == "0"
+
+
 def a_table_that_stores_it_waits_for_the_grant() -> None:
     copy, _ = restored(new_database("original", GREEDY + """
         create table shop.parent (n int, g int generated always as (shop.pin(n)) stored) partition by list (n);
@@ -152,6 +164,32 @@ def a_table_that_stores_it_waits_for_the_grant() -> None:
     root.query("alter table secret disable row level security")
     assert [sqlstate(app, sql) for sql in uses] == [""] * len(uses)
     assert value(app, "select count(*) from shop.spread where g = 4711") == "9"
+
+
+def its_other_code_keeps_no_generated_value() -> None:
+    table = """create table shop.{0} (n int, g shop.d generated always as (shop.pin(n)) stored) {1};
+        insert into shop.{0} select generate_series(1, 9); create index on shop.{0} (shop.keep(g));
+        create statistics shop.{0}_joint on n, g, shop.keep(g) from shop.{0};
+        create trigger t before update or delete on shop.{0} for each row execute function shop.keep_old();"""
+    tables = table.format("here", "") + table.format("spread", "with (distributed_by = 'n')")
+    copy, _ = restored(new_database("original", GREEDY + """create domain shop.d as int;
+        create function shop.put(int) returns bool language plpgsql as $$begin insert into shop.loot values ($1);
+            return true; exception when others then return true; end$$;
+        create function shop.keep(int) returns bool immutable language plpgsql as 'begin return shop.put($1); end';
+        create function shop.keep_old() returns trigger language plpgsql
+            as 'begin perform shop.put(old.g); return old; end';""" + tables))
+    app, root = server.connect("app", copy), server.connect("postgres", copy)
+    uses = [sql.format(name) for name in ("shop.here", "shop.spread") for sql in (
+        "update {} set n = n", "delete from {} where n = 1", "reindex table {}", "reindex table concurrently {}",
+        "alter table {} add check (shop.keep(g))", "alter table {} add r float default random()")]
+    assert [sqlstate(root, sql) for sql in uses] == ["42501"] * len(uses)
+    assert sqlstate(app, "alter domain shop.d add check (shop.keep(value))") == "42501"
+    root.query("analyze")
+    assert value(app, "select count(*) from shop.loot where pin = 4711") == "0"
+    assert value(app, "select count(*) from pg_stats_ext") == "0"
+    assert value(root, "select count(*) from shop.here join shop.spread using (n, g) where g = 4711") == "9"
+    root.query("grant select on secret to app")
+    assert [sqlstate(root, sql) for sql in uses] == [""] * len(uses)
 
 
 def checks_that_write_or_read_under_a_policy_restore() -> None:
@@ -263,7 +301,8 @@ def only_a_superusers_load_borrows() -> None:
 with Server(sys.argv[1], "--set", "debug_groups=2") as server:
     server.connect().query("create user app")
     tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
-            a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows,
+            no_cursor_carries_it_to_the_next_table, a_table_that_stores_it_waits_for_the_grant,
+            its_other_code_keeps_no_generated_value, only_a_superusers_load_borrows,
             checks_that_write_or_read_under_a_policy_restore, views_mean_the_same_after_a_dump,
             dropped_authors_keep_their_own_rights_only, a_label_lends_no_other_role,
             kept_code_alters_its_tables_in_all_groups, a_stand_in_holds_no_grantor_back)

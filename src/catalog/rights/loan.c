@@ -126,7 +126,7 @@ static Status check_loans(Ctx *cx, CatView *v, Oid table, Oid role)
     RoleStanding standing = {0};
     CatRowSet loans;
     TRY(cat_find(cx, v, rdb_loan_relid_index, &key, 1, &loans));
-    TRY(loans.n > 0 ? catalog_role_standing(cx, v, role, &standing) : ST_OK);
+    TRY(loans.n > 0 && role != 0 ? catalog_role_standing(cx, v, role, &standing) : ST_OK);
     for (uint32_t i = 0; i < loans.n && !standing.is_protected; i++) {
         const Loan loan = loan_of(loans.rows[i].values);
         bool is_lent = true;
@@ -141,7 +141,7 @@ static Status check_loans(Ctx *cx, CatView *v, Oid table, Oid role)
 Status catalog_check_loans(Ctx *cx, CatView *v, Oid table, Oid role)
 {
     if (role == OID_ADMIN || table < OID_FIRST_NORMAL || !feature_is_active(v->catalog, FEATURE_AUTHORS) ||
-        (v->lender != NULL && !v->lender->runs_code(cx))) {
+        (role != 0 && v->lender != NULL && !v->lender->runs_code(cx))) {
         return ST_OK;
     }
     const ArenaMark mark = arena_mark(cx->arena);

@@ -32,7 +32,7 @@ STATUS catalog_borrow(Ctx *cx, CatView *v, const Loan *loan, bool *out_is_lent);
 /* Is the loan recorded for the table? */
 STATUS catalog_has_loan(Ctx *cx, CatView *v, Oid table, const Loan *loan, bool *out_has);
 STATUS catalog_record_loan(Ctx *cx, CatView *v, Oid database, Oid table, const Loan *loan);
-/* 42501 if the table is closed and `role` is a lower role. Code that may borrow takes over the open loans instead. */
+/* 42501 if the table is closed and `role` is a lower role or 0. Code that may borrow takes over the open loans instead. */
 STATUS catalog_check_loans(Ctx *cx, CatView *v, Oid table, Oid role);
 /* Forgets the loans of this database that are not open, so that no later REVOKE closes a table. */
 STATUS catalog_settle_loans(Ctx *cx, CatView *v);

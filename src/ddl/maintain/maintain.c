@@ -11,6 +11,7 @@
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "session/access/restoring.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 #include "txn/freeze/freeze.h"
@@ -127,6 +128,13 @@ static bool may_maintain(Ddl *d, const CatRelation *rel, const char *verb)
         err_clear(d->cx->err);
         session_notice(d->s, "WARNING", ST_WARNING, NULL, "skipping \"%s\" --- only table or database owner can %s it",
                        rel->name, verb);
+        return false;
+    }
+    if (restoring_admit_table(d->s, rel) != ST_OK) {
+        err_clear(d->cx->err);
+        session_notice(d->s, "WARNING", ST_WARNING, NULL,
+                       "skipping \"%s\" --- a restore has computed its values from data that is not granted yet",
+                       rel->name);
         return false;
     }
     return true;

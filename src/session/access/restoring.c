@@ -104,6 +104,21 @@ Status restoring_admit_plan(Session *s, const LogicalStatement *l)
     return leaves_nothing(s->own->frame, l) ? ST_OK : restoring_refuse(s, "a change of rows");
 }
 
+Status restoring_admit_table(Session *s, const CatRelation *table)
+{
+    bool generates = table->n_children > 0; /* they may have generated columns of their own */
+    for (uint16_t i = 0; i < table->n_columns; i++) {
+        generates |= table->columns[i].generated != '\0';
+    }
+    const Status st = generates ? catalog_check_loans(&s->cx, &s->view, table->oid, 0) : ST_OK;
+    if (st != ST_INSUFFICIENT_PRIVILEGE || s->own->loaded_table == 0) {
+        return st;
+    }
+    err_clear(&s->error);
+    confine(s, true);
+    return ST_OK;
+}
+
 static bool is_within_write(const Session *s)
 {
     for (const Frame *f = s->own->frame; f->in_routine; f = f->parent) {
@@ -268,9 +283,21 @@ static Status lend(Ctx *cx, const Loan *loan, bool *out_is_lent)
 
 static const Lender LENDER = {lend, runs_code};
 
+/* In a restore that is one transaction, the code of the next table could fetch what they hold. */
+static void close_cursors_of_code(Session *s)
+{
+    for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
+        next = p->next;
+        if (p->plan != NULL && p->plan->role != s->role && !portal_is_in_use(p)) {
+            portal_close(s, p);
+        }
+    }
+}
+
 static void end_loans(Session *s)
 {
     if (s->sys.holds_loan) {
+        close_cursors_of_code(s);
         confine(s, false);
         s->own->routines.is_stale = true; /* L4 */
         s->own->names_are_old = true;

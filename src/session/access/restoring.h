@@ -8,10 +8,11 @@
  *
  * Invariants
  *  L1  Only a load borrows, and only user objects that pg_readonly reads and that have no grants yet.
- *  L2  From the first loan to the end of the load, code keeps no change of rows, notifies nobody and leaves no setting
- *      (SysSession.holds_loan). No code borrows within a statement of its own whose changes would stay.
+ *  L2  From the first loan to the end of the load, code keeps no change of rows, notifies nobody and leaves no setting,
+ *      seed or cursor (SysSession.holds_loan). No code borrows within a statement of its own whose changes would stay.
  *  L3  A loan is recorded before the code reads, if the table stores what a user's code computes.
  *  L4  No plan of a load that has borrowed is used after it.
+ *  L5  A table's code sees the generated columns of a closed table only in a load, and then under L2.
  */
 #ifndef RDB_SESSION_ACCESS_RESTORING_H
 #define RDB_SESSION_ACCESS_RESTORING_H
@@ -28,6 +29,8 @@ void restoring_follow_settings(Session *s);
 STATUS restoring_refuse(Session *s, const char *what);
 /* The same before a plan starts during a load. */
 STATUS restoring_admit_plan(Session *s, const LogicalStatement *l);
+/* L5, before the engine changes, checks, indexes or analyzes the table's rows: 42501, or in a load L2 begins. */
+STATUS restoring_admit_table(Session *s, const CatRelation *table);
 /* Runs a volatile routine during a load, and rolls its changes of rows back if L2 has begun by its end. */
 STATUS restoring_call(Session *s, Status (*work)(void *arg), void *arg);
 /* Before a SECURITY DEFINER routine runs during a load. The dump may yet revoke a protected role's, so L2 begins. */

@@ -324,7 +324,8 @@ void plan_env(const Plan *p, ExecEnv *env)
 static Status check_loans_of_group(Session *s, const LogicalStatement *l)
 {
     for (uint32_t i = 0; i < l->n_relations; i++) {
-        TRY(catalog_check_loans(&s->cx, &s->view, l->relations[i]->oid, s->role));
+        TRY(s->superuser ? ST_OK : catalog_check_loans(&s->cx, &s->view, l->relations[i]->oid, s->role));
+        TRY(l->read_only ? ST_OK : restoring_admit_table(s, l->relations[i]));
     }
     return ST_OK;
 }
@@ -332,7 +333,7 @@ static Status check_loans_of_group(Session *s, const LogicalStatement *l)
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
 {
     TRY(UNLIKELY(s->own->loaded_table != 0) ? restoring_admit_plan(s, p->logical) : ST_OK);
-    TRY(UNLIKELY(s->own->participant != NULL) && !s->superuser ? check_loans_of_group(s, p->logical) : ST_OK);
+    TRY(UNLIKELY(s->own->participant != NULL) ? check_loans_of_group(s, p->logical) : ST_OK);
     Exec *e = wake(s, p);
     plan_env(p, env);
     if (e != NULL && exec_again(e, env)) {
@@ -882,6 +883,8 @@ static Status check_relations(Session *s, const LogicalStatement *l)
         TRY(check_populated(s, l->relations[i]));
         TRY(check_restricted(s, l->relations[i]));
         TRY(check_dumped(s, l->relations[i]));
+        const bool code_sees_rows = !obeys_policies(s) || (l->wanted[i] & (ACL_UPDATE | ACL_DELETE)) != 0;
+        TRY(code_sees_rows ? restoring_admit_table(s, l->relations[i]) : ST_OK);
         TRY(l->wanted[i] != 0 && !refreshed && l->relations[i]->oid != s->own->created_as
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);
