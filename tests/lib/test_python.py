@@ -89,14 +89,13 @@ def values_of_numpy_and_paths_are_parameters():
                    ">", path, {"header": True}, 1) == ">b{0}"
 
 
-def a_result_may_have_no_columns_and_ends_with_its_connection():
+def a_result_may_have_no_columns_and_ends_with_its_cursor():
     with ENGINE.connect() as c:
         assert c.execute("select").fetchall() == [()] and c.execute("select where %s", [False]).fetchall() == []
         cursor = c.execute("select 1 as n")
-        c.close()
+    cursor.close()
     with raises(rustdb.InterfaceError):
         cursor.fetchone()
-    cursor.close()
     assert (cursor.rowcount, cursor.statusmessage, cursor.description[0].name) == (1, "SELECT 1", "n")
     assert [row for row in ENGINE.connect().execute("select 1")] == [(1,)]
 
@@ -276,7 +275,7 @@ def a_server_has_a_password_and_copies_its_databases():
 
 run(values_come_back_as_they_went, chunks_with_filters_nulls_and_constants_are_read_whole,
     a_list_is_an_array_or_json_or_a_vector_as_its_place_needs, values_of_numpy_and_paths_are_parameters,
-    a_result_may_have_no_columns_and_ends_with_its_connection, wrong_parameters_are_refused_before_the_statement_runs,
+    a_result_may_have_no_columns_and_ends_with_its_cursor, wrong_parameters_are_refused_before_the_statement_runs,
     transactions_errors_and_changed_tables, a_directory_is_shared_in_the_process_and_free_afterwards,
     a_forked_child_holds_no_lock, copy_notifications_and_cancel, arrow_streams_end_or_fail,
     pyarrow_reads_the_rows_that_a_cursor_gives, sqlalchemy_maps_and_reflects,

@@ -193,11 +193,17 @@ def a_batch_is_repeated_only_for_an_error_of_its_rows():
             c.cursor().executemany(sql, [[2], [3]])
 
 
-def rows_outlast_a_with_block():
-    with ENGINE.connect() as c:
-        short, long = (c.execute("select generate_series(1, %s)", [n]) for n in (2, LONG))
-    assert c.closed and short.fetchall() == [(1,), (2,)]
-    assert len(long.fetchall()) == LONG
+def rows_outlast_their_connection():
+    for ending in (lambda c: c, contextlib.closing):
+        with ending(ENGINE.connect()) as c:
+            short, long = (c.execute("select generate_series(1, %s)", [n]) for n in (2, LONG))
+        assert c.closed and short.fetchall() == [(1,), (2,)]
+        assert len(long.fetchall()) == LONG
+        with raises(KeyError), ending(ENGINE.connect()) as c:
+            endless = c.execute("select generate_series(1, 1e15::int8)")
+            raise KeyError
+        with raises(rustdb.InterfaceError, "connection is closed"):
+            endless.fetchall()
 
 
 def a_cursor_can_be_subclassed_and_kept_in_its_connection():
@@ -255,6 +261,6 @@ run(a_handler_that_raises_cancels_any_call, a_handler_that_returns_cancels_nothi
     a_long_result_streams_and_outlasts_other_statements, changes_are_whole_though_no_row_is_fetched,
     a_cached_statement_means_what_a_new_one_would, a_cached_statement_follows_the_change_that_it_has_waited_for,
     executemany_equals_a_loop_of_execute, the_iterator_of_executemany_may_use_the_connection,
-    a_batch_is_repeated_only_for_an_error_of_its_rows, rows_outlast_a_with_block,
+    a_batch_is_repeated_only_for_an_error_of_its_rows, rows_outlast_their_connection,
     a_cursor_can_be_subclassed_and_kept_in_its_connection,
     threads_share_a_connection, the_interpreter_ends_with_calls_under_way)

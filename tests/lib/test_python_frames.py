@@ -7,6 +7,7 @@ import math
 import uuid
 import warnings
 from decimal import Decimal
+from unittest import mock
 
 from python_package import ENGINE, one, optional, raises, run, rustdb
 
@@ -123,6 +124,13 @@ def a_load_that_fails_leaves_nothing():
         assert one(c, "select count(*) from old") == 0 and one(c, "select to_regclass('new')") is None
 
 
+def older_libraries_get_the_ipc_stream():
+    optional("pyarrow"), optional("pandas"), optional("polars")
+    with ENGINE.connect() as c, mock.patch.object(rustdb.frames, "has_c_stream", return_value=False):
+        for read in (c.arrow, c.pandas, c.polars):
+            assert [str(value) for value in read("select %s::numeric n", ["1.50"])["n"]] == ["1.50"]
+
+
 run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
     every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
-    a_column_rounds_no_value)
+    a_column_rounds_no_value, older_libraries_get_the_ipc_stream)

@@ -3,6 +3,7 @@ import collections
 import contextlib
 import importlib
 import io
+import sys
 import time
 import weakref
 from collections.abc import Callable
@@ -39,7 +40,6 @@ class Connection:
                  autocommit: bool) -> None:
         self._session, self._autocommit, self.notices = session, autocommit, notices
         self._close = weakref.finalize(self, close_session, session, release_engine)
-        self._allows_fetch = True
         self._long_cursors: weakref.WeakValueDictionary[int, Cursor] = weakref.WeakValueDictionary()
         session.set_autocommit(bool(autocommit))
 
@@ -58,9 +58,17 @@ class Connection:
         self._session.end(False)
 
     def close(self) -> None:
-        """Rolls back what was not committed. A statement that another thread is running is cancelled."""
-        self._allows_fetch = False
-        self._close()
+        """Rolls back what was not committed. A statement that another thread is running is cancelled.
+
+        Open cursors keep their rows. A long result is read to its end first, unless an exception is being handled.
+        """
+        try:
+            for cursor in [] if self.closed or sys.exception() else list(self._long_cursors.values()):
+                self.cancel()  # or the read would wait for the other thread
+                with contextlib.suppress(DatabaseError):  # Its fetch raises.
+                    cursor._read_all()
+        finally:
+            self._close()
 
     # ---- more ----
 
@@ -87,15 +95,11 @@ class Connection:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        """Unlike close(), it lets open cursors give their remaining rows afterwards."""
         try:
             if kind is None and not self.closed:
                 self.commit()
-                for cursor in list(self._long_cursors.values()):
-                    with contextlib.suppress(DatabaseError):  # Its fetch raises.
-                        cursor._read_all()
         finally:
-            self._close()
+            self.close()
 
     def execute(self, sql: str, parameters: Parameters | None = None) -> Cursor:
         return Cursor(self).execute(sql, parameters)
@@ -112,17 +116,25 @@ class Connection:
 
     def arrow(self, sql: str, parameters: Parameters | None = None) -> Any:
         """Gives a pyarrow.Table."""
-        return importlib.import_module("pyarrow").table(frames.read(self._session, sql, parameters, "pyarrow"))
+        return self._table(sql, parameters, "pyarrow")
+
+    def _table(self, sql: str, parameters: Parameters | None, library: str) -> Any:
+        pyarrow = importlib.import_module("pyarrow")
+        if not frames.has_c_stream(pyarrow.Table):
+            return importlib.import_module("pyarrow.ipc").open_stream(self.arrow_stream(sql, parameters)).read_all()
+        return pyarrow.table(frames.read(self._session, sql, parameters, library))
 
     def pandas(self, sql: str, parameters: Parameters | None = None) -> Any:
         """Gives a pandas.DataFrame. Its columns keep Arrow's types, so an integer beside a NULL stays exact."""
         arrow_type = importlib.import_module("pandas").ArrowDtype
-        table = importlib.import_module("pyarrow").table(frames.read(self._session, sql, parameters, "pandas"))
-        return table.to_pandas(types_mapper=arrow_type)
+        return self._table(sql, parameters, "pandas").to_pandas(types_mapper=arrow_type)
 
     def polars(self, sql: str, parameters: Parameters | None = None) -> Any:
         """Gives a polars.DataFrame."""
-        return importlib.import_module("polars").DataFrame(frames.read(self._session, sql, parameters, "polars"))
+        polars = importlib.import_module("polars")
+        if not frames.has_c_stream(polars.DataFrame):
+            return polars.read_ipc_stream(self.arrow_stream(sql, parameters))
+        return polars.DataFrame(frames.read(self._session, sql, parameters, "polars"))
 
     def load(self, table: str, frame: Any, *, schema: str | None = None) -> int:
         """Inserts a frame, or any other Arrow stream, by the names of its columns, and gives the number of rows.

@@ -96,8 +96,8 @@ class Cursor:
     def __iter__(self) -> Iterator[Row]:
         """Every fetch goes through it, so a subclass can change the form of rows here."""
         result, connection = self._result, self.connection
-        if self.closed or not connection._allows_fetch:
-            raise InterfaceError(f"the {'cursor' if self.closed else 'connection'} is closed")
+        if self.closed:
+            raise InterfaceError("the cursor is closed")
         if result is None or not (result.columns() or result.tag(True).startswith("SELECT")):
             raise ProgrammingError("the last statement has given no rows to fetch")
         rows: Iterator[Row] = result.keep_alive(connection)

@@ -12,6 +12,12 @@ from .statement import Parameters, quoted
 
 NUMERICS, INTERVALS = (1700, 1231), (1186, 1187)
 
+
+def has_c_stream(kind: type) -> bool:
+    """pyarrow has the interface from release 14 on, and polars from 1.3."""
+    return hasattr(kind, "__arrow_c_stream__")
+
+
 # ---- out ----
 
 
