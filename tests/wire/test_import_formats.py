@@ -174,6 +174,8 @@ def stated_totals_are_left_out_and_reported():
     assert done.stdout == "11\n" and "2 rows left out" in done.stderr and "t.data" in done.stderr, done
     for formula in "=B3", "=MAX(B2:B3)+1", "=SUM(B2:B3)*2", "=SUM(C2:C3)", "=SUM(B2!B2:B3)", "=B3-B2":
         assert len(loaded(stating([*parts, [None, formula]]))) == 3, formula
+    for typed in 1, True:
+        assert len(loaded(stating([*parts, [typed, "=B2+B3"], ["pin", 1]]))) == 4, typed
 
 
 def formulas_that_are_filled_down_compute_data():

@@ -99,7 +99,7 @@ static void note_cell(SheetReader *r)
     r->workbook->places[r->column - 1] = 1;
     r->facts.has_bold |= format_of_cell(r)->is_bold;
     r->facts.has_plain |= !format_of_cell(r)->is_bold;
-    r->facts.has_constant |= r->type == 'n' && !r->has_formula;
+    r->facts.has_constant |= (r->type == 'n' || r->type == 'b' || r->type == 'd') && !r->has_formula;
 }
 
 static void note_formula(SheetReader *r)
@@ -115,7 +115,7 @@ static void note_formula(SheetReader *r)
     }
 }
 
-/* A number that somebody has typed beside a sum may be data. */
+/* A number, date or boolean that somebody has typed beside a sum may be data. */
 static Status mark_row(SheetReader *r)
 {
     const struct RowFacts facts = r->facts;
