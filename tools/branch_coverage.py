@@ -3,8 +3,9 @@
 
     tools/branch_coverage.py BUILD_DIR
 
-BUILD_DIR/coverage.txt gets the same for each file. The last column leaves out the lines that begin with TRY or ASSERT,
-whose second branch only passes an error on, or must never run.
+BUILD_DIR/coverage.txt gets the same for each file, and BUILD_DIR/never_run.txt the functions that have not run. The
+last column leaves out the lines that begin with TRY or ASSERT, whose second branch only passes an error on, or must
+never run.
 """
 import collections
 import json
@@ -14,24 +15,25 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-KINDS = ("lines", "branches", "without TRY, ASSERT")
+KINDS = ("functions", "lines", "branches", "without TRY, ASSERT")
 ERROR_PATH = re.compile(r"\s*(TRY|ASSERT|ASSERT_SLOW)\(")
 Counts = collections.Counter[tuple[str, bool]]  # by kind, and by whether it ran
 
 
-def count_sources(build: pathlib.Path, notes: pathlib.Path) -> Iterator[tuple[str, Counts]]:
-    """The C files of one object, named from src/ on. Inline functions of headers do not count."""
+def count_sources(build: pathlib.Path, notes: pathlib.Path) -> Iterator[tuple[str, Counts, list[str]]]:
+    """The C files of one object, named from src/ on, with the functions that have not run. Headers do not count."""
     done = subprocess.run(["gcov", "--branch-probabilities", "--json-format", "--stdout", notes], capture_output=True,
                           check=True)
     for file in json.loads(done.stdout)["files"]:
         if name := re.fullmatch(r".*/src/(.*\.c)", file["file"]):
             text = (build / file["file"]).read_text(encoding="utf-8").split("\n")
-            counts = Counts()
+            counts = Counts(("functions", function["execution_count"] > 0) for function in file["functions"])
             for line in file["lines"]:
                 counts["lines", line["count"] > 0] += 1
-                kinds = KINDS[1:2] if ERROR_PATH.match(text[line["line_number"] - 1]) else KINDS[1:]
+                kinds = KINDS[2:3] if ERROR_PATH.match(text[line["line_number"] - 1]) else KINDS[2:]
                 counts.update((kind, branch["count"] > 0) for kind in kinds for branch in line["branches"])
-            yield name[1], counts
+            yield name[1], counts, [f"src/{name[1]}:{function['start_line']}: {function['name']}\n"
+                                    for function in file["functions"] if function["execution_count"] == 0]
 
 
 def share(counts: Counts, kind: str) -> str:
@@ -48,13 +50,16 @@ def table(parts: dict[str, Counts]) -> str:
 def main(build: pathlib.Path) -> None:
     # A module without any counts has notes only from an earlier choice of modules.
     libraries = {path.parent for path in build.glob("src/librdb_*/*.gcda")}
-    files = dict(pair for path in libraries for notes in path.glob("*.gcno") for pair in count_sources(build, notes))
+    sources = [found for path in libraries for notes in path.glob("*.gcno") for found in count_sources(build, notes)]
+    files = {name: counts for name, counts, _ in sources}
     if not files:
         sys.exit(f"No program of {build} has written counts.")
     modules: dict[str, Counts] = collections.defaultdict(Counts)
     for name, counts in files.items():
         modules[name.split("/")[0]] += counts
     (build / "coverage.txt").write_text(table(files), encoding="utf-8")
+    never_run = sorted(place for _, _, places in sources for place in places)
+    (build / "never_run.txt").write_text("".join(never_run), encoding="utf-8")
     print(table(modules), end="")
 
 
