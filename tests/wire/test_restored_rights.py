@@ -161,6 +161,9 @@ def a_table_that_stores_it_waits_for_the_grant() -> None:
         root.query(step)
         assert [sqlstate(app, sql) for sql in uses] == ["42501"] * len(uses), step
     assert value(app, "select count(*) from pg_stats where tablename = 'part'") == "0"
+    root.query("alter schema public owner to app")
+    assert sqlstate(app, "drop table secret cascade") == "42501"
+    root.query("begin; drop table secret cascade; set local role app; table shop.parent; rollback")
     root.query("alter table secret disable row level security")
     assert [sqlstate(app, sql) for sql in uses] == [""] * len(uses)
     assert value(app, "select count(*) from shop.spread where g = 4711") == "9"

@@ -240,7 +240,10 @@ STATUS type_drop(Ctx *cx, CatView *v, Oid type)
 STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
 {
     HeapValue key = cat_oid(rel->oid), description[2] = {cat_oid(rel->oid), cat_oid(OID_CLASS_CLASS)};
-    Status st = cat_changed_relation(cx, v, rel->oid);
+    Status st = catalog_forget_loans(cx, v, rel->oid);
+    if (st == ST_OK) {
+        st = cat_changed_relation(cx, v, rel->oid);
+    }
     if (st == ST_OK) {
         st = cat_changed_name(cx, v, rel->schema, str_from(rel->name));
     }
@@ -267,9 +270,6 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
     }
     if (st == ST_OK) {
         st = delete_where(cx, v, pg_seclabel_object_index, description, 2);
-    }
-    if (st == ST_OK) {
-        st = catalog_forget_loans(cx, v, rel->oid);
     }
     if (st == ST_OK) {
         st = depend_drop(cx, v, OID_CLASS_CLASS, rel->oid);

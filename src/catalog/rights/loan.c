@@ -184,16 +184,26 @@ Status catalog_settle_loans(Ctx *cx, CatView *v)
     return st == ST_OK ? cat_scan(cx, v, CAT_rdb_loan, settle, v) : st == ST_WOULD_BLOCK ? ST_OK : st;
 }
 
+/* The owner of a schema may drop what it may not read, and so would open the table that has the values. */
+static Status may_end_loan(Ctx *cx, CatView *v, Oid table, const Loan *loan)
+{
+    Str object = {0};
+    TRY(find_if_open(cx, v, &(Loan){v->role, loan->object, loan->attnum}, &object));
+    TRY(object.p != NULL ? find_if_open(cx, v, loan, &object) : ST_OK);
+    return object.p != NULL ? refuse(cx, v, table, loan, object) : ST_OK;
+}
+
 Status catalog_forget_loans(Ctx *cx, CatView *v, Oid table)
 {
-    const HeapValue key = cat_oid(table);
     CatRowSet loans = {0};
-    TRY(feature_is_active(v->catalog, FEATURE_AUTHORS) ? cat_find(cx, v, rdb_loan_relid_index, &key, 1, &loans)
+    TRY(feature_is_active(v->catalog, FEATURE_AUTHORS) ? cat_find(cx, v, rdb_loan_relid_index, NULL, 0, &loans)
                                                        : ST_OK);
-    for (uint32_t i = 0; i < loans.n; i++) {
-        const bool is_own =
-            cat_get_oid(&loans.rows[i].values[rdb_loan_dbid]) == v->database; /* a copy has the same OIDs */
-        TRY(is_own ? cat_delete(cx, v, CAT_rdb_loan, &loans.rows[i]) : ST_OK);
+    for (const CatRow *row = loans.rows; loans.n > 0 && row < loans.rows + loans.n; row++) {
+        const Oid closed = cat_get_oid(&row->values[rdb_loan_relid]);
+        const bool is_own = cat_get_oid(&row->values[rdb_loan_dbid]) == v->database; /* a copy has the same OIDs */
+        const Loan loan = loan_of(row->values);
+        TRY(closed != table && loan.object == table ? may_end_loan(cx, v, closed, &loan) : ST_OK);
+        TRY(closed == table && is_own ? cat_delete(cx, v, CAT_rdb_loan, row) : ST_OK);
     }
     return ST_OK;
 }
