@@ -278,7 +278,7 @@ Status op_next_of_query(Op *root, Chunk **out_chunk, ExecAnswer *out_answer)
     *out_answer = EXEC_DONE;
     TRY(root->failure != NULL ? fail_again(root) : ST_OK);
     const Status st = op_next(root, out_chunk, out_answer);
-    if (st != ST_OK && (expr_is_row_error(st) || e->env->remote != NULL)) { /* shard/late_errors.h keeps more kinds */
+    if (st != ST_OK) { /* The caller may put off the error and ask again, but the operators have lost rows. */
         root->failure = ARENA_NEW(&e->arena, Error);
         if (root->failure == NULL) {
             err_clear(e->cx->err);
