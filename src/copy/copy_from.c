@@ -8,6 +8,7 @@
 
 #include "copy/copy_int.h"
 #include "exec/shard/route.h"
+#include "expr/failure.h"
 
 enum { PORTION_BYTES = 64 * 1024, SHOWN_BYTES = 100 };
 
@@ -223,9 +224,9 @@ static Status bytes_error(Copy *c, Status st)
 }
 
 /* A value of the line was refused: the COPY fails, or goes on without the row. */
-static Status value_error(Copy *c, Str line, uint32_t column, Str text, Status st)
+static Status value_error(Copy *c, Str line, uint32_t column, Str text, bool may_skip, Status st)
 {
-    st = c->o.ignore_errors ? copy_skip_row(c, st, column, text) : st;
+    st = may_skip ? copy_skip_row(c, st, column, text) : st;
     if (st == ST_OK) {
         return row_skipped(c);
     }
@@ -273,12 +274,13 @@ static Status take_row(Copy *c, Str line)
             TRY(line_error(c, line, check_utf8(c, text)));
         }
         text = copy_forced(c, &c->columns[i], text);
+        const uint64_t n_written = UNLIKELY(c->o.ignore_errors) ? expr_rows_written(fx.cx) : 0;
         Status st = copy_read_value(&fx, &c->columns[i], text, &in->rows.columns[i], in->rows.count);
         if (UNLIKELY(c->o.ignore_errors) && st == ST_OK) {
             st = copy_skip_check_domain(c, i, in->rows.count);
         }
-        if (UNLIKELY(st != ST_OK)) {
-            return value_error(c, line, i, text, st);
+        if (UNLIKELY(st != ST_OK)) { /* Skipping the row would keep what a domain's check has written. */
+            return value_error(c, line, i, text, c->o.ignore_errors && expr_rows_written(fx.cx) == n_written, st);
         }
     }
     return row_done(c, line.len);

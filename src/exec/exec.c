@@ -14,6 +14,7 @@
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/repeat/keyed_scan.h"
+#include "expr/failure.h"
 #include "exec/resting.h"
 #include "os/thread.h"
 #include "types/user_fn.h"
@@ -442,7 +443,7 @@ static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint3
 /* Only what a value is to blame for goes away with its row, and only what has no effects may be evaluated again. */
 static bool may_come_later(const OpExprs *x, Status st)
 {
-    return !x->is_volatile && expr_is_row_error(st);
+    return !x->is_volatile && expr_is_row_error(st) && !expr_failure_has_effects(x->state);
 }
 
 /* Halving finds the first row that fails, whichever expression it fails in; the error is then that row's, too. */

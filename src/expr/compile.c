@@ -67,7 +67,7 @@ static uint64_t step_hash(const Step *t)
 static bool may_share(const Expr *e)
 {
     if (e->kind != EXPR_CALL || e->u.call->call.fn == NULL) {
-        return e->kind != EXPR_SUBPLAN || e->op == 0;
+        return e->kind != EXPR_SUBPLAN || e->op == 0 || e->nargs == 0;
     }
     return e->u.call->call.fn->volatility != 'v';
 }

@@ -78,6 +78,19 @@ bool expr_is_row_error(Status st)
     return code[0] == '2' && (code[1] == '1' || code[1] == '2');
 }
 
+bool expr_failure_has_effects(const ExprState *s)
+{
+    return s->error_has_effects;
+}
+
+uint64_t expr_rows_written(const Ctx *cx)
+{
+    const Tally *t = cx->tally;
+    return t == NULL ? 0
+                     : count_read(&t->counts[COUNT_ROWS_INSERTED]) + count_read(&t->counts[COUNT_ROWS_UPDATED]) +
+                           count_read(&t->counts[COUNT_ROWS_DELETED]);
+}
+
 uint32_t expr_error_row(const ExprState *s)
 {
     return s->error_row;
@@ -201,8 +214,10 @@ Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *
                    const uint16_t *sel, uint32_t n, Vector *out)
 {
     s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site : NULL;
+    const uint64_t n_written = expr_rows_written(s->cx);
     Status st = fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {
+        s->error_has_effects |= expr_rows_written(s->cx) != n_written;
         /* Calls on constants run for row 0, whichever rows asked. */
         s->error_row = all_constant(args, nargs) ? sel_row(sel, 0) : s->fx.error_row;
     }
@@ -232,8 +247,10 @@ static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint3
     Status st = call_begin(s, id, sel, n, &out);
     if (st == ST_OK) {
         ASSERT(s->env->subplan != NULL);
-        st = s->env->subplan(s->env->subplan_arg, s->program->steps[id].expr->u.number, s->argv, sel, n, out,
-                             &s->error_row);
+        const Expr *e = s->program->steps[id].expr;
+        const uint64_t n_written = expr_rows_written(s->cx);
+        st = s->env->subplan(s->env->subplan_arg, e->u.number, s->argv, sel, n, out, &s->error_row);
+        s->error_has_effects |= st != ST_OK && (e->op != 0 || expr_rows_written(s->cx) != n_written);
     }
     s->steps[id].v = out;
     return st;
@@ -410,6 +427,7 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
     arena_reset(&s->scratch);
     s->chunk = chunk;
     s->batch++;
+    s->error_has_effects = false;
     s->depth = 0;
     s->nsels = 0;
     s->scopes[0] = ++s->serial;

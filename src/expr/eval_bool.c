@@ -229,7 +229,8 @@ static bool may_be_guarded(Status st)
 /* May condition i, which has failed, be tested again later? A nested AND has changed the selection. */
 static bool may_put_off(const ExprState *s, const Step *t, uint32_t i, Status st)
 {
-    return may_be_guarded(st) && !is_volatile(t, i) && s->program->steps[t->args[i]].kind != STEP_AND;
+    return may_be_guarded(st) && !is_volatile(t, i) && !s->error_has_effects &&
+           s->program->steps[t->args[i]].kind != STEP_AND;
 }
 
 /* The first condition to be tested, or nargs. One with effects never passes a failed one that was written before it. */

@@ -7,6 +7,7 @@
 #include "access/heap.h"
 #include "expr/eval.h"
 #include "expr/expr_int.h"
+#include "expr/failure.h"
 #include "os/thread.h"
 
 typedef enum StepKind {
@@ -112,6 +113,7 @@ struct ExprState {
     uint32_t sels_max;
     uint64_t *hashes;
     uint32_t error_row;
+    bool error_has_effects; /* failure.h */
 };
 
 /* Makes the step's result for these rows; n > 0. */

@@ -89,7 +89,8 @@ static uint16_t own_facts(const Expr *e)
     case EXPR_NULLIF:
     case EXPR_ANY_ALL: return call_facts(e);
     case EXPR_SET: return (uint16_t)(call_facts(e) | EXPR_HAS_SET | EXPR_HAS_LEAK);
-    case EXPR_SUBPLAN: return EXPR_HAS_SUBLINK | EXPR_HAS_LEAK | (e->op != 0 ? EXPR_HAS_VOLATILE : 0);
+    case EXPR_SUBPLAN: /* Without inputs it is computed once, whoever asks. */
+        return EXPR_HAS_SUBLINK | EXPR_HAS_LEAK | (e->op != 0 && e->nargs > 0 ? EXPR_HAS_VOLATILE : 0);
     case EXPR_SUBLINK: return EXPR_HAS_SUBLINK | EXPR_HAS_LEAK | (e->u.sublink->is_volatile ? EXPR_HAS_VOLATILE : 0);
     case EXPR_AGGREGATE: return EXPR_HAS_AGGREGATE | EXPR_HAS_LEAK;
     case EXPR_WINDOW: return EXPR_HAS_WINDOW | EXPR_HAS_LEAK;

@@ -130,6 +130,10 @@ def on_error_ignore_covers_domains_but_not_constraints_or_the_format():
     assert Load("FORMAT csv, ON_ERROR ignore", "a,1\nb\n").error["C"] == "22P04"
     error = Load("ON_ERROR ignore", "1\nx\n-1\n", "n int CHECK (n > 0)").error
     assert (error["C"], error["W"]) == ("23514", 'COPY t, line 3: "-1"')
+    db.query("CREATE TABLE seen (n int PRIMARY KEY);"
+             "CREATE FUNCTION see(int) RETURNS bool LANGUAGE sql AS 'INSERT INTO seen VALUES ($1) RETURNING true';"
+             "CREATE DOMAIN unseen AS int CHECK (see(VALUE))")
+    assert Load("ON_ERROR ignore", "1\n1\n", "n unseen").error["C"] == "23505"
 
 
 def on_error_ignore_over_many_chunks():

@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/sort/sorter.h"
+#include "expr/failure.h"
 
 enum { FIRST, LAST, HIGH = FIRST, LOW = LAST };
 #define NO_PAGE UINT32_MAX
@@ -102,7 +103,7 @@ static Status evaluate(OpExprs *x, const Chunk *rows, bool *out_ok)
 {
     const Status st = op_exprs_eval(x, rows, rows->sel, chunk_rows(rows));
     *out_ok = st == ST_OK;
-    if (st != ST_OK && memcmp(status_sqlstate(st), "22", 2) == 0) {
+    if (st != ST_OK && memcmp(status_sqlstate(st), "22", 2) == 0 && !expr_failure_has_effects(x->state)) {
         err_clear(x->exec->cx->err);
         return ST_OK;
     }

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "exec/cte_rows.h"
 #include "exec/shard/late_errors.h"
+#include "expr/failure.h"
 
 enum { ARENA_BYTES = 1024 };
 
@@ -51,7 +52,7 @@ Status op_call_prepare(OpCall *c)
     arena_reset(&c->arena);
     c->fragment = c->plan->fragment;
     c->late = NULL;
-    c->n_written = late_errors_rows_written(e->cx);
+    c->n_written = expr_rows_written(e->cx);
     for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
         RowStore *rows;
         const Status st = c->plan->inputs[i].cte != CALL_FED ? exec_cte_rows(e, c->plan->inputs[i].cte, &rows) : ST_OK;

@@ -11,6 +11,7 @@
 #include "base/try.h"
 #include "bind/derive/functions_used.h"
 #include "bind/ship/replace.h"
+#include "expr/failure.h"
 #include "expr/require.h"
 #include "types/user_fn.h"
 
@@ -27,14 +28,6 @@ static uint32_t count_places(const OpCall *c)
 }
 
 /* ---- which errors can wait ---- */
-
-uint64_t late_errors_rows_written(const Ctx *cx)
-{
-    const Tally *t = cx->tally;
-    return t == NULL ? 0
-                     : count_read(&t->counts[COUNT_ROWS_INSERTED]) + count_read(&t->counts[COUNT_ROWS_UPDATED]) +
-                           count_read(&t->counts[COUNT_ROWS_DELETED]);
-}
 
 /* Those that say nothing about the transaction, the connection or the server. */
 static bool is_error_of_value(Status st)
@@ -65,7 +58,7 @@ static bool may_have_written(const OpCall *c)
             return true;
         }
     }
-    return late_errors_rows_written(e->cx) != c->n_written || !logical_calls_only(e->plan->statement, cannot_write);
+    return expr_rows_written(e->cx) != c->n_written || !logical_calls_only(e->plan->statement, cannot_write);
 }
 
 /* ---- keeping them ---- */

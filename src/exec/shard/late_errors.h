@@ -21,7 +21,4 @@ STATUS late_errors_vary_fragment(OpCall *c);
 /* Takes the status of running the fragment. If the variant has failed for a kept error, that becomes the present one. */
 STATUS late_errors_restore(const OpCall *c, Status st);
 
-/* Rows that the session has written in this group. An error is not kept if that number has risen since OpCall.n_written. */
-uint64_t late_errors_rows_written(const Ctx *cx);
-
 #endif

@@ -145,9 +145,8 @@ Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer,
     TRY(PUSH(p, &p->subplans, s));
     /* An aggregate's values may come in another representation than the binder took them to have. */
     const ValueType *type = s.kind == EXPR_SUBLINK_SCALAR ? &s.root->types[0] : &e->type;
-    bool repeats = n + e->nargs > 0; /* otherwise it is computed once, whoever asks */
-    return expr_subplan(&p->b, repeats && e->u.sublink->is_volatile, number, inputs.values.v, inputs.values.n, type,
-                        e->location, out);
+    return expr_subplan(&p->b, e->u.sublink->is_volatile, number, inputs.values.v, inputs.values.n, type, e->location,
+                        out);
 }
 
 static Status keep_in_reserve(Planner *p, const Expr *exists, const Expr *reserve)

@@ -11,6 +11,11 @@ FUNCTIONS = [
     "$$begin insert into notes values ('call', x); return x % 4 <> 0; end$$",
     "create function setting() returns int stable parallel safe language plpgsql as "
     "$$begin return current_setting('hunt.value'); end$$",
+    "create function refuse(x int8, code text) returns int8 stable language plpgsql as "
+    "$$begin if x % 7 = 5 then raise using errcode = code; end if; return x; end$$",
+    "create function is_small(x int8) returns bool stable language plpgsql as $$begin return x < 5; end$$",
+    "create function state_of(query text) returns text language plpgsql as "
+    "$$begin execute query; return 'works'; exception when others then return sqlstate; end$$",
     "create table digits as select i digit, i/2 half from generate_series(1, 9) i; analyze digits"]
 NOTES = "select what, id::int8, count(*) from notes group by 1, 2"
 
@@ -97,8 +102,14 @@ def effects(q: Queries) -> str:
     reader = dice.one("setting()", "current_setting('hunt.value')::int",
                       "(select count(*) from digits where digit < setting() + x.id*0)")
     fresh = dice.one("gen_random_uuid()", "random()")
+    refused = f"refuse(x.id, '{dice.one('22000', '23514', '3F000', '42704', 'P0001')}')"
+    failing = dice.one(f"-digit not in (select {refused} from {rows}) and is_small(digit)",
+                       f"-digit not in (select x.id from {rows} where {refused} > 0) and is_small(digit)",
+                       f"-digit < all (select max({refused}) from {rows} group by x.g) and is_small(digit)",
+                       "digit + 0 = (select refuse(5, '23505') where noted(1)) and is_small(digit + 9)")
     return dice.deal(
         "effects",
+        f"select state_of($$select count(*) from digits where {failing}$$)",
         f"select x.id from {rows} where {both}", f"select count(*) from {rows} where {both}",
         f"select x.id from {rows} where {guard} or noted(x.id)",
         f"select x.id, case when {guard} then noted(x.id) end from {rows}",
