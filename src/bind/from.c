@@ -314,6 +314,8 @@ typedef struct Functions {
     bool has_fields;
     Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
+    uint32_t n_composites;  /* members of a user's composite type, which may gain attributes */
+    uint32_t composite_end; /* in `shown`, of the last one */
 } Functions;
 
 /* A function's only column is called as its OUT argument; else as the item, when it has the item for itself; else as the function. */
@@ -476,7 +478,12 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
         return composite_member(b, s, f, e);
     }
     if ((type_is_composite(&e->type) || routine_columns_of(b, e) != NULL) && defs->count == 0) {
-        return composite_member(b, s, f, e);
+        TRY(composite_member(b, s, f, e));
+        if (type_is_composite(&e->type) && e->type.domain >= OID_FIRST_NORMAL) {
+            f->n_composites++;
+            f->composite_end = f->shown.n;
+        }
+        return ST_OK;
     }
     TRY(bind_sets_on_top(b, e));
     types[0] = e->type;
@@ -586,8 +593,27 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
             is_collated = true;
         }
     }
-    TRY(is_collated ? project_fields(b, s, item, io) : ST_OK);
-    return scope_add(b, s, item);
+    return is_collated ? project_fields(b, s, item, io) : ST_OK;
+}
+
+/*
+ * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that a type has gained since behind
+ * those, and returns their number. Of several composite members nothing tells which has grown.
+ */
+static uint32_t move_later_columns(const Binder *b, Functions *f)
+{
+    const bool is_bound = b->stored > 0 && b->rule_text != b->stored + 1 && f->r->alias != NULL;
+    const uint32_t n_named = is_bound && f->n_composites == 1 ? f->r->alias->columns.count : f->shown.n;
+    const uint32_t n_later = f->shown.n - n_named;
+    if (n_named >= f->shown.n || n_later > f->composite_end) {
+        return 0;
+    }
+    for (uint32_t i = f->composite_end; i < f->shown.n; i++) {
+        const RangeColumn named = f->shown.v[i];
+        memmove(&f->shown.v[i - n_later + 1], &f->shown.v[i - n_later], n_later * sizeof named);
+        f->shown.v[i - n_later] = named;
+    }
+    return n_later;
 }
 
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
@@ -619,6 +645,7 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
         TRY(function_column(b, s, &f, c));
     }
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
+    const uint32_t n_later = move_later_columns(b, &f);
     item->columns = f.shown.v;
     item->n_columns = f.shown.n;
     item->scalar = f.shown.n == 1 && !f.has_fields &&
@@ -628,14 +655,16 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     Rows inlined = {0};
     TRY(f.calls.n == 1 && !r->ordinality ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
     if (inlined.root != NULL) {
-        *out_item = item;
-        *out = inlined.root;
-        return inlined_function(b, s, &inlined, item, out);
+        l = inlined.root;
+        TRY(inlined_function(b, s, &inlined, item, &l));
+    } else {
+        l->columns = (LogicalColumns){f.columns.v, f.columns.n};
+        l->u.functions = (LogicalFunctions){
+            .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};
+        TRY(f.has_fields ? project_fields(b, s, item, &l) : ST_OK);
     }
-    l->columns = (LogicalColumns){f.columns.v, f.columns.n};
-    l->u.functions = (LogicalFunctions){
-        .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};
-    TRY(f.has_fields ? project_fields(b, s, item, &l) : ST_OK);
+    item->n_later = n_later;
+    item->n_columns -= n_later;
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);

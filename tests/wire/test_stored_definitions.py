@@ -84,6 +84,7 @@ INSERT INTO u SELECT x.* FROM parts, LATERAL (VALUES (parts.*), (2, 'z') ORDER B
 INSERT INTO u (v) SELECT concat(to_json(k), f) FROM t JOIN u USING (id) AS k, json_to_record('{{"i": 4}}') f (i int)
 INSERT INTO u (v) SELECT ROW(parts, 1)::text FROM parts WHERE ROW(1, parts) < ROW(2, parts)
 INSERT INTO u (v) SELECT 'log_it'::regproc::oid <> '#*#'::regoper::oid
+INSERT INTO u (id, v) SELECT ordinality, word FROM unnest(ARRAY(SELECT t FROM t ORDER BY id)) WITH ORDINALITY f (k, l)
 INSERT INTO made DEFAULT VALUES
 INSERT INTO made OVERRIDING SYSTEM VALUE VALUES (8, {}, DEFAULT)
 INSERT INTO made (id, n) OVERRIDING USER VALUE SELECT 8, {}

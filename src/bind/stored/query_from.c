@@ -26,6 +26,95 @@ static void put_alias(Text *t, const RangeItem *item, bool list)
     }
 }
 
+/* ---- columns that are newer than the stored query ---- */
+
+typedef struct ListedColumn {
+    const char *name;
+    bool is_newer;
+} ListedColumn;
+typedef BIND_VEC(ListedColumn) ListedColumns;
+
+/* A function's newer columns may belong in the middle. Its columns were made in their order. */
+static Status list_item_columns(Text *t, const RangeItem *item, ListedColumns *out)
+{
+    const uint32_t n = item->n_columns, n_newer = item->text->n_columns - n;
+    uint32_t at = n;
+    while (item->rel == NULL && n_newer > 0 && at > 0 &&
+           item->columns[at - 1].expr->u.column > item->columns[n].expr->u.column) {
+        at--;
+    }
+    for (uint32_t i = 0; i < n + n_newer; i++) {
+        const uint32_t k = i < at ? i : i < at + n_newer ? n + i - at : i - n_newer;
+        TRY(PUSH(t->b, out, ((ListedColumn){item->text->columns[k], k >= n})));
+    }
+    return ST_OK;
+}
+
+static Status name_join_columns(Text *t, const RangeItem *join, U64Map *taken, ListedColumns *io)
+{
+    const char *same = NULL;
+    for (uint32_t i = 0; i < join->n_columns; i++) {
+        TRY(text_take_name(t, taken, join->text->columns[i], &same));
+    }
+    for (uint32_t i = 0, k = 0; i < io->n; i++) {
+        if (io->v[i].is_newer) {
+            TRY(text_take_name(t, taken, io->v[i].name, &io->v[i].name));
+        } else if (k < join->n_columns) {
+            io->v[i].name = join->text->columns[k++];
+        }
+    }
+    return ST_OK;
+}
+
+/* The columns that a FROM item will have when its text is read. `out` is empty. */
+static Status list_columns(Text *t, const AstNode *node, ListedColumns *out)
+{
+    node = node->tag == AST_TABLE_SAMPLE ? ((const AstTableSample *)node)->relation : node;
+    const RangeItem *item = ((const FromNote *)note_find(t->b->notes, node))->item;
+    if (node->tag != AST_JOIN_EXPR) {
+        return list_item_columns(t, item, out);
+    }
+    const AstJoinExpr *j = (const AstJoinExpr *)node;
+    const uint32_t n_merged = item != NULL ? item->n_merged : 0;
+    TRY(bind_deeper(t->b));
+    for (uint32_t i = 0; i < n_merged; i++) {
+        TRY(PUSH(t->b, out, (ListedColumn){.name = item->text->merged[i]}));
+    }
+    for (unsigned right = 0; right < 2; right++) {
+        ListedColumns side = {0};
+        TRY(list_columns(t, right ? j->right : j->left, &side));
+        for (uint32_t i = 0; i < side.n; i++) {
+            bool is_merged = false;
+            for (uint32_t k = 0; k < n_merged; k++) {
+                is_merged |= !side.v[i].is_newer && strcmp(side.v[i].name, item->text->merged[k]) == 0;
+            }
+            TRY(is_merged ? ST_OK : PUSH(t->b, out, side.v[i]));
+        }
+    }
+    U64Map taken;
+    u64map_init(&taken, t->b->cx->budget);
+    const Status st = item != NULL && j->alias != NULL ? name_join_columns(t, item, &taken, out) : ST_OK;
+    u64map_done(&taken);
+    return st;
+}
+
+/* As put_alias. Newer columns must be listed, so that they neither shift the others nor take their names. */
+static Status put_alias_with_newer(Text *t, const AstNode *node, const RangeItem *item, bool list)
+{
+    ListedColumns all = {0};
+    TRY(t->form->stored ? ST_OK : list_columns(t, node, &all));
+    const bool has_newer = all.n > item->n_columns;
+    put_alias(t, item, list && !has_newer);
+    for (uint32_t i = 0; has_newer && i < all.n; i++) {
+        strbuf_puts(t->out, i == 0 ? "(" : ", ");
+        text_ident(t, all.v[i].name);
+    }
+    strbuf_puts(t->out, has_newer ? ")" : "");
+    return ST_OK;
+}
+
+/* ---- items ---- */
+
 /* "#"."16400" t(a, b): a name for each attribute, dropped ones too. */
 static void put_stored_relation(Text *t, const RangeItem *item)
 {
@@ -216,8 +305,7 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     strbuf_puts(t->out, unnest || rows ? ")" : "");
     strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");
     if (r->column_defs.count == 0) {
-        put_alias(t, n->item, true);
-        return ST_OK;
+        return put_alias_with_newer(t, &r->node, n->item, true);
     }
     put_alias(t, n->item, false);
     return put_definitions(t, n->item, &r->column_defs);
@@ -262,10 +350,9 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
         strbuf_puts(t->out, " ON TRUE");
     }
     strbuf_puts(t->out, parens ? ")" : "");
-    if (j->alias != NULL) {
-        put_alias(t, n->item, n->item->text->list || j->alias->columns.count > 0);
-    }
-    return ST_OK;
+    return j->alias != NULL
+               ? put_alias_with_newer(t, &j->node, n->item, n->item->text->list || j->alias->columns.count > 0)
+               : ST_OK;
 }
 
 static Status put_sample(Text *t, const AstTableSample *sample, const FromNote *n)

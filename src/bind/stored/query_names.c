@@ -269,6 +269,9 @@ static Status name_newer(const Text *t, const RangeItem *item, U64Map *taken, co
             TRY(text_take_name(t, taken, item->rel->columns[i].name, &names[(*io_n)++]));
         }
     }
+    for (uint32_t i = 0; item->rel == NULL && !t->form->stored && i < item->n_later; i++) {
+        TRY(text_take_name(t, taken, item->columns[item->n_columns + i].name, &names[(*io_n)++]));
+    }
     return ST_OK;
 }
 
@@ -287,7 +290,7 @@ static Status name_item(Text *t, const Using *u, RangeItem *item)
 {
     Arena *a = t->b->c.b.arena;
     struct ItemText *x = item->text;
-    uint32_t n_max = item->n_columns + (item->rel != NULL ? item->rel->n_columns : 0u);
+    uint32_t n_max = item->n_columns + (item->rel != NULL ? item->rel->n_columns : item->n_later);
     const char **names = ARENA_ARRAY(a, const char *, n_max + 1u);
     U64Map taken;
     if (names == NULL) {
