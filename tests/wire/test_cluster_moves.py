@@ -144,26 +144,27 @@ def a_login_at_the_leader_waits_for_the_next_one():
     assert login.result() == [(str(target.node_id()),)]
 
 
-def connections_to(node):
-    """The remote ends at its port for peers, also of connections that have just been closed."""
+def dials_to(node):
+    """The local ends of the connections to its port for peers, each with whether it is still established."""
     host, port = node.address.split(":")
-    own = f"{socket.inet_aton(host)[::-1].hex()}:{int(port):04x}".upper()
-    ends = [set(line.split()[1:3]) for line in pathlib.Path("/proc/net/tcp").read_text(encoding="ascii").splitlines()]
-    return {end for pair in ends if own in pair for end in pair}
+    remote = f"{socket.inet_aton(host)[::-1].hex()}:{int(port):04x}".upper()
+    lines = map(str.split, pathlib.Path("/proc/net/tcp").read_text(encoding="ascii").splitlines())
+    return {fields[1]: fields[3] == "01" for fields in lines if fields[2] == remote}
 
 
 def a_waiting_pool_dials_in_turns():
+    """Without turns, a slow machine would have many dials at once, and a fast one many in all."""
     old, (front, target) = c.leader(), c.followers()
     pool = [connect(front) for _ in range(90)]
+    began, before, looks = time.monotonic(), dials_to(old), []
     with held_by(f"rustdb_switchover({target.node_id()})"):
-        began, before, seen = time.monotonic(), connections_to(old), set()
-        for _ in range(20):
-            time.sleep(0.1)
-            seen |= connections_to(old)
-        dials = len(seen - before)
+        for _ in range(10):
+            time.sleep(0.2)
+            looks.append({end: is_open for end, is_open in dials_to(old).items() if end not in before})
         allowed = 30 + 20 * (time.monotonic() - began)  # the first ones, and then one every 50 ms
     await_switch(c, target)
-    assert dials <= allowed, (dials, allowed)
+    at_once, in_all = max(sum(look.values()) for look in looks), len(set().union(*looks))
+    assert at_once <= 30 and in_all <= allowed, (at_once, in_all, allowed)
     for s in pool:
         assert one(s, "select 1") == "1"
         s.close()
