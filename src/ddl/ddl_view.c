@@ -228,6 +228,7 @@ STATUS ddl_view_check(Ddl *d, Oid oid)
     TRY(sql != NULL ? parse_sql(NULL, d->cx, sql, strlen(sql), &list) : ST_OUT_OF_MEMORY);
     env.text = sql;
     env.text_len = strlen(sql);
+    env.catalog_path = true; /* Bodies in strings are not inlined: in a restore their names mean nothing yet. */
     Status st = bind_statement(d->cx, &env, list->items[0].stmt, &l);
     if (st == ST_OK) {
         logical_release(&d->catalog, l);
