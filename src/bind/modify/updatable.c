@@ -124,6 +124,7 @@ Status bind_view_updatable(Ctx *cx, const BindEnv *env, Str text, const char **o
     AstSelectStmt *q;
     Binder b = {.cx = cx, .env = env};
     bool some = false;
+    b.c = bind_coercer(&b);
     TRY(parse_view(&b, text.p, text.len, &q, out_reason));
     for (uint32_t i = 0; *out_reason == NULL && i < q->targets.count; i++) {
         some |= base_column(q, i) != 0;
@@ -183,6 +184,7 @@ Status bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel
                              uint32_t *out)
 {
     Binder b = {.cx = cx, .env = env};
+    b.c = bind_coercer(&b);
     return events_of(&b, rel, attribute, with_triggers, out);
 }
 
