@@ -67,6 +67,7 @@ bind_sources = files(
   'ship/tree.c',
   'stored/definition.c',
   'stored/named_text.c',
+  'stored/named_value.c',
   'stored/query_change.c',
   'stored/query_from.c',
   'stored/query_names.c',

@@ -6,6 +6,7 @@
  * stored by OID: they may be renamed.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/stored/named_value.h"
 #include "bind/stored/partition.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/upgrade/features.h"
@@ -231,18 +232,32 @@ static void note_routine(Objects *o, const ExprCall *call)
     }
 }
 
+/* A row type counts as its relation: the name of the type, unlike a value of it, outlasts a change of the columns. */
+static Status note_value(Objects *o, Oid reg_type, Oid object)
+{
+    CatAddress address;
+    CatObject type = {0};
+    if (reg_type == OID_REGTYPE && object >= OID_FIRST_NORMAL && o->b->c.view != NULL) {
+        TRY(catalog_object(o->b->cx, o->b->c.view, CAT_TYPE, object, &type));
+    }
+    if (reg_type == OID_REGCLASS || type.relation != 0) {
+        Oid relation = type.relation != 0 ? type.relation : object;
+        return PUSH(o->b, &o->relations, relation);
+    }
+    if (type.oid != 0) {
+        note_type(o, type.oid);
+        return o->status;
+    }
+    TRY(named_value_address(o->b, reg_type, object, &address));
+    return address.oid != 0 ? PUSH(o->b, &o->routines, address) : ST_OK;
+}
+
 static ExprVisit note_objects(void *arg, const Expr *e)
 {
     Objects *o = arg;
     Oid type = type_declared(&e->type);
-    if (expr_is_const(e) && !expr_is_null_const(e) && e->type.oid == OID_REGCLASS && o->status == ST_OK) {
-        Oid relation = (Oid)e->u.value->i32;
-        o->status = PUSH(o->b, &o->relations, relation);
-    }
-    if (expr_is_const(e) && !expr_is_null_const(e) && (e->type.oid == OID_REGCONFIG || e->type.oid == OID_REGDICTIONARY) &&
-        (Oid)e->u.value->i32 >= OID_FIRST_NORMAL && o->status == ST_OK) {
-        const CatTableNo table = e->type.oid == OID_REGCONFIG ? CAT_pg_ts_config : CAT_pg_ts_dict;
-        o->status = PUSH(o->b, &o->routines, ((CatAddress){cat_table_defs[table].oid, (Oid)e->u.value->i32, 0}));
+    if (expr_is_const(e) && !expr_is_null_const(e) && type_is_unsigned_i32(e->type.oid) && o->status == ST_OK) {
+        o->status = note_value(o, e->type.oid, (Oid)e->u.value->i32);
     }
     if (type >= OID_FIRST_NORMAL && e->kind != EXPR_COLUMN) { /* columns depend on their types themselves */
         note_type(o, type);

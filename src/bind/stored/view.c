@@ -6,6 +6,7 @@
 #include "bind/modify/modify_int.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
+#include "bind/stored/named_value.h"
 #include "bind/routine/variable.h"
 
 enum { CONDITION_INDENT = 8 }; /* of a rule */
@@ -26,24 +27,16 @@ typedef struct Relations {
 static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf *sb, bool *out_found)
 {
     Relations *r = arg;
+    CatAddress address;
     (void)fx;
     (void)sb;
     *out_found = false;
     if (reg_type == OID_REGTYPE && object >= OID_FIRST_NORMAL) {
         return PUSH(r->b, &r->types, object);
     }
-    const bool is_operator = reg_type == OID_REGOPERATOR || reg_type == OID_REGOPER;
-    if ((is_operator || reg_type == OID_REGPROCEDURE || reg_type == OID_REGPROC) && object >= OID_FIRST_NORMAL) {
-        const CatAddress routine = {cat_table_defs[is_operator ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
-        return PUSH(r->b, &r->routines, routine);
-    }
-    if ((reg_type == OID_REGCONFIG || reg_type == OID_REGDICTIONARY) && object >= OID_FIRST_NORMAL) {
-        const CatTableNo table = reg_type == OID_REGCONFIG ? CAT_pg_ts_config : CAT_pg_ts_dict;
-        return PUSH(r->b, &r->routines, ((CatAddress){cat_table_defs[table].oid, object, 0}));
-    }
-    if (reg_type == OID_REGCOLLATION && object >= OID_FIRST_NORMAL) {
-        const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, object, 0};
-        return PUSH(r->b, &r->routines, collation);
+    TRY(named_value_address(r->b, reg_type, object, &address));
+    if (address.oid != 0) {
+        return PUSH(r->b, &r->routines, address);
     }
     return reg_type == OID_REGCLASS ? PUSH(r->b, &r->oids, object) : ST_OK;
 }

@@ -1,0 +1,16 @@
+/*
+ * bind/stored/named_value.h: the object that a constant such as 'f'::regproc names. A definition with that constant
+ * depends on the object. Private.
+ */
+#ifndef RDB_BIND_STORED_NAMED_VALUE_H
+#define RDB_BIND_STORED_NAMED_VALUE_H
+
+#include "bind/bind_int.h"
+
+/*
+ * out->oid is 0 for a built-in object, for a number that names nothing, and for a type that names no objects. Relations
+ * and types count as such here, because a definition lists them apart.
+ */
+STATUS named_value_address(Binder *b, Oid reg_type, Oid object, CatAddress *out);
+
+#endif
