@@ -37,6 +37,7 @@ struct SessionNotify {
     NotifyBatch batch;
     bool is_sending;    /* the batch was handed to the commit: other publishers may write to it until ours has run */
     NameTable distinct; /* the batch's notifications by channel and payload */
+    size_t role_bytes;  /* of the batch, which are charged to the session as well if its role has a limit */
 };
 
 /* Most sessions never listen or notify, and have none of this. */
@@ -190,7 +191,10 @@ Status notify_send(Session *s, Str channel, Str payload)
         return ctx_nomem(&s->cx, sizeof *item + payload.len);
     }
     bool is_duplicate = names_find(&n->distinct, item->text) != NULL;
-    if (is_duplicate || !VEC_RESERVE(&n->batch.items, 1) || !names_add(&n->distinct, &item->named)) {
+    const size_t role_bytes = !is_duplicate && s->budget.group != NULL ? item->bytes : 0;
+    const bool is_charged = budget_charge(&s->budget, role_bytes);
+    n->role_bytes += is_charged ? role_bytes : 0;
+    if (is_duplicate || !is_charged || !VEC_RESERVE(&n->batch.items, 1) || !names_add(&n->distinct, &item->named)) {
         notification_free(&s->engine->notify, item);
         return is_duplicate ? ST_OK : ctx_nomem(&s->cx, sizeof *item);
     }
@@ -215,6 +219,9 @@ void notify_back_to(Session *s, NotifyMark mark)
     n->actions.n = mark.n_actions;
     while (n->batch.items.n > mark.n_sent) {
         Notification *item = n->batch.items.v[--n->batch.items.n];
+        const size_t role_bytes = item->bytes < n->role_bytes ? item->bytes : n->role_bytes;
+        budget_release(&s->budget, role_bytes);
+        n->role_bytes -= role_bytes;
         names_remove(&n->distinct, &item->named);
         notification_free(&s->engine->notify, item);
     }
@@ -324,6 +331,8 @@ void notify_end(Session *s, bool committed)
     each_affected(s, end_unless_wanted);
     notify_batch_withdraw(&n->batch);
     notify_back_to(s, (NotifyMark){0});
+    budget_release(&s->budget, n->role_bytes);
+    n->role_bytes = 0;
     VEC_DONE(&n->actions);
     VEC_DONE(&n->batch.items);
     u64map_done(&n->distinct.map);

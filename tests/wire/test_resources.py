@@ -347,9 +347,27 @@ def sessions_of_a_role_share_its_memory():
         fails("53200", lambda: [a.query("savepoint s; " + holding(f"c{i}", 60000)) for i in range(1000)])
         assert one(s.connect("app"), "select 1") == "1"
         a.query("rollback")
+        notify = "do $$begin for i in 1..{} loop perform pg_notify('c', repeat('x', 7000) || i); end loop; end$$"
+        a.query("begin; savepoint s; " + notify.format(2000))
+        assert usage(b, "role_memory_limit")[0] > 14000000
+        fails("53200", a.query, notify.format(6000))
+        a.query("rollback to s; " + notify.format(2000) + "; commit")
         b.query(hold + "; commit")
         assert one(b, sort_of(36)) == "36000"
         fails("53400", b.query, sort_of(60))
+
+
+def other_groups_limit_a_roles_memory():
+    with serve("debug_groups=3", "buffer_pool_size=16MB") as s:
+        admin = limited(s, "role_max_statements = 1")
+        admin.query("""create table d (k int) with (distributed_by = 'k'); insert into d select generate_series(1, 12);
+            grant all on d to app; alter database postgres set role_memory_limit = '8MB'""")
+        app, exempt = s.connect("app"), s.connect()
+        for k in range(1, 13):
+            large = f"select length(repeat('x', 10000000 + k)) from d where k = {k}"
+            assert "role_memory_limit" in fails("53200", app.query, large).fields["H"]
+            assert one(exempt, large) == str(10000000 + k)
+        assert one(app, "update d set k = k + 12; select count(*) from d") == "12"
 
 
 def statements_of_a_role_queue():
@@ -392,5 +410,5 @@ CASES = (alter_system_stands_above_the_file, alter_system_checks_what_it_writes,
          a_smaller_pool_gives_memory_back, requests_queue_for_a_connection, more_connections_can_all_have_a_transaction,
          it_starts_with_few_addresses, the_pool_follows_its_cgroup, memory_doubles_before_it_refuses,
          one_query_gets_much_memory_and_many_spill, sessions_of_a_role_share_its_memory, statements_of_a_role_queue,
-         the_manual_is_right)
+         other_groups_limit_a_roles_memory, the_manual_is_right)
 tap.run(*(case for case in CASES if case.__name__ in sys.argv[2:] or len(sys.argv) == 2))

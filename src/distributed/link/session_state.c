@@ -8,6 +8,7 @@
 #include "distributed/link/session_state.h"
 
 #include "base/rng.h"
+#include "session/access/setting_rights.h"
 #include "settings/copies.h"
 #include "settings/value.h"
 #include "txn/distributed.h"
@@ -113,7 +114,13 @@ void session_state_put_settings(Session *s, SettingsHistory *history, uint64_t *
     }
     wire_put_u8(out, STEP_SETTINGS);
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
-        if ((history->settings[id].serial > *io_serial || setting_touched_since(v, id, *io_serial)) && travels(id)) {
+        if ((history->settings[id].serial <= *io_serial && !setting_touched_since(v, id, *io_serial)) || !travels(id)) {
+            continue;
+        }
+        if (id == SETTING_role_memory_limit && session_role_limit(s, id) == 0) { /* a superuser may be exempt */
+            wire_put_field(out, str_from(setting_defs[id].name));
+            wire_put_field(out, STR_LIT("0"));
+        } else {
             put_setting(v, id, out);
         }
     }
@@ -205,6 +212,21 @@ static void take_former_owner(Session *s, Oid role)
     }
 }
 
+/* Its memory counts for that role in this group. */
+static Status take_login_role(Session *s, Oid role)
+{
+    SessionPrivate *own = s->own;
+    if (own->login_role == role && own->role_share.use != NULL) {
+        return ST_OK;
+    }
+    role_limits_leave(s);
+    mutex_lock(&s->engine->sessions_mutex); /* sessions_login_role reads it */
+    own->login_role = role;
+    mutex_unlock(&s->engine->sessions_mutex);
+    own->names_are_old = true;
+    return role_limits_join(s);
+}
+
 Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied)
 {
     const unsigned flags = wire_take_u8(r);
@@ -223,26 +245,18 @@ Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_a
     i.last_command = wire_take_u32(r);
     const Oid former_owner = (flags & CONTEXT_FORMER_OWNER) != 0 ? wire_take_u32(r) : 0;
     TRY(wire_check(&s->cx, r, i.session_role != 0 && i.role != 0 && i.transaction_us >= 0 && i.statement_us >= 0));
+    TRY(take_login_role(s, i.session_role));
     take_former_owner(s, former_owner);
     *out_applied = i;
     return ST_OK;
 }
 
-static void become(Session *s, Oid session_role, Oid role)
-{
-    SessionPrivate *own = s->own;
-    mutex_lock(&s->engine->sessions_mutex); /* sessions_login_role reads it */
-    own->login_role = session_role;
-    mutex_unlock(&s->engine->sessions_mutex);
-    own->root_frame.user = role;
-    own->names_are_old = true;
-}
-
 void session_state_apply(Session *s, const AppliedState *applied)
 {
     SessionPrivate *own = s->own;
-    if (own->login_role != applied->session_role || own->root_frame.user != applied->role) {
-        become(s, applied->session_role, applied->role);
+    if (own->root_frame.user != applied->role) {
+        own->root_frame.user = applied->role;
+        own->names_are_old = true;
     }
     s->facts.transaction_us = applied->transaction_us;
     s->facts.statement_us = applied->statement_us;

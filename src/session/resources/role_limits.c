@@ -81,9 +81,12 @@ void role_limits_from_settings(Session *s)
 {
     RoleShare *share = &s->own->role_share;
     if (share->use != NULL) {
-        const size_t limit = (size_t)session_role_limit(s, SETTING_role_memory_limit) * 1024;
+        /* A participant's coordinator has worked out the limit, and has queued the statement. */
+        const bool is_participant = s->own->participant != NULL;
+        const size_t limit = 1024 * (size_t)(is_participant ? setting_i64(s->settings, SETTING_role_memory_limit)
+                                                            : session_role_limit(s, SETTING_role_memory_limit));
         budget_set_group(&s->budget, limit != 0 ? &share->use->memory : NULL, limit);
-        share->statements_max = (uint32_t)session_role_limit(s, SETTING_role_max_statements);
+        share->statements_max = is_participant ? 0 : (uint32_t)session_role_limit(s, SETTING_role_max_statements);
     }
 }
 
