@@ -161,6 +161,7 @@ struct Catalog {
     _Atomic uint32_t n_barriers;
     Status (*_Atomic barrier)(Ctx *cx, CatView *v, Oid table);
     FarTempTest *_Atomic far_temp;
+    const struct Lowering *lowering; /* rights/authorship.h; NULL = no session uses the catalog */
     _Atomic uint64_t digest; /* of builtin_digest; 0 = not computed yet */
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */

@@ -23,6 +23,17 @@ void catalog_quote(Str name, StrBuf *sb)
 
 /* ---- visibility ---- */
 
+/* An ambiguous name finds nothing, so both of its objects are shown with their schemas. */
+static Status unless_ambiguous(Ctx *cx, Status st, Oid *io_found)
+{
+    if (st != ST_AMBIGUOUS_ALIAS) {
+        return st;
+    }
+    err_clear(cx->err);
+    *io_found = 0;
+    return ST_OK;
+}
+
 STATUS catalog_relation_visible(Ctx *cx, CatView *v, Oid oid, bool *out_visible)
 {
     CatRelation *rel;
@@ -33,7 +44,7 @@ STATUS catalog_relation_visible(Ctx *cx, CatView *v, Oid oid, bool *out_visible)
         return st == ST_UNDEFINED_TABLE ? ST_OK : st;
     }
     if (!far_temp_has(cx, v, FAR_RELATION, str_from(rel->name), rel->schema)) {
-        st = catalog_relation_oid(cx, v, 0, str_from(rel->name), &found);
+        st = unless_ambiguous(cx, catalog_relation_oid(cx, v, 0, str_from(rel->name), &found), &found);
         *out_visible = st == ST_OK && found == oid;
     }
     catalog_release(rel);
@@ -94,7 +105,7 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
     }
     found.oid = 0;
     if (st == ST_OK && !far_temp_has(cx, v, FAR_TYPE, str_from(o.name), o.schema)) {
-        st = catalog_object_named(cx, v, CAT_TYPE, 0, str_from(o.name), &found);
+        st = unless_ambiguous(cx, catalog_object_named(cx, v, CAT_TYPE, 0, str_from(o.name), &found), &found.oid);
     }
     if (st == ST_OK && found.oid != o.oid) {
         st = put_schema(cx, v, o.schema, sb);

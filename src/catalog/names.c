@@ -8,6 +8,8 @@
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
 #include "catalog/partition/referencing.h"
+#include "catalog/rights/authorship.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/barrier.h"
 #include "txn/losers/losers.h"
 
@@ -42,6 +44,29 @@ static STATUS name_in_schema(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out
     return st;
 }
 
+/*
+ * A bare name has led to a temporary object of `owner`. A lower role's code may have made that, to get what is meant for
+ * the relation or type that it hides. Choosing the hidden one could mislead an honest program, so the name is refused.
+ */
+static Status refuse_hiding(Ctx *cx, CatView *v, bool is_type, Str name, Oid owner)
+{
+    CatObject hidden = {0};
+    RoleStanding standing;
+    TRY(catalog_role_standing(cx, v, owner, &standing));
+    for (unsigned i = 0; hidden.oid == 0 && i < v->n_path && owner != v->role && !standing.is_protected; i++) {
+        TRY(v->path[i] == v->temp ? ST_OK
+            : is_type             ? catalog_object_named(cx, v, CAT_TYPE, v->path[i], name, &hidden)
+                                  : name_in_schema(cx, v, v->path[i], name, &hidden.oid));
+    }
+    if (hidden.oid == 0) {
+        return ST_OK;
+    }
+    const Status st = err_set(cx->err, ST_AMBIGUOUS_ALIAS, "name \"%.*s\" is ambiguous", (int)name.len, name.p);
+    err_detail(cx->err, "Code of another role has made a temporary object that hides a permanent one.");
+    err_hint(cx->err, "Qualify the name with pg_temp or with its schema.");
+    return st;
+}
+
 STATUS catalog_relation_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid)
 {
     if (schema != 0) {
@@ -53,7 +78,15 @@ STATUS catalog_relation_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_
         schema = v->path[i];
         st = name_in_schema(cx, v, schema, name, out_oid);
     }
-    return st == ST_OK ? far_temp_refuse(cx, v, FAR_RELATION, name, *out_oid != 0 ? schema : 0) : st;
+    TRY(st);
+    if (*out_oid != 0 && schema == v->temp && catalog_suspects_temporaries(cx, v)) {
+        CatRelation *rel = NULL;
+        TRY(catalog_relation(cx, v, *out_oid, &rel));
+        const Oid owner = rel->owner;
+        catalog_release(rel);
+        TRY(refuse_hiding(cx, v, false, name, owner));
+    }
+    return far_temp_refuse(cx, v, FAR_RELATION, name, *out_oid != 0 ? schema : 0);
 }
 
 static STATUS no_relation(Ctx *cx, Str schema, Str name)
@@ -280,7 +313,11 @@ STATUS catalog_object_named(Ctx *cx, CatView *v, CatKind kind, Oid schema, Str n
     for (unsigned i = 0; st == ST_OK && out_object->oid == 0 && i < v->n_path; i++) {
         st = object_of(cx, v, object_key(v, kind, v->path[i], name), out_object);
     }
-    return st == ST_OK ? far_temp_refuse(cx, v, FAR_TYPE, name, out_object->schema) : st;
+    TRY(st);
+    if (out_object->oid != 0 && out_object->schema == v->temp && catalog_suspects_temporaries(cx, v)) {
+        TRY(refuse_hiding(cx, v, true, name, out_object->owner));
+    }
+    return far_temp_refuse(cx, v, FAR_TYPE, name, out_object->schema);
 }
 
 STATUS catalog_schema(Ctx *cx, CatView *v, Str name, Oid *out_oid)

@@ -398,6 +398,7 @@ struct Portal {
     uint32_t level;    /* Block.savepoints_made when it was made */
     StatementUsage *earlier_runs; /* NULL: it has never been suspended */
     int64_t created_us;
+    Oid opened_for; /* authors_lowered_for when it was made */
     /* Cursors (cursor.c): */
     bool scrolls;      /* all rows are in `kept`, to be read in any order */
     bool binary;       /* who fetches without naming formats gets the binary ones */
@@ -669,6 +670,7 @@ typedef struct TempEnd {
 typedef struct TempTables {
     bool used;   /* the session's schema has been made, perhaps by a transaction that did not commit */
     bool ending; /* it is being dropped: nothing interrupts that */
+    bool is_suspect; /* lowered code may have named an object in it (access/authors.h) */
     VEC(TempEnd) ends;
 } TempTables;
 

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
 #include "sysinfo/sysinfo_int.h"
@@ -177,6 +178,7 @@ SYS_FN(lo_open)
     }
     TRY((mode & MODE_WRITE) != 0 ? may_write(r, "lo_open(INV_WRITE)") : ST_OK);
     TRY(open_checked(r, sys_oid(r, 0), (mode & MODE_WRITE) != 0, &o));
+    o.opened_for = catalog_lowered_for(r->cx, r->view);
     const Status st = large_object_keep(r->cx, r->view, &o, &r->value.i32);
     if (st != ST_OK) {
         large_object_close(r->view, &o);
@@ -192,6 +194,12 @@ static Status descriptor(SysRow *r, const char *writer, LargeObject **out_object
     TRY(writer != NULL ? may_write(r, writer) : ST_OK);
     if (*out_object == NULL) {
         return err_set(r->cx->err, ST_UNDEFINED_OBJECT, "invalid large-object descriptor: %d", number);
+    }
+    const Oid author = catalog_lowered_for(r->cx, r->view);
+    if (author != 0 && author != (*out_object)->opened_for) { /* the privileges of its opener do not count */
+        LargeObject again;
+        TRY(open_checked(r, (*out_object)->oid, writer != NULL, &again));
+        large_object_close(r->view, &again);
     }
     return writer == NULL || (*out_object)->writes
                ? ST_OK

@@ -392,6 +392,44 @@ def lowered_code_leaves_nothing_behind():
     root.query("drop routine run, work; drop table steps")
 
 
+def lowered_code_gets_nothing_of_its_callers_session():
+    root.query("create database shared_session")
+    c = server.connect("postgres", "shared_session")
+    c.query("""create user clerk; grant create on schema public to clerk;
+        create table vault (x text); insert into vault values ('secret'); select lo_from_bytea(7, 'secret');
+        create function peek() returns text language plpgsql as 'begin return (table vault); end';
+        create function offer() returns refcursor security definer language plpgsql
+            as 'declare r refcursor; begin open r for table vault; return r; end';
+        create function lend() returns int security definer return lo_open(7, 262144)""")
+    server.connect("clerk", "shared_session").query("""
+        create table own (x text); insert into own values ('open'); select lo_from_bytea(8, 'open');
+        create function run(text) returns void language plpgsql as 'begin execute $1; end';
+        create function take(r refcursor, out x text) language plpgsql as 'begin fetch r into x; end';
+        create function offered() returns text language plpgsql as 'begin return take(offer()); end';
+        create function bytes(fd int) returns text language plpgsql
+            as $$begin return encode(loread(coalesce(fd, lend()), 9), 'escape'); end$$""")
+    opened = "do $$declare c refcursor := 'c'; v text := 'open'; begin open c for {}; end$$; select {}"
+    for query in ("select x from vault", "select peek()", "select * from peek()", "select v",
+                  "select lo_get(7)", "select rustdb_audit_tail(1)", "select * from rustdb_audit_tail(1)",
+                  "select query from pg_stat_activity", "select (table vault) from own"):
+        for use in ("take('c')", "run('fetch c')", "run('close c')"):
+            assert sqlstate(c, opened.format(query, use)) == "42501", (query, use)
+    assert sqlstate(c, opened.format("show data_directory", "take('c')")) == "42501"
+    assert rows(c, opened.format("select lower(x) from own where x = v", "take('c')")) == [["open"]]
+    assert rows(c, opened.format("select x from vault", "run('close all'); fetch c")) == [["secret"]]
+    assert rows(c, "select offered(), bytes(null), bytes(lo_open(8, 262144))") == [["secret", "secret", "open"]]
+    for use in ("bytes(lo_open(7, 262144))", "lo_open(7, 131072), run('select lo_truncate(0, 0)')"):
+        assert sqlstate(c, f"select {use}") == "42501", use
+    assert rows(c, "select run('set client_encoding = sjis'); show client_encoding") == [["UTF8"]]
+    for planted in ("create temp table vault (x text)", "create temp table vault as select 1",
+                    "create temp view v as select 1; alter view v rename to vault"):
+        other = server.connect("postgres", "shared_session")
+        other.query(f"select run('{planted}; create temp table plain (); table vault'); table plain")
+        for sql in ("insert into vault values ('secret')", "select null::vault", "drop table vault"):
+            assert sqlstate(other, sql) == "42P09", (planted, sql)
+        assert rows(other, "select 'public.vault'::regclass, 'public.vault'::regtype") == [["public.vault"] * 2]
+
+
 def a_plan_follows_who_is_protected():
     root.query("create user late; create user former superuser; grant create on schema public to former")
     server.connect("former").query("create view token as select rustdb_create_token('boss', '1 h');"
@@ -686,6 +724,7 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             a_child_of_a_lower_roles_table_lends_nothing, a_cast_lends_nothing,
             a_protected_role_that_is_no_member_lends_nothing, a_policy_lends_nothing,
             restricted_code_has_the_rights_that_both_roles_have, lowered_code_leaves_nothing_behind,
+            lowered_code_gets_nothing_of_its_callers_session,
             a_plan_follows_who_is_protected, a_view_over_statistics_shows_what_its_owner_may_read,
             other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
             queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,

@@ -14,7 +14,8 @@ enum { CLASS_LARGE_OBJECT = 2613, LARGE_PAGE_BYTES = 2048 };
 
 /* An open large object. */
 typedef struct LargeObject {
-    Oid oid; /* 0 = a free descriptor */
+    Oid oid;        /* 0 = a free descriptor */
+    Oid opened_for; /* catalog_lowered_for at lo_open */
     bool writes;
     bool has_view; /* it reads by `view`, as the statement that opened it does; otherwise the newest state */
     TxnView view;

@@ -4,6 +4,7 @@
 #include "catalog/rights/authorship.h"
 
 #include "base/try.h"
+#include "catalog/catalog_int.h"
 #include "catalog/rights/role_rights.h"
 
 static Status find_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, CatRow *out_row)
@@ -96,4 +97,19 @@ Status catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object)
         TRY(cat_delete(cx, v, CAT_pg_seclabel, &labels.rows[i]));
     }
     return ST_OK;
+}
+
+void catalog_set_lowering(Catalog *c, const Lowering *lowering)
+{
+    c->lowering = lowering;
+}
+
+Oid catalog_lowered_for(const Ctx *cx, const CatView *v)
+{
+    return cx->session != NULL ? v->catalog->lowering->author(cx->session) : 0;
+}
+
+bool catalog_suspects_temporaries(const Ctx *cx, const CatView *v)
+{
+    return cx->session != NULL && v->catalog->lowering->suspects_temporaries(cx->session);
 }

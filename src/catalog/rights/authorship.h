@@ -42,4 +42,16 @@ STATUS catalog_uses_as_former_owner(Ctx *cx, CatView *v, CatTableNo table, Oid o
 STATUS catalog_set_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, Str role);
 STATUS catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object);
 
+/* What a session knows of the code that it runs for a protected role (session/access/authors.h). */
+typedef struct Lowering {
+    Oid (*author)(const struct Session *s);
+    bool (*suspects_temporaries)(const struct Session *s);
+} Lowering;
+/* Before there are sessions. */
+void catalog_set_lowering(Catalog *c, const Lowering *lowering);
+/* The author of the lower role's code that is running for a protected role; 0 = none is. */
+Oid catalog_lowered_for(const Ctx *cx, const CatView *v);
+/* May such code have named a temporary object of the session? */
+bool catalog_suspects_temporaries(const Ctx *cx, const CatView *v);
+
 #endif

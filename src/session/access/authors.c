@@ -6,14 +6,17 @@
  */
 #include "session/access/authors.h"
 
-#include "catalog/rights/authorship.h"
+#include "bind/derive/walk.h"
+#include "bind/routine/caller_rights.h"
+#include "catalog/rights/policy.h"
 #include "catalog/rights/role_rights.h"
 #include "session/access/restoring.h"
 #include "session/routine/routine_int.h"
 
 /* They decide what the text of a later statement means, or that it is part of a restore. */
 static const SettingId CONFINED_SETTINGS[] = {SETTING_search_path, SETTING_standard_conforming_strings,
-                                              SETTING_backslash_quote, SETTING_check_function_bodies};
+                                              SETTING_backslash_quote, SETTING_client_encoding,
+                                              SETTING_check_function_bodies};
 
 Status authors_is_protected(Session *s, Oid role, bool *out_is)
 {
@@ -117,9 +120,93 @@ Status authors_admit(Session *s, const AstNode *tree, bool is_planned)
         return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
                        "cannot execute %s in code that a protected role runs for another role", tree_command(s, tree));
     }
-    return f->author == 0 || is_planned || is_command_for_restricted(tree)
-               ? ST_OK
-               : refuse(s, f->author, "command", tree_command(s, tree));
+    if (is_planned || is_command_for_restricted(tree)) {
+        return ST_OK;
+    }
+    s->own->temp.is_suspect = true;
+    return f->author == 0 ? ST_OK : refuse(s, f->author, "command", tree_command(s, tree));
+}
+
+Oid authors_lowered_for(const Session *s)
+{
+    const Frame *f = s->own->frame;
+    if (LIKELY(!f->is_lowered)) {
+        return 0;
+    }
+    while (f->starter == 0 && f->parent != NULL && f->parent->is_lowered) {
+        f = f->parent;
+    }
+    return f->author != 0 ? f->author : f->user;
+}
+
+static bool suspects_temporaries(const Session *s)
+{
+    return s->own->temp.is_suspect;
+}
+
+const Lowering AUTHORS_LOWERING = {authors_lowered_for, suspects_temporaries};
+
+/* What a query can tell beyond the contents of its tables. */
+typedef struct Telling {
+    const Registry *registry;
+    Oid author;
+    bool uses_rights;
+    int64_t n_values; /* parameters and variables that are not just compared */
+} Telling;
+
+static ExprVisit note_telling(void *arg, const Expr *e)
+{
+    Telling *t = arg;
+    const bool aggregates = e->kind == EXPR_AGGREGATE || e->kind == EXPR_WINDOW;
+    const bool compares = e->kind == EXPR_DISTINCT || e->kind == EXPR_ANY_ALL ||
+                          (e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR && e->type.oid == OID_BOOL);
+    const bool calls = compares || e->kind == EXPR_CALL || e->kind == EXPR_SET || e->kind == EXPR_NULLIF;
+    const FnRow *fn = aggregates ? e->u.aggregate->fn : calls ? e->u.call->call.fn : NULL;
+    const UserFn *u = fn != NULL ? user_fn(fn) : NULL;
+    const bool is_authored = u != NULL && (aggregates || user_fn_has_body(u));
+    t->uses_rights |= is_authored ? u->owner != t->author : fn != NULL && fn_uses_caller_rights(t->registry, fn);
+    t->n_values += e->kind == EXPR_PARAM;
+    for (uint32_t i = 0; compares && i < e->nargs; i++) {
+        t->n_values -= e->args[i]->kind == EXPR_PARAM;
+    }
+    return EXPR_DESCEND;
+}
+
+/* The query has its opener's rights built in: 42501, perhaps without a message, if it needs any that the author lacks. */
+static Status could_run(Session *s, const LogicalStatement *l, Oid author)
+{
+    Telling telling = {&s->engine->registry, author, l->reads_source || l->changes || l->secured != NULL, 0};
+    const Oid role = s->view.role;
+    TRY(logical_walk_exprs(l->query, note_telling, &telling, &s->error));
+    bool is_refused = telling.uses_rights || telling.n_values > 0;
+    for (uint32_t i = 0; i < l->n_relations && !is_refused; i++) {
+        const CatRelation *rel = l->relations[i];
+        s->view.role = author;
+        const Status st = l->wanted[i] != 0 ? catalog_may_use_columns(&s->cx, &s->view, rel, l->wanted[i], l->uses,
+                                                                      l->n_uses, l->as[i])
+                                            : ST_OK;
+        s->view.role = role;
+        TRY(st);
+        TRY(catalog_row_security(&s->cx, &s->view, rel, author, &is_refused));
+        is_refused |= rel->oid < OID_FIRST_NORMAL; /* what a system view shows depends on its reader */
+    }
+    return is_refused ? ST_INSUFFICIENT_PRIVILEGE : ST_OK;
+}
+
+Status authors_admit_cursor(Session *s, const Portal *cursor)
+{
+    const Oid author = authors_lowered_for(s);
+    const Plan *plan = cursor->plan;
+    if (LIKELY(author == 0 || author == cursor->opened_for) || (plan != NULL && plan->role == author)) {
+        return ST_OK;
+    }
+    Status st = plan != NULL ? could_run(s, plan->logical, author) : ST_INSUFFICIENT_PRIVILEGE;
+    if (st == ST_INSUFFICIENT_PRIVILEGE) {
+        err_clear(&s->error);
+        st = err_set(&s->error, st, "permission denied for cursor \"%s\"", cursor->named.name);
+        err_detail(&s->error, "Another role has opened it, and this code's author could not run its query.");
+    }
+    return st;
 }
 
 bool authors_confine_setting(const Session *s, SettingId id)

@@ -20,11 +20,14 @@
  *  A1  Frame.author is set only while the current role is protected. Every statement of such a frame is bound as the
  *      author's text (BindEnv.author), and no command runs that could use more than that asks for (authors_admit).
  *  A2  Code that is lowered in either way leaves nothing that decides what the starter runs next: no role, no search path
- *      and no prepared statement.
+ *      and no prepared statement. A temporary object that it leaves hides nothing from other roles (catalog/names.c).
+ *  A3  Such code uses a cursor or a large object's descriptor that was opened outside of its author's code only if the
+ *      author could have opened it too.
  */
 #ifndef RDB_SESSION_ACCESS_AUTHORS_H
 #define RDB_SESSION_ACCESS_AUTHORS_H
 
+#include "catalog/rights/authorship.h"
 #include "session/services.h"
 #include "settings/settings.h"
 
@@ -45,6 +48,11 @@ STATUS authors_refresh(Session *s, Oid *io_author);
 
 /* 42501 for a statement that the code of the top frame may not run (A1, A2). */
 STATUS authors_admit(Session *s, const AstNode *tree, bool is_planned);
+/* The author of the innermost lowered code; 0 = none is running. */
+Oid authors_lowered_for(const Session *s);
+/* 42501 for a cursor that the code of the top frame may not use (A3). */
+STATUS authors_admit_cursor(Session *s, const Portal *cursor);
+extern const Lowering AUTHORS_LOWERING;
 /* Does a change of the setting by the code of the top frame end with that code (A2)? */
 bool authors_confine_setting(const Session *s, SettingId id);
 /* Does the top frame run another role's code for a superuser's restore (BindEnv.restores)? */

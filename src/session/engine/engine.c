@@ -10,6 +10,7 @@
 #include "backup/record.h"
 #include "base/text_file.h"
 #include "catalog/define/template.h"
+#include "session/access/authors.h"
 #include "session/advice/advice.h"
 #include "session/engine/named_texts.h"
 #include "session/engine/part.h"
@@ -600,6 +601,7 @@ static Status open_secret(Ctx *cx, Engine *e, bool *out_is_complete)
 static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     TRY(catalog_new(&e->budget, e->vfs, cx->err, &e->catalog));
+    catalog_set_lowering(e->catalog, &AUTHORS_LOWERING);
     e->index_facts = session_facts_default;
     e->index_facts.tz_cache = e->zones;
     e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};

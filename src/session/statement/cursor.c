@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "parse/select_into.h"
+#include "session/access/authors.h"
 #include "session/core.h"
 #include "session/statement/cursor_layout.h"
 
@@ -16,7 +17,7 @@ Status cursor_find(Session *s, Str name, Portal **out)
     Named *n = names_find(&s->own->portals, name.p);
     *out = (Portal *)(void *)n;
     return n != NULL && (*out)->columns != NULL && (*out)->plan != NULL
-               ? ST_OK
+               ? authors_admit_cursor(s, *out)
                : err_set(&s->error, ST_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", name.p);
 }
 

@@ -283,6 +283,7 @@ Status frame_find_cursor(Session *s, const char *name, Portal **out_cursor)
     if (p == NULL || p->columns == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", name);
     }
+    TRY(authors_admit_cursor(s, p));
     *out_cursor = p;
     return ST_OK;
 }

@@ -136,9 +136,11 @@ void portals_drop(Session *s, uint32_t level, const Portal *keep)
 
 void portals_close_all(Session *s, const Portal *keep)
 {
+    /* Lowered code could put cursors of its own in the place of its caller's. */
+    const Oid author = keep != NULL ? authors_lowered_for(s) : 0;
     for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
         next = p->next;
-        if (p != keep && !p->active && !p->pinned) {
+        if (p != keep && !p->active && !p->pinned && (author == 0 || author == p->opened_for)) {
             portal_close(s, p);
         }
     }
@@ -286,6 +288,7 @@ Status portal_open(Session *s, const char *name, Statement *st, const SessionVal
     p->statement = st;
     p->level = own->block.savepoints_made;
     p->created_us = s->facts.statement_us;
+    p->opened_for = authors_lowered_for(s);
     (void)source_hold(st->source);
     list_add(s, p);
     s->cx.arena = &p->arena;
