@@ -274,13 +274,13 @@ static Status take_row(Copy *c, Str line)
             TRY(line_error(c, line, check_utf8(c, text)));
         }
         text = copy_forced(c, &c->columns[i], text);
-        const uint64_t n_written = UNLIKELY(c->o.ignore_errors) ? expr_rows_written(fx.cx) : 0;
+        const uint64_t n_effects = UNLIKELY(c->o.ignore_errors) ? expr_count_effects(fx.cx) : 0;
         Status st = copy_read_value(&fx, &c->columns[i], text, &in->rows.columns[i], in->rows.count);
         if (UNLIKELY(c->o.ignore_errors) && st == ST_OK) {
             st = copy_skip_check_domain(c, i, in->rows.count);
         }
         if (UNLIKELY(st != ST_OK)) { /* Skipping the row would keep what a domain's check has written. */
-            return value_error(c, line, i, text, c->o.ignore_errors && expr_rows_written(fx.cx) == n_written, st);
+            return value_error(c, line, i, text, c->o.ignore_errors && expr_count_effects(fx.cx) == n_effects, st);
         }
     }
     return row_done(c, line.len);

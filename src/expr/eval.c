@@ -83,12 +83,19 @@ bool expr_failure_has_effects(const ExprState *s)
     return s->error_has_effects;
 }
 
-uint64_t expr_rows_written(const Ctx *cx)
+static _Thread_local uint64_t n_noted_effects;
+
+void expr_note_effect(void)
+{
+    n_noted_effects++;
+}
+
+uint64_t expr_count_effects(const Ctx *cx)
 {
     const Tally *t = cx->tally;
-    return t == NULL ? 0
-                     : count_read(&t->counts[COUNT_ROWS_INSERTED]) + count_read(&t->counts[COUNT_ROWS_UPDATED]) +
-                           count_read(&t->counts[COUNT_ROWS_DELETED]);
+    return t == NULL ? n_noted_effects
+                     : n_noted_effects + count_read(&t->counts[COUNT_ROWS_INSERTED]) +
+                           count_read(&t->counts[COUNT_ROWS_UPDATED]) + count_read(&t->counts[COUNT_ROWS_DELETED]);
 }
 
 uint32_t expr_error_row(const ExprState *s)
@@ -214,10 +221,10 @@ Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *
                    const uint16_t *sel, uint32_t n, Vector *out)
 {
     s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site : NULL;
-    const uint64_t n_written = expr_rows_written(s->cx);
+    const uint64_t n_effects = expr_count_effects(s->cx);
     Status st = fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {
-        s->error_has_effects |= expr_rows_written(s->cx) != n_written;
+        s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
         /* Calls on constants run for row 0, whichever rows asked. */
         s->error_row = all_constant(args, nargs) ? sel_row(sel, 0) : s->fx.error_row;
     }
@@ -248,9 +255,9 @@ static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint3
     if (st == ST_OK) {
         ASSERT(s->env->subplan != NULL);
         const Expr *e = s->program->steps[id].expr;
-        const uint64_t n_written = expr_rows_written(s->cx);
+        const uint64_t n_effects = expr_count_effects(s->cx);
         st = s->env->subplan(s->env->subplan_arg, e->u.number, s->argv, sel, n, out, &s->error_row);
-        s->error_has_effects |= st != ST_OK && (e->op != 0 || expr_rows_written(s->cx) != n_written);
+        s->error_has_effects |= st != ST_OK && expr_count_effects(s->cx) != n_effects;
     }
     s->steps[id].v = out;
     return st;

@@ -9,9 +9,14 @@
 
 #include "expr/eval.h"
 
-/* After a failure: has the call or subquery that failed written rows, or is it a volatile subquery? */
+/* After a failure: has the call or subquery that failed had effects? */
 bool expr_failure_has_effects(const ExprState *s);
-/* Rows that the session has written in this group. */
-uint64_t expr_rows_written(const Ctx *cx);
+/*
+ * Tells of an effect other than a row written in this group: a change that starts in another group, a utility statement, a setting or
+ * a notification.
+ */
+void expr_note_effect(void);
+/* Rises with each written row and each noted effect. Only counts that one thread takes around one call can be compared. */
+uint64_t expr_count_effects(const Ctx *cx);
 
 #endif

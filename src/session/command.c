@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "expr/failure.h"
 #include "parse/select_into.h"
 #include "session/core.h"
 #include "session/replica/replica_int.h"
@@ -207,6 +208,7 @@ Status command_run(Session *s, Portal *p)
     memcpy(p->tag, tag, tag_len); /* a format would cost as much as BEGIN itself */
     p->tag[tag_len] = '\0';
     block_begin(s);
+    expr_note_effect();
     if ((c->flags & COMMAND_DEFINES) != 0) {
         return command_define(s, p, tree, NULL);
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/scrub.h"
+#include "expr/failure.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/statement/script.h"
@@ -27,6 +28,7 @@ static Status sys_set(void *arg, Ctx *cx, Str name, Str value, bool is_local)
         return err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%.*s\" within security-restricted operation", (int)name.len, name.p);
     }
+    expr_note_effect();
     return session_set(arg, name, value, is_local);
 }
 
@@ -315,6 +317,7 @@ static Status sys_signal(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_
 
 static Status sys_notify(void *arg, Str channel, Str payload)
 {
+    expr_note_effect();
     return notify_send(arg, channel, payload);
 }
 

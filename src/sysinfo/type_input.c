@@ -3,6 +3,7 @@
  * to_regtypemod and pg_basetype.
  */
 #include "bind/bind.h"
+#include "expr/failure.h"
 #include "expr/fold.h"
 #include "parse/parse.h"
 #include "sysinfo/sysinfo_int.h"
@@ -40,7 +41,8 @@ static Status read_value(SysRow *r, Str text, const ValueType *type)
 
 /*
  * *out_refusal is why the type does not take the text, with the details in the error, or ST_OK. A routine that a domain's
- * check calls may have done anything before it failed, so only the violation of the check itself counts.
+ * check calls may have done anything before it failed, so only the violation of the check itself counts. The checks
+ * of a composite type's fields run while its text is read, and their errors count only if they have had no effects.
  */
 static Status try_input(SysRow *r, Str text, Str type_name, Status *out_refusal)
 {
@@ -48,9 +50,10 @@ static Status try_input(SysRow *r, Str text, Str type_name, Status *out_refusal)
     TRY(type_named(r, type_name, &type));
     base = type;
     base.domain = type_has_domain(&type) ? 0 : type.domain;
+    const uint64_t n_effects = expr_count_effects(r->cx);
     Status st = read_value(r, text, &base);
     const char *class = r->cx->err->sqlstate;
-    bool is_soft = st != ST_OK && st != ST_INSUFFICIENT_PRIVILEGE &&
+    bool is_soft = st != ST_OK && st != ST_INSUFFICIENT_PRIVILEGE && expr_count_effects(r->cx) == n_effects &&
                    (memcmp(class, "22", 2) == 0 || memcmp(class, "23", 2) == 0 || memcmp(class, "42", 2) == 0 ||
                     st == ST_INVALID_SCHEMA_NAME || st == ST_PROGRAM_LIMIT_EXCEEDED);
     if (st == ST_OK && type_has_domain(&type)) {

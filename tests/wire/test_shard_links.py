@@ -106,6 +106,19 @@ def savepoints_reach_the_groups_that_were_used_since():
     assert counts(admin) == [10, 11, 10]
 
 
+def no_condition_hides_the_error_of_a_call_that_has_written_elsewhere():
+    c = fresh()
+    c.query("""CREATE FUNCTION add_and_fail(i int) RETURNS int LANGUAGE plpgsql AS
+                   'BEGIN UPDATE t SET n = 1 WHERE k = i; RETURN 1 / 0; END';
+               CREATE FUNCTION stable_add(i int) RETURNS int STABLE LANGUAGE plpgsql AS
+                   'BEGIN RETURN add_and_fail(i); END';
+               CREATE FUNCTION is_large(i int) RETURNS bool STABLE LANGUAGE plpgsql AS 'BEGIN RETURN i > 9; END'""")
+    for k in key.values():
+        for call in f"stable_add({k})", f"(SELECT add_and_fail({k}))", f"(SELECT add_and_fail(k) FROM t WHERE k = {k})":
+            assert state(c, f"SELECT FROM generate_series(1, 9) i WHERE i + 0 = {call} AND is_large(i)") == "22012"
+    assert counts(c) == [0, 0, 0]
+
+
 def a_statement_sees_earlier_commands_and_not_its_own():
     c = fresh()
     c.query("""BEGIN; CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE plpgsql
@@ -378,6 +391,7 @@ with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
             a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,
             a_setting_of_a_trigger_gives_way_to_the_sessions, a_participant_refuses_the_names_of_temporary_objects,
             a_change_commits_with_its_run_if_it_is_all_of_a_batch,
+            no_condition_hides_the_error_of_a_call_that_has_written_elsewhere,
             interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
             a_new_session_takes_over_a_stream_and_nothing_else,
             participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)

@@ -9,6 +9,7 @@
 #include "distributed/link/callback.h"
 #include "distributed/link/confirm.h"
 #include "distributed/write/write.h"
+#include "expr/failure.h"
 #include "txn/distributed.h"
 
 enum { FEED_BYTES = 1 << 20, CHUNK_ARENA_BYTES = 4096 };
@@ -260,6 +261,9 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     Link *link = far->request.link;
     Session *s = link->session;
     Ts snapshot;
+    if (run->fragment->statement->changes || run->fragment->calls_users) {
+        expr_note_effect();
+    }
     TRY(serving(run) != 0 ? send_waiting_rows(s) : ST_OK);
     const bool does_commit = commits(run);
     /* The rows may hold numbers of a sequence, which a crash here must not give out again. */

@@ -52,7 +52,7 @@ Status op_call_prepare(OpCall *c)
     arena_reset(&c->arena);
     c->fragment = c->plan->fragment;
     c->late = NULL;
-    c->n_written = expr_rows_written(e->cx);
+    c->n_written = expr_count_effects(e->cx);
     for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
         RowStore *rows;
         const Status st = c->plan->inputs[i].cte != CALL_FED ? exec_cte_rows(e, c->plan->inputs[i].cte, &rows) : ST_OK;

@@ -58,7 +58,7 @@ static bool may_have_written(const OpCall *c)
             return true;
         }
     }
-    return expr_rows_written(e->cx) != c->n_written || !logical_calls_only(e->plan->statement, cannot_write);
+    return expr_count_effects(e->cx) != c->n_written || !logical_calls_only(e->plan->statement, cannot_write);
 }
 
 /* ---- keeping them ---- */
