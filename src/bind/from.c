@@ -4,6 +4,8 @@
  * While the list is being bound, what stands to the left is in scope->names as lateral_only: LATERAL items see it, others
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
+#include <stdlib.h>
+
 #include "bind/derive/collation.h"
 #include "bind/range/given_row.h"
 #include "bind/range/hierarchy.h"
@@ -305,6 +307,11 @@ static Status table_function(Binder *b, Scope *s, const AstNode *node, RangeItem
 
 typedef BIND_VEC(RangeColumn) RangeColumnVec;
 
+typedef struct FunctionMember {
+    uint32_t end;  /* of its columns in Functions.shown */
+    bool may_grow; /* it is of a user's composite type, which may gain attributes */
+} FunctionMember;
+
 typedef struct Functions {
     const AstRangeFunction *r;
     ExprVec calls;
@@ -314,8 +321,8 @@ typedef struct Functions {
     bool has_fields;
     Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
-    uint32_t n_composites;  /* members of a user's composite type, which may gain attributes */
-    uint32_t composite_end; /* in `shown`, of the last one */
+    BIND_VEC(FunctionMember) members;
+    uint32_t n_composites; /* members that may grow */
 } Functions;
 
 /* A function's only column is called as its OUT argument; else as the item, when it has the item for itself; else as the function. */
@@ -449,7 +456,7 @@ static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, c
 }
 
 /* One member of ROWS FROM: any expression gives a row of one column, a function those of its OUT arguments. */
-static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
+static Status member_columns(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
 {
     AstNode *node = pair->items.items[0];
     const char *name = bind_output_name(node);
@@ -478,12 +485,8 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
         return composite_member(b, s, f, e);
     }
     if ((type_is_composite(&e->type) || routine_columns_of(b, e) != NULL) && defs->count == 0) {
-        TRY(composite_member(b, s, f, e));
-        if (type_is_composite(&e->type) && e->type.domain >= OID_FIRST_NORMAL) {
-            f->n_composites++;
-            f->composite_end = f->shown.n;
-        }
-        return ST_OK;
+        f->n_composites += type_is_composite(&e->type) && e->type.domain >= OID_FIRST_NORMAL;
+        return composite_member(b, s, f, e);
     }
     TRY(bind_sets_on_top(b, e));
     types[0] = e->type;
@@ -517,6 +520,13 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     }
     TRY(PUSH(b, &f->widths, n));
     return PUSH(b, &f->calls, e);
+}
+
+static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
+{
+    const uint32_t n_composites = f->n_composites;
+    TRY(member_columns(b, s, f, pair));
+    return PUSH(b, &f->members, ((FunctionMember){f->shown.n, f->n_composites > n_composites}));
 }
 
 uint32_t bind_count_calls(const AstNodeList *pair)
@@ -597,23 +607,42 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
 }
 
 /*
- * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that a type has gained since behind
- * those, and returns their number. Of several composite members nothing tells which has grown.
+ * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that types have gained since behind
+ * those, and counts them. The alias tells which of several types has grown (stored/query_text.h), unless an earlier release wrote it.
  */
-static uint32_t move_later_columns(const Binder *b, Functions *f)
+static Status move_later_columns(Binder *b, Functions *f, uint32_t *out_n_later)
 {
-    const bool is_bound = b->stored > 0 && b->rule_text != b->stored + 1 && f->r->alias != NULL;
-    const uint32_t n_named = is_bound && f->n_composites == 1 ? f->r->alias->columns.count : f->shown.n;
-    const uint32_t n_later = f->shown.n - n_named;
-    if (n_named >= f->shown.n || n_later > f->composite_end) {
-        return 0;
+    const AstAlias *alias = b->stored > 0 && b->rule_text != b->stored + 1 ? f->r->alias : NULL;
+    if (alias == NULL || f->n_composites == 0 || alias->columns.count >= f->shown.n) {
+        return ST_OK;
     }
-    for (uint32_t i = f->composite_end; i < f->shown.n; i++) {
-        const RangeColumn named = f->shown.v[i];
-        memmove(&f->shown.v[i - n_later + 1], &f->shown.v[i - n_later], n_later * sizeof named);
-        f->shown.v[i - n_later] = named;
+    const uint32_t n_later = f->shown.n - alias->columns.count;
+    const char *widths = query_text_plain_alias(alias->name.p) != alias->name.p ? alias->name.p : NULL;
+    RangeColumnVec named = {0}, later = {0};
+    uint32_t at = 0;
+    for (const FunctionMember *m = f->members.v; m < f->members.v + f->members.n; m++) {
+        uint64_t end = m->end;
+        if (f->n_composites == 1) {
+            end -= m->may_grow && n_later <= end ? n_later : 0;
+        } else if (widths != NULL) {
+            end = at + strtoul(widths + 1, NULL, 10);
+            widths = strchr(widths + 1, ',');
+        }
+        for (; at < m->end; at++) {
+            RangeColumnVec *to = at < end ? &named : &later;
+            TRY(PUSH(b, to, f->shown.v[at]));
+        }
     }
-    return n_later;
+    if (later.n != n_later) {
+        return ST_OK;
+    }
+    TRY(f->r->ordinality ? PUSH(b, &named, f->shown.v[at]) : ST_OK);
+    for (uint32_t i = 0; i < n_later; i++) {
+        TRY(PUSH(b, &named, later.v[i]));
+    }
+    f->shown = named;
+    *out_n_later = n_later;
+    return ST_OK;
 }
 
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
@@ -645,7 +674,8 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
         TRY(function_column(b, s, &f, c));
     }
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
-    const uint32_t n_later = move_later_columns(b, &f);
+    uint32_t n_later = 0;
+    TRY(move_later_columns(b, &f, &n_later));
     item->columns = f.shown.v;
     item->n_columns = f.shown.n;
     item->scalar = f.shown.n == 1 && !f.has_fields &&
@@ -659,8 +689,10 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
         TRY(inlined_function(b, s, &inlined, item, &l));
     } else {
         l->columns = (LogicalColumns){f.columns.v, f.columns.n};
-        l->u.functions = (LogicalFunctions){
-            .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};
+        l->u.functions = (LogicalFunctions){.calls = {f.calls.v, f.calls.n},
+                                            .widths = f.widths.v,
+                                            .ordinality = r->ordinality,
+                                            .alias = query_text_plain_alias(item->name)};
         TRY(f.has_fields ? project_fields(b, s, item, &l) : ST_OK);
     }
     item->n_later = n_later;

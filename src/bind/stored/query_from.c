@@ -37,15 +37,12 @@ typedef BIND_VEC(ListedColumn) ListedColumns;
 /* A function's newer columns may belong in the middle. Its columns were made in their order. */
 static Status list_item_columns(Text *t, const RangeItem *item, ListedColumns *out)
 {
-    const uint32_t n = item->n_columns, n_newer = item->text->n_columns - n;
-    uint32_t at = n;
-    while (item->rel == NULL && n_newer > 0 && at > 0 &&
-           item->columns[at - 1].expr->u.column > item->columns[n].expr->u.column) {
-        at--;
-    }
-    for (uint32_t i = 0; i < n + n_newer; i++) {
-        const uint32_t k = i < at ? i : i < at + n_newer ? n + i - at : i - n_newer;
-        TRY(PUSH(t->b, out, ((ListedColumn){item->text->columns[k], k >= n})));
+    const uint32_t n = item->n_columns, n_all = item->text->n_columns;
+    for (uint32_t old = 0, newer = n; old < n || newer < n_all;) {
+        const bool is_newer = old == n || (newer < n_all && item->rel == NULL &&
+                                           item->columns[newer].expr->u.column < item->columns[old].expr->u.column);
+        const uint32_t k = is_newer ? newer++ : old++;
+        TRY(PUSH(t->b, out, ((ListedColumn){item->text->columns[k], is_newer})));
     }
     return ST_OK;
 }
@@ -152,6 +149,25 @@ Status text_relation(Text *t, const CatRelation *rel)
     return ST_OK;
 }
 
+/* As text_relation, with the schema also where a WITH query has the same name. */
+static Status put_relation_name(Text *t, const CatRelation *rel)
+{
+    const AstRangeVar plain = {.name = str_from(rel->name)};
+    Scope *s = t->query->scope;
+    while (s != NULL && bind_find_cte(s, &plain) == NULL) {
+        s = s->parent;
+    }
+    if (s == NULL) {
+        return text_relation(t, rel);
+    }
+    CatObject schema;
+    TRY(catalog_object(t->b->cx, t->b->c.view, CAT_SCHEMA, rel->schema, &schema));
+    text_ident(t, schema.name);
+    strbuf_putc(t->out, '.');
+    text_ident(t, rel->name);
+    return ST_OK;
+}
+
 static Status put_relation(Text *t, const AstRangeVar *rv, const RangeItem *item)
 {
     const CatRelation *rel = item->rel;
@@ -160,7 +176,7 @@ static Status put_relation(Text *t, const AstRangeVar *rv, const RangeItem *item
         put_stored_relation(t, item);
         return ST_OK;
     }
-    TRY(text_relation(t, rel));
+    TRY(put_relation_name(t, rel));
     if (item->aliased || item->text->list || strcmp(item->text->name, rel->name) != 0) {
         put_alias(t, item, item->text->list);
     }

@@ -98,6 +98,12 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
     item->written = (int16_t)written;
 }
 
+const char *query_text_plain_alias(const char *alias)
+{
+    const size_t n = alias[0] == STORED_MARK ? strspn(alias + 1, "0123456789,") : 0;
+    return n > 0 && alias[n + 1] == STORED_MARK && alias[n + 2] != '\0' ? alias + n + 2 : alias;
+}
+
 #define REPEATED_MARK "##"
 
 const char *query_text_column_name(const RangeItem *item, const char *name)
@@ -200,12 +206,34 @@ static Status name_merged(Text *t, Using *u, const RangeItem *join, uint32_t i)
     return ST_OK;
 }
 
-static Status name_usings(Text *t, Using *u, const AstNode *node)
+enum { WIDTHS_BYTES_MAX = 52 }; /* leaves room for a letter of the name, and for a number that makes it unique */
+
+/* Proposes the alias of a function to name_item. Once a type has grown, the stored alias has the right numbers already. */
+static Status name_function(Text *t, const FromNote *n)
 {
-    if (node->tag != AST_JOIN_EXPR) {
+    const char *plain = query_text_plain_alias(n->item->name);
+    char name[CAT_NAME_MAX + 1];
+    uint32_t n_composites = 0;
+    size_t len = 0;
+    for (uint32_t i = 0; i < n->n_calls && len <= WIDTHS_BYTES_MAX; i++) {
+        n_composites += type_is_composite(&n->calls[i]->type) && n->calls[i]->type.domain >= OID_FIRST_NORMAL;
+        len += (size_t)snprintf(name + len, sizeof name - len, "%c%u", i == 0 ? STORED_MARK : ',', n->widths[i]);
+    }
+    if (!t->form->stored || n->item->n_later > 0 || n_composites < 2 || len > WIDTHS_BYTES_MAX) {
+        n->item->text->name = t->form->stored ? n->item->name : plain;
         return ST_OK;
     }
+    const int kept = (int)utf8_clip(plain, strlen(plain), CAT_NAME_MAX - len - 1);
+    n->item->text->name = arena_printf(t->b->c.b.arena, "%s%c%.*s", name, STORED_MARK, kept, plain);
+    return n->item->text->name != NULL ? ST_OK : ctx_nomem(t->b->cx, sizeof name);
+}
+
+static Status name_usings(Text *t, Using *u, const AstNode *node)
+{
     const FromNote *n = note_find(t->b->notes, node);
+    if (node->tag != AST_JOIN_EXPR) {
+        return node->tag == AST_RANGE_FUNCTION && n->n_calls > 1 ? name_function(t, n) : ST_OK;
+    }
     TRY(bind_deeper(t->b));
     for (uint32_t i = 0; n->item != NULL && i < n->item->n_merged; i++) {
         TRY(name_merged(t, u, n->item, i));
@@ -297,6 +325,7 @@ static Status name_item(Text *t, const Using *u, RangeItem *item)
         return ctx_nomem(t->b->cx, item->n_columns * sizeof *names);
     }
     const char *name = item->rel != NULL && !item->aliased && !t->form->stored ? item->rel->name : item->name;
+    name = x->name != NULL ? x->name : name;
     TRY(name != NULL ? text_take_name(t, &t->names, name, &x->name) : ST_OK);
     TRY(name_using_alias(t, item));
     u64map_init(&taken, t->b->cx->budget);

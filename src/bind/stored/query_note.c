@@ -78,6 +78,7 @@ Status note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
         const LogicalExprs *calls = &l->u.functions.calls;
         n->calls = arena_copy(b->c.b.arena, calls->v, calls->n * sizeof *calls->v);
         n->n_calls = calls->n;
+        n->widths = l->u.functions.widths;
         if (n->calls == NULL) {
             return ctx_nomem(b->cx, calls->n * sizeof *calls->v);
         }

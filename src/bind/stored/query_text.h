@@ -10,6 +10,8 @@
  * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
  * "OID@17" is a catalog in the shape of that version (version_shape.h), whose columns are listed by position.
  * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
+ * The alias of ROWS FROM with several calls of users' composite types begins with the number of columns of each call, as in "#2,1#t".
+ * To an earlier release that is an alias like any other.
  * The target of a change has "##" for "#". The grammar gives it no list of names, so its columns are "#n" by attribute number, as are
  * those of `excluded`, `old` and `new`. The constraint of ON CONFLICT is "#OID".
  * The text to be shown is made by binding the stored one and writing it with the names of now.
@@ -47,6 +49,7 @@ typedef struct FromNote {
     const Expr *condition;
     const Expr *const *calls;
     uint32_t n_calls;
+    const uint32_t *widths;               /* of ROWS FROM: the number of columns of each call */
     const LogicalColumns *source_columns; /* of a call that names a source; otherwise NULL */
 } FromNote;
 
@@ -109,6 +112,8 @@ const CatConstraint *query_text_constraint(const CatRelation *rel, Str name, boo
 unsigned query_text_version(const AstRangeVar *rv);
 /* Gives an item of a table the names of the stored query; hides the columns that are newer. */
 void query_text_names(const AstRangeVar *rv, RangeItem *item);
+/* The alias of ROWS FROM without the numbers of columns that may stand before it. */
+const char *query_text_plain_alias(const char *alias);
 /* A stored query calls the second column "i" of a subquery or join "i##1". Returns the name that it has in the whole row. */
 const char *query_text_column_name(const RangeItem *item, const char *name);
 
