@@ -499,7 +499,8 @@ static void begin(Ddl *d, Session *s, Str text)
                         .registry = d->exec.registry,
                         .facts = d->exec.facts,
                         .text = text.p,
-                        .text_len = text.len};
+                        .text_len = text.len,
+                        .restores = s->superuser && !setting_on(s->settings, SETTING_check_function_bodies)};
     d->expressions = d->bind;
 }
 

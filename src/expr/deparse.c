@@ -77,7 +77,7 @@ static bool operator_is_simple(const Expr *e, const Expr *parent)
 static bool delimits(const Expr *parent)
 {
     switch (parent->kind) {
-    case EXPR_CALL: return !is_cast(parent) && !is_operator(parent);
+    case EXPR_CALL: return !is_cast(parent) && !is_operator(parent) && parent->op != EXPR_FORM_SQL;
     case EXPR_AND:
     case EXPR_OR:
     case EXPR_NOT:
@@ -1016,6 +1016,24 @@ static Status put_sublink_operator(Deparse *d, const Expr *e)
     return ST_OK;
 }
 
+/* IN cannot name the schema of a user's operator. Where the fields have different operators, nothing can. */
+static Status put_in_or_operator(Deparse *d, const Expr *e)
+{
+    const OperRow *const *opers = e->u.sublink->opers;
+    const size_t mark = d->out->len;
+    bool is_mixed = false;
+    for (uint32_t i = 1; i < e->nargs; i++) {
+        is_mixed |= opers[i]->oid != opers[0]->oid;
+    }
+    TRY(put_sublink_operator(d, e));
+    const bool is_plain = d->names->exact || is_mixed || d->out->len - mark == strlen(" = ANY (");
+    if (is_plain && e->op == EXPR_SUBLINK_ANY && strcmp(opers[0]->name, "=") == 0) {
+        d->out->len = mark;
+        strbuf_puts(d->out, " IN (");
+    }
+    return ST_OK;
+}
+
 /* x IN ( SELECT ...): the whole query, as SQL writes it. */
 static Status put_subquery(Deparse *d, const Expr *e)
 {
@@ -1026,11 +1044,7 @@ static Status put_subquery(Deparse *d, const Expr *e)
         strbuf_puts(d->out, e->nargs > 1 ? "(" : "");
         st = e->nargs > 1 ? put_fields(d, e->args, e->nargs, true) : put_value(d, e->args[0], true);
         strbuf_puts(d->out, e->nargs > 1 ? ")" : "");
-        if (e->op == EXPR_SUBLINK_ANY && strcmp(e->u.sublink->opers[0]->name, "=") == 0) {
-            strbuf_puts(d->out, " IN (");
-        } else {
-            st = st == ST_OK ? put_sublink_operator(d, e) : st;
-        }
+        st = st == ST_OK ? put_in_or_operator(d, e) : st;
     }
     st = st == ST_OK ? d->names->query(d->names->arg, e, d->indent, d->out) : st;
     strbuf_puts(d->out, sublink_tests(e) || e->op == EXPR_SUBLINK_EXISTS ? "))" : ")");

@@ -90,8 +90,24 @@ def pg_restore_replaces_a_database():
         assert_app_can_work()
 
 
+def operators_that_have_no_name_keep_their_meaning():
+    tests = ["nullif(v, 'a') is null", "v is not distinct from 'a'", "h is not distinct from 'k=>1'", "(v, 1) > ('a', 0)",
+             "v in (select 'a'::citext)", "(v, 1) in (select 'a'::citext, 1)", "v::text is distinct from 'a'",
+             "case v when 'a' then true else false end", "exists (select from (select 'a'::citext v) x natural join t)"]
+    script = "create extension citext; create extension hstore; create table t (v citext, h hstore);"
+    script += "".join(f"create view v{i} as select {test} as holds from t;" for i, test in enumerate(tests))
+    script += "".join(f"alter table t add check ({test});" for test in tests if "select" not in test)
+    with server_of(script + "insert into t values ('A', 'k=>1')"):
+        dump = dump_all()
+    assert "OPERATOR(public.=) ANY ( SELECT" in dump
+    with server_of(dump):
+        assert psql("".join(f"table v{i};" for i in range(len(tests)))).split() == ["t"] * len(tests)
+        assert psql("set search_path = ''; create view public.w as select v = 'a' from public.t; table public.w") == "f\n"
+
+
 if sys.argv[1] == "--record":
     psql(SCRIPT.read_text(encoding="utf-8"))
     OF_POSTGRESQL.write_text(dump_all(), encoding="utf-8")
 else:
-    tap.run(our_dump_is_restored, the_dump_of_postgresql_is_restored, pg_restore_replaces_a_database)
+    tap.run(our_dump_is_restored, the_dump_of_postgresql_is_restored, pg_restore_replaces_a_database,
+            operators_that_have_no_name_keep_their_meaning)

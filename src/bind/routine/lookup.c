@@ -130,6 +130,19 @@ static Status keep_members_of_extensions(const Coercer *c, CatCandidates *io)
     return ST_OK;
 }
 
+/*
+ * Is it a definition that a superuser restores? A dump empties the search path, but has no way to name the schema of the operator
+ * in NULLIF, IS DISTINCT FROM or a comparison of rows. So that operator is found as in stored text, if it is an extension's.
+ */
+static Status is_text_of_dump(const Binder *b, bool *out_is)
+{
+    const CatView *v = b->c.view;
+    CatObject role = {0};
+    TRY(b->env->restores && v->n_path == 1 ? catalog_object(b->cx, b->c.view, CAT_ROLE, v->role, &role) : ST_OK);
+    *out_is = role.superuser;
+    return ST_OK;
+}
+
 Status overload_visible_operators(const Coercer *c, const char *name, Oid left, Oid right, Visible *out)
 {
     const Str schema = c->operator_schema;
@@ -141,6 +154,9 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
     }
     const Binder *b = c->param_arg;
     const bool is_bare_in_rule = schema.p == NULL && b->rule_text == b->stored + 1;
+    const bool of_users =
+        (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) || (right >= OID_FIRST_NORMAL && right < OID_ENUM_FIRST);
+    bool is_bare_in_dump = false;
     const Oid oid = is_stored(c) && schema.p != NULL ? stored_oid(schema) : 0;
     if (oid != 0) {
         const OperRow *oper = NULL;
@@ -154,15 +170,16 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
     } else if (is_bare_in_rule) {
         in = ANY_SCHEMA;
     } else if (is_stored(c)) {
-        const bool of_users = (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) ||
-                              (right >= OID_FIRST_NORMAL && right < OID_ENUM_FIRST);
         if (!of_users) {
             return ST_OK;
         }
         in = ANY_SCHEMA;
+    } else if (of_users) {
+        TRY(is_text_of_dump(b, &is_bare_in_dump));
+        in = is_bare_in_dump ? ANY_SCHEMA : 0;
     }
     TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
-    TRY(is_bare_in_rule ? keep_members_of_extensions(c, &all) : ST_OK);
+    TRY(is_bare_in_rule || is_bare_in_dump ? keep_members_of_extensions(c, &all) : ST_OK);
     TRY(schema.p != NULL && in == 0 ? restore_schema_of_call(c->param_arg, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }

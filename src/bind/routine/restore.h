@@ -5,6 +5,8 @@
  * without it. They may still name the types, functions and operators of such a schema, since those run with the rights of
  * the caller and EXECUTE is asked as always. Relations need a loan (catalog/rights/loan.h), and so does whatever
  * leads to a relation or to a SECURITY DEFINER routine without naming it again.
+ *
+ * The superuser's own definitions have the flag too. It gives them no rights, but finds operators for them (lookup.c).
  */
 #ifndef RDB_BIND_ROUTINE_RESTORE_H
 #define RDB_BIND_ROUTINE_RESTORE_H
