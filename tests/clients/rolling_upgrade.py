@@ -146,6 +146,7 @@ TRIALS = {
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",
         """CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
            SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
+    "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 
@@ -395,6 +396,24 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
         assert late.process.wait(90) != 0 and "disagree on the version of the catalog format" in late.log()
 
 
+def definitions_wait_for_the_format_of_all_groups():
+    """A group that replayed them in the earlier format would keep no author, and then could not drop the role."""
+    with Cluster(OLD, *OPTIONS, size=2) as cluster:
+        first, second = cluster.nodes
+        first.rows(f"""CREATE TABLE t (id int) {DISTRIBUTED}; CREATE ROLE dev;
+            CREATE FUNCTION f() RETURNS int RETURN 1; ALTER FUNCTION f OWNER TO dev""")
+        cluster.settle()
+        for node in cluster.nodes:
+            assert node.stop() == 0
+            node.program = NEW
+        first.launch()
+        second.launch()
+        wait_until(lambda: first.rows("SELECT rustdb_format_version()") == [(str(NEW_FORMAT),)], "the format of home")
+        wait_until(lambda: first.rows("REASSIGN OWNED BY dev TO postgres; SELECT 1"), "all groups")
+        cluster.settle()
+        first.rows("DROP ROLE dev")
+
+
 def an_old_node_does_not_take_an_author_for_the_owner_of_an_index():
     """It would run the call as the author, and read-only."""
     with Cluster(OLD, *OPTIONS) as cluster:
@@ -435,7 +454,8 @@ NEW_FUNCTIONS = [row for row in new_functions if row[0] not in {oid for oid, _, 
 NEW_VIEWS = sorted(new_views - old_views)
 assert IS_SHORT or NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
-CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows]
+CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
+         definitions_wait_for_the_format_of_all_groups]
 if OLD_FORMAT == 3:  # later releases know authors
     CASES.append(an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
 tap.run(*(CASES[:1] if IS_SHORT else CASES))

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "catalog/shard/placement.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "session/core.h"
 #include "distributed/define/request.h"
@@ -16,7 +17,9 @@
 
 static Status call(Session *s, const GroupList *groups, unsigned flags, DefineHeader header, Str body, Str tape)
 {
+    const Catalog *catalog = s->engine->catalog;
     StrBuf request;
+    header.format = feature_is_active(catalog, FEATURE_DEFINED_FORMAT) ? (uint16_t)catalog_active_format(catalog) : 0;
     header.role = s->role;
     header.body_bytes = (uint32_t)body.len;
     strbuf_init(&request, &s->budget);

@@ -4,9 +4,13 @@
  * The statement's function is called directly. So no event trigger fires, and neither the firewall nor the audit log hears of it:
  * home has done all that.
  */
+#include "catalog/shard/groups.h"
+#include "catalog/upgrade/upgrade.h"
 #include "session/cluster/distribution.h"
 #include "session/replica/replica_int.h"
 #include "distributed/define/request.h"
+
+enum { FORMAT_WAIT_US = 30 * 1000 * 1000, FORMAT_POLL_US = 10 * 1000 };
 
 typedef struct Replay {
     DefineHeader header;
@@ -84,6 +88,24 @@ static Status lock_table(Session *s, Str body)
     return ST_OK;
 }
 
+/* G8. The upgrade holds the lock on the members until it has also bound the rules and routines. */
+static Status await_format(Session *s, int format)
+{
+    const Catalog *catalog = s->engine->catalog;
+    const int64_t end_us = os_monotonic_us() + FORMAT_WAIT_US;
+    while (catalog_active_format(catalog) < format) {
+        if (os_monotonic_us() > end_us) {
+            return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "group %u is not yet upgraded to format %d",
+                           session_group(s), format);
+        }
+        TRY(ctx_poll(&s->cx));
+        ctx_wait_begin(&s->cx, WAIT_SLEEP);
+        os_sleep_us(FORMAT_POLL_US);
+        ctx_wait_end(&s->cx);
+    }
+    return catalog_lock_members(&s->cx, &s->view, false);
+}
+
 Status definition_serve(Session *s, Str request, StrBuf *answer)
 {
     Replay replay;
@@ -101,6 +123,7 @@ Status definition_serve(Session *s, Str request, StrBuf *answer)
     }
     replay.body = (Str){request.p + sizeof *header, header->body_bytes};
     TRY(replica_await_settled(s));
+    TRY(await_format(s, header->format));
     if (header->kind == DEFINE_LOCK) {
         return lock_table(s, replay.body);
     }

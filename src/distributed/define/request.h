@@ -14,7 +14,8 @@ typedef enum DefineKind {
 } DefineKind;
 
 typedef struct DefineHeader {
-    uint32_t kind;
+    uint16_t kind;
+    uint16_t format; /* that is active in home; 0 before FEATURE_DEFINED_FORMAT */
     union {
         uint32_t step; /* of DEFINE_STEP */
         Oid extension; /* of DEFINE_TEXT: CatView.creating_extension */
