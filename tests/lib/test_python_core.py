@@ -199,6 +199,12 @@ def rows_outlast_their_connection():
             short, long = (c.execute("select generate_series(1, %s)", [n]) for n in (2, LONG))
         assert c.closed and short.fetchall() == [(1,), (2,)]
         assert len(long.fetchall()) == LONG
+        try:
+            raise KeyError
+        except KeyError:
+            with ending(ENGINE.connect()) as c:
+                fallback = c.execute("select generate_series(1, %s)", [LONG])
+        assert len(fallback.fetchall()) == LONG
         with raises(KeyError), ending(ENGINE.connect()) as c:
             endless = c.execute("select generate_series(1, 1e15::int8)")
             raise KeyError

@@ -60,13 +60,14 @@ class Connection:
     def close(self) -> None:
         """Rolls back what was not committed. A statement that another thread is running is cancelled.
 
-        Open cursors keep their rows. A long result is read to its end first, unless an exception is being handled.
+        Open cursors keep their rows. A long result is read to its end first, unless an exception has interrupted it.
         """
         try:
-            for cursor in [] if self.closed or sys.exception() else list(self._long_cursors.values()):
-                self.cancel()  # or the read would wait for the other thread
-                with contextlib.suppress(DatabaseError):  # Its fetch raises.
-                    cursor._read_all()
+            for cursor in [] if self.closed else list(self._long_cursors.values()):
+                if sys.exception() is None or id(sys.exception()) == cursor._id_of_handled_exception:
+                    self.cancel()  # or the read would wait for the other thread
+                    with contextlib.suppress(DatabaseError):  # Its fetch raises.
+                        cursor._read_all()
         finally:
             self._close()
 

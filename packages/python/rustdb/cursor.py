@@ -1,5 +1,6 @@
 """The cursor of DB-API 2."""
 import itertools
+import sys
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
@@ -27,6 +28,7 @@ class Cursor:
     arraysize = 1
     closed = False
     _result: Any = None
+    _id_of_handled_exception = 0  # when a long result began. A reference would keep the exception's frames alive.
     # None: the result is asked.
     _description: list[Column] | None = None
     _tag: str | None = None
@@ -79,6 +81,7 @@ class Cursor:
         self._result = self.connection._session.execute(sql, parameters)
         if not self._result.tag(False):
             self.connection._long_cursors[id(self)] = self
+            self._id_of_handled_exception = id(sys.exception())
         return self
 
     def _read_all(self) -> None:
