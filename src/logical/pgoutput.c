@@ -16,6 +16,8 @@ enum { ROUTES_MAX = 4096, TRUNCATE_CASCADE = 1, TRUNCATE_RESTART_IDENTITY = 2, O
 typedef struct Announced {
     uint64_t description;
     StrBuf relation;
+    uint64_t version; /* of the table in today's catalog */
+    Lsn checked_for;  /* the position of the last transaction for which that was read */
 } Announced;
 
 typedef struct Pgoutput {
@@ -192,6 +194,23 @@ static Announced *announced_of(Decoder *d, Oid table)
     return announced;
 }
 
+/*
+ * A table that leaves a publication and returns has its former description. But PostgreSQL's subscriber needs a Relation
+ * message then, or it also applies the changes that its new copy of the table has.
+ */
+static Status forget_if_altered(Decoder *d, Oid table, Announced *announced)
+{
+    CatRelation *rel = NULL;
+    const Status st = catalog_relation(d->cx, &d->session->view, table, &rel);
+    if (st == ST_OK && rel->version != announced->version) {
+        announced->version = rel->version;
+        strbuf_reset(&announced->relation);
+    }
+    catalog_release(rel);
+    announced->checked_for = d->commit->position;
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+}
+
 /* Sends what must precede a change: Begin, and Type and Relation unless the client has them. */
 static Status announce(Decoder *d, const Route *route, const FeedTable *table)
 {
@@ -200,6 +219,7 @@ static Status announce(Decoder *d, const Route *route, const FeedTable *table)
         return ctx_nomem(d->cx, sizeof *announced);
     }
     TRY(begin(d));
+    TRY(announced->checked_for.v != d->commit->position.v ? forget_if_altered(d, route->as.oid, announced) : ST_OK);
     if (announced->description == route->description && announced->relation.len > 0) {
         return ST_OK;
     }

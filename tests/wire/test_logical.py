@@ -325,6 +325,16 @@ def a_stream_follows_its_publication_as_it_was() -> None:
     assert "42704" in refusal(stream.until, now(c))
 
 
+def a_table_that_returns_to_its_publication_is_described_again() -> None:
+    c = fresh()
+    create(c, plugin="pgoutput")
+    stream = Stream(replication(), "s", PGOUTPUT)
+    for key, sql in enumerate(("", "alter publication p drop table t; alter publication p add table t")):
+        c.query(sql)
+        c.query(f"insert into t values ({key})")
+        assert [m.data[:1] for m in stream.until(now(c)) if m.data] == [b"B", b"R", b"I", b"C"], sql
+
+
 def a_dropped_type_does_not_stop_a_binary_stream() -> None:
     c = fresh()
     c.query("create type pair as (a int, b int); alter table t add p pair")
@@ -525,4 +535,4 @@ with server.Server(PROGRAM) as shared:
             rights_and_policies_hold_for_each_transaction, policies_judge_rows_of_which_values_are_missing,
             the_policies_of_a_root_get_whole_rows_of_its_partitions, idle_streams_and_feeds_keep_no_large_row,
             a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
-            a_slot_that_nobody_reads_is_lost_and_says_so)
+            a_slot_that_nobody_reads_is_lost_and_says_so, a_table_that_returns_to_its_publication_is_described_again)
