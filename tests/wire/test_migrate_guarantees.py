@@ -254,7 +254,9 @@ def what_rustdb_does_not_keep_is_named():
 def check_loads_every_row():
     x = Move("""create function fits(int) returns bool language sql as 'select true';
         create table t (a int check (fits(a)), b text); insert into t select generate_series(1, 4000), repeat('x', 900);
-        create or replace function fits(int) returns bool language sql as 'select $1 <> 2000'""")
+        create or replace function fits(int) returns bool language sql as 'select $1 <> 2000';
+        create domain d int; create table old (a d); create table heir () inherits (old); insert into heir values (0);
+        alter table old add check (a > 0) not valid; alter domain d add check (value > 0) not valid""")
     assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
     x.run("check", "--no-verify")
 

@@ -148,9 +148,16 @@ Status copy_rest(Migration *m, unsigned states)
     return copy_all(m, &tables, false, copy_anew);
 }
 
+/* start adds a check that is NOT VALID only after the rows. */
 Status copy_on_trial(Migration *m)
 {
     Tables tables;
+    ClientRows drops;
+    TRY(ASK(&m->target, &drops,
+            "SELECT string_agg(format('ALTER %%s DROP CONSTRAINT %%I;', CASE conrelid WHEN 0 THEN 'DOMAIN ' ||"
+            " contypid::regtype ELSE 'TABLE ' || conrelid::regclass END, conname), '') FROM pg_constraint"
+            " WHERE contype = 'c' AND NOT convalidated AND coninhcount = 0"));
+    TRY(RUN(&m->target, "%s", rows_text(&drops, 0, 0)));
     TRY(replica_triggers_suspend(m));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
     return copy_all(m, &tables, false, copy_and_discard);
