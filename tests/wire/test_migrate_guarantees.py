@@ -459,6 +459,26 @@ def the_way_back_is_verified_and_taken():
     assert facts(x.run("status"))["stage"] == "returned"
 
 
+def a_table_goes_back_anew_with_each_row_once():
+    """The source's worker is held up in a transaction that has written to t."""
+    x = Move("create table t (a int); create table held (a int); create table replaced (a float8)")
+    x.there.query(f"alter database {x.name} set extra_float_digits = 0")
+    x.run("start")
+    x.run("finish", "--way-back")
+    here, holder = x.here(), oracle.connect(x.name)
+    holder.query("begin; lock held in share mode")
+    here.query("insert into t values (1); insert into held values (1); insert into t values (2)")
+    wait_until(lambda: rows(x.there, "select from pg_locks where not granted"), "the worker waits")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        copying = pool.submit(x.run, "start", "--copy-again", "t")
+        wait_until(lambda: copying.done() or rows(x.there, "select from pg_subscription_rel where srsubstate <> 'r'"),
+                   "t is subscribed to anew")
+        holder.query("commit")
+        copying.result()
+    here.query("drop table replaced; create table replaced (a float8); insert into replaced values (0.1::float8 + 0.2)")
+    x.run("back")
+
+
 def a_backlog_is_not_dropped_in_silence():
     x = Move("create table t (id int primary key)")
     x.run("start")
@@ -483,4 +503,5 @@ with ours:
             a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused,
             a_record_of_an_earlier_release_is_finished, no_commit_counts_on_the_target, check_loads_every_row,
             later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
-            an_interrupted_switch_advances_sequences, two_starts_create_one_target)
+            an_interrupted_switch_advances_sequences, two_starts_create_one_target,
+            a_table_goes_back_anew_with_each_row_once)

@@ -244,7 +244,10 @@ static Status refresh_subscription(Migration *m)
     return RUN(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
 }
 
-/* Afterwards the table is new and empty. */
+/*
+ * Afterwards the table is new and empty. A running worker would go on applying the changes that it has been sent for the
+ * table, so it is ended. The lock waits for its transaction.
+ */
 static Status forget_table(Migration *m, const char *name)
 {
     ClientRows published;
@@ -254,7 +257,10 @@ static Status forget_table(Migration *m, const char *name)
             m->back_name, name));
     TRY(published.n > 0 ? RUN(&m->target, "ALTER PUBLICATION %I DROP TABLE ONLY %s", m->back_name, name) : ST_OK);
     TRY(refresh_subscription(m));
-    return RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", name);
+    return RUN(&m->source,
+               "SELECT pg_terminate_backend(pid) FROM pg_stat_subscription WHERE subname = %L AND relid IS NULL;"
+               " LOCK ONLY %s IN SHARE MODE; SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s",
+               m->back_name, name, name);
 }
 
 /* PostgreSQL drops the slot of a table's copy before it records the end. After a crash between, it retries for ever. */
@@ -276,22 +282,29 @@ static Status forget_broken_copies(Migration *m)
     return ST_OK;
 }
 
-/* PostgreSQL copies a new table itself, and keeps the rows that it has. */
+/* PostgreSQL copies a new table itself, and keeps the rows that it has. It would not copy one that replaces another. */
+static Status prepare_new_table(Migration *m, const char *name)
+{
+    ClientRows some, subscribed;
+    TRY(ASK(&m->source, &some, "SELECT FROM ONLY %s LIMIT 1", name));
+    if (some.n > 0) {
+        (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", name);
+        err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
+        return ST_OBJECT_IN_USE;
+    }
+    TRY(ASK(&m->source, &subscribed, "SELECT FROM pg_subscription_rel WHERE srrelid = %L::regclass", name));
+    return subscribed.n > 0 ? forget_table(m, name) : ST_OK;
+}
+
 static Status follow_new_tables(Migration *m)
 {
     Tables tables;
     size_t n_new = 0;
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        ClientRows some = {0};
         if (t->state == TABLE_NEW) {
             TRY(n_new++ == 0 ? way_back_refuse_code(m) : ST_OK);
-            TRY(ASK(&m->source, &some, "SELECT FROM ONLY %s LIMIT 1", t->name));
-        }
-        if (some.n > 0) {
-            (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", t->name);
-            err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
-            return ST_OBJECT_IN_USE;
+            TRY(prepare_new_table(m, t->name));
         }
     }
     TRY(publication_create(&m->target, m->back_name, &tables));
