@@ -17,15 +17,16 @@
     " AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))) l (locale))"           \
     " SELECT * FROM locales WHERE decimals <> 2 LIMIT 1"
 
-/* The same, with `relation` and `name` of each column that holds money, also inside another type. */
-#define CLIENT_OTHER_MONEY                                                                                             \
+/* The rows of a query, with `relation` and `name` of each column that holds money, also inside another type. */
+#define CLIENT_WITH_MONEY(query)                                                                                       \
     "WITH RECURSIVE parts (part, whole) AS (SELECT greatest(typelem, typbasetype), oid FROM pg_type"                   \
     " UNION ALL SELECT rngsubtype, rngtypid FROM pg_range UNION ALL SELECT refobjid, objid FROM pg_depend"             \
     " WHERE classid = refclassid AND classid = 'pg_type'::regclass"                                                    \
     " UNION ALL SELECT atttypid, reltype FROM pg_attribute JOIN pg_class c ON c.oid = attrelid AND reltype <> 0),"     \
     " types (id) AS (SELECT 'money'::regtype::oid UNION SELECT whole FROM parts JOIN types ON id = part)"              \
-    " SELECT attrelid AS relation, attname AS name, locale, decimals FROM (" CLIENT_OTHER_LOCALE ") l,"                \
+    " SELECT attrelid AS relation, attname AS name, l.* FROM (" query ") l,"                                           \
     " pg_attribute JOIN pg_class c ON c.oid = attrelid WHERE relkind IN ('r', 'p')"                                    \
     " AND atttypid IN (TABLE types)"
+#define CLIENT_OTHER_MONEY CLIENT_WITH_MONEY(CLIENT_OTHER_LOCALE)
 
 #endif

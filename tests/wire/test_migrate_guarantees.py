@@ -353,10 +353,30 @@ def settings_and_grantors_arrive_or_are_named():
                       " where relname = 't' and privilege_type = 'SELECT'")
 
 
-def money_with_other_decimals_is_refused():
-    if subprocess.run(f"localedef -f UTF-8 -i ja_JP {ORACLE}/data/ja_JP.UTF-8", shell=True, capture_output=True,
+def make_locale(name):
+    if subprocess.run(f"localedef -f UTF-8 -i {name} {ORACLE}/data/{name}.UTF-8", shell=True, capture_output=True,
                       check=False).returncode != 0:
         raise tap.Skip("the package locales is missing")
+
+
+def the_way_back_refuses_settings_that_misread_values():
+    make_locale("es_AR")  # it reads $12.50 as 1250
+    x = Move("create table t (m money, a text[])")
+    x.there.query(f"alter database {x.name} set lc_monetary = 'es_AR.UTF-8';"
+                  f"alter database {x.name} set array_nulls = off")
+    x.run("start")
+    assert set(findings(x.run("finish", "--way-back", ok=False))) == {"WAY BACK under lc_monetary",
+                                                                      "WAY BACK under array_nulls"}
+    for c, name in (x.there, x.name), (x.here(), f"new_{x.name}"):
+        for setting in "lc_monetary = 'C'", "array_nulls = on":
+            c.query(f"alter role postgres in database {name} set {setting}")
+    x.run("finish", "--way-back")
+    x.here().query("insert into t values (12.5, '{NULL}')")
+    x.run("back")
+
+
+def money_with_other_decimals_is_refused():
+    make_locale("ja_JP")
     x = Move("create domain price as money; create table t (p price[]); insert into t values ('{1500}');"
              "create publication p for table t")
     x.there.query(f"alter database {x.name} set lc_monetary = 'ja_JP.UTF-8'")
@@ -504,4 +524,4 @@ with ours:
             a_record_of_an_earlier_release_is_finished, no_commit_counts_on_the_target, check_loads_every_row,
             later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
             an_interrupted_switch_advances_sequences, two_starts_create_one_target,
-            a_table_goes_back_anew_with_each_row_once)
+            a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values)

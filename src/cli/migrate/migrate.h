@@ -188,7 +188,14 @@ void waits_end(Waits *waits);
 
 /* ---- rules.c: what the source must be like ---- */
 
-typedef enum Occasion { AT_CHECK = 1, AT_START = 2, AT_STATUS = 4, AT_COMPARISON = 8, AT_PAUSE = 16 } Occasion;
+typedef enum Occasion {
+    AT_CHECK = 1,
+    AT_START = 2,
+    AT_STATUS = 4,
+    AT_COMPARISON = 8,
+    AT_PAUSE = 16,
+    AT_WAY_BACK = 32
+} Occasion;
 
 /* Gives findings on the source's settings and objects, and on the rights of the role. */
 STATUS rules_apply(Migration *m, Occasion occasion);

@@ -18,6 +18,10 @@ typedef struct Rule {
     " AND nspname <> 'information_schema' AND c.oid NOT IN (SELECT objid FROM pg_depend"                               \
     " WHERE classid = 'pg_class'::regclass AND deptype = 'e')"
 #define IS_LIBC "coalesce(to_jsonb(pg_database) ->> 'datlocprovider', 'c') = 'c'"
+/* PostgreSQL reads the changes of the way back under the settings of the role of --from. */
+#define MONEY_SAMPLES                                                                                                  \
+    CLIENT_WITH_MONEY("SELECT (length(set_config(name, reset_val, true)) * 0 - 1234.56)::money::text AS sample"        \
+                      " FROM pg_settings WHERE name = 'lc_monetary'")
 
 static const Rule rules[] = {
     {SEVERITY_ERROR, AT_FIRST | ONLY_ONLINE,
@@ -86,6 +90,11 @@ static const Rule rules[] = {
      " and 2 in"
      " RustDB, so its amounts would change', decimals, locale) FROM (" CLIENT_OTHER_MONEY ") m",
      "Change its type to numeric."},
+    {SEVERITY_ERROR, AT_WAY_BACK | ACCEPTABLE,
+     "SELECT 'WAY BACK under ' || name, format('PostgreSQL would misread the values that go back, because it is %s',"
+     " reset_val) FROM pg_settings WHERE (name, reset_val) = ('array_nulls', 'off') OR name = 'lc_monetary' AND EXISTS"
+     " (SELECT FROM (" MONEY_SAMPLES ") m WHERE sample <> '-$1,234.56')",
+     "Give the role of --from lc_monetary = 'C' and array_nulls = on in this database, on both sides."},
     {SEVERITY_ERROR, AT_FIRST | ACCEPTABLE,
      "SELECT 'PARTITION KEY of ' || partrelid::regclass, 'the hash of an enum depends on OIDs, so its rows belong to"
      " other partitions in the target' FROM pg_partitioned_table WHERE partstrat = 'h' AND EXISTS (SELECT FROM"

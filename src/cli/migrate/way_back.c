@@ -126,10 +126,13 @@ Status way_back_prepare(Migration *m)
     const Address *target = m->given->link != NULL ? &m->link : &m->to;
     const char *address = NULL;
     TRY(link_address(m, &m->target, &address));
-    /* Of a newer version a subscriber would ask what RustDB cannot answer. */
-    address = address_with_options(target, address, "-c postgres_version=15", &m->arena);
+    /* Of a newer version a subscriber would ask what RustDB cannot answer. Before 15 it does not ask for exact texts. */
+    address = address_with_options(
+        target, address, "-c postgres_version=15 -c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=3",
+        &m->arena);
     const char *name = m->back_name;
     Tables tables = {0};
+    TRY(rules_require(m, AT_WAY_BACK));
     TRY(m->source.client->version < 16 ? way_back_refuse_code(m) : ST_OK);
     m->is_back = true;
     const Status listed = tables_to_move(m, TABLE_PRESENT, &tables);
