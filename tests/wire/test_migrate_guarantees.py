@@ -278,6 +278,17 @@ def an_interrupted_switch_advances_sequences():
     assert rows(here, "select nextval('up'), nextval('down'), nextval('used')") == [["6", "-6", "10"]]
 
 
+def writes_after_a_failed_switch_go_back():
+    x = Move("create table keyless (a int)")
+    x.run("start")
+    x.there.query("begin; table keyless")
+    x.run("finish", "--way-back", "--wait", "2", ok=False)
+    x.there.query("commit")
+    x.here().query("insert into keyless values (1)")
+    x.run("finish", "--way-back", "--no-verify")
+    x.run("verify")
+
+
 def a_dropped_role_and_a_new_member_are_differences():
     x = Move("create role leaver superuser login; create role team")
     x.run("start", "--offline")
@@ -524,4 +535,5 @@ with ours:
             a_record_of_an_earlier_release_is_finished, no_commit_counts_on_the_target, check_loads_every_row,
             later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
             an_interrupted_switch_advances_sequences, two_starts_create_one_target,
-            a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values)
+            a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values,
+            writes_after_a_failed_switch_go_back)

@@ -60,14 +60,17 @@ static Status check_still_equal(Migration *m)
     return st;
 }
 
-/* M6. Without the way back, that of a run that has failed is removed. */
+/*
+ * M6. Without the way back, that of a run that has failed is removed. It opens before any wait for a table's lock,
+ * because the applications may begin in the target even if that fails.
+ */
 static Status switch_over(Migration *m)
 {
     report_activity(m->report, "ending the migration", NULL, 0);
     TRY(drop_subscription(&m->target, m->name));
+    TRY(m->has_way_back ? way_back_open(m) : way_back_remove(m));
     TRY(replica_triggers_restore(m));
     TRY(m->is_offline ? ST_OK : publication_remove(&m->source, m->name));
-    TRY(m->has_way_back ? way_back_open(m) : way_back_remove(m));
     TRY(cron_hand_over(m));
     return state_store(m, STAGE_FINISHED);
 }
