@@ -116,6 +116,9 @@ def no_condition_hides_the_error_of_a_call_that_has_written_elsewhere():
     for k in key.values():
         for call in f"stable_add({k})", f"(SELECT add_and_fail({k}))", f"(SELECT add_and_fail(k) FROM t WHERE k = {k})":
             assert state(c, f"SELECT FROM generate_series(1, 9) i WHERE i + 0 = {call} AND is_large(i)") == "22012"
+        for other in key.values():  # The call runs in the group of the row, and writes through the coordinator.
+            sql = f"UPDATE t SET n = n WHERE k = {other} AND stable_add({k} + n) > 0 AND is_large(n + 0 + 0 + 0)"
+            assert state(c, sql) == "22012", sql
     assert counts(c) == [0, 0, 0]
 
 

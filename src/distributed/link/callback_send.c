@@ -6,6 +6,7 @@
 #include "distributed/call/call.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
+#include "expr/failure.h"
 #include "settings/undo.h"
 #include "txn/distributed.h"
 
@@ -222,6 +223,9 @@ static Status call_back(Session *s, Callback c)
 Status callback_run(Session *s, Portal *portal)
 {
     ASSERT(s->own->participant->calling.is_allowed && portal->kept == NULL);
+    if (!portal->plan->logical->read_only) {
+        expr_note_effect();
+    }
     return call_back(s, (Callback){.portal = portal});
 }
 

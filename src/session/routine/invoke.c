@@ -4,6 +4,7 @@
  * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
  * call fails, and they do without its value.
  */
+#include "expr/failure.h"
 #include "os/thread.h"
 #include "session/access/authors.h"
 #include "session/cluster/distribution.h"
@@ -75,7 +76,12 @@ Status routine_return_row(Session *s, RoutineCall *call, const ExprParam *values
 
 static Status run_body(Session *s, const CachedRoutine *r, void *call)
 {
-    return GUARDED(&s->cx, r->language->call(s, call));
+    const Portal *newest = s->own->all_portals;
+    const Status st = GUARDED(&s->cx, r->language->call(s, call));
+    if (st != ST_OK && s->own->all_portals != newest) { /* Only a rollback closes the cursors that it has opened. */
+        expr_note_effect();
+    }
+    return st;
 }
 
 /*
