@@ -1,12 +1,13 @@
 /*
  * sysinfo/type_input.c: functions on the names of types and their input: pg_input_is_valid, pg_input_error_info,
- * to_regtypemod and pg_basetype.
+ * jsonb_populate_record_valid, to_regtypemod and pg_basetype.
  */
 #include "bind/bind.h"
 #include "expr/failure.h"
 #include "expr/fold.h"
 #include "parse/parse.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/json/json_populate.h"
 #include "types/srf.h"
 
 enum { PROC_INPUT_ERROR_INFO = 16120 };
@@ -44,11 +45,9 @@ static Status read_value(SysRow *r, Str text, const ValueType *type)
  * check calls may have done anything before it failed, so only the violation of the check itself counts. The checks
  * of a composite type's fields run while its text is read, and their errors count only if they have had no effects.
  */
-static Status try_input(SysRow *r, Str text, Str type_name, Status *out_refusal)
+static Status try_text(SysRow *r, Str text, ValueType type, Status *out_refusal)
 {
-    ValueType type, base;
-    TRY(type_named(r, type_name, &type));
-    base = type;
+    ValueType base = type;
     base.domain = type_has_domain(&type) ? 0 : type.domain;
     const uint64_t n_effects = expr_count_effects(r->cx);
     Status st = read_value(r, text, &base);
@@ -62,6 +61,29 @@ static Status try_input(SysRow *r, Str text, Str type_name, Status *out_refusal)
     }
     *out_refusal = st;
     return is_soft ? ST_OK : st;
+}
+
+static Status try_input(SysRow *r, Str text, Str type_name, Status *out_refusal)
+{
+    ValueType type;
+    TRY(type_named(r, type_name, &type));
+    return try_text(r, text, type, out_refusal);
+}
+
+/* The domains are checked on the text of the row. */
+SYS_FN(populates_record)
+{
+    const ValueType *type = fn_arg_type(r->fx->call, 0);
+    StrView record;
+    Status refusal = json_populate_unchecked(r->fx, r->args[0], r->args[1], &record);
+    TRY(refusal != ST_OK && memcmp(status_sqlstate(refusal), "22", 2) != 0 ? refusal : ST_OK);
+    if (refusal == ST_OK && type->domain != 0 && r->args[1] != NULL) {
+        TRY(type_out(r->fx, type, &record, &r->text));
+        TRY(r->text.failed ? ctx_nomem(r->cx, r->text.len) : try_text(r, strbuf_str(&r->text), *type, &refusal));
+    }
+    err_clear(r->cx->err);
+    r->value.b = refusal == ST_OK;
+    return ST_OK;
 }
 
 SYS_FN(input_is_valid)
@@ -121,6 +143,7 @@ SYS_FN(base_type)
 
 static const KernelDef kernels[] = {
     SYS("pg_input_is_valid", input_is_valid, FN_READS_CATALOG),
+    SYS("jsonb_populate_record_valid", populates_record, FN_READS_CATALOG | FN_READS_CLOCK | FN_READS_SETTINGS),
     SYS("to_regtypemod", to_typmod, FN_READS_CATALOG | FN_ANY_ROLE),
     SYS("pg_basetype", base_type, FN_READS_CATALOG),
 };

@@ -3,6 +3,8 @@
  *
  * Each member goes to the field of its name: as the text that the field's type reads, or, for arrays and composite types, part by part.
  */
+#include "types/json/json_populate.h"
+
 #include "os/thread.h"
 #include "types/array/array.h"
 #include "types/io.h"
@@ -264,23 +266,12 @@ KERNEL_FN(k_populate_record)
     return ST_OK;
 }
 
-KERNEL_FN(k_populate_valid)
+Status json_populate_unchecked(FnCtx *fx, const StrView *base, const void *json, StrView *out_record)
 {
-    for (uint32_t i = 0; i < n; i++) {
-        const uint32_t row = sel_row(sel, i);
-        const ArenaMark mark = arena_mark(fx->arena);
-        const StrView *base = vec_is_null(args[0], row) ? NULL : vec_at(args[0], row);
-        Str json = STR_LIT("{}");
-        StrView record;
-        FAIL_IF(check_row_type(fx));
-        FAIL_IF(vec_is_null(args[1], row) ? ST_OK : source_text(fx, vec_at(args[1], row), &json));
-        const Status st = take_record(fx, json, fn_arg_type(fx->call, 0), base, fx->arena, &record);
-        FAIL_IF(st != ST_OK && memcmp(status_sqlstate(st), "22", 2) != 0 ? st : ST_OK);
-        err_clear(fx->cx->err);
-        *(uint8_t *)vec_at(out, row) = st == ST_OK;
-        arena_rewind(fx->arena, mark);
-    }
-    return ST_OK;
+    Str text = STR_LIT("{}");
+    TRY(check_row_type(fx));
+    TRY(json != NULL ? source_text(fx, json, &text) : ST_OK);
+    return take_record(fx, text, fn_arg_type(fx->call, 0), base, fx->arena, out_record);
 }
 
 /* ---- the set ---- */
@@ -343,6 +334,5 @@ KERNEL0(k_untyped, StrView, FAIL_IF(json_untyped_rows(fx, NULL, NULL));)
 KERNEL_LIST(json_populate_kernel_list,
             {.src = "json_populate_record", .kernel = k_populate_record, .flags = FN_READS_CLOCK | FN_READS_SETTINGS},
             K("jsonb_populate_record", k_populate_record, FN_READS_CLOCK | FN_READS_SETTINGS),
-            K("jsonb_populate_record_valid", k_populate_valid, FN_READS_CLOCK | FN_READS_SETTINGS),
             K_F4("json_to_record", k_untyped, FN_READS_CLOCK | FN_READS_SETTINGS),
             K_F4("jsonb_to_record", k_untyped, FN_READS_CLOCK | FN_READS_SETTINGS))
