@@ -143,6 +143,7 @@ def system_rows_gives_so_many_rows():
     assert value(c, "select count(*) from t where n in (select n from v where v.n = t.n)") == "100"
     assert int(value(c, "select count(*) from v where n <= 100")) < 100
     assert "TABLESAMPLE public.system_rows (100)" in value(c, "select pg_get_viewdef('v')")
+    fails(c, "drop extension tsm_system_rows", "other objects depend")
     assert rows(c, "select k, count(n) from unnest('{0,2,4000}'::int[]) k, t tablesample system_rows (k)"
                    " group by 1 order by 1") == [["2", "2"], ["4000", "3000"]]
     for rest, text in (("(-1)", "negative"), ("(null)", "cannot be null"), ("(1) repeatable (1)", "REPEATABLE")):

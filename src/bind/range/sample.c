@@ -20,7 +20,7 @@ Status sample_method_schema(Binder *b, Str method, CatObject *out_schema)
     return handler != NULL ? catalog_object(b->cx, b->c.view, CAT_SCHEMA, user_fn(handler)->schema, out_schema) : ST_OK;
 }
 
-/* A stored query does not depend on the extension, and goes on without it. */
+/* A stored query may name a schema that the extension has left. */
 static Status read_method(Binder *b, const AstTableSample *sample, Method *out)
 {
     const AstNames *method = &sample->method;

@@ -5,6 +5,7 @@
 #include "bind/derive/collation.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
+#include "types/extensions/extension.h"
 
 static Status put_from_item(Text *t, const void *node);
 
@@ -378,6 +379,11 @@ static Status put_sample(Text *t, const AstTableSample *sample, const FromNote *
     TRY(sample_method_schema(t->b, method, &schema));
     TRY(put_from_item(t, sample->relation));
     strbuf_puts(t->out, " TABLESAMPLE ");
+    if (schema.oid != 0 && t->form->stored) { /* The query depends on the function that names the method. */
+        FnCtx fx = {.cx = t->b->cx, .arena = t->b->c.b.arena};
+        bool found = false;
+        TRY(t->form->hooks->reg_out(t->form->hooks->arg, &fx, OID_REGPROC, OID_SYSTEM_ROWS, t->out, &found));
+    }
     if (schema.oid != 0) {
         catalog_quote(str_from(schema.name), t->out);
         strbuf_putc(t->out, '.');
