@@ -435,6 +435,12 @@ Status carried_login(Str state, Error *err, CarriedLogin *out_login)
     abort();
 }
 
+int32_t carried_pid(Engine *e, int32_t login_pid)
+{
+    (void)e, (void)login_pid;
+    abort();
+}
+
 GroupId cluster_key_owner(Session *s)
 {
     (void)s;
