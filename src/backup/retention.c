@@ -89,26 +89,56 @@ Status series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, cons
     return ST_OK;
 }
 
-static bool is_expired(const SeriesEntry *entry, int64_t kept_full_us)
+/*
+ * R2. A backup within the period keeps all newer ones, whatever their clock said. One with a time that has not come yet has an
+ * unknown age, and expires with the next newer one.
+ */
+static const SeriesEntry *find_needed(const Series *series, int64_t since_us)
 {
-    return entry->state == SERIES_COMPLETE && entry->info.full_us < kept_full_us;
+    const int64_t now_us = os_wall_us();
+    const SeriesEntry *needed = NULL;
+    for (size_t i = 0; i < series->n; i++) {
+        const SeriesEntry *e = &series->v[i];
+        if (e->state == SERIES_COMPLETE && e->info.label.stop_us <= now_us) {
+            if (e->info.label.stop_us > since_us) {
+                break;
+            }
+            needed = e;
+        }
+    }
+    return needed;
+}
+
+const SeriesEntry *series_oldest_kept(const Series *series, int64_t since_us)
+{
+    const SeriesEntry *oldest = find_needed(series, since_us);
+    int64_t full_us = -1;
+    for (size_t i = series->n; oldest != NULL && i-- > (size_t)(oldest - series->v);) {
+        const SeriesEntry *e = &series->v[i];
+        if (e->state == SERIES_COMPLETE && e->info.full_us != full_us) {
+            const SeriesEntry *first = series_chain_start(series, e);
+            oldest = first < oldest ? first : oldest;
+            full_us = e->info.full_us;
+        }
+    }
+    return oldest;
 }
 
 /* Of a cold backup only the name is known, which has its time. The oldest that is kept must be full, or it needs them. */
-static bool is_removed(const SeriesEntry *entry, int64_t kept_full_us, const SeriesEntry *oldest_kept)
+static bool is_removed(const SeriesEntry *entry, const SeriesEntry *oldest_kept)
 {
     return entry->state == SERIES_COLD ? oldest_kept->info.depth == 0 && strcmp(entry->name, oldest_kept->name) < 0
-                                       : is_expired(entry, kept_full_us);
+                                       : entry->state == SERIES_COMPLETE && entry < oldest_kept;
 }
 
 /* A backup that the bucket keeps also keeps the rest of its chain (R4). */
-static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, int64_t kept_full_us,
-                             const SeriesEntry *oldest_kept, Log *log, Error *io_refusal)
+static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, const SeriesEntry *oldest_kept, Log *log,
+                             Error *io_refusal)
 {
     int64_t locked_full_us = -1;
     for (size_t i = series->n; i-- > 0;) {
         const SeriesEntry *e = &series->v[i];
-        if (!is_removed(e, kept_full_us, oldest_kept) || e->info.full_us == locked_full_us) {
+        if (!is_removed(e, oldest_kept) || e->info.full_us == locked_full_us) {
             continue;
         }
         const Status st = remove_complete(cx, folder, e);
@@ -124,19 +154,10 @@ static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, int64_t
 
 Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log)
 {
-    const SeriesEntry *needed = series_newest(series, since_us), *oldest_kept = needed; /* R2 */
-    int64_t kept_full_us = INT64_MAX;
+    const SeriesEntry *needed = find_needed(series, since_us), *oldest_kept = series_oldest_kept(series, since_us);
     bool has_expired = false;
-    if (needed == NULL) {
-        return ST_OK;
-    }
-    for (size_t i = series->n; i-- > 0;) {
-        const SeriesEntry *e = &series->v[i];
-        kept_full_us = e >= needed && is_expired(e, kept_full_us) ? e->info.full_us : kept_full_us;
-        oldest_kept = e->state == SERIES_COMPLETE && !is_expired(e, kept_full_us) ? e : oldest_kept;
-    }
-    for (size_t i = 0; i < series->n; i++) {
-        has_expired |= is_removed(&series->v[i], kept_full_us, oldest_kept);
+    for (size_t i = 0; needed != NULL && oldest_kept != NULL && i < series->n; i++) {
+        has_expired |= is_removed(&series->v[i], oldest_kept);
     }
     if (!has_expired) {
         return ST_OK;
@@ -146,7 +167,7 @@ Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_u
     TRY(verify(cx, folder, needed)); /* R3 */
     /* The log goes first, so that a failure is repeated. */
     TRY(archive != NULL ? prune_all_groups(cx, archive, folder, oldest_kept, &refusal) : ST_OK);
-    TRY(remove_expired(cx, folder, series, kept_full_us, oldest_kept, log, &refusal));
+    TRY(remove_expired(cx, folder, series, oldest_kept, log, &refusal));
     err_copy(cx->err, &refusal);
     return refusal.status;
 }

@@ -53,6 +53,12 @@ static int by_time(const void *a, const void *b)
     return x != y ? (x > y) - (x < y) : by_name(a, b);
 }
 
+int series_order(const void *a, const void *b)
+{
+    const uint64_t x = ((const SeriesEntry *)a)->info.label.stop.v, y = ((const SeriesEntry *)b)->info.label.stop.v;
+    return x != y ? (x > y) - (x < y) : by_time(a, b);
+}
+
 static void sort(Series *series, int (*order)(const void *, const void *))
 {
     if (series->n > 1) {
@@ -126,7 +132,7 @@ Status series_list(Ctx *cx, Vfs *folder, HistoryId scheduled_by, Series *io_seri
     const Status st = vfs_list(folder, "", note_name, &l, cx->err);
     VEC_DONE(io_series);
     *io_series = l.found;
-    sort(io_series, by_time);
+    sort(io_series, scheduled_by.v != 0 ? series_order : by_time);
     return st;
 }
 
@@ -138,6 +144,15 @@ const SeriesEntry *series_newest(const Series *series, int64_t until_us)
         }
     }
     return NULL;
+}
+
+const SeriesEntry *series_chain_start(const Series *series, const SeriesEntry *entry)
+{
+    const SeriesEntry *first = series->v;
+    while (first->state != SERIES_COMPLETE || first->info.full_us != entry->info.full_us) {
+        first++;
+    }
+    return first;
 }
 
 Status series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **out_files)

@@ -5,6 +5,7 @@
  * R2  The newest backup that has ended before the period of retention stays, with its chain and all later backups.
  * R3  Nothing expires unless that backup has just been verified.
  * R4  A backup is removed before its base, and its descriptor first. So whatever is listed as complete can be restored.
+ * R5  Within a history, "older" and "newer" go by the position in the log, because a clock can be set back.
  */
 #ifndef RDB_BACKUP_SERIES_H
 #define RDB_BACKUP_SERIES_H
@@ -24,13 +25,20 @@ typedef VEC(SeriesEntry) Series;
 
 void series_name(int64_t time_us, HistoryId history, char out_name[SERIES_NAME_BYTES]);
 
+/* Compares two SeriesEntry of one history, as for qsort (R5). */
+int series_order(const void *a, const void *b);
+
 /*
  * Replaces the entries by those that the folder has now, the oldest first. Complete ones that were listed before are not read
- * again. With a history, it lists only the scheduled backups of that; 0 = all backups.
+ * again. With a history, it lists only the scheduled backups of that; 0 = all backups, in the order of their times.
  */
 STATUS series_list(Ctx *cx, Vfs *folder, HistoryId scheduled_by, Series *io_series);
 /* The newest complete one that has ended at or before the time; NULL = none. */
 const SeriesEntry *series_newest(const Series *series, int64_t until_us);
+/* The oldest one that is left of a complete backup's chain. */
+const SeriesEntry *series_chain_start(const Series *series, const SeriesEntry *entry);
+/* The oldest one that restores to `since_us` or later need (R2); NULL = all stay. */
+const SeriesEntry *series_oldest_kept(const Series *series, int64_t since_us);
 STATUS series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **out_files); /* backup_open_files */
 /* A hash of the version file among a backup's files, or of a data directory. */
 STATUS series_hash_version(Ctx *cx, Vfs *files, uint64_t *out_hash);

@@ -73,7 +73,7 @@ static CheckedBackup recall(const Checker *c, const SeriesEntry *entry, size_t *
     CheckedBackup found = {.labels.budget = c->cx->budget};
     for (; *io_index < c->memory->backups.n; ++*io_index) {
         CheckedBackup *known = &c->memory->backups.v[*io_index];
-        if (known->entry.info.label.stop_us > entry->info.label.stop_us) {
+        if (series_order(&known->entry, entry) > 0) {
             break;
         }
         if (strcmp(known->entry.name, entry->name) == 0 && known->entry.info.id == entry->info.id) {
@@ -134,8 +134,7 @@ static Status read_own(const Checker *c, CheckedBackup *b, uint64_t reread_bytes
 /* The base is nearly always the backup before. */
 static Status verdict_of_base(const Checker *c, const CheckedBackup *b)
 {
-    for (const CheckedBackup *base = b;
-         base > c->memory->backups.v && base[-1].entry.info.label.stop_us >= b->entry.info.full_us;) {
+    for (const CheckedBackup *base = b; base > c->memory->backups.v;) {
         if ((--base)->entry.info.id == b->packed.base_id) {
             return base->verdict;
         }
@@ -219,10 +218,10 @@ static bool has_same_setup(const CheckedBackup *a, const CheckedBackup *b)
 /* An expired backup that a bucket still locks may have lost its log. */
 static const CheckedBackup *oldest_candidate(const Checker *c, const CheckedBackup *newest)
 {
-    const SeriesEntry *needed = series_newest(c->check->series, c->check->retained_us);
+    const SeriesEntry *kept = series_oldest_kept(c->check->series, c->check->retained_us);
     const CheckedBackup *b = newest;
     while (b > c->memory->backups.v && b[-1].verdict == ST_OK && has_same_setup(b - 1, b) &&
-           (needed == NULL || b[-1].entry.info.full_us >= needed->info.full_us)) {
+           (kept == NULL || series_order(&b[-1].entry, kept) >= 0)) {
         b--;
     }
     return b;

@@ -211,7 +211,7 @@ static bool is_due(Turn *t)
 /* The interval counts from the start of the full backup's minute, so that a weekly one keeps its weekday. */
 static bool may_build_on(const Turn *t, const SeriesEntry *last)
 {
-    const SeriesEntry *full = last != NULL ? series_newest(&t->scheduler->series, last->info.full_us) : NULL;
+    const SeriesEntry *full = last != NULL ? series_chain_start(&t->scheduler->series, last) : NULL;
     if (full == NULL || t->scheduler->checking.wants_full || last->info.depth >= BACKUP_DEPTH_MAX) {
         return false;
     }
@@ -506,11 +506,12 @@ static bool is_check_due(const Turn *t)
 
 /* ---- the thread ---- */
 
-/* After a failure the pause is kept. */
+/* After a failure the pause is kept. A turn that lies beyond the next one was planned before the clock was set back. */
 static bool has_work(Turn *t)
 {
     BackupScheduler *s = t->scheduler;
-    return os_wall_us() >= atomic_load(&s->next_us) ||
+    const int64_t now_us = os_wall_us(), next_us = atomic_load(&s->next_us);
+    return now_us >= next_us || next_us > next_after(t, now_us + CLOCK_SKEW_S * SECOND_US) ||
            (!s->lacks_backup && read_setup(t) == ST_OK && !is_covered(&t->setup, &s->covered));
 }
 

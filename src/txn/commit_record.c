@@ -5,10 +5,16 @@
 
 #include "txn/txn_int.h"
 
+static bool has_timestamp(const WalRecord *record)
+{
+    return (record->type == WAL_TXN_COMMIT && record->body_len >= sizeof(Ts)) ||
+           (record->type == WAL_TXN_STATE && record->body_len >= 2 * sizeof(Ts));
+}
+
 Ts commit_record_ts(const WalRecord *record)
 {
-    ASSERT(record->type == WAL_TXN_COMMIT && record->body_len >= sizeof(uint64_t));
-    return (Ts){load_u64(record->body)};
+    ASSERT(has_timestamp(record));
+    return (Ts){load_u64(record->body + (record->type == WAL_TXN_STATE ? sizeof(TxnId) : 0))};
 }
 
 int64_t commit_ts_time(Ts ts)
@@ -18,7 +24,7 @@ int64_t commit_ts_time(Ts ts)
 
 bool commit_record_time(const WalRecord *record, int64_t *out_us)
 {
-    if (record->type != WAL_TXN_COMMIT || record->body_len < sizeof(uint64_t)) {
+    if (!has_timestamp(record)) {
         return false;
     }
     *out_us = commit_ts_time(commit_record_ts(record));

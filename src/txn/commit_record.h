@@ -6,9 +6,12 @@
 
 #include "storage/storage.h"
 
-/* Is the record a commit? *out_us is its time in microseconds since 1970, which never falls along the log. */
+/*
+ * Does the record tell the time of the newest commit? A commit does, and so does the state of a checkpoint, which belongs to no
+ * transaction. *out_us is in microseconds since 1970, and never falls along the log.
+ */
 bool commit_record_time(const WalRecord *record, int64_t *out_us);
-/* The whole timestamp of a record that is a commit. It rises along the log. */
+/* The whole timestamp of such a record. It rises along the log. */
 Ts commit_record_ts(const WalRecord *record);
 /* The time of a timestamp, in microseconds since 1970. */
 int64_t commit_ts_time(Ts ts);

@@ -6,6 +6,7 @@ import datetime
 import os
 import pathlib
 import shutil
+import struct
 import sys
 import threading
 from unittest import mock
@@ -14,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from damage import PAGE  # noqa: E402
-from restoring import RARELY, Archiving, listed, rustdb, until  # noqa: E402
+from restoring import RARELY, Archiving, listed, restored, rustdb, until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -177,6 +178,42 @@ def a_retention_without_a_unit_gets_a_warning():
         until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
 
 
-tap.run(the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
+def backups_outlast_a_clock_that_was_ahead():
+    preload = pathlib.Path(PROGRAM).resolve().parent / "tests/isolation/machine_faults.so"
+    if not preload.exists():
+        raise tap.Skip(f"{preload} is not built")
+    with Archiving(PROGRAM) as s:
+        machine, series = pathlib.Path(s.folder, "machine"), pathlib.Path(s.folder, "series")
+        machine.write_bytes(bytes(24))
+        s.environment = {"LD_PRELOAD": str(preload), "MACHINE_FAULTS": str(machine)}
+
+        def set_clock(days):
+            with machine.open("r+b") as file:
+                file.write(struct.pack("q", days * 86400))
+
+        s.start_archiving().run("create table t (i int)")
+        before = s.backup("before", "--compress")
+        set_clock(30)
+        s.run("insert into t values (1)")
+        s.checked(backup_directory=series, backup_schedule=RARELY, backup_full_interval=0)
+        ahead, = series.glob("2*")
+        set_clock(0)
+        s.run("insert into t values (2)")
+        after = s.backup("series/manual", "--compress", "--checkpoint", "new")
+        moment = s.value("select clock_timestamp()")
+        s.flush()
+        with restored(PROGRAM, series) as copy:
+            assert copy.value("select count(*) from t") == "2"
+        with Archiving(PROGRAM) as copy:
+            for backup in before, after:
+                assert "ahead of the clock" in copy.refuses(backup, "--archive", s.archive, "--to-time", moment)
+
+        s.configure(backup_schedule="1 second", backup_retention="1s")
+        until(lambda: not ahead.exists())
+        assert "damaged" not in s.log() and "log is missing" not in s.log()
+
+
+tap.run(backups_outlast_a_clock_that_was_ahead,
+        the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
         the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
         a_retention_without_a_unit_gets_a_warning)

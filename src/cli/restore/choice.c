@@ -44,7 +44,7 @@ static Status choose(Ctx *cx, Vfs *folder, const Series *series, const Restore *
         if (chosen != NULL && chosen->info.label.history.v != e->info.label.history.v) {
             return refuse_guess(cx, folder, &chosen->info.label, &e->info.label);
         }
-        chosen = chosen != NULL && r->target == RESTORE_BEFORE_XID ? chosen : e;
+        chosen = chosen == NULL || (series_order(e, chosen) < 0) == (r->target == RESTORE_BEFORE_XID) ? e : chosen;
     }
     if (chosen != NULL) {
         return series_open_files(cx, folder, chosen, out_files);

@@ -7,6 +7,7 @@
  * B3  The data file is grown to the highest extent in the log first. Its growth is not logged.
  * B4  The label goes only when the new history and a block at the cut are durable. Until then a crash repeats everything.
  * B5  Pages in use get their blocks before the label goes (E2). A backup has holes for zeros, and redo allocates nothing.
+ * B6  The times of commits never fall, so they stay ahead of a clock that was set back. Such times do not decide a target.
  */
 #include "storage/archive/restore.h"
 
@@ -16,15 +17,16 @@
 #include "storage/object/blocks.h"
 #include "storage/entries/entry_int.h"
 
-enum { PROGRESS_EVERY_US = 2000000 };
+enum { PROGRESS_EVERY_US = 2000000, CLOCK_SKEW_US = 60000000 };
 
 typedef struct Search {
     Store *store;
     const BackupLabel *label;
     Restore *restore;
     Lsn valid_until;
-    Lsn end;  /* of the last record before the target */
-    bool met; /* the record at `end` is beyond the target */
+    Lsn end;           /* of the last record before the target */
+    bool met;          /* the record at `end` is beyond the target */
+    int64_t newest_us; /* the time of the newest commit that the records so far tell of */
     uint64_t n_extents;
 } Search;
 
@@ -71,6 +73,7 @@ static Status look_at(void *arg, Ctx *cx, const WalRecord *rec)
         return ST_END;
     }
     if (r->commit_time != NULL && r->commit_time(rec, &commit.time_us)) {
+        search->newest_us = commit.time_us;
         commit.xid = rec->txn;
         commit.ts = r->commit_ts != NULL ? r->commit_ts(rec) : TS_NONE;
     }
@@ -167,6 +170,21 @@ static Status refuse_early(Ctx *cx, const BackupLabel *label)
     return st;
 }
 
+/* B6. The commits that were seen so far were made before `made_before_us`. */
+static Status check_clock(Ctx *cx, const Search *search, int64_t made_before_us)
+{
+    const Restore *r = search->restore;
+    const int64_t least_us = search->newest_us - CLOCK_SKEW_US;
+    if (r->target != RESTORE_TO_TIME || r->before_ts.v != 0 || least_us <= made_before_us || least_us <= r->time_us) {
+        return ST_OK;
+    }
+    const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "the target time cannot be found: commits have the time %s, which was ahead of the clock",
+                              moment_text(search->newest_us).text);
+    err_hint(cx->err, "The server's clock has been set back. Use --before-xid or --to-lsn.");
+    return st;
+}
+
 static Status refuse_short_log(Ctx *cx, const BackupLabel *label, Lsn end)
 {
     return err_set(cx->err, ST_CORRUPTED,
@@ -184,6 +202,7 @@ static Status find_target(Ctx *cx, Search *search)
         return refuse_early(cx, label);
     }
     TRY(search_on(cx, search, label->stop));
+    TRY(check_clock(cx, search, label->stop_us));
     if (search->met) {
         return refuse_early(cx, label); /* B2 */
     }
@@ -202,7 +221,7 @@ static Status find_target(Ctx *cx, Search *search)
         fetch_begin(cx, search->store, r->archive, label, r->history.v != 0 ? r->history : label->history, tail, &f);
     st = st == ST_OK ? search_archive(cx, search, &f) : st;
     fetch_done(&f);
-    return st;
+    return st == ST_OK ? check_clock(cx, search, os_wall_us()) : st;
 }
 
 /* ---- before redo ---- */
