@@ -99,7 +99,9 @@ static Status ordered_pair(Binder *b, const char *name, const Expr **l, const Ex
     *l = pair[0];
     *r = pair[1];
     TRY(bind_operator_pair(b, name, l, r, location, out));
-    return type_compare(&(*l)->type) != NULL ? ST_OK : no_row_operator(b, name, location); /* box has < but no order */
+    /* box has < but no order, and a user's operator is not that of the order. */
+    const bool orders = type_compare(&(*l)->type) != NULL && (user_operator(out->oper) == NULL || b->stored > 0);
+    return orders ? ST_OK : no_row_operator(b, name, location);
 }
 
 static Status row_order(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location, const Expr **out)
@@ -163,6 +165,9 @@ static Status any_all(Binder *b, const char *name, bool all, const Expr *scalar,
     OperChoice choice;
     ValueType of_element = value_type_of(element);
     const Expr *stand_in;
+    if (array->type.domain != 0) { /* A user's operator may be declared for the elements' own type. */
+        TRY(bind_counterpart(b, &array->type, &of_element.domain));
+    }
     TRY(expr_case_value(&b->c.b, &of_element, &stand_in));
     TRY(overload_operator(&b->c, name, scalar, stand_in, location, &choice));
     if (choice.result != OID_BOOL) {

@@ -280,7 +280,9 @@ static const Candidate *exact_candidate(const Candidates *c, const Oid *from)
         }
         bool is_exact = true, fits = true;
         for (uint32_t i = 0; i < c->n_args; i++) {
-            const ValueType *given = &c->args[i]->type;
+            /* A literal beside an operator's other operand is first tried as of that one's domain. */
+            const bool is_literal = c->args[i]->type.oid == OID_UNKNOWN && from[i] != OID_UNKNOWN;
+            const ValueType *given = &c->args[is_literal ? c->n_args - 1 - i : i]->type;
             const bool same = declared_type(x, i) == (given->oid == from[i] ? type_declared(given) : from[i]);
             is_exact &= same;
             fits &= same || declared_type(x, i) == from[i];

@@ -23,6 +23,7 @@ typedef struct Deparse {
     StrBuf *out;
     FnCtx fx;
     Arena scratch;
+    const Expr *case_value; /* is written for EXPR_CASE_VALUE; may be NULL */
 } Deparse;
 
 static Status put_type(Deparse *d, const ValueType *t, bool literal);
@@ -51,6 +52,11 @@ static bool is_cast(const Expr *e)
 static bool is_operator(const Expr *e)
 {
     return e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR;
+}
+
+static const UserFn *user_operator_of(const Expr *e)
+{
+    return is_operator(e) ? user_fn(e->u.call->call.fn) : NULL;
 }
 
 /* 1 for + and -, 2 for * / %, 0 for all others: nobody remembers their precedence. */
@@ -132,8 +138,11 @@ static Status put_as_base(Deparse *d, const Expr *e)
 
 static Status put_operand(Deparse *d, const Expr *e, const Expr *parent, bool show_implicit)
 {
+    const UserFn *u = user_operator_of(parent);
+    bool base = u != NULL ? !type_has_domain(&u->args[e != parent->args[0]].type)
+                          : is_operator(parent) || parent->kind == EXPR_ANY_ALL || parent->kind == EXPR_DISTINCT;
+    e = shown(e)->kind == EXPR_CASE_VALUE && d->case_value != NULL ? d->case_value : e;
     const Expr *value = shown(e);
-    bool base = is_operator(parent) || parent->kind == EXPR_ANY_ALL || parent->kind == EXPR_DISTINCT;
     if (base && type_has_domain(&value->type)) {
         return put_as_base(d, value);
     }
@@ -724,18 +733,34 @@ static const Expr *when_value(const Expr *condition)
     return left->kind == EXPR_CASE_VALUE ? e->args[1] : NULL;
 }
 
+static Status put_case_value(Deparse *d)
+{
+    const Expr *value = d->case_value;
+    d->case_value = NULL; /* In a plan, the value may be that of an enclosing CASE. */
+    strbuf_puts(d->out, value == NULL ? "CASE_TEST_EXPR" : "");
+    const Status st = value != NULL ? put(d, value, true) : ST_OK;
+    d->case_value = value;
+    return st;
+}
+
+/* CASE x WHEN y cannot name a user's operator or cast, so it is then written as CASE WHEN x = y. */
 static Status put_case(Deparse *d, const Expr *e)
 {
     Status st = ST_OK;
+    const Expr *outer = d->case_value;
+    bool has_value = e->op == 1;
+    for (uint32_t i = 1; has_value && i + 1 < e->nargs; i += 2) {
+        has_value = when_value(e->args[i]) != NULL && user_operator_of(shown(e->args[i])) == NULL;
+    }
+    d->case_value = e->op == 1 && !has_value ? e->args[0] : NULL;
     put_line(d, "CASE", 0, 4);
-    if (e->op == 1) {
+    if (has_value) {
         strbuf_putc(d->out, ' ');
         st = put(d, e->args[0], true);
     }
     for (uint32_t i = e->op; i + 1 < e->nargs && st == ST_OK; i += 2) {
-        const Expr *value = e->op == 1 ? when_value(e->args[i]) : NULL;
         put_line(d, "WHEN ", 0, 0);
-        st = put(d, value != NULL ? value : e->args[i], false);
+        st = put(d, has_value ? when_value(e->args[i]) : e->args[i], false);
         strbuf_puts(d->out, " THEN ");
         if (st == ST_OK) {
             st = put_value(d, e->args[i + 1], e->type.domain == 0);
@@ -746,6 +771,7 @@ static Status put_case(Deparse *d, const Expr *e)
         st = put_value(d, e->args[e->nargs - 1], e->type.domain == 0);
     }
     put_line(d, "END", -4, 0);
+    d->case_value = outer;
     return st;
 }
 
@@ -1021,12 +1047,17 @@ static Status put_in_or_operator(Deparse *d, const Expr *e)
 {
     const OperRow *const *opers = e->u.sublink->opers;
     const size_t mark = d->out->len;
-    bool is_mixed = false;
-    for (uint32_t i = 1; i < e->nargs; i++) {
+    bool is_mixed = false, must_name = false;
+    for (uint32_t i = 0; i < e->nargs; i++) {
         is_mixed |= opers[i]->oid != opers[0]->oid;
+        must_name |= d->names->exact && user_operator(opers[i]) != NULL;
+    }
+    if (is_mixed && must_name) {
+        return err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                       "a definition cannot compare a row with a subquery by a user-defined operator");
     }
     TRY(put_sublink_operator(d, e));
-    const bool is_plain = d->names->exact || is_mixed || d->out->len - mark == strlen(" = ANY (");
+    const bool is_plain = (d->names->exact && !must_name) || is_mixed || d->out->len - mark == strlen(" = ANY (");
     if (is_plain && e->op == EXPR_SUBLINK_ANY && strcmp(opers[0]->name, "=") == 0) {
         d->out->len = mark;
         strbuf_puts(d->out, " IN (");
@@ -1041,8 +1072,10 @@ static Status put_subquery(Deparse *d, const Expr *e)
     Status st = ST_OK;
     strbuf_puts(d->out, head);
     if (sublink_tests(e)) {
+        const UserOperator *op = user_operator(e->u.sublink->opers[0]);
+        const bool base = op == NULL || !type_has_domain(&op->left);
         strbuf_puts(d->out, e->nargs > 1 ? "(" : "");
-        st = e->nargs > 1 ? put_fields(d, e->args, e->nargs, true) : put_value(d, e->args[0], true);
+        st = e->nargs > 1 ? put_fields(d, e->args, e->nargs, base) : put_value(d, e->args[0], base);
         strbuf_puts(d->out, e->nargs > 1 ? ")" : "");
         st = st == ST_OK ? put_in_or_operator(d, e) : st;
     }
@@ -1157,7 +1190,7 @@ static Status put(Deparse *d, const Expr *e, bool show_implicit)
             strbuf_printf(d->out, "$%u", e->u.number);
         }
         return ST_OK;
-    case EXPR_CASE_VALUE: strbuf_puts(d->out, "CASE_TEST_EXPR"); return ST_OK;
+    case EXPR_CASE_VALUE: return put_case_value(d);
     case EXPR_CALL:
     case EXPR_SET: return put_call_form(d, e, show_implicit);
     case EXPR_AND: return put_nary(d, e, " AND ");

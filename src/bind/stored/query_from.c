@@ -6,6 +6,7 @@
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
 #include "types/extensions/extension.h"
+#include "types/user_fn.h"
 
 static Status put_from_item(Text *t, const void *node);
 
@@ -339,6 +340,18 @@ static Status put_table_function(Text *t, const AstNode *node, const RangeItem *
     return ST_OK;
 }
 
+/* USING cannot name its operator, and stored text finds a user's only for the types of extensions (routine/lookup.c). */
+static Status check_using(void *arg, const Expr *e)
+{
+    bool is_lost = e->kind == EXPR_CALL && user_fn(e->u.call->call.fn) != NULL;
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        is_lost &= e->args[i]->type.oid < OID_FIRST_NORMAL || e->args[i]->type.oid >= OID_ENUM_FIRST;
+    }
+    return is_lost ? err_set(arg, ST_FEATURE_NOT_SUPPORTED,
+                             "a definition must use ON, not USING or NATURAL, to join by a user-defined operator")
+                   : ST_OK;
+}
+
 static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
 {
     static const char *const words[] = {" JOIN ", " LEFT JOIN ", " FULL JOIN ", " RIGHT JOIN "};
@@ -353,6 +366,7 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
     TRY(put_from_item(t, j->right));
     strbuf_puts(t->out, right ? ")" : "");
     if (merged) {
+        TRY(t->form->stored ? expr_conjuncts(n->condition, check_using, t->b->cx->err, t->b->cx->err) : ST_OK);
         strbuf_puts(t->out, " USING ");
         put_name_list(t, n->item->text->merged, n->item->n_merged);
         if (n->item->text->using_alias != NULL) {

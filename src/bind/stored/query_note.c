@@ -70,7 +70,7 @@ Status note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
     }
     n->item = item;
     if (node->tag == AST_JOIN_EXPR) {
-        n->condition = ((const AstJoinExpr *)node)->on != NULL ? l->u.join.condition : NULL;
+        n->condition = l->u.join.condition;
     }
     if (node->tag == AST_RANGE_FUNCTION && l->kind == LOGICAL_SOURCE) {
         *n = (FromNote){.item = item, .calls = &l->u.source->call, .n_calls = 1, .source_columns = &l->columns};
