@@ -347,6 +347,21 @@ static Status gather_operators(const char *name, Oid left, Oid right, Candidates
     return ST_OK;
 }
 
+/* For a domain over a composite type, an operator on that type comes before the built-in one on records. */
+static Status prefer_base_composites(const Candidates *c, const Oid *from, const Candidate **io_chosen)
+{
+    Expr bases[2] = {*c->args[0], *c->args[c->n_args - 1]};
+    Candidates of_bases = *c;
+    of_bases.args = (const Expr *[]){&bases[0], &bases[1]};
+    for (Expr *e = bases; e < bases + 2; e++) {
+        if (type_is_composite(&e->type)) {
+            TRY(catalog_below_domains(c->coercer->b.cx, c->coercer->view, e->type.domain, &e->type.domain));
+        }
+    }
+    *io_chosen = exact_candidate(&of_bases, from);
+    return ST_OK;
+}
+
 /* ST_NOT_FOUND if there is none. */
 static Status choose_operator(const Coercer *coercer, const char *name, const Expr *const *operands, OperChoice *out)
 {
@@ -365,6 +380,9 @@ static Status choose_operator(const Coercer *coercer, const char *name, const Ex
         exact[1] = exact[0];
     }
     const Candidate *x = exact_candidate(&c, exact);
+    TRY(x != NULL && x->declared == NULL && (exact[0] == OID_RECORD || exact[1] == OID_RECORD)
+            ? prefer_base_composites(&c, exact, &x)
+            : ST_OK);
     if (x == NULL) {
         TRY(keep_coercible(&c, from));
         if (c.n > 1) {

@@ -10,6 +10,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
+#include "catalog/objects/record_domain.h"
 
 static bool is_stored(const Coercer *c)
 {
@@ -194,17 +195,20 @@ static int by_types(const void *key, const void *item)
 }
 
 /* As in PostgreSQL, a domain has the casts of its base type. */
-static Oid cast_type(const ValueType *t)
+static Status cast_type(const Coercer *c, const ValueType *t, Oid *out_type)
 {
-    return type_is_composite_or_array(t) ? t->domain : t->oid;
+    *out_type = t->oid;
+    return type_is_composite_or_array(t) ? catalog_below_domains(c->b.cx, c->view, t->domain, out_type) : ST_OK;
 }
 
 Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,
                              const CastRow **out_cast)
 {
     Binder *b = c->param_arg;
-    const CastRow key = {.source = cast_type(from), .target = cast_type(to)};
+    CastRow key = {0};
     *out_cast = NULL;
+    TRY(cast_type(c, from, &key.source));
+    TRY(cast_type(c, to, &key.target));
     if (c->view == NULL || key.source == key.target || key.source == OID_UNKNOWN) {
         return ST_OK;
     }
@@ -213,6 +217,11 @@ Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
         b->knows_casts = true;
     }
     const CastRow *cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
+    /* Stored text has a cast by a function as a call. So one that is written there is older than the user's. */
+    const bool is_older = context == COERCE_EXPLICIT && b->stored > 0 && b->rule_text != b->stored + 1;
+    if (cast != NULL && cast->method == 'f' && is_older) {
+        return ST_OK;
+    }
     if (cast != NULL && (cast->context == 'i' || context == COERCE_EXPLICIT ||
                          (cast->context == 'a' && context == COERCE_ASSIGNMENT))) {
         *out_cast = cast;
