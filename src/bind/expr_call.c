@@ -708,7 +708,9 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
         err_position(b->cx->err, e->node.location + 1);
         return st;
     }
-    TRY(overload_function(&b->c, name, call, out));
+    Coercer coercer = b->c;
+    coercer.in_stored_node = e->stored;
+    TRY(overload_function(&coercer, name, call, out));
     if (out->fn != NULL && user_fn(out->fn) == NULL && out->fn->arg_names == NULL && e->args.count > 0 &&
         e->args.items[e->args.count - 1]->tag == AST_NAMED_ARG) {
         TRY(bind_require_format(b, "named arguments of the regexp_ functions"));

@@ -7,6 +7,7 @@
 #include "bind/overload.h"
 
 #include "base/try.h"
+#include "bind/bind_int.h"
 #include "catalog/objects/record_domain.h"
 #include "types/json/sql_json.h"
 
@@ -101,8 +102,12 @@ static Status fits_parameter(const Candidates *c, const Candidate *x, uint32_t i
     return ST_OK;
 }
 
+/* Stored text shows the casts of its day. So a user's cast that is newer must not add rivals to a candidate that needs none. */
 static Status keep_coercible(Candidates *c, const Oid *from)
 {
+    const Binder *b = c->coercer->view != NULL ? c->coercer->param_arg : NULL;
+    const bool shows_casts = b != NULL && (c->coercer->in_stored_node || b->stored > 0) && b->rule_text != b->stored + 1;
+    bool has_plain = false;
     uint32_t n = 0;
     for (uint32_t i = 0; i < c->n; i++) {
         Oid converted[OVERLOAD_ARGS_MAX];
@@ -111,7 +116,10 @@ static Status keep_coercible(Candidates *c, const Oid *from)
             converted[k] = from[k];
             TRY(fits_parameter(c, &c->v[i], k, &converted[k], &fits));
         }
-        if (fits && all_coerce(converted, c->v[i].types, c->n_args)) {
+        const bool is_plain = shows_casts && fits && memcmp(converted, from, c->n_args * sizeof *from) == 0;
+        if (fits && (is_plain || !has_plain) && all_coerce(converted, c->v[i].types, c->n_args)) {
+            n = is_plain && !has_plain ? 0 : n;
+            has_plain |= is_plain;
             c->v[n++] = c->v[i];
         }
     }

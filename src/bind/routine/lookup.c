@@ -3,7 +3,7 @@
  *
  * Stored text must mean the same under any search path, and after any renaming. So it names a user's function as
  * pg_catalog."#OID" and a user's operator as OPERATOR("#OID".+), and its other names are those of built-in objects.
- * Syntax that has no place for an operator's name (NULLIF, CASE x, USING) finds those on users' types in all schemas.
+ * Syntax that has no place for an operator's name (NULLIF, CASE x, USING) finds those on extensions' types in all schemas.
  */
 #include <stdlib.h>
 
@@ -218,7 +218,7 @@ Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
     }
     const CastRow *cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
     /* Stored text has a cast by a function as a call. So one that is written there is older than the user's. */
-    const bool is_older = context == COERCE_EXPLICIT && b->stored > 0 && b->rule_text != b->stored + 1;
+    const bool is_older = context == COERCE_EXPLICIT && is_stored(c) && b->rule_text != b->stored + 1;
     if (cast != NULL && cast->method == 'f' && is_older) {
         return ST_OK;
     }
