@@ -240,7 +240,7 @@ STATUS type_drop(Ctx *cx, CatView *v, Oid type)
 STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
 {
     HeapValue key = cat_oid(rel->oid), description[2] = {cat_oid(rel->oid), cat_oid(OID_CLASS_CLASS)};
-    Status st = catalog_forget_loans(cx, v, rel->oid);
+    Status st = catalog_forget_loans(cx, v, rel->oid, rel->owner);
     if (st == ST_OK) {
         st = cat_changed_relation(cx, v, rel->oid);
     }

@@ -193,11 +193,17 @@ static Status may_end_loan(Ctx *cx, CatView *v, Oid table, const Loan *loan)
     return object.p != NULL ? refuse(cx, v, table, loan, object) : ST_OK;
 }
 
-Status catalog_forget_loans(Ctx *cx, CatView *v, Oid table)
+/* An owner can let itself read the table. Only the rare drop by another role needs the loans of other tables. */
+Status catalog_forget_loans(Ctx *cx, CatView *v, Oid table, Oid owner)
 {
+    const HeapValue key = cat_oid(table);
     CatRowSet loans = {0};
-    TRY(feature_is_active(v->catalog, FEATURE_AUTHORS) ? cat_find(cx, v, rdb_loan_relid_index, NULL, 0, &loans)
-                                                       : ST_OK);
+    bool owns = false;
+    if (!feature_is_active(v->catalog, FEATURE_AUTHORS)) {
+        return ST_OK;
+    }
+    TRY(catalog_acts_as_owner(cx, v, v->role, table, owner, &owns));
+    TRY(cat_find(cx, v, rdb_loan_relid_index, &key, owns ? 1 : 0, &loans));
     for (const CatRow *row = loans.rows; loans.n > 0 && row < loans.rows + loans.n; row++) {
         const Oid closed = cat_get_oid(&row->values[rdb_loan_relid]);
         const bool is_own = cat_get_oid(&row->values[rdb_loan_dbid]) == v->database; /* a copy has the same OIDs */

@@ -36,7 +36,7 @@ STATUS catalog_record_loan(Ctx *cx, CatView *v, Oid database, Oid table, const L
 STATUS catalog_check_loans(Ctx *cx, CatView *v, Oid table, Oid role);
 /* Forgets the loans of this database that are not open, so that no later REVOKE closes a table. */
 STATUS catalog_settle_loans(Ctx *cx, CatView *v);
-/* Before a relation is dropped. 42501 if that would end an open loan of what the view's role may not read either. */
-STATUS catalog_forget_loans(Ctx *cx, CatView *v, Oid table);
+/* Before a relation is dropped. 42501 if that would end an open loan of what the view's role neither owns nor may read. */
+STATUS catalog_forget_loans(Ctx *cx, CatView *v, Oid table, Oid owner);
 
 #endif
