@@ -279,6 +279,24 @@ Status build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken)
     return ST_OK;
 }
 
+static bool scans_members(const Rel *r)
+{
+    return r != NULL &&
+           (r->kind == LOGICAL_SCAN ? r->l->u.scan.hierarchy != NULL : scans_members(r->left) || scans_members(r->right));
+}
+
+/* A merge of partitions computes its key, also for the rows that a join or a filter above the scan has yet to hide. */
+static Status may_pass_order(Planner *p, const Rel *below, const PlanOrder *order, bool *out)
+{
+    const Expr *key = NULL;
+    const Rel *r = below->kind == LOGICAL_PROJECT ? below->left : below;
+    r = r->kind == LOGICAL_FILTER ? r->left : r;
+    *out = order == NULL || order->n == 0 || r->kind == LOGICAL_SCAN || !scans_members(r);
+    TRY(*out ? ST_OK : place_aliases(p, order->keys[0], &key));
+    *out = *out || expr_leaks_no_column(key);
+    return *out ? ST_OK : nearest_is_harmless(p, key, out);
+}
+
 /*
  * A security_barrier view: a function that may tell its arguments must not see rows that the view leaves out. Other conditions go below, to
  * indexes for example.
@@ -286,8 +304,10 @@ Status build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken)
 static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Exprs below = {0}, above = *conds;
+    bool passes_order = false;
     TRY(build_take_leakproof(p, &above, &below));
-    TRY(build_rel(p, r->left, below, order, out));
+    TRY(may_pass_order(p, r->left, order, &passes_order));
+    TRY(build_rel(p, r->left, below, passes_order ? order : NULL, out));
     TRY(build_filter(p, &above, out));
     const bool filters_order = above.n > 0 && (*out)->kind == PHYSICAL_FILTER && (*out)->order.n > 0;
     return filters_order ? nearest_pass_thresholds(p, *out) : ST_OK;
