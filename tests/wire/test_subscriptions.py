@@ -217,6 +217,18 @@ def snapshot_and_deltas_equal_the_query() -> None:
                     subscriber.reaches(rows())
 
 
+def a_live_query_follows_a_replaced_function() -> None:
+    define = "create or replace function {}(int) returns int immutable language plpgsql as 'begin return {}; end';"
+    table("t", history=False)
+    root.query(define.format("inner_step", "$1") + define.format("step", "inner_step($1)") + "insert into t values (1)")
+    with live(server, "http/1.1", "select step(id) as n from t") as subscriber:
+        subscriber.reaches([{"n": 1}])
+        root.query(define.format("step", "inner_step($1) + 10"))
+        subscriber.reaches([{"n": 11}])
+        root.query(define.format("inner_step", "$1 + 100"))
+        subscriber.reaches([{"n": 111}])
+
+
 def a_large_result_comes_whole() -> None:
     table("t", history=False)
     root.query("insert into t select i, repeat('é', 1500) from generate_series(1, 2000) i")
@@ -538,6 +550,7 @@ CASES = (
     a_slow_subscriber_holds_nothing,
     a_subscriber_that_leaves_frees_its_session,
     snapshot_and_deltas_equal_the_query,
+    a_live_query_follows_a_replaced_function,
     a_large_result_comes_whole,
     a_live_query_resumes_only_with_history,
     a_live_query_resumes_only_if_its_rows_read_the_same,

@@ -5,6 +5,7 @@
  * policies are those of that moment. The stamp tells whether the consumer's rows still belong to what the query means.
  */
 #include "base/rng.h"
+#include "bind/derive/functions_used.h"
 #include "bind/derive/walk.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
@@ -85,7 +86,27 @@ static Status capture_tables(Live *live, const LogicalStatement *query, bool *ou
     return def.n_tables > 0 ? events_start_consumer(s, live->consumer) : ST_OK;
 }
 
-/* Within the session, any change of a setting or a routine counts. */
+/* Has any routine changed since the last call? The query may call it through another one. */
+static bool have_routines_changed(Live *live)
+{
+    Session *s = live->session;
+    if (live->has_result && cat_reads_are_valid(&live->routines, s->engine->catalog)) {
+        return false;
+    }
+    cat_reads_done(&live->routines);
+    cat_reads_init(&live->routines, s->engine->catalog, &s->budget, 1);
+    CatReadSet *outer = catalog_record_reads(&s->view, &live->routines);
+    catalog_note_scan(&s->view, CAT_pg_proc);
+    (void)catalog_record_reads(&s->view, outer);
+    return true;
+}
+
+static bool is_builtin(const FnRow *fn)
+{
+    return !(fn->flags & FN_USER);
+}
+
+/* Within the session, any change of a setting or a type counts. */
 static uint64_t stamp_of(const Live *live, const DeltaShape *shape, uint64_t wording)
 {
     const Session *s = live->session;
@@ -287,6 +308,7 @@ static Status run_query(Live *live, LiveEvent *io_event)
     DeltaShape *shape = NULL;
     bool has_missed = false;
     TRY(session_prepare(s));
+    const bool routines_changed = have_routines_changed(live);
     for (bool is_current = false; !is_current;) { /* again if shards have moved meanwhile */
         portals_drop(s, 0, NULL);
         TRY(open_portal(live, &p));
@@ -308,7 +330,9 @@ static Status run_query(Live *live, LiveEvent *io_event)
     const bool is_same = live->has_result && stamp == live->stamp;
     /* Under an older format no event tells that shards have left home, and the query must be refused then. */
     live->polls = aligned_view(s) != NULL && !feature_is_active(s->view.catalog, FEATURE_GATHERED_CHANGES);
-    TRY(shape->obstacle == NULL ? follow(live, shape, is_same && !has_missed, io_event)
+    /* A row that a function's old body has added cannot be taken back by its new one. */
+    const bool continues = is_same && !has_missed && (!routines_changed || logical_calls_only(query, is_builtin));
+    TRY(shape->obstacle == NULL ? follow(live, shape, continues, io_event)
                                 : run_again(live, p->plan, is_same, io_event));
     live->has_result = true;
     live->stamp = stamp;
@@ -451,6 +475,7 @@ void live_close(Live *live)
     feed_unwatch(engine_feed(s->engine), &live->watch);
     feed_consumer_release(live->consumer);
     live_forget(live);
+    cat_reads_done(&live->routines);
     arena_done(&live->arena);
     strbuf_done(&live->text);
     source_release(s, live->source);

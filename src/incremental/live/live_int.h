@@ -18,6 +18,7 @@ struct Live {
     Lsn position;    /* of the result that the client has; before the first step, the client's cursor */
     bool has_result; /* a step has been made, and the fields below describe the consumer's rows */
     uint64_t stamp;
+    CatReadSet routines;  /* valid until any routine changes */
     uint64_t wording;     /* of what the consumer has, like `position` */
     uint64_t definitions; /* Engine.definitions at the last run */
     uint64_t checked;     /* Engine.definitions when the role's privileges were last checked */
