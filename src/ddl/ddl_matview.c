@@ -22,19 +22,27 @@
 
 /* ---- filling ---- */
 
-/* Its rows are what its owner sees: functions in the query are to know him as the current user. */
-static Status as_owner(Ddl *d, const CatRelation *rel, bool query, const char *sql, uint64_t *out_rows)
+/* Its rows are what its owner sees: functions in the query are to know him as the current user. With `over` it runs the query. */
+static Status as_owner(Ddl *d, const CatRelation *rel, const GivenRelations *over, const char *sql, uint64_t *out_rows)
 {
-    const FrameOptions options = {.snapshot = query ? FRAME_SEES_SNAPSHOT : FRAME_SEES_NEWEST,
+    const FrameOptions options = {.snapshot = over != NULL ? FRAME_SEES_SNAPSHOT : FRAME_SEES_NEWEST,
                                   .role = rel->owner,
                                   .becomes_user = true,
                                   .refreshed = rel->oid,
-                                  .refreshes_query = query};
+                                  .refreshes_query = over != NULL,
+                                  .over = over};
     FrameCounts counts;
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     TRY(frame_query(d->s, &options, sql, NULL, NULL, &counts));
     *out_rows = counts.changed;
     return ST_OK;
+}
+
+/* The statement does not name the schema, on which the owner needs no privilege. */
+static Status insert_query(Ddl *d, const CatRelation *rel, const CatRelation *into, uint64_t *out_rows)
+{
+    const BindGiven names[] = {{.name = "pg_filled", .rel = into}, {.name = "pg_refreshed", .rel = rel}};
+    return as_owner(d, rel, &(GivenRelations){names, ARRAY_LEN(names)}, "INSERT INTO pg_filled TABLE pg_refreshed", out_rows);
 }
 
 static Status is_incremental(Ddl *d, Oid oid, bool *out)
@@ -57,7 +65,6 @@ static Status leave_empty(Ddl *d, Oid oid)
 static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
 {
     const CatRelation *rel = NULL;
-    const char *name;
     bool incremental = false;
     TRY(is_incremental(d, oid, &incremental));
     TRY(catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(true)));
@@ -66,10 +73,8 @@ static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
         return ST_OK;
     }
     TRY(ddl_again(d, oid, &rel));
-    TRY(ddl_full_name(d, rel, &name));
     txn_insert_for_all(d->v->txn, again ? rel->table : NULL);
-    const char *insert = ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name);
-    Status st = incremental ? projection_fill(d->s, oid, out_rows) : as_owner(d, rel, true, insert, out_rows);
+    Status st = incremental ? projection_fill(d->s, oid, out_rows) : insert_query(d, rel, rel, out_rows);
     txn_insert_for_all(d->v->txn, NULL);
     return st;
 }
@@ -217,16 +222,16 @@ static Status take_differences(Ddl *d, const CatRelation *rel, const CatIndex *x
         more = ddl_text(d, "INSERT INTO %s SELECT * FROM %s a WHERE NOT EXISTS (SELECT 1 FROM %s b WHERE %s)", name,
                         fresh, name, same.p);
     }
-    Status st = same.failed ? ctx_nomem(d->cx, same.len) : as_owner(d, rel, false, gone, &rows);
-    st = st == ST_OK ? as_owner(d, rel, false, more, &rows) : st;
+    Status st = same.failed ? ctx_nomem(d->cx, same.len) : as_owner(d, rel, NULL, gone, &rows);
+    st = st == ST_OK ? as_owner(d, rel, NULL, more, &rows) : st;
     strbuf_done(&same);
     return st;
 }
 
 /* A table like the view, for the time of this statement. */
-static Status make_fresh(Ddl *d, const CatRelation *rel, Oid *out_oid, const char **out_name)
+static Status make_fresh(Ddl *d, const CatRelation *rel, const CatRelation **out_made)
 {
-    const CatRelation *made = NULL;
+    Oid oid = 0;
     CatColumnNew *columns = ARENA_ARRAY(d->cx->arena, CatColumnNew, rel->n_columns + 1u);
     const char *name = ddl_text(d, "pg_temp_%u", rel->oid);
     if (columns == NULL || name == NULL) {
@@ -237,15 +242,14 @@ static Status make_fresh(Ddl *d, const CatRelation *rel, Oid *out_oid, const cha
         columns[i] =
             (CatColumnNew){.name = str_from(c->name), .type = c->type, .typmod = c->typmod, .collation = c->collation};
     }
-    TRY(catalog_create_table(d->cx, d->v, rel->schema, str_from(name), columns, rel->n_columns, out_oid));
-    TRY(catalog_set_owner(d->cx, d->v, *out_oid, rel->owner));
-    TRY(ddl_again(d, *out_oid, &made));
-    return ddl_full_name(d, made, out_name);
+    TRY(catalog_create_table(d->cx, d->v, rel->schema, str_from(name), columns, rel->n_columns, &oid));
+    TRY(catalog_set_owner(d->cx, d->v, oid, rel->owner));
+    return ddl_again(d, oid, out_made);
 }
 
 static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
 {
-    Oid fresh_oid;
+    const CatRelation *made = NULL;
     uint64_t rows;
     const char *name, *fresh;
     const CatIndex *x = unique_index(rel);
@@ -262,11 +266,12 @@ static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
     if (incremental) { /* its state knows where each row is, so all rows are replaced */
         return projection_fill(d->s, rel->oid, &rows);
     }
-    TRY(make_fresh(d, rel, &fresh_oid, &fresh));
-    TRY(as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", fresh, name), &rows));
+    TRY(make_fresh(d, rel, &made));
+    TRY(ddl_full_name(d, made, &fresh));
+    TRY(insert_query(d, rel, made, &rows));
     TRY(check_unique(d, rel, fresh));
     TRY(take_differences(d, rel, x, name, fresh));
-    return catalog_drop_table(d->cx, d->v, fresh_oid);
+    return catalog_drop_table(d->cx, d->v, made->oid);
 }
 
 /* ---- REFRESH ---- */

@@ -342,13 +342,12 @@ Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
 {
     Session *s = f->session;
     const FrameOptions *o = &f->options;
+    /* The query of a materialized view may inline SQL functions, whose names need the owner's search path and privileges. */
+    TRY(o->refreshes_query ? session_prepare(s) : ST_OK);
     const Identity running = identity_of(s);
     ASSERT(f == s->own->frame && o->snapshot < FRAME_AS_CLIENT);
-    if (o->internal) {
-        s->view.role = OID_ADMIN;
-    }
-    /* The query of a materialized view may inline SQL functions, whose names mean what the search path says. */
     if (o->internal && !o->refreshes_query) {
+        s->view.role = OID_ADMIN;
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
     }
     /* A materialized view reads what its owner may read, also through views that ask for their reader's rights. */
