@@ -502,6 +502,20 @@ def execute_is_asked_whenever_a_function_runs():
     assert [sqlstate(c, f"execute p{i}") for i in range(3)] == ["42501"] * 3
 
 
+def an_inlined_body_sees_only_the_schemas_of_its_author():
+    root.query("create schema pins; create function pins.pin() returns int immutable return 4711;"
+               "create user prober; create schema probes authorization prober")
+    server.connect("prober").query("""set check_function_bodies = off;
+        create function probes.qualified() returns int immutable language sql as 'select pins.pin()';
+        create function probes.bare() returns int immutable language sql as 'select pin()'""")
+    c = server.connect()
+    c.query("set search_path = pins; prepare qualified as select probes.qualified()")
+    assert [sqlstate(c, sql) for sql in ("execute qualified", "select probes.bare()")] == ["42501", "42883"]
+    for change, state in ("grant usage on schema pins to", ""), ("revoke usage on schema pins from", "42501"):
+        root.query(change + " prober")
+        assert sqlstate(c, "execute qualified") == state
+
+
 def queries_match_an_index_on_a_function_of_an_extension():
     root.query("create extension pgcrypto; create extension hstore")
     dev = server.connect("dev")
@@ -728,7 +742,7 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             a_plan_follows_who_is_protected, a_view_over_statistics_shows_what_its_owner_may_read,
             other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
             queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,
-            a_marked_function_has_its_effect_row_by_row,
+            a_marked_function_has_its_effect_row_by_row, an_inlined_body_sees_only_the_schemas_of_its_author,
             workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores,
             a_restore_opens_no_more_of_a_schema_than_plain_functions, a_new_owner_or_a_copy_lends_nothing,
             a_handed_policy_cast_or_materialized_view_lends_nothing,

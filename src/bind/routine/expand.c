@@ -145,12 +145,16 @@ typedef struct Outside {
     uint32_t stored;
     Oid reader;
     Coercer c;
+    Oid role;
+    const Oid *path;
+    unsigned n_path;
 } Outside;
 
 /* A body in a string means what the search path says, and reads with the caller's rights, even inside a view. */
 static Outside enter_body(Binder *b, const Body *body, InlinedArgs *args)
 {
-    const Outside outside = {b->inlined, b->stored, b->reader, b->c};
+    const CatView *v = b->c.view;
+    const Outside outside = {b->inlined, b->stored, b->reader, b->c, v->role, v->path, v->n_path};
     args->function = body->fn->row.oid;
     args->outer = b->inlined;
     b->inlined = args;
@@ -161,6 +165,26 @@ static Outside enter_body(Binder *b, const Body *body, InlinedArgs *args)
     return outside;
 }
 
+/* A lower role's body sees only the schemas that its author may use. leave_body undoes it. */
+static Status look_as_author(Binder *b)
+{
+    CatView *v = b->c.view;
+    Oid *path = ARENA_ARRAY(b->c.b.arena, Oid, v->n_path + 1U);
+    unsigned n = 0;
+    TRY(path != NULL ? ST_OK : ctx_nomem(b->cx, v->n_path * sizeof *path));
+    v->role = b->author.role;
+    for (unsigned i = 0; i < v->n_path; i++) {
+        const Status st = catalog_may_use_object(b->cx, v, CAT_SCHEMA, v->path[i], ACL_USAGE);
+        TRY(st == ST_INSUFFICIENT_PRIVILEGE ? ST_OK : st);
+        err_clear(b->cx->err);
+        path[n] = v->path[i];
+        n += st == ST_OK;
+    }
+    v->path = path;
+    v->n_path = n;
+    return ST_OK;
+}
+
 static Status leave_body(Binder *b, const Body *body, const Outside *outside, Status st)
 {
     b->has_inlined = true;
@@ -168,6 +192,9 @@ static Status leave_body(Binder *b, const Body *body, const Outside *outside, St
     b->stored = outside->stored;
     b->reader = outside->reader;
     b->c = outside->c;
+    b->c.view->role = outside->role;
+    b->c.view->path = outside->path;
+    b->c.view->n_path = outside->n_path;
     if (st != ST_OK) {
         b->cx->err->position = 0;
         err_context(b->cx->err, "SQL function \"%s\" during inlining", body->fn->row.name);
@@ -325,8 +352,15 @@ static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool t
     TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
     const bool is_lowered = b->author.is_lower;
     const Outside outside = enter_body(b, &body, &inlined);
-    TRY(leave_body(b, &body, &outside, bind_value(b, u, node, stand_ins, &e)));
+    const bool is_limited = is_lowered && !to_judge;
+    Status st = is_limited ? look_as_author(b) : ST_OK;
+    st = leave_body(b, &body, &outside, st == ST_OK ? bind_value(b, u, node, stand_ins, &e) : st);
     b->author = author;
+    if (is_limited && st == ST_INSUFFICIENT_PRIVILEGE) { /* The call decides, which may have more during a restore. */
+        err_clear(b->cx->err);
+        return ST_OK;
+    }
+    TRY(st);
     may = false;
     TRY(e != NULL ? is_equivalent(b, u, e, &uses, &may) : ST_OK);
     if (!may || (is_lowered && expr_volatility(e) != 'i')) {
