@@ -414,6 +414,8 @@ PARTITIONED = """create table kind (id int primary key); insert into kind values
     insert into job (month, kind) select 1, 1 from generate_series(1, 10); create unlogged table scratch (a int)"""
 NEW_TABLES = """create table job_2 partition of job for values in (2); update job set month = 2 where id <= 4;
     create type size as enum ('s'); create table tenant (id serial, size size, kind int references kind);
+    create table month (id int primary key); insert into month values (1), (2);
+    alter table job add foreign key (month) references month;
     insert into kind values (2); insert into tenant (size, kind) values ('s', 2)"""
 
 

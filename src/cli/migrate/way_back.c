@@ -225,19 +225,20 @@ Status way_back_report_backlog(Migration *m, Severity severity)
 
 /* ---- new objects and tables ---- */
 
-static Status create_missing(Migration *m, Script *io_script)
+/* Foreign keys hold once the new tables are copied, and then the other tables have reached the positions of the copies. */
+static Status create_missing(Migration *m, const Script *script, Phase phase)
 {
-    TRY(definitions_missing(m, true, io_script));
-    TRY(io_script->n > 0 ? way_back_refuse_code(m) : ST_OK);
-    for (Phase phase = PHASE_BEFORE_ROWS; phase <= PHASE_CONSISTENT; phase++) {
-        for (size_t i = 0; i < io_script->n; i++) {
-            const Entry *e = &io_script->v[i];
-            if (e->phase == phase) {
-                report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
-                TRY(endpoint_run_politely(&m->source,
-                                          sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", e->sql)));
-            }
+    for (size_t i = 0, n_run = 0; i < script->n; i++) {
+        const Entry *e = &script->v[i];
+        if (e->phase != phase) {
+            continue;
         }
+        if (phase == PHASE_CONSISTENT && n_run++ == 0) {
+            TRY(follow_catch_up(m));
+            TRY(follow_catch_up(m));
+        }
+        report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
+        TRY(endpoint_run_politely(&m->source, sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", e->sql)));
     }
     return ST_OK;
 }
@@ -319,13 +320,12 @@ static Status follow_new_tables(Migration *m)
     return refresh_subscription(m);
 }
 
-Status way_back_extend(Migration *m)
+static Status extend(Migration *m, Script *io_script)
 {
-    Script script = {.budget = &m->budget};
-    const Status st = create_missing(m, &script);
-    VEC_DONE(&script);
-    TRY(st);
-    TRY(m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
+    TRY(definitions_missing(m, true, io_script));
+    TRY(io_script->n + m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
+    TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
+    TRY(create_missing(m, io_script, PHASE_AFTER_ROWS));
     for (unsigned i = 0; i < m->given->copy_again.n; i++) {
         ClientRows names;
         TRY(tables_named(m, m->given->copy_again.v[i], &names));
@@ -334,5 +334,14 @@ Status way_back_extend(Migration *m)
         }
     }
     TRY(forget_broken_copies(m));
-    return follow_new_tables(m);
+    TRY(follow_new_tables(m));
+    return create_missing(m, io_script, PHASE_CONSISTENT);
+}
+
+Status way_back_extend(Migration *m)
+{
+    Script script = {.budget = &m->budget};
+    const Status st = extend(m, &script);
+    VEC_DONE(&script);
+    return st;
 }
