@@ -281,6 +281,12 @@ def an_interrupted_switch_advances_sequences():
 def writes_after_a_failed_switch_go_back():
     x = Move("create table keyless (a int)")
     x.run("start")
+    here = x.here()
+    here.query("select pg_create_logical_replication_slot('taken_' || i, 'pgoutput', true) from generate_series(1,"
+               " current_setting('max_replication_slots')::int - (select count(*) from pg_replication_slots)) i")
+    x.run("finish", "--way-back", ok=False)
+    assert value(here, "select stage from rustdb_migrate.state") == "started", "the way back has no slot yet"
+    here.query("select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '^taken_'")
     x.there.query("begin; table keyless")
     x.run("finish", "--way-back", "--wait", "2", ok=False)
     x.there.query("commit")

@@ -61,7 +61,7 @@ static Status check_still_equal(Migration *m)
 }
 
 /*
- * M6. Without the way back, that of a run that has failed is removed. It opens before any wait for a table's lock,
+ * Without the way back, that of a run that has failed is removed. It opens before any wait for a table's lock,
  * because the applications may begin in the target even if that fails.
  */
 static Status switch_over(Migration *m)
@@ -90,6 +90,7 @@ Status migrate_finish(Migration *m)
     if (m->stage == STAGE_STARTED) {
         m->has_way_back = wants_way_back;
         TRY(make_equal(m));
+        TRY(m->has_way_back ? way_back_create_slot(m) : ST_OK);
         TRY(state_store(m, STAGE_FINISHING));
     } else if (m->stage == STAGE_FINISHING && m->given->no_verify == NULL) {
         TRY(check_still_equal(m));

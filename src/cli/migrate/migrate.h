@@ -348,6 +348,8 @@ STATUS follow_tables(Migration *m, unsigned states);
 
 /* Publishes the target's tables. The source's subscription is disabled, and has no slot yet. */
 STATUS way_back_prepare(Migration *m);
+/* Disables the target's subscription. All later changes of the target will go back. */
+STATUS way_back_create_slot(Migration *m);
 STATUS way_back_open(Migration *m);
 /* On the sides that are connected. */
 STATUS way_back_remove(Migration *m);

@@ -156,6 +156,15 @@ Status way_back_prepare(Migration *m)
     return choose_applying_role(m, name);
 }
 
+/* M6. The slot of a run that has failed may hold changes that the target has applied since. */
+Status way_back_create_slot(Migration *m)
+{
+    TRY(m->is_offline ? ST_OK : RUN(&m->target, "ALTER SUBSCRIPTION %I DISABLE", m->name));
+    TRY(drop_slot(&m->target, m->back_name));
+    return ensure_slot(&m->target, m->back_name, true);
+}
+
+/* An earlier release may have been interrupted before it had the slot. */
 Status way_back_open(Migration *m)
 {
     TRY(ensure_slot(&m->target, m->back_name, true));
