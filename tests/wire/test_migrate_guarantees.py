@@ -519,10 +519,12 @@ def a_table_goes_back_anew_with_each_row_once():
 
 
 def a_backlog_is_not_dropped_in_silence():
-    x = Move("create table t (id int primary key)")
+    x = Move("create table t (id int primary key); create table deferred (id int primary key deferrable, j json);"
+             "create table computed (a int, id int generated always as (a) stored primary key)")
     x.run("start")
     subscription = f"SUBSCRIPTION {facts(x.run('status'))['name']}_back"
-    x.run("finish", "--way-back")
+    warnings = findings(x.run("finish", "--way-back"), "warning")
+    assert {name for name in warnings if "TABLE" in name} == {"TABLE public.computed", "TABLE public.deferred"}
     for c in x.there, x.here():
         c.query("insert into t values (1)")
     assert subscription in findings(x.run("status", "--wait", "2", ok=False))

@@ -77,14 +77,27 @@ static Status choose_applying_role(Migration *m, const char *name)
     return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
 }
 
-/* PostgreSQL finds the row of a table without a key by comparing all columns, as DISTINCT does. */
+/*
+ * PostgreSQL finds the row of a table without a key by comparing all columns, as DISTINCT does. It uses no deferrable key,
+ * and is sent no generated column. A table with such a column in a chosen identity is not followed.
+ */
 static Status warn_of_unfindable_rows(Migration *m)
 {
-    ClientRows keyless;
+    ClientRows generated, keyless;
+    TRY(ASK(
+        &m->source, &generated,
+        "SELECT DISTINCT 'TABLE ' || c.oid::regclass FROM pg_class c JOIN pg_index ON indrelid = c.oid JOIN"
+        " pg_attribute ON attrelid = c.oid AND attnum = ANY (indkey::int2[]) WHERE relkind = 'r' AND relpersistence ="
+        " 'p' AND relreplident <> 'i' AND indisprimary AND indimmediate AND attgenerated <> ''"));
+    for (size_t i = 0; i < generated.n; i++) {
+        report_finding(m->report, SEVERITY_WARNING, rows_text(&generated, i, 0),
+                       "its key has a generated column, so an update or delete stops the way back",
+                       "Give it another replica identity on both sides, unless rows are only added.");
+    }
     TRY(ASK(&m->source, &keyless,
             "SELECT oid::regclass FROM pg_class c WHERE relkind = 'r' AND relpersistence = 'p' AND relnatts > 0"
-            " AND oid >= 16384 AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR"
-            " indisreplident))"));
+            " AND oid >= 16384 AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate AND"
+            " (indisprimary OR indisreplident))"));
     for (size_t i = 0; i < keyless.n; i++) {
         const char *sql = sql_format(&m->arena, "SELECT DISTINCT * FROM ONLY %s", rows_text(&keyless, i, 0));
         const Status st =
