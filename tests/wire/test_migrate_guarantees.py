@@ -478,7 +478,8 @@ def the_way_back_is_verified_and_taken():
     x.run("start")
     x.run("finish", "--way-back")
     here = x.here()
-    here.query(NEW_TABLES + "; insert into scratch values (1); select lo_from_bytea(5000, 'x')")
+    here.query(NEW_TABLES + "; insert into scratch values (1); select lo_from_bytea(5000, 'x');"
+               "revoke update on large object 5000 from postgres")
     assert "ROWS of public.job_2" in findings(x.run("status", ok=False))
     with repeating(here, "insert into job (month) values (1), (2)"):
         x.run("start")
@@ -493,7 +494,7 @@ def the_way_back_is_verified_and_taken():
         x.run("back")
     for sql in "table job", "table tenant", "table scratch", "table total":
         assert x.is_equal(sql), sql
-    assert x.is_equal("select lo_get(5000), nextval('job_id_seq')")
+    assert x.is_equal("select lo_get(5000), lomacl, nextval('job_id_seq') from pg_largeobject_metadata")
     assert rows(here, "select from pg_replication_slots where database = current_database()") == []
     assert facts(x.run("status"))["stage"] == "returned"
 

@@ -14,7 +14,11 @@ static const char OBJECTS[] =
     " oid, lomowner::regrole, obj_description(oid, 'pg_largeobject')), (SELECT string_agg(DISTINCT format(' GRANT %s"
     " ON LARGE OBJECT %s TO %s%s;', privilege_type, oid, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE"
     " grantee::regrole::text END, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END) COLLATE \"C\", '') FROM"
-    " aclexplode(lomacl) WHERE grantee <> lomowner)), n_pieces FROM pg_largeobject_metadata JOIN (SELECT id,"
+    " aclexplode(lomacl) WHERE grantee <> lomowner), (SELECT string_agg(format(' REVOKE %s ON LARGE OBJECT %s FROM "
+    "%s;',"
+    " p, oid, lomowner::regrole), '' ORDER BY p) FROM unnest('{SELECT,UPDATE}'::text[]) p WHERE lomacl IS NOT NULL AND"
+    " NOT EXISTS (SELECT FROM aclexplode(lomacl) WHERE grantee = lomowner AND privilege_type = p))),"
+    " n_pieces FROM pg_largeobject_metadata JOIN (SELECT id,"
     " md5(string_agg(digest, '' ORDER BY n)) AS digest, max(n) + 1 AS n_pieces FROM pieces GROUP BY id) d ON id = oid"
     " ORDER BY oid";
 
