@@ -256,9 +256,10 @@ def check_loads_every_row():
         create table t (a int check (fits(a)), b text); insert into t select generate_series(1, 4000), repeat('x', 900);
         create or replace function fits(int) returns bool language sql as 'select $1 <> 2000';
         create domain d int; create table old (a d); create table heir () inherits (old); insert into heir values (0);
-        alter table old add check (a > 0) not valid; alter domain d add check (value > 0) not valid""")
+        alter table old add check (a > 0) not valid; alter domain d add check (value > 0) not valid""",
+             "template template0 locale 'C.utf8@euro'")
     assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
-    x.run("check", "--no-verify")
+    assert "invalid locale name" in findings(x.run("check", "--no-verify"), "warning")["DATABASE"]
 
 
 def two_starts_create_one_target():

@@ -93,14 +93,14 @@ static Status check_statements(Migration *m, const ClientRows *statements)
 
 static Status create_database(Migration *m)
 {
-    const Status st = create_target(m);
+    const Status st = create_target(m, m->given->from != NULL);
     if (st == ST_OK || !error_is_refusal(&m->err)) {
         return st;
     }
     report_finding(m->report, SEVERITY_WARNING, "DATABASE", m->err.message,
                    "Create the target yourself, with another locale.");
     err_clear(&m->err);
-    return conninfo_set(&m->to.info, CONN_DATABASE, "postgres", &m->err);
+    return create_target(m, false);
 }
 
 static Status load_schema(Migration *m, Trial *t, Script *script)

@@ -219,8 +219,8 @@ void trial_stop(Trial *t);
 /* Both check that the server is of the right kind. */
 STATUS open_source(Migration *m);
 STATUS open_target(Migration *m);
-/* Creates the target with the source's locale, through another database of its server. */
-STATUS create_target(Migration *m);
+/* Creates the target through another database of its server. */
+STATUS create_target(Migration *m, bool copies_locale);
 /* Waits for the other step that changes the migration, or ends that step. */
 STATUS state_lock(Migration *m, bool ends_other);
 /* Fails if the target is that of another source. */

@@ -12,7 +12,7 @@ static Status open_or_create_target(Migration *m)
     err_clear(&m->err);
     endpoint_close(&m->target);
     /* The session of a command that was killed may have created it meanwhile. */
-    const Status created = create_target(m);
+    const Status created = create_target(m, true);
     TRY(strcmp(m->err.sqlstate, "23505") == 0 || strcmp(m->err.sqlstate, "42P04") == 0 ? ST_OK : created);
     err_clear(&m->err);
     return open_target(m);

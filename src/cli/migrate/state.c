@@ -50,10 +50,10 @@ Status open_target(Migration *m)
     return open_rustdb(m, &m->target, NULL);
 }
 
-static Status create_database(Migration *m, Endpoint *other)
+static Status create_database(Migration *m, Endpoint *other, bool copies_locale)
 {
     ClientRows locale = {0};
-    if (m->source.client != NULL) {
+    if (copies_locale) {
         TRY(ASK(&m->source, &locale,
                 "SELECT format('TEMPLATE template0 LC_COLLATE %%L LC_CTYPE %%L', CASE provider WHEN 'b' THEN l"
                 " ELSE datcollate END, CASE provider WHEN 'b' THEN l ELSE datctype END) || CASE provider"
@@ -67,10 +67,10 @@ static Status create_database(Migration *m, Endpoint *other)
     return RUN(other, "CREATE DATABASE %I %s", m->to.info.v[CONN_DATABASE], rows_text(&locale, 0, 0));
 }
 
-Status create_target(Migration *m)
+Status create_target(Migration *m, bool copies_locale)
 {
     Endpoint other = {0};
-    const Status st = create_database(m, &other);
+    const Status st = create_database(m, &other, copies_locale);
     endpoint_close(&other);
     return st;
 }
