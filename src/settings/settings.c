@@ -31,6 +31,7 @@ struct ServerSettings {
     Budget *budget;
     Mutex mutex; /* of those who change: everything below */
     _Atomic(Values *) values;
+    Values *newest; /* of all that have been in use */
     Arena strings;
     bool defaults_to_auto;
     _Atomic int64_t automatic[SETTING_COUNT]; /* what auto comes to; relaxed, as it publishes nothing */
@@ -76,6 +77,7 @@ Status server_settings_new(Budget *budget, Error *err, ServerSettings **out)
     mutex_init(&s->mutex, RANK_SESSION);
     arena_init(&s->strings, budget, 1024);
     atomic_init(&s->values, values);
+    s->newest = values;
     Status st = ST_OK;
     for (unsigned i = 0; i < SETTING_COUNT && st == ST_OK; i++) {
         if (setting_defs[i].boot != NULL) {
@@ -95,7 +97,7 @@ void server_settings_free(ServerSettings *s)
     if (s == NULL) {
         return;
     }
-    for (Values *v = atomic_load(&s->values), *older; v != NULL; v = older) {
+    for (Values *v = s->newest, *older; v != NULL; v = older) {
         older = v->older;
         mem_free(s->budget, v, sizeof *v);
     }
@@ -236,6 +238,22 @@ static void keep_fixed(Values *values, const Values *before, const Loading *how)
     }
 }
 
+/* Values are never freed, so a reload reuses an equal set. Returns `values` if there is none. */
+static Values *find_equal(Values *values)
+{
+    for (Values *known = values->older; known != NULL; known = known->older) {
+        unsigned i = 0;
+        while (i < SETTING_COUNT && same_value(&known->v[i], &values->v[i]) && known->source[i] == values->source[i] &&
+               known->waits[i] == values->waits[i]) {
+            i++;
+        }
+        if (i == SETTING_COUNT) {
+            return known;
+        }
+    }
+    return values;
+}
+
 /* A later file stands above an earlier one. */
 static Status apply_files(ServerSettings *s, const ConfReader *files, size_t n, const Loading *how, Error *err)
 {
@@ -246,7 +264,8 @@ static Status apply_files(ServerSettings *s, const ConfReader *files, size_t n, 
     mutex_lock(&s->mutex);
     Values *before = atomic_load(&s->values);
     *values = *before;
-    values->older = before;
+    values->older = s->newest;
+    const ArenaMark mark = arena_mark(&s->strings);
     Status st = forget_files(s, values, err);
     for (size_t i = 0; i < n && st == ST_OK; i++) {
         st = apply_file(s, values, files[i], how, err);
@@ -254,10 +273,13 @@ static Status apply_files(ServerSettings *s, const ConfReader *files, size_t n, 
     if (st == ST_OK && how->reload) {
         keep_fixed(values, before, how);
     }
-    if (st == ST_OK) {
-        /* Release: sessions that see the pointer see the values. */
-        atomic_store_explicit(&s->values, values, memory_order_release);
+    Values *chosen = st == ST_OK ? find_equal(values) : before;
+    /* Release: sessions that see the pointer see the values. */
+    atomic_store_explicit(&s->values, chosen, memory_order_release);
+    if (chosen == values) {
+        s->newest = values;
     } else {
+        arena_rewind(&s->strings, mark);
         mem_free(s->budget, values, sizeof *values);
     }
     mutex_unlock(&s->mutex);

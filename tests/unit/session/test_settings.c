@@ -244,6 +244,15 @@ static void a_file_is_taken_whole_or_not_at_all(void **state)
     SHOWS("work_mem", "4MB");
     SHOWS("statement_timeout", "3ms");
     assert_int_equal(setting_scaled(SETTING_statement_timeout, setting_i64(f->s, SETTING_statement_timeout)), 3000);
+
+    const size_t used = budget_used(&f->budget);
+    for (int i = 0; i < 100; i++) {
+        const char *text = i % 2 == 0 ? "max_prepared_transactions=9\nstatement_timeout=3" : good;
+        assert_int_equal(server_settings_parse(f->server, "f", str_from(text), true, NULL, NULL, &f->err), ST_OK);
+        assert_int_equal(budget_used(&f->budget), used);
+    }
+    session_settings_refresh(f->s);
+    SHOWS("search_path", "a, 'b' # no comment");
 }
 
 /* Once such a value is stored, nobody could begin a transaction. */
