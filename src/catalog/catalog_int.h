@@ -28,6 +28,7 @@ typedef struct CatTable {
 
 typedef struct CatDatabase {
     Oid oid; /* 0: the shared tables */
+    _Atomic uint32_t refs;    /* it leaves 0 only under databases_mutex */
     const Collator *collator; /* of its locale */
     CatTable tables[CAT_TABLE_COUNT];
 } CatDatabase;
@@ -121,6 +122,7 @@ struct Catalog {
     CatSpan indexes[CAT_TABLE_COUNT];
     Mutex databases_mutex; /* RANK_LEAF: `databases` and `collator_of`; nothing else happens under it */
     U64Map databases;      /* OID -> CatDatabase */
+    size_t databases_trim_at; /* at this count the dropped ones are freed */
     U64Map collator_of;    /* OID of a collation -> Collator */
     struct CollatorSet *collators;
     CatDatabase *shared;
@@ -217,7 +219,9 @@ STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest);
 /* ---- tables: table.c ---- */
 
 STATUS shapes_init(Catalog *c, Error *err);
+/* The caller holds the database until database_release. catalog_view_done releases that of a view. */
 STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db);
+void database_release(CatDatabase *db); /* takes NULL */
 STATUS database_fill(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db); /* where its tables are, from rdb_storage */
 /* With Catalog.stale_format: finds a table that the leader's upgrade has added since `db` was filled. */
 STATUS database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no);

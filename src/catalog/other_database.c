@@ -14,6 +14,7 @@ Status catalog_in_database(Ctx *cx, CatView *v, Oid database, CatWork *work, voi
     v->db = other;
     v->database = database;
     const Status st = work(arg, cx, v);
+    database_release(other);
     v->db = own;
     v->database = own_oid;
     return st;

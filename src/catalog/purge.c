@@ -53,6 +53,14 @@ static STATUS keep_relation(Ctx *cx, Catalog *c, CatRelation *rel)
     return ST_OK;
 }
 
+/* The caller holds `db`, unless it is the shared one, which is never freed. */
+static void keep_database(Catalog *c, CatDatabase *db)
+{
+    atomic_fetch_add(&db->refs, 1);
+    database_release(c->purge_db);
+    c->purge_db = db;
+}
+
 /* Sets the catalog's purge_* to what the object is. */
 static STATUS resolve(Ctx *cx, Catalog *c, ObjectRef table)
 {
@@ -71,7 +79,7 @@ static STATUS resolve(Ctx *cx, Catalog *c, ObjectRef table)
     }
     if (st == ST_OK) {
         c->purge_no = cat_table_number(owner.relid);
-        c->purge_db = owner.database == 0 ? c->shared : v.db;
+        keep_database(c, owner.database == 0 ? c->shared : v.db);
         if (c->purge_no == CAT_TABLE_COUNT) {
             st = catalog_relation(cx, &v, owner.relid, &rel);
             st = st == ST_OK ? keep_relation(cx, c, rel) : st == ST_UNDEFINED_TABLE ? ST_NOT_FOUND : st;
@@ -107,7 +115,7 @@ static Status hook_shape(void *arg, Ctx *cx, ObjectRef table, const HeapShape **
     if (table.id.v == c->shared->tables[CAT_rdb_event].storage.object.id.v) { /* a row for each captured transaction */
         purge_forget(c);
         c->purge_no = CAT_rdb_event;
-        c->purge_db = c->shared;
+        keep_database(c, c->shared);
     } else {
         st = with_arena(cx, c, table);
     }

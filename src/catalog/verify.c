@@ -483,8 +483,9 @@ static Status check_named(Ctx *cx, Catalog *c, CatView *v, const TableName *name
     CatDatabase *db = c->shared;
     Status st = ST_OK;
     if (name->database != 0) {
-        st = database_get(cx, c, name->database, &db);
+        st = database_get(cx, c, name->database, &db); /* NULL after a failure */
         v->database = name->database;
+        database_release(v->db);
         v->db = db;
         if (st == ST_OK) {
             st = catalog_object(cx, v, CAT_DATABASE, name->database, &database);

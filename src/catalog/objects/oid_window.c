@@ -114,10 +114,13 @@ static Status note_database(Ctx *cx, CatView *v, Oid database, OidWindow *w)
         return ST_OK;
     }
     TRY(database_get(cx, v->catalog, database, &db));
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        TRY(note_column(cx, v->catalog, db, others[i], w));
+    Status st = ST_OK;
+    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(others); i++) {
+        st = note_column(cx, v->catalog, db, others[i], w);
     }
-    return note_indexes(cx, v->catalog, db, w);
+    st = st == ST_OK ? note_indexes(cx, v->catalog, db, w) : st;
+    database_release(db);
+    return st;
 }
 
 /* ---- what outlives its object ---- */

@@ -64,7 +64,7 @@ void catalog_close(Catalog *c)
     }
     u64map_done(&c->databases);
     database_free(c, c->shared);
-    c->shared = NULL;
+    c->shared = c->purge_db = NULL;
     c->ts = NULL;
 }
 
@@ -174,17 +174,71 @@ Status database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no)
     return ST_OK;
 }
 
-static CatDatabase *database_known(Catalog *c, Oid oid)
+static CatDatabase *database_known_locked(Catalog *c, Oid oid)
 {
     uint64_t at = 0;
-    mutex_lock(&c->databases_mutex);
     (void)u64map_get(&c->databases, oid, &at);
-    mutex_unlock(&c->databases_mutex);
     return (CatDatabase *)(uintptr_t)at;
+}
+
+static CatDatabase *database_hold_locked(Catalog *c, Oid oid)
+{
+    CatDatabase *db = database_known_locked(c, oid);
+    if (db != NULL) {
+        atomic_fetch_add(&db->refs, 1);
+    }
+    return db;
+}
+
+void database_release(CatDatabase *db)
+{
+    const uint32_t before = db != NULL ? atomic_fetch_sub(&db->refs, 1) : 1;
+    ASSERT(before > 0);
+}
+
+static Status free_if_dropped(Ctx *cx, CatView *v, Oid oid)
+{
+    Catalog *c = v->catalog;
+    const HeapValue key = cat_oid(oid);
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_database_oid_index, &key, 1, &row));
+    mutex_lock(&c->databases_mutex);
+    CatDatabase *db = row.values == NULL ? database_known_locked(c, oid) : NULL;
+    const bool is_unused = db != NULL && atomic_load(&db->refs) == 0 && u64map_remove(&c->databases, oid, NULL);
+    mutex_unlock(&c->databases_mutex);
+    database_free(c, is_unused ? db : NULL);
+    return ST_OK;
+}
+
+/* DROP DATABASE cannot do this: others may still read its catalogs, and a follower does not run it. */
+static Status free_dropped_databases(Ctx *cx, CatView *v)
+{
+    enum { OPENED_BETWEEN_MIN = 4 };
+    Catalog *c = v->catalog;
+    VEC(Oid) oids = {.budget = cx->budget};
+    uint64_t oid, unused;
+    Status st = ST_OK;
+    mutex_lock(&c->databases_mutex);
+    const bool is_due = c->databases.count >= c->databases_trim_at && VEC_RESERVE(&oids, c->databases.count);
+    for (size_t cursor = 0; is_due && u64map_next(&c->databases, &cursor, &oid, &unused);) {
+        oids.v[oids.n++] = (Oid)oid;
+    }
+    mutex_unlock(&c->databases_mutex);
+    for (size_t i = 0; st == ST_OK && i < oids.n; i++) {
+        const ArenaMark mark = arena_mark(cx->arena);
+        st = oids.v[i] >= OID_FIRST_NORMAL ? free_if_dropped(cx, v, oids.v[i]) : ST_OK;
+        arena_rewind(cx->arena, mark);
+    }
+    VEC_DONE(&oids);
+    mutex_lock(&c->databases_mutex);
+    c->databases_trim_at = is_due ? 2 * c->databases.count + OPENED_BETWEEN_MIN : c->databases_trim_at;
+    mutex_unlock(&c->databases_mutex);
+    return st;
 }
 
 static Status database_load(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
 {
+    TRY(free_dropped_databases(cx, v));
     TRY(database_fill(cx, c, v, db));
     return database_load_locale(cx, v, db);
 }
@@ -193,7 +247,9 @@ static Status database_load(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
 static Status database_open(Ctx *cx, Catalog *c, CatView *creator, Oid oid, CatDatabase **out_db)
 {
     CatView v;
-    *out_db = database_known(c, oid);
+    mutex_lock(&c->databases_mutex);
+    *out_db = database_hold_locked(c, oid);
+    mutex_unlock(&c->databases_mutex);
     if (*out_db != NULL) {
         return ST_OK;
     }
@@ -213,12 +269,9 @@ static Status database_open(Ctx *cx, Catalog *c, CatView *creator, Oid oid, CatD
     if (st == ST_OK && first && !u64map_put(&c->databases, oid, (uintptr_t)db)) {
         st = ctx_nomem(cx, sizeof *db);
     }
+    *out_db = st == ST_OK ? database_hold_locked(c, oid) : NULL;
     mutex_unlock(&c->databases_mutex);
-    if (st != ST_OK || !first) {
-        database_free(c, db);
-        db = first ? NULL : (CatDatabase *)(uintptr_t)other;
-    }
-    *out_db = db;
+    database_free(c, *out_db != db ? db : NULL);
     return st;
 }
 
@@ -227,6 +280,7 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
     return database_open(cx, c, NULL, oid, out_db);
 }
 
+/* It stays held, since others would take it for dropped. So its OID is remembered after a rollback too. */
 Status catalog_open_new_database(Ctx *cx, CatView *v, Oid database)
 {
     CatDatabase *db = NULL;
@@ -256,6 +310,8 @@ void catalog_view_done(CatView *v)
     u64map_done(&v->dropped_columns);
     search_release(v, true);
     u64map_done(&v->former_search);
+    database_release(v->db);
+    v->db = NULL;
 }
 
 void catalog_view_begin(CatView *v, Txn *t)

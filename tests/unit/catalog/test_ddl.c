@@ -5,6 +5,7 @@
 #include "fixture.h"
 
 #include "base/rng.h"
+#include "catalog/catalog_int.h"
 
 #define STR_LIT_INIT(s)                                                                                                \
     {                                                                                                                  \
@@ -432,6 +433,33 @@ static void schemas_roles_and_databases(void **state)
     check_store(f);
 }
 
+static void a_dropped_database_is_freed_once_nobody_holds_it(void **state)
+{
+    enum { ROUNDS = 20 };
+    Fixture *f = *state;
+    CatView v = view_of(f, OID_POSTGRES_DB), held = {0};
+    for (int i = 0; i < ROUNDS; i++) {
+        Oid db;
+        begin(f, &v);
+        OK(f, catalog_create_database(&f->cx, &v, STR_LIT("brief"), OID_TEMPLATE1, OID_ADMIN, &db));
+        commit(f, &v);
+        CatView w = view_of(f, db);
+        if (i == 0) {
+            held = w;
+        } else {
+            catalog_view_done(&w);
+        }
+        begin(f, &v);
+        OK(f, catalog_drop_database(&f->cx, &v, db));
+        commit(f, &v);
+    }
+    assert_true(v.catalog->databases.count < ROUNDS * 3 / 4);
+    assert_true(u64map_get(&v.catalog->databases, held.database, &(uint64_t){0}));
+    catalog_view_done(&held);
+    catalog_view_done(&v);
+    check_store(f);
+}
+
 static void a_role_is_known_to_others_from_its_commit_on(void **state)
 {
     Fixture *f = *state;
@@ -580,6 +608,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(dropping_a_column_drops_what_uses_it, setup, teardown),
         cmocka_unit_test_setup_teardown(counts_of_constraints_do_not_wrap_round, setup, teardown),
         cmocka_unit_test_setup_teardown(schemas_roles_and_databases, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_dropped_database_is_freed_once_nobody_holds_it, setup, teardown),
         cmocka_unit_test_setup_teardown(a_role_is_known_to_others_from_its_commit_on, setup, teardown),
         cmocka_unit_test_setup_teardown(names_and_types_as_sql_shows_them, setup, teardown),
         cmocka_unit_test_setup_teardown(power_cuts_during_changes, setup, teardown),
