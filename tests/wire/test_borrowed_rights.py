@@ -516,6 +516,31 @@ def an_inlined_body_sees_only_the_schemas_of_its_author():
         assert sqlstate(c, "execute qualified") == state
 
 
+def no_operator_takes_over_the_definition_of_another_role():
+    root.query("create user taker")
+    root.query("create database operators")
+    admin, taker = server.connect(database="operators"), server.connect("taker", "operators")
+    tests = ["nullif(v, 'a') is null", "v in (select 'a'::text)", "case v when 'a' then true end", "vs @> '{a}'",
+             "vs = '{a}'", "exists (select from (select 'a'::varchar v) x join (select t.v) y using (v))"]
+    admin.query("""create schema own authorization taker; create schema ext; grant usage on schema ext to taker;
+        grant create on database operators to taker; create extension citext schema ext; set search_path = public, ext;
+        create table t (v citext, vs citext[]); insert into t values ('hidden', '{hidden}')""")
+    admin.query("create view shown as select v from t where " + " or ".join(tests))
+    taker.query("set search_path = own, ext; create extension hstore; create domain word as citext")
+
+    def define(role, name, left, right):
+        return sqlstate(role, f"""create function own.yes({left}, {right}) returns bool return true;
+            create operator own.{name} (leftarg = {left}, rightarg = {right}, function = own.yes)""")
+
+    assert [define(taker, "=", left, "text") for left in ("citext", "word", "citext[]")] == ["42501"] * 3
+    assert define(taker, "@>", "citext[]", "citext[]") == define(taker, "=", "text", "varchar") == ""
+    assert define(admin, "=", "citext", "citext") == ""
+    taker.query("alter extension hstore add operator own.@> (citext[], citext[])")
+    admin.query("set search_path = ''; set check_function_bodies = off")
+    admin.query("create view public.restored as select v from public.t where vs @> '{a}'")
+    assert [result.rows for result in admin.query("table public.shown; table public.restored")] == [[], []]
+
+
 def queries_match_an_index_on_a_function_of_an_extension():
     root.query("create extension pgcrypto; create extension hstore")
     dev = server.connect("dev")
@@ -743,6 +768,7 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
             queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,
             a_marked_function_has_its_effect_row_by_row, an_inlined_body_sees_only_the_schemas_of_its_author,
+            no_operator_takes_over_the_definition_of_another_role,
             workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores,
             a_restore_opens_no_more_of_a_schema_than_plain_functions, a_new_owner_or_a_copy_lends_nothing,
             a_handed_policy_cast_or_materialized_view_lends_nothing,

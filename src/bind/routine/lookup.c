@@ -11,6 +11,7 @@
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/objects/record_domain.h"
+#include "types/extensions/extension.h"
 
 static bool is_stored(const Coercer *c)
 {
@@ -38,7 +39,7 @@ static uint32_t place_of(const CatView *v, Oid schema)
 
 enum { ANY_SCHEMA = UINT32_MAX };
 
-/* Keeps those in `schema`, or with 0 those on the search path. */
+/* Keeps those in `schema`, or with 0 those on the search path. In ANY_SCHEMA an extension's operator hides a user's. */
 static Status keep_visible(const Coercer *c, const CatCandidates *all, Oid schema, Visible *io)
 {
     if (all->n == 0) {
@@ -50,9 +51,10 @@ static Status keep_visible(const Coercer *c, const CatCandidates *all, Oid schem
     }
     for (uint32_t i = 0; i < all->n; i++) {
         const CatCandidate *x = &all->v[i];
-        const uint32_t place = schema == 0                                   ? place_of(c->view, x->schema)
-                               : schema == x->schema || schema == ANY_SCHEMA ? 1
-                                                                             : PLACE_NOWHERE;
+        const uint32_t place = schema == 0            ? place_of(c->view, x->schema)
+                               : schema == ANY_SCHEMA ? 1U + !oid_is_of_extension(x->oper->oid)
+                               : schema == x->schema  ? 1
+                                                      : PLACE_NOWHERE;
         if (place != PLACE_NOWHERE) {
             rows[io->n++] = (VisibleRow){x->fn, x->oper, place};
         }
@@ -104,11 +106,30 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
     return keep_visible(c, &all, in, out);
 }
 
+/* Whoever owns an extension can add an operator of their own to it. */
+static Status is_installed(const Coercer *c, const OperRow *oper, bool *out_is)
+{
+    const HeapValue key = cat_oid(oper->oid);
+    CatDependency *on = NULL;
+    uint32_t n = 0;
+    CatRow row = {0};
+    *out_is = false;
+    TRY(catalog_dependencies(c->b.cx, c->view, (CatAddress){cat_table_defs[CAT_pg_operator].oid, oper->oid, 0}, &on,
+                             &n));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(on[i].type == 'e' ? cat_find_one(c->b.cx, c->view, pg_operator_oid_index, &key, 1, &row) : ST_OK);
+    }
+    return row.values != NULL ? catalog_is_member(c->b.cx, c->view, cat_get_oid(&row.values[pg_operator_oprowner]),
+                                                  ROLE_ADMINISTRATOR, CAT_PRIVILEGED, out_is)
+                              : ST_OK;
+}
+
 /*
- * The operators of a rule that is stored by names get values that the calling role may not read. So a bare operator there must
- * not come to mean one that a user creates later.
+ * A bare operator in a definition gets values that other roles may not read, and decides which rows they see. So it must not come
+ * to mean one that any user can create later. Where text has OIDs, a user's operator can only be the = or <> of an extension's
+ * type, which ddl/routine/operator.c lets few roles create.
  */
-static Status keep_members_of_extensions(const Coercer *c, CatCandidates *io)
+static Status keep_trusted(const Coercer *c, bool has_oids, CatCandidates *io)
 {
     CatCandidate *kept = ARENA_ARRAY(c->b.arena, CatCandidate, io->n + 1U);
     uint32_t n_kept = 0;
@@ -116,16 +137,13 @@ static Status keep_members_of_extensions(const Coercer *c, CatCandidates *io)
         return ctx_nomem(c->b.cx, io->n * sizeof *kept);
     }
     for (const CatCandidate *x = io->v; io->n > 0 && x < io->v + io->n; x++) {
-        CatDependency *on = NULL;
-        uint32_t n = 0;
-        bool is_member = false;
-        TRY(catalog_dependencies(c->b.cx, c->view, (CatAddress){cat_table_defs[CAT_pg_operator].oid, x->oper->oid, 0},
-                                 &on, &n));
-        for (uint32_t i = 0; i < n; i++) {
-            is_member |= on[i].type == 'e';
-        }
+        const OperRow *o = x->oper;
+        const bool equates = strcmp(o->name, "=") == 0 || strcmp(o->name, "<>") == 0;
+        bool keeps = oid_is_of_extension(o->oid) ||
+                     (has_oids && equates && (oid_is_of_extension(o->left) || oid_is_of_extension(o->right)));
+        TRY(keeps || has_oids ? ST_OK : is_installed(c, o, &keeps));
         kept[n_kept] = *x;
-        n_kept += is_member;
+        n_kept += keeps;
     }
     *io = (CatCandidates){.v = kept, .n = n_kept};
     return ST_OK;
@@ -155,8 +173,7 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
     }
     const Binder *b = c->param_arg;
     const bool is_bare_in_rule = schema.p == NULL && b->rule_text == b->stored + 1;
-    const bool of_users =
-        (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) || (right >= OID_FIRST_NORMAL && right < OID_ENUM_FIRST);
+    const bool of_users = oid_is_of_extension(left) || oid_is_of_extension(right);
     bool is_bare_in_dump = false;
     const Oid oid = is_stored(c) && schema.p != NULL ? stored_oid(schema) : 0;
     if (oid != 0) {
@@ -180,7 +197,7 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
         in = is_bare_in_dump ? ANY_SCHEMA : 0;
     }
     TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
-    TRY(is_bare_in_rule || is_bare_in_dump ? keep_members_of_extensions(c, &all) : ST_OK);
+    TRY(in == ANY_SCHEMA ? keep_trusted(c, !is_bare_in_rule && !is_bare_in_dump, &all) : ST_OK);
     TRY(schema.p != NULL && in == 0 ? restore_schema_of_call(c->param_arg, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }
