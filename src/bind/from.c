@@ -606,6 +606,22 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
     return is_collated ? project_fields(b, s, item, io) : ST_OK;
 }
 
+/* Where nothing tells which type has grown, only the names can show that the columns are still in their places. */
+static Status check_not_shifted(Binder *b, const Functions *f, const AstAlias *alias)
+{
+    for (uint32_t i = 0; i < alias->columns.count; i++) {
+        const char *name = alias->columns.items[i].p;
+        const size_t len = strlen(f->shown.v[i].name);
+        if (strncmp(name, f->shown.v[i].name, len) != 0 || (name[len] != '\0' && name[len] != '#')) {
+            const Status st = bind_error(b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                         "a stored query does not tell which type in ROWS FROM has gained an attribute");
+            err_hint(b->cx->err, "Define the view or routine again with CREATE OR REPLACE.");
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
 /*
  * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that types have gained since behind
  * those, and counts them. The alias tells which of several types has grown (stored/query_text.h), unless an earlier release wrote it.
@@ -634,7 +650,7 @@ static Status move_later_columns(Binder *b, Functions *f, uint32_t *out_n_later)
         }
     }
     if (later.n != n_later) {
-        return ST_OK;
+        return check_not_shifted(b, f, alias);
     }
     TRY(f->r->ordinality ? PUSH(b, &named, f->shown.v[at]) : ST_OK);
     for (uint32_t i = 0; i < n_later; i++) {
