@@ -285,21 +285,20 @@ static const char *check_array(const uint8_t *page, const HeapDir *d, uint64_t *
     const HeapHead *h = heap_head_const(page);
     unsigned bytes = heap_width_bytes(d->width);
     const PageU64 *nulls = heap_nulls_const(page, d);
-    for (unsigned w = 0; w < heap_words(h->capacity) && (d->flags & HEAP_DIR_NULLS) == 0; w++) {
-        if (nulls[w] != 0) { /* also for slots not in use: their bits are cleared only where NULLs are announced */
+    const PageU64 *used = heap_used_const(page);
+    for (unsigned w = 0; w < heap_words(h->capacity); w++) {
+        /* Also for slots not in use: their bits are cleared only where NULLs are announced. */
+        if (nulls[w] != 0 && (d->flags & HEAP_DIR_NULLS) == 0) {
             return "a null bit is not announced";
         }
-    }
-    for (unsigned slot = 0; slot < h->n_slots; slot++) {
-        if (!heap_bit(heap_used_const(page), slot)) {
-            continue;
-        }
-        if (heap_bit(nulls, slot)) {
+        for (uint64_t left = used[w] & nulls[w]; left != 0; left &= left - 1) {
+            const unsigned slot = w * 64 + (unsigned)__builtin_ctzll(left);
             if (memcmp(page + d->offset + slot * bytes, zeros, bytes) != 0) {
                 return "a NULL is not all zero";
             }
-        } else if (d->width == HEAP_STRING) {
-            const PageView *v = &heap_views_const(page, d)[slot];
+        }
+        for (uint64_t left = d->width == HEAP_STRING ? used[w] & ~nulls[w] : 0; left != 0; left &= left - 1) {
+            const PageView *v = &heap_views_const(page, d)[w * 64 + (unsigned)__builtin_ctzll(left)];
             const char *wrong = check_view(page, d, v, taken);
             if (wrong != NULL) {
                 return wrong;

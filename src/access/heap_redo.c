@@ -414,9 +414,12 @@ static Status checked(RedoFn fn, const WalPage *ref, uint8_t *page, Error *err)
 #ifdef RDB_SLOW_CHECKS
     uint8_t before[PAGE_BYTES] __attribute__((aligned(16)));
     memcpy(before, page, PAGE_BYTES);
-    bool sound = (ref->flags & WAL_PAGE_INIT) != 0 || heap_page_check(page, NULL) == ST_OK;
     Status st = fn(ref, page, err);
-    ASSERT(st == ST_OK ? !sound || heap_page_check(page, NULL) == ST_OK : memcmp(before, page, PAGE_BYTES) == 0);
+    if (st != ST_OK) {
+        ASSERT(memcmp(before, page, PAGE_BYTES) == 0);
+    } else if (heap_page_check(page, NULL) != ST_OK) {
+        ASSERT((ref->flags & WAL_PAGE_INIT) == 0 && heap_page_check(before, NULL) != ST_OK);
+    }
     return st;
 #else
     return fn(ref, page, err);
