@@ -14,7 +14,7 @@ foreach module : modules
     subdir(module)
     external_deps = get_variable(module + '_deps', [])
     library = static_library('rdb_' + module, get_variable(module + '_sources'),
-      c_args: get_variable(module + '_args', []) + (module in covered ? ['--coverage'] : []),
+      c_args: get_variable(module + '_args', []) + (module in covered ? ['--coverage', '-O0'] : []),
       dependencies: [engine_dep, external_deps],
       gnu_symbol_visibility: 'hidden',
     )

@@ -186,8 +186,8 @@ hostile-each: configure-test ## the SQL tests under each rare condition alone, a
 	for how in small_pool small_vectors equal_hashes files parallel frozen crashes shipped; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how $(BUILD)-test/rustdb || exit 1; done
 
-coverage: deps-test ## line and branch coverage of MODULES (all) by TESTS (those of `make test`); by file in build-coverage/coverage.txt
-	$(CONFIGURE) $(BUILD)-coverage $(QUICK_SETUP) "-Dcovered=$(or $(MODULES),all)"
+coverage: deps-test $(WITH_CONSOLE) ## line and branch coverage of MODULES (all) by TESTS (those of `make test`); by file in build-coverage/coverage.txt
+	$(CONFIGURE) $(BUILD)-coverage $(TEST_SETUP) "-Dcovered=$(or $(MODULES),all)"
 	$(NINJA) -C $(BUILD)-coverage $(if $(TESTS),rustdb)
 	@$(call with_plugin,$(BUILD)-coverage)
 	@find $(BUILD)-coverage -name '*.gcda' -delete
