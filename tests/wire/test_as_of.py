@@ -217,6 +217,10 @@ def rights_are_those_of_the_present() -> None:
     expect(c, "select v from t where 1 / (v <> 'secret')::int = 1", "a")
     expect(c, "select defined(), is_member(2)", "1|t")
     expect(c, "select new ->> 'v' from rustdb_changes('{t}') where op = 'insert'", "a", "b")
+    c.query("""reset role; reset as_of;
+               alter policy p on t
+               using (team::text in (select word from ts_stat('select team::text::tsvector from members')))""")
+    fails(c, f"set role reader; set as_of = '{then}'; table t", "0A000")
     c.query("reset role; reset as_of; revoke select on t from reader")
     fails(c, f"set role reader; set as_of = '{then}'; table t", "42501")
 
