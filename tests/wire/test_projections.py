@@ -303,7 +303,8 @@ def dumps_and_copies() -> None:
     source.query("CREATE ROLE maker; GRANT CREATE ON SCHEMA public TO maker;"
                  "CREATE TABLE t (g int, x int); INSERT INTO t VALUES (1, 1); GRANT SELECT ON t TO maker;"
                  f"SET ROLE maker; {SUMS}; CREATE INDEX ON v (g);"
-                 "CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(sum) FROM v")
+                 "CREATE FUNCTION sums() RETURNS SETOF v STABLE LANGUAGE sql AS 'TABLE public.v';"
+                 "CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(v.sum) FROM v JOIN sums() USING (g)")
     source.close()
     login = ["-h", server.host, "-p", str(server.port), "-U", "postgres"]
     dump = subprocess.run(["pg_dump", *login, "source"], capture_output=True, text=True, check=True).stdout

@@ -408,7 +408,8 @@ static Status in_frame(Work *w, WorkFn *fn, bool can_be_undone)
     Status st = view_rows_open(s, frame, w->view, &w->rows);
     st = st == ST_OK ? fix_settings(s) : st;
     st = st == ST_OK ? bind_query(s, frame, fn != check_only, &source, &query) : st;
-    st = st == ST_OK ? analyse(w, plan_logical(query)) : st;
+    /* Which functions are inlined depends on the owner and the privileges, which a restore sets later. Its REFRESH decides. */
+    st = st == ST_OK && !(fn == check_only && frame->restores) ? analyse(w, plan_logical(query)) : st;
     st = st == ST_OK ? fn(w) : st;
     aligned_view_end(s);
     view_rows_close(&w->rows);
