@@ -304,7 +304,7 @@ def dumps_and_copies() -> None:
                  "CREATE TABLE t (g int, x int); INSERT INTO t VALUES (1, 1); GRANT SELECT ON t TO maker;"
                  f"SET ROLE maker; {SUMS}; CREATE INDEX ON v (g);"
                  "CREATE FUNCTION sums() RETURNS SETOF v STABLE LANGUAGE sql AS 'TABLE public.v';"
-                 "CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(v.sum) FROM v JOIN sums() USING (g)")
+                 "CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(v.sum) FROM sums() JOIN v USING (g)")
     source.close()
     login = ["-h", server.host, "-p", str(server.port), "-U", "postgres"]
     dump = subprocess.run(["pg_dump", *login, "source"], capture_output=True, text=True, check=True).stdout
