@@ -205,6 +205,15 @@ def batches_are_deleted_by_ctid() -> None:
                     "select max(n) from (select count(*) over (partition by ctid) n from a) x",
                     "with x as materialized (select ctid c from a) select count(*) from x join x y using (c)"):
             t.run(sql)
+        t.run("create table h (v int); insert into h select generate_series(0, 400, 3)")
+        for rows in ("a", "h left join a on a.v = h.v + 1 and a.v > 9", "(select ctid, v from a order by v limit 9) a"):
+            for key in ("a.ctid", "a.ctid::text", "(a.v % 2, a.ctid)", "a.v % 2 || a.ctid::text"):
+                t.run(f"select count(distinct {key}), min(a.ctid) is null from {rows}")
+                for sql in (f"select {key} c, count(*) n from {rows} group by 1",
+                            f"select distinct {key} c, 1 n from {rows}",
+                            f"select distinct on ({key}) {key} c, a.v n from {rows} order by 1, 2",
+                            f"select {key} c, count(*) over (partition by {key}) n from {rows}"):
+                    t.run(f"select count(*), sum(n), max(c::text) is null from ({sql}) x")
         batch = "select ctid from a order by v limit 7"
         for sql in (f"delete from a where ctid in ({batch})", f"delete from a where ctid = any (array({batch}))",
                     f"with b as ({batch} for update skip locked) delete from a using b where a.ctid = b.ctid",

@@ -165,6 +165,7 @@ static Status cut_project(Cutter *c, const Logical *l, const Exprs *conds, Part 
 
 static Status cut_window(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
+    TRY(ctids_add_keys(c, &l));
     const LogicalExprs *keys = &l->u.window.partition;
     Exprs rest = {0}, below = {0}, above = {0};
     for (uint32_t i = 0; i < conds->n; i++) {
@@ -204,6 +205,7 @@ Status cut_put_distinct(Cutter *c, const Logical *distinct, Part *io, bool *out_
 
 static Status cut_distinct(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
+    TRY(ctids_add_keys(c, &l));
     const LogicalExprs *on = &l->u.distinct.on;
     Exprs below = {0}, above = {0};
     bool is_whole;

@@ -311,6 +311,7 @@ static Status put_aggregate(Cutter *c, const Logical *l, Part *io)
 
 Status cut_aggregate(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
+    TRY(ctids_add_keys(c, &l));
     const LogicalAggregate *a = &l->u.aggregate;
     Exprs below = {0}, above = {0};
     TRY(a->keys.n > 0 && a->grouping_sets == NULL ? cut_push(c, l, &a->keys, conds, &below, &above)

@@ -108,6 +108,14 @@ Status scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr *
                                         : plan_nomem(&c->p);
 }
 
+Status project_column(Cutter *c, Logical *project, const Expr **io)
+{
+    LogicalExprs *list = &project->u.project;
+    list->v = appended(c, list->v, list->n, io, sizeof *io);
+    list->n++;
+    return list->v != NULL ? append_column(c, project, &(*io)->type, "?column?", io) : plan_nomem(&c->p);
+}
+
 /* Makes the tree give a column of the table whose address is `row`. */
 static Status carry(Cutter *c, Logical **io, ColumnId row, int16_t attribute, const Expr **out)
 {
@@ -120,13 +128,7 @@ static Status carry(Cutter *c, Logical **io, ColumnId row, int16_t attribute, co
     const bool is_right = tree_source_of(l, &row) == l->right;
     TRY(carry(c, &sides[is_right], row, attribute, out));
     TRY(tree_over(c, l, sides[0], sides[1], io));
-    if (l->kind != LOGICAL_PROJECT) {
-        return ST_OK;
-    }
-    LogicalExprs *list = &(*io)->u.project;
-    list->v = appended(c, list->v, list->n, out, sizeof *out);
-    list->n++;
-    return list->v != NULL ? append_column(c, *io, &(*out)->type, "?column?", out) : plan_nomem(&c->p);
+    return l->kind == LOGICAL_PROJECT ? project_column(c, *io, out) : ST_OK;
 }
 
 bool lock_has_snapshot_ctid(const CatView *view)

@@ -263,7 +263,9 @@ Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
     Ending e = {0};
     e.limit = take(&l, l->kind == LOGICAL_LIMIT);
     e.lock = take(&l, l->kind == LOGICAL_LOCK);
-    e.distinct = take(&l, e.lock == NULL && l->kind == LOGICAL_DISTINCT && l->left->kind == LOGICAL_SORT);
+    const bool is_distinct = e.lock == NULL && l->kind == LOGICAL_DISTINCT && l->left->kind == LOGICAL_SORT;
+    TRY(is_distinct ? ctids_add_keys(c, &l) : ST_OK);
+    e.distinct = take(&l, is_distinct);
     e.sort = e.lower_sort = take(&l, l->kind == LOGICAL_SORT);
     const Status st = cut_ending(c, l, conds, e, out);
     if (st == ST_OK || !c->is_lock_refused || e.lock == NULL || e.lock->u.lock.n < 2) {

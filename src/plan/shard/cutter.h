@@ -349,6 +349,8 @@ STATUS lock_in_order(Cutter *c, const Logical *lock, const Logical *sort, Part *
 STATUS lock_refuse_spread(Cutter *c);
 /* A column of a scan, which a copy of it gets if it has none. */
 STATUS scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr **out);
+/* Makes a project, which the caller has copied, compute *io too. *io is then the new column. */
+STATUS project_column(Cutter *c, Logical *project, const Expr **io);
 
 /*
  * cut_lock_apart.c. For a lock whose tables cannot be brought together. `sort` may be NULL; `rows` is what lies below
@@ -359,6 +361,8 @@ STATUS lock_apart(Cutter *c, const Logical *lock, const Logical *sort, const Log
 /* ctids.c */
 STATUS ctids_survey(Cutter *c);
 STATUS ctids_widen(Cutter *c, Logical *io_scan);
+/* If the operator groups rows by a ctid that is not widened, *io becomes one that groups them by their key too. */
+STATUS ctids_add_keys(Cutter *c, const Logical **io);
 STATUS ctids_check(Cutter *c); /* after finishing */
 
 /* cut_pair.c */
