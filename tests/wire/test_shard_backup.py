@@ -117,7 +117,7 @@ def now(c):
 def restored(backup, *options, serving=()):
     """A connection to the result, which is one balanced server that passes `rustdb check`."""
     copy = Server(PROGRAM, *serving)
-    run(0, PROGRAM, "restore", "--backup", backup, "--data", copy.data, *options)
+    assert "have not moved" not in run(0, PROGRAM, "restore", "--backup", backup, "--data", copy.data, *options)
     assert not pathlib.Path(copy.data, "groups").exists()
     with copy:
         c = copy.connect()
@@ -152,9 +152,10 @@ def need_steps(steps, c):
 
 def a_backup_under_transfers_is_one_moment():
     """One client gives the groups their turns, last to first, by transactions that write in one group each."""
-    with Shards(PROGRAM) as s, temporary_folder() as folder:
+    with Shards(PROGRAM, "--set", "max_prepared_transactions=1") as s, temporary_folder() as folder:
         c = s.connect()
-        c.query(SCHEMA)
+        c.query(SCHEMA + "; create table pending (n int)")
+        c.query("begin; insert into pending values (1); prepare transaction 'does not hold up the restore'")
         keys, backups = rows(c, KEYS), {}
         turns = (f"update account set turn = {turn} where id = {key}"
                  for turn in itertools.count(1) for key in keys[::-1])

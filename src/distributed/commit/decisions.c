@@ -258,7 +258,8 @@ static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
     d->is_sealed = true;
     mutex_unlock(&d->mutex);
     *out_settled = false;
-    TRY(prepared_each(cx, d->engine->txns, note_prepared, &has_prepared));
+    /* Home is never retired, so its prepared transactions may stay. */
+    TRY(d->here != GROUP_HOME ? prepared_each(cx, d->engine->txns, note_prepared, &has_prepared) : ST_OK);
     TRY(is_idle && !has_prepared ? engine_transact(cx, d->engine, has_no_rows, out_settled, &gate) : ST_OK);
     return *out_settled ? txn_fence(cx, d->engine->txns) : ST_OK;
 }
