@@ -147,6 +147,7 @@ TRIALS = {
         """CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
            SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
     "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
+    "GROUP_MEMORY_LIMITS": None,  # see an_old_coordinator_keeps_a_superuser_exempt
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 
@@ -414,6 +415,18 @@ def definitions_wait_for_the_format_of_all_groups():
         first.rows("DROP ROLE dev")
 
 
+def an_old_coordinator_keeps_a_superuser_exempt():
+    """It sends the database's role_memory_limit to the other groups, although that does not apply to the session."""
+    with Cluster(OLD, *OPTIONS, size=1) as cluster:
+        first, = cluster.nodes
+        first.rows(f"""CREATE TABLE t (id int) {DISTRIBUTED}; INSERT INTO t SELECT generate_series(1, 20);
+                       ALTER DATABASE postgres SET role_memory_limit = '2MB'""")
+        cluster.program = NEW
+        cluster.add_node()
+        wait_until(lambda: first.rows("SELECT FROM rustdb_shards WHERE node = 2"), "a group at the new node")
+        assert first.rows("SELECT max(length(md5(repeat('x', 5000000 + id)))) FROM t") == [("32",)]
+
+
 def an_old_node_does_not_take_an_author_for_the_owner_of_an_index():
     """It would run the call as the author, and read-only."""
     with Cluster(OLD, *OPTIONS) as cluster:
@@ -455,7 +468,7 @@ NEW_VIEWS = sorted(new_views - old_views)
 assert IS_SHORT or NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
 CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
-         definitions_wait_for_the_format_of_all_groups]
+         definitions_wait_for_the_format_of_all_groups, an_old_coordinator_keeps_a_superuser_exempt]
 if OLD_FORMAT == 3:  # later releases know authors
     CASES.append(an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
 tap.run(*(CASES[:1] if IS_SHORT else CASES))

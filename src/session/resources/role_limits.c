@@ -7,6 +7,7 @@
  */
 #include "session/resources/role_limits.h"
 
+#include "catalog/upgrade/features.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
 
@@ -77,14 +78,22 @@ void role_limits_leave(Session *s)
     }
 }
 
+/* A participant's coordinator has worked out the limit. An earlier release also sends one for an exempt superuser. */
+static int64_t memory_limit_kb(const Session *s)
+{
+    if (s->own->participant == NULL) {
+        return session_role_limit(s, SETTING_role_memory_limit);
+    }
+    const bool applies = feature_is_active(s->engine->catalog, FEATURE_GROUP_MEMORY_LIMITS);
+    return applies ? setting_i64(s->settings, SETTING_role_memory_limit) : 0;
+}
+
 void role_limits_from_settings(Session *s)
 {
     RoleShare *share = &s->own->role_share;
     if (share->use != NULL) {
-        /* A participant's coordinator has worked out the limit, and has queued the statement. */
-        const bool is_participant = s->own->participant != NULL;
-        const size_t limit = 1024 * (size_t)(is_participant ? setting_i64(s->settings, SETTING_role_memory_limit)
-                                                            : session_role_limit(s, SETTING_role_memory_limit));
+        const bool is_participant = s->own->participant != NULL; /* its coordinator has queued the statement */
+        const size_t limit = 1024 * (size_t)memory_limit_kb(s);
         budget_set_group(&s->budget, limit != 0 ? &share->use->memory : NULL, limit);
         share->statements_max = is_participant ? 0 : (uint32_t)session_role_limit(s, SETTING_role_max_statements);
     }
