@@ -59,6 +59,7 @@ const Distribution DISTRIBUTION = {
     .close_runs = participant_close_runs,
     .note_undo = participant_note_undo,
     .need_client = call_need_client,
+    .keeps_event_order = participant_keeps_event_order,
     .place_temporaries = participant_place_temporaries,
     .writes_send = shard_writes_send,
     .writes_settle = shard_writes_settle,

@@ -307,6 +307,14 @@ def foreign_keys_hold_in_every_group() -> None:
         for table in ("parents", "children", "local"):
             t.same(table)
         t.same_copies("sorts")
+        t.run("""create table owners (id int primary key) with (reference); insert into owners values (1), (2);
+                 create table owned (k int, id int references owners on delete cascade) with (distributed_by = 'k');
+                 create index on owned (id)""")
+        for k in range(1, 7):
+            t.fails("23503", f"with d as (delete from owners where id = 1) insert into owned values ({k}, 1)")
+        t.run("""with d as (delete from owners where id = 1 returning id)
+                 insert into owned select k, id from d, generate_series(1, 9) k""")
+        assert t.run("select count(*) from owned") == [[b"0"]]
 
 
 def deferred_keys_are_checked_in_every_group() -> None:

@@ -33,6 +33,7 @@ void remote_done(Session *s); /* with a session that has own->coordinator */
 
 void participant_close_runs(Session *s);
 void participant_note_undo(Session *s, uint32_t savepoint);
+bool participant_keeps_event_order(const Session *s);
 void participant_place_temporaries(Session *s, uint32_t place);
 
 /* ---- snapshots and executions ---- */

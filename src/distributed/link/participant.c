@@ -501,6 +501,11 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
     return p->is_joined && !participant_is_joined(p) ? SESSION_GUARDED(s, leave(p)) : ST_OK;
 }
 
+bool participant_keeps_event_order(const Session *s)
+{
+    return s->own->participant->applied.keeps_event_order;
+}
+
 /* ---- during a callback ---- */
 
 /* It runs under the role that the coordinator names, and may settle the checks of earlier nested requests. */

@@ -264,7 +264,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     if (run->fragment->statement->changes || run->fragment->calls_users) {
         expr_note_effect();
     }
-    TRY(serving(run) != 0 ? send_waiting_rows(s) : ST_OK);
+    TRY(serving(run) != 0 || run->fragment->statement->changes ? send_waiting_rows(s) : ST_OK);
     const bool does_commit = commits(run);
     /* The rows may hold numbers of a sequence, which a crash here must not give out again. */
     TRY(does_commit ? wal_wait(&s->cx, engine_store(s->engine), session_gate(s)) : ST_OK);

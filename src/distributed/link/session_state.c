@@ -9,6 +9,7 @@
 
 #include "base/rng.h"
 #include "session/access/setting_rights.h"
+#include "session/constraint/generations.h"
 #include "settings/copies.h"
 #include "settings/value.h"
 #include "txn/distributed.h"
@@ -20,6 +21,7 @@ enum {
     CONTEXT_DEFINES = 1u << 3,
     CONTEXT_WITHOUT_TRIGGERS = 1u << 4,
     CONTEXT_FORMER_OWNER = 1u << 5, /* an OID ends the step; no code is kept before all nodes have FEATURE_AUTHORS */
+    CONTEXT_EVENT_ORDER = 1u << 6,  /* references_keep_order; earlier releases ignore it */
 };
 
 /* The coordinator enforces these, and a participant has these values. */
@@ -135,7 +137,8 @@ void session_state_put_context(const Session *s, StrBuf *out)
                            (s->view.path != s->own->path.v ? CONTEXT_CATALOG_PATH : 0u) |
                            (f->defines && f->options.refreshed == 0 ? CONTEXT_DEFINES : 0u) |
                            (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u) |
-                           (s->view.former_owner != 0 ? CONTEXT_FORMER_OWNER : 0u);
+                           (s->view.former_owner != 0 ? CONTEXT_FORMER_OWNER : 0u) |
+                           (references_keep_order(s) ? CONTEXT_EVENT_ORDER : 0u);
     wire_put_u8(out, STEP_CONTEXT);
     wire_put_u8(out, flags);
     wire_put_u32(out, s->session_role);
@@ -232,6 +235,7 @@ Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_a
     const unsigned flags = wire_take_u8(r);
     AppliedState i = {.is_read_only = (flags & CONTEXT_READ_ONLY) != 0,
                       .is_confined = (flags & CONTEXT_CONFINED) != 0,
+                      .keeps_event_order = (flags & CONTEXT_EVENT_ORDER) != 0,
                       .frame = {.catalog_path = (flags & CONTEXT_CATALOG_PATH) != 0,
                                 .defines = (flags & CONTEXT_DEFINES) != 0,
                                 .without_triggers = (flags & CONTEXT_WITHOUT_TRIGGERS) != 0}};

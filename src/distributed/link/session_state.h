@@ -28,7 +28,7 @@ typedef struct AppliedState {
     Oid session_role, role;
     int64_t transaction_us, statement_us, lock_timeout_us;
     uint32_t last_command;
-    bool is_read_only, is_confined;
+    bool is_read_only, is_confined, keeps_event_order;
     FrameOptions frame; /* for its fragments */
 } AppliedState;
 

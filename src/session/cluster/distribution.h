@@ -41,6 +41,7 @@ typedef struct Distribution {
     void (*close_runs)(Session *s);                    /* before their transaction ends */
     void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
     Status (*need_client)(Session *s);
+    bool (*keeps_event_order)(const Session *s); /* references_keep_order of the coordinator */
     /* Whenever their search path is made: so many of its schemas come before the temporary one. */
     void (*place_temporaries)(Session *s, uint32_t place);
 

@@ -11,5 +11,10 @@
 
 /* Of this group. *io_next is where the generation begins in the queue: 0 at first, and again when none is left. */
 STATUS references_settle_generation(Session *s, uint64_t *io_next);
+/*
+ * May the running statement change both sides of a foreign key, by means of WITH? Then a key with an action queues an
+ * event for every row, because the order of check and action decides whether the statement fails.
+ */
+bool references_keep_order(const Session *s);
 
 #endif

@@ -235,6 +235,35 @@ static Status violation(Session *s, const CatRelation *child, const CatRelation 
     return st;
 }
 
+/* ---- statements with several changes ---- */
+
+static bool may_change_both_sides(const Plan *p)
+{
+    const LogicalStatement *l = p->logical;
+    uint32_t n_changes = l->query->root->kind == LOGICAL_MODIFY;
+    bool has_parent = false, has_child = false;
+    for (uint32_t i = 0; i < l->query->n_ctes; i++) {
+        n_changes += l->query->ctes[i].query->root->kind == LOGICAL_MODIFY;
+    }
+    for (uint32_t i = 0; n_changes > 1 && i < l->n_relations; i++) {
+        has_parent |= l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE && l->relations[i]->n_references > 0;
+        has_child |= l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE && l->relations[i]->has_foreign_key;
+    }
+    return has_parent && has_child;
+}
+
+bool references_keep_order(const Session *s)
+{
+    const Portal *running = frames_portal(s);
+    return (running != NULL && running->plan != NULL && may_change_both_sides(running->plan)) ||
+           (UNLIKELY(s->own->participant != NULL) && distribution(s)->keeps_event_order(s));
+}
+
+static bool changes_children(char action)
+{
+    return action != 'a' && action != 'r';
+}
+
 /* ---- when a row is written: the referencing side ---- */
 
 static Status lock_key(Session *s, const CatRelation *parent, const CatIndex *x, BTreeBytes key, bool *out_found)
@@ -367,7 +396,8 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
     if (!deferred) { /* otherwise the referenced row is locked only when the constraint is checked */
         TRY(find_parent(s, rel, c, key, &found));
     }
-    return found ? ST_OK : add_event(s, deferred, e, rel, c->keys);
+    const bool acts = changes_children(c->on_delete) || changes_children(c->on_update);
+    return found && !(acts && references_keep_order(s)) ? ST_OK : add_event(s, deferred, e, rel, c->keys);
 }
 
 /* ---- when a row is written: the referenced side ---- */
@@ -433,9 +463,8 @@ static bool must_record_children(const Session *s)
 static Status admit_distributed_child(Session *s, const CatRelation *child, char action, bool deletes)
 {
     const uint8_t event = action == 'c' && deletes ? TRIGGER_DELETE : TRIGGER_UPDATE;
-    const bool acts = action != 'a' && action != 'r';
     CatRelation *locked = NULL;
-    if (acts && ((child->fires.before_statement | child->fires.after_statement) & event) != 0) {
+    if (changes_children(action) && ((child->fires.before_statement | child->fires.after_statement) & event) != 0) {
         const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
                                   "the action of a foreign key cannot fire statement triggers of distributed table \"%s\"",
                                   child->name);
@@ -463,8 +492,9 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     const char action = new_row != NULL ? c->on_update : c->on_delete;
     TRY(UNLIKELY(cat_is_distributed(child)) ? admit_distributed_child(s, child, action, new_row == NULL) : ST_OK);
     TRY(UNLIKELY(cat_is_distributed(child)) && !cat_is_distributed(rel) ? distribution(s)->lock_shards_of(s, child) : ST_OK);
-    /* An action also applies to references that this UPDATE has yet to write. */
-    const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
+    /* An action also applies to references that this statement has yet to write. */
+    const bool more_to_come = (child->oid == rel->oid && new_row != NULL && c->on_update != 'a') ||
+                              (changes_children(action) && references_keep_order(s));
     /* An action fires the child's statement triggers even if it finds no row. */
     const bool observed = (child->fires.before_statement | child->fires.after_statement) != 0;
     if (!more_to_come && !observed && child->partitioning == NULL && !must_record_children(s)) {
