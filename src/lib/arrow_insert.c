@@ -30,7 +30,7 @@ static Status check_stream(Input *in, Ctx *cx, int os_errno)
 
 static Status read_schema(Input *in, Ctx *cx)
 {
-    TRY(check_stream(in, cx, in->stream->get_schema(in->stream, &in->schema)));
+    TRY(check_stream(in, cx, IN_HOST_LOCALE(in->stream->get_schema(in->stream, &in->schema))));
     TRY(arrow_import_schema(&in->reader, cx, &in->schema));
     return in->reader.n_columns == in->stmt->n_params
                ? ST_OK
@@ -48,7 +48,7 @@ static Status fill(void *input, const ValueType *types, Chunk *chunk)
     for (; in->taken == in->reader.rows; in->taken = 0) {
         ARROW_RELEASE(&in->batch);
         TRY(ctx_poll(fx.cx));
-        TRY(check_stream(in, fx.cx, in->stream->get_next(in->stream, &in->batch)));
+        TRY(check_stream(in, fx.cx, IN_HOST_LOCALE(in->stream->get_next(in->stream, &in->batch))));
         if (in->batch.release == NULL) {
             return ST_OK;
         }

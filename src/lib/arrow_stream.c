@@ -67,7 +67,7 @@ static Status add_rows(Stream *s)
     uint32_t taken = 0;
     FnCtx fx = {.cx = &s->cx, .arena = &s->scratch, .facts = session_facts(t->conn->session)};
     arena_reset(&s->scratch);
-    TRY(arrow_writer_add(&s->writer, &fx, t->columns, t->chunk, &taken));
+    TRY(IN_C_LOCALE(arrow_writer_add(&s->writer, &fx, t->columns, t->chunk, &taken)));
     ASSERT(taken > 0 && taken <= t->rows);
     t->at = taken - 1;
     return arrow_writer_is_full(&s->writer) ? end_batch(s) : ST_OK;

@@ -69,7 +69,7 @@ const rdb_error *rdb_last_error(const rdb_conn *conn)
 static void write_line(void *sink, const char *line, size_t len)
 {
     rdb_engine *e = sink;
-    e->log_line(e->log_arg, line, len);
+    (void)IN_HOST_LOCALE((e->log_line(e->log_arg, line, len), 0));
 }
 
 static int64_t now_us(void *clock)
@@ -107,7 +107,7 @@ static Status open_engine(rdb_engine *e, const char *directory, const rdb_option
                                    .settings = o->settings,
                                    .n_settings = n / 2,
                                    .must_exist = o->must_exist != 0};
-    Status st = engine_open(&options, err, &e->engine);
+    Status st = IN_C_LOCALE(engine_open(&options, err, &e->engine));
     if (st != ST_OK) {
         return st;
     }
@@ -186,7 +186,7 @@ rdb_conn *rdb_connect(rdb_engine *engine, const char *user, const char *database
                                   .owner = c,
                                   .interrupted = conn_interrupted,
                                   .notified = conn_wake};
-        st = session_open(&cx, engine->engine, &o, &c->session);
+        st = IN_C_LOCALE(session_open(&cx, engine->engine, &o, &c->session));
     }
     tell(&err, error);
     if (st != ST_OK) {
@@ -233,9 +233,17 @@ void rdb_interrupt(rdb_conn *conn)
     session_interrupt(conn->session, INTR_CANCEL);
 }
 
+static _Thread_local void (*poll_of_thread)(int waits_for_lock);
+
+static void call_poll(int waits_for_lock)
+{
+    (void)IN_HOST_LOCALE((poll_of_thread(waits_for_lock), 0));
+}
+
 void rdb_on_poll(void (*poll)(int waits_for_lock))
 {
-    host_poll.call = poll;
+    poll_of_thread = poll;
+    host_poll.call = poll != NULL ? call_poll : NULL;
 }
 
 void rdb_request_poll(rdb_conn *conn)

@@ -9,14 +9,30 @@
  *      set aside (conn_turn).
  *  L2  stmt->portal is NULL whenever the session has closed the portal: nothing of the row is read then (stmt_has_row).
  *  L3  No row, notice, error or RDB_DONE is given before the log is durable up to the session's gate (conn_durable).
+ *  L4  Whatever may read or write a number or a name runs in the C locale, and no code of the host does (IN_C_LOCALE).
  */
 #ifndef RDB_LIB_LIB_INT_H
 #define RDB_LIB_LIB_INT_H
+
+#include <locale.h>
 
 #include "rustdb.h"
 #include "base/map.h"
 #include "session/statement/direct.h"
 #include "session/statement/param_rows.h"
+
+/* The value of `call`, which runs with the thread in that locale. */
+#define IN_LOCALE(locale, call)                                                                                        \
+    __extension__({                                                                                                    \
+        const locale_t locale_before = uselocale(locale);                                                              \
+        const __typeof__(call) value_of_call = (call);                                                                 \
+        uselocale(locale_before);                                                                                      \
+        value_of_call;                                                                                                 \
+    })
+/* strtod and printf would take the host's decimal comma. The C locale is a constant: newlocale allocates nothing. */
+#define IN_C_LOCALE(call) IN_LOCALE(newlocale(LC_ALL_MASK, "C", (locale_t)0), call)
+/* For the host's functions that the engine calls. */
+#define IN_HOST_LOCALE(call) IN_LOCALE(LC_GLOBAL_LOCALE, call)
 
 struct rdb_engine {
     Engine *engine;

@@ -34,7 +34,7 @@ static int end_text(rdb_conn *c, int answer)
     if (answer != RDB_OK && session_status(c->session) == 'I') {
         give_up(c);
     }
-    Status st = session_end_of_batch(c->session);
+    Status st = IN_C_LOCALE(session_end_of_batch(c->session));
     if (answer != RDB_OK) {
         return answer;
     }
@@ -63,14 +63,14 @@ static void end_run(rdb_stmt *t)
     if (t->is_query) {
         (void)end_text_of(t); /* nothing is left to commit */
         if (t->portal != NULL) {
-            session_run_end(c->session, t->portal);
+            (void)IN_C_LOCALE((session_run_end(c->session, t->portal), 0));
         }
         t->columns = NULL;
     } else if (t->statement != NULL) {
         const Oid *types;
         uint32_t n;
         if (t->portal != NULL) {
-            session_run_end(c->session, t->portal);
+            (void)IN_C_LOCALE((session_run_end(c->session, t->portal), 0));
         }
         session_statement_shape(t->statement, &types, &n, &t->columns); /* those of the run may be gone */
     }
@@ -123,7 +123,7 @@ static int next_chunk(rdb_stmt *t)
     Chunk *chunk;
     PortalState state;
     forget_row(t);
-    if (portal_next(t->portal, 0, &chunk, &state) != ST_OK) {
+    if (IN_C_LOCALE(portal_next(t->portal, 0, &chunk, &state)) != ST_OK) {
         return failed(t);
     }
     conn_tell_notices(c);
@@ -209,7 +209,7 @@ bool stmt_set_aside(rdb_stmt *t)
         return false;
     }
     portal_unread(t->portal, t->rows - t->at);
-    if (session_set_aside(c->session, t->portal) != ST_OK) {
+    if (IN_C_LOCALE(session_set_aside(c->session, t->portal)) != ST_OK) {
         conn_failed(c);
         (void)end_text_of(t);
         return false;
@@ -332,7 +332,7 @@ int rdb_copy_write(rdb_stmt *stmt, const void *data, size_t length)
     if (!copies(stmt, true)) {
         return RDB_ERROR;
     }
-    return portal_copy_data(stmt->portal, data, length) == ST_OK ? RDB_OK : failed(stmt);
+    return IN_C_LOCALE(portal_copy_data(stmt->portal, data, length)) == ST_OK ? RDB_OK : failed(stmt);
 }
 
 int rdb_copy_end(rdb_stmt *stmt, const char *failure)
@@ -340,7 +340,7 @@ int rdb_copy_end(rdb_stmt *stmt, const char *failure)
     if (!copies(stmt, true)) {
         return RDB_ERROR;
     }
-    return portal_copy_end(stmt->portal, failure) == ST_OK ? RDB_OK : failed(stmt);
+    return IN_C_LOCALE(portal_copy_end(stmt->portal, failure)) == ST_OK ? RDB_OK : failed(stmt);
 }
 
 int rdb_copy_read(rdb_stmt *stmt, const char **data, size_t *length)
@@ -349,7 +349,7 @@ int rdb_copy_read(rdb_stmt *stmt, const char **data, size_t *length)
     if (!copies(stmt, false)) {
         return RDB_ERROR;
     }
-    if (portal_copy_next(stmt->portal, &row) != ST_OK) {
+    if (IN_C_LOCALE(portal_copy_next(stmt->portal, &row)) != ST_OK) {
         return failed(stmt);
     }
     *data = row.p;
@@ -387,8 +387,8 @@ static int run_text(rdb_conn *c, Str sql, int (*each)(void *arg, rdb_stmt *stmt)
     rdb_stmt t;
     Portal *p;
     int answer = RDB_OK;
-    Status st = session_submit(c->session, sql.p, sql.len);
-    while (st == ST_OK && answer == RDB_OK && (st = session_next_statement(c->session, &p)) == ST_OK) {
+    Status st = IN_C_LOCALE(session_submit(c->session, sql.p, sql.len));
+    while (st == ST_OK && answer == RDB_OK && (st = IN_C_LOCALE(session_next_statement(c->session, &p))) == ST_OK) {
         if (last != NULL && portal_is_last(p)) {
             portal_set_holder(p, last);
             break;

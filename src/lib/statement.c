@@ -81,7 +81,7 @@ static Status prepare(rdb_stmt *t, const char *sql)
     uint32_t n;
     err_clear(&t->conn->err);
     t->definitions = session_definitions(t->conn->session);
-    Status st = session_statement_new(t->conn->session, sql, strlen(sql), &t->statement);
+    Status st = IN_C_LOCALE(session_statement_new(t->conn->session, sql, strlen(sql), &t->statement));
     if (st != ST_OK) {
         err_copy(&t->conn->err, session_error(t->conn->session));
         return st;
@@ -135,7 +135,8 @@ int rdb_is_current(rdb_stmt *stmt)
         return 0;
     }
     stmt->is_timeless = true;
-    return session_statement_is_current(stmt->conn->session, stmt->statement, stmt->definitions, &is_current) == ST_OK
+    return IN_C_LOCALE(session_statement_is_current(stmt->conn->session, stmt->statement, stmt->definitions,
+                                                    &is_current)) == ST_OK
                ? is_current
                : conn_failed(stmt->conn);
 }
@@ -162,8 +163,9 @@ bool stmt_run(rdb_stmt *t)
 {
     Session *s = t->conn->session;
     t->added.feed.values = t->added.values.v;
-    const Status st = t->added.feed.n_rows > 0 ? session_run_rows(s, t->statement, &t->added.feed, &t->portal)
-                                               : session_run(s, t->statement, t->values, t->n_params, &t->portal);
+    const Status st = t->added.feed.n_rows > 0
+                          ? IN_C_LOCALE(session_run_rows(s, t->statement, &t->added.feed, &t->portal))
+                          : IN_C_LOCALE(session_run(s, t->statement, t->values, t->n_params, &t->portal));
     if (st != ST_OK) {
         conn_failed(t->conn);
         return false;
@@ -227,8 +229,8 @@ static int read_bytes(rdb_stmt *t, StmtParam *p, Str bytes, bool binary)
         return RDB_ERROR;
     }
     p->has_heap = true;
-    return session_read_value(c->session, &p->type, &v, &p->heap, p->value) == ST_OK ? close_param(t, p)
-                                                                                     : conn_failed(c);
+    return IN_C_LOCALE(session_read_value(c->session, &p->type, &v, &p->heap, p->value)) == ST_OK ? close_param(t, p)
+                                                                                                  : conn_failed(c);
 }
 
 static int read_value(rdb_stmt *t, StmtParam *p, const char *bytes, size_t len, bool binary)
@@ -338,7 +340,7 @@ int rdb_bind_double(rdb_stmt *stmt, int parameter, double value)
         return fits ? close_param(stmt, p) : out_of_range(stmt, p);
     }
     char text[32];
-    int len = snprintf(text, sizeof text, "%.17g", value);
+    int len = IN_C_LOCALE(snprintf(text, sizeof text, "%.17g", value));
     return read_value(stmt, p, text, (size_t)len, false);
 }
 

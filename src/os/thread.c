@@ -8,6 +8,7 @@
  * larger by orders of magnitude, is the kernel's to account.
  */
 #include <errno.h>
+#include <locale.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
@@ -95,6 +96,7 @@ static void *thread_main(void *p)
 {
     OsThread *t = p;
     pthread_setname_np(pthread_self(), t->name);
+    uselocale(newlocale(LC_ALL_MASK, "C", (locale_t)0)); /* a program that embeds the library may have set another */
     if (t->task != NULL) {
         sched_task_enter(t->task);
     }

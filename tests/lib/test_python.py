@@ -5,15 +5,17 @@
 import datetime
 import decimal
 import io
+import locale
 import math
 import os
+import signal
 import subprocess
 import sys
 import threading
 import time
 import uuid
 
-from python_package import BUILD, ENGINE, FOLDER, one, optional, raises, run, rustdb
+from python_package import BUILD, ENGINE, FOLDER, one, optional, raises, run, rustdb, tap
 
 
 def values_come_back_as_they_went():
@@ -156,6 +158,44 @@ def a_directory_is_shared_in_the_process_and_free_afterwards():
         rustdb.connect(FOLDER / "none", must_exist=True)
 
 
+def the_locale_of_the_program_changes_no_answer():
+    made = subprocess.run(f"localedef -f ISO-8859-9 -i tr_TR {FOLDER}/xx_TR", shell=True, capture_output=True)
+    if made.returncode != 0:
+        raise tap.Skip("the package locales is missing")
+    as_text = "to_char(1.5::float8, '0.9')"
+
+    def answers():
+        with rustdb.connect() as c:
+            c.execute("set time zone 5.5; set random_page_cost = 1.5; set extra_float_digits = 0;"
+                      f"create table t (f float8, n numeric check ({as_text} <> ''), at time)"
+                      " with (autovacuum_analyze_scale_factor = 0.5)")
+            c.copy("copy t from stdin", io.BytesIO(b"0.5\t0.25\t1:02:03.1234567\n"))
+            c.cursor().executemany("insert into t values (%s, %s, %s)", [[1.5, 2.5, "1:02:03.7654321"]] * 2)
+            c.copy("copy t to stdout", out := io.BytesIO())
+            found = [out.getvalue(), c.arrow_stream("select point(f, f) from t")]
+            c.execute("insert into t select n / 8.0 from generate_series(1, 30000) n; analyze t;"
+                      "set parallel_setup_cost = 0; set parallel_tuple_cost = 0; set min_parallel_table_scan_size = 0")
+            return found + [c.execute(sql).fetchall() for sql in (
+                "show timezone", "show cpu_tuple_cost", f"select {as_text}, point(0.5, 1)",
+                "explain (format json) select", "select sum(f::numeric) from t", "select f::numeric from t order by f")]
+
+    expected, before = answers(), locale.setlocale(locale.LC_ALL)
+    os.environ["LOCPATH"] = str(FOLDER)
+    try:
+        locale.setlocale(locale.LC_ALL, "xx_TR")
+        assert answers() == expected and locale.str(1.5) == "1,5"
+        seen = []
+        before_alarm = signal.signal(signal.SIGALRM, lambda *_: seen.append(locale.str(1.5)))
+        with ENGINE.connect() as c:
+            signal.setitimer(signal.ITIMER_REAL, 0.05)
+            c.execute("select pg_sleep(0.3)")
+        signal.signal(signal.SIGALRM, before_alarm)
+        assert seen == ["1,5"]
+    finally:
+        del os.environ["LOCPATH"]
+        locale.setlocale(locale.LC_ALL, before)
+
+
 def a_forked_child_holds_no_lock():
     """The directory's user ends without closing it, while its own child waits for the end of a pipe."""
     script = ("import os; from python_package import rustdb, TOP\n"
@@ -279,4 +319,4 @@ run(values_come_back_as_they_went, chunks_with_filters_nulls_and_constants_are_r
     transactions_errors_and_changed_tables, a_directory_is_shared_in_the_process_and_free_afterwards,
     a_forked_child_holds_no_lock, copy_notifications_and_cancel, arrow_streams_end_or_fail,
     pyarrow_reads_the_rows_that_a_cursor_gives, sqlalchemy_maps_and_reflects,
-    a_server_has_a_password_and_copies_its_databases)
+    a_server_has_a_password_and_copies_its_databases, the_locale_of_the_program_changes_no_answer)
