@@ -5,6 +5,7 @@
  * of the shell, and one of them may be two stars, for any number of folders.
  */
 #include <fnmatch.h>
+#include <locale.h>
 
 #include "base/sort.h"
 #include "sources/store_int.h"
@@ -129,6 +130,18 @@ static Status list(Search *s, const char *path)
     return s->access->place.store->list(s->access, prefix, is_deep, consider, s);
 }
 
+/* In the C locale, fnmatch would take each byte for a character. */
+static Status list_by_characters(Search *s, const char *path)
+{
+    const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0), before = uselocale(utf8);
+    const Status st = list(s, path);
+    uselocale(before);
+    if (utf8 != (locale_t)0) {
+        freelocale(utf8);
+    }
+    return st;
+}
+
 static int by_path(const void *a, const void *b, void *arg)
 {
     (void)arg;
@@ -147,7 +160,7 @@ Status pattern_find_files(StoreAccess *a, Arena *arena, const char *path, Stored
         return st;
     }
     err_clear(err);
-    TRY(list(&s, path));
+    TRY(list_by_characters(&s, path));
     if (io_files->n == 0) {
         (void)err_set(err, ST_FILE_NOT_FOUND, "no file matches \"%s\"", path);
         if (a->cx->session != NULL) {
