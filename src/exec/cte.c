@@ -304,17 +304,24 @@ Status exec_cte_rows(Exec *e, uint32_t number, RowStore **out_rows)
     return ST_OK;
 }
 
-/* The last page of a store may go to its file when another reader adds rows, so nobody may go on looking at it. */
+/*
+ * The last page of a store may go to its file when another reader adds rows, so nobody may go on looking at it.
+ * The pages of the copy have no bound on their bytes, so one takes all the rows, however long their strings are.
+ */
 static Status copy_tail(CteScan *s, Chunk **io)
 {
     if (s->tail == NULL) {
-        TRY(new_store(s->cte, &s->tail));
+        Op *root = s->cte->root;
+        TRY(rows_new_in(root, &root->exec->budget, root->node->types, root->node->n_columns, SIZE_MAX, SIZE_MAX / 2,
+                        NULL, &s->tail));
         TRY(rows_read_begin(s->tail, &s->tail_reader));
     }
     rows_clear(s->tail);
     TRY(rows_add(s->tail, *io));
     rows_read_again(&s->tail_reader);
-    return rows_read(&s->tail_reader, io);
+    TRY(rows_read(&s->tail_reader, io));
+    ASSERT(chunk_rows(*io) == rows_count(s->tail));
+    return ST_OK;
 }
 
 static void skip_rows(Chunk *page, uint32_t n)
