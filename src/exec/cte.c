@@ -6,7 +6,8 @@
  * recursion would not.
  *
  * One that names columns of enclosing queries has rows for their values: whoever scans it gives these, and when they differ from the last
- * ones it starts over. All its scans belong to the query it stands in, so they see the same values.
+ * ones it starts over. All its scans belong to the query it stands in, which the planner keeps in one piece (make_right in plan/rel.c),
+ * so they see the same values.
  *
  * A second look at a row (again.c) reads the rows that the statement has kept: nothing is deleted, locked or drawn from a sequence twice.
  *

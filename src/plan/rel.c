@@ -438,6 +438,33 @@ static Status merge_lateral(Planner *p, Rel *join)
     return ST_OK;
 }
 
+static void is_any_inside(void *arg, const Column *c)
+{
+    Inside *i = arg;
+    i->yes |= rel_has(i->r, c->place);
+}
+
+/*
+ * A kept WITH query has rows for one set of outer values at a time (exec/cte.c). If it names columns of the left side, all
+ * of the right side must run for one left row before the next. An empty LIMIT keeps its parts from moving out of it.
+ */
+static Status make_right(Planner *p, const Logical *l, const Rel *left, RelMode mode, Rel **out)
+{
+    Inside named = {left, false};
+    for (uint32_t i = 0; l->kind == LOGICAL_JOIN && l->u.join.lateral && i < p->cte_names.n; i++) {
+        const PlanCte *cte = &p->cte_names.v[i];
+        for (uint32_t k = 0; k < cte->n_outer; k++) {
+            TRY(rel_columns(p, cte->outer[k].expr, is_any_inside, &named));
+        }
+    }
+    if (!named.yes || l->right->kind == LOGICAL_FUNCTIONS) {
+        return rel_make(p, l->right, mode_below(p, l, mode, true), out);
+    }
+    const Logical limit = {.kind = LOGICAL_LIMIT, .columns = l->right->columns, .left = l->right};
+    const Logical *kept = arena_copy(p->b.arena, &limit, sizeof limit);
+    return kept != NULL ? rel_make(p, kept, REL_COLUMNS, out) : plan_nomem(p);
+}
+
 /* ---- everything ---- */
 
 static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
@@ -508,7 +535,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         TRY(rel_make(p, l->left, mode_below(p, l, mode, false), &left));
     }
     if (l->right != NULL) {
-        TRY(rel_make(p, l->right, mode_below(p, l, mode, true), &right));
+        TRY(make_right(p, l, left, mode, &right));
     }
     TRY(l->kind == LOGICAL_WINDOW && mode >= REL_ANY && !reads_what_is_set(p, l) ? rel_defer_window(p, l, &l) : ST_OK);
     TRY(l->kind == LOGICAL_PROJECT ? rel_defer_project(p, l, left, mode, &l) : ST_OK);
