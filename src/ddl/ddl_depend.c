@@ -227,6 +227,23 @@ static Status find_whole(Drop *p, CatAddress a, unsigned reason, CatAddress beca
 
 static Status collect(Drop *p, CatAddress object, unsigned reason, CatAddress because);
 
+/* pg_depend ties a primary or unique key only to its key columns, but its index also needs those of INCLUDE. */
+static Status collect_including_keys(Drop *p, CatAddress column)
+{
+    const CatRelation *rel = NULL;
+    TRY(ddl_again(p->d, column.oid, &rel));
+    for (const CatConstraint *c = rel->constraints; c < rel->constraints + rel->n_constraints; c++) {
+        bool includes = false;
+        for (const CatIndex *x = rel->indexes; x < rel->indexes + rel->n_indexes; x++) {
+            for (unsigned i = x->n_keys; x->oid == c->index && c->type != 'f' && i < x->n_columns; i++) {
+                includes |= x->columns[i].attnum == column.sub;
+            }
+        }
+        TRY(includes ? collect(p, (CatAddress){CLASS_CONSTRAINT, c->oid, 0}, FOR_AUTO, column) : ST_OK);
+    }
+    return ST_OK;
+}
+
 static Status collect_dependents(Drop *p, CatAddress object)
 {
     CatDependency *by;
@@ -238,6 +255,17 @@ static Status collect_dependents(Drop *p, CatAddress object)
         if (!same_object(by[i].object, object) || by[i].object.sub != object.sub) {
             TRY(collect(p, by[i].object, reason, object));
         }
+    }
+    return object.class_id == CLASS_RELATION && object.sub != 0 ? collect_including_keys(p, object) : ST_OK;
+}
+
+/* A schema takes the table of an identity sequence along. The column could not go first if it is a distribution key. */
+static Status widen_to_table(Drop *p, CatAddress because, CatAddress *io_whole)
+{
+    const CatRelation *rel = NULL;
+    if (because.class_id == CLASS_NAMESPACE && io_whole->class_id == CLASS_RELATION && io_whole->sub != 0) {
+        TRY(ddl_again(p->d, io_whole->oid, &rel));
+        io_whole->sub = rel->schema == because.oid && rel->placement != NULL ? 0 : io_whole->sub;
     }
     return ST_OK;
 }
@@ -261,6 +289,7 @@ static Status collect(Drop *p, CatAddress object, unsigned reason, CatAddress be
     TRY(find_whole(p, object, reason, because, &whole));
     if (whole.oid != 0 && reason != FOR_ITSELF) {
         TRY(lock_object(p, whole));
+        TRY(widen_to_table(p, because, &whole));
         return collect(p, whole, FOR_PART, because);
     }
     at = p->doomed.n;

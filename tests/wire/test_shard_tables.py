@@ -77,6 +77,8 @@ def keys_and_tables_must_fit() -> None:
     for statement in ("alter table t drop k", "alter table t alter k type text", "drop domain code cascade"):
         refused(c, statement, "the distribution key")
     c.query("alter table t alter v type bigint, add w int; alter table t drop v")
+    c.query(f"create schema gone; create table gone.t (k int generated always as identity) {by_k}")
+    c.query("drop schema gone cascade")
 
 
 def unique_keys_contain_the_key() -> None:

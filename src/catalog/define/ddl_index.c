@@ -669,5 +669,10 @@ STATUS catalog_drop_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint)
     if (st == ST_OK && type == 'c') {
         st = recount_checks(cx, v, table);
     }
-    return st == ST_OK && (type == 'p' || type == 'u' || type == 'x') && index != 0 ? index_drop(cx, v, index) : st;
+    if (st != ST_OK || (type != 'p' && type != 'u' && type != 'x')) {
+        return st;
+    }
+    key = cat_oid(index); /* In release 0.3, dropping an INCLUDE column left the constraint without its index. */
+    TRY(cat_find_one(cx, v, pg_index_indexrelid_index, &key, 1, &row));
+    return row.values != NULL ? index_drop(cx, v, index) : ST_OK;
 }
