@@ -2,7 +2,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, matrix, shapes
+from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, matrix, shapes, uneven
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -14,11 +14,11 @@ READS: dict[str, Callable[[Queries], str]] = {
     "general": shapes.general, "scans": shapes.scans, "joins": shapes.joins, "rescans": shapes.rescans,
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
-    "idioms": idioms.idioms, "nullable": shapes.nullable,
+    "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7}
+            "changes": 10, "nullable": 7, "uneven": 2}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
