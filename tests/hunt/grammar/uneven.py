@@ -1,4 +1,4 @@
-"""Values of very uneven length, in the operators that keep rows in pages. Each step maps rows (id, k, p) to such rows."""
+"""Values of very uneven length, in the operators that keep rows. Each step maps rows (id, k, p) to such rows."""
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
 from hunt.markup import opt
