@@ -153,12 +153,8 @@ static Status compare(Binder *b, const char *name, const Expr *l, const Expr *r,
 static Status any_all(Binder *b, const char *name, bool all, const Expr *scalar, const Expr *array, int32_t location,
                       const Expr **out)
 {
-    Oid element = type_element(array->type.oid);
-    if (array->type.oid == OID_UNKNOWN) {
-        /* A literal or parameter takes the array type of the left side. */
-        Oid left = scalar->type.oid == OID_UNKNOWN ? OID_TEXT : scalar->type.oid;
-        element = type_array(left) != 0 ? left : 0;
-    }
+    /* A literal or parameter becomes an array of what the operator takes. */
+    const Oid element = array->type.oid == OID_UNKNOWN ? OID_UNKNOWN : type_element(array->type.oid);
     if (element == 0) {
         return bind_error(b, location, ST_WRONG_OBJECT_TYPE, "op ANY/ALL (array) requires array on right side");
     }
@@ -172,6 +168,10 @@ static Status any_all(Binder *b, const char *name, bool all, const Expr *scalar,
     TRY(overload_operator(&b->c, name, scalar, stand_in, location, &choice));
     if (choice.result != OID_BOOL) {
         return bind_error(b, location, ST_WRONG_OBJECT_TYPE, "op ANY/ALL (array) requires operator to yield boolean");
+    }
+    if (element == OID_UNKNOWN && type_array(choice.right) == 0) {
+        return bind_error(b, location, ST_UNDEFINED_OBJECT, "could not find array type for data type %s",
+                          type_text(choice.right).s);
     }
     ValueType lt, rt;
     TRY(value_type(choice.left, -1, b->cx->err, &lt));
