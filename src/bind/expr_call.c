@@ -37,6 +37,21 @@ static Status default_args(Binder *b, const FnRow *fn, uint32_t given, const Exp
     return ST_OK;
 }
 
+/* A key is spelled as in a JSON value. The cast to text differs for times, char(n) and inet, and may be a user's. */
+static Status json_key(Binder *b, const Expr **io)
+{
+    enum { JSON_PATH_TEXT = 3967 }; /* json #>> text[] */
+    const int32_t at = (*io)->location;
+    const ValueType text = value_type_of(OID_TEXT);
+    const Expr *no_steps;
+    if ((*io)->type.oid == OID_TEXT || (*io)->type.oid == OID_VARCHAR) {
+        return coerce_cast(&b->c, *io, &text, at, io);
+    }
+    TRY(bind_call(b, "to_json", io, 1, at, io));
+    TRY(expr_array(&b->c.b, type_array(OID_TEXT), io, 0, at, &no_steps));
+    return expr_operator(&b->c.b, oper_by_oid(JSON_PATH_TEXT), *io, no_steps, OID_TEXT, text.collation, at, io);
+}
+
 /* What json_build_object and json_build_array take, and their twins of jsonb: keys as text, values as `json_type`. */
 static Status json_args(Binder *b, Oid json_type, bool keys, const Expr **args, uint32_t n)
 {
@@ -44,12 +59,11 @@ static Status json_args(Binder *b, Oid json_type, bool keys, const Expr **args, 
         TRY(coerce_known(&b->c, args[i], &args[i]));
         Oid type = args[i]->type.oid;
         if (keys && i % 2 == 0) {
-            ValueType text = value_type_of(OID_TEXT);
             if (type == OID_RECORD || type == OID_JSON || type == OID_JSONB || type_element(type) != 0) {
                 return bind_error(b, -1, ST_INVALID_PARAMETER_VALUE,
                                   "key value must be scalar, not array, composite, or json");
             }
-            TRY(coerce_cast(&b->c, args[i], &text, args[i]->location, &args[i]));
+            TRY(json_key(b, &args[i]));
         } else if (type != json_type) {
             TRY(bind_call(b, json_type == OID_JSON ? "to_json" : "to_jsonb", &args[i], 1, args[i]->location, &args[i]));
         }
