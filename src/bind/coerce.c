@@ -329,6 +329,29 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
     return expr_cast(&c->b, e, to, form, context == COERCE_EXPLICIT, location, out);
 }
 
+Status coerce_for_output(const Coercer *c, Oid to, const Expr **io)
+{
+    const ValueType type = value_type_of(to);
+    const Oid from = (*io)->type.oid;
+    const CastRow *cast = NULL;
+    if (to == OID_JSON && (from < OID_FIRST_NORMAL || is_array(from))) {
+        return ST_OK; /* Built-in types, rows and arrays have their own JSON. */
+    }
+    TRY(coerce_find_user_cast(c, &(*io)->type, &type, COERCE_EXPLICIT, &cast));
+    if (cast == NULL || cast->method != 'f') {
+        return ST_OK;
+    }
+    const Expr *value = *io, *arms[3];
+    TRY(coerce_cast(c, value, &type, value->location, io));
+    /* NULL stays NULL also if the function is not strict. The test evaluates the value a second time. */
+    arms[1] = *io;
+    TRY(expr_null_test(&c->b, value, true, &arms[0]));
+    TRY(expr_const_null(&c->b, &arms[1]->type, &arms[2]));
+    return value->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)
+               ? ST_OK
+               : expr_case(&c->b, false, arms, ARRAY_LEN(arms), value->location, io);
+}
+
 /* PostgreSQL 18's casts between integers and bytea. They are not in pg_cast, so that users may keep their own. */
 static Status cast_bytes(const Coercer *c, const Expr *e, const ValueType *to, int32_t location, const Expr **out)
 {

@@ -91,7 +91,7 @@ static Status check_variadic_any(Binder *b, const CallArgs *call, const FnRow *f
                                             : bind_unsupported(b, call->location, "VARIADIC with this function");
 }
 
-/* The text that a value is put out as. For three types the cast to text gives another. */
+/* The text that a value is put out as. For three types the cast to text gives another, and so may a user's cast. */
 static Status as_printed(Binder *b, const Expr **io)
 {
     const ValueType text = value_type_of(OID_TEXT);
@@ -101,7 +101,8 @@ static Status as_printed(Binder *b, const Expr **io)
                          : type == OID_INET   ? "inet_out"
                                               : NULL;
     TRY(output != NULL ? bind_call(b, output, io, 1, (*io)->location, io) : ST_OK);
-    return coerce_cast(&b->c, *io, &text, (*io)->location, io);
+    TRY(coerce_known(&b->c, *io, io));
+    return expr_cast(&b->c.b, *io, &text, EXPR_FORM_CAST_EXPLICIT, true, (*io)->location, io);
 }
 
 /* Brings the arguments to the chosen parameter types, defaults among them; what a variadic parameter takes becomes one array. */
@@ -757,6 +758,25 @@ static Status field_as_call(Binder *b, const AstFuncCall *e, const CallArgs *cal
     return ST_OK;
 }
 
+/* Some built-in functions convert a value of any type to JSON or text, by a user's cast if it has one. */
+static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name, CallArgs *call, Overload *io)
+{
+    const FnRow *fn = io->fn;
+    if (fn == NULL || user_fn(fn) != NULL || fn->nargs == 0 || e->distinct) { /* json has no equality */
+        return ST_OK;
+    }
+    const bool takes_any = fn->args[0] == OID_ANY || fn->args[0] == OID_ANYELEMENT;
+    const bool makes_json = fn->rettype == OID_JSON || fn->rettype == OID_JSONB;
+    const bool has_keys = strstr(fn->name, "_object") != NULL, quotes = strncmp(fn->name, "quote_", 6) == 0;
+    bool is_changed = false;
+    for (uint32_t i = has_keys; takes_any && (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
+        const Expr *written = call->args[i];
+        TRY(coerce_for_output(&b->c, makes_json ? OID_JSON : OID_TEXT, &call->args[i]));
+        is_changed |= call->args[i] != written;
+    }
+    return is_changed ? choose_function(b, e, name, call, io) : ST_OK;
+}
+
 Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
 {
     CallArgs call;
@@ -785,6 +805,7 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         }
     }
     TRY(chosen);
+    TRY(apply_user_casts(b, e, name, &call, &o));
     if (o.cast_to != 0) {
         Status st = call.named_type != NULL ? ST_OK : value_type(o.cast_to, -1, b->cx->err, &to);
         if (st != ST_OK) {

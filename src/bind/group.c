@@ -252,7 +252,7 @@ static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
     Oid incomparable = 0;
     /* Keys that are records pass over such fields, and the text of a query is not run. */
     TRY(e->type.oid != OID_RECORD && b->notes == NULL ? bind_incomparable(b, e, &incomparable) : ST_OK);
-    TRY(incomparable != 0 ? coerce_cast(&b->c, e, &text, -1, &key) : ST_OK);
+    TRY(incomparable != 0 ? expr_cast(&b->c.b, e, &text, EXPR_FORM_CAST_EXPLICIT, true, -1, &key) : ST_OK);
     TRY(add_key(g, key, true, &at));
     for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
         g->all_sets.v[i] |= UINT64_C(1) << at;
@@ -261,7 +261,7 @@ static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
     if (incomparable == 0) {
         return ST_OK;
     }
-    TRY(coerce_cast(&b->c, *out, &own, -1, out));
+    TRY(expr_cast(&b->c.b, *out, &own, EXPR_FORM_CAST_EXPLICIT, true, -1, out));
     return bind_known_domain(b, e->type.domain, out);
 }
 

@@ -456,12 +456,20 @@ Status overload_literal_composite(const Coercer *c, const FnRow *fn, const Expr 
 Status bind_operator(const Coercer *c, const char *name, const Expr *left, const Expr *right, int32_t location,
                      const Expr **out)
 {
+    enum { PROC_TEXT_ANY_CAT = 2003, PROC_ANY_TEXT_CAT };
     OperChoice choice;
     Status st = overload_operator(c, name, left, right, location, &choice);
     if (st == ST_OK && user_operator(choice.oper) != NULL) {
         return overload_call_user_operator(c, choice.oper, left, right, location, out);
     }
     const Expr *args[2] = {left, right};
+    if (st == ST_OK && (choice.oper->fn == PROC_TEXT_ANY_CAT || choice.oper->fn == PROC_ANY_TEXT_CAT)) {
+        const bool is_right = choice.oper->fn == PROC_TEXT_ANY_CAT;
+        TRY(coerce_for_output(c, OID_TEXT, &args[is_right]));
+        if (args[0] != left || args[1] != right) {
+            return bind_operator(c, name, args[0], args[1], location, out);
+        }
+    }
     for (unsigned i = left == NULL; i < 2 && st == ST_OK; i++) {
         ValueType to;
         st = value_type(i == 0 ? choice.left : choice.right, -1, c->b.cx->err, &to);

@@ -303,7 +303,7 @@ Status bind_assigned(Binder *b, const Expr *e, const ValueType *to, const Expr *
     if (st == ST_NOT_FOUND) {
         /* The cast of a boolean to text spells it out, which its output function does not. */
         TRY(e->type.oid == OID_BOOL ? bind_call(b, "boolout", &e, 1, -1, &e) : ST_OK);
-        TRY(coerce_cast(&b->c, e, &text, -1, &e));
+        TRY(expr_cast(&b->c.b, e, &text, EXPR_FORM_CAST_EXPLICIT, true, -1, &e));
         ValueType unmodified = *to;
         if (to->domain == 0 && to->typmod != -1) {
             unmodified = value_type_of(to->oid);
