@@ -445,16 +445,20 @@ bool bind_changes_rows(AstNode *statement)
     return refuse_modification(NULL, statement) != ST_OK;
 }
 
-/* A query that changes or locks rows fails in a function that is not volatile, so it must stay in one. */
-static Status refuse_changes(void *arg, AstNode *node)
+/*
+ * A query that changes or locks rows fails in a function that is not volatile, so it must stay in one. So must grouping sets, whose
+ * keys would become one where the arguments are equal.
+ */
+static Status refuse_query(void *arg, AstNode *node)
 {
     const bool changes = node->tag == AST_INSERT_STMT || node->tag == AST_UPDATE_STMT || node->tag == AST_DELETE_STMT ||
                          node->tag == AST_LOCKING_CLAUSE || node->tag == AST_INTO_CLAUSE;
     /* A WITH query is computed once for its statement, whatever the arguments. */
-    if (changes || (node->tag == AST_WITH_CLAUSE && *(const bool *)arg) || !os_stack_ok(OS_STACK_RESERVE)) {
+    if (changes || node->tag == AST_GROUPING_SET || (node->tag == AST_WITH_CLAUSE && *(const bool *)arg) ||
+        !os_stack_ok(OS_STACK_RESERVE)) {
         return ST_NOT_FOUND;
     }
-    return ast_each_child(node, refuse_changes, arg);
+    return ast_each_child(node, refuse_query, arg);
 }
 
 Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
@@ -467,9 +471,14 @@ Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
         (u->result.oid == OID_RECORD && u->result.domain == 0 && u->columns.n == 0)) {
         return ST_OK;
     }
+    for (uint32_t i = 0; i < call->nargs; i++) {
+        if (call->args[i]->kind == EXPR_ROW && bind_record_item(b, call->args[i]) == NULL) {
+            return ST_OK; /* The body would compare ROW(...) field by field, and not as a value. */
+        }
+    }
     TRY(find_body(b, u, false, &body));
     TRY(body.query != NULL ? author_lowers(b, u, &is_lowered) : ST_OK);
-    if (body.query == NULL || is_lowered || refuse_changes(&is_correlated, &body.query->node) != ST_OK) {
+    if (body.query == NULL || is_lowered || refuse_query(&is_correlated, &body.query->node) != ST_OK) {
         return ST_OK;
     }
     InlinedArgs inlined = {.v = call->args, .n = call->nargs};
