@@ -606,13 +606,19 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
     return is_collated ? project_fields(b, s, item, io) : ST_OK;
 }
 
-/* Where nothing tells which type has grown, only the names can show that the columns are still in their places. */
+/*
+ * Where nothing tells which type has grown, only the names can show that the columns are still in their places. The query may have
+ * renamed the first ones; those are in their places if the rest is.
+ */
 static Status check_not_shifted(Binder *b, const Functions *f, const AstAlias *alias)
 {
+    bool has_matched = false;
     for (uint32_t i = 0; i < alias->columns.count; i++) {
         const char *name = alias->columns.items[i].p;
         const size_t len = strlen(f->shown.v[i].name);
-        if (strncmp(name, f->shown.v[i].name, len) != 0 || (name[len] != '\0' && name[len] != '#')) {
+        if (strncmp(name, f->shown.v[i].name, len) == 0 && (name[len] == '\0' || name[len] == '#')) {
+            has_matched = true;
+        } else if (has_matched || i + 1 == alias->columns.count) {
             const Status st = bind_error(b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                                          "a stored query does not tell which type in ROWS FROM has gained an attribute");
             err_hint(b->cx->err, "Define the view or routine again with CREATE OR REPLACE.");
