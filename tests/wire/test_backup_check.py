@@ -194,6 +194,16 @@ def backups_outlast_a_clock_that_was_ahead():
         s.start_archiving().run("create table t (i int)")
         before = s.backup("before", "--compress")
         set_clock(30)
+        s.run("begin; insert into t values (0); rollback")  # An archive file gets the wrong time, but no commit.
+        s.flush()
+        set_clock(0)
+        s.run("create table u (i int)")
+        s.flush()
+        with Archiving(PROGRAM) as copy:
+            tomorrow = s.value("select now() + '1 day'")
+            assert "complete only up to" in copy.refuses(before, "--archive", s.archive, "--to-time", tomorrow)
+
+        set_clock(30)
         s.run("insert into t values (1)")
         s.checked(backup_directory=series, backup_schedule=RARELY, backup_full_interval=0)
         ahead, = series.glob("2*")

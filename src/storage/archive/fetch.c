@@ -191,7 +191,7 @@ static Status take_file(Ctx *cx, Fetch *f, const ArchiveEntry *entry, WalPlace l
         at += block.len;
         place.offset += block.padded_len;
     }
-    if (entry->history.v == store_history(s).v && header.complete_us > f->complete_us) {
+    if (entry->history.v == store_history(s).v && header.complete_us != 0) { /* B7 of restore.c */
         f->complete_us = header.complete_us;
     }
     return ST_OK;

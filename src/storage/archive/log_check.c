@@ -173,7 +173,7 @@ static Lsn follow_run(const Checker *c, size_t *io_index, LogRun *out_run)
             return last->end;
         }
         last = place_before(archive_entry_end(&last->entry), archive_entry_end(&next->entry)) ? next : last;
-        out_run->complete_us = next->complete_us > out_run->complete_us ? next->complete_us : out_run->complete_us;
+        out_run->complete_us = next->complete_us != 0 ? next->complete_us : out_run->complete_us;
     }
     reach_mark(c, last, out_run);
     return last->end;

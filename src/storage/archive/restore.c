@@ -8,6 +8,7 @@
  * B4  The label goes only when the new history and a block at the cut are durable. Until then a crash repeats everything.
  * B5  Pages in use get their blocks before the label goes (E2). A backup has holes for zeros, and redo allocates nothing.
  * B6  The times of commits never fall, so they stay ahead of a clock that was set back. Such times do not decide a target.
+ * B7  A file may claim to be complete up to a time that was ahead too. So only the newest claim counts, and none ends the search.
  */
 #include "storage/archive/restore.h"
 
@@ -134,10 +135,11 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
     Ctx fetching = *cx;
     Status fetched = ST_OK;
     int64_t said_us = os_monotonic_us();
+    const int64_t backup_us = f->complete_us;
     err_clear(&problem);
     fetching.err = &problem;
     TRY(search_on(cx, search, fetch_valid_until(f)));
-    while (fetched == ST_OK && !is_reached(search, f->complete_us)) {
+    while (fetched == ST_OK && !is_reached(search, 0)) { /* B7 */
         fetched = fetch_more(&fetching, f);
         if (fetched != ST_OK && fetched != ST_END && fetched != ST_CORRUPTED) {
             err_copy(cx->err, &problem);
@@ -150,7 +152,8 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
                      f->entries.n, position_text(search->end).text);
         }
     }
-    if (is_reached(search, f->complete_us)) {
+    const int64_t complete_us = f->complete_us > backup_us ? f->complete_us : backup_us;
+    if (is_reached(search, complete_us)) {
         return ST_OK;
     }
     if (fetched == ST_CORRUPTED) {
@@ -158,7 +161,7 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
         err_hint(cx->err, "A target up to %s can be restored.", position_text(search->end).text);
         return fetched;
     }
-    return refuse_unreached(cx, search, f->complete_us);
+    return refuse_unreached(cx, search, complete_us);
 }
 
 static Status refuse_early(Ctx *cx, const BackupLabel *label)

@@ -145,7 +145,7 @@ static Status take_file(Ctx *cx, Fetch *f, const ArchiveEntry *entry, uint64_t *
         }
         TRY(take_blocks(cx, f, entry));
         *io_taken += f->blocks.len;
-        if (entry->history.v == store_history(s).v && header.complete_us > f->complete_us) {
+        if (entry->history.v == store_history(s).v && header.complete_us != 0) { /* B7 of restore.c */
             f->complete_us = header.complete_us;
         }
     }
