@@ -12,6 +12,7 @@ enum { ROW_HEAD_BYTES = 16 };
 /* A row also ends after so many bytes of events, for the size limit removes whole rows. */
 enum { ROW_EVENT_BYTES = 128 * 1024 };
 enum { ROWS_PER_TRANSACTION = 64 };
+enum { CLOCK_SKEW_US = 60000000 };
 
 Ts ts_of_time(int64_t time_us)
 {
@@ -200,13 +201,22 @@ Status feed_snapshot_position(Ctx *cx, Feed *f, CatView *v, Lsn *out_position)
     return ST_OK;
 }
 
+/* The times of commits never fall. If the next one is ahead of the clock, it may have happened before `time_us`. */
 Status feed_position_at(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn *out_position)
 {
-    Lsn position = LSN_NONE;
+    const Lsn last = feed_last_position(f);
+    Lsn position = LSN_NONE, present = LSN_NONE;
     bool known = false;
     TRY(commits_at(cx, f, v, ts_of_time(time_us), &position, &known));
     if (!known) {
         return err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "the changes since that time are no longer kept");
+    }
+    TRY(commits_at(cx, f, v, ts_of_time(os_wall_us() - TS_EPOCH_US + CLOCK_SKEW_US), &present, &known));
+    if (lsn_le(present, position) && lsn_lt(position, last)) {
+        const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                  "that moment cannot be found, because the times of commits are ahead of the clock");
+        err_hint(cx->err, "The server's clock has been set back. Set as_of to a WAL position.");
+        return st;
     }
     *out_position = position;
     return ST_OK;

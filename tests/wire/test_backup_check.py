@@ -14,6 +14,7 @@ from unittest import mock
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+from answers import sqlstate  # noqa: E402
 from damage import PAGE  # noqa: E402
 from restoring import RARELY, Archiving, listed, restored, rustdb, until  # noqa: E402
 
@@ -191,13 +192,14 @@ def backups_outlast_a_clock_that_was_ahead():
             with machine.open("r+b") as file:
                 file.write(struct.pack("q", days * 86400))
 
-        s.start_archiving().run("create table t (i int)")
+        s.start_archiving().run("create table t (i int) with (history = '1 year')")
         before = s.backup("before", "--compress")
+        early = s.value("select clock_timestamp()")
         set_clock(30)
         s.run("begin; insert into t values (0); rollback")  # An archive file gets the wrong time, but no commit.
         s.flush()
         set_clock(0)
-        s.run("create table u (i int)")
+        s.run("insert into t values (0); delete from t")
         s.flush()
         with Archiving(PROGRAM) as copy:
             tomorrow = s.value("select now() + '1 day'")
@@ -212,6 +214,8 @@ def backups_outlast_a_clock_that_was_ahead():
         after = s.backup("series/manual", "--compress", "--checkpoint", "new")
         moment = s.value("select clock_timestamp()")
         s.flush()
+        assert s.run(f"set as_of = '{early}'", "table t") == []
+        assert sqlstate(s.run, f"set as_of = '{moment}'", "table t") == "55000"
         with restored(PROGRAM, series) as copy:
             assert copy.value("select count(*) from t") == "2"
         with Archiving(PROGRAM) as copy:
