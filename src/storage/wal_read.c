@@ -386,6 +386,18 @@ static Status sort_out_segments(Ctx *cx, Wal *w, const SegmentNumbers *numbers)
     return vfs_sync_dir(w->files.vfs, "wal", cx->err);
 }
 
+/* After a failed sync the page cache shows blocks that the disk may never get, unless they are written again. */
+static Status rewrite_unmarked(Ctx *cx, Wal *w)
+{
+    const WalPlace end = wal_place(w);
+    for (uint64_t at = w->marked.segment == end.segment ? w->marked.offset : 0, n; at < end.offset; at += n) {
+        n = end.offset - at < WAL_BLOCK_MAX ? end.offset - at : WAL_BLOCK_MAX;
+        TRY(file_read(w->file, w->block, n, at, cx->err));
+        TRY(file_write(w->file, w->block, n, at, cx->err));
+    }
+    return ST_OK;
+}
+
 Status wal_start_append(Ctx *cx, Wal *w)
 {
     SegmentNumbers numbers = {.budget = w->files.budget};
@@ -402,6 +414,9 @@ Status wal_start_append(Ctx *cx, Wal *w)
     if (st == ST_OK) {
         wal_segment_path(current, path);
         st = vfs_open(w->files.vfs, path, w->direct_io ? FILE_DIRECT : 0, cx->err, &w->file);
+    }
+    if (st == ST_OK && !file_is_direct(w->file)) {
+        st = rewrite_unmarked(cx, w);
     }
     if (st == ST_OK) {
         /* A process that died may have written the end and not synced it: from here on it counts as durable. The segments before are (W5). */

@@ -337,7 +337,10 @@ Status store_help(Ctx *cx, Store *s)
 
 /* ---- after a crash ---- */
 
-/* Puts the good copies of the last batch in the place of torn pages. */
+/*
+ * Puts the good copies of the last batch in the place of torn pages. Without direct I/O the whole ones are written again too: after a
+ * failed sync the page cache shows them, and the disk may never get them.
+ */
 Status dw_restore(Ctx *cx, Store *s)
 {
     Writer *wr = &s->writer;
@@ -362,6 +365,7 @@ Status dw_restore(Ctx *cx, Store *s)
     if (page == NULL) {
         return ctx_nomem(cx, PAGE_BYTES);
     }
+    const bool may_be_cached = !file_is_direct(s->data);
     uint32_t restored = 0;
     const uint8_t *copy = copy_of(s, 0);
     for (uint32_t i = 0; i < h.n && st == ST_OK; i++) {
@@ -382,17 +386,17 @@ Status dw_restore(Ctx *cx, Store *s)
         s->marks.log_reached = lsn_max(s->marks.log_reached, (Lsn){page_header_const(copy)->lsn});
         st = file_read(s->data, page, PAGE_BYTES, at, cx->err);
         /* All zero is not torn: freed and punched since, or never in place, then its first record is still in the log. */
-        if (st == ST_OK && !page_valid(page, id) && !page_all_zero(page)) {
+        const bool is_torn = st == ST_OK && !page_valid(page, id) && !page_all_zero(page);
+        if (is_torn || (st == ST_OK && may_be_cached && memcmp(page, copy, PAGE_BYTES) == 0)) {
             st = file_write(s->data, copy, PAGE_BYTES, at, cx->err);
-            restored++;
+            restored += is_torn;
         }
     }
     vmem_free(s->budget, page, PAGE_BYTES);
     if (st == ST_OK && restored > 0) {
         log_line(s->log, LOG_INFO, "recovery: %u torn pages restored from the doublewrite area", restored);
-        st = file_sync(s->data, cx->err);
     }
-    return st;
+    return st == ST_OK && (restored > 0 || may_be_cached) ? file_sync(s->data, cx->err) : st;
 }
 
 /* ---- the thread ---- */

@@ -102,6 +102,7 @@ static bool run_with_fault(const FaultKind *k, uint64_t i, bool persistent, unsi
                         .ops = threads == 0 ? 900 : 300,
                         .drops = 20,
                         .faults = true,
+                        .buffered = k->ops == SIM_SYNCS && !persistent,
                         .clean_close = true}};
     model_doing("%s number %llu fails%s, %u threads", k->name, (unsigned long long)i,
                 persistent ? " and all later ones" : "", threads);
@@ -114,6 +115,12 @@ static bool run_with_fault(const FaultKind *k, uint64_t i, bool persistent, unsi
         assert_int_equal(sched_run(i, 3, work, &r, &err, NULL), ST_OK);
     }
     bool fired = disarm(&r);
+    if (r.config.buffered) { /* A restart finds in the page cache what the failed sync has dropped. */
+        Recovered recovered;
+        assert_int_equal(model_verify(r.m, r.disk, UINT64_MAX, &recovered), ST_OK);
+        model_cut(r.m, recovered.end);
+        assert_int_equal(model_try_open(r.m, r.disk, &r.budget), ST_OK);
+    }
     SimDisk *found = survivor(r.disk, i % 2 == 0 ? 0 : i);
     model_verify(r.m, found, UINT64_MAX, NULL);
     simdisk_free(found);

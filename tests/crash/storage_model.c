@@ -796,6 +796,7 @@ static Status open_store(Ctx *cx, Model *m, Vfs *vfs, Budget *budget, const Work
     StoreRegistry reg;
     StoreConfig c = store_config(config);
     c.master_keys = m->has_master ? test_master_keys() : c.master_keys;
+    c.direct_io &= !config->buffered;
     memset(&reg, 0, sizeof reg);
     reg.redo[REDO_MODEL] = redo_model;
     const Status st = store_open(cx, vfs, budget, NULL, &c, &reg, true, out_store);
@@ -883,7 +884,8 @@ Status model_try_open(Model *m, SimDisk *disk, Budget *budget)
     Worker w;
     Vfs *vfs;
     Store *store;
-    WorkConfig config = {.seed = m->config.seed, .threads = 2}; /* recovery with its threads */
+    /* Recovery with its threads. */
+    WorkConfig config = {.seed = m->config.seed, .threads = 2, .buffered = m->config.buffered};
     worker_init(&w, m, budget, 1);
     Status st = simdisk_vfs(disk, &w.err, &vfs);
     if (st != ST_OK) {
@@ -1059,7 +1061,7 @@ Status model_verify(Model *m, SimDisk *disk, uint64_t io, Recovered *out)
     Budget budget;
     Vfs *vfs;
     /* Recovery with its threads, but where the I/Os of recorded runs are counted. */
-    WorkConfig config = {.seed = m->config.seed, .threads = io == UINT64_MAX ? 2 : 0};
+    WorkConfig config = {.seed = m->config.seed, .threads = io == UINT64_MAX ? 2 : 0, .buffered = m->config.buffered};
     m->config = config;
     m->disk = disk;
     budget_init(&budget, "verify", NULL, 0, 0);

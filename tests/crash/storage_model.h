@@ -24,6 +24,7 @@ typedef struct WorkConfig {
     unsigned ops;       /* per thread */
     unsigned drops;     /* chance of dropping an object, in 1/1000 of the operations */
     bool faults;        /* errors are expected */
+    bool buffered;      /* without direct I/O */
     bool clean_close;   /* with a checkpoint */
     bool resizes;       /* the pool changes its size again and again */
     bool scheduled;     /* time is virtual, so sleeping costs nothing */
