@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/frozen_xid.h"
 #include "catalog/statistics/page_counts.h"
@@ -49,9 +50,17 @@ STATUS catalog_set_page_counts(Ctx *cx, CatView *v, Oid oid, uint32_t pages, uin
 
 STATUS catalog_set_type_owner(Ctx *cx, CatView *v, Oid type, Oid owner)
 {
-    Oid array;
-    Status st = type_update(cx, v, type, pg_type_typowner, cat_oid(owner), &array);
-    return st == ST_OK && array != 0 ? catalog_set_type_owner(cx, v, array, owner) : st;
+    CatRow row;
+    const HeapValue key = cat_oid(type);
+    TRY(cat_find_one(cx, v, pg_type_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    const Oid array = cat_get_oid(&row.values[pg_type_typarray]);
+    CatSet sets[] = {{pg_type_typowner, cat_oid(owner)}, {pg_type_typacl, row.values[pg_type_typacl]}};
+    TRY(acl_change_owner(cx, v, cat_get_oid(&row.values[pg_type_typowner]), owner, &sets[1].value));
+    TRY(cat_set(cx, v, CAT_pg_type, &row, sets, ARRAY_LEN(sets)));
+    return array != 0 ? catalog_set_type_owner(cx, v, array, owner) : ST_OK;
 }
 
 static STATUS columns_set_owner(Ctx *cx, CatView *v, Oid table, Oid from, Oid to)

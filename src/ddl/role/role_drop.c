@@ -58,7 +58,7 @@ static Status note_owned(void *arg, Ctx *cx, const CatRow *row)
     char kind = o->table == CAT_pg_class ? cat_plain_kind((char)row->values[pg_class_relkind].u8) : '\0';
     bool owned = cat_get_oid(&row->values[kinds[k].owner]) == o->role, named = owned;
     TRY(owned ? ST_OK : acl_mentions(cx, o->d->v, &row->values[kinds[k].acl], o->role, &named));
-    if (kind == 'i' || !named || (o->table == CAT_pg_type && !ddl_is_whole_type(row->values))) {
+    if (kind == 'i' || !named || (owned && o->table == CAT_pg_type && !ddl_is_whole_type(row->values))) {
         return ST_OK;
     }
     Str name = cat_get_str(&row->values[kinds[k].name]);

@@ -60,7 +60,7 @@ static Status note_item(void *arg, Ctx *cx, const CatRow *row)
     if (items->table == CAT_pg_class && cat_plain_kind((char)row->values[pg_class_relkind].u8) == 'i') {
         return ST_OK; /* goes with its table */
     }
-    if (items->table == CAT_pg_type && !ddl_is_whole_type(row->values)) {
+    if (item.owned && items->table == CAT_pg_type && !ddl_is_whole_type(row->values)) {
         return ST_OK; /* with its table, or its element */
     }
     TRY(named ? ST_OK : acl_mentions(cx, items->d->v, &row->values[kinds[k].acl], items->role, &named));
