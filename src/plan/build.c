@@ -307,7 +307,10 @@ static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, const 
     bool passes_order = false;
     TRY(build_take_leakproof(p, &above, &below));
     TRY(may_pass_order(p, r->left, order, &passes_order));
+    const Logical *outer = p->barrier;
+    p->barrier = r->l;
     TRY(build_rel(p, r->left, below, passes_order ? order : NULL, out));
+    p->barrier = outer;
     TRY(build_filter(p, &above, out));
     const bool filters_order = above.n > 0 && (*out)->kind == PHYSICAL_FILTER && (*out)->order.n > 0;
     return filters_order ? nearest_pass_thresholds(p, *out) : ST_OK;

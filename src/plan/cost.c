@@ -54,6 +54,23 @@ const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attr
     return c->producer->u.scan.relation;
 }
 
+void cost_note_barriers(const Planner *p, const Logical *l, const Logical *barrier)
+{
+    for (; l != NULL; l = l->left) {
+        barrier = l->kind == LOGICAL_LIMIT && l->u.limit.barrier ? l : barrier;
+        for (uint32_t i = 0; (l->kind == LOGICAL_SCAN || l->kind == LOGICAL_REMOTE) && i < l->columns.n; i++) {
+            KnownColumn *known = &p->known[l->columns.v[i].id];
+            known->barrier = known->barrier != NULL ? known->barrier : barrier;
+        }
+        cost_note_barriers(p, l->right, barrier);
+    }
+}
+
+bool cost_is_hidden(const Planner *p, ColumnId id)
+{
+    return p->known[id].barrier != NULL && p->known[id].barrier != p->barrier;
+}
+
 double cost_base_rows(const Planner *p, const Expr *e)
 {
     const Logical *l = e->kind == EXPR_COLUMN ? plan_column(p, e->u.column)->producer : NULL;

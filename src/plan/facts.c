@@ -89,6 +89,19 @@ static double computed_distinct(const Planner *p, const Expr *e, double rows)
     return sampled != NULL ? sampled->distinct : fmin(rows, facts_derived_distinct(p, e));
 }
 
+static bool compares_leakproof(Oid type)
+{
+    uint32_t first = 0;
+    const uint32_t n = oper_by_name(STR_LIT("<"), &first);
+    for (uint32_t i = 0; i < n; i++) {
+        const OperRow *op = &oper_rows[oper_name_index[first + i]];
+        if (op->left == type && op->right == type) {
+            return (fn_by_oid(op->fn)->flags & FN_LEAKPROOF) != 0;
+        }
+    }
+    return false;
+}
+
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
 {
     if (facts_as_varied(e) != e) {
@@ -108,8 +121,9 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
         rows = cost_base_rows(p, e);
         f.s = facts_of_source(p, e->u.column);
     }
-    if (f.s != NULL) {
-        f.nulls = f.s->null_fraction;
+    f.nulls = f.s != NULL ? f.s->null_fraction : 0;
+    f.is_hidden = f.s != NULL && cost_is_hidden(p, e->u.column);
+    if (f.s != NULL && (!f.is_hidden || compares_leakproof(opclass_type(e->type.oid)))) {
         view(&f.s->common, &f.common);
         view(&f.s->common_fractions, &f.fractions);
         view(&f.s->histogram, &f.histogram);
@@ -548,7 +562,8 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
     if (expr_is_null_const(value)) {
         return 0;
     }
-    if (f->s == NULL || !known_value(p, value, column->type.oid, &k)) {
+    const bool lacks_values = f->s == NULL || (f->is_hidden && f->common.n + f->histogram.n == 0);
+    if (lacks_values || !known_value(p, value, column->type.oid, &k)) {
         return SELECTIVITY_INEQUALITY;
     }
     for (uint32_t i = 0; i < f->common.n; i++) {
@@ -643,7 +658,7 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern)
     const uint32_t n = f->histogram.n;
     const bool strings =
         (f->common.n == 0 || f->common.elem_phys == P_STR) && (n == 0 || f->histogram.elem_phys == P_STR);
-    if (f->common.n + n == 0 || !strings) {
+    if (f->common.n + n == 0 || !strings || f->is_hidden) {
         return SELECTIVITY_MATCH;
     }
     Status st = heap_like_compile(p->cx, p->b.arena, pattern, '\\', &like);

@@ -21,6 +21,7 @@ typedef struct Facts {
     double nulls;           /* fraction */
     ArrayView common, fractions, histogram;
     bool unique;
+    bool is_hidden; /* cost_is_hidden: the values are there only for leakproof comparisons */
 } Facts;
 
 /* `rows`: of what is not a table's column. `values`: not only how many there are; of a key that is known without looking. */

@@ -365,7 +365,8 @@ double joint_conditions(const Planner *p, const Exprs *conds, double rows, uint6
         }
     }
     for (uint32_t i = 0; i < terms.n; i++) {
-        const CatJointStatistics *objects = is_first_of_scan(&terms, i) ? objects_of(p, &terms, i) : NULL;
+        const bool asks = is_first_of_scan(&terms, i) && !cost_is_hidden(p, terms.v[i].column);
+        const CatJointStatistics *objects = asks ? objects_of(p, &terms, i) : NULL;
         for (Match m; (m = best_common(p, objects, &terms, terms.v[i].scan, *out_covered)).s != NULL;) {
             part *= by_common(p, &m, &terms, independent(p, conds, m.all, rows));
             *out_covered |= m.all;

@@ -94,6 +94,7 @@ typedef struct KnownColumn {
     const CatStatistics *statistics; /* NULL = nothing */
     bool asked_joint;
     const struct CatJointStatistics *joint; /* of the column's table; NULL = nothing */
+    const Logical *barrier;                 /* the nearest security barrier above the column's scan; NULL = none */
 } KnownColumn;
 
 /* A WITH query by its number in the statement. */
@@ -132,6 +133,7 @@ typedef struct Planner {
     uint32_t next_place;
     bool aliases; /* there are some */
     bool planning_member; /* a table stands for its own rows, without those of its children */
+    const Logical *barrier; /* the innermost security barrier whose input is being planned */
     Outer *outer;
     uint32_t n_outers;
     uint32_t n_trials; /* so far */
@@ -328,6 +330,10 @@ double cost_correlation(const Planner *p, ColumnId id);
 /* ---- cost.c ---- */
 /* The table that the expression is a column of; NULL = none. */
 const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attribute);
+/* Sets KnownColumn.barrier for the scans of `l`, which is below `barrier` (NULL = none). The caller has walked `l` this deep. */
+void cost_note_barriers(const Planner *p, const Logical *l, const Logical *barrier);
+/* Has the column's table rows that a barrier hides from what is being planned? Estimates must not reveal their values then. */
+bool cost_is_hidden(const Planner *p, ColumnId id);
 /* The rows of the table or source that the expression is a column of; 0 = it is none such. */
 double cost_base_rows(const Planner *p, const Expr *e);
 /* What a method costs more that a setting turns off, as in PostgreSQL: it is taken only when there is no other. */

@@ -561,6 +561,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         TRY(merge_lateral(p, r));
         break;
     case LOGICAL_LIMIT:
+        cost_note_barriers(p, l->u.limit.barrier ? l : NULL, NULL);
         TRY(fold_optional(p, l->u.limit.count, &r->count));
         TRY(fold_optional(p, l->u.limit.offset, &r->offset));
         break;

@@ -1,8 +1,8 @@
 /*
  * plan/sample.c: see sample.h.
  *
- * The values may be of rows that the reader must not see. So they go only to built-in functions that do not ask the session, and an
- * error about one of them is dropped.
+ * The values may be of rows that the reader must not see. So they go only to built-in functions that do not ask the session, an error
+ * about one of them is dropped, and what stands above a security barrier gets no sample.
  */
 #include "plan/sample.h"
 
@@ -211,7 +211,7 @@ const Sampled *sample_of(const Planner *p, const Expr *e, double rows)
     const bool may = rows >= plan_threshold(p, ROWS_MIN) && p->statistics != NULL && p->statistics->facts != NULL;
     const Expr *column = may ? only_column(p, e) : NULL;
     const CatRelation *table = column != NULL ? cost_table(p, column, &attribute) : NULL;
-    if (table == NULL || !type_is_hashable(e->type.oid)) {
+    if (table == NULL || cost_is_hidden(p, column->u.column) || !type_is_hashable(e->type.oid)) {
         return NULL;
     }
     Sampled *s = all->v;

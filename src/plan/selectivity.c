@@ -135,7 +135,9 @@ static double row_selectivity(const Planner *p, const Expr *e, double rows)
     if (column == NULL || (value->facts & EXPR_HAS_COLUMN)) {
         return SELECTIVITY_INEQUALITY;
     }
-    const Facts f = facts_of(p, column, rows, true);
+    Planner outside = *p; /* a comparison of rows passes security barriers, whatever its types */
+    outside.barrier = NULL;
+    const Facts f = facts_of(&outside, column, rows, true);
     return facts_inequality(p, &f, column, value, (e->op == EXPR_ROW_GE || e->op == EXPR_ROW_GT) != turned, true);
 }
 

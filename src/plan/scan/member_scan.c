@@ -116,7 +116,8 @@ static void produce_by(Planner *p, const Logical *l)
     p->planning_member = l->u.scan.hierarchy == NULL;
     for (uint32_t i = 0; i < l->columns.n; i++) {
         plan_column(p, l->columns.v[i].id)->producer = l;
-        p->known[l->columns.v[i].id] = (KnownColumn){0};
+        KnownColumn *known = &p->known[l->columns.v[i].id];
+        *known = (KnownColumn){.barrier = known->barrier};
     }
 }
 

@@ -142,6 +142,7 @@ static Status cut_barrier(Cutter *c, const Logical *l, const Exprs *conds, Part 
         TRY(exprs_add(c, expr_leaks_no_column(e) && !(e->facts & EXPR_HAS_SUBLINK) ? &below : &above, e));
     }
     TRY(cut_settled(c, l->left, &below, out));
+    cost_note_barriers(&c->p, l, NULL);
     TRY(part_put(c, l, out));
     return part_apply(c, out, &above);
 }
