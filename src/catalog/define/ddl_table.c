@@ -528,6 +528,7 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
     const CatSet sets[] = {{pg_attribute_attname, cat_str((Str){name, (size_t)len})},
                            {pg_attribute_atttypid, cat_oid(0)},
                            {pg_attribute_attisdropped, cat_bool(true)},
+                           {pg_attribute_attacl, {.state = HEAP_NULL}},
                            {pg_attribute_attnotnull, cat_bool(false)},
                            {pg_attribute_atthasdef, cat_bool(false)}};
     st = u64map_put(&v->dropped_columns, cat_column_key(table, attnum), 0) ? cat_changed_relation(cx, v, table)

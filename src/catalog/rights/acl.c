@@ -334,7 +334,8 @@ static Status allowed_by_acl(Ctx *cx, CatView *v, const CatRelation *rel, AclMod
 static Status may_use_column(Ctx *cx, CatView *v, const CatRelation *rel, const HeapValue *row, AclMode mode, bool *out)
 {
     AclMode allowed = 0;
-    const HeapValue *acl = row != NULL ? &row[pg_attribute_attacl] : NULL;
+    /* Earlier releases left the ACL on a column that they dropped. */
+    const HeapValue *acl = row != NULL && !row[pg_attribute_attisdropped].u8 ? &row[pg_attribute_attacl] : NULL;
     Status st = acl != NULL && acl->state == HEAP_PRESENT
                     ? catalog_acl(cx, v, 'c', rel->owner, acl, v->role, mode, &allowed, NULL)
                     : ST_OK;
