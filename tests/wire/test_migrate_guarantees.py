@@ -418,11 +418,15 @@ PARTITIONED = """create table kind (id int primary key); insert into kind values
     create table job (id serial, month int, kind int references kind, primary key (id, month))
         partition by list (month);
     create index on job (kind); create table job_1 partition of job for values in (1);
-    insert into job (month, kind) select 1, 1 from generate_series(1, 10); create unlogged table scratch (a int)"""
+    insert into job (month, kind) select 1, 1 from generate_series(1, 10); create unlogged table scratch (a int);
+    alter default privileges in schema public grant all on tables to pg_monitor with grant option;
+    alter default privileges grant usage on sequences to public;
+    alter default privileges revoke usage on types from public"""
 NEW_TABLES = """create table job_2 partition of job for values in (2); update job set month = 2 where id <= 4;
     create type size as enum ('s'); create table tenant (id serial, size size, kind int references kind);
     create table month (id int primary key); insert into month values (1), (2);
     alter table job add foreign key (month) references month;
+    revoke all on month from pg_monitor; revoke all on tenant_id_seq from public; grant usage on type size to public;
     insert into kind values (2); insert into tenant (size, kind) values ('s', 2)"""
 
 

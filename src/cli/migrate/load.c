@@ -32,6 +32,28 @@ static const char *advice_for(const char *object, const Error *err)
                : "If it needs an object that was refused, mend that one. Or leave it out with start --accept.";
 }
 
+/* The statements that take the session's role from its default privileges to the built-in ones, and those that return. */
+static const char DEFAULT_RIGHTS[] =
+    "SELECT string_agg(sql, '' ORDER BY grants, n) FILTER (WHERE grants = is_built_in),"
+    " string_agg(sql, '' ORDER BY grants, n) FILTER (WHERE grants <> is_built_in) FROM pg_default_acl"
+    " JOIN (VALUES ('r', 'TABLES'), ('S', 'SEQUENCES'), ('f', 'FUNCTIONS'), ('T', 'TYPES'), ('n', 'SCHEMAS'))"
+    " k (letter, kind) ON letter = defaclobjtype::text, unnest('{f,t}'::bool[]) grants, unnest('{f,t}'::bool[])"
+    " is_built_in, aclexplode(CASE WHEN NOT is_built_in THEN defaclacl WHEN defaclnamespace = 0 THEN"
+    " acldefault(replace(letter, 'S', 's')::\"char\", defaclrole) END) WITH ORDINALITY a (grantor, grantee, privilege,"
+    " is_grantable, n), format(CASE WHEN grants THEN '%s GRANT %s ON %s TO %s%s;' ELSE '%s REVOKE %s ON %s FROM %s;'"
+    " END, concat('ALTER DEFAULT PRIVILEGES', ' IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace), privilege,"
+    " kind, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), CASE WHEN is_grantable THEN ' WITH GRANT OPTION'"
+    " END) sql WHERE pg_get_userbyid(defaclrole) = current_user";
+
+Status entry_without_default_rights(Endpoint *c, const char *object, const char *sql, const char **out_sql)
+{
+    ClientRows around = {0};
+    const bool creates = text_begins(sql, "CREATE ") || text_begins(object, "SEQUENCE ");
+    TRY(creates ? endpoint_query(c, DEFAULT_RIGHTS, &around) : ST_OK);
+    *out_sql = sql_format(&c->arena, "%s%s;%s", rows_text(&around, 0, 0), sql, rows_text(&around, 0, 1));
+    return ST_OK;
+}
+
 static Status store_outcome(Migration *m, const char *number, const char *outcome, const char *sql)
 {
     return RUN(&m->target, "UPDATE rustdb_migrate.entries SET outcome = %L WHERE n = %s; %s", outcome, number, sql);
@@ -67,7 +89,9 @@ static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool 
     const char *number = rows_text(entries, i, 0), *object = rows_text(entries, i, 1);
     const bool reads_rows = text_begins(object, "INDEX ") || text_begins(object, "CONSTRAINT ") ||
                             text_begins(object, "CHECK CONSTRAINT ") || text_begins(object, "MATERIALIZED VIEW ");
-    const char *sql = sql_format(&m->target.arena, "%s %s", reads_rows ? OWN_SETTINGS : "", rows_text(entries, i, 2));
+    const char *sql = NULL;
+    TRY(entry_without_default_rights(&m->target, object, rows_text(entries, i, 2), &sql));
+    sql = sql_format(&m->target.arena, "%s %s", reads_rows ? OWN_SETTINGS : "", sql);
     Status st = store_outcome(m, number, "done", sql);
     while (st != ST_OK && m->given->dump != NULL && create_missing_role(m)) {
         st = store_outcome(m, number, "done", sql);

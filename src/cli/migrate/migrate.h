@@ -281,6 +281,11 @@ STATUS locales_compare(Migration *m);
 
 /* Replaces the stored entries that have not run. */
 STATUS entries_store(Migration *m, const Script *script);
+/*
+ * A dump's grants assume that a new object has the built-in privileges. So this gives an entry's statements between those
+ * that suspend and restore the default privileges of the session's role. They must run in one transaction.
+ */
+STATUS entry_without_default_rights(Endpoint *c, const char *object, const char *sql, const char **out_sql);
 /* Runs the stored entries that have not run. One that is refused is a finding, and with `leaves_out` is not tried again. */
 STATUS entries_run(Migration *m, Phase phase, bool leaves_out, unsigned *io_refused);
 

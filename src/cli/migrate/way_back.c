@@ -260,7 +260,9 @@ static Status create_missing(Migration *m, const Script *script, Phase phase)
             TRY(follow_catch_up(m));
         }
         report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
-        TRY(endpoint_run_politely(&m->source, sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", e->sql)));
+        const char *sql = NULL;
+        TRY(entry_without_default_rights(&m->source, e->object, e->sql, &sql));
+        TRY(endpoint_run_politely(&m->source, sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", sql)));
     }
     return ST_OK;
 }
