@@ -60,18 +60,20 @@ static Status close_entry(Reader *r)
     return is_kept ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
 }
 
-/* Foreign keys hold only once all tables are at one position. A comment follows its object. */
+/*
+ * Foreign keys hold only once all tables are at one position. A check with its own entry may be NOT VALID, so it must not
+ * see rows that are copied or applied late. A comment follows its object.
+ */
 static Phase phase_of(Str type, Phase previous)
 {
-    static const char *const later[] = {"CONSTRAINT",  "CHECK CONSTRAINT", "INDEX",      "STATISTICS",
-                                        "RULE",        "TRIGGER",          "POLICY",     "ROW SECURITY",
-                                        "DEFAULT ACL", "EVENT TRIGGER",    "PUBLICATION"};
+    static const char *const later[] = {"CONSTRAINT", "INDEX",        "STATISTICS",  "RULE",          "TRIGGER",
+                                        "POLICY",     "ROW SECURITY", "DEFAULT ACL", "EVENT TRIGGER", "PUBLICATION"};
     for (size_t i = 0; i < ARRAY_LEN(later); i++) {
         if (str_eq(type, str_from(later[i]))) {
             return PHASE_AFTER_ROWS;
         }
     }
-    if (str_eq(type, STR_LIT("FK CONSTRAINT"))) {
+    if (str_eq(type, STR_LIT("FK CONSTRAINT")) || str_eq(type, STR_LIT("CHECK CONSTRAINT"))) {
         return PHASE_CONSISTENT;
     }
     return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
