@@ -506,7 +506,8 @@ def the_way_back_is_verified_and_taken():
 
 def a_table_goes_back_anew_with_each_row_once():
     """The source's worker is held up in a transaction that has written to t."""
-    x = Move("create table t (a int); create table held (a int); create table replaced (a float8)")
+    x = Move("create table t (a int); create table held (a int); create table replaced (a float8); create role keeper;"
+             "alter table held owner to keeper; revoke insert on held from keeper")
     x.there.query(f"alter database {x.name} set extra_float_digits = 0")
     x.run("start")
     x.run("finish", "--way-back")

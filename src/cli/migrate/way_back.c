@@ -60,19 +60,24 @@ Status way_back_refuse_code(Migration *m)
                          "the way back would run code with more rights than its author has");
 }
 
-/* From version 16 on PostgreSQL applies changes as their table's owner, and fails if a policy applies to that role. */
+/*
+ * From version 16 on PostgreSQL applies changes as their table's owner. It fails if a policy applies to that role, or if
+ * the role has given up a privilege.
+ */
 static Status choose_applying_role(Migration *m, const char *name)
 {
     ClientRows forced;
     TRY(ASK(&m->source, &forced,
             "SELECT 'TABLE ' || c.oid::regclass FROM pg_class c JOIN pg_roles r ON r.oid = relowner WHERE relkind = 'r'"
-            " AND relrowsecurity AND relforcerowsecurity AND NOT rolsuper AND NOT rolbypassrls LIMIT 1"));
+            " AND NOT rolsuper AND (relrowsecurity AND relforcerowsecurity AND NOT rolbypassrls OR false IN (SELECT"
+            " has_table_privilege(r.oid, c.oid, unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[])))) LIMIT 1"));
     if (m->source.client->version < 16 || forced.n == 0) {
         return ST_OK;
     }
     TRY(way_back_refuse_code(m));
     report_finding(m->report, SEVERITY_WARNING, rows_text(&forced, 0, 0),
-                   "it forces row-level security, so the source applies all changes of the way back as a superuser",
+                   "policies or privileges restrict its owner, so the source applies all changes of the way back as a "
+                   "superuser",
                    "Use the way back only if you trust the code of the tables' owners.");
     return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
 }
