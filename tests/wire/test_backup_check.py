@@ -179,19 +179,42 @@ def a_retention_without_a_unit_gets_a_warning():
         until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
 
 
-def backups_outlast_a_clock_that_was_ahead():
+def clock_of(s):
+    """Returns a function that puts the server's clock so many days ahead. To be called before it starts."""
     preload = pathlib.Path(PROGRAM).resolve().parent / "tests/isolation/machine_faults.so"
     if not preload.exists():
         raise tap.Skip(f"{preload} is not built")
+    machine = pathlib.Path(s.folder, "machine")
+    machine.write_bytes(bytes(24))
+    s.environment = {"LD_PRELOAD": str(preload), "MACHINE_FAULTS": str(machine)}
+
+    def set_clock(days):
+        with machine.open("r+b") as file:
+            file.write(struct.pack("q", days * 86400))
+    return set_clock
+
+
+def a_restore_of_groups_warns_of_a_clock_that_was_ahead():
+    """The wrong time has passed when the restore runs."""
+    with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive") as s:
+        set_clock, notices = clock_of(s), []
+        set_clock(-2)
+        s.start().run("create table t (i int) with (distributed_by = 'i', shards = 2)")
+        before = s.backup("before")
+        set_clock(-1)
+        ahead = s.backup("ahead")
+        s.run("insert into t select generate_series(1, 9)")
+        set_clock(-2)
+        s.run("insert into t select generate_series(1, 9)")
+        s.connect(on_notice=notices.append).query("select pg_switch_wal()")
+        assert any("ahead of the clock" in notice["M"] for notice in notices), notices
+        for backup, warning in (before, "if a clock was ahead"), (ahead, "The archive is not used"):
+            assert warning in trial(s, backup, "--archive", s.path("archive"), "--quiet")
+
+
+def backups_outlast_a_clock_that_was_ahead():
     with Archiving(PROGRAM) as s:
-        machine, series = pathlib.Path(s.folder, "machine"), pathlib.Path(s.folder, "series")
-        machine.write_bytes(bytes(24))
-        s.environment = {"LD_PRELOAD": str(preload), "MACHINE_FAULTS": str(machine)}
-
-        def set_clock(days):
-            with machine.open("r+b") as file:
-                file.write(struct.pack("q", days * 86400))
-
+        set_clock, series = clock_of(s), pathlib.Path(s.folder, "series")
         s.start_archiving().run("create table t (i int) with (history = '1 year')")
         before = s.backup("before", "--compress")
         early = s.value("select clock_timestamp()")
@@ -227,7 +250,7 @@ def backups_outlast_a_clock_that_was_ahead():
         assert "damaged" not in s.log() and "log is missing" not in s.log()
 
 
-tap.run(backups_outlast_a_clock_that_was_ahead,
+tap.run(backups_outlast_a_clock_that_was_ahead, a_restore_of_groups_warns_of_a_clock_that_was_ahead,
         the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
         the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
         a_retention_without_a_unit_gets_a_warning)

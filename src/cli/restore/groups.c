@@ -3,6 +3,8 @@
  */
 #include "cli/restore/groups.h"
 
+#include <stdio.h>
+
 #include "base/try.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
@@ -61,6 +63,8 @@ static Status choose_end(Ctx *cx, Vfs *backup, const BackupLabel *home, const Gr
     }
     TRY(ends.latest_us - ends.earliest_us > ENDS_APART_US_MAX ? refuse_uneven(cx, &ends) : ST_OK);
     if (ends.earliest_us <= ends.backup_us) {
+        (void)fprintf(stderr, "The archive is not used, because it is not complete beyond the backup's time, %s.\n",
+                      moment_text(ends.backup_us).text);
         vfs_free(r->archive);
         r->archive = NULL;
     } else {

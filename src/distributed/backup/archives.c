@@ -6,6 +6,7 @@
  */
 #include "distributed/backup/backup_int.h"
 #include "storage/archive/archiver.h"
+#include "storage/archive/text.h"
 #include "txn/commit_record.h"
 #include "txn/distributed.h"
 
@@ -116,7 +117,13 @@ Status group_archives_check(Session *s)
 static Status await_clock(Session *s)
 {
     const int64_t committed_us = commit_ts_time(txn_published(s->engine->txns));
-    for (int64_t ahead_us; (ahead_us = committed_us - os_wall_us()) >= 0 && ahead_us < CLOCK_WAIT_US_MAX;) {
+    for (int64_t ahead_us; (ahead_us = committed_us - os_wall_us()) >= 0;) {
+        if (ahead_us >= CLOCK_WAIT_US_MAX) {
+            session_notice(s, "WARNING", ST_WARNING, "A restore leaves them out unless archiving goes on until then.",
+                           "the newest commits have the time %s, which is ahead of the clock",
+                           moment_text(committed_us).text);
+            break;
+        }
         TRY(ctx_interrupted(&s->cx));
         os_sleep_us(CLOCK_LOOK_US);
     }

@@ -15,10 +15,11 @@
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
+#include "storage/archive/upkeep.h"
 #include "storage/object/blocks.h"
 #include "storage/entries/entry_int.h"
 
-enum { PROGRESS_EVERY_US = 2000000, CLOCK_SKEW_US = 60000000 };
+enum { PROGRESS_EVERY_US = 2000000, CLOCK_SKEW_US = 60000000, COMMIT_LEAD_US = 1000000 };
 
 typedef struct Search {
     Store *store;
@@ -188,6 +189,24 @@ static Status check_clock(Ctx *cx, const Search *search, int64_t made_before_us)
     return st;
 }
 
+/* B6, once the wrong time has passed or if it is near. The commit may also come from an archiving cycle that was cut short. */
+static Status warn_of_clock(Ctx *cx, const Restore *r, const Store *s, HistoryId history)
+{
+    const int64_t least_us = r->first_left_out.time_us - COMMIT_LEAD_US;
+    int64_t end_us = 0;
+    if (r->target != RESTORE_TO_TIME || r->before_ts.v != 0 || least_us <= r->time_us) {
+        return ST_OK;
+    }
+    TRY(archive_complete_until(cx, r->archive, history, &end_us));
+    if (end_us < least_us) {
+        log_line(s->log, LOG_WARNING,
+                 "commits with the time %s or later are left out, but the archive ends at %s; if a clock was ahead, "
+                 "they may have been made before the target",
+                 moment_text(r->first_left_out.time_us).text, moment_text(end_us).text);
+    }
+    return ST_OK;
+}
+
 static Status refuse_short_log(Ctx *cx, const BackupLabel *label, Lsn end)
 {
     return err_set(cx->err, ST_CORRUPTED,
@@ -220,11 +239,12 @@ static Status find_target(Ctx *cx, Search *search)
         return refuse_short_log(cx, label, tail.end);
     }
     Fetch f = {0};
-    Status st =
-        fetch_begin(cx, search->store, r->archive, label, r->history.v != 0 ? r->history : label->history, tail, &f);
+    const HistoryId history = r->history.v != 0 ? r->history : label->history;
+    Status st = fetch_begin(cx, search->store, r->archive, label, history, tail, &f);
     st = st == ST_OK ? search_archive(cx, search, &f) : st;
     fetch_done(&f);
-    return st == ST_OK ? check_clock(cx, search, os_wall_us()) : st;
+    TRY(st == ST_OK ? check_clock(cx, search, os_wall_us()) : st);
+    return warn_of_clock(cx, r, search->store, history);
 }
 
 /* ---- before redo ---- */
