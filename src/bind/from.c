@@ -21,6 +21,7 @@
 #include "bind/range/transition.h"
 #include "bind/range/version_shape.h"
 #include "bind/xml/xml.h"
+#include "catalog/objects/record_domain.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)
@@ -308,8 +309,9 @@ static Status table_function(Binder *b, Scope *s, const AstNode *node, RangeItem
 typedef BIND_VEC(RangeColumn) RangeColumnVec;
 
 typedef struct FunctionMember {
-    uint32_t end;  /* of its columns in Functions.shown */
-    bool may_grow; /* it is of a user's composite type, which may gain attributes */
+    uint32_t end;     /* of its columns in Functions.shown */
+    Oid type;         /* a user's composite type, which may gain attributes; else 0 */
+    uint32_t n_later; /* attributes that it has gained, see find_later_attributes */
 } FunctionMember;
 
 typedef struct Functions {
@@ -526,7 +528,8 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
 {
     const uint32_t n_composites = f->n_composites;
     TRY(member_columns(b, s, f, pair));
-    return PUSH(b, &f->members, ((FunctionMember){f->shown.n, f->n_composites > n_composites}));
+    const FunctionMember m = {.end = f->shown.n, .type = f->n_composites > n_composites ? f->item->row_type : 0};
+    return PUSH(b, &f->members, m);
 }
 
 uint32_t bind_count_calls(const AstNodeList *pair)
@@ -606,6 +609,71 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
     return is_collated ? project_fields(b, s, item, io) : ST_OK;
 }
 
+static Status attributes_of(Binder *b, Oid type, CatAddress *out_relation, CatComposite *out)
+{
+    CatObject o;
+    TRY(catalog_below_domains(b->cx, b->c.view, type, &type));
+    TRY(catalog_object(b->cx, b->c.view, CAT_TYPE, type, &o));
+    *out_relation = (CatAddress){cat_table_defs[CAT_pg_class].oid, o.relation, 0};
+    return catalog_composite(b->cx, b->c.view, b->c.b.arena, type, out);
+}
+
+/* For each member, counts the attributes from the first that `user` does not depend on. The sum is 0 if it lacks a type altogether. */
+static Status count_later(Binder *b, CatAddress user, Functions *f, uint32_t *out_sum)
+{
+    CatDependency *on = NULL;
+    uint32_t n = 0;
+    TRY(catalog_dependencies(b->cx, b->c.view, user, &on, &n));
+    *out_sum = 0;
+    for (FunctionMember *m = f->members.v; m < f->members.v + f->members.n; m++) {
+        CatAddress relation = {0};
+        CatComposite type = {0};
+        uint32_t n_known = 0;
+        TRY(m->type != 0 ? attributes_of(b, m->type, &relation, &type) : ST_OK);
+        for (uint32_t i = 0; i < n && n_known < type.n;) {
+            const bool is_next = on[i].object.oid == relation.oid && on[i].object.sub == type.attnums[n_known];
+            n_known += is_next;
+            i = is_next ? 0 : i + 1;
+        }
+        if (n_known == 0 && type.n > 0) {
+            *out_sum = 0;
+            break;
+        }
+        m->n_later = type.n - n_known;
+        *out_sum += m->n_later;
+    }
+    return ST_OK;
+}
+
+/*
+ * The object whose text is being bound depends on just the attributes that the types had when it was stored. So it is among those
+ * that lack `n_later` attributes. Sets n_later of the members if all of these lack the same ones, and else leaves it 0.
+ */
+static Status find_later_attributes(Binder *b, Functions *f, uint32_t n_later)
+{
+    const size_t bytes = f->members.n * sizeof *f->members.v;
+    FunctionMember *unknown = f->members.v, *found = NULL, *first = unknown;
+    CatDependency *users = NULL;
+    CatAddress attribute;
+    CatComposite type;
+    uint32_t n = 0, sum = 0;
+    while (first->type == 0) {
+        first++;
+    }
+    TRY(attributes_of(b, first->type, &attribute, &type));
+    attribute.sub = type.n > 0 ? type.attnums[0] : 0;
+    TRY(catalog_dependents(b->cx, b->c.view, attribute, &users, &n));
+    for (uint32_t i = 0; i < n && found != unknown; i++) {
+        f->members.v = arena_copy(b->c.b.arena, unknown, bytes);
+        TRY(f->members.v != NULL ? count_later(b, users[i].object, f, &sum) : ctx_nomem(b->cx, bytes));
+        if (sum == n_later) {
+            found = found == NULL || memcmp(found, f->members.v, bytes) == 0 ? f->members.v : unknown;
+        }
+    }
+    f->members.v = found != NULL ? found : unknown;
+    return ST_OK;
+}
+
 /*
  * Where nothing tells which type has grown, only the names can show that the columns are still in their places. The query may have
  * renamed the first ones; those are in their places if the rest is.
@@ -630,7 +698,8 @@ static Status check_not_shifted(Binder *b, const Functions *f, const AstAlias *a
 
 /*
  * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that types have gained since behind
- * those, and counts them. The alias tells which of several types has grown (stored/query_text.h), unless an earlier release wrote it.
+ * those, and counts them. The alias tells which of several types has grown (stored/query_text.h), unless an earlier release wrote it
+ * or the calls are too many.
  */
 static Status move_later_columns(Binder *b, Functions *f, uint32_t *out_n_later)
 {
@@ -642,10 +711,11 @@ static Status move_later_columns(Binder *b, Functions *f, uint32_t *out_n_later)
     const char *widths = query_text_plain_alias(alias->name.p) != alias->name.p ? alias->name.p : NULL;
     RangeColumnVec named = {0}, later = {0};
     uint32_t at = 0;
+    TRY(widths == NULL && f->n_composites > 1 ? find_later_attributes(b, f, n_later) : ST_OK);
     for (const FunctionMember *m = f->members.v; m < f->members.v + f->members.n; m++) {
-        uint64_t end = m->end;
+        uint64_t end = m->end - m->n_later;
         if (f->n_composites == 1) {
-            end -= m->may_grow && n_later <= end ? n_later : 0;
+            end -= m->type != 0 && n_later <= end ? n_later : 0;
         } else if (widths != NULL) {
             end = at + strtoul(widths + 1, NULL, 10);
             widths = strchr(widths + 1, ',');
