@@ -4,7 +4,7 @@
  * All are json_populate_record. Its result is opened into the item's columns; of a set it is called for each element. The list becomes
  * a record of NULLs with names, which tells the function what to make.
  */
-#include "bind/bind_int.h"
+#include "bind/json/json.h"
 
 typedef struct Source {
     const Expr *base;
@@ -27,7 +27,8 @@ static Status defined_columns(Binder *b, const AstList *defs, Source *out)
         const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
         TRY(bind_type_name(b, def->type, &out->types[i]));
         ValueType plain;
-        TRY(bind_value_type(b, type_declared(&out->types[i]), -1, &plain));
+        const Oid read_as = json_has_interval_fields(&out->types[i]) ? OID_JSONB : type_declared(&out->types[i]);
+        TRY(bind_value_type(b, read_as, -1, &plain));
         TRY(expr_const_null(&b->c.b, &plain, &nulls[i]));
         names[i] = def->name.p;
     }
@@ -49,6 +50,10 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(expr_field(&b->c.b, record, i, &s->base->args[i]->type, location, &fields[i]));
+        if (json_has_interval_fields(&s->types[i])) {
+            TRY(json_read_interval(b, fields[i], &s->types[i], &fields[i]));
+            continue;
+        }
         if (type_is_composite_or_array(&s->types[i])) {
             TRY(bind_domain(b, fields[i], &s->types[i], EXPR_FORM_CAST_IMPLICIT, location, &fields[i]));
         }

@@ -45,6 +45,10 @@ typedef struct JsonQuery {
 } JsonQuery;
 STATUS json_query(Binder *b, Scope *s, const JsonQuery *q, const Expr **out);
 STATUS bind_json_query(Binder *b, Scope *s, const AstJsonFunc *x, const Expr **out);
+/* Is it an interval with fields, or an array of these? Its input function must know them: "5" is five days of an interval DAY. */
+bool json_has_interval_fields(const ValueType *type);
+/* Reads a jsonb value as such a type. */
+STATUS json_read_interval(Binder *b, const Expr *value, const ValueType *type, const Expr **out);
 /* These set *io_stable if the result may depend on settings. */
 STATUS json_passing(Binder *b, Scope *s, const AstList *list, const Expr **out, bool *io_stable);
 STATUS json_path(Binder *b, Scope *s, AstNode *node, const Expr **out, bool *io_stable);

@@ -194,6 +194,32 @@ Status json_query(Binder *b, Scope *s, const JsonQuery *q, const Expr **out)
     return q->type.domain != 0 ? into_domain(b, q, &base, args[JSON_ARG_ON_ERROR], out) : ST_OK;
 }
 
+bool json_has_interval_fields(const ValueType *type)
+{
+    return type->typmod != -1 && (type->oid == OID_INTERVAL || type_element(type->oid) == OID_INTERVAL);
+}
+
+Status json_read_interval(Binder *b, const Expr *value, const ValueType *type, const Expr **out)
+{
+    static const AstJsonBehavior fail = {.kind = AST_BEHAVIOR_ERROR};
+    /* A string is read as a literal, and anything else part by part. */
+    static const char *const paths[] = {"strict $ ? (@.type() == \"string\")", "$"};
+    const ValueType path = value_type_of(OID_JSONPATH);
+    const Expr *ways[ARRAY_LEN(paths)];
+    JsonQuery q = {
+        .op = AST_JSON_QUERY, .document = value, .type = *type, .on_error = &fail, .is_stable = true, .location = -1};
+    q.type.domain = 0;
+    TRY(json_passing(b, NULL, &(AstList){0}, &q.passing, &q.is_stable));
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        q.quotes = i == 0 ? AST_QUOTES_OMIT : AST_QUOTES_KEEP;
+        TRY(json_text_constant(b, str_from(paths[i]), &q.path));
+        TRY(expr_cast(&b->c.b, q.path, &path, EXPR_FORM_CAST_IMPLICIT, true, -1, &q.path));
+        TRY(json_query(b, NULL, &q, &ways[i]));
+    }
+    TRY(expr_coalesce(&b->c.b, ways, ARRAY_LEN(ways), -1, out));
+    return type->domain != 0 ? bind_domain(b, *out, type, EXPR_FORM_CAST_IMPLICIT, -1, out) : ST_OK;
+}
+
 Status bind_json_query(Binder *b, Scope *s, const AstJsonFunc *x, const Expr **out)
 {
     static const Oid results[] = {OID_BOOL, OID_JSONB, OID_TEXT};

@@ -110,7 +110,12 @@ static Status add_column(Table *t, const AstXmlTableColumn *c, const Expr *texts
     TRY(column_type(t, c, &type));
     TRY(expr_const(&b->c.b, &int4, &number, -1, &text));
     TRY(expr_subscript(&b->c.b, texts, false, &text, 1, -1, &text));
-    TRY(bind_assigned(b, text, &type, &column.expr));
+    if (json_has_interval_fields(&type)) {
+        TRY(bind_call(b, "to_jsonb", &text, 1, -1, &column.expr));
+        TRY(json_read_interval(b, column.expr, &type, &column.expr));
+    } else {
+        TRY(bind_assigned(b, text, &type, &column.expr));
+    }
     if (c->default_value != NULL) {
         TRY(expr_null_test(&b->c.b, text, false, &arms[0]));
         TRY(typed(t, c->default_value, &type, &arms[1]));
