@@ -242,27 +242,15 @@ static const CatConstraint *determined_by(const Grouping *g, const ColumnOwner *
     return NULL;
 }
 
-/* A column that the primary key determines is one more key, which parts no groups. Where its type has no equality (json), its text is. */
+/* A column that the primary key determines is one more key, which parts no groups. */
 static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
 {
-    Binder *b = g->b;
-    const ValueType text = value_type_of(OID_TEXT), own = value_type_of(e->type.oid);
-    const Expr *key = e;
     uint32_t at;
-    Oid incomparable = 0;
-    /* Keys that are records pass over such fields, and the text of a query is not run. */
-    TRY(e->type.oid != OID_RECORD && b->notes == NULL ? bind_incomparable(b, e, &incomparable) : ST_OK);
-    TRY(incomparable != 0 ? expr_cast(&b->c.b, e, &text, EXPR_FORM_CAST_EXPLICIT, true, -1, &key) : ST_OK);
-    TRY(add_key(g, key, true, &at));
+    TRY(add_key(g, e, true, &at));
     for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
         g->all_sets.v[i] |= UINT64_C(1) << at;
     }
-    TRY(expr_column(&b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out));
-    if (incomparable == 0) {
-        return ST_OK;
-    }
-    TRY(expr_cast(&b->c.b, *out, &own, EXPR_FORM_CAST_EXPLICIT, true, -1, out));
-    return bind_known_domain(b, e->type.domain, out);
+    return expr_column(&g->b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out);
 }
 
 static Status aggregate_column(void *arg, const Expr *e, const Expr **out);
@@ -289,8 +277,11 @@ static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr *
     const CatConstraint *key = determined_by(g, o);
     if (key != NULL) {
         TRY(b->notes != NULL ? PUSH(b, &b->keys, key->oid) : ST_OK);
-        return key_may_repeat(o->item) && b->notes == NULL ? column_of_first_row(g, e, out)
-                                                           : dependent_column(g, e, out);
+        /* A type without equality (json) makes no key. Keys that are records pass over such fields. */
+        Oid incomparable = 0;
+        TRY(e->type.oid != OID_RECORD ? bind_incomparable(b, e, &incomparable) : ST_OK);
+        return (incomparable != 0 || key_may_repeat(o->item)) && b->notes == NULL ? column_of_first_row(g, e, out)
+                                                                                  : dependent_column(g, e, out);
     }
     const char *table = o->item != NULL && o->item->name != NULL ? o->item->name : "unnamed_join";
     return bind_error(b, e->location, ST_GROUPING_ERROR,
