@@ -289,6 +289,7 @@ typedef struct Binder {
     uint32_t n_casts;
     bool knows_casts;
     bool in_index;
+    bool in_grouping_sets; /* the expression is matched against the keys of grouping sets */
     Author author;
     BIND_VEC(AuthoredRelation) authored;
     bool knows_user, user_is_protected;

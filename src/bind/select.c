@@ -788,12 +788,19 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     if (l == NULL) {
         TRY(bind_one_row(b, &l));
     }
+    bool has_sets = false;
+    for (uint32_t i = 0; i < q->group_by.count; i++) {
+        has_sets |= q->group_by.items[i]->tag == AST_GROUPING_SET;
+    }
+    b->in_grouping_sets = has_sets;
     TRY(bind_targets(b, s, &q->targets, PLACE_SELECT, &targets));
     for (uint32_t i = 0; i < s->carried.n; i++) {
         const Target carried = {.expr = s->carried.v[i], .name = "?column?"};
         TRY(PUSH(b, &targets, carried));
     }
+    b->in_grouping_sets = false;
     TRY(bind_condition(b, s, q->where, PLACE_WHERE, "WHERE", &where));
+    b->in_grouping_sets = has_sets;
     TRY(bind_condition(b, s, q->having, PLACE_HAVING, "HAVING", &having));
     TRY(bind_order(b, s, &q->order_by, &targets, &order));
     if (resolve_unknown || (q->distinct.count > 0 && q->distinct.items[0] == NULL)) {
@@ -830,12 +837,16 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
 Status bind_select_in(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unknown, Rows *out)
 {
     TRY(b->notes != NULL ? note_query(b, s, &q->node) : ST_OK);
+    const bool was_in_sets = b->in_grouping_sets;
+    b->in_grouping_sets = false;
     TRY(bind_with(b, s, q->with));
     if (q->op != AST_SETOP_NONE) {
-        return bind_set_operation(b, s, q, out);
+        TRY(bind_set_operation(b, s, q, out));
+    } else {
+        TRY(q->values.count > 0 ? bind_values(b, s, q, out) : bind_plain(b, s, q, resolve_unknown, out));
+        out->note = s->note;
     }
-    TRY(q->values.count > 0 ? bind_values(b, s, q, out) : bind_plain(b, s, q, resolve_unknown, out));
-    out->note = s->note;
+    b->in_grouping_sets = was_in_sets;
     return ST_OK;
 }
 

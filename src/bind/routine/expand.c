@@ -148,18 +148,20 @@ typedef struct Outside {
     Oid role;
     const Oid *path;
     unsigned n_path;
+    bool in_grouping_sets;
 } Outside;
 
 /* A body in a string means what the search path says, and reads with the caller's rights, even inside a view. */
 static Outside enter_body(Binder *b, const Body *body, InlinedArgs *args)
 {
     const CatView *v = b->c.view;
-    const Outside outside = {b->inlined, b->stored, b->reader, b->c, v->role, v->path, v->n_path};
+    const Outside outside = {b->inlined, b->stored, b->reader, b->c, v->role, v->path, v->n_path, b->in_grouping_sets};
     args->function = body->fn->row.oid;
     args->outer = b->inlined;
     b->inlined = args;
     b->stored = body->is_stored;
     b->reader = 0;
+    b->in_grouping_sets = false;
     b->c.in_stored_node = b->c.params_are_literals = false;
     b->c.operator_schema = (Str){0};
     return outside;
@@ -191,6 +193,7 @@ static Status leave_body(Binder *b, const Body *body, const Outside *outside, St
     b->inlined = outside->inlined;
     b->stored = outside->stored;
     b->reader = outside->reader;
+    b->in_grouping_sets = outside->in_grouping_sets;
     b->c = outside->c;
     b->c.view->role = outside->role;
     b->c.view->path = outside->path;
@@ -299,6 +302,32 @@ static Status keeps_collation(Binder *b, const Expr *e, const ValueType *declare
     return ST_OK;
 }
 
+/*
+ * Grouping must see what was written: the function tells keys of grouping sets apart, and an argument that the body ignores may
+ * decide the query level of an aggregate. There the body becomes CASE WHEN true OR ROW(function, arguments) IS NULL THEN body END.
+ */
+static Status keep_call_visible(Binder *b, const UserFn *u, const Uses *uses, const Expr **io)
+{
+    const ValueType oid = value_type_of(OID_OID);
+    const Expr *fields[FN_ARGS_MAX + 1], *tests[2], *arms[3] = {NULL, *io};
+    uint32_t n = 1;
+    for (uint32_t i = 0; i < uses->n; i++) {
+        fields[n] = uses->args[i];
+        n += uses->counts[i] == 0 && (fields[n]->facts & EXPR_HAS_COLUMN) != 0;
+    }
+    const bool in_subquery = b->inlined == NULL && b->frame != NULL && b->frame->parent != NULL;
+    if (!b->in_grouping_sets && !(n > 1 && in_subquery)) {
+        return ST_OK;
+    }
+    TRY(expr_const(&b->c.b, &oid, &u->row.oid, -1, &fields[0]));
+    TRY(expr_row(&b->c.b, fields, NULL, n, -1, &tests[1]));
+    TRY(expr_null_test(&b->c.b, tests[1], false, &tests[1]));
+    TRY(expr_const_bool(&b->c.b, true, &tests[0]));
+    TRY(expr_or(&b->c.b, tests, ARRAY_LEN(tests), &arms[0]));
+    TRY(expr_const_null(&b->c.b, &(*io)->type, &arms[2]));
+    return expr_case(&b->c.b, false, arms, ARRAY_LEN(arms), (*io)->location, io);
+}
+
 /* A call's result takes the collation of its arguments, and never that of the body. */
 static Status substitute(Binder *b, const UserFn *u, const Expr *body, Uses *uses, const Expr **out)
 {
@@ -308,7 +337,8 @@ static Status substitute(Binder *b, const UserFn *u, const Expr *body, Uses *use
         TRY(keeps_collation(b, uses->args[i], &u->args[i].type, &may));
     }
     *out = NULL;
-    return may ? expr_substitute(&b->c.b, body, argument_of, uses, out) : ST_OK;
+    TRY(may ? expr_substitute(&b->c.b, body, argument_of, uses, out) : ST_OK);
+    return may ? keep_call_visible(b, u, uses, out) : ST_OK;
 }
 
 /* *out stays NULL if the expression has joined a function to its query level. */
