@@ -32,6 +32,17 @@ static Status compare_pair(Binder *b, const char *name, const Expr *l, const Exp
     return bind_operator(&b->c, name, l, r, location, out);
 }
 
+/* For an operand that stands in several places. Stored text repeats it all the same. */
+static Status evaluate_once(Binder *b, const Expr **io)
+{
+    ColumnId id = 0;
+    if (!b->inlines || !((*io)->facts & EXPR_HAS_VOLATILE)) {
+        return ST_OK;
+    }
+    TRY(bind_new_column(b, NULL, NULL, "?column?", &id));
+    return expr_once(&b->c.b, *io, id, io);
+}
+
 /* With an operator of a user's: CASE WHEN l IS NULL OR r IS NULL THEN NOT (both are) ELSE NOT (l = r) END. */
 static Status distinct_of(Binder *b, const OperRow *eq, const Expr *l, const Expr *r, bool is_not, int32_t location,
                           const Expr **out)
@@ -40,9 +51,13 @@ static Status distinct_of(Binder *b, const OperRow *eq, const Expr *l, const Exp
     if (user_operator(eq) == NULL) {
         return expr_distinct(&b->c.b, eq, l, r, is_not, location, out);
     }
+    TRY(evaluate_once(b, &l));
+    TRY(evaluate_once(b, &r));
     TRY(expr_null_test(&b->c.b, l, false, &nulls[0]));
     TRY(expr_null_test(&b->c.b, r, false, &nulls[1]));
-    TRY(expr_or(&b->c.b, nulls, 2, &parts[0]));
+    /* Unlike OR, GREATEST evaluates both operands for all rows, which expr_once needs. */
+    TRY(r->kind == EXPR_ONCE ? expr_min_max(&b->c.b, false, nulls, 2, location, &parts[0])
+                             : expr_or(&b->c.b, nulls, 2, &parts[0]));
     TRY(expr_and(&b->c.b, nulls, 2, &parts[1]));
     TRY(overload_call_user_operator(&b->c, eq, l, r, location, &parts[2]));
     TRY(expr_case(&b->c.b, false, parts, ARRAY_LEN(parts), location, out));
@@ -317,6 +332,7 @@ static Status nullif(Binder *b, const AstOpExpr *e, const Expr *l, const Expr *r
     OperChoice choice;
     TRY(bind_operator_pair(b, "=", &l, &r, e->node.location, &choice));
     if (user_operator(choice.oper) != NULL) {
+        TRY(evaluate_once(b, &l));
         const Expr *parts[3] = {NULL, NULL, l};
         TRY(overload_call_user_operator(&b->c, choice.oper, l, r, e->node.location, &parts[0]));
         TRY(coerce_boolean(&b->c, parts[0], "NULLIF", &parts[0]));

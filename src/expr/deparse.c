@@ -752,6 +752,10 @@ static Status put_case(Deparse *d, const Expr *e)
     for (uint32_t i = 1; has_value && i + 1 < e->nargs; i += 2) {
         has_value = when_value(e->args[i]) != NULL && user_operator_of(shown(e->args[i])) == NULL;
     }
+    if (d->names->exact && e->op == 1 && !has_value && e->nargs > 4 && (e->args[0]->facts & EXPR_HAS_VOLATILE)) {
+        return err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                       "a definition cannot compare a volatile value in CASE by a user-defined operator or cast");
+    }
     d->case_value = e->op == 1 && !has_value ? e->args[0] : NULL;
     put_line(d, "CASE", 0, 4);
     if (has_value) {

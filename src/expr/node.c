@@ -161,7 +161,6 @@ static uint64_t payload_hash(const Expr *e)
     case EXPR_AGGREGATE:
     case EXPR_WINDOW: return e->u.aggregate->fn->oid;
     case EXPR_SUBLINK: return (uint64_t)(uintptr_t)expr_sublink_identity(e->u.sublink) ^ e->op;
-    case EXPR_ONCE:
     case EXPR_SESSION:
     case EXPR_SUBPLAN:
     case EXPR_FIELD: return (uint64_t)e->u.number << 8 | e->op;

@@ -145,7 +145,6 @@ static bool same_payload(const Expr *a, const Expr *b)
     case EXPR_PARAM:
     case EXPR_FIELD:
     case EXPR_SUBPLAN:
-    case EXPR_ONCE:
     case EXPR_SESSION: return a->op == b->op && a->u.number == b->u.number;
     case EXPR_AGGREGATE:
     case EXPR_WINDOW: return same_aggregate(a->u.aggregate, b->u.aggregate);
