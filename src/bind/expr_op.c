@@ -155,12 +155,16 @@ static bool is_row(const Binder *b, const Expr *e)
     return e->kind == EXPR_ROW && e->u.names == NULL && bind_record_item(b, e) == NULL;
 }
 
-static Status compare(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location, const Expr **out)
+/* Only what is written as ROW(...) on both sides is compared field by field. A cast, even to record, makes it a value. */
+static bool are_rows(const AstNode *l, const AstNode *r)
 {
-    bool cast =
-        l != NULL && (type_is_composite(&l->type) || type_is_composite(&r->type)); /* ROW(...)::t is a value, too */
-    return l != NULL && !cast && is_row(b, l) && is_row(b, r) ? row_compare(b, name, l, r, location, out)
-                                                              : bind_operator(&b->c, name, l, r, location, out);
+    return l != NULL && l->tag == AST_ROW_EXPR && r->tag == AST_ROW_EXPR;
+}
+
+static Status compare(Binder *b, const char *name, bool by_fields, const Expr *l, const Expr *r, int32_t location,
+                      const Expr **out)
+{
+    return by_fields ? row_compare(b, name, l, r, location, out) : bind_operator(&b->c, name, l, r, location, out);
 }
 
 /* ---- lists ---- */
@@ -259,7 +263,7 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
         if (is_row(b, left) && is_row(b, all[i])) { /* even ROW(...)::t */
             TRY(row_compare(b, name, left, all[i], e->node.location, &tests[n_tests++]));
         } else if (!as_array || !is_free[i]) {
-            TRY(compare(b, name, left, all[i], e->node.location, &tests[n_tests++]));
+            TRY(bind_operator(&b->c, name, left, all[i], e->node.location, &tests[n_tests++]));
         }
     }
     /* PostgreSQL adds each to what it has, which the text of a view shows; folding makes that one list. */
@@ -272,14 +276,6 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
                    : expr_or(&b->c.b, tests + first, n_tests - first, out);
 }
 
-static Status between(Binder *b, const Expr *x, const Expr *low, const Expr *high, int32_t location, const Expr **out)
-{
-    const Expr *both[2];
-    TRY(compare(b, ">=", x, low, location, &both[0]));
-    TRY(compare(b, "<=", x, high, location, &both[1]));
-    return expr_and(&b->c.b, both, 2, out);
-}
-
 static Status between_expr(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
 {
     const AstNodeList *bounds = AST_CAST(e->right, NodeList, NODE_LIST);
@@ -289,18 +285,21 @@ static Status between_expr(Binder *b, Scope *s, const AstOpExpr *e, const Expr *
     TRY(bind_expr(b, s, e->left, &x));
     TRY(bind_expr(b, s, bounds->items.items[0], &low));
     const bool outside = negated && !symmetric; /* as PostgreSQL writes it: errors name < and > */
-    TRY(compare(b, outside ? "<" : ">=", x, low, e->node.location, &ways[0]));
+    const bool low_rows = are_rows(e->left, bounds->items.items[0]), high_rows = are_rows(e->left, bounds->items.items[1]);
+    TRY(compare(b, outside ? "<" : ">=", low_rows, x, low, e->node.location, &ways[0]));
     /* That may have given a parameter its type: d BETWEEN $1 AND $1 + 7. */
     TRY(x->kind == EXPR_PARAM ? bind_expr(b, s, e->left, &x) : ST_OK);
     TRY(bind_expr(b, s, bounds->items.items[1], &high));
-    TRY(compare(b, outside ? ">" : "<=", x, high, e->node.location, &ways[1]));
+    TRY(compare(b, outside ? ">" : "<=", high_rows, x, high, e->node.location, &ways[1]));
     if (outside) {
         return expr_or(&b->c.b, ways, 2, out);
     }
     TRY(expr_and(&b->c.b, ways, 2, &yes));
     if (symmetric) {
+        TRY(compare(b, ">=", high_rows, x, high, e->node.location, &ways[0]));
+        TRY(compare(b, "<=", low_rows, x, low, e->node.location, &ways[1]));
+        TRY(expr_and(&b->c.b, ways, 2, &ways[1]));
         ways[0] = yes;
-        TRY(between(b, x, high, low, e->node.location, &ways[1]));
         TRY(expr_or(&b->c.b, ways, 2, &yes));
     }
     *out = yes;
@@ -618,7 +617,7 @@ static Status op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
     case AST_OP_DISTINCT:
     case AST_OP_NOT_DISTINCT: return distinct(b, e, l, r, out);
     case AST_OP_NULLIF: return nullif(b, e, l, r, out);
-    default: return compare(b, name, l, r, e->node.location, out);
+    default: return compare(b, name, are_rows(e->left, e->right), l, r, e->node.location, out);
     }
 }
 

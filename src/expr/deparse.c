@@ -521,13 +521,20 @@ static Status put_domain(Deparse *d, const Expr *e, bool show_implicit)
     return st == ST_OK ? put_type(d, &e->type, false) : st;
 }
 
+static bool is_row_constructor(const Expr *e)
+{
+    return e->kind == EXPR_ROW && e->u.names == NULL && !type_is_composite(&e->type);
+}
+
 static Status put_operator(Deparse *d, const Expr *e)
 {
     Status st = ST_OK;
     open_paren(d);
     if (e->nargs == 2) {
         st = put_operand(d, e->args[0], e, true);
-        strbuf_putc(d->out, ' ');
+        /* Without a cast, two row constructors would be read back as a comparison of their fields. */
+        const bool are_rows = is_row_constructor(e->args[0]) && is_row_constructor(e->args[1]);
+        strbuf_puts(d->out, are_rows ? "::record " : " ");
     }
     st = st == ST_OK ? put_operator_of(d, e->u.call) : st;
     strbuf_putc(d->out, ' ');
