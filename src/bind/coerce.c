@@ -450,25 +450,25 @@ Status coerce_common_type(const Coercer *c, const Expr *const *exprs, uint32_t n
     return ST_OK;
 }
 
-/* The composite type, or type of arrays of one, that all are of but those without a type; 0: none. */
-static Oid common_composite(const Expr *const *exprs, uint32_t n)
+Status coerce_target(const Coercer *c, const Expr *const *exprs, uint32_t n, Oid type, ValueType *out)
 {
-    Oid composite = 0;
-    for (uint32_t i = 0; i < n; i++) {
+    *out = value_type_of(type);
+    for (uint32_t i = 0; i < n && type_holds_records(type); i++) {
         const ValueType *t = &exprs[i]->type;
-        if (t->oid != OID_UNKNOWN && (!type_is_composite_or_array(t) || (composite != 0 && composite != t->domain))) {
-            return 0;
+        const CastRow *forth = NULL, *back = NULL;
+        if (t->oid == OID_UNKNOWN) {
+            continue;
         }
-        composite = t->oid != OID_UNKNOWN ? t->domain : composite;
+        const bool is_composite = type_is_composite_or_array(t), differs = out->domain != 0 && out->domain != t->domain;
+        TRY(is_composite && differs ? coerce_find_user_cast(c, out, t, COERCE_IMPLICIT, &forth) : ST_OK);
+        TRY(is_composite && differs ? coerce_find_user_cast(c, t, out, COERCE_IMPLICIT, &back) : ST_OK);
+        if (!is_composite || (differs && forth == NULL && back == NULL)) {
+            out->domain = 0;
+            break;
+        }
+        out->domain = back == NULL ? t->domain : out->domain;
     }
-    return composite;
-}
-
-ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type)
-{
-    ValueType to = value_type_of(type);
-    to.domain = type_holds_records(type) ? common_composite(exprs, n) : 0;
-    return to;
+    return ST_OK;
 }
 
 Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what)
@@ -484,7 +484,8 @@ Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, co
     for (uint32_t i = 0; i < n; i++) {
         TRY(leave_record_domain(c, &exprs[i]));
     }
-    const ValueType to = coerce_target(exprs, n, type);
+    ValueType to;
+    TRY(coerce_target(c, exprs, n, type, &to));
     for (uint32_t i = 0; i < n; i++) {
         Status st =
             coerce_expr(c, exprs[i], &to, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, exprs[i]->location, &exprs[i]);

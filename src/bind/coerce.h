@@ -65,8 +65,8 @@ STATUS coerce_known(const Coercer *c, const Expr *e, const Expr **out);
  * 42804 "`what` types x and y cannot be matched".
  */
 STATUS coerce_common_type(const Coercer *c, const Expr *const *exprs, uint32_t n, const char *what, Oid *out_type);
-/* That type in full. Records have the composite type that they share, if any, for NULLs and literals to get too. */
-ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type);
+/* That type in full. Records have the composite type that they share or that users' casts lead to, if any; NULLs and literals get it too. */
+STATUS coerce_target(const Coercer *c, const Expr *const *exprs, uint32_t n, Oid type, ValueType *out);
 /* Brings all to it, and to one numeric representation. 42846 `what could not convert type x to y`. */
 STATUS coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what);
 

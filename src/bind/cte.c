@@ -131,7 +131,7 @@ static Status coerce_step(Binder *b, const CteEntry *e, const AstCommonTableExpr
         TRY(expr_column(&b->c.b, base->columns[i].id, first, -1, &pair[0]));
         TRY(expr_column(&b->c.b, step->columns[i].id, later, -1, &pair[1]));
         TRY(coerce_common_type(&b->c, pair, 2, "UNION", &type));
-        types[i] = coerce_target(pair, 2, type);
+        TRY(coerce_target(&b->c, pair, 2, type, &types[i]));
         type_copy_collation(&types[i], first);
         const ValueType overall = first->oid == later->oid ? expr_common_rep(first, later) : types[i];
         /* A view was judged when it was made. The text of an older one may lack a cast that only drops a modifier. */

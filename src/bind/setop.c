@@ -31,6 +31,7 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
     for (uint32_t i = 0; i < io->n; i++) {
         const ValueType *own = &io->columns[i].type;
         needed |= own->oid != types[i].oid || collator_order(own->collator) != collator_order(types[i].collator);
+        needed |= type_is_composite_or_array(&types[i]) && own->domain != types[i].domain; /* by a user's cast */
     }
     if (!needed) {
         return ST_OK;
@@ -105,7 +106,7 @@ static Status unite(Binder *b, const AstSelectStmt *q, Rows *l, Rows *r, const V
         TRY(output_expr(b, l, i, &pair[0]));
         TRY(output_expr(b, r, i, &pair[1]));
         TRY(coerce_common_type(&b->c, pair, 2, name, &type));
-        types[i] = coerce_target(pair, 2, type);
+        TRY(coerce_target(&b->c, pair, 2, type, &types[i]));
         TRY(bind_common_collation(b, pair, 2, op_kind(q) != LOGICAL_UNION_ALL, &types[i]));
         for (uint32_t k = 0; k < 2 && op_kind(q) != LOGICAL_UNION_ALL; k++) {
             TRY(pair[k]->type.oid != OID_UNKNOWN ? bind_check_equality(b, pair[k], expr_leftmost(pair[k])) : ST_OK);
