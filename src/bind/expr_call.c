@@ -762,7 +762,7 @@ static Status field_as_call(Binder *b, const AstFuncCall *e, const CallArgs *cal
 static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name, CallArgs *call, Overload *io)
 {
     const FnRow *fn = io->fn;
-    if (fn == NULL || user_fn(fn) != NULL || fn->nargs == 0 || e->distinct) { /* json has no equality */
+    if (fn == NULL || user_fn(fn) != NULL || fn->nargs == 0) {
         return ST_OK;
     }
     const bool takes_any = fn->args[0] == OID_ANY || fn->args[0] == OID_ANYELEMENT;
@@ -773,6 +773,9 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
         const Expr *written = call->args[i];
         TRY(coerce_for_output(&b->c, makes_json ? OID_JSON : OID_TEXT, &call->args[i]));
         is_changed |= call->args[i] != written;
+    }
+    if (is_changed && e->distinct) { /* json has no equality */
+        return bind_unsupported(b, e->node.location, "DISTINCT in a JSON aggregate of a type with a cast to json");
     }
     return is_changed ? choose_function(b, e, name, call, io) : ST_OK;
 }
