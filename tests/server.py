@@ -98,6 +98,9 @@ class Server:
 
     def __exit__(self, kind, value, trace):
         if self.process is not None and self.process.poll() is None:
-            self.process.kill() if kind else self.stop()
+            if kind and not (kind is SystemExit and not value.code):  # tap.run exits also when all is well
+                self.process.kill()
+            else:
+                assert self.stop() >= 0, f"the server has crashed as it stopped:\n{self.log()[-2000:]}"
         if self.own:
             shutil.rmtree(self.folder, ignore_errors=True)
