@@ -29,6 +29,7 @@ typedef struct Search {
     Lsn end;           /* of the last record before the target */
     bool met;          /* the record at `end` is beyond the target */
     int64_t newest_us; /* the time of the newest commit that the records so far tell of */
+    int64_t ends_us;   /* up to when the archive is complete, if the target is a time alone; else 0 */
     uint64_t n_extents;
 } Search;
 
@@ -140,7 +141,9 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
     err_clear(&problem);
     fetching.err = &problem;
     TRY(search_on(cx, search, fetch_valid_until(f)));
-    while (fetched == ST_OK && !is_reached(search, 0)) { /* B7 */
+    /* Near the archive's end the rest is fetched too, for warn_of_clock. */
+    const bool takes_all = search->ends_us != 0 && search->ends_us - CLOCK_SKEW_US <= search->restore->time_us;
+    while (fetched == ST_OK && (takes_all || !is_reached(search, 0))) { /* B7 */
         fetched = fetch_more(&fetching, f);
         if (fetched != ST_OK && fetched != ST_END && fetched != ST_CORRUPTED) {
             err_copy(cx->err, &problem);
@@ -189,20 +192,21 @@ static Status check_clock(Ctx *cx, const Search *search, int64_t made_before_us)
     return st;
 }
 
-/* B6, once the wrong time has passed or if it is near. The commit may also come from an archiving cycle that was cut short. */
-static Status warn_of_clock(Ctx *cx, const Restore *r, const Store *s, HistoryId history)
+/* B6, once the wrong time has passed or if it is near. The commits may also come from an archiving cycle that was cut short. */
+static Status warn_of_clock(Ctx *cx, const Search *search)
 {
-    const int64_t least_us = r->first_left_out.time_us - COMMIT_LEAD_US;
-    int64_t end_us = 0;
-    if (r->target != RESTORE_TO_TIME || r->before_ts.v != 0 || least_us <= r->time_us) {
+    if (search->ends_us == 0 || !search->met) {
         return ST_OK;
     }
-    TRY(archive_complete_until(cx, r->archive, history, &end_us));
-    if (end_us < least_us) {
-        log_line(s->log, LOG_WARNING,
-                 "commits with the time %s or later are left out, but the archive ends at %s; if a clock was ahead, "
-                 "they may have been made before the target",
-                 moment_text(r->first_left_out.time_us).text, moment_text(end_us).text);
+    Restore all = {.target = RESTORE_TO_END, .commit_time = search->restore->commit_time};
+    Search rest = *search;
+    rest.restore = &all;
+    TRY(search_on(cx, &rest, rest.valid_until));
+    if (rest.newest_us - COMMIT_LEAD_US > search->ends_us) {
+        log_line(search->store->log, LOG_WARNING,
+                 "commits with times up to %s are left out, but the archive ends at %s; if a clock was ahead, they may "
+                 "have been made before the target",
+                 moment_text(rest.newest_us).text, moment_text(search->ends_us).text);
     }
     return ST_OK;
 }
@@ -241,10 +245,14 @@ static Status find_target(Ctx *cx, Search *search)
     Fetch f = {0};
     const HistoryId history = r->history.v != 0 ? r->history : label->history;
     Status st = fetch_begin(cx, search->store, r->archive, label, history, tail, &f);
+    if (st == ST_OK && r->target == RESTORE_TO_TIME && r->before_ts.v == 0 &&
+        archive_complete_until(cx, r->archive, history, &search->ends_us) != ST_OK) {
+        err_clear(cx->err); /* the search tells whether the damage matters */
+    }
     st = st == ST_OK ? search_archive(cx, search, &f) : st;
     fetch_done(&f);
     TRY(st == ST_OK ? check_clock(cx, search, os_wall_us()) : st);
-    return warn_of_clock(cx, r, search->store, history);
+    return warn_of_clock(cx, search);
 }
 
 /* ---- before redo ---- */
