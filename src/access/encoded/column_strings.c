@@ -335,17 +335,6 @@ static void mark_ordered(Text text, Str constant, int low, int high, uint32_t fi
     }
 }
 
-static void mark_each(Text text, const HeapPredicate *pred, uint32_t first, uint64_t *out)
-{
-    HeapValue value = {.state = HEAP_PRESENT};
-    for (uint32_t i = 0; i < text.n; i++) {
-        put_view(text.bytes + text.begins[i], text.ends[i] - text.begins[i], &value.view);
-        if (heap_value_may_pass(pred, HEAP_STRING, &value)) {
-            bitmap_add(out, first + i);
-        }
-    }
-}
-
 /* For HEAP_NE and HEAP_NOT_LIKE, those that fail. */
 static void mark(const PackedKernels *kernels, Text text, const HeapPredicate *pred, uint32_t first, uint64_t *out)
 {
@@ -363,7 +352,7 @@ static void mark(const PackedKernels *kernels, Text text, const HeapPredicate *p
             mark_equal(text, column_string(&pred->in[i]), false, first, out);
         }
         break;
-    default: mark_each(text, pred, first, out); break;
+    default: UNREACHABLE(); /* Tests for NULL read no values, and HEAP_IN_KEYS is for integers. */
     }
 }
 
