@@ -69,6 +69,17 @@ def a_folder_gives_the_column_that_only_other_files_have():
     assert answer("SELECT id FROM read_csv('@/mixed') WHERE k = 2") == [("2",)]
 
 
+def conditions_on_text_select_as_in_a_table():
+    words = ["", '""', "a", "ab", "b", "é", "a long word that ends in a", "a long word that ends in b"]
+    file("words", "id,w\n" + "".join(f"{i},{words[i % len(words)]}\n" for i in range(3000)))
+    assert answer("CREATE TEMP TABLE words AS SELECT * FROM read_csv('@/words')") == []
+    for test in ("= 'a'", "<> 'ab'", "< 'ab'", "<= 'a long word that ends in a'", "> ''", ">= 'b'", "LIKE '%b'",
+                 "NOT LIKE 'a%'", "IN ('é', 'a long word that ends in b')", "IS DISTINCT FROM 'a'"):
+        sql = f"SELECT count(*), sum(id) FROM {{}} WHERE w {test}"
+        (count, total), = answer(sql.format("words"))
+        assert answer(sql.format("read_csv('@/words')")) == [(count, total)] and 0 < int(count) < 3000, test
+
+
 def headings_with_one_name_do_not_mix():
     file("alike/a", '{"$type": "event", "type": "click", "ID": 1}')
     for text in '{"type": "view"}', '{"type": "view", "$type": "event"}':
@@ -100,5 +111,6 @@ def bad_files_and_other_roles_are_refused():
 with Server(sys.argv[1]) as server:
     db = server.connect()
     tap.run(the_form_of_a_file_is_detected, options_settle_what_is_open, many_files_are_one_table,
-            a_folder_gives_the_column_that_only_other_files_have, headings_with_one_name_do_not_mix,
-            a_view_keeps_its_types_and_rounds_nothing, bad_files_and_other_roles_are_refused)
+            a_folder_gives_the_column_that_only_other_files_have, conditions_on_text_select_as_in_a_table,
+            headings_with_one_name_do_not_mix, a_view_keeps_its_types_and_rounds_nothing,
+            bad_files_and_other_roles_are_refused)

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "access/encoded/column.h"
+#include "access/encoded/row_group_format.h"
 #include "access/key_filter.h"
 #include "base/rng.h"
 
@@ -247,6 +248,45 @@ static void typical_columns_are_small(void **state)
     assert_in_range(bits_per_row(f, HEAP_STRING, urls, NULL), 8, 8 * 16);
 }
 
+/* The skeleton of the only page of a row group with one row. `used` is the page's bitmap of slots. */
+static Status read_skeleton(Fixture *f, HeapHead head, uint64_t used, uint32_t missing_bytes)
+{
+    const RowGroupHead group = {.pages = 1, .n_columns = 1, .first_row = {0, 1}};
+    const uint32_t len = heap_deleted_at(head.n_columns, head.capacity) - PAGE_HEADER_BYTES + head.capacity;
+    char *stored = arena_alloc0(&f->arena, len);
+    ColumnReader *reader = NULL;
+    Str bytes = {0};
+    memcpy(stored, &head, sizeof head);
+    store_u64(stored + heap_used_at(head.n_columns) - PAGE_HEADER_BYTES, used);
+    const HeapView view = heap_view(stored, missing_bytes < len ? len - missing_bytes : 0);
+    assert_int_equal(
+        column_encode(&f->cx, &f->arena, &(ColumnValues){HEAP_STRING, 1, &view, NULL}, &bytes, &(ColumnSummary){0}),
+        ST_OK);
+    char *copy = memcpy(arena_alloc0(&f->arena, bytes.len + COLUMN_SLACK), bytes.p, bytes.len);
+    assert_int_equal(column_open(&f->cx, &f->arena, (Str){copy, bytes.len}, HEAP_STRING, 1, &reader), ST_OK);
+    return row_group_skeleton(&f->cx, &group, reader, 0, &f->arena, &(Skeleton){0});
+}
+
+static void a_skeleton_must_agree_with_its_row_group(void **state)
+{
+    static const struct {
+        uint16_t n_columns, n_slots, n_used;
+        uint64_t used;
+        uint32_t missing_bytes;
+    } cases[] = {{1, 2, 1, 2, UINT32_MAX}, {1, 2, 1, 2, 1}, {2, 2, 1, 2, 0}, {1, 9, 1, 2, 0},
+                 {1, 2, 2, 3, 0},          {1, 2, 1, 3, 0}, {1, 2, 1, 4, 0}};
+    Fixture *f = *state;
+    assert_int_equal(read_skeleton(f, (HeapHead){.n_columns = 1, .capacity = 8, .n_slots = 2, .n_used = 1}, 2, 0),
+                     ST_OK);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const HeapHead head = {
+            .n_columns = cases[i].n_columns, .capacity = 8, .n_slots = cases[i].n_slots, .n_used = cases[i].n_used};
+        assert_int_equal(read_skeleton(f, head, cases[i].used, cases[i].missing_bytes), ST_CORRUPTED);
+        assert_string_equal(f->err.message, "a row group contradicts itself or its table");
+        err_clear(&f->err);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +296,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(summaries_keep_their_form, set_up, tear_down),
         cmocka_unit_test_setup_teardown(summaries_decide_what_they_can, set_up, tear_down),
         cmocka_unit_test_setup_teardown(typical_columns_are_small, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_skeleton_must_agree_with_its_row_group, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

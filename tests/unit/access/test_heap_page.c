@@ -5,6 +5,7 @@
 #include "heap_model.h"
 
 #include "access/heap_int.h"
+#include "access/heap_packed.h"
 
 static void rows_survive_random_transactions(void **state)
 {
@@ -353,12 +354,74 @@ static void damaged_records_and_pages_do_no_harm(void **state)
     free(copy.before);
 }
 
+static void expect_malformed(Model *m, Status st, const char *message)
+{
+    assert_int_equal(st, ST_CORRUPTED);
+    assert_string_equal(m->err.message, message);
+    err_clear(&m->err);
+}
+
+/* Reads the only column of a packed row that is stored as these bytes. */
+static Status read_packed(Model *m, const HeapShape *shape, Str image, HeapValue *out_value)
+{
+    HeapValue pieces[HEAP_PACKED_PIECES];
+    HeapInsert ins;
+    HeapPage p;
+    Ctx cx;
+    for (unsigned i = 0; i < HEAP_PACKED_PIECES; i++) {
+        pieces[i] = i == 0 ? heap_string(image.p, (uint32_t)image.len) : heap_null();
+    }
+    memset(m->page, 0, PAGE_BYTES);
+    heap_insert_begin_new(&ins, &heap_packed_shape, (PageId){7}, (ObjId){77}, 3, 1, 1, m->buf);
+    assert_int_equal(heap_insert_add(&ins, pieces, &(Tid){0}), HEAP_FITS);
+    heap_insert_end(&ins);
+    const WalPage change = {.id = {7}, .redo = ins.data.redo, .flags = ins.data.flags, .data = ins.data.data, .len = ins.data.len};
+    assert_int_equal(m->registry.redo[change.redo](&change, m->page, &m->err), ST_OK);
+    assert_int_equal(heap_open(m->page, shape, &m->err, &p), ST_OK);
+    ctx_init(&cx, &m->err, &m->budget, &m->arena);
+    return heap_packed_read(&cx, NULL, &p, 0, &(uint16_t){0}, 1, out_value);
+}
+
+static void malformed_rows_and_before_images_are_refused(void **state)
+{
+    static const HeapColumn column = {.width = HEAP_W1};
+    static const HeapLayout layout = {.id = 1, .n_columns = 1, .columns = &column};
+    const HeapShape shape = {.layouts = (const HeapLayout *const[]){&layout}, .n_layouts = 1};
+    static const struct {
+        size_t len;
+        uint8_t bytes[8];
+    } rows[] = {{1, {1}}, {2, {255, 255}}, {2, {1, 0}}, {3, {1, 0, HEAP_W1}}, {5, {1, 0, HEAP_W1, 42, 0}},
+                {5, {1, 0, HEAP_STRING, 1, 'a'}}},
+      lists[] = {{1, {1}}, {2, {1, 0}}, {3, {0, 0, 0}}, {4, {1, 0, 0, HEAP_W1 << 4}}, {4, {1, 0, 0, HEAP_TAG_FILL << 4}},
+                 {8, {2, 0, 1, HEAP_W1 << 4, 42, 1, HEAP_W1 << 4, 42}}};
+    const uint8_t sound_row[] = {1, 0, HEAP_W1, 42}, other_type[] = {1, 0, 0, HEAP_STRING << 4, 1, 'a'};
+    const uint16_t first = 0;
+    HeapValue value;
+    Model *m = page_model_new(1, 1, 10);
+    (void)state;
+    assert_int_equal(read_packed(m, &shape, (Str){(const char *)sound_row, sizeof sound_row}, &value), ST_OK);
+    assert_int_equal(value.bytes[0], 42);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        expect_malformed(m, heap_image_decode(&layout, rows[i].bytes, rows[i].len, &m->err, &value), "malformed row image");
+        expect_malformed(m, read_packed(m, &shape, (Str){(const char *)rows[i].bytes, rows[i].len}, &value),
+                         "table page 7 of object 77: a packed row is malformed");
+    }
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        expect_malformed(m, heap_list_apply(&layout, lists[i].bytes, lists[i].len, &first, 1, &m->err, &value),
+                         "malformed list of values");
+    }
+    expect_malformed(m, heap_list_apply(&layout, other_type, sizeof other_type, &first, 1, &m->err, &value),
+                     "malformed before image");
+    page_model_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_survive_random_transactions),      cmocka_unit_test(rollback_always_fits),
         cmocka_unit_test(stamps_are_kept_once_while_they_agree), cmocka_unit_test(a_long_fill_is_kept_once),
         cmocka_unit_test(row_plan_pushes_the_longest),           cmocka_unit_test(damaged_records_and_pages_do_no_harm),
+        cmocka_unit_test(malformed_rows_and_before_images_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,12 +5,15 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
 #include "helper_store.h"
 #include "storage/archive/restore.h"
 #include "storage/archive/shipper.h"
+#include "storage/copy/store_copy.h"
+#include "storage/wal_format.h"
 
 enum { ARCHIVE_ID = 1 };
 
@@ -316,6 +319,59 @@ static void the_start_of_a_backup_may_be_cut_anywhere(void **state)
     site_close(&site);
 }
 
+static Status copy_store(Fixture *f)
+{
+    StoreCopy *copy = NULL;
+    CopiedSegment segment;
+    Str piece = STR_LIT("");
+    OK(f, store_copy_open(&f->cx, f->store, true, &copy));
+    do {
+        OK(f, store_copy_pages(&f->cx, copy, &piece));
+    } while (piece.len > 0);
+    Status st = store_copy_stop(&f->cx, copy, &(Lsn){0});
+    while (st == ST_OK) {
+        st = store_copy_segment(&f->cx, copy, &segment);
+    }
+    store_copy_close(copy);
+    return st == ST_END ? ST_OK : st;
+}
+
+static void expect_damaged_log(Fixture *f, Status st, const char *path, unsigned offset)
+{
+    char text[128];
+    (void)snprintf(text, sizeof text, "the log is damaged in file \"%s\" at offset %u", path, offset);
+    assert_int_equal(st, ST_CORRUPTED);
+    assert_memory_equal(f->err.message, text, strlen(text));
+    err_clear(&f->err);
+}
+
+/* The damage is in a segment's header, in a segment that others follow, or in the last one. */
+static void a_damaged_log_is_neither_archived_nor_backed_up(void **state)
+{
+    enum { SECOND_BLOCK = WAL_SEGMENT_HEADER_BYTES + WAL_BLOCK_ALIGN };
+    static const struct {
+        unsigned segments_back, offset;
+    } cases[] = {{1, 0}, {1, SECOND_BLOCK}, {0, SECOND_BLOCK}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char path[WAL_PATH_BYTES];
+        Fixture *f = new_disk();
+        Site site = site_open(f);
+        OK(f, archive_state_begin(&f->cx, f->store));
+        OK(f, try_commits(&site, 35));
+        OK(f, copy_store(f));
+        wal_segment_path(atomic_load(&f->store->wal->segment) - cases[i].segments_back, path);
+        OK(f, simdisk_corrupt(f->disk, path, cases[i].offset + 16, 8, &f->err));
+        expect_damaged_log(f, copy_store(f), path, cases[i].offset);
+        expect_damaged_log(f, ship(&site), path, cases[i].offset);
+        expect_damaged_log(f, ship(&site), path, cases[i].offset); /* it does not pass over the damage */
+        OK(f, store_checkpoint(&f->cx, f->store));
+        OK(f, cases[i].segments_back > 0 ? copy_store(f) : ST_OK);
+        site_close(&site);
+        free_disk(f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -325,6 +381,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(power_cuts_while_archiving_leave_no_gap, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(an_object_freed_after_the_target_keeps_its_changes, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(the_start_of_a_backup_may_be_cut_anywhere, setup_sim, teardown),
+        cmocka_unit_test(a_damaged_log_is_neither_archived_nor_backed_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "helper_store.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/wal_format.h"
 
 static ObjectRef store_with_pages(Fixture *f, unsigned n)
@@ -222,6 +223,161 @@ static void nonsense_in_the_configuration_is_an_error(void **state)
     FAILS(f, ST_CONFIGURATION_LIMIT, try_open(f, true));
 }
 
+static void expect_damage(Fixture *f, Status st, const char *text)
+{
+    assert_int_equal(st, ST_CORRUPTED);
+    if (strstr(f->err.message, text) == NULL) {
+        fail_msg("\"%s\" lacks \"%s\"", f->err.message, text);
+    }
+    err_clear(&f->err);
+}
+
+static void a_malformed_change_leaves_its_page_alone(void **state)
+{
+    static const struct {
+        RedoFn redo;
+        PageType type;
+        uint8_t flags;
+        uint32_t len, data[24];
+        const char *message;
+    } cases[] = {
+        {redo_extent_map, PAGE_EXTENT_MAP, 0, EXTENT_CHANGE_BYTES - 1, {0}, "bad length of extent changes"},
+        {redo_extent_map, PAGE_TABLE, 0, EXTENT_CHANGE_BYTES, {0}, "not an extent map"},
+        {redo_extent_map, PAGE_TABLE, WAL_PAGE_INIT, EXTENT_CHANGE_BYTES, {MAP_EXTENTS}, "bad extent change"},
+        {redo_extent_map, PAGE_EXTENT_MAP, 0, 2 * EXTENT_CHANGE_BYTES, {1, EXTENT_OWNED, [7] = 99}, "bad extent change"},
+        {redo_object_header, PAGE_TABLE, 0, HEADER_DATA_BYTES, {0}, "bad object header"},
+        {redo_object_header, PAGE_TABLE, WAL_PAGE_INIT, 8, {0}, "bad object header"},
+        {redo_object_user, PAGE_TABLE, 0, OBJECT_USER_BYTES, {1}, "bad object user area"},
+        {redo_object_user, PAGE_OBJECT_HEADER, 0, 4, {1}, "bad object user area"},
+        {redo_object_map, PAGE_OBJECT_HEADER, 0, 4, {255}, "bad change of an object map"},
+        {redo_object_map, PAGE_OBJECT_HEADER, 0, 8, {MAP_ADD_SINGLE}, "bad change of an object map"},
+        {redo_object_map, PAGE_OBJECT_HEADER, 0, 8, {MAP_ADD_EXTENT | 1 << 16}, "bad change of an object map"},
+        {redo_object_map, PAGE_OBJECT_MAP, 0, 4, {MAP_CLASS}, "bad change of an object map"},
+        {redo_object_map, PAGE_OBJECT_MAP, 0, 16, {MAP_INIT_DIR}, "bad change of an object map"},
+        {redo_group_page, PAGE_GROUP, 0, PAGE_HEADER_BYTES, {0}, "bad page of a row group"},
+        {redo_group_page, PAGE_GROUP, WAL_PAGE_INIT, PAGE_HEADER_BYTES, {0}, "bad page of a row group"},
+        {redo_group_parts, PAGE_TABLE, 0, 16, {1}, "bad page of a row group"},
+        {redo_group_parts, PAGE_GROUP, 0, 8, {1}, "bad page of a row group"},
+        {redo_group_parts, PAGE_GROUP, 0, 16, {2}, "bad page of a row group"},
+    };
+    _Alignas(16) uint8_t page[PAGE_BYTES], before[PAGE_BYTES];
+    Fixture *f = *state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const WalPage change = {
+            .id = {5}, .flags = cases[i].flags, .data = (const uint8_t *)cases[i].data, .len = cases[i].len};
+        page_init(page, change.id, (ObjId){2}, 0, cases[i].type, GROUP_FORMAT);
+        page_header(page)->flags = GROUP_FIRST_PAGE;
+        memcpy(before, page, PAGE_BYTES);
+        expect_damage(f, cases[i].redo(&change, page, &f->err), cases[i].message);
+        assert_memory_equal(page, before, PAGE_BYTES);
+    }
+}
+
+static void a_malformed_record_is_refused(void **state)
+{
+    /* Length, type and count of pages, transaction, length of the body; one page with 8 bytes of data; a body of 8 bytes. */
+    static const uint32_t sound[14] = {56, TEST_WAL | 1 << 16, [4] = 8, [6] = 5, TEST_REDO << 8, 8};
+    static const struct {
+        unsigned word;
+        uint32_t value;
+    } cases[] = {{0, 16}, {0, 48}, {0, 64}, {1, 3 << 16}, {1, 255 << 16}, {4, 0}, {4, UINT32_MAX}, {8, 24}, {8, UINT32_MAX}};
+    Fixture *f = *state;
+    WalRecord record;
+    OK(f, wal_record_parse(&f->cx, (const uint8_t *)sound, sizeof sound, (Lsn){800}, &record));
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        uint32_t words[ARRAY_LEN(sound)];
+        memcpy(words, sound, sizeof sound);
+        words[cases[i].word] = cases[i].value;
+        expect_damage(f, wal_record_parse(&f->cx, (const uint8_t *)words, sizeof words, (Lsn){800}, &record),
+                      "the log record at 800 is corrupted");
+    }
+}
+
+/* Changes the data file, which has a valid checksum afterwards. The store is closed. */
+static void forge(Fixture *f, PageId id, size_t offset, const void *bytes, size_t len)
+{
+    _Alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
+    File *data;
+    OK(f, vfs_open(f->vfs, "data", 0, &f->err, &data));
+    OK(f, file_read(data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, &f->err));
+    memcpy(page + offset, bytes, len);
+    page_set_checksum(page);
+    OK(f, file_write(data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, &f->err));
+    file_close(data);
+    OK(f, simdisk_corrupt(f->disk, "doublewrite", 0, 8, &f->err));
+}
+
+/* A4 of redo.c. */
+static void a_page_that_does_not_fit_the_log_is_set_aside(void **state)
+{
+    Fixture *f = *state;
+    BufFrame *frame;
+    bool is_saved = false;
+    const ObjectRef ref = store_with_pages(f, 5);
+    const PageId id = page_of(f, ref, 3);
+    OK(f, store_checkpoint(&f->cx, f->store));
+    StoreObject *o = open_object(f, ref);
+    set_cell(f, o, 3, 1, 98);
+    set_cell(f, o, 3, 2, 98);
+    set_cell(f, o, 4, 1, 99);
+    object_close(o);
+    cut_power(f, 0);
+    forge(f, id, offsetof(PageHeader, type), &(uint8_t){PAGE_INDEX}, 1);
+    for (int start = 0; start < 2; start++) {
+        open_store(f, false);
+        expect_damage(f, buf_fix(&f->cx, f->store, id, ref.id, LATCH_SHARED, &frame), "set aside");
+        o = open_object(f, ref);
+        assert_int_equal(get_cell(f, o, 4, 1), 99);
+        object_close(o);
+        close_store(f, true);
+    }
+    OK(f, vfs_exists(f->vfs, SAVED_PAGES, &f->err, &is_saved));
+    assert_true(is_saved);
+}
+
+static void an_object_with_an_impossible_map_is_neither_opened_nor_freed(void **state)
+{
+    Fixture *f = *state;
+    StoreObject *o;
+    bool done = false;
+    const ObjectRef ref = store_with_pages(f, 5);
+    close_store(f, true);
+    forge(f, ref.header, offsetof(ObjectHeaderPage, n_maps), &(uint32_t){DIRS_MAX * DIR_MAPS + 1}, 4);
+    open_store(f, false);
+    const Lsn end = wal_end(f->store);
+    expect_damage(f, object_open(&f->cx, f->store, ref, &o), "the page map of object 1 is corrupted");
+    expect_damage(f, object_free_step(&f->cx, f->store, ref, &done), "the page map of dropped object 1 is corrupted");
+    assert_false(done);
+    assert_int_equal(wal_end(f->store).v, end.v);
+    close_store(f, false);
+}
+
+static void expect_stray_group_page(void *arg, const char *text)
+{
+    (void)arg;
+    assert_string_equal(text, "object 1 has pages of row groups that no extent names");
+}
+
+static void a_stray_page_of_a_row_group_is_reported_and_not_read(void **state)
+{
+    Fixture *f = *state;
+    StoreCheck check = {.report = expect_stray_group_page};
+    GroupReader reader = {.bytes = 8};
+    uint8_t bytes[16];
+    const ObjectRef ref = store_with_pages(f, 5);
+    const PageId id = page_of(f, ref, 3);
+    close_store(f, true);
+    forge(f, id, offsetof(PageHeader, type), &(uint8_t){PAGE_GROUP}, 1);
+    open_store(f, false);
+    OK(f, store_check(&f->cx, f->store, &check));
+    assert_int_equal(check.problems, 1);
+    reader.store = f->store;
+    OK(f, buf_fix(&f->cx, f->store, id, ref.id, LATCH_SHARED, &reader.head));
+    expect_damage(f, group_read(&f->cx, &reader, 0, sizeof bytes, bytes), "its row group is too short");
+    group_close(&reader);
+    close_store(f, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +392,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lost_data_file_is_an_error, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(what_is_no_store_is_left_alone, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(nonsense_in_the_configuration_is_an_error, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_malformed_change_leaves_its_page_alone, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_malformed_record_is_refused, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_page_that_does_not_fit_the_log_is_set_aside, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(an_object_with_an_impossible_map_is_neither_opened_nor_freed, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_stray_page_of_a_row_group_is_reported_and_not_read, setup_sim, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

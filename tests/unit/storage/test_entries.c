@@ -211,6 +211,10 @@ static void a_reader_sees_only_what_is_committed_and_synced(void **state)
     EntryReader *r = NULL;
     WalRecord record;
     found(f, &n, &m);
+    assert_int_equal(entry_reader_open(&f->cx, n.log, (Lsn){m.entries[2].end.v + 8}, &r), ST_LOG_LOST);
+    assert_non_null(strstr(f->err.message, "the log has no committed entry at LSN"));
+    assert_null(r);
+    err_clear(&f->err);
     OK(f, entry_reader_open(&f->cx, n.log, m.entries[2].end, &r));
     append(&n, &m, ENTRY_NORMAL, 100000);
     append(&n, &m, ENTRY_MEMBERS, 10);

@@ -13,6 +13,7 @@
 #include "storage/archive/shipper.h"
 #include "storage/archive/upkeep.h"
 #include "storage/copy/store_copy.h"
+#include "storage/follow/follow.h"
 #include "storage/seal/encryption.h"
 
 enum { ARCHIVE_ID = 1, TICKS_MAX = 300 };
@@ -377,6 +378,64 @@ static void a_restore_follows_a_history_that_has_left_a_cluster(void **state)
 
 #define SIM(test) cmocka_unit_test_setup_teardown(test, setup_sim, teardown)
 
+static uint64_t only_keyring(Site *site)
+{
+    Fixture *f = site->archive;
+    ArchiveEntries entries = {.budget = &f->root};
+    uint64_t generation = 0;
+    OK(f, archive_list(&f->cx, f->vfs, &entries));
+    for (size_t i = 0; i < entries.n; i++) {
+        if (entries.v[i].kind == ARCHIVE_KEYRING) {
+            assert_int_equal(generation, 0);
+            generation = entries.v[i].last;
+        }
+    }
+    VEC_DONE(&entries);
+    return generation;
+}
+
+static void the_archive_keeps_only_the_newest_keyring(void **state)
+{
+    Site site;
+    site_open(&site, *state);
+    become_cluster(&site);
+    Fixture *a = site.a.f;
+    for (int i = 0; i < 2; i++) {
+        (void)encrypt(a);
+        commits(&site, a, 1);
+        OK(a, i == 0 ? ship_anew(&site, a) : ship(&site, a));
+        assert_int_equal(only_keyring(&site), keyring_generation(store_keyring(a->store)));
+    }
+    site_close(&site);
+}
+
+/* ---- replay ---- */
+
+static void a_change_that_does_not_fit_stops_the_replica(void **state)
+{
+    Site site;
+    StoreReplay replay;
+    WalRecord record = {.type = TEST_WAL, .n_pages = 1, .pages = {{.redo = TEST_REDO}}};
+    site_open(&site, *state);
+    become_cluster(&site);
+    Fixture *b = site.b.f;
+    node_resign(&site.a, false);
+    node_replicate(&site.a, &site.b);
+    node_open_store(&site.b);
+    StoreObject *o = open_object(b, site.ref);
+    assert_true(object_page_at(o, 0, &record.pages[0].id));
+    object_close(o);
+    record.lsn = record.end = wal_end(b->store);
+    OK(b, store_replay_latch(&b->cx, b->store, &record, &replay));
+    assert_int_equal(store_replay_apply(&b->cx, &replay), ST_CORRUPTED);
+    assert_string_equal(b->err.message, "bad test record");
+    assert_true(store_failed(b->store));
+    store_replay_unlatch(&replay);
+    store_replay_done(b->store);
+    err_clear(&b->err);
+    site_close(&site);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -385,6 +444,8 @@ int main(void)
         SIM(the_next_leader_goes_on_with_the_archive),
         SIM(a_single_servers_backup_is_restored_through_its_time_as_a_cluster),
         SIM(a_restore_follows_a_history_that_has_left_a_cluster),
+        cmocka_unit_test_setup_teardown(the_archive_keeps_only_the_newest_keyring, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_change_that_does_not_fit_stops_the_replica, setup_sim, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

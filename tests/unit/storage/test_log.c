@@ -869,6 +869,34 @@ static void batches_grow_with_the_data_when_the_disk_has_room(void **state)
     close_store(f, true);
 }
 
+/* Admission lets a rollback pass, so here it is the flusher that finds the disk full. */
+static void a_flusher_that_gives_up_on_a_full_disk_stops_the_engine(void **state)
+{
+    Fixture *f = *state;
+    Status st = ST_OK;
+    Lsn lsn = LSN_NONE;
+    f->config.background = true;
+    open_store(f, true);
+    flush(f);
+    f->store->wal->impatient = true; /* otherwise it tries for half a minute */
+    simdisk_fail_at(f->disk, SIM_ALLOCS, 1, true, ST_DISK_FULL);
+    while (st == ST_OK) {
+        StoreOp op;
+        OK(f, op_begin(&f->cx, f->store, &(OpNeed){.wal_bytes = wal_record_bytes(0, 0), .is_undo = true}, &op));
+        lsn = store_log(&op, TEST_WAL, 0, TXN_NONE, NULL, 0, NULL, 0);
+        op_end(&op);
+        st = wal_wait(&f->cx, f->store, lsn);
+    }
+    FAILS(f, ST_CRASH_SHUTDOWN, st);
+    const Lsn durable = wal_durable(f->store);
+    assert_true(lsn_lt(durable, lsn));
+    close_store(f, false);
+    simdisk_heal(f->disk);
+    open_store(f, false);
+    assert_true(lsn_le(durable, wal_end(f->store)));
+    close_store(f, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -903,6 +931,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_commits_alone_flushes_the_log_himself, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(recovery_reads_no_page_that_the_log_begins, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_failing_data_file_makes_the_store_read_only, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_flusher_that_gives_up_on_a_full_disk_stops_the_engine, setup_sim, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,8 @@
  */
 #include "base/rng.h"
 #include "test_txn_fixture.h"
+#include "storage/frozen/frozen.h"
+#include "txn/freeze/freeze.h"
 #include "txn/next.h"
 #include "txn/txn_int.h"
 
@@ -274,6 +276,30 @@ static void a_session_keeps_its_buffers_only_while_memory_is_ample(void **state)
     txn_forget_home(&home);
 }
 
+static void freezing_passes_over_an_extent_with_a_damaged_page(void **state)
+{
+    Fixture *f = *state;
+    HeapValue value;
+    Tid *tids = fill(f, LONG_NOTE);
+    const Tid damaged = tids[ROWS / 4], sound = tids[ROWS / 2];
+    free(tids);
+    close_system(f, true);
+    OK(f, simdisk_corrupt(f->disk, "doublewrite", 0, 512, &f->err));
+    OK(f, simdisk_corrupt(f->disk, "data", page_number(tid_page(damaged)) * PAGE_BYTES + 512, 512, &f->err));
+    open_system(f, false);
+    txn_set_freeze_delay(f->ts, FREEZE_EVERYTHING);
+    txn_table_allow_freezing(f->table);
+    OK(f, txn_freeze_table(&f->cx, f->table));
+    assert_true(page_is_frozen(txn_store(f->ts), tid_page(sound)));
+    assert_false(page_is_frozen(txn_store(f->ts), tid_page(damaged)));
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    assert_int_equal(txn_fetch(&f->cx, t, f->table, &shape, damaged, &(uint16_t){1}, 1, &value, &(bool){false}),
+                     ST_CORRUPTED);
+    assert_non_null(strstr(f->err.message, "is corrupted"));
+    err_clear(&f->err);
+    commit(f, t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,6 +311,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rollback_finishes_on_a_full_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rollback_loads_version_tables_when_memory_is_used_up, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stop_leaves_purge_to_the_next_start, setup, teardown),
+        cmocka_unit_test_setup_teardown(freezing_passes_over_an_extent_with_a_damaged_page, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  */
 #include "test_txn_fixture.h"
 #include "txn/prepared/prepared.h"
+#include "txn/txn_int.h"
 
 static void prepare(Fixture *f, Txn *t)
 {
@@ -179,6 +180,81 @@ static void only_one_at_a_time_may_end_it(void **state)
     assert_false(lsn_le(prepared_gate(f->ts), wal_durable(txn_store(f->ts)))); /* that answer has to wait */
 }
 
+static void an_abort_gives_back_its_place_in_the_commit_queue(void **state)
+{
+    Fixture *f = *state;
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    const Tid row = insert(f, t, 1, 1, "one");
+    txn_mark_events(t, &(CommitNote){0});
+    OK(f, txn_commit_begin(&f->cx, t));
+    assert_int_equal(atomic_load(&f->ts->commit_queue.promised), 1);
+    OK(f, txn_abort(&f->cx, t));
+    assert_int_equal(atomic_load(&f->ts->commit_queue.promised), 0);
+    t = begin(f, TXN_READ_COMMITTED);
+    assert_int_equal(amount_of(f, t, row), -1);
+    commit(f, t);
+}
+
+static Status try_to_open(Fixture *f)
+{
+    const TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes};
+    StoreConfig store;
+    TxnConfig config;
+    store_config_default(&store);
+    txn_config_default(&config);
+    store.pool_bytes = 128 * PAGE_BYTES;
+    store.wal_ring_bytes = store.wal_segment_bytes = 1 << 20;
+    store.direct_io = store.background = config.background = config.defers_losers = false;
+    OK(f, simdisk_vfs(f->disk, &f->err, &f->vfs));
+    return txn_open(&f->cx, f->vfs, &f->root, NULL, &store, &config, &hooks, false, &f->ts);
+}
+
+static void a_malformed_record_fails_recovery(void **state)
+{
+    enum { WHOLE = UNDO_PIECE_FIRST | UNDO_PIECE_LAST, IDENTITY = PREPARED_IDENTITY | 24 << 8 };
+    static const char *const record = "the log record at", *const prepared = "the state of prepared transaction";
+    const struct {
+        uint8_t type, flags;
+        uint32_t len;
+        uint64_t body[9];
+        const char *message;
+    } cases[] = {
+        {WAL_TXN_SKIPPED, 0, 4, {0}, record},
+        {WAL_TXN_CREATE, 0, 8, {0}, record},
+        {WAL_TXN_CARRIED, 0, 1, {0}, record},
+        {HEAP_WAL_INSERT, 0, 16, {0}, record},
+        {HEAP_WAL_UPDATE, 0, 24, {0}, record},
+        {HEAP_WAL_DELETE, 0, 28, {0}, record},
+        {HEAP_WAL_DELETE, REC_CLR, 4, {0}, record},
+        {WAL_TXN_PREPARE, WHOLE, 24, {IDENTITY}, prepared},
+        {WAL_TXN_PREPARE, WHOLE, 48, {IDENTITY, [4] = PREPARED_LOCKS | 8 << 8}, prepared},
+        {WAL_TXN_PREPARE, WHOLE, 72, {IDENTITY, [4] = PREPARED_LOCKS | 32 << 8}, prepared},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        setup(state);
+        Fixture *f = *state;
+        Txn *t = begin(f, TXN_READ_COMMITTED);
+        insert(f, t, 1, 1, "one");
+        OK(f, log_record(&f->cx, f->ts, false, cases[i].type, cases[i].flags, t->id, cases[i].body, cases[i].len));
+        OK(f, wal_wait(&f->cx, txn_store(f->ts), wal_end(txn_store(f->ts))));
+        simdisk_cut_now(f->disk);
+        (void)!txn_abort(&f->cx, t);
+        close_system(f, false);
+        err_clear(&f->err);
+        SimDisk *found = NULL;
+        OK(f, simdisk_survivor(f->disk, 0, &f->err, &found));
+        simdisk_free(f->disk);
+        f->disk = found;
+        assert_int_equal(try_to_open(f), ST_CORRUPTED);
+        assert_memory_equal(f->err.message, cases[i].message, strlen(cases[i].message));
+        vfs_free(f->vfs);
+        simdisk_free(f->disk);
+        arena_done(&f->arena);
+        budget_done(&f->root);
+        free(f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +263,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_prepared_one_commits_on_a_full_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(half_a_rollback_is_not_prepared, setup, teardown),
         cmocka_unit_test_setup_teardown(only_one_at_a_time_may_end_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_abort_gives_back_its_place_in_the_commit_queue, setup, teardown),
+        cmocka_unit_test(a_malformed_record_fails_recovery),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

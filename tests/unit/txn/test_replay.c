@@ -3,13 +3,17 @@
  *
  * A thread commits what the leader logs. The follower gets entries only when a story ships them.
  */
+#include "base/rng.h"
 #include "storage/entries/entry_log.h"
+#include "storage/frozen/frozen.h"
 #include "storage/storage_int.h"
 #include "test_txn_fixture.h"
 #include "txn/distributed.h"
+#include "txn/freeze/freeze.h"
 #include "txn/losers/losers.h"
 #include "txn/outcome.h"
 #include "txn/prepared/prepared.h"
+#include "txn/repair/damaged.h"
 #include "txn/replay/replay_int.h"
 
 enum { PATIENCE_US = 60000000, MOMENT_US = 20000, NOTE_KIND = 7 };
@@ -610,6 +614,58 @@ static void a_throttled_leader_delays_operations(void **state)
     assert_int_equal(waits, 1);
 }
 
+static void a_follower_reads_and_replays_changes_of_frozen_pages(void **state)
+{
+    enum { ROWS = 1200 };
+    PAIR(state);
+    char note[1500];
+    Tid tid = TID_NONE;
+    unsigned rows;
+    for (size_t i = 0; i < sizeof note; i++) { /* it must not be compressed */
+        note[i] = (char)(i + 1 < sizeof note ? mix64(i) | 1 : 0);
+    }
+    Txn *t = begin(leader, TXN_READ_COMMITTED);
+    for (unsigned i = 0; i < ROWS; i++) {
+        const Tid inserted = insert(leader, t, i, 1, note);
+        tid = i == ROWS / 2 ? inserted : tid;
+    }
+    commit(leader, t);
+    replay(p);
+    txn_set_freeze_delay(leader->ts, FREEZE_EVERYTHING);
+    txn_table_allow_freezing(leader->table);
+    txn_freeze_for_tests(leader->ts);
+    replay(p);
+    assert_true(page_is_frozen(txn_store(follower->ts), tid_page(tid)));
+    Txn *reader = begin(follower, TXN_REPEATABLE_READ);
+    t = begin(leader, TXN_READ_COMMITTED);
+    (void)update(leader, t, tid, 2, "row");
+    commit(leader, t);
+    replay(p);
+    assert_int_equal(scan_sum(follower, reader, &rows), ROWS);
+    commit(follower, reader);
+    for (int start = 0; start < 2; start++) {
+        reader = begin(follower, TXN_READ_COMMITTED);
+        assert_int_equal(scan_sum(follower, reader, &rows), ROWS + 1);
+        commit(follower, reader);
+        close_node(&p->follower);
+        open_node(&p->follower);
+    }
+    assert_sound(follower);
+}
+
+static void a_follower_gives_up_no_page_by_itself(void **state)
+{
+    PAIR(state);
+    const Tid tid = commit_row(leader, 1, 10);
+    replay(p);
+    (void)err_set(&follower->err, ST_CORRUPTED, "damage");
+    assert_int_equal(damaged_give_up_page(&follower->cx, follower->ts, tid_page(tid), follower->table_ref.id),
+                     ST_CORRUPTED);
+    assert_string_equal(follower->err.message, "damage");
+    err_clear(&follower->err);
+    assert_int_equal(count_rows(follower), 1);
+}
+
 int main(void)
 {
 #define STORY(name) cmocka_unit_test_setup_teardown(name, setup_pair, teardown_pair)
@@ -630,6 +686,8 @@ int main(void)
         STORY(a_dropped_table_outlives_its_losers),
         STORY(a_damaged_page_stops_the_follower),
         STORY(a_throttled_leader_delays_operations),
+        STORY(a_follower_reads_and_replays_changes_of_frozen_pages),
+        STORY(a_follower_gives_up_no_page_by_itself),
     };
     mutex_init(&raft, RANK_NONE);
     return cmocka_run_group_tests(tests, NULL, NULL);

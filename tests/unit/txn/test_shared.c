@@ -11,6 +11,7 @@
 #include "txn/prepared/prepared.h"
 #include "txn/reader.h"
 #include "txn/serial/serial.h"
+#include "txn/shared/align.h"
 #include "txn/txn_int.h"
 
 #define HOUR (UINT64_C(3600000000) << TS_COUNTER_BITS)
@@ -535,6 +536,25 @@ static void the_model_finds_planted_bugs(void **state)
 #endif
 }
 
+static void alignment_waits_for_marks_and_delays_new_ones(void **state)
+{
+    Fixture *f = *state;
+    Ts aligned = TS_NONE, at;
+    const Tid tid = commit_row(f, 1, 10);
+    Txn *t = begin_update(f, TXN_READ_COMMITTED, tid, 20);
+    atomic_store(&f->ts->shared.n_aligning, 1);
+    f->cx.intr = &cancelled;
+    fails(f, txn_mark(&f->cx, t, &(TxnMarking){.least = TS_NONE}, &at), ST_QUERY_CANCELED);
+    f->cx.intr = NULL;
+    atomic_store(&f->ts->shared.n_aligning, 0);
+    at = mark(f, t);
+    fails(f, txn_align(&f->cx, f->ts, at, 1000, &aligned), ST_WOULD_BLOCK);
+    assert_int_equal(aligned.v, TS_NONE.v);
+    commit_at(f, t, at);
+    OK(f, txn_align(&f->cx, f->ts, at, 1000, &aligned));
+    assert_true(aligned.v >= at.v);
+}
+
 int main(void)
 {
 #define STORY(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -548,6 +568,7 @@ int main(void)
         STORY(a_group_that_only_reads_validates_too),
         cmocka_unit_test(snapshots_of_both_kinds_agree_with_the_model),
         cmocka_unit_test(the_model_finds_planted_bugs),
+        STORY(alignment_waits_for_marks_and_delays_new_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

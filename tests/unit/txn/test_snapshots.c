@@ -2,6 +2,8 @@
  * Old snapshots: what is kept for them and what is pruned, who is cancelled at the limit, and snapshots that are handed on.
  */
 #include "test_txn_fixture.h"
+#include "txn/outcome.h"
+#include "txn/purge/range_set.h"
 #include "txn/serial/serial.h"
 #include "txn/snapshot.h"
 #include "txn/txn_int.h"
@@ -229,6 +231,64 @@ static void at_the_limit_the_oldest_snapshot_is_cancelled(void **state)
     nothing_is_left(f);
 }
 
+static void a_snapshot_lists_its_running_transactions_in_order(void **state)
+{
+    Fixture *f = *state;
+    Txn *writers[4];
+    SnapshotIds ids;
+    for (size_t i = 0; i < ARRAY_LEN(writers); i++) {
+        writers[i] = begin(f, TXN_READ_COMMITTED);
+    }
+    for (size_t i = ARRAY_LEN(writers); i-- > 0;) {
+        OK(f, txn_assign_id(&f->cx, writers[i]));
+    }
+    const uint64_t running[] = {writers[3]->id.v, writers[2]->id.v, writers[1]->id.v}, last = writers[0]->id.v;
+    commit(f, writers[0]);
+    Txn *reader = begin(f, TXN_REPEATABLE_READ);
+    commit(f, writers[2]);
+    OK(f, txn_snapshot_ids(&f->cx, reader, &ids));
+    assert_int_equal(ids.xmin, running[0]);
+    assert_int_equal(ids.xmax, last + 1);
+    assert_int_equal(ids.n_running, ARRAY_LEN(running));
+    assert_memory_equal(ids.running, running, sizeof running);
+    commit(f, writers[1]);
+    commit(f, writers[3]);
+    commit(f, reader);
+}
+
+static DeadRange dead_range(uint64_t low, uint64_t high, uint64_t ts, uint64_t entries)
+{
+    return (DeadRange){.low = {.tid = low}, .high = {.tid = high}, .ts = ts, .first_ts = ts, .entries = entries};
+}
+
+/* Where a scan from `from` goes on. */
+static uint64_t skip_dead(const RangeSet *set, uint64_t snapshot, uint64_t from)
+{
+    RangeEnd place = {.tid = from};
+    (void)range_set_skip(set, snapshot, false, &place, &(Lsn){0});
+    return place.tid;
+}
+
+/* All ranges are too young and too large to merge by themselves. */
+static void a_full_set_of_dead_ranges_joins_neighbours_or_drops_the_smallest(void **state)
+{
+    Fixture *f = *state;
+    RangeSet *set = arena_alloc0(&f->arena, sizeof *set);
+    for (uint64_t i = 1; i <= RANGES_MAX; i++) { /* only the first two adjoin */
+        range_set_add(set, dead_range(10 * i, 10 * i + (i == 1 ? 10 : 5), i, i == 7 ? 50 : 100), false, 0);
+    }
+    assert_int_equal(skip_dead(set, 1, 10), 20);
+    range_set_add(set, dead_range(9000, 9005, 1, 100), false, 0);
+    assert_int_equal(skip_dead(set, 1, 10), 10);
+    assert_int_equal(skip_dead(set, 2, 10), 25);
+    assert_int_equal(skip_dead(set, 7, 70), 75);
+    range_set_add(set, dead_range(9010, 9015, 1, 100), false, 0);
+    assert_int_equal(skip_dead(set, 7, 70), 70);
+    assert_int_equal(skip_dead(set, 1, 9000), 9005);
+    assert_int_equal(skip_dead(set, 1, 9010), 9015);
+    assert_int_equal(set->n, RANGES_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +298,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_timestamp_in_use_is_served, setup_pruning, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_pruned_that_a_validation_needs, setup_pruning, teardown),
         cmocka_unit_test_setup_teardown(at_the_limit_the_oldest_snapshot_is_cancelled, setup_pruning, teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_lists_its_running_transactions_in_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_full_set_of_dead_ranges_joins_neighbours_or_drops_the_smallest, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
