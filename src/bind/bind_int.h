@@ -485,6 +485,8 @@ STATUS bind_target_named(Binder *b, const Targets *t, const AstColumnRef *ref, c
                          bool *out_found);
 /* The keys that one element of GROUP BY lists: (a, b) are two, ROW(a, b) is one. NULL: it is no list. */
 const AstList *bind_group_list(const AstNode *node);
+/* Sets of equal depth run side by side, the innermost ones first. Each depth but the last becomes a projection above *io_child. */
+STATUS bind_unnest_sets(Binder *b, const Expr **io_exprs, uint32_t n, Logical **io_child);
 STATUS bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out);
 /* 54011 for more columns than a row of a result has (MaxTupleAttributeNumber). */
 enum { ROW_COLUMNS_MAX = 1664 };

@@ -235,17 +235,16 @@ static Status move_inner_sets(Binder *b, const Expr *e, InnerSets *inner, const 
     return e->nargs > 0 ? expr_with_args(&b->c.b, e, args, out) : ST_OK;
 }
 
-/* Sets of equal depth run side by side, the innermost ones first. Each depth but the last becomes a projection above *io_child. */
-static Status unnest_sets(Binder *b, const Expr **io_exprs, uint32_t n, Logical **io_child)
+Status bind_unnest_sets(Binder *b, const Expr **io_exprs, uint32_t n, Logical **io_child)
 {
-    for (;;) {
+    while (b->notes == NULL) {
         InnerSets inner = {0};
         bool is_nested = false;
         for (uint32_t i = 0; i < n; i++) {
             TRY(expr_walk(io_exprs[i], note_nested_set, &is_nested, b->cx->err));
         }
         if (!is_nested) {
-            return ST_OK;
+            break;
         }
         for (uint32_t i = 0; i < n; i++) {
             TRY(move_inner_sets(b, io_exprs[i], &inner, &io_exprs[i]));
@@ -254,6 +253,7 @@ static Status unnest_sets(Binder *b, const Expr **io_exprs, uint32_t n, Logical 
         (*io_child)->columns = (LogicalColumns){inner.columns.v, inner.columns.n};
         (*io_child)->u.project = (LogicalExprs){inner.exprs.v, inner.exprs.n};
     }
+    return ST_OK;
 }
 
 Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out)
@@ -276,7 +276,7 @@ Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out
         TRY(bind_new_column(b, NULL, NULL, t->name, &columns[i].id));
         b->owners.v[columns[i].id].fields = routine_columns_of(b, t->expr);
     }
-    TRY(sets && b->notes == NULL ? unnest_sets(b, exprs, targets->n, &child) : ST_OK);
+    TRY(sets ? bind_unnest_sets(b, exprs, targets->n, &child) : ST_OK);
     TRY(bind_logical(b, sets ? LOGICAL_SET_PROJECT : LOGICAL_PROJECT, child, NULL, &l));
     l->columns = (LogicalColumns){columns, targets->n};
     l->u.project = (LogicalExprs){exprs, targets->n};

@@ -529,6 +529,7 @@ static Status insert_cells(Modify *m, const ColumnList *columns, const ExprVec *
     }
     TRY(bind_one_row(m->b, child));
     if (facts & EXPR_HAS_SET) {
+        TRY(bind_unnest_sets(m->b, cells->v, cells->n, child));
         TRY(bind_logical(m->b, LOGICAL_SET_PROJECT, *child, NULL, child));
         (*child)->u.project = (LogicalExprs){cells->v, cells->n};
     } else if (facts & EXPR_HAS_VOLATILE) {
