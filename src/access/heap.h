@@ -188,8 +188,6 @@ static inline const HeapLayout *heap_newest(const HeapShape *s)
 {
     return s->layouts[s->n_layouts - 1];
 }
-/* NULL when the shape has no such layout. */
-const HeapLayout *heap_layout(const HeapShape *s, uint32_t id);
 /*
  * The layout is legal: widths known, fills short enough. ST_TOO_MANY_COLUMNS, ST_PROGRAM_LIMIT_EXCEEDED, ST_INTERNAL.
  */
@@ -260,9 +258,6 @@ unsigned heap_space_class(const HeapPage *p, uint32_t reserved);
  * image, and keys. Bytes of the encoding of n values are at most heap_list_bytes_max.
  */
 uint32_t heap_list_bytes_max(const HeapLayout *l, const uint16_t *columns, const HeapValue *values, unsigned n);
-/* Encodes; returns bytes written. The width of columns[i] is the layout's. `columns` ascending. */
-uint32_t heap_list_encode(const HeapLayout *l, const uint16_t *columns, const HeapValue *values, unsigned n,
-                          uint8_t *out);
 /*
  * Walks a list: heap_list_begin, then heap_list_next until it returns ST_END. String pointers of the values point into
  * the encoding. ST_CORRUPTED on malformed bytes.

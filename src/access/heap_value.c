@@ -12,21 +12,6 @@
 
 /* ---- layouts ---- */
 
-const HeapLayout *heap_layout(const HeapShape *s, uint32_t id)
-{
-    uint32_t low = 0;
-    uint32_t high = s->n_layouts;
-    while (low < high) {
-        uint32_t mid = low + (high - low) / 2;
-        if (s->layouts[mid]->id < id) {
-            low = mid + 1;
-        } else {
-            high = mid;
-        }
-    }
-    return low < s->n_layouts && s->layouts[low]->id == id ? s->layouts[low] : NULL;
-}
-
 Status heap_layout_check(const HeapLayout *l, Error *err)
 {
     if (l->n_columns > HEAP_COLUMNS_MAX) {
@@ -107,18 +92,6 @@ uint32_t heap_list_bytes_max(const HeapLayout *l, const uint16_t *columns, const
         bytes += 2 + heap_payload_bytes(l->columns[columns[i]].width, &values[i]);
     }
     return bytes;
-}
-
-uint32_t heap_list_encode(const HeapLayout *l, const uint16_t *columns, const HeapValue *values, unsigned n,
-                          uint8_t *out)
-{
-    uint8_t *at = out + 2;
-    store_u16(out, (uint16_t)n);
-    for (unsigned i = 0; i < n; i++) {
-        ASSERT(columns[i] < l->n_columns && (i == 0 || columns[i] > columns[i - 1]));
-        at = heap_entry_write(at, columns[i], l->columns[columns[i]].width, &values[i]);
-    }
-    return (uint32_t)(at - out);
 }
 
 static Status malformed(Error *err, const char *what)

@@ -58,7 +58,6 @@ STATUS conninfo_set(ConnInfo *c, ConnParam what, const char *value, Error *err);
 STATUS conninfo_complete(ConnInfo *c, bool environment, Error *err);
 /* Appends " name='value'". */
 void conninfo_write(ConnParam what, const char *value, StrBuf *out);
-const char *conninfo_variable(ConnParam what); /* "PGHOST"; "" = none */
 void conninfo_done(ConnInfo *c);
 
 #endif

@@ -45,11 +45,6 @@ void conninfo_write(ConnParam what, const char *value, StrBuf *out)
     strbuf_putc(out, '\'');
 }
 
-const char *conninfo_variable(ConnParam what)
-{
-    return KEYWORDS[what].variable;
-}
-
 /* ---- defaults ---- */
 
 static char *default_value(const ConnInfo *c, ConnParam what)

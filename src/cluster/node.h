@@ -32,7 +32,6 @@ typedef enum NodePhase {
     NODE_LEADING, /* the engine takes writes */
     NODE_ENDED,   /* stopped, removed or failed */
 } NodePhase;
-const char *node_phase_name(NodePhase phase); /* "joining", "copying", ... */
 
 /* ---- what nodes tell each other ---- */
 
@@ -168,7 +167,6 @@ uint64_t cluster_node_id(ClusterNode *node);
 bool cluster_node_is_removed(ClusterNode *node);
 struct Groups *cluster_node_groups(ClusterNode *node);  /* NULL on a simulated disk, and for a further group */
 bool cluster_node_is_vacating(const ClusterNode *node); /* replica_entry_is_vacating; false without a replica entry */
-const char *cluster_node_address(const ClusterNode *node);
 Log *cluster_node_log(const ClusterNode *node);
 Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */
 /* Read from the same files and options as an engine's, and valid as long as the node. For the settings `cluster_*`. */

@@ -23,30 +23,6 @@ enum { ARENA_BYTES = 4096, REST_BYTES = 512 * 1024 };
 
 /* ---- making operators ---- */
 
-static Status not_built(Exec *e, PhysicalKind kind)
-{
-    static const char *const names[PHYSICAL_KIND_COUNT] = {
-        [PHYSICAL_SEQ_SCAN] = "table scans",
-        [PHYSICAL_INDEX_SCAN] = "index scans",
-        [PHYSICAL_FUNCTION_SCAN] = "functions in FROM",
-        [PHYSICAL_CTE_SCAN] = "WITH queries that are computed once",
-        [PHYSICAL_WORK_SCAN] = "WITH RECURSIVE",
-        [PHYSICAL_SET_PROJECT] = "set-returning functions in the select list",
-        [PHYSICAL_NESTED_LOOP] = "nested loop joins",
-        [PHYSICAL_HASH_JOIN] = "hash joins",
-        [PHYSICAL_MERGE_JOIN] = "merge joins",
-        [PHYSICAL_AGGREGATE] = "aggregation",
-        [PHYSICAL_DISTINCT] = "DISTINCT",
-        [PHYSICAL_SORT] = "ORDER BY",
-        [PHYSICAL_SET_OPERATION] = "INTERSECT and EXCEPT",
-        [PHYSICAL_RECURSIVE] = "WITH RECURSIVE",
-        [PHYSICAL_LOCK_ROWS] = "row locking clauses",
-        [PHYSICAL_MODIFY] = "INSERT, UPDATE and DELETE",
-    };
-    return err_set(e->cx->err, ST_FEATURE_NOT_SUPPORTED, "%s are not supported yet",
-                   names[kind] != NULL ? names[kind] : "such plans");
-}
-
 /* Each node may have a gather or a keyed scan above it. */
 static size_t ops_max(const Exec *e)
 {
@@ -55,9 +31,7 @@ static size_t ops_max(const Exec *e)
 
 static Status make(Exec *e, const Physical *node, const OpClass *class, Op *const child[2], uint32_t first, Op **out_op)
 {
-    if (class == NULL) {
-        return not_built(e, node->kind);
-    }
+    ASSERT(class != NULL);
     Op *op = ARENA_NEW(&e->arena, Op);
     void *state = class->state_bytes == 0 ? NULL : arena_alloc0(&e->arena, class->state_bytes);
     if (op == NULL || (state == NULL && class->state_bytes != 0)) {

@@ -216,17 +216,3 @@ Status description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const D
     *out = d;
     return ST_OK;
 }
-
-Status feed_describe(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, Arena *arena, const FeedTable **out_table)
-{
-    const Described *d = NULL;
-    StrBuf bytes;
-    strbuf_init(&bytes, cx->budget);
-    Status st = description_encode(cx, f, v, rel, &bytes);
-    st = st == ST_OK ? description_decode(cx, arena, 0, strbuf_str(&bytes), &d) : st;
-    strbuf_done(&bytes);
-    if (st == ST_OK) {
-        *out_table = &d->table;
-    }
-    return st;
-}

@@ -71,9 +71,6 @@ typedef Status FeedDescriber(Ctx *cx, CatView *v, const CatRelation *rel, StrBuf
 /* Before the first session. */
 void feed_set_describer(Feed *f, FeedDescriber *describe);
 
-/* The description of a table as it is now, in `arena`. Its id is 0. The caller holds a lock on the table. */
-STATUS feed_describe(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, Arena *arena, const FeedTable **out_table);
-
 /* ---- changes ---- */
 
 /* These numbers are stored. */

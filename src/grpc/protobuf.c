@@ -146,12 +146,6 @@ static size_t store_varint(char *p, uint64_t value)
     return n + 1;
 }
 
-void protobuf_put_varint(uint64_t value, StrBuf *out)
-{
-    char bytes[VARINT_BYTES_MAX];
-    strbuf_append(out, bytes, store_varint(bytes, value));
-}
-
 static void put_head(uint32_t field, ProtobufCWireType wire_type, uint64_t value, StrBuf *out)
 {
     char bytes[2 * VARINT_BYTES_MAX];

@@ -98,9 +98,6 @@ typedef struct Language {
     void (*free)(Session *s, Routine *routine);
 } Language;
 
-/* Of a CALL that is running: what it writes for output parameter `column` (from 0); NULL if that is left to its default. */
-AstNode *routine_output_argument(const Statement *call, uint32_t column);
-
 /* For CREATE FUNCTION: compiles the routine to find its errors. Their positions are in its source. */
 STATUS routine_validate(Session *s, Oid oid);
 

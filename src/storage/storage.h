@@ -163,7 +163,6 @@ STATUS store_state(Store *s, Error *err);
 Status store_stop(Store *s, const char *doing, Error *err);
 Budget *store_budget(Store *s);
 Log *store_log_sink(Store *s);
-Epoch *store_epoch(Store *s);
 const uint8_t *store_uuid(const Store *s); /* 16 bytes, fixed at creation */
 /* Runs what the background threads would do now (flush, write, checkpoint when due); for background = false. */
 STATUS store_tick(Ctx *cx, Store *s);

@@ -112,10 +112,6 @@ Log *store_log_sink(Store *s)
 {
     return s->log;
 }
-Epoch *store_epoch(Store *s)
-{
-    return s->epoch;
-}
 const uint8_t *store_uuid(const Store *s)
 {
     return s->control.uuid;

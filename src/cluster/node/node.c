@@ -13,14 +13,6 @@ enum { RESTING_REPORT_EVERY_US = 500 * 1000 };
 
 /* ---- the thread ---- */
 
-const char *node_phase_name(NodePhase phase)
-{
-    static const char *const names[] = {"joining",   "copying",   "waiting", "recovering",
-                                        "following", "promoting", "leading", "ended"};
-    ASSERT((size_t)phase < ARRAY_LEN(names));
-    return names[phase];
-}
-
 void node_context(ClusterNode *node, Error *err, Ctx *out_cx)
 {
     ctx_init(out_cx, err, &node->budget, NULL);
@@ -316,11 +308,6 @@ bool cluster_node_is_removed(ClusterNode *node)
 Groups *cluster_node_groups(ClusterNode *node)
 {
     return node->groups;
-}
-
-const char *cluster_node_address(const ClusterNode *node)
-{
-    return node->options.address;
 }
 
 Log *cluster_node_log(const ClusterNode *node)

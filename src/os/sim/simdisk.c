@@ -186,14 +186,6 @@ uint64_t simdisk_used_bytes(const SimDisk *d)
     return used;
 }
 
-void simdisk_set_alignment(SimDisk *d, uint32_t bytes)
-{
-    ASSERT(bytes >= SIM_SECTOR && bytes <= FILE_ALIGN_MAX && (bytes & (bytes - 1)) == 0);
-    simdisk_lock(d);
-    d->alignment = bytes;
-    simdisk_unlock(d);
-}
-
 void simdisk_set_latency(SimDisk *d, int64_t read_us, int64_t write_us, int64_t sync_us)
 {
     simdisk_lock(d);

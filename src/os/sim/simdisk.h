@@ -65,8 +65,6 @@ void simdisk_set_capacity(SimDisk *d, uint64_t bytes);
 uint64_t simdisk_used_bytes(const SimDisk *d);
 /* Flips bits in a durable range (a misdirected or rotted sector), for corruption tests. */
 STATUS simdisk_corrupt(SimDisk *d, const char *path, uint64_t offset, size_t len, Error *err);
-/* Alignment that files opened FILE_DIRECT ask for: 512 to FILE_ALIGN_MAX, which is the default. For files opened later. */
-void simdisk_set_alignment(SimDisk *d, uint32_t bytes);
 /* Delay per I/O class in virtual (scheduler) or real microseconds, to widen windows; 0 = none. */
 void simdisk_set_latency(SimDisk *d, int64_t read_us, int64_t write_us, int64_t sync_us);
 

@@ -15,11 +15,6 @@ const ExprBuilder *split_builder(const Cutter *c)
     return &c->p.b;
 }
 
-GroupId split_here(const Cutter *c)
-{
-    return c->options->here;
-}
-
 static Status keep_part(Cutter *c, const Part *part, Part **out_part)
 {
     *out_part = arena_copy(c->p.b.arena, part, sizeof *part);

@@ -78,7 +78,6 @@ typedef struct Cutter Cutter;
 typedef struct Part Part; /* a subtree, and where its rows are */
 
 const ExprBuilder *split_builder(const Cutter *c);
-GroupId split_here(const Cutter *c);
 STATUS split_new_column(Cutter *c, const ValueType *type, const char *name, LogicalColumn *out_column);
 
 STATUS split_part(Cutter *c, const Logical *l, Part **out_part);

@@ -23,11 +23,6 @@ uint64_t engine_audit_failures(const Engine *e)
     return e->audit != NULL ? audit_failures(e->audit) : 0;
 }
 
-bool engine_is_replica(const Engine *e)
-{
-    return e->replica != NULL;
-}
-
 bool engine_is_follower(const Engine *e)
 {
     return engine_follows(e);

@@ -51,8 +51,6 @@ bool engine_file_is_copied(const char *name);
 
 /* ---- the role ---- */
 
-/* Was it opened on a borrowed log? */
-bool engine_is_replica(const Engine *e);
 /* True from engine_open on a borrowed log until engine_promote lets sessions write. False on a single server. */
 bool engine_is_follower(const Engine *e);
 /* How often it could not write its audit log, and so refused a login or a statement. */

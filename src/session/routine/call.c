@@ -84,23 +84,6 @@ static Status call_procedure(Session *s, Portal *p, CachedRoutine *r, const User
     return u->columns.n > 0 ? keep_outputs(s, p, u, &result) : ST_OK;
 }
 
-AstNode *routine_output_argument(const Statement *call, uint32_t column)
-{
-    const UserFn *u = call->plan->logical->call->procedure;
-    const AstList *written = &AST_CAST(call->tree, CallStmt, CALL_STMT)->call->args;
-    uint32_t place = 0;
-    while (!routine_mode_is_output(u->args[place].mode) || column-- > 0) {
-        place++;
-    }
-    for (uint32_t i = 0; i < u->n_written; i++) {
-        if (u->written[i] == place) {
-            return written->items[i]->tag == AST_NAMED_ARG ? ((AstNamedArg *)written->items[i])->arg
-                                                           : written->items[i];
-        }
-    }
-    return NULL;
-}
-
 Status call_run(Session *s, Portal *p, AstNode *tree)
 {
     const UserFn *u = p->plan->logical->call->procedure;

@@ -113,8 +113,7 @@ void entry_log_close(EntryLog *log);
  */
 STATUS entry_log_dissolve(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const EntryLogConfig *config);
 
-Keyring *entry_log_keyring(EntryLog *log);    /* never NULL */
-const uint8_t *entry_log_uuid(EntryLog *log); /* the store's: 16 bytes, equal on all replicas */
+Keyring *entry_log_keyring(EntryLog *log); /* never NULL */
 /*
  * ST_OK, or the error of a write or sync that failed. That is final: the outcome is unknown, so every call that writes fails
  * from then on, and a borrowing store is stopped. The log can be closed and opened again.

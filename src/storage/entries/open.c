@@ -30,11 +30,6 @@ Keyring *entry_log_keyring(EntryLog *log)
     return log->keyring;
 }
 
-const uint8_t *entry_log_uuid(EntryLog *log)
-{
-    return log->wal->files.uuid;
-}
-
 Status entry_log_lost(Ctx *cx, WalPlace at, const char *proof)
 {
     char path[WAL_PATH_BYTES];
