@@ -6,6 +6,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+from protocols import sqlstate  # noqa: E402
 from server import Server  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
@@ -57,6 +58,17 @@ def a_range_reads_only_its_pages():
     assert number(f"""select sum((select count(*) from t where i % 2 = odd and ctid >= format('(%s,0)', page)::tid
                                                             and ctid < format('(%s,0)', page + 50)::tid))
                       from generate_series(0, ({PAGES}), 50) page, generate_series(0, 1) odd""") == 16000
+
+
+def serializable_notices_a_row_at_a_ctid_that_was_free():
+    c.query("create table watched (id int primary key, v int); insert into watched values (1, 0)")
+    other = server.connect()
+    other.query("begin isolation level serializable; select v from watched where id = 1")
+    assert column("begin isolation level serializable; select id from watched where ctid = '(0,2)'") == []
+    other.query("insert into watched values (2, 0); commit")
+    assert column("select id from watched where ctid = '(0,2)'") == []
+    assert "40001" in (sqlstate(c, "update watched set v = 1 where id = 1"), sqlstate(c, "commit"))
+    assert column("select id from watched where ctid = '(0,2)'") == ["2"]
 
 
 def each_partition_counts_its_own_pages():
@@ -146,6 +158,7 @@ def ranges_on_a_parent_count_the_pages_of_each_partition():
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
     c = server.connect()
     tap.run(ctids_ascend_in_pages_that_are_used_again, frozen_pages_count, a_range_reads_only_its_pages,
+            serializable_notices_a_row_at_a_ctid_that_was_free,
             each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
             a_ctid_from_a_parent_names_one_row, a_plain_ctid_changes_no_row_of_another_partition,
             ranges_on_a_parent_count_the_pages_of_each_partition)

@@ -318,6 +318,7 @@ def what_cannot_be_right_is_refused():
                 "DECLARE cur CURSOR FOR SELECT * FROM a FOR UPDATE; FETCH cur; DELETE FROM a WHERE CURRENT OF cur",
                 "SELECT * FROM a JOIN h ON h.id = a.k + (random() > 2)::int FOR UPDATE",
                 "SELECT * FROM a, LATERAL (WITH w AS MATERIALIZED (SELECT a.t) TABLE w) l FOR UPDATE OF a",
+                "SELECT * FROM a WHERE random() < 2 ORDER BY t LIMIT 3 FOR UPDATE",
                 "MERGE INTO a USING h ON a.g = h.id WHEN NOT MATCHED THEN INSERT (k) VALUES (h.id)"]:
         assert answer(db.spread, f"BEGIN; {sql}")[0] == "0A000", sql
         db.spread.query("ROLLBACK")

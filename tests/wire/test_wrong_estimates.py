@@ -114,6 +114,8 @@ def estimates_pass_through_with_queries_and_unions():
 def first_rows_take_the_right_index():
     assert work_of(plan_of("""select id from event where body @> '{"live": true}' limit 10""")) < 3000
     assert work_of(plan_of("select id from event where to_tsvector('simple', body) @@ 'common' limit 10")) < 3000
+    c.query("prepare by_body(jsonb) as select id from event where body @> $1 limit 10")
+    assert all(work_of(plan_of(f"execute by_body('{{{v}}}')")) < 3000 for v in ('"live": true', '"ref": "r11990"'))
     assert work_of(plan_of("""select id from event where body @> '{"ref": "r11990"}' limit 10""")) < 200
     assert work_of(plan_of("select id from event where body ->> 'ref' = 'r11990' order by id limit 1")) < 200
 
@@ -212,6 +214,9 @@ def an_exists_that_runs_often_becomes_hashed():
             assert rows_of(query, settings) == expected, query
         assert not has_changed(plan_of(digest(sql.format(on, "9 and s.id < 50")), LOW))
         assert not has_changed(plan_of(query, f"set transaction isolation level serializable; {LOW}"))
+    c.query("prepare often(int) as " + digest(sql.format("x.id = s.id * 2 and x.shop > $1", 9)))
+    assert rows_of("execute often(9)", f"{LOW}; set local plan_cache_mode = force_generic_plan") == rows_of(
+        digest(sql.format("x.id = s.id * 2 and x.shop > 9", 9)))
     for fails_for_an_odd_id in ("1 / (x.id - 1) < 9", "1 / (x.id - 1) = i.kind"):
         rows_of(digest(sql.format(f"x.id = s.id * 2 and {fails_for_an_odd_id}", 9)), LOW)
 
@@ -372,6 +377,12 @@ def repeated_scans_are_hashed_by_expressions():
     assert rows_of(sql.format("span", guarded)) == rows_of(sql.format("span", f"coalesce({guarded}, false)"))
 
 
+def a_merge_of_partitions_starts_over_for_each_outer_row():
+    sql = "select g, array(select id from parts where id > g order by id limit 3) from generate_series(0, 4000, 2000) g"
+    assert any(n["Node Type"] == "Merge Append" and n["Actual Loops"] == 3 for n in plan_of(sql))
+    assert [row[1] for row in rows_of(sql)] == [b"{1,2,3}", b"{2001,2002,2003}", b"{4001,4002,4003}"]
+
+
 def many_rows_of_whole_partitions_are_not_sorted():
     sql = "select id, sum(amount) over (partition by id % 4000), note from sale"
     plan = str(rows_of(f"explain {sql}", LOW))
@@ -392,4 +403,5 @@ with server.Server(sys.argv[1]) as s:
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,
             unique_keys_bound_the_estimates, filters_come_before_joins_that_multiply_rows,
             a_subquery_waits_for_a_join_that_filters, a_fallback_takes_the_filters_of_joins_above,
-            repeated_scans_are_hashed_by_expressions, many_rows_of_whole_partitions_are_not_sorted)
+            repeated_scans_are_hashed_by_expressions, many_rows_of_whole_partitions_are_not_sorted,
+            a_merge_of_partitions_starts_over_for_each_outer_row)
