@@ -5,8 +5,9 @@
  * of the shell, and one of them may be two stars, for any number of folders.
  */
 #include <fnmatch.h>
-#include <locale.h>
+#include <stdio.h>
 
+#include "base/scrub.h"
 #include "base/sort.h"
 #include "sources/store_int.h"
 
@@ -50,6 +51,71 @@ static const char *next_name(const char *path)
     return path + strspn(path, "/");
 }
 
+/* A byte that is not UTF-8 counts as a character. */
+static uint32_t take_character(const char **io)
+{
+    unsigned bytes = utf8_char_bytes(*io, strnlen(*io, sizeof(uint32_t)));
+    const uint32_t c = bytes > 0 ? utf8_decode(*io, bytes, &bytes) : (uint8_t) * *io;
+    *io += bytes > 0 ? bytes : 1;
+    return c;
+}
+
+/* Takes a character, a range, or a class such as [:digit:], which has only characters of ASCII. */
+static bool take_member(const char **io, uint32_t c)
+{
+    const char *p = *io;
+    const char *end = p[0] == '[' && p[1] != '\0' && strchr(":=.", p[1]) ? strstr(p + 2, (char[]){p[1], ']', 0}) : NULL;
+    if (end != NULL) {
+        char set[NAME_BYTES + 2];
+        *io = end + 2;
+        (void)snprintf(set, sizeof set, "[%.*s]", (int)(*io - p), p);
+        return c <= INT8_MAX && fnmatch(set, (char[]){(char)c, 0}, FNM_NOESCAPE) == 0;
+    }
+    const uint32_t first = take_character(io);
+    if ((*io)[0] != '-' || (*io)[1] == ']' || (*io)[1] == '\0') {
+        return c == first;
+    }
+    ++*io;
+    return c <= take_character(io) && c >= first;
+}
+
+/* Takes what stands for one character. A bracket that is not closed stands for itself. */
+static bool take_element(const char **io, uint32_t c)
+{
+    const uint32_t first = take_character(io);
+    if (first != '[') {
+        return first == '?' || first == c;
+    }
+    const bool is_negated = **io == '!' || **io == '^';
+    const char *members = *io + is_negated, *p = members;
+    bool is_member = false;
+    while (*p != '\0' && (*p != ']' || p == members)) {
+        is_member |= take_member(&p, c);
+    }
+    *io = *p == ']' ? p + 1 : *io;
+    return *p == ']' ? is_member != is_negated : c == '[';
+}
+
+/* By code points. fnmatch goes by the locale, and even in C.UTF-8 it also accepts a match of the bytes. */
+static bool name_matches(const char *pattern, const char *name)
+{
+    const char *after_star = NULL, *starred = name;
+    while (*name != '\0') {
+        if (*pattern == '*') {
+            after_star = ++pattern;
+            starred = name;
+        } else if (*pattern == '\0' || !take_element(&pattern, take_character(&name))) {
+            if (after_star == NULL) {
+                return false;
+            }
+            (void)take_character(&starred);
+            pattern = after_star;
+            name = starred;
+        }
+    }
+    return pattern[strspn(pattern, "*")] == '\0';
+}
+
 static bool first_name_matches(const char *pattern, const char *path)
 {
     char names[2][NAME_BYTES];
@@ -61,7 +127,7 @@ static bool first_name_matches(const char *pattern, const char *path)
         }
         *(char *)mempcpy(names[i], both[i], len) = '\0';
     }
-    return fnmatch(names[0], names[1], FNM_PERIOD | FNM_NOESCAPE) == 0;
+    return (*path != '.' || *pattern == '.') && name_matches(names[0], names[1]);
 }
 
 /* For a folder: can a file below it match? It recurses once at most. */
@@ -130,18 +196,6 @@ static Status list(Search *s, const char *path)
     return s->access->place.store->list(s->access, prefix, is_deep, consider, s);
 }
 
-/* In the C locale, fnmatch would take each byte for a character. */
-static Status list_by_characters(Search *s, const char *path)
-{
-    const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0), before = uselocale(utf8);
-    const Status st = list(s, path);
-    uselocale(before);
-    if (utf8 != (locale_t)0) {
-        freelocale(utf8);
-    }
-    return st;
-}
-
 static int by_path(const void *a, const void *b, void *arg)
 {
     (void)arg;
@@ -160,7 +214,7 @@ Status pattern_find_files(StoreAccess *a, Arena *arena, const char *path, Stored
         return st;
     }
     err_clear(err);
-    TRY(list_by_characters(&s, path));
+    TRY(list(&s, path));
     if (io_files->n == 0) {
         (void)err_set(err, ST_FILE_NOT_FOUND, "no file matches \"%s\"", path);
         if (a->cx->session != NULL) {

@@ -143,10 +143,11 @@ def folders_and_patterns_make_one_table():
     fails("42804", f"SELECT * FROM {every}", "set/other", "1.parquet")
     (folder / "set/_delta_log").mkdir()
     fails("0A000", f"SELECT * FROM {every}", "Delta")
-    for name in "u", "ü":
-        write(f"letters/{name}", "SELECT 1 AS id")
-    for pattern in "?", "[uü]":
-        assert rows(f"SELECT count(*) FROM read_parquet('{folder}/letters/{pattern}')") == ["2"]
+    for name in "-", ".u", "[u", "u", "à", "ü", "ж", "日":
+        write(f"letters/{name}", f"SELECT '{name}' AS id")
+    for pattern, names in [("?", "- u à ü ж 日"), ("[uü]", "u ü"), ("??", "[u"), ("[ü]*", "ü"), ("[а-я一-龥]", "ж 日"),
+                           ("[!а-я-]", "u à ü 日"), ("[][:lower:]]", "u"), ("[*", "[u"), ("*u", "[u u"), (".?*", ".u")]:
+        assert rows(f"SELECT id FROM read_parquet('{folder}/letters/{pattern}')") == names.split(), pattern
     os.mkfifo(folder / "pipe")
     for sqlstate, path in ("58P01", "missing"), ("58P01", "no/*"), ("42809", "pipe"), ("22023", "**/**"):
         fails(sqlstate, f"SELECT * FROM read_parquet('{folder}/{path}')", path)
