@@ -21,11 +21,11 @@ bool folder_next_key(const char **io_path, Str *out_key, Str *out_value)
 }
 
 /* p NULL for NULL. Of two folders with one key the inner one counts. */
-static Str value_of(const char *path, Str wanted)
+static Str value_of(const char *path, FolderKey wanted)
 {
     Str key, value, found = {0};
     while (folder_next_key(&path, &key, &value)) {
-        found = str_eq(key, wanted) ? value : found;
+        found = (wanted.ignores_case ? str_eq_ascii_nocase : str_eq)(key, wanted.name) ? value : found;
     }
     return str_eq(found, STR_LIT("__HIVE_DEFAULT_PARTITION__")) || str_eq(found, STR_LIT("NULL")) ? (Str){0} : found;
 }
@@ -57,7 +57,7 @@ static Oid type_of_text(Str value)
     return is_date ? OID_DATE : OID_TEXT;
 }
 
-static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t column, const ValueType *type)
+static Status read_as(FnCtx *fx, const FileTable *t, FolderKey key, uint32_t column, const ValueType *type)
 {
     for (uint32_t i = 0; i < t->n_files; i++) {
         HeapValue *to = &t->files[i].constants[column];
@@ -75,7 +75,7 @@ static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t column, c
     return ctx_poll(fx->cx);
 }
 
-Status folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t column, ValueType *io_type)
+Status folder_read_values(FnCtx *fx, const FileTable *t, FolderKey key, uint32_t column, ValueType *io_type)
 {
     Oid type = 0;
     if (column < t->n_stored) {

@@ -10,6 +10,27 @@ Status file_table_check_room(Ctx *cx, uint32_t n_columns)
                : err_set(cx->err, ST_TOO_MANY_COLUMNS, "the files have more than %d columns", SOURCE_COLUMNS_MAX);
 }
 
+static uint32_t count_spellings(const char *const *names, uint32_t n, Str *io_name)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; names != NULL && i < n; i++) {
+        if (str_eq_ascii_nocase(str_from(names[i]), *io_name)) {
+            *io_name = str_from(names[i]);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* A declared column takes its key in any case. Otherwise it would be NULL below the folders with another spelling. */
+static FolderKey key_named(const TableBuilder *b, Str name)
+{
+    Str own = name;
+    const bool is_declared = count_spellings(b->call->declared.names, b->call->declared.n, &own) == 1 &&
+                             count_spellings(b->columns.names, b->t->n_stored, &own) == 0;
+    return (FolderKey){is_declared ? own : name, is_declared};
+}
+
 /* Finds the column, or adds it. Paths mostly have their keys in the same order, so the search begins at *io_column. */
 static Status column_named(TableBuilder *b, Str name, uint32_t *io_column)
 {
@@ -82,7 +103,7 @@ static Status add_constants(TableBuilder *b)
     for (uint32_t i = 0; i < t->n_files && b->call->upload == NULL; i++) {
         Str key, value;
         for (const char *path = t->files[i].stored.path; folder_next_key(&path, &key, &value);) {
-            TRY(column_named(b, key, &column));
+            TRY(column_named(b, key_named(b, key).name, &column));
             b->is_key[column] = true;
         }
     }
@@ -95,9 +116,9 @@ static Status add_constants(TableBuilder *b)
         TRY(place_columns(b, &t->files[i]));
     }
     for (column = 0; column < keys_end; column++) {
-        TRY(b->is_key[column]
-                ? folder_read_values(b->fx, t, str_from(b->columns.names[column]), column, &b->columns.types[column])
-                : ST_OK);
+        TRY(b->is_key[column] ? folder_read_values(b->fx, t, key_named(b, str_from(b->columns.names[column])), column,
+                                                   &b->columns.types[column])
+                              : ST_OK);
     }
     return ST_OK;
 }

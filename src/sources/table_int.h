@@ -99,13 +99,18 @@ STATUS sources_audit(FnCtx *fx, Str path, Status st);
 
 /* ---- folder_keys.c ---- */
 
+typedef struct FolderKey {
+    Str name;
+    bool ignores_case;
+} FolderKey;
+
 /* Takes the next key=value folder off a path. False: there is none. */
 bool folder_next_key(const char **io_path, Str *out_key, Str *out_value);
 /*
  * Gives each file that lacks the column the value of its folder with this key. If no file stores the column, *io_type becomes the
  * narrowest type that takes all.
  */
-STATUS folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t column, ValueType *io_type);
+STATUS folder_read_values(FnCtx *fx, const FileTable *t, FolderKey key, uint32_t column, ValueType *io_type);
 
 /* ---- reader.c: the rest of a TableSource ---- */
 

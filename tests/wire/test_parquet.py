@@ -139,6 +139,11 @@ def folders_and_patterns_make_one_table():
         assert rows(f"SELECT id FROM read_parquet('{path}')") == ["2"]
     assert rows(f"CREATE TEMP TABLE years (year int, id int8, at text); COPY years (year, id, at) FROM '{folder}/set' "
                 "(FORMAT parquet); TABLE years") == ["2023|1|a/b", "2024|2|"]
+    for name in "Year=1", "year=2":
+        write(f"cases/{name}/a", "SELECT 1 AS id")
+    assert rows(f"TRUNCATE years; COPY years (id, year) FROM '{folder}/cases' (FORMAT parquet); "
+                "SELECT year FROM years") == ["1", "2"]
+    assert rows(f"SELECT * FROM read_parquet('{folder}/cases') AS f (year int)") == ["1", "2"]
     write("set/other", "SELECT 'one' AS id")
     fails("42804", f"SELECT * FROM {every}", "set/other", "1.parquet")
     (folder / "set/_delta_log").mkdir()
