@@ -281,6 +281,7 @@ def sqlalchemy_maps_and_reflects():
             session.commit()
     with engine.connect().execution_options(stream_results=True) as c:
         assert c.execute(sa.text("select generate_series(1, 1e15::int8)")).first() == (1,)
+        c.exec_driver_sql("set timezone = 'Europe/Berlin'")
     if hasattr(pg, "CITEXT"):
         with engine.begin() as c:
             c.exec_driver_sql("create extension citext")

@@ -85,9 +85,16 @@ class UuidOfVersion1(postgresql.UUID):
 
 
 class ExecutionContext(base.PGExecutionContext):
+    _is_server_side: bool
+
     def create_server_side_cursor(self) -> Any:
         """Every cursor streams."""
         return self.create_default_cursor()
+
+    def post_exec(self) -> None:
+        """With stream_results, SQLAlchemy would fetch also after a statement without rows."""
+        if self._is_server_side and self.cursor.description is None:
+            self._is_server_side = False
 
 
 class Dialect(base.PGDialect):
