@@ -282,6 +282,13 @@ def sqlalchemy_maps_and_reflects():
     with engine.connect().execution_options(stream_results=True) as c:
         assert c.execute(sa.text("select generate_series(1, 1e15::int8)")).first() == (1,)
         c.exec_driver_sql("set timezone = 'Europe/Berlin'")
+        twice = datetime.datetime(2024, 10, 27, 0, 30, tzinfo=datetime.timezone.utc)  # Berlin's clocks repeat it.
+        own = type("Own", (sa.DateTime,), {"bind_processor": lambda *_: lambda _: twice})
+        for kind, value, wanted in [(sa.DateTime, twice, twice), (sa.Date, twice, twice), (own, 0, twice),
+                                    (sa.Time, twice.timetz(), twice.timetz())]:
+            assert c.scalar(sa.select(sa.literal(value, kind))) == wanted, kind
+        for kind in sa.Date, sa.DateTime(timezone=True), sa.Time:
+            assert c.scalar(sa.select(sa.bindparam("a (b)", None, kind).is_(None))), kind
     if hasattr(pg, "CITEXT"):
         with engine.begin() as c:
             c.exec_driver_sql("create extension citext")

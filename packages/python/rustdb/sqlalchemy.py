@@ -21,6 +21,8 @@ import rustdb
 
 IS_VERSION_1 = sqlalchemy.__version__.startswith("1.")
 Processor = Callable[[Any], Any] | None
+NULL_TYPES = {types.Date: ("date", "date"), types.DateTime: ("timestamp", "timestamptz"),
+              types.Time: ("time", "timetz")}
 
 
 class Number:
@@ -70,12 +72,11 @@ class NumbersWithSpaces:
 
 
 def types_of_version_2() -> dict[Any, Any]:
-    """A string or None has no type of its own as a parameter, and places such as concat() and IS NULL need one."""
+    """A string has no type of its own as a parameter, and functions such as concat() need one."""
     catalog = importlib.import_module("sqlalchemy.dialects.postgresql.pg_catalog")
-    cast = types.String, types.Date, types.DateTime, types.Time
     vectors = [getattr(catalog, name) for name in ("INT2VECTOR", "OIDVECTOR") if hasattr(catalog, name)]
     citext = [postgresql.CITEXT] if hasattr(postgresql, "CITEXT") else []  # As a string it would be cast to varchar.
-    return ({kind: type(kind.__name__, (kind,), {"render_bind_cast": True}) for kind in (*cast, *citext)} |
+    return ({kind: type(kind.__name__, (kind,), {"render_bind_cast": True}) for kind in (types.String, *citext)} |
             {kind: type(kind.__name__, (NumbersWithSpaces, kind), {}) for kind in vectors})
 
 
@@ -86,6 +87,17 @@ class UuidOfVersion1(postgresql.UUID):
 
 class ExecutionContext(base.PGExecutionContext):
     _is_server_side: bool
+
+    def pre_exec(self) -> None:
+        """A None for a date or time needs a type in places such as IS NULL. A cast could change the other values."""
+        compiled: Any = self.compiled
+        for bind, name in getattr(compiled, "bind_names", {}).items():
+            key = compiled.escaped_bind_names.get(name, name)
+            unset = [] if bind._is_crud else [row for row in self.parameters if row.get(key, "") is None]
+            for row in unset:
+                kind = bind.type.dialect_impl(self.dialect)
+                if names := NULL_TYPES.get(kind._type_affinity):
+                    row[key] = rustdb.values.Null(names[bool(getattr(kind, "timezone", False))])
 
     def create_server_side_cursor(self) -> Any:
         """Every cursor streams."""

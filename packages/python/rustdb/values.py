@@ -13,7 +13,7 @@ import sys
 import uuid
 import warnings
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from .errors import ProgrammingError, Warning
 
@@ -62,6 +62,12 @@ JSON_TYPES, VECTOR_TYPES = (114, 3802), (1073020000, 1073020002)  # vector and h
 WRITTEN_AS_JSON = JSON_TYPES + VECTOR_TYPES
 
 Typed = tuple[str, str | None]  # an SQL type and a text. Without a type, the value's place decides.
+
+
+class Null(NamedTuple):
+    """A parameter like None, but with a type."""
+
+    type_name: str
 
 
 def is_of(value: Any, library: str, *classes: str) -> bool:
@@ -121,6 +127,7 @@ def typed_list(value: list[Any]) -> Typed:
 # A subclass has the first one that fits.
 WRITERS: dict[type, Callable[[Any], Typed]] = {
     type(None): lambda _: ("", None),
+    Null: lambda value: (value.type_name, None),
     str: lambda value: ("", value),
     bool: lambda value: ("bool", "t" if value else "f"),
     **dict.fromkeys((int, numbers.Integral), typed_integer),
