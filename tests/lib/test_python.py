@@ -289,6 +289,8 @@ def sqlalchemy_maps_and_reflects():
             assert c.scalar(sa.select(sa.literal(value, kind))) == wanted, kind
         for kind in sa.Date, sa.DateTime(timezone=True), sa.Time:
             assert c.scalar(sa.select(sa.bindparam("a (b)", None, kind).is_(None))), kind
+    with sa.create_engine("rustdb://", paramstyle="format").connect() as c:
+        assert c.scalar(sa.select(sa.literal(1))) == 1
     if hasattr(pg, "CITEXT"):
         with engine.begin() as c:
             c.exec_driver_sql("create extension citext")

@@ -91,9 +91,10 @@ class ExecutionContext(base.PGExecutionContext):
     def pre_exec(self) -> None:
         """A None for a date or time needs a type in places such as IS NULL. A cast could change the other values."""
         compiled: Any = self.compiled
+        rows = [row for row in self.parameters if isinstance(row, dict)]
         for bind, name in getattr(compiled, "bind_names", {}).items():
             key = compiled.escaped_bind_names.get(name, name)
-            unset = [] if bind._is_crud else [row for row in self.parameters if row.get(key, "") is None]
+            unset = [] if bind._is_crud else [row for row in rows if row.get(key, "") is None]
             for row in unset:
                 kind = bind.type.dialect_impl(self.dialect)
                 if names := NULL_TYPES.get(kind._type_affinity):
