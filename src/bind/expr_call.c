@@ -767,7 +767,9 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     }
     const bool takes_any = fn->args[0] == OID_ANY || fn->args[0] == OID_ANYELEMENT;
     const bool makes_json = fn->rettype == OID_JSON || fn->rettype == OID_JSONB;
-    const bool has_keys = strstr(fn->name, "_object") != NULL, quotes = strncmp(fn->name, "quote_", 6) == 0;
+    const bool has_keys = (fn_properties(b->c.b.registry, fn) & FN_TAKES_PAIRS) != 0 ||
+                          (fn->nargs == 2 && fn->args[1] == OID_ANY); /* json_object_agg and its relatives */
+    const bool quotes = fn->args[0] == OID_ANYELEMENT && fn->rettype == OID_TEXT; /* quote_literal, quote_nullable */
     bool is_changed = false;
     for (uint32_t i = has_keys; takes_any && (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
         const Expr *written = call->args[i];
