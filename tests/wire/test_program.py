@@ -336,7 +336,6 @@ def passwords():
         s.host = host
         done = run("shell", "--port", str(s.port), "-c", "select 1 as a", env={**os.environ, "PGPASSWORD": "secret"})
         expect((done.returncode, done.stdout), (0, " a \n---\n 1\n(1 row)\n\n"))
-        s.process.kill()
 
 
 def host_rules():
