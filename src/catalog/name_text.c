@@ -10,6 +10,7 @@
 #include "catalog/objects/extension.h"
 #include "catalog/objects/record_domain.h"
 #include "catalog/objects/search.h"
+#include "catalog/type_text.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
 #include "types/array/array.h"
@@ -113,6 +114,16 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
     catalog_quote(str_from(o.name), sb);
     type_add_modifier(type, typmod, sb);
     return st;
+}
+
+STATUS catalog_format_exact_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf *sb)
+{
+    const Oid scalar = type_element(type) != 0 ? type_element(type) : type;
+    if (typmod >= 0 || (scalar != OID_BPCHAR && scalar != OID_BIT)) {
+        return catalog_format_type(cx, v, type, typmod, sb);
+    }
+    strbuf_printf(sb, "%s%s", scalar == OID_BIT ? "\"bit\"" : "bpchar", scalar != type ? "[]" : "");
+    return ST_OK;
 }
 
 /* ---- reg* ---- */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/encoding_name.h"
+#include "catalog/type_text.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* ---- types ---- */
@@ -15,13 +16,8 @@ SYS_FN(format_type)
         return sys_null(r);
     }
     Oid type = sys_oid(r, 0);
-    int32_t typmod = r->args[1] != NULL ? sys_i32(r, 1) : -1;
-    Oid scalar = type_element(type) != 0 ? type_element(type) : type;
-    if (r->args[1] != NULL && typmod < 0 && (scalar == OID_BPCHAR || scalar == OID_BIT)) {
-        strbuf_printf(&r->text, "%s%s", scalar == OID_BIT ? "\"bit\"" : "bpchar", scalar != type ? "[]" : "");
-        return ST_OK;
-    }
-    return catalog_format_type(r->cx, r->view, type, typmod, &r->text);
+    return r->args[1] != NULL ? catalog_format_exact_type(r->cx, r->view, type, sys_i32(r, 1), &r->text)
+                              : catalog_format_type(r->cx, r->view, type, -1, &r->text);
 }
 
 SYS_FN(type_of_argument)

@@ -79,6 +79,7 @@ def every_identity_and_long_values():
         create table indexed (a text not null, b int not null, c int); create unique index i on indexed (b, a);
         alter table indexed replica identity using index i;
         create table whole (n numeric, j json, p pair, f float8, long text); alter table whole replica identity full;
+        create table unlimited (c bpchar, b "bit", a bpchar[]); alter table unlimited replica identity full;
         create table "odd "" name" ("a'b" int primary key); create table no_columns ()"""
     for options in ("binary = false", "binary = true"):
         with Pair(schema, there=f"insert into keyed values (1, 1, {LONG}); insert into no_columns default values") as x:
@@ -95,8 +96,9 @@ def every_identity_and_long_values():
                     (2, null, null, 'NaN', null), (2, null, null, 'NaN', null), (2, null, (null, null), 'NaN', null);
                 update whole set f = '-0' where n::text = '1.00';
                 delete from whole where ctid = (select min(ctid) from whole where n = 2);
+                insert into unlimited values ('abc', B'101', '{{abc}}'); update unlimited set c = 'de';
                 insert into "odd "" name" values (1); insert into no_columns default values""")
-            x.expect_equal("keyed", "indexed", "whole", '"odd "" name"', "no_columns")
+            x.expect_equal("keyed", "indexed", "whole", "unlimited", '"odd "" name"', "no_columns")
             x.there.query("insert into indexed values ('x', 1); truncate indexed, whole;"
                           " insert into indexed values ('y', 1)")
             x.expect_equal("indexed", "whole")

@@ -6,6 +6,7 @@
  */
 #include "base/try.h"
 #include "catalog/partition/partition.h"
+#include "catalog/type_text.h"
 #include "os/thread.h"
 
 typedef struct Writing {
@@ -53,11 +54,7 @@ static Status put_value(Writing *w, unsigned column, const BoundValue *value)
     w->out->failed |= text.failed;
     strbuf_done(&text);
     TRY(st);
-    if (type->oid == OID_BPCHAR && type->typmod < 0) { /* "character" would cut it to one */
-        strbuf_puts(w->out, "bpchar");
-    } else {
-        TRY(catalog_format_type(w->cx, w->v, type->oid, type->typmod, w->out));
-    }
+    TRY(catalog_format_exact_type(w->cx, w->v, type->oid, type->typmod, w->out));
     return put_collation(w, column);
 }
 

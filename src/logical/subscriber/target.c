@@ -5,6 +5,7 @@
 
 #include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/type_text.h"
 #include "logical/subscriber/apply.h"
 
 enum { ARENA_BYTES = 1024, COLUMNS_MAX = 1664 };
@@ -257,7 +258,7 @@ static Status put_same_text(Text *x, const TargetColumn *c)
     put_param(x, c);
     if (c->local->type < OID_FIRST_NORMAL) {
         strbuf_puts(&x->sql, "::");
-        TRY(catalog_format_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
+        TRY(catalog_format_exact_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
     }
     strbuf_puts(&x->sql, ") AND num_nulls(");
     put_name(x, c->name);
