@@ -13,10 +13,10 @@
 /* ---- options ---- */
 
 typedef struct Options {
-    const AstDefElem *as, *increment, *start, *restart, *max, *min, *cache, *cycle, *owned_by, *name;
+    const AstDefElem *as, *increment, *start, *restart, *max, *min, *cache, *cycle, *owned_by, *name, *persistence;
 } Options;
 
-static Status read_options(Ddl *d, const AstList *list, bool identity, Options *out)
+static Status read_options(Ddl *d, const AstList *list, bool fresh, bool identity, Options *out)
 {
     const struct {
         const char *name;
@@ -30,7 +30,9 @@ static Status read_options(Ddl *d, const AstList *list, bool identity, Options *
                  {"cache", &out->cache},
                  {"cycle", &out->cycle},
                  {"owned_by", &out->owned_by},
-                 {"sequence_name", &out->name}};
+                 {"sequence_name", &out->name},
+                 {"logged", &out->persistence},
+                 {"unlogged", &out->persistence}};
     *out = (Options){0};
     for (uint32_t i = 0; i < list->count; i++) {
         const AstDefElem *e = AST_CAST(list->items[i], DefElem, DEF_ELEM);
@@ -38,7 +40,8 @@ static Status read_options(Ddl *d, const AstList *list, bool identity, Options *
         while (k < ARRAY_LEN(known) && !str_eq(e->name, str_from(known[k].name))) {
             k++;
         }
-        if (k == ARRAY_LEN(known) || known[k].place == (identity ? &out->owned_by : &out->name)) {
+        if (k == ARRAY_LEN(known) || known[k].place == (identity ? &out->owned_by : &out->name) ||
+            (known[k].place == &out->persistence && !(identity && fresh))) {
             return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "invalid sequence option \"%s\"", e->name.p);
         }
         if (*known[k].place != NULL || (identity && known[k].place == &out->as)) { /* its type is the column's */
@@ -276,7 +279,7 @@ STATUS ddl_create_sequence(Ddl *d, const AstCreateSeqStmt *q)
             return ST_OK;
         }
     }
-    TRY(read_options(d, &q->options, false, &o));
+    TRY(read_options(d, &q->options, true, false, &o));
     TRY(apply(d, &o, true, false, &s, &last, &called));
     TRY(catalog_create_sequence(d->cx, d->v, schema, q->sequence->name, &s, &oid));
     TRY(default_acl_of_relation(d, 'S', oid, schema));
@@ -319,7 +322,7 @@ STATUS ddl_alter_sequence(Ddl *d, const AstAlterSeqStmt *q)
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence", rel->name);
     }
     TRY(ddl_must_own(d, rel->oid, rel->owner, "sequence", rel->name));
-    TRY(read_options(d, &q->options, false, &o));
+    TRY(read_options(d, &q->options, false, false, &o));
     TRY(alter(d, rel->oid, &o, false));
     return o.owned_by != NULL ? set_owner(d, rel->oid, o.owned_by) : ST_OK;
 }
@@ -345,7 +348,11 @@ STATUS ddl_sequence_of_column(Ddl *d, const CatRelation *table, const CatColumn 
     int64_t last;
     bool called;
     TRY(identity ? ddl_identity_type(d, c) : ST_OK);
-    TRY(read_options(d, options != NULL ? options : &none, identity, &o));
+    TRY(read_options(d, options != NULL ? options : &none, true, identity, &o));
+    if (o.persistence != NULL && table->persistence == 't') {
+        return ddl_fail(d, o.persistence->node.location, ST_INVALID_TABLE_DEFINITION,
+                        "cannot set logged status of a temporary sequence");
+    }
     TRY(apply(d, &o, true, identity, &s, &last, &called));
     if (o.name != NULL) { /* SEQUENCE NAME: what pg_dump writes */
         const AstNames *names = &AST_CAST(o.name->arg, Name, NAME)->names;
@@ -361,7 +368,7 @@ STATUS ddl_sequence_of_column(Ddl *d, const CatRelation *table, const CatColumn 
         TRY(catalog_set_owner(d->cx, d->v, *out_oid, table->owner));
     }
     TRY(default_acl_of_relation(d, 'S', *out_oid, schema));
-    if (table->persistence == 'u') {
+    if (o.persistence != NULL ? str_eq(o.persistence->name, STR_LIT("unlogged")) : table->persistence == 'u') {
         TRY(catalog_set_relation(d->cx, d->v, *out_oid, pg_class_relpersistence, cat_char('u')));
     }
     if (last != s.start) {
@@ -415,7 +422,7 @@ static Status alter_identity(Ddl *d, Oid sequence, void *arg)
 STATUS ddl_alter_identity_sequence(Ddl *d, Oid table, int16_t attnum, const AstList *options)
 {
     Options o;
-    TRY(read_options(d, options, true, &o));
+    TRY(read_options(d, options, false, true, &o));
     return ddl_each_sequence(d, table, attnum, alter_identity, &o);
 }
 
