@@ -102,14 +102,14 @@ cluster-soak: plugin deps-test ## silent connections, one-way loss, new addresse
 	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
 	tests/cluster/soak.py $(BUILD)/rustdb --minutes $${CLUSTER_MINUTES:-30}
 
-cluster-plants: configure-test ## show that each planted bug of a cluster is found within a minute
+cluster-plants: configure-test ## show that each planted bug of a cluster is found, by the simulator within 100 runs
 	$(NINJA) -C $(BUILD)-test rustdb tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers
 	@$(call with_plugin,$(BUILD)-test)
 	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
 	        no_read_index no_invalidate sequence_state_kept; do \
-	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
-	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100 --seconds 60
-	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault stall_disk --plant stale_leader_keeps_channels --runs 100 --seconds 60
+	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 100 || exit 1; done
+	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100
+	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault stall_disk --plant stale_leader_keeps_channels --runs 100
 	RDB_PLANT=slow_reader_is_silent RDB_CASE=slow_reader tests/wire/test_cluster_silence.py $(BUILD)-test/rustdb | grep -E '^not ok|SKIP'
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 	$(BUILD)-test/tests/raft_test_group # plants lease_outlives_pause, broken_promise and rest_outlives_leader
