@@ -1,11 +1,13 @@
 """Vector indexes under concurrent writers and kills, in a small pool, after damage, on followers and on shards."""
 import concurrent.futures
 import itertools
+import os
 import pathlib
 import random
 import subprocess
 import sys
 import threading
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
@@ -65,6 +67,7 @@ def every_row_keeps_its_code_through_kills():
             assert recall(c, queries(c, 20)) >= 0.95
 
 
+@mock.patch.dict(os.environ, RDB_ENCRYPTION="off")  # it finds the page by its bytes
 def repair_rebuilds_a_damaged_index():
     page_bytes, list_key = 16384, b"\3\2\1\x18\0"  # the key of the first list's codes, and the length of one
     with Server(PROGRAM, *OPTIONS) as s:
@@ -84,6 +87,7 @@ def repair_rebuilds_a_damaged_index():
         assert recall(c, queries(c)) >= 0.95
 
 
+@mock.patch.dict(os.environ, RDB_ENCRYPTION="off")  # each node would get a master key of its own
 def followers_search_and_take_over():
     with Cluster(PROGRAM, *OPTIONS) as cluster:
         leader = cluster.leader()
