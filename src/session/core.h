@@ -714,6 +714,7 @@ typedef struct SessionPrivate {
     uint64_t path_serial;             /* a hash of the path, plus the number of times that types have changed */
     char role_name[CAT_NAME_MAX + 1]; /* of s->role */
     Oid login_role;                   /* who connected */
+    Oid login_database;               /* for other threads: catalog_in_database changes that of the view */
     NameTable known_roles;            /* which role a name in `role` and `session_authorization` was when it was set */
     FirewallCache firewall;
     bool login_superuser;

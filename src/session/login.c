@@ -216,6 +216,7 @@ Status session_login(Session *s, const SessionOptions *o)
     TRY(st);
     catalog_view_done(&s->view);
     TRY(catalog_view_init(&s->cx, s->engine->catalog, database, s->role, &s->view));
+    s->own->login_database = database;
     session_reads_reset(s);
     session_record_reads(s);
     st = o->carried.len == 0 ? connect_settings(s, o) : carry_restore(s, o->carried);

@@ -233,7 +233,7 @@ static void look_at(void *arg, Session *s)
 {
     Snapshot *all = arg;
     SessionPrivate *own = s->own;
-    Seen seen = {.pid = s->pid, .database = s->view.database, .client_port = own->options.client_port};
+    Seen seen = {.pid = s->pid, .database = own->login_database, .client_port = own->options.client_port};
     seen.is_walsender = own->options.origin.replication != REPLICATION_NONE;
     spin_lock(&own->activity_lock);
     seen.activity = own->activity;

@@ -89,6 +89,15 @@ def a_job_stays_with_its_role() -> None:
     assert sql("select username from cron.job where jobname = 'late'") == ["max"]
 
 
+def a_session_that_works_in_another_database_shows_its_own() -> None:
+    sql(f"create user ida; select cron.schedule_in_database('i', '{NEVER}', 'select', 'shop', 'ida')", "shop")
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.closing(SERVER.connect(database="shop")) as holder:
+        holder.query("begin; select from cron.job where jobname = 'i' for update")
+        renaming = start_blocked(pool, SERVER.connect(), "alter role ida rename to ina", holder)
+        assert sql("select datname from pg_stat_activity where query like 'alter role ida%'") == ["postgres"]
+    renaming.result()
+
+
 def jobs_wait_for_a_role_that_is_restored_later() -> None:
     jobs = "select left(username, 11), active from cron.job where command = 'early' order by jobid"
     sql(f"""insert into cron.job (schedule, command, username, active)
@@ -209,6 +218,7 @@ def a_look_at_a_backup_leaves_the_original_alone() -> None:
 with Server(sys.argv[1], "--set", "cron.log_statement=on", *sys.argv[2:]) as SERVER:
     tap.run(jobs_that_are_loaded_without_the_trigger_run_and_tell_their_errors,
             no_rule_or_view_of_a_lower_role_writes_for_a_superuser, a_job_stays_with_its_role,
+            a_session_that_works_in_another_database_shows_its_own,
             jobs_wait_for_a_role_that_is_restored_later, a_rename_runs_the_routines_of_each_database,
             background_workers_cap_the_running_jobs, a_copy_runs_its_jobs_in_itself,
             the_copy_of_a_removed_job_is_inactive,

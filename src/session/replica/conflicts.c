@@ -187,7 +187,8 @@ typedef struct Found {
 static void note_session(void *arg, Session *s)
 {
     Found *f = arg;
-    if (f->database != 0 ? s->view.database != f->database : atomic_load(&s->own->replica_use) != USE_AS_FOLLOWER) {
+    if (f->database != 0 ? s->own->login_database != f->database
+                         : atomic_load(&s->own->replica_use) != USE_AS_FOLLOWER) {
         return;
     }
     f->any = true;

@@ -34,7 +34,7 @@ static void add_running_locked(Engine *e, Oid database, DatabaseCounts *to)
     uint64_t pid = 0, value = 0;
     while (u64map_next(&e->sessions, &cursor, &pid, &value)) {
         Session *s = (Session *)(uintptr_t)value;
-        if (s->view.database == database) {
+        if (s->own->login_database == database) {
             add_session(to, s, until_us);
         }
     }
