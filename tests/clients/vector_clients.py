@@ -25,7 +25,8 @@ with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder, Server(sys.ar
         sys.exit("micromamba is missing")
     server.connect().query("create extension vector")
     os.environ.update(DATABASE_URL=f"postgresql://postgres@{server.host}:{server.port}/postgres",
-                      NODE_PATH=os.path.abspath(f"{sys.argv[2]}/node_modules"), RDB_ORACLE_BIN=str(programs))
+                      NODE_PATH=os.path.abspath(f"{sys.argv[2]}/node_modules"), RDB_ORACLE_BIN=str(programs),
+                      PGSSLMODE="disable")  # run.py asks for TLS, which these servers lack
     commands = [[programs / "python", HERE / "vector_python.py"], ["node", HERE / "vector_node.js"],
                 [HERE.parents[1] / "tools/oracle.sh", sys.executable, HERE / "vector_oracle.py", sys.argv[1], programs]]
     status = sum(subprocess.run(command, check=False).returncode != 0 for command in commands)
