@@ -180,9 +180,11 @@ static inline __attribute__((always_inline)) uint32_t walk(Groups *g, bool is_la
             groups[row] = (uint32_t)slot - 1;
             table.found[found++] = row;
             if (is_large) {
-                const char *candidate = tuple_at(&table.tuples, (uint32_t)slot - 1);
-                cache_prefetch(candidate);
-                cache_prefetch(candidate + table.tuples.stride - 1); /* the caller's state */
+                /* An integer, because the group may not be stored yet, or have no bytes. */
+                const uintptr_t row_at =
+                    (uintptr_t)table.tuples.rows + (size_t)((uint32_t)slot - 1) * table.tuples.stride;
+                cache_prefetch((const void *)row_at);
+                cache_prefetch((const void *)(row_at + table.tuples.stride - 1)); /* the caller's state */
             }
         } else if (count < table.max) {
             table.slots[at] = tag << 32 | (count + 1);
