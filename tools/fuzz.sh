@@ -18,7 +18,11 @@ for fuzzer in "$dir"/*_fuzz_*; do
     "$(dirname "$0")/../tests/fuzz/seeds.py" "$name" "$dir/corpus-$name"
     echo "== $name, $seconds s"
     # Over a whole engine libFuzzer's entropic schedule takes a hundred times as long as the inputs. Leaks are looked for at the end.
-    "$fuzzer" -entropic=0 -detect_leaks=0 -timeout=60 -max_total_time="$seconds" -print_final_stats=1 -artifact_prefix="$dir/$name-" "$dir/corpus-$name"
+    set -- -entropic=0 -detect_leaks=0 -timeout=60 -artifact_prefix="$dir/$name-" "$dir/corpus-$name"
+    # Its time limit includes a pass over the corpus, which can take minutes. So that pass is timed first.
+    began=$(date +%s)
+    "$fuzzer" -runs=0 "$@"
+    "$fuzzer" -max_total_time=$(($(date +%s) - began + seconds)) -print_final_stats=1 "$@"
     count=$((count + 1))
 done
 if [ "$count" -eq 0 ]; then
