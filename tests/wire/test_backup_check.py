@@ -5,6 +5,7 @@
 import datetime
 import os
 import pathlib
+import re
 import shutil
 import struct
 import sys
@@ -194,7 +195,7 @@ def clock_of(s):
     return set_clock
 
 
-def a_restore_of_groups_warns_of_a_clock_that_was_ahead():
+def a_wrong_clock_fails_a_restore_of_groups():
     """The wrong time has passed when the restore runs."""
     with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive") as s:
         set_clock, notices = clock_of(s), []
@@ -208,8 +209,11 @@ def a_restore_of_groups_warns_of_a_clock_that_was_ahead():
         s.run("insert into t select generate_series(1, 9)")
         s.connect(on_notice=notices.append).query("select pg_switch_wal()")
         assert any("ahead of the clock" in notice["M"] for notice in notices), notices
-        for backup, warning in (before, "if a clock was ahead"), (ahead, "The archive is not used"):
-            assert warning in trial(s, backup, "--archive", s.path("archive"), "--quiet")
+        archive = "--archive", s.path("archive"), "--quiet"
+        assert "would be left out" in trial(s, ahead, *archive, status=1)
+        trial(s, ahead)
+        end = re.search(r"left out, because the archive ends at (\S+ \S+)", trial(s, before, *archive, status=1))[1]
+        assert "if a clock was ahead" in trial(s, before, *archive, "--to-time", end)
 
 
 def backups_outlast_a_clock_that_was_ahead():
@@ -250,7 +254,7 @@ def backups_outlast_a_clock_that_was_ahead():
         assert "damaged" not in s.log() and "log is missing" not in s.log()
 
 
-tap.run(backups_outlast_a_clock_that_was_ahead, a_restore_of_groups_warns_of_a_clock_that_was_ahead,
+tap.run(backups_outlast_a_clock_that_was_ahead, a_wrong_clock_fails_a_restore_of_groups,
         the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
         the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
         a_retention_without_a_unit_gets_a_warning)

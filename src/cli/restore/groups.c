@@ -18,12 +18,26 @@ typedef struct Ends {
     uint32_t earliest_group;
 } Ends;
 
+static Status refuse_backup_time(Ctx *cx, const BackupLabel *label, const ArchivedHistory *archived)
+{
+    const Status st =
+        err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                "the archive's log after the backup would be left out, because the backup has the time %s "
+                "and the archive ends at %s",
+                moment_text(label->stop_us).text, moment_text(archived->complete_us).text);
+    err_hint(cx->err, "A clock may have been ahead. Restore another backup, or this one without --archive.");
+    return st;
+}
+
 /* A backup is complete up to its own end. */
 static Status note_end(Ctx *cx, Vfs *archive, const BackupLabel *label, uint32_t group, Ends *io_ends)
 {
-    int64_t end_us = 0;
-    TRY(archive_complete_until(cx, archive, label->history, &end_us));
-    end_us = end_us > label->stop_us ? end_us : label->stop_us;
+    ArchivedHistory archived = {0};
+    TRY(archive_describe_history(cx, archive, label->history, &archived));
+    const bool goes_on = archived.complete_us != 0 && lsn_lt(label->stop, archived.end);
+    TRY(goes_on && label->stop_us - archived.complete_us > ENDS_APART_US_MAX ? refuse_backup_time(cx, label, &archived)
+                                                                             : ST_OK);
+    const int64_t end_us = archived.complete_us > label->stop_us ? archived.complete_us : label->stop_us;
     if (end_us < io_ends->earliest_us) {
         io_ends->earliest_us = end_us;
         io_ends->earliest_group = group;
@@ -69,6 +83,7 @@ static Status choose_end(Ctx *cx, Vfs *backup, const BackupLabel *home, const Gr
         r->archive = NULL;
     } else {
         r->target = RESTORE_TO_TIME;
+        r->wants_all = true;
         r->time_us = ends.earliest_us;
     }
     return ST_OK;

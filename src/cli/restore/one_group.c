@@ -15,6 +15,8 @@
 
 /* A moment is written as its four numbers and a check of them, in 16 hexadecimal digits each, between hyphens. */
 enum { MOMENT_WORDS = 5, WORD_DIGITS = 16 };
+/* As before_ts, where it bounds nothing: Restore.wants_all. */
+#define WANTS_ALL UINT64_MAX
 
 static uint64_t check_of(const uint64_t words[MOMENT_WORDS])
 {
@@ -31,7 +33,7 @@ RestoreMoment restore_moment_of_home(const Restore *home, const BackupLabel *lab
     if (home->archive != NULL) {
         const bool is_by_time = home->target == RESTORE_TO_TIME;
         moment.time_us = is_by_time ? home->time_us : home->first_left_out.time_us;
-        moment.before_ts = is_by_time ? TS_NONE : home->first_left_out.ts;
+        moment.before_ts = home->wants_all ? (Ts){WANTS_ALL} : is_by_time ? TS_NONE : home->first_left_out.ts;
     }
     return moment;
 }
@@ -76,7 +78,9 @@ Status restore_moment_apply(Ctx *cx, const RestoreMoment *moment, const BackupLa
         return ST_OK;
     }
     io_home->target = RESTORE_BEFORE_XID; /* the one target that has both a time and a timestamp */
-    io_home->first_left_out = (RestoreCommit){.time_us = moment->time_us, .ts = moment->before_ts};
+    io_home->wants_all = moment->before_ts.v == WANTS_ALL;
+    io_home->first_left_out =
+        (RestoreCommit){.time_us = moment->time_us, .ts = io_home->wants_all ? TS_NONE : moment->before_ts};
     return io_home->archive != NULL ? ST_OK
                                     : err_set(cx->err, ST_INVALID_PARAMETER_VALUE,
                                               "group 1 was restored from an archive, so this needs --archive");

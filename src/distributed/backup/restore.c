@@ -47,6 +47,7 @@ Status restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const 
     }
     ASSERT(home->target == RESTORE_TO_TIME || home->target == RESTORE_BEFORE_XID);
     r.target = RESTORE_TO_TIME;
+    r.wants_all = home->wants_all;
     r.time_us = home->target == RESTORE_TO_TIME ? home->time_us : home->first_left_out.time_us;
     r.before_ts = home->target == RESTORE_TO_TIME ? TS_NONE : home->first_left_out.ts;
     TRY(archive_open_group(cx, home->archive, group, &r.archive));

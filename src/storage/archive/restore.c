@@ -141,7 +141,7 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
     err_clear(&problem);
     fetching.err = &problem;
     TRY(search_on(cx, search, fetch_valid_until(f)));
-    /* Near the archive's end the rest is fetched too, for warn_of_clock. */
+    /* Near the archive's end the rest is fetched too, for check_rest. */
     const bool takes_all = search->ends_us != 0 && search->ends_us - CLOCK_SKEW_US <= search->restore->time_us;
     while (fetched == ST_OK && (takes_all || !is_reached(search, 0))) { /* B7 */
         fetched = fetch_more(&fetching, f);
@@ -193,7 +193,7 @@ static Status check_clock(Ctx *cx, const Search *search, int64_t made_before_us)
 }
 
 /* B6, once the wrong time has passed or if it is near. The commits may also come from an archiving cycle that was cut short. */
-static Status warn_of_clock(Ctx *cx, const Search *search)
+static Status check_rest(Ctx *cx, const Search *search)
 {
     if (search->ends_us == 0 || !search->met) {
         return ST_OK;
@@ -202,6 +202,13 @@ static Status warn_of_clock(Ctx *cx, const Search *search)
     Search rest = *search;
     rest.restore = &all;
     TRY(search_on(cx, &rest, rest.valid_until));
+    if (search->restore->wants_all && rest.newest_us - CLOCK_SKEW_US > search->ends_us) {
+        const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                  "commits with times up to %s would be left out, because the archive ends at %s",
+                                  moment_text(rest.newest_us).text, moment_text(search->restore->time_us).text);
+        err_hint(cx->err, "A clock may have been ahead. To restore without them, give the archive's end as --to-time.");
+        return st;
+    }
     if (rest.newest_us - COMMIT_LEAD_US > search->ends_us) {
         log_line(search->store->log, LOG_WARNING,
                  "commits with times up to %s are left out, but the archive ends at %s; if a clock was ahead, they may "
@@ -243,16 +250,18 @@ static Status find_target(Ctx *cx, Search *search)
         return refuse_short_log(cx, label, tail.end);
     }
     Fetch f = {0};
+    ArchivedHistory archived = {0};
     const HistoryId history = r->history.v != 0 ? r->history : label->history;
     Status st = fetch_begin(cx, search->store, r->archive, label, history, tail, &f);
     if (st == ST_OK && r->target == RESTORE_TO_TIME && r->before_ts.v == 0 &&
-        archive_complete_until(cx, r->archive, history, &search->ends_us) != ST_OK) {
+        archive_describe_history(cx, r->archive, history, &archived) != ST_OK) {
         err_clear(cx->err); /* the search tells whether the damage matters */
     }
+    search->ends_us = archived.complete_us;
     st = st == ST_OK ? search_archive(cx, search, &f) : st;
     fetch_done(&f);
     TRY(st == ST_OK ? check_clock(cx, search, os_wall_us()) : st);
-    return warn_of_clock(cx, search);
+    return check_rest(cx, search);
 }
 
 /* ---- before redo ---- */

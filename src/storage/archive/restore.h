@@ -30,6 +30,7 @@ typedef struct Restore {
     HistoryId history; /* to follow; 0 = the backup's own */
     RestoreTarget target;
     int64_t time_us; /* since 1970 */
+    bool wants_all;  /* the time stands for the end of several logs, so commits far beyond it fail the restore */
     Ts before_ts; /* if it is set, RESTORE_TO_TIME also ends before the first commit with this timestamp or a later one */
     Lsn lsn;
     TxnId xid;

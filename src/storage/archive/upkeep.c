@@ -102,7 +102,7 @@ Status archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories)
     return st;
 }
 
-Status archive_complete_until(Ctx *cx, Vfs *archive, HistoryId id, int64_t *out_us)
+Status archive_describe_history(Ctx *cx, Vfs *archive, HistoryId id, ArchivedHistory *out_history)
 {
     Listing l;
     ArchivedHistory history = {0};
@@ -110,7 +110,7 @@ Status archive_complete_until(Ctx *cx, Vfs *archive, HistoryId id, int64_t *out_
     st = st == ST_OK ? describe_one(cx, &l, id, &history) : st;
     listing_close(&l);
     TRY(st);
-    *out_us = history.complete_us;
+    *out_history = history;
     return ST_OK;
 }
 

@@ -19,8 +19,8 @@ typedef VEC(ArchivedHistory) ArchivedHistories;
 
 /* Appends the histories, the oldest first. It reads the headers of two files of each. */
 STATUS archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories);
-/* Up to when one history is complete; 0 = not known. Fails if the archive lacks it. */
-STATUS archive_complete_until(Ctx *cx, Vfs *archive, HistoryId id, int64_t *out_us);
+/* One of them. Fails if the archive lacks it. */
+STATUS archive_describe_history(Ctx *cx, Vfs *archive, HistoryId id, ArchivedHistory *out_history);
 
 /*
  * Reads all files of a history. Fails with XX001, naming the file, if one is damaged, or if log is missing after its
