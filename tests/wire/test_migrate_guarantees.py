@@ -356,6 +356,22 @@ def rows_are_loaded_under_the_databases_settings():
     assert value(x.here(), "set enable_seqscan = off; select count(*) from t where day_of(at) = '2024-03-01'") == "2"
 
 
+def keyless_rows_that_print_alike_stay_apart():
+    """Moscow's zone kept its name through the repeated hour, and this DateStyle prints the name."""
+    shapes = ["array[at]", "tstzrange(at, null)", "at::moment", "array[('{}', tstzrange(at, null))::note]"]
+    x = Move("create domain moment as timestamptz; create type note as (body json, during tstzrange);" + "".join(
+        f"""create table t{i} as select {shape} as v
+                from generate_series(timestamptz '2014-10-25 21:30Z', '2014-10-25 22:30Z', '1 hour') at;"""
+        for i, shape in enumerate(shapes)))
+    x.there.query(f"alter database {x.name} set timezone = 'Europe/Moscow'; alter database {x.name} set datestyle = sql")
+    x.run("start")
+    for i in range(len(shapes)):
+        x.there.query(f"delete from t{i} where ctid = '(0,2)'")
+    x.run("finish")
+    for i in range(len(shapes)):
+        assert "21:30" in value(x.here(), f"set timezone = utc; select v from t{i}")
+
+
 def settings_and_grantors_arrive_or_are_named():
     x = Move("create role hider superuser login; alter role hider set timezone = 'UTC'; create role giver;"
              "create table t (); grant select on t to giver with grant option; set role giver;"
@@ -556,4 +572,4 @@ with ours:
             later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
             an_interrupted_switch_advances_sequences, two_starts_create_one_target,
             a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values,
-            writes_after_a_failed_switch_go_back)
+            writes_after_a_failed_switch_go_back, keyless_rows_that_print_alike_stay_apart)

@@ -246,23 +246,21 @@ static Status put_equals(Text *x, const TargetColumn *c)
 }
 
 /*
- * format shows a value as its output function does, which a cast to text need not. The cast rounds to the column's
- * modifier. Only built-in types need that, and only their names are found whatever the session's search path.
+ * The cast rounds to the column's modifier. Only built-in types need that, and only their names are found whatever the
+ * session's search path.
  */
-static Status put_same_text(Text *x, const TargetColumn *c)
+static Status put_identical(Text *x, const TargetColumn *c)
 {
     Session *s = x->session;
-    strbuf_puts(&x->sql, "format('%s', ");
+    strbuf_puts(&x->sql, "record_image_eq(ROW(");
     put_name(x, c->name);
-    strbuf_puts(&x->sql, ") COLLATE \"C\" = format('%s', ");
+    strbuf_puts(&x->sql, "), ROW(");
     put_param(x, c);
     if (c->local->type < OID_FIRST_NORMAL) {
         strbuf_puts(&x->sql, "::");
         TRY(catalog_format_exact_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
     }
-    strbuf_puts(&x->sql, ") AND num_nulls(");
-    put_name(x, c->name);
-    strbuf_puts(&x->sql, ") = 0");
+    strbuf_puts(&x->sql, "))");
     return ST_OK;
 }
 
@@ -277,7 +275,7 @@ static Status put_condition(Text *x, const TargetColumn *c, uint8_t shape)
         return ST_OK;
     }
     if (x->target->compares_rows && !equality_is_identity(c->local)) {
-        return put_same_text(x, c);
+        return put_identical(x, c);
     }
     put_name(x, c->name);
     return put_equals(x, c);

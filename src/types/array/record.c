@@ -548,5 +548,25 @@ COMPARE(k_gt, false, >)
 COMPARE(k_ge, false, >=)
 KERNEL2(k_cmp, StrView, StrView, int32_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, false, &order)); r = order;)
 
+/* A value has several stored forms, so identity is decided by a text that no setting makes ambiguous. */
+static Status are_identical(const FnCtx *fx, const StrView *a, const StrView *b, uint8_t *out_are)
+{
+    SessionFacts facts = session_facts_default;
+    FnCtx plain = *fx;
+    StrBuf texts;
+    facts.names = fx->facts->names;
+    plain.facts = &facts;
+    strbuf_init(&texts, fx->cx->budget);
+    Status st = record_out(&plain, a, &texts);
+    const size_t len = texts.len;
+    st = st == ST_OK ? record_out(&plain, b, &texts) : st;
+    st = st == ST_OK && texts.failed ? ctx_nomem(fx->cx, texts.len) : st;
+    *out_are = st == ST_OK && texts.len == 2 * len && memcmp(texts.p, texts.p + len, len) == 0;
+    strbuf_done(&texts);
+    return st;
+}
+KERNEL2(k_image_eq, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b, &r));)
+
 KERNEL_LIST(record_kernel_list, K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
-            K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp))
+            K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp),
+            K("record_image_eq", k_image_eq, .since_format = 5))
