@@ -418,6 +418,8 @@ STATUS bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out);
 STATUS bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out);
 /* The n columns of a subquery of one row at most. It runs once for all of them, if they are computed together. */
 STATUS bind_sublink_columns(Binder *b, Scope *s, const AstSubLink *e, uint32_t n, ExprVec *out);
+/* For an operand that stands in several places (expr_once). Stored text repeats it all the same. */
+STATUS bind_evaluate_once(Binder *b, const Expr **io);
 /* Sets *io_yes if it matters how often the query runs, and how far. */
 STATUS bind_is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes);
 STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);

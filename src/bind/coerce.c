@@ -338,11 +338,14 @@ Status coerce_for_output(const Coercer *c, Oid to, const Expr **io)
         return ST_OK; /* Built-in types, rows and arrays have their own JSON. */
     }
     TRY(coerce_find_user_cast(c, &(*io)->type, &type, COERCE_EXPLICIT, &cast));
-    if (cast == NULL || cast->method != 'f') {
-        return ST_OK;
-    }
+    return cast != NULL && cast->method == 'f' ? coerce_unless_null(c, cast, io) : ST_OK;
+}
+
+Status coerce_unless_null(const Coercer *c, const CastRow *cast, const Expr **io)
+{
+    const ValueType type = value_type_of(cast->target);
     const Expr *value = *io, *arms[3];
-    TRY(coerce_cast(c, value, &type, value->location, io));
+    TRY(coerce_by_user_cast(c, cast, value, &type, COERCE_EXPLICIT, EXPR_FORM_CAST_EXPLICIT, value->location, io));
     /* NULL stays NULL also if the function is not strict. The test evaluates the value a second time. */
     arms[1] = *io;
     TRY(expr_null_test(&c->b, value, true, &arms[0]));

@@ -318,6 +318,9 @@ static Status case_expr(Binder *b, Scope *s, const AstCaseExpr *e, const Expr **
     uint32_t n = first + 2 * e->whens.count + 1;
     const Expr **args = ARENA_ARRAY(b->c.b.arena, const Expr *, n);
     const Expr *value = NULL;
+    Coercer comparer = b->c;
+    comparer.in_stored_node = e->stored;
+    comparer.operator_schema = (Str){0};
     if (args == NULL) {
         return ctx_nomem(b->cx, n * sizeof *args);
     }
@@ -331,7 +334,7 @@ static Status case_expr(Binder *b, Scope *s, const AstCaseExpr *e, const Expr **
         const Expr *condition;
         TRY(bind_expr(b, s, w->condition, &condition));
         if (value != NULL) {
-            TRY(bind_operator(&b->c, "=", value, condition, w->node.location, &condition));
+            TRY(bind_operator(&comparer, "=", value, condition, w->node.location, &condition));
         }
         TRY(coerce_boolean(&b->c, condition, "CASE/WHEN", &args[first + 2 * i]));
         TRY(bind_expr(b, s, w->result, &args[first + 2 * i + 1]));

@@ -4,6 +4,7 @@
  * An aggregate belongs to the innermost level whose columns its arguments name, or to its own when they name none; that
  * level's grouping (group.c) replaces it by a column.
  */
+#include "bind/json/json.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/function_format.h"
 #include "bind/routine/authors.h"
@@ -765,7 +766,8 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     if (fn == NULL || user_fn(fn) != NULL || fn->nargs == 0) {
         return ST_OK;
     }
-    const bool takes_any = fn->args[0] == OID_ANY || fn->args[0] == OID_ANYELEMENT;
+    const Oid first = fn->args[0];
+    const bool takes_any = first == OID_ANY || first == OID_ANYELEMENT || first == OID_RECORD;
     const bool makes_json = fn->rettype == OID_JSON || fn->rettype == OID_JSONB;
     const bool has_keys = (fn_properties(b->c.b.registry, fn) & FN_TAKES_PAIRS) != 0 ||
                           (fn->nargs == 2 && fn->args[1] == OID_ANY); /* json_object_agg and its relatives */
@@ -774,6 +776,7 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     for (uint32_t i = has_keys; takes_any && (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
         const Expr *written = call->args[i];
         TRY(coerce_for_output(&b->c, makes_json ? OID_JSON : OID_TEXT, &call->args[i]));
+        TRY(makes_json && !e->distinct ? json_cast_fields(b, &call->args[i]) : ST_OK);
         is_changed |= call->args[i] != written;
     }
     if (is_changed && e->distinct) { /* json has no equality */

@@ -32,8 +32,7 @@ static Status compare_pair(Binder *b, const char *name, const Expr *l, const Exp
     return bind_operator(&b->c, name, l, r, location, out);
 }
 
-/* For an operand that stands in several places. Stored text repeats it all the same. */
-static Status evaluate_once(Binder *b, const Expr **io)
+Status bind_evaluate_once(Binder *b, const Expr **io)
 {
     ColumnId id = 0;
     if (!b->inlines || !((*io)->facts & EXPR_HAS_VOLATILE)) {
@@ -51,8 +50,8 @@ static Status distinct_of(Binder *b, const OperRow *eq, const Expr *l, const Exp
     if (user_operator(eq) == NULL) {
         return expr_distinct(&b->c.b, eq, l, r, is_not, location, out);
     }
-    TRY(evaluate_once(b, &l));
-    TRY(evaluate_once(b, &r));
+    TRY(bind_evaluate_once(b, &l));
+    TRY(bind_evaluate_once(b, &r));
     TRY(expr_null_test(&b->c.b, l, false, &nulls[0]));
     TRY(expr_null_test(&b->c.b, r, false, &nulls[1]));
     /* Unlike OR, GREATEST evaluates both operands for all rows, which expr_once needs. */
@@ -331,7 +330,7 @@ static Status nullif(Binder *b, const AstOpExpr *e, const Expr *l, const Expr *r
     OperChoice choice;
     TRY(bind_operator_pair(b, "=", &l, &r, e->node.location, &choice));
     if (user_operator(choice.oper) != NULL) {
-        TRY(evaluate_once(b, &l));
+        TRY(bind_evaluate_once(b, &l));
         const Expr *parts[3] = {NULL, NULL, l};
         TRY(overload_call_user_operator(&b->c, choice.oper, l, r, e->node.location, &parts[0]));
         TRY(coerce_boolean(&b->c, parts[0], "NULLIF", &parts[0]));

@@ -857,16 +857,13 @@ static Status side_column(Binder *b, const JoinSide *side, const char *name, int
     return ST_OK;
 }
 
-/* One merged column: its condition, and its value by the kind of join. */
-static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const RangeColumn *r, const Expr **out_condition,
-                    RangeColumn *out)
+/* The value of a merged column, by the kind of join. */
+static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const RangeColumn *r, RangeColumn *out)
 {
     const Expr *pair[2] = {l->expr, r->expr};
     Oid type;
     TRY(bind_reads(b, l->table, l->attribute));
     TRY(bind_reads(b, r->table, r->attribute));
-    TRY(bind_operator(&b->c, "=", l->expr, r->expr, -1, out_condition));
-    TRY(bind_collations(b, *out_condition));
     TRY(coerce_common_type(&b->c, pair, 2, "JOIN/USING", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "JOIN/USING"));
     const bool same_typmod = l->expr->type.oid == r->expr->type.oid && l->expr->type.typmod == r->expr->type.typmod;
@@ -902,9 +899,18 @@ static bool is_merged(const char *const *names, uint32_t n, const char *name)
 
 typedef BIND_VEC(const char *) NameVec;
 
+/* Returns the "#OID" of the operator for USING's column at *io_at, if stored text names one, and moves on to the next column. */
+static Str using_operator(const AstJoinExpr *j, uint32_t *io_at)
+{
+    const uint32_t at = *io_at;
+    const bool is_named = j->stored && at + 2 < j->using.count && str_eq(j->using.items[at], j->using.items[at + 1]);
+    *io_at += is_named ? 3 : 1;
+    return is_named ? j->using.items[at + 2] : (Str){0};
+}
+
 static Status using_names(Binder *b, const AstJoinExpr *j, const JoinSide *l, const JoinSide *r, NameVec *out)
 {
-    for (uint32_t i = 0; i < j->using.count; i++) {
+    for (uint32_t i = 0; i < j->using.count; (void)using_operator(j, &i)) {
         const char *name = j->using.items[i].p;
         if (is_merged(out->v, out->n, name)) {
             return bind_error(b, -1, ST_DUPLICATE_COLUMN, "column name \"%s\" appears more than once in USING clause",
@@ -959,8 +965,10 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
     RangeColumnVec columns = {0};
     ExprVec conditions = {0};
     ExprVec inputs = {0};
+    Coercer comparer = b->c;
+    comparer.in_stored_node = j->stored;
     TRY(using_names(b, j, l, r, &names));
-    for (uint32_t i = 0; i < names.n; i++) {
+    for (uint32_t i = 0, at = 0; i < names.n; i++) {
         const RangeColumn *lc, *rc;
         const Expr *condition;
         RangeColumn c;
@@ -971,7 +979,11 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
                               "column \"%s\" specified in USING clause does not exist in %s table", names.v[i],
                               lc == NULL ? "left" : "right");
         }
-        TRY(merge(b, j->kind, lc, rc, &condition, &c));
+        comparer.operator_schema = using_operator(j, &at);
+        TRY(bind_operator(&comparer, "=", lc->expr, rc->expr, -1, &condition));
+        TRY(coerce_boolean(&b->c, condition, "JOIN/USING", &condition));
+        TRY(bind_collations(b, condition));
+        TRY(merge(b, j->kind, lc, rc, &c));
         TRY(PUSH(b, &inputs, lc->expr));
         TRY(PUSH(b, &inputs, rc->expr));
         TRY(PUSH(b, &conditions, condition));
@@ -1046,10 +1058,10 @@ static Status join(Binder *b, Scope *s, const AstJoinExpr *j, ScopeEntries *io, 
     if (j->on != NULL) {
         TRY(join_on(b, s, j, &l, &r, &condition));
     }
-    if (j->using_alias != NULL) { /* names the merged columns, which come first */
+    if (merged && j->using_alias != NULL) { /* names the merged columns, which come first */
         RangeItem *alias;
-        TRY(new_item(b, j->using_alias->name.p, j->using.count, &alias));
-        memcpy(alias->columns, item->columns, j->using.count * sizeof *alias->columns);
+        TRY(new_item(b, j->using_alias->name.p, item->n_merged, &alias));
+        memcpy(alias->columns, item->columns, item->n_merged * sizeof *alias->columns);
         alias->merged = item->merged; /* by which the text of a query finds the join */
         ScopeEntry e = {.item = alias, .table_visible = true};
         TRY(PUSH(b, io, e));

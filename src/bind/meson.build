@@ -20,6 +20,7 @@ bind_sources = files(
   'json/keyword_call.c',
   'json/query.c',
   'json/table.c',
+  'json/user_casts.c',
   'json_record.c',
   'modify/assign.c',
   'modify/conflict.c',

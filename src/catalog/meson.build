@@ -100,6 +100,7 @@ catalog_sources = files(
   'upgrade/collations.c',
   'upgrade/features.c',
   'upgrade/functions.c',
+  'upgrade/operators.c',
   'upgrade/reconcile.c',
   'upgrade/root.c',
   'upgrade/upgrade.c',

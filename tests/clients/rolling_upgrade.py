@@ -105,6 +105,12 @@ TRIALS = {
     "BUILTIN_RIGHTS": Trial(
         "CREATE ROLE {0}_caller", "SET LOCAL ROLE {0}_caller; SELECT cbrt(8) = 2",
         "REVOKE EXECUTE ON FUNCTION cbrt FROM PUBLIC; GRANT EXECUTE ON FUNCTION cbrt TO {0}_caller", "55000"),
+    "NAMED_OPERATORS": Trial(
+        "CREATE VIEW {0}.joined AS SELECT 1 AS n", "SELECT n = 1 FROM {0}.joined",
+        """SET LOCAL search_path = {0}; CREATE FUNCTION near(int, numeric) RETURNS bool RETURN $1 < $2;
+           CREATE OPERATOR = (leftarg = int, rightarg = numeric, function = near);
+           CREATE OR REPLACE VIEW joined AS SELECT a.n FROM (SELECT 1 AS n) a JOIN (SELECT 1.5 AS n) b USING (n)""",
+        "55000"),
     "MORE_EXTENSIONS": Trial(
         "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),

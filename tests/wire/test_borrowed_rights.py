@@ -529,10 +529,11 @@ def no_operator_takes_over_the_definition_of_another_role():
     taker.query("set search_path = own, ext; create extension hstore; create domain word as citext")
 
     def define(role, name, left, right):
-        return sqlstate(role, f"""create function own.yes({left}, {right}) returns bool return true;
+        return sqlstate(role, f"""create or replace function own.yes({left}, {right}) returns bool return true;
             create operator own.{name} (leftarg = {left}, rightarg = {right}, function = own.yes)""")
 
-    assert [define(taker, "=", left, "text") for left in ("citext", "word", "citext[]")] == ["42501"] * 3
+    assert [define(taker, "=", left, "text") for left in ("citext", "word", "citext[]")] == [""] * 3
+    assert define(taker, "=", "varchar", "citext") == define(taker, "=", "citext[]", "citext[]") == ""
     assert define(taker, "@>", "citext[]", "citext[]") == define(taker, "=", "text", "varchar") == ""
     assert define(admin, "=", "citext", "citext") == ""
     taker.query("alter extension hstore add operator own.@> (citext[], citext[])")

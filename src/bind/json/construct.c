@@ -170,6 +170,7 @@ static Status add_value(Binder *b, Scope *s, const AstJsonInput *input, ExprVec 
     const Expr *value = NULL;
     TRY(json_input(b, s, input, 0, &value));
     TRY(coerce_for_output(&b->c, OID_JSON, &value));
+    TRY(json_cast_fields(b, &value));
     return PUSH(b, values, value);
 }
 

@@ -61,4 +61,7 @@ STATUS table_join_call(Binder *b, const Expr *call, const Oid *types, uint32_t n
                        Logical **io_rows, const Expr **out_columns);
 STATUS table_project(Binder *b, Logical *rows, const Targets *columns, Rows *out);
 
+/* user_casts.c */
+STATUS json_cast_fields(Binder *b, const Expr **io);
+
 #endif

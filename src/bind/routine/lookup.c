@@ -3,7 +3,8 @@
  *
  * Stored text must mean the same under any search path, and after any renaming. So it names a user's function as
  * pg_catalog."#OID" and a user's operator as OPERATOR("#OID".+), and its other names are those of built-in objects.
- * Syntax that has no place for an operator's name (NULLIF, CASE x, USING) finds those on extensions' types in all schemas.
+ * Syntax that has no place for an operator's name (NULLIF, CASE x, USING) finds those of extensions in all schemas. With a user's
+ * operator it is written in another form: USING as (a, a, "#OID"), where the repeated name keeps the OID from being a column.
  */
 #include <stdlib.h>
 
@@ -11,6 +12,7 @@
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/upgrade/operators.h"
 #include "types/extensions/extension.h"
 
 static bool is_stored(const Coercer *c)
@@ -126,8 +128,7 @@ static Status is_installed(const Coercer *c, const OperRow *oper, bool *out_is)
 
 /*
  * A bare operator in a definition gets values that other roles may not read, and decides which rows they see. So it must not come
- * to mean one that any user can create later. Where text has OIDs, a user's operator can only be the = or <> of an extension's
- * type, which ddl/routine/operator.c lets few roles create.
+ * to mean one that any user can create later.
  */
 static Status keep_trusted(const Coercer *c, bool has_oids, CatCandidates *io)
 {
@@ -138,10 +139,10 @@ static Status keep_trusted(const Coercer *c, bool has_oids, CatCandidates *io)
     }
     for (const CatCandidate *x = io->v; io->n > 0 && x < io->v + io->n; x++) {
         const OperRow *o = x->oper;
-        const bool equates = strcmp(o->name, "=") == 0 || strcmp(o->name, "<>") == 0;
-        bool keeps = oid_is_of_extension(o->oid) ||
-                     (has_oids && equates && (oid_is_of_extension(o->left) || oid_is_of_extension(o->right)));
-        TRY(keeps || has_oids ? ST_OK : is_installed(c, o, &keeps));
+        bool keeps = oid_is_of_extension(o->oid);
+        TRY(keeps      ? ST_OK
+            : has_oids ? operator_may_be_unnamed(c->b.cx, c->view, o, &keeps)
+                       : is_installed(c, o, &keeps));
         kept[n_kept] = *x;
         n_kept += keeps;
     }
@@ -218,8 +219,7 @@ static Status cast_type(const Coercer *c, const ValueType *t, Oid *out_type)
     return type_is_composite_or_array(t) ? catalog_below_domains(c->b.cx, c->view, t->domain, out_type) : ST_OK;
 }
 
-Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,
-                             const CastRow **out_cast)
+Status routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast)
 {
     Binder *b = c->param_arg;
     CastRow key = {0};
@@ -233,14 +233,26 @@ Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
         TRY(catalog_casts(b->cx, c->view, &b->casts, &b->n_casts));
         b->knows_casts = true;
     }
-    const CastRow *cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
-    /* Stored text has a cast by a function as a call. So one that is written there is older than the user's. */
-    const bool is_older = context == COERCE_EXPLICIT && is_stored(c) && b->rule_text != b->stored + 1;
-    if (cast != NULL && cast->method == 'f' && is_older) {
+    *out_cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
+    return ST_OK;
+}
+
+Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,
+                             const CastRow **out_cast)
+{
+    const Binder *b = c->param_arg;
+    const CastRow *cast = NULL;
+    *out_cast = NULL;
+    TRY(routine_find_cast(c, from, to, &cast));
+    if (cast == NULL) {
         return ST_OK;
     }
-    if (cast != NULL && (cast->context == 'i' || context == COERCE_EXPLICIT ||
-                         (cast->context == 'a' && context == COERCE_ASSIGNMENT))) {
+    /* Stored text has a cast by a function as a call. So one that is written there is older than the user's. */
+    const bool is_older = context == COERCE_EXPLICIT && is_stored(c) && b->rule_text != b->stored + 1;
+    if (cast->method == 'f' && is_older) {
+        return ST_OK;
+    }
+    if (cast->context == 'i' || context == COERCE_EXPLICIT || (cast->context == 'a' && context == COERCE_ASSIGNMENT)) {
         *out_cast = cast;
     }
     return ST_OK;

@@ -10,6 +10,8 @@
 /* lookup.c */
 /* The functions of users that the name of a call may mean. */
 STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
+/* A user's cast of any context and age; NULL if there is none. */
+STATUS routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast);
 
 /* The OID that the name of a call in stored text stands for; 0 if it is a plain name. */
 Oid routine_stored_function(const AstNames *name);

@@ -5,6 +5,7 @@
 #include "bind/derive/collation.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
+#include "catalog/upgrade/features.h"
 #include "types/extensions/extension.h"
 #include "types/user_fn.h"
 
@@ -340,16 +341,30 @@ static Status put_table_function(Text *t, const AstNode *node, const RangeItem *
     return ST_OK;
 }
 
-/* USING cannot name its operator, and stored text finds a user's only for the types of extensions (routine/lookup.c). */
-static Status check_using(void *arg, const Expr *e)
+/* Stored text names a user's operator after its column (routine/lookup.c). */
+static Status put_using(Text *t, const FromNote *n)
 {
-    bool is_lost = e->kind == EXPR_CALL && user_fn(e->u.call->call.fn) != NULL;
-    for (uint32_t i = 0; i < e->nargs; i++) {
-        is_lost &= e->args[i]->type.oid < OID_FIRST_NORMAL || e->args[i]->type.oid >= OID_ENUM_FIRST;
+    const uint32_t n_merged = n->item->n_merged;
+    ASSERT(n_merged == 1 || (n->condition->kind == EXPR_AND && n->condition->nargs == n_merged));
+    for (uint32_t i = 0; i < n_merged; i++) {
+        const Expr *e = n_merged == 1 ? n->condition : n->condition->args[i];
+        while (e->nargs == 1) { /* a cast to boolean */
+            e = e->args[0];
+        }
+        const UserFn *u = t->form->stored && e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
+        strbuf_puts(t->out, i == 0 ? " USING (" : ", ");
+        text_ident(t, n->item->text->merged[i]);
+        if (u != NULL && u->oper >= OID_FIRST_NORMAL) {
+            const NameHooks *hooks = t->form->hooks; /* which record the dependency */
+            TRY(feature_require(t->b->c.view->catalog, FEATURE_NAMED_OPERATORS, "USING", t->b->cx->err));
+            TRY(hooks->reg_out(hooks->arg, NULL, OID_REGOPERATOR, u->oper, t->out, &(bool){false}));
+            strbuf_puts(t->out, ", ");
+            text_ident(t, n->item->text->merged[i]);
+            strbuf_printf(t->out, ", \"#%u\"", u->oper);
+        }
     }
-    return is_lost ? err_set(arg, ST_FEATURE_NOT_SUPPORTED,
-                             "a definition must use ON, not USING or NATURAL, to join by a user-defined operator")
-                   : ST_OK;
+    strbuf_putc(t->out, ')');
+    return ST_OK;
 }
 
 static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
@@ -366,9 +381,7 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
     TRY(put_from_item(t, j->right));
     strbuf_puts(t->out, right ? ")" : "");
     if (merged) {
-        TRY(t->form->stored ? expr_conjuncts(n->condition, check_using, t->b->cx->err, t->b->cx->err) : ST_OK);
-        strbuf_puts(t->out, " USING ");
-        put_name_list(t, n->item->text->merged, n->item->n_merged);
+        TRY(put_using(t, n));
         if (n->item->text->using_alias != NULL) {
             strbuf_puts(t->out, " AS ");
             text_ident(t, n->item->text->using_alias);

@@ -6,8 +6,8 @@
  */
 #include "catalog/shard/oid_tape.h"
 #include "catalog/upgrade/functions.h"
+#include "catalog/upgrade/operators.h"
 #include "ddl/routine/routine_ddl.h"
-#include "types/extensions/extension.h"
 
 enum { A_LEFT, A_RIGHT, A_FUNCTION, A_COMMUTATOR, A_NEGATOR, A_RESTRICT, A_JOIN, A_HASHES, A_MERGES, A_SORT, A_COUNT };
 
@@ -104,6 +104,7 @@ static Status record_dependencies(Ddl *d, const HeapValue *row)
                                {CLASS_TYPE, cat_get_oid(&row[pg_operator_oprright]), 0},
                                {CLASS_TYPE, cat_get_oid(&row[pg_operator_oprresult]), 0},
                                {CLASS_FUNCTION, cat_get_oid(&row[pg_operator_oprcode]), 0}};
+    TRY(operator_note_new(d->cx, d->v, row));
     return ddl_depends_on_routines(d, self, used, ARRAY_LEN(used));
 }
 
@@ -251,23 +252,6 @@ static Status read_operands(Ddl *d, const AstDefElem *const *given, Oid out_type
     return st;
 }
 
-/* Every role's definitions find the = and <> of an extension's type in any schema (bind/routine/lookup.c). */
-static Status may_define(Ddl *d, Str name, const Oid operands[2])
-{
-    const bool equates = operands[0] != 0 && (str_eq(name, STR_LIT("=")) || str_eq(name, STR_LIT("<>")));
-    bool may = true;
-    for (unsigned i = 0; equates && i < 2; i++) {
-        ValueType type;
-        TRY(catalog_parameter_type(d->cx, d->v, operands[i], &type));
-        may &= !oid_is_of_extension(type.oid);
-    }
-    TRY(may ? ST_OK : catalog_is_member(d->cx, d->v, d->s->role, ROLE_DATABASE_OWNER, CAT_PRIVILEGED, &may));
-    TRY(may ? ST_OK : catalog_is_member(d->cx, d->v, d->s->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, &may));
-    return may ? ST_OK
-               : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE,
-                          "must be owner of the database to define = or <> for a type of an extension");
-}
-
 Status ddl_create_operator(Ddl *d, const AstDefineStmt *q)
 {
     const AstDefElem *given[A_COUNT] = {0};
@@ -278,7 +262,6 @@ Status ddl_create_operator(Ddl *d, const AstDefineStmt *q)
     TRY(read_operands(d, given, types));
     const Oid left = types[0], right = types[1];
     TRY(begin_row(d, &q->name, left, right, row));
-    TRY(may_define(d, q->name.items[q->name.count - 1], types));
     TRY(read_function(d, given[A_FUNCTION], types + (left == 0), left != 0 ? 2 : 1, &fn));
     row[pg_operator_oprcode] = fn.values[pg_proc_oid];
     row[pg_operator_oprresult] = fn.values[pg_proc_prorettype];

@@ -115,6 +115,26 @@ static void views_wait_for_forms_that_changes_store_by_names(void **state)
     sql_close(&q);
 }
 
+/* The view's text has no operator, as any that format 4 stored for such a join. */
+static void only_an_older_operator_is_found_without_its_name(void **state)
+{
+    Sql q;
+    (void)state;
+    sql_open(&q);
+    expect(&q,
+           "CREATE EXTENSION citext; CREATE FUNCTION yes(citext, text) RETURNS bool RETURN true;"
+           "CREATE VIEW v AS SELECT count(*) FROM (SELECT 'a'::citext AS n) a JOIN (SELECT 'b' AS n) b USING (n)",
+           "CREATE VIEW");
+    for (int format = 4; format <= 5; format++) {
+        atomic_store(&q.engine->catalog->active_format, format);
+        expect(&q, "CREATE OPERATOR = (leftarg = citext, rightarg = text, function = yes)", "CREATE OPERATOR");
+        atomic_store(&q.engine->catalog->active_format, 5);
+        expect(&q, "SELECT 'rows: ' || count FROM v", format == 4 ? "rows: 1" : "rows: 0");
+        expect(&q, "DROP OPERATOR = (citext, text)", "DROP OPERATOR");
+    }
+    sql_close(&q);
+}
+
 static void named_text_is_bound_by_the_upgrade(void **state)
 {
     static const char *const renames[] = {"ALTER TABLE t RENAME n TO k",
@@ -202,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format),
                                        cmocka_unit_test(since_format_agrees_with_the_releases),
                                        cmocka_unit_test(views_wait_for_forms_that_changes_store_by_names),
+                                       cmocka_unit_test(only_an_older_operator_is_found_without_its_name),
                                        cmocka_unit_test(named_text_is_bound_by_the_upgrade)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
