@@ -14,11 +14,11 @@ tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	@$(call with_plugin,$(BUILD)-tsan)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
-fuzz: deps-test ## run each fuzzer for FUZZ_SECONDS (60)
+fuzz: deps-test ## run each fuzzer, or FUZZERS, for FUZZ_SECONDS (60)
 	CC=clang $(CONFIGURE) $(BUILD)-fuzz $(ASAN_SETUP) -Db_lundef=false -Dfuzz=true
-	$(NINJA) -C $(BUILD)-fuzz
+	$(NINJA) -C $(BUILD)-fuzz fuzzers
 	@$(call with_plugin,$(BUILD)-fuzz)
-	@$(FIXED_ADDRESSES) tools/fuzz.sh $(BUILD)-fuzz/tests
+	@JOBS=$(JOBS) $(FIXED_ADDRESSES) tools/fuzz.sh $(BUILD)-fuzz/tests $(FUZZERS)
 
 sqlsmith: all deps-test ## random statements of SQLsmith for SQLSMITH_SECONDS (600): no crash, hang or internal error; finds go to sqlsmith.log
 	tests/sql/sqlsmith.py $(BUILD)/rustdb --seconds $${SQLSMITH_SECONDS:-600}
