@@ -350,7 +350,7 @@ Status coerce_unless_null(const Coercer *c, const CastRow *cast, const Expr **io
     arms[1] = *io;
     TRY(expr_null_test(&c->b, value, true, &arms[0]));
     TRY(expr_const_null(&c->b, &arms[1]->type, &arms[2]));
-    return value->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)
+    return value->kind != EXPR_ONCE && (value->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET))
                ? ST_OK
                : expr_case(&c->b, false, arms, ARRAY_LEN(arms), value->location, io);
 }

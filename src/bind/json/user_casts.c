@@ -48,29 +48,40 @@ static Status needs_cast(Binder *b, const Expr *e, bool *io_needs)
     return ST_OK;
 }
 
-static Status rebuild_row(Binder *b, const Expr **io)
+/* `shape` has the same value as *io, and tells its fields. They are read from the whole of *io, which GROUP BY may name. */
+static Status cast_value(Binder *b, const Expr *shape, const Expr **io)
 {
-    const bool may_be_null = (*io)->kind != EXPR_ROW;
+    const CastRow *cast = NULL;
     ExprVec fields = {0};
-    TRY(may_be_null && type_is_composite(&(*io)->type) ? bind_evaluate_once(b, io) : ST_OK);
-    const Expr *value = *io, *row = value;
-    TRY(bind_open_record(b, &row));
-    for (uint32_t i = 0; i < row->nargs; i++) {
-        const CastRow *cast = NULL;
-        TRY(cast_of(b, &row->args[i]->type, &cast));
-        TRY(PUSH(b, &fields, row->args[i]));
-        TRY(cast != NULL ? coerce_unless_null(&b->c, cast, &fields.v[i]) : json_cast_fields(b, &fields.v[i]));
+    bool needs = false;
+    TRY(needs_cast(b, shape, &needs));
+    TRY(cast_of(b, &shape->type, &cast));
+    if (!needs) {
+        return ST_OK;
     }
-    const char *const *names = row->u.names != NULL ? row->u.names : bind_record_names(b, row);
+    TRY(bind_evaluate_once(b, io));
+    const Expr *value = *io;
+    if (cast != NULL) {
+        return coerce_unless_null(&b->c, cast, io);
+    }
+    TRY(bind_open_record(b, &shape));
+    for (uint32_t i = 0; i < shape->nargs; i++) {
+        const Expr *field = shape->args[i];
+        /* Records hold numerics in variable form. */
+        const ValueType type = field->type.oid == OID_NUMERIC ? value_type_of(OID_NUMERIC) : field->type;
+        TRY(expr_field(&b->c.b, value, i, &type, value->location, &field));
+        TRY(cast_value(b, shape->args[i], &field));
+        TRY(PUSH(b, &fields, field));
+    }
+    const char *const *names = shape->u.names != NULL ? shape->u.names : bind_record_names(b, shape);
     TRY(bind_record(b, fields.v, names, fields.n, value->location, io));
-    return may_be_null ? bind_record_guard(b, value, io) : ST_OK;
+    return bind_record_guard(b, value, io);
 }
 
 /* As in PostgreSQL, a definition neither shows these casts nor depends on them, but uses those that exist when it runs. */
 Status json_cast_fields(Binder *b, const Expr **io)
 {
     const bool is_row = (*io)->type.oid == OID_RECORD && !((*io)->facts & EXPR_HAS_SET);
-    bool needs = false;
-    TRY(is_row && b->inlines && b->c.view != NULL ? needs_cast(b, *io, &needs) : ST_OK);
-    return needs ? rebuild_row(b, io) : ST_OK;
+    const bool will_run = b->inlines || (b->stored > 0 && b->notes == NULL);
+    return is_row && will_run && b->c.view != NULL ? cast_value(b, *io, io) : ST_OK;
 }

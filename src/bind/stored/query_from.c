@@ -348,7 +348,7 @@ static Status put_using(Text *t, const FromNote *n)
     ASSERT(n_merged == 1 || (n->condition->kind == EXPR_AND && n->condition->nargs == n_merged));
     for (uint32_t i = 0; i < n_merged; i++) {
         const Expr *e = n_merged == 1 ? n->condition : n->condition->args[i];
-        while (e->nargs == 1) { /* a cast to boolean */
+        while (e->nargs > 0 && !(e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR)) { /* a cast to boolean */
             e = e->args[0];
         }
         const UserFn *u = t->form->stored && e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
