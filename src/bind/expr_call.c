@@ -824,7 +824,8 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
     }
     TRY(misuse(b, e, name, &call, o.fn));
     /* A new definition is checked too, because indexes and partition bounds run its calls without a statement. */
-    TRY(b->inlines || (!e->stored && b->stored == 0) ? routine_may_execute_builtin(b, o.fn) : ST_OK);
+    const bool is_new = !e->stored || s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE; /* or a copy */
+    TRY(b->inlines || (is_new && b->stored == 0) ? routine_may_execute_builtin(b, o.fn) : ST_OK);
     Status st;
     if (o.fn->kind == 'f') {
         ExprForm form = e->variadic                        ? EXPR_FORM_VARIADIC

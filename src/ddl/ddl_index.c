@@ -174,7 +174,7 @@ static Status read_key(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
     Ddl *d = p->d;
     *out = (CatKeyColumn){.desc = e->dir == AST_SORT_DESC};
     out->nulls_first = e->nulls == AST_NULLS_DEFAULT ? out->desc : e->nulls == AST_NULLS_FIRST;
-    if (e->name.p == NULL) {
+    if (e->expr != NULL) { /* In a copy it has a name too. */
         TRY(read_expression(p, e, out));
     } else {
         const CatColumn *c = ddl_column(p->rel, e->name);

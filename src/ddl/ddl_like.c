@@ -6,7 +6,6 @@
  */
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
-#include "os/thread.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -160,17 +159,29 @@ static Status copy_key(Ddl *d, const DdlLike *like, const CatConstraint *k, cons
 }
 
 /*
- * A client's cast of ARRAY[] is applied to the elements, which would give the copy another text than its original. Older
- * nodes do so, and all groups must store the same.
+ * The text that is shown of an index may mean other operators and casts, so the copy takes the stored expressions. `keys` are
+ * index elements, or pairs that begin with one. Nodes of release 0.2 do not do so, and all groups must store the same.
  */
-static Status keep_array_casts(void *ddl, AstNode *n)
+static Status take_expressions(Ddl *d, const CatIndex *x, const AstList *keys, AstNode **io_where)
 {
-    const Ddl *d = ddl;
-    TRY(os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
-    if (n->tag == AST_TYPE_CAST && ((AstTypeCast *)n)->arg->tag == AST_ARRAY_EXPR) {
-        ((AstTypeCast *)n)->type->stored = !d->s->facts.has_older_nodes;
+    AstNode *row = NULL;
+    if (d->s->facts.has_older_nodes) {
+        return ST_OK;
     }
-    return ast_each_child(n, keep_array_casts, ddl);
+    const char *text = ddl_text(d, "ROW(%s)", x->expressions != NULL ? x->expressions : "");
+    TRY(text != NULL ? parse_expr(&parse_stored, d->cx, text, strlen(text), &row) : ST_OUT_OF_MEMORY);
+    const AstList *stored = &AST_CAST(row, RowExpr, ROW_EXPR)->args;
+    for (uint32_t k = 0, n = 0; k < keys->count; k++) {
+        AstNode *key = keys->items[k];
+        key = key->tag == AST_NODE_LIST ? ((AstNodeList *)key)->items.items[0] : key;
+        AstIndexElem *e = AST_CAST(key, IndexElem, INDEX_ELEM);
+        if (x->columns[k].attnum == 0) {
+            ASSERT(n < stored->count);
+            e->name = e->expr != NULL ? str_from(bind_index_column_name(e->expr)) : e->name;
+            e->expr = stored->items[n++];
+        }
+    }
+    return x->predicate != NULL ? parse_expr(&parse_stored, d->cx, x->predicate, strlen(x->predicate), io_where) : ST_OK;
 }
 
 static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
@@ -182,13 +193,13 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;
         TRY(ddl_exclusion_definition(d, k->oid, &clause));
-        TRY(keep_array_casts(d, &clause->node));
+        TRY(take_expressions(d, x, &clause->exclusions, &clause->where));
         TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, like->rows));
     } else if (k != NULL) {
         TRY(copy_key(d, like, k, x));
     } else {
         TRY(index_statement(d, like, x, &stmt));
-        TRY(keep_array_casts(d, &stmt->node));
+        TRY(take_expressions(d, x, &stmt->params, &stmt->where));
         TRY(ddl_create_index(d, stmt));
     }
     if (!(like->options & AST_LIKE_COMMENTS)) {

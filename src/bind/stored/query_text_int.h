@@ -110,4 +110,7 @@ static inline bool text_is_for_dump(const Text *t)
     return view != NULL && view->n_path == 1;
 }
 
+/* view.c: bind_view for a query that is stored text already. */
+STATUS bind_stored_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
+
 #endif

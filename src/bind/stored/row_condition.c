@@ -98,6 +98,40 @@ Status bind_when_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *tabl
     return define(cx, env, table, condition, true, out);
 }
 
+/* The columns of `copy` get the names that the text has for the original ones (query_text.h). */
+static Status retarget(Ctx *cx, const CatRelation *copy, const int16_t *attnums, AstRangeVar *io)
+{
+    const AstNames old = io->alias->columns;
+    Str *names = ARENA_ARRAY(cx->arena, Str, copy->n_columns + 1U);
+    const char *oid = arena_printf(cx->arena, "%u", copy->oid);
+    if (names == NULL || oid == NULL) {
+        return ctx_nomem(cx, copy->n_columns * sizeof *names);
+    }
+    for (uint32_t i = 0; i < copy->n_columns; i++) {
+        const bool is_known = attnums[i] > 0 && (uint32_t)attnums[i] <= old.count;
+        const char *name = is_known ? old.items[attnums[i] - 1].p : arena_printf(cx->arena, "#%s#%u", oid, i + 1);
+        if (name == NULL) {
+            return ctx_nomem(cx, CAT_NAME_MAX);
+        }
+        names[i] = str_from(name);
+    }
+    io->name = str_from(oid);
+    io->alias->columns = (AstNames){names, copy->n_columns};
+    return ST_OK;
+}
+
+Status bind_row_condition_copy(Ctx *cx, const BindEnv *env, const char *text, const CatRelation *copy,
+                               const int16_t *attnums, BindView *out)
+{
+    AstStmtList *list = NULL;
+    TRY(parse_sql(&parse_stored, cx, text, strlen(text), &list));
+    AstSelectStmt *q = AST_CAST(list->items[0].stmt, SelectStmt, SELECT_STMT);
+    for (uint32_t i = 0; copy != NULL && i < q->from.count; i++) {
+        TRY(retarget(cx, copy, attnums, AST_CAST(q->from.items[i], RangeVar, RANGE_VAR)));
+    }
+    return bind_stored_view(cx, env, &q->node, out);
+}
+
 /* ---- showing ---- */
 
 bool bind_is_row_condition(Str text)

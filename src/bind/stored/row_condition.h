@@ -13,6 +13,12 @@
 /* The USING or WITH CHECK of a policy, or the WHEN of a trigger, on the locked relation that `table` names. */
 STATUS bind_policy_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
 STATUS bind_when_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
+/*
+ * Defines a stored condition again, with the objects that it means. Unless `copy` is NULL, it becomes a condition of that locked
+ * table, whose column i is attribute attnums[i] of the condition's own table, or 0.
+ */
+STATUS bind_row_condition_copy(Ctx *cx, const BindEnv *env, const char *text, const CatRelation *copy,
+                               const int16_t *attnums, BindView *out);
 
 /* Is this stored text a condition of this kind, and no bare expression? */
 bool bind_is_row_condition(Str text);

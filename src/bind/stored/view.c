@@ -7,6 +7,7 @@
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "bind/stored/named_value.h"
+#include "bind/stored/query_text_int.h"
 #include "bind/routine/variable.h"
 
 enum { CONDITION_INDENT = 8 }; /* of a rule */
@@ -126,14 +127,27 @@ static Status end_definition(Work *w, Status st)
     return st;
 }
 
-Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
+static Status define_query(Ctx *cx, const BindEnv *env, AstNode *query, bool is_stored, BindView *out)
 {
     Work w;
     Rows rows;
     *out = (BindView){.n_uses = 0};
     work_begin(&w, cx, env);
+    w.b.stored |= is_stored;
     const Status st = bind_select(&w.b, NULL, query, true, &rows);
     return end_definition(&w, st == ST_OK ? describe(&w.b, query, rows, out) : st);
+}
+
+Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
+{
+    return define_query(cx, env, query, false, out);
+}
+
+Status bind_stored_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
+{
+    BindEnv without_positions = *env;
+    without_positions.text = NULL;
+    return define_query(cx, &without_positions, query, true, out);
 }
 
 static Status bind_stored_query(Binder *b, const CatRelation *view, AstNode **out_query, Rows *out)

@@ -12,12 +12,14 @@
 #include "ddl/shard/place.h"
 #include "ddl/trigger/check_trigger.h"
 #include "os/thread.h"
+#include "parse/parse.h"
 
 /* A trigger as a statement says it, which holds for any partition. */
 typedef struct TriggerDef {
     CatTrigger trigger; /* without oid, constraint, columns and when */
     AstNames columns;
     AstNode *when;
+    const CatRelation *original; /* if the trigger exists already: its table, for which trigger.when is stored */
     bool is_constraint;
     bool replace;
 } TriggerDef;
@@ -64,15 +66,30 @@ static Status read_columns(Ddl *d, const CatRelation *rel, const AstNames *names
     return ST_OK;
 }
 
+static Status copy_when(Ddl *d, const CatRelation *rel, const TriggerDef *def, BindView *out)
+{
+    int16_t *attnums = ARENA_ARRAY(d->cx->arena, int16_t, rel->n_columns + 1U);
+    if (attnums == NULL) {
+        return ctx_nomem(d->cx, rel->n_columns * sizeof *attnums);
+    }
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        const CatColumn *c = ddl_column(def->original, str_from(rel->columns[i].name));
+        attnums[i] = (int16_t)(c != NULL ? c->attnum : 0);
+    }
+    return bind_row_condition_copy(d->cx, &d->bind, def->trigger.when, rel, attnums, out);
+}
+
 /* A whole row in WHEN depends on none of its columns, so `out` has no uses: io_named has those that count. */
-static Status read_when(Ddl *d, const CatRelation *rel, AstNode *when, bool *io_named, CatTrigger *io, BindView *out)
+static Status read_when(Ddl *d, const CatRelation *rel, const TriggerDef *def, bool *io_named, CatTrigger *io,
+                        BindView *out)
 {
     AstRangeVar table;
     TRY(table_part_range(d, rel, &table));
-    TRY(bind_when_definition(d->cx, &d->bind, &table, when, out));
+    TRY(def->original != NULL ? copy_when(d, rel, def, out)
+                              : bind_when_definition(d->cx, &d->bind, &table, def->when, out));
     io->when = out->text.p;
     out->n_uses = 0;
-    return trigger_check_when(d, rel, io->type, when, io_named);
+    return trigger_check_when(d, rel, io->type, def->when, io_named);
 }
 
 static Status may_replace(Ddl *d, const CatRelation *rel, const TriggerDef *def, const HeapValue *old)
@@ -152,7 +169,7 @@ static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def)
     bool *named = ARENA_ARRAY(d->cx->arena, bool, rel->n_columns + 1U);
     TRY(named != NULL ? ctx_poll(d->cx) : ctx_nomem(d->cx, rel->n_columns));
     TRY(read_columns(d, rel, &def->columns, named, &t));
-    TRY(def->when != NULL ? read_when(d, rel, def->when, named, &t, &when) : ST_OK);
+    TRY(def->when != NULL ? read_when(d, rel, def, named, &t, &when) : ST_OK);
     TRY(take_oid(d, rel, def, &old, &t.oid));
     TRY(def->is_constraint ? add_constraint(d, rel, &t) : ST_OK);
     TRY(catalog_put_trigger(d->cx, d->v, rel->oid, &t, old.values != NULL ? &old : NULL));
@@ -218,6 +235,18 @@ Status ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q)
 
 /* ---- new partitions ---- */
 
+/* Only its references to columns count. Its other names depend on the search path. */
+static Status shown_when(Ddl *d, const char *stored, AstNode **out)
+{
+    StrBuf shown;
+    strbuf_init(&shown, d->cx->budget);
+    Status st = bind_row_condition_shown(d->cx, &d->bind, str_from(stored), false, &shown);
+    const char *text = st == ST_OK ? ddl_text(d, "%s", shown.p) : NULL;
+    strbuf_done(&shown);
+    TRY(st == ST_OK && text == NULL ? ST_OUT_OF_MEMORY : st);
+    return parse_expr(NULL, d->cx, text, strlen(text), out);
+}
+
 static Status definition_of(Ddl *d, const CatRelation *rel, const CatTrigger *t, TriggerDef *out)
 {
     Str *names = ARENA_ARRAY(d->cx->arena, Str, t->n_columns + 1U);
@@ -229,7 +258,8 @@ static Status definition_of(Ddl *d, const CatRelation *rel, const CatTrigger *t,
     }
     *out = (TriggerDef){.trigger = *t, .columns = {names, t->n_columns}, .is_constraint = t->constraint != 0};
     out->trigger.parent = t->oid;
-    return t->when != NULL ? table_part_condition(d, t->when, &out->when) : ST_OK;
+    out->original = rel;
+    return t->when != NULL ? shown_when(d, t->when, &out->when) : ST_OK;
 }
 
 Status ddl_clone_triggers(Ddl *d, Oid parent, Oid partition)

@@ -152,25 +152,27 @@ Status ddl_create_policy(Ddl *d, const AstCreatePolicyStmt *q)
 }
 
 /* A condition that stays is defined again too, for its dependencies. */
-static Status condition_or_stored(Ddl *d, AstNode *given, const HeapValue *stored, AstNode **out)
+static Status keep_condition(Ddl *d, const HeapValue *stored, BindView *io)
 {
     const char *text = NULL;
-    *out = given;
-    TRY(given == NULL ? cat_copy_text(d->cx, d->cx->arena, stored, &text) : ST_OK);
-    return text != NULL ? table_part_condition(d, text, out) : ST_OK;
+    TRY(io->text.p == NULL ? cat_copy_text(d->cx, d->cx->arena, stored, &text) : ST_OK);
+    if (text != NULL) {
+        TRY(bind_row_condition_copy(d->cx, &d->bind, text, NULL, NULL, io));
+        io->text = str_from(text);
+    }
+    return ST_OK;
 }
 
 static Status alter_conditions(Ddl *d, const AstAlterPolicyStmt *q, const CatRelation *rel, const HeapValue *row,
                                CatSet *out_sets)
 {
     const CatAddress self = {CLASS_POLICY, cat_get_oid(&row[pg_policy_oid]), 0};
-    AstNode *using = NULL, *with_check = NULL;
     Conditions c;
     TRY(check_clauses(d, (char)row[pg_policy_polcmd].u8, q->using, q->with_check,
                       "only USING expression allowed for SELECT, DELETE"));
-    TRY(condition_or_stored(d, q->using, &row[pg_policy_polqual], &using));
-    TRY(condition_or_stored(d, q->with_check, &row[pg_policy_polwithcheck], &with_check));
-    TRY(bind_conditions(d, rel, using, with_check, &c));
+    TRY(bind_conditions(d, rel, q->using, q->with_check, &c));
+    TRY(keep_condition(d, &row[pg_policy_polqual], &c.using));
+    TRY(keep_condition(d, &row[pg_policy_polwithcheck], &c.with_check));
     out_sets[0] = (CatSet){pg_policy_polqual, cat_optional_text(c.using.text.p)};
     out_sets[1] = (CatSet){pg_policy_polwithcheck, cat_optional_text(c.with_check.text.p)};
     TRY(object_forget_dependencies(d, self));

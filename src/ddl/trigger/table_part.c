@@ -3,9 +3,6 @@
  */
 #include "ddl/trigger/table_part.h"
 
-#include "bind/stored/row_condition.h"
-#include "parse/parse.h"
-
 Status table_part_find(Ddl *d, const TablePart *kind, Oid table, Str name, CatRow *out_row)
 {
     const HeapValue key[] = {cat_oid(table), cat_str(name)};
@@ -96,15 +93,4 @@ Status table_part_range(Ddl *d, const CatRelation *rel, AstRangeVar *out)
 {
     *out = (AstRangeVar){.node = {AST_RANGE_VAR, -1}, .name = str_from(rel->name)};
     return ddl_schema_text(d, rel->schema, &out->schema);
-}
-
-Status table_part_condition(Ddl *d, const char *stored, AstNode **out)
-{
-    StrBuf shown;
-    strbuf_init(&shown, d->cx->budget);
-    Status st = bind_row_condition_shown(d->cx, &d->bind, str_from(stored), false, &shown);
-    const char *text = st == ST_OK ? ddl_text(d, "%s", shown.p) : NULL;
-    strbuf_done(&shown);
-    TRY(st == ST_OK && text == NULL ? ST_OUT_OF_MEMORY : st);
-    return parse_expr(&parse_stored, d->cx, text, strlen(text), out);
 }

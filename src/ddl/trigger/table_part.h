@@ -27,8 +27,6 @@ STATUS table_part_must_own(Ddl *d, const TablePart *kind, const HeapValue *row);
 STATUS table_part_invalidate(Ddl *d, const TablePart *kind, const HeapValue *row);
 /* The name of a relation that is open, with its schema. */
 STATUS table_part_range(Ddl *d, const CatRelation *rel, AstRangeVar *out);
-/* Parses a stored condition as it is shown, so that it can be defined again. */
-STATUS table_part_condition(Ddl *d, const char *stored, AstNode **out);
 
 /* ---- create_trigger.c ---- */
 
