@@ -183,7 +183,7 @@ clang: clang-program ### build with clang, which warns about other things than g
 
 clients: plugin deps-test ## real client libraries and applications against the server, and rolling upgrades from earlier releases
 	for release in $(RELEASES); do \
-	    JOBS=$(JOBS) tools/build_release.sh $$release $(BUILD)-previous/$$release && \
+	    JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/build_release.sh $$release $(BUILD)-previous/$$release $(QUICK_SETUP) && \
 	    tests/clients/rolling_upgrade.py $(BUILD)-previous/$$release/rustdb $(BUILD)/rustdb || exit 1; done
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	tests/clients/s3_readers.py $(BUILD)
