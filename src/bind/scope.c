@@ -237,7 +237,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         return ctx_nomem(b->cx, n * sizeof *fields);
     }
     const char **carried = names + n;
-    const bool follows_columns = b->notes != NULL && b->notes->is_change && item->rel != NULL;
+    const bool follows_columns = b->notes != NULL && (b->notes->is_change || b->notes->is_condition) && item->rel != NULL;
     for (uint32_t i = 0; i < n; i++) {
         const RangeColumn *c = &item->columns[i];
         fields[i] = c->expr;

@@ -294,8 +294,10 @@ static Status put_operator(Ctx *cx, CatView *v, Oid oid, bool operands, StrBuf *
         const HeapValue *r = row.values;
         Str name = cat_get_str(&r[pg_operator_oprname]);
         const Oid types[2] = {cat_get_oid(&r[pg_operator_oprleft]), cat_get_oid(&r[pg_operator_oprright])};
-        st = operators_named(cx, v, 0, name, operands ? types : NULL, &found, &n);
-        put_qualified_if(cx, v, n != 1 || found != oid, cat_get_oid(&r[pg_operator_oprnamespace]), &st, sb);
+        const Oid schema = cat_get_oid(&r[pg_operator_oprnamespace]);
+        const bool comes_first = operands && v->n_path > 0 && place_in_path(v, schema) == 0; /* saves reading some 60 rows for = */
+        st = comes_first ? ST_OK : operators_named(cx, v, 0, name, operands ? types : NULL, &found, &n);
+        put_qualified_if(cx, v, !comes_first && (n != 1 || found != oid), schema, &st, sb);
         strbuf_append(sb, name.p, name.len);
         st = st == ST_OK && operands ? put_types(cx, v, types, 2, sb) : st;
     }

@@ -9,6 +9,7 @@
 #include "catalog/index_state.h"
 #include "ddl/collation.h"
 #include "parse/old_strings.h"
+#include "os/thread.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -369,6 +370,21 @@ static Status keep_text(void *arg, const Str *values, uint32_t n)
     return ST_OK;
 }
 
+static Status pin_operators(void *ddl, AstNode *n)
+{
+    const Ddl *d = ddl;
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    if (n->tag == AST_CASE_EXPR) {
+        ((AstCaseExpr *)n)->stored = true;
+    } else if (n->tag == AST_OP_EXPR) {
+        AstOpExpr *e = (AstOpExpr *)n;
+        e->stored = e->kind == AST_OP_NULLIF || e->kind == AST_OP_DISTINCT || e->kind == AST_OP_NOT_DISTINCT ||
+                    (e->left != NULL && e->left->tag == AST_ROW_EXPR && e->right->tag == AST_ROW_EXPR);
+    }
+    return ast_each_child(n, pin_operators, ddl);
+}
+
+/* Where the text cannot name an operator's schema, it means a built-in operator or an extension's, as stored text does. */
 STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement)
 {
     StrBuf sb;
@@ -388,7 +404,7 @@ STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement)
     TRY(st);
     TRY(parse_sql(NULL, d->cx, text, strlen(text), &list));
     *out_statement = list->items[0].stmt;
-    return ST_OK;
+    return pin_operators(d, *out_statement);
 }
 
 STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)

@@ -192,7 +192,7 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     TRY(ddl_again(d, like->table, &before));
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;
-        TRY(ddl_exclusion_definition(d, k->oid, &clause));
+        TRY(ddl_constraint_definition(d, k->oid, &clause));
         TRY(take_expressions(d, x, &clause->exclusions, &clause->where));
         TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, like->rows));
     } else if (k != NULL) {

@@ -52,6 +52,7 @@ typedef struct Retype {
     bool rewrites;
     Remade *remade;
     uint32_t n_remade;
+    AstConstraint **checks; /* by old->constraints: those over the columns, as they were shown */
 } Retype;
 
 static const Change *change_of(const Retype *r, int16_t attnum)
@@ -431,7 +432,7 @@ static bool has_own_collation(const CatRelation *table, const CatIndex *x)
 static Status drop_exclusion(Retype *r, const CatConstraint *k, Remade *m)
 {
     Ddl *d = r->d;
-    TRY(ddl_exclusion_definition(d, k->oid, &m->exclusion));
+    TRY(ddl_constraint_definition(d, k->oid, &m->exclusion));
     m->exclusion->name = m->stmt->name;
     TRY(ddl_comment_of(d, (CatAddress){CLASS_CONSTRAINT, k->oid, 0}, &m->constraint_comment));
     return catalog_drop_constraint(d->cx, d->v, r->old->oid, k->oid);
@@ -531,13 +532,50 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
 
-static Status retype_check(Retype *r, const CatRelation *now, const CatConstraint *k)
+/* Before anything changes, as for the indexes. */
+static Status show_checks(Retype *r)
+{
+    r->checks = ARENA_ARRAY(r->d->cx->arena, AstConstraint *, r->old->n_constraints + 1u);
+    if (r->checks == NULL) {
+        return ctx_nomem(r->d->cx, r->old->n_constraints * sizeof *r->checks);
+    }
+    for (uint16_t i = 0; i < r->old->n_constraints; i++) {
+        const CatConstraint *k = &r->old->constraints[i];
+        if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
+            TRY(ddl_constraint_definition(r->d, k->oid, &r->checks[i]));
+        }
+    }
+    return ST_OK;
+}
+
+/* A function or operator of the check does not take the new type. As in PostgreSQL, another of its name may. */
+static Status resolve_check(Retype *r, const CatRelation *now, const CatConstraint *k, AstNode *shown)
+{
+    Ddl *d = r->d;
+    const CatAddress self = {CLASS_CONSTRAINT, k->oid, 0};
+    CatDependency *on = NULL;
+    uint32_t n = 0;
+    BindDefinition def;
+    err_clear(d->cx->err);
+    TRY(without_position(d, bind_definition(d->cx, &d->expressions, now, NULL, shown, &def)));
+    TRY(catalog_dependencies(d->cx, d->v, self, &on, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(on[i].type == 'n' && on[i].object.oid != now->oid ? catalog_independent(d->cx, d->v, self, on[i].object) : ST_OK);
+    }
+    TRY(ddl_depends_on_named(d, self, &def));
+    return ddl_store_check(d, now, k, shown, true);
+}
+
+static Status retype_check(Retype *r, const CatRelation *now, const CatConstraint *k, AstNode *shown)
 {
     Ddl *d = r->d;
     AstNode *n = NULL;
     BindDefinition def;
     TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
-    TRY(bind_definition(d->cx, &d->expressions, now, NULL, n, &def));
+    const Status st = bind_definition(d->cx, &d->expressions, now, NULL, n, &def);
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_FUNCTION && shown != NULL ? resolve_check(r, now, k, shown) : st;
+    }
     return ddl_store_check(d, now, k, n, !keeps_meaning(r, def.expr));
 }
 
@@ -546,10 +584,10 @@ static Status retype_constraints(Retype *r)
     Ddl *d = r->d;
     const CatRelation *now = NULL;
     TRY(ddl_again(d, r->old->oid, &now));
-    for (uint16_t i = 0; i < now->n_constraints; i++) {
-        const CatConstraint *k = &now->constraints[i];
+    for (uint16_t i = 0; i < r->old->n_constraints; i++) {
+        const CatConstraint *k = &r->old->constraints[i];
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
-            TRY(retype_check(r, now, k));
+            TRY(retype_check(r, now, k, r->checks != NULL ? r->checks[i]->expr : NULL));
         } else if (k->type == 'f' && k->parent == 0 && !keeps_equality(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }
@@ -608,6 +646,7 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     }
     TRY(check_twice(&r));
     TRY(drop_computed_indexes(&r));
+    TRY(show_checks(&r));
     TRY(change_catalog(&r));
     TRY(ddl_reword_statistics(d, found->oid, NULL, NULL));
     TRY(retype_indexes(&r));

@@ -452,11 +452,25 @@ static Status put_user_name(Deparse *d, Oid reg_type, Oid oid, bool *out_found)
     return ST_OK;
 }
 
+/* Does the search path find a user's function or operator before this built-in one? */
+static Status is_hidden(Deparse *d, Oid reg_type, Oid oid, bool *out_is)
+{
+    static const char schema[] = "pg_catalog.";
+    const size_t mark = d->out->len;
+    *out_is = false;
+    TRY(d->names->exact ? ST_OK : put_user_name(d, reg_type, oid, out_is));
+    *out_is = *out_is && d->out->len - mark > strlen(schema) && memcmp(d->out->p + mark, schema, strlen(schema)) == 0;
+    d->out->len = mark;
+    return ST_OK;
+}
+
 /* A user's function has its name of today, or in stored text its OID (bind/routine/lookup.c). */
 static Status put_function_name(Deparse *d, const FnRow *fn)
 {
-    bool found = false;
+    bool found = false, hidden = false;
     if (fn->oid < OID_FIRST_NORMAL) {
+        TRY(is_hidden(d, OID_REGPROCEDURE, fn->oid, &hidden));
+        strbuf_puts(d->out, hidden ? "pg_catalog." : "");
         strbuf_put_ident(d->out, str_from(fn->name));
         return ST_OK;
     }
@@ -471,8 +485,9 @@ static Status put_operator_name(Deparse *d, Oid oid, const char *name)
 {
     static const char word[] = "OPERATOR(";
     const size_t mark = d->out->len;
-    bool found = false;
-    if (oid >= OID_FIRST_NORMAL) {
+    bool found = false, hidden = false;
+    TRY(oid < OID_FIRST_NORMAL ? is_hidden(d, OID_REGOPERATOR, oid, &hidden) : ST_OK);
+    if (oid >= OID_FIRST_NORMAL || hidden) {
         strbuf_puts(d->out, word);
         TRY(put_user_name(d, OID_REGOPERATOR, oid, &found));
         if (!found) {

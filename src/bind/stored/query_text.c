@@ -71,7 +71,8 @@ static Status put_column(void *arg, const Expr *column, StrBuf *out)
     if (name == NULL) {
         return put_field(t, column, o, out);
     }
-    TRY(t->b->notes->is_change ? depend_on_column(t->b, o->item, column->u.column) : ST_OK);
+    const Notes *notes = t->b->notes;
+    TRY(notes->is_change || notes->is_condition ? depend_on_column(t->b, o->item, column->u.column) : ST_OK);
     const char *qualifier = text_qualifier(t, o);
     if (qualifier != NULL) {
         catalog_quote(str_from(qualifier), out);

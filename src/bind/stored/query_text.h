@@ -66,6 +66,7 @@ struct Notes {
     U64Map map;
     BIND_VEC(RangeItem *) rows; /* `old`, `new` and `excluded`, which stand in no FROM */
     bool is_change;             /* or a part of a rule. A whole row in it does not depend on the table's columns */
+    bool is_condition;          /* of a policy or trigger, whose whole rows do not either */
 };
 
 /* All are for b->notes != NULL; ST_OUT_OF_MEMORY. */

@@ -110,7 +110,8 @@ static inline bool text_is_for_dump(const Text *t)
     return view != NULL && view->n_path == 1;
 }
 
-/* view.c: bind_view for a query that is stored text already. */
-STATUS bind_stored_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
+/* view.c: bind_view, also for the queries of row_condition.h. */
+typedef enum QueryUse { QUERY_OF_VIEW, QUERY_OF_CONDITION, QUERY_OF_STORED_CONDITION } QueryUse;
+STATUS bind_query_definition(Ctx *cx, const BindEnv *env, AstNode *query, QueryUse use, BindView *out);
 
 #endif

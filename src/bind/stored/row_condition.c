@@ -85,7 +85,7 @@ static Status define(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstN
     AstSelectStmt q = {.node = {AST_SELECT_STMT, -1}, .from = {from, of_trigger ? 2 : 1}, .where = condition};
     work_begin(&w, cx, env, true);
     TRY(work_end(&w, check_condition(&w.b, &q, of_trigger)));
-    return bind_view(cx, env, &q.node, out);
+    return bind_query_definition(cx, env, &q.node, QUERY_OF_CONDITION, out);
 }
 
 Status bind_policy_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out)
@@ -98,38 +98,15 @@ Status bind_when_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *tabl
     return define(cx, env, table, condition, true, out);
 }
 
-/* The columns of `copy` get the names that the text has for the original ones (query_text.h). */
-static Status retarget(Ctx *cx, const CatRelation *copy, const int16_t *attnums, AstRangeVar *io)
-{
-    const AstNames old = io->alias->columns;
-    Str *names = ARENA_ARRAY(cx->arena, Str, copy->n_columns + 1U);
-    const char *oid = arena_printf(cx->arena, "%u", copy->oid);
-    if (names == NULL || oid == NULL) {
-        return ctx_nomem(cx, copy->n_columns * sizeof *names);
-    }
-    for (uint32_t i = 0; i < copy->n_columns; i++) {
-        const bool is_known = attnums[i] > 0 && (uint32_t)attnums[i] <= old.count;
-        const char *name = is_known ? old.items[attnums[i] - 1].p : arena_printf(cx->arena, "#%s#%u", oid, i + 1);
-        if (name == NULL) {
-            return ctx_nomem(cx, CAT_NAME_MAX);
-        }
-        names[i] = str_from(name);
-    }
-    io->name = str_from(oid);
-    io->alias->columns = (AstNames){names, copy->n_columns};
-    return ST_OK;
-}
-
-Status bind_row_condition_copy(Ctx *cx, const BindEnv *env, const char *text, const CatRelation *copy,
-                               const int16_t *attnums, BindView *out)
+Status bind_row_condition_again(Ctx *cx, const BindEnv *env, const char *text, BindView *out)
 {
     AstStmtList *list = NULL;
+    BindEnv without_positions = *env;
+    without_positions.text = NULL;
     TRY(parse_sql(&parse_stored, cx, text, strlen(text), &list));
-    AstSelectStmt *q = AST_CAST(list->items[0].stmt, SelectStmt, SELECT_STMT);
-    for (uint32_t i = 0; copy != NULL && i < q->from.count; i++) {
-        TRY(retarget(cx, copy, attnums, AST_CAST(q->from.items[i], RangeVar, RANGE_VAR)));
-    }
-    return bind_stored_view(cx, env, &q->node, out);
+    TRY(bind_query_definition(cx, &without_positions, list->items[0].stmt, QUERY_OF_STORED_CONDITION, out));
+    out->text = str_from(text);
+    return ST_OK;
 }
 
 /* ---- showing ---- */
@@ -176,7 +153,21 @@ Status bind_row_condition_shown(Ctx *cx, const BindEnv *env, Str text, bool pret
 
 /* ---- a trigger's rows as parameters ---- */
 
-static Status row_of_params(Binder *b, const CatRelation *rel, uint32_t which, RangeItem **out)
+/* The search begins at `likely`. */
+static uint32_t column_named(const CatRelation *rel, const char *name, uint32_t likely)
+{
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        const uint32_t at = (likely + i) % rel->n_columns;
+        if (!rel->columns[at].dropped && strcmp(rel->columns[at].name, name) == 0) {
+            return at;
+        }
+    }
+    return rel->n_columns;
+}
+
+/* A row of `rel`, whose parameters are the columns of `given`: that table, or a partition of it. */
+static Status row_of_params(Binder *b, const CatRelation *rel, const CatRelation *given, uint32_t which,
+                            RangeItem **out)
 {
     RangeItem *item = ARENA_NEW(b->c.b.arena, RangeItem);
     RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, rel->n_columns + 1u);
@@ -184,12 +175,18 @@ static Status row_of_params(Binder *b, const CatRelation *rel, uint32_t which, R
         return ctx_nomem(b->cx, rel->n_columns * sizeof *columns);
     }
     *item = (RangeItem){.name = ROW_NAMES[which], .rel = rel, .columns = columns};
-    for (uint32_t i = 0; i < rel->n_columns; i++) {
+    for (uint32_t i = 0, at = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
         if (!c->dropped) {
+            at = column_named(given, c->name, at);
+            if (at == given->n_columns) {
+                return bind_error(b, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
+                                  c->name, given->name);
+            }
             RangeColumn *r = &columns[item->n_columns++];
             *r = (RangeColumn){.name = c->name, .attribute = c->attnum};
-            TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, which * rel->n_columns + i + 1, &c->value_type, -1, &r->expr));
+            TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, which * given->n_columns + at + 1,
+                           &given->columns[at].value_type, -1, &r->expr));
         }
     }
     *out = item;
@@ -199,11 +196,16 @@ static Status row_of_params(Binder *b, const CatRelation *rel, uint32_t which, R
 /* `stored` gives the rows the names that its text has for them; NULL: they have today's. */
 static Status trigger_scope(Binder *b, const CatRelation *rel, const AstSelectStmt *stored, Scope **out)
 {
+    const AstRangeVar *table = stored != NULL ? AST_CAST(stored->from.items[0], RangeVar, RANGE_VAR) : NULL;
+    const CatRelation *named = rel;
+    /* The parent needs no lock: its columns change only together with those of the partition. */
+    TRY(table != NULL && rel->is_partition && query_text_relation(table) != rel->oid ? bind_hold(b, table, 0, 0, &named)
+                                                                                     : ST_OK);
     *out = scope_new(b, NULL);
     TRY(*out != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     for (uint32_t i = 0; i < ARRAY_LEN(ROW_NAMES); i++) {
         RangeItem *item = NULL;
-        TRY(row_of_params(b, rel, i, &item));
+        TRY(row_of_params(b, named, rel, i, &item));
         if (stored != NULL) {
             query_text_names(AST_CAST(stored->from.items[i], RangeVar, RANGE_VAR), item);
         }
@@ -256,7 +258,7 @@ static Status filter(Binder *b, const CatRelation *rel, const char *text, const 
     Scope *s = scope_new(b, NULL);
     (void)bind_stored_begin(b, READER_ANY);
     TRY(s != NULL ? parse_stored_condition(b, str_from(text), &q) : ST_OUT_OF_MEMORY);
-    TRY(row_of_params(b, rel, 0, &item));
+    TRY(row_of_params(b, rel, rel, 0, &item));
     query_text_names(AST_CAST(q->from.items[0], RangeVar, RANGE_VAR), item);
     TRY(show_item(b, s, item));
     return bind_condition(b, s, q->where, PLACE_WHERE, "PUBLICATION WHERE", out);

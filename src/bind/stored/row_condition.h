@@ -13,12 +13,8 @@
 /* The USING or WITH CHECK of a policy, or the WHEN of a trigger, on the locked relation that `table` names. */
 STATUS bind_policy_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
 STATUS bind_when_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
-/*
- * Defines a stored condition again, with the objects that it means. Unless `copy` is NULL, it becomes a condition of that locked
- * table, whose column i is attribute attnums[i] of the condition's own table, or 0.
- */
-STATUS bind_row_condition_copy(Ctx *cx, const BindEnv *env, const char *text, const CatRelation *copy,
-                               const int16_t *attnums, BindView *out);
+/* What a stored condition depends on. out->text is `text`. */
+STATUS bind_row_condition_again(Ctx *cx, const BindEnv *env, const char *text, BindView *out);
 
 /* Is this stored text a condition of this kind, and no bare expression? */
 bool bind_is_row_condition(Str text);
@@ -27,7 +23,7 @@ STATUS bind_row_condition_shown(Ctx *cx, const BindEnv *env, Str text, bool pret
 
 /*
  * A trigger's stored WHEN, in cx->arena. With n = rel->n_columns, attribute a of OLD is parameter a, and that of NEW is
- * parameter n + a; each has its column's value_type.
+ * parameter n + a; each has its column's value_type. The text may be that of a table of which `rel` is a partition.
  */
 STATUS bind_trigger_when(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *text, const Expr **out);
 /* The same for an expression that the engine has written, over old and new by today's column names. */

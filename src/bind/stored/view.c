@@ -127,27 +127,21 @@ static Status end_definition(Work *w, Status st)
     return st;
 }
 
-static Status define_query(Ctx *cx, const BindEnv *env, AstNode *query, bool is_stored, BindView *out)
+Status bind_query_definition(Ctx *cx, const BindEnv *env, AstNode *query, QueryUse use, BindView *out)
 {
     Work w;
     Rows rows;
     *out = (BindView){.n_uses = 0};
     work_begin(&w, cx, env);
-    w.b.stored |= is_stored;
+    w.b.stored |= use == QUERY_OF_STORED_CONDITION;
+    w.notes.is_condition = use != QUERY_OF_VIEW;
     const Status st = bind_select(&w.b, NULL, query, true, &rows);
     return end_definition(&w, st == ST_OK ? describe(&w.b, query, rows, out) : st);
 }
 
 Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
 {
-    return define_query(cx, env, query, false, out);
-}
-
-Status bind_stored_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
-{
-    BindEnv without_positions = *env;
-    without_positions.text = NULL;
-    return define_query(cx, &without_positions, query, true, out);
+    return bind_query_definition(cx, env, query, QUERY_OF_VIEW, out);
 }
 
 static Status bind_stored_query(Binder *b, const CatRelation *view, AstNode **out_query, Rows *out)

@@ -177,7 +177,7 @@ const CatConstraint *ddl_exclusion_of(const CatRelation *rel, const CatIndex *x)
     return NULL;
 }
 
-Status ddl_exclusion_definition(Ddl *d, Oid constraint, AstConstraint **out_clause)
+Status ddl_constraint_definition(Ddl *d, Oid constraint, AstConstraint **out_clause)
 {
     AstNode *statement = NULL;
     TRY(ddl_parse_answer(

@@ -38,8 +38,8 @@ STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement);
 
 /* With `rows`, also fills the index and checks the table's rows. */
 STATUS ddl_add_exclusion(Ddl *d, const CatRelation *rel, const AstConstraint *c, bool rows);
-/* The clause that would add the exclusion constraint, without its name. */
-STATUS ddl_exclusion_definition(Ddl *d, Oid constraint, AstConstraint **out_clause);
+/* The clause that would add the constraint, without its name. */
+STATUS ddl_constraint_definition(Ddl *d, Oid constraint, AstConstraint **out_clause);
 /* The constraint that the index serves; NULL if it has no exclusion constraint. */
 const CatConstraint *ddl_exclusion_of(const CatRelation *rel, const CatIndex *x);
 

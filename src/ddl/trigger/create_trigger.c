@@ -2,12 +2,14 @@
  * ddl/trigger/create_trigger.c: CREATE TRIGGER.
  *
  * A row trigger of a partitioned table is cloned to each partition, where it fires. The clone has the same name, and
- * columns and WHEN by the partition's own attribute numbers.
+ * columns by the partition's own attribute numbers. Its WHEN is the original's text, so it sees rows of the original's type.
+ * Format 4 needs a WHEN that is defined on the partition.
  */
 #include "bind/stored/row_condition.h"
 #include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/objects/user_trigger.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/place.h"
 #include "ddl/trigger/check_trigger.h"
@@ -16,10 +18,9 @@
 
 /* A trigger as a statement says it, which holds for any partition. */
 typedef struct TriggerDef {
-    CatTrigger trigger; /* without oid, constraint, columns and when */
+    CatTrigger trigger; /* without oid, constraint and columns; only a clone has `when` */
     AstNames columns;
     AstNode *when;
-    const CatRelation *original; /* if the trigger exists already: its table, for which trigger.when is stored */
     bool is_constraint;
     bool replace;
 } TriggerDef;
@@ -66,30 +67,17 @@ static Status read_columns(Ddl *d, const CatRelation *rel, const AstNames *names
     return ST_OK;
 }
 
-static Status copy_when(Ddl *d, const CatRelation *rel, const TriggerDef *def, BindView *out)
-{
-    int16_t *attnums = ARENA_ARRAY(d->cx->arena, int16_t, rel->n_columns + 1U);
-    if (attnums == NULL) {
-        return ctx_nomem(d->cx, rel->n_columns * sizeof *attnums);
-    }
-    for (uint32_t i = 0; i < rel->n_columns; i++) {
-        const CatColumn *c = ddl_column(def->original, str_from(rel->columns[i].name));
-        attnums[i] = (int16_t)(c != NULL ? c->attnum : 0);
-    }
-    return bind_row_condition_copy(d->cx, &d->bind, def->trigger.when, rel, attnums, out);
-}
-
-/* A whole row in WHEN depends on none of its columns, so `out` has no uses: io_named has those that count. */
-static Status read_when(Ddl *d, const CatRelation *rel, const TriggerDef *def, bool *io_named, CatTrigger *io,
-                        BindView *out)
+/* A clone's WHEN depends on its own columns (io_named), and on other objects through the original. */
+static Status read_when(Ddl *d, const CatRelation *rel, AstNode *when, bool *io_named, CatTrigger *io, BindView *out)
 {
     AstRangeVar table;
-    TRY(table_part_range(d, rel, &table));
-    TRY(def->original != NULL ? copy_when(d, rel, def, out)
-                              : bind_when_definition(d->cx, &d->bind, &table, def->when, out));
-    io->when = out->text.p;
-    out->n_uses = 0;
-    return trigger_check_when(d, rel, io->type, def->when, io_named);
+    if (io->when == NULL || !feature_is_active(d->v->catalog, FEATURE_NAMED_OPERATORS)) {
+        TRY(table_part_range(d, rel, &table));
+        TRY(bind_when_definition(d->cx, &d->bind, &table, when, out));
+        io->when = out->text.p;
+        out->n_uses = 0;
+    }
+    return trigger_check_when(d, rel, io->type, when, io_named);
 }
 
 static Status may_replace(Ddl *d, const CatRelation *rel, const TriggerDef *def, const HeapValue *old)
@@ -146,10 +134,11 @@ static Status add_dependencies(Ddl *d, const CatRelation *rel, const CatTrigger 
 
 static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def);
 
-static Status clone_to_partitions(Ddl *d, const CatRelation *rel, const TriggerDef *def, Oid parent)
+static Status clone_to_partitions(Ddl *d, const CatRelation *rel, const TriggerDef *def, const CatTrigger *parent)
 {
     TriggerDef clone = *def;
-    clone.trigger.parent = parent;
+    clone.trigger.parent = parent->oid;
+    clone.trigger.when = parent->when;
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
@@ -169,13 +158,13 @@ static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def)
     bool *named = ARENA_ARRAY(d->cx->arena, bool, rel->n_columns + 1U);
     TRY(named != NULL ? ctx_poll(d->cx) : ctx_nomem(d->cx, rel->n_columns));
     TRY(read_columns(d, rel, &def->columns, named, &t));
-    TRY(def->when != NULL ? read_when(d, rel, def, named, &t, &when) : ST_OK);
+    TRY(def->when != NULL ? read_when(d, rel, def->when, named, &t, &when) : ST_OK);
     TRY(take_oid(d, rel, def, &old, &t.oid));
     TRY(def->is_constraint ? add_constraint(d, rel, &t) : ST_OK);
     TRY(catalog_put_trigger(d->cx, d->v, rel->oid, &t, old.values != NULL ? &old : NULL));
     TRY(add_dependencies(d, rel, &t, named));
     TRY(ddl_depends_on_query(d, (CatAddress){CLASS_TRIGGER, t.oid, 0}, rel->oid, &when));
-    return rel->partitioning != NULL && (t.type & TRIGGER_ROW) != 0 ? clone_to_partitions(d, rel, def, t.oid) : ST_OK;
+    return rel->partitioning != NULL && (t.type & TRIGGER_ROW) != 0 ? clone_to_partitions(d, rel, def, &t) : ST_OK;
 }
 
 /* ---- the statement ---- */
@@ -235,7 +224,6 @@ Status ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q)
 
 /* ---- new partitions ---- */
 
-/* Only its references to columns count. Its other names depend on the search path. */
 static Status shown_when(Ddl *d, const char *stored, AstNode **out)
 {
     StrBuf shown;
@@ -258,7 +246,6 @@ static Status definition_of(Ddl *d, const CatRelation *rel, const CatTrigger *t,
     }
     *out = (TriggerDef){.trigger = *t, .columns = {names, t->n_columns}, .is_constraint = t->constraint != 0};
     out->trigger.parent = t->oid;
-    out->original = rel;
     return t->when != NULL ? shown_when(d, t->when, &out->when) : ST_OK;
 }
 

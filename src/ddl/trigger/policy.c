@@ -156,11 +156,7 @@ static Status keep_condition(Ddl *d, const HeapValue *stored, BindView *io)
 {
     const char *text = NULL;
     TRY(io->text.p == NULL ? cat_copy_text(d->cx, d->cx->arena, stored, &text) : ST_OK);
-    if (text != NULL) {
-        TRY(bind_row_condition_copy(d->cx, &d->bind, text, NULL, NULL, io));
-        io->text = str_from(text);
-    }
-    return ST_OK;
+    return text != NULL ? bind_row_condition_again(d->cx, &d->bind, text, io) : ST_OK;
 }
 
 static Status alter_conditions(Ddl *d, const AstAlterPolicyStmt *q, const CatRelation *rel, const HeapValue *row,
