@@ -532,7 +532,7 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
 
-/* Before anything changes, as for the indexes. */
+/* Before anything changes, as for the indexes. Stored text names a user's function or operator as "#OID". */
 static Status show_checks(Retype *r)
 {
     r->checks = ARENA_ARRAY(r->d->cx->arena, AstConstraint *, r->old->n_constraints + 1u);
@@ -541,7 +541,7 @@ static Status show_checks(Retype *r)
     }
     for (uint16_t i = 0; i < r->old->n_constraints; i++) {
         const CatConstraint *k = &r->old->constraints[i];
-        if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
+        if (k->type == 'c' && changes_any(r, k->keys, k->n_keys) && strstr(k->text, "\"#") != NULL) {
             TRY(ddl_constraint_definition(r->d, k->oid, &r->checks[i]));
         }
     }
@@ -587,7 +587,7 @@ static Status retype_constraints(Retype *r)
     for (uint16_t i = 0; i < r->old->n_constraints; i++) {
         const CatConstraint *k = &r->old->constraints[i];
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
-            TRY(retype_check(r, now, k, r->checks != NULL ? r->checks[i]->expr : NULL));
+            TRY(retype_check(r, now, k, r->checks != NULL && r->checks[i] != NULL ? r->checks[i]->expr : NULL));
         } else if (k->type == 'f' && k->parent == 0 && !keeps_equality(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }

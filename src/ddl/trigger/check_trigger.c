@@ -130,7 +130,6 @@ typedef struct WhenWalk {
     Ddl *d;
     const CatRelation *rel;
     uint8_t type;
-    bool *named;
 } WhenWalk;
 
 /* A BEFORE trigger sees NEW before its generated columns are computed. `column` NULL: the whole row. */
@@ -174,9 +173,6 @@ static Status check_reference(const WhenWalk *w, const AstColumnRef *ref)
                                      "BEFORE trigger's WHEN condition cannot reference NEW system columns")
                           : ddl_unsupported(w->d, at, "a system column in a trigger's WHEN condition");
     }
-    if (column != NULL) {
-        w->named[column->attnum - 1] = true;
-    }
     return before_new ? check_generated(w, column, at) : ST_OK;
 }
 
@@ -186,20 +182,11 @@ static Status visit(void *arg, AstNode *node)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(w->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    if (node->tag == AST_INDIRECTION) { /* (old).a */
-        const AstList *path = &((const AstIndirection *)node)->path;
-        const AstNode *first = path->count > 0 ? path->items[0] : NULL;
-        const CatColumn *column =
-            first != NULL && first->tag == AST_STRING ? ddl_column(w->rel, ((const AstString *)first)->text) : NULL;
-        if (column != NULL) {
-            w->named[column->attnum - 1] = true;
-        }
-    }
     return node->tag == AST_COLUMN_REF ? check_reference(w, (const AstColumnRef *)node)
                                        : ast_each_child(node, visit, arg);
 }
 
-Status trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when, bool *io_named)
+Status trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when)
 {
-    return visit(&(WhenWalk){d, rel, type, io_named}, when);
+    return visit(&(WhenWalk){d, rel, type}, when);
 }

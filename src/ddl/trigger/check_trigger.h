@@ -12,7 +12,7 @@ STATUS trigger_check_relation(Ddl *d, const CatRelation *rel, uint8_t type);
 STATUS trigger_check_form(Ddl *d, const AstCreateTriggerStmt *q, uint8_t type);
 /* REFERENCING, into io->old_table and io->new_table. */
 STATUS trigger_read_transitions(Ddl *d, const AstCreateTriggerStmt *q, const CatRelation *rel, CatTrigger *io);
-/* Refuses rows and columns that WHEN cannot name; marks in io_named[attnum - 1] the columns that it names one by one. */
-STATUS trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when, bool *io_named);
+/* Refuses rows and columns that WHEN cannot name. */
+STATUS trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when);
 
 #endif

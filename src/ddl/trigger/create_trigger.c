@@ -67,17 +67,19 @@ static Status read_columns(Ddl *d, const CatRelation *rel, const AstNames *names
     return ST_OK;
 }
 
-/* A clone's WHEN depends on its own columns (io_named), and on other objects through the original. */
-static Status read_when(Ddl *d, const CatRelation *rel, AstNode *when, bool *io_named, CatTrigger *io, BindView *out)
+static Status read_when(Ddl *d, const CatRelation *rel, AstNode *when, CatTrigger *io, BindView *out)
 {
     AstRangeVar table;
-    if (io->when == NULL || !feature_is_active(d->v->catalog, FEATURE_NAMED_OPERATORS)) {
-        TRY(table_part_range(d, rel, &table));
-        TRY(bind_when_definition(d->cx, &d->bind, &table, when, out));
-        io->when = out->text.p;
-        out->n_uses = 0;
-    }
-    return trigger_check_when(d, rel, io->type, when, io_named);
+    TRY(table_part_range(d, rel, &table));
+    TRY(bind_when_definition(d->cx, &d->bind, &table, when, out));
+    io->when = out->text.p;
+    return trigger_check_when(d, rel, io->type, when);
+}
+
+/* A clone then depends on what WHEN names through its original. */
+static bool clones_share_when(const Ddl *d)
+{
+    return feature_is_active(d->v->catalog, FEATURE_NAMED_OPERATORS);
 }
 
 static Status may_replace(Ddl *d, const CatRelation *rel, const TriggerDef *def, const HeapValue *old)
@@ -139,6 +141,7 @@ static Status clone_to_partitions(Ddl *d, const CatRelation *rel, const TriggerD
     TriggerDef clone = *def;
     clone.trigger.parent = parent->oid;
     clone.trigger.when = parent->when;
+    clone.when = clones_share_when(d) ? NULL : def->when;
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
@@ -158,7 +161,7 @@ static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def)
     bool *named = ARENA_ARRAY(d->cx->arena, bool, rel->n_columns + 1U);
     TRY(named != NULL ? ctx_poll(d->cx) : ctx_nomem(d->cx, rel->n_columns));
     TRY(read_columns(d, rel, &def->columns, named, &t));
-    TRY(def->when != NULL ? read_when(d, rel, def->when, named, &t, &when) : ST_OK);
+    TRY(def->when != NULL ? read_when(d, rel, def->when, &t, &when) : ST_OK);
     TRY(take_oid(d, rel, def, &old, &t.oid));
     TRY(def->is_constraint ? add_constraint(d, rel, &t) : ST_OK);
     TRY(catalog_put_trigger(d->cx, d->v, rel->oid, &t, old.values != NULL ? &old : NULL));
@@ -246,7 +249,7 @@ static Status definition_of(Ddl *d, const CatRelation *rel, const CatTrigger *t,
     }
     *out = (TriggerDef){.trigger = *t, .columns = {names, t->n_columns}, .is_constraint = t->constraint != 0};
     out->trigger.parent = t->oid;
-    return t->when != NULL ? shown_when(d, t->when, &out->when) : ST_OK;
+    return t->when != NULL && !clones_share_when(d) ? shown_when(d, t->when, &out->when) : ST_OK;
 }
 
 Status ddl_clone_triggers(Ddl *d, Oid parent, Oid partition)
