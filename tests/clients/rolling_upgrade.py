@@ -51,6 +51,7 @@ class Trial:
     use: str  # answers true under both formats, with either program
     change: str  # after it, `use` needs the new format
     refusal: str | None  # the SQLSTATE of `change` until then; None: it is not refused, and waits for the format
+    old_misreads: bool = False  # the old program takes `change`, and stores it wrongly
 
 
 TRIALS = {
@@ -106,11 +107,16 @@ TRIALS = {
         "CREATE ROLE {0}_caller", "SET LOCAL ROLE {0}_caller; SELECT cbrt(8) = 2",
         "REVOKE EXECUTE ON FUNCTION cbrt FROM PUBLIC; GRANT EXECUTE ON FUNCTION cbrt TO {0}_caller", "55000"),
     "NAMED_OPERATORS": Trial(
-        "CREATE VIEW {0}.joined AS SELECT 1 AS n", "SELECT n = 1 FROM {0}.joined",
+        """SET LOCAL search_path = {0}; CREATE VIEW joined AS SELECT 1 AS n;
+           CREATE TABLE pair (a int, b int) PARTITION BY LIST (a); CREATE TABLE swapped (b int, a int);
+           CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+           CREATE TRIGGER skip BEFORE INSERT ON pair FOR EACH ROW WHEN (new.a = 1) EXECUTE FUNCTION skip();
+           ALTER TABLE pair ATTACH PARTITION swapped DEFAULT""",
+        "INSERT INTO {0}.pair VALUES (1, 2); SELECT n = 1 AND NOT EXISTS (TABLE {0}.pair) FROM {0}.joined",
         """SET LOCAL search_path = {0}; CREATE FUNCTION near(int, numeric) RETURNS bool RETURN $1 < $2;
            CREATE OPERATOR = (leftarg = int, rightarg = numeric, function = near);
            CREATE OR REPLACE VIEW joined AS SELECT a.n FROM (SELECT 1 AS n) a JOIN (SELECT 1.5 AS n) b USING (n)""",
-        "55000"),
+        "55000", old_misreads=True),
     "MORE_EXTENSIONS": Trial(
         "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),
@@ -176,7 +182,7 @@ def try_features(leader: Node, are_active: bool) -> None:
         for schema in "by_old", "by_new":
             if are_active:
                 leader.rows(trial.change.format(schema))
-            elif trial.refusal:
+            elif trial.refusal and not (trial.old_misreads and leader.program == OLD):
                 refusals = (trial.refusal, "0A000") if leader.program == OLD else (trial.refusal,)
                 assert failure(leader, trial.change.format(schema)) in refusals, trial
             assert value(leader, trial.use.format(schema)) == "t", trial
