@@ -480,7 +480,9 @@ NEW_VIEWS = sorted(new_views - old_views)
 assert IS_SHORT or NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
 CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
-         definitions_wait_for_the_format_of_all_groups, an_old_coordinator_keeps_a_superuser_exempt]
+         definitions_wait_for_the_format_of_all_groups]
 if OLD_FORMAT == 3:  # later releases know authors
     CASES.append(an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
+else:  # 0.2 applies the limit to a superuser too
+    CASES.append(an_old_coordinator_keeps_a_superuser_exempt)
 tap.run(*(CASES[:1] if IS_SHORT else CASES))
