@@ -363,7 +363,8 @@ def keyless_rows_that_print_alike_stay_apart():
         f"""create table t{i} as select {shape} as v
                 from generate_series(timestamptz '2014-10-25 21:30Z', '2014-10-25 22:30Z', '1 hour') at;"""
         for i, shape in enumerate(shapes)))
-    x.there.query(f"alter database {x.name} set timezone = 'Europe/Moscow'; alter database {x.name} set datestyle = sql")
+    x.there.query(f"alter database {x.name} set timezone = 'Europe/Moscow';"
+                  f"alter database {x.name} set datestyle = sql")
     x.run("start")
     for i in range(len(shapes)):
         x.there.query(f"delete from t{i} where ctid = '(0,2)'")
