@@ -15,7 +15,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 VERSIONS = "2.0", "2.1"
 FILES = {
     "setup.cfg": "[sqla_testing]\nrequirement_cls=sqlalchemy_requirements:RequirementsOfVersion2\nprofile_file=none\n"
-                 "[tool:pytest]\npython_classes=*Test\n",
+                 "[tool:pytest]\npython_classes=*Test\ntestpaths=test_suite.py\n",
     # These tell a cursor on the server by the names of other drivers. Every cursor of ours streams.
     "test_suite.py": "from sqlalchemy.testing.suite import *\n"
                      "del ServerSideCursorsTest.test_conn_option, ServerSideCursorsTest.test_ss_cursor_status\n",
