@@ -68,6 +68,27 @@ def a_value_fails_only_if_a_row_needs_it() -> None:
         t.same("a")
 
 
+def a_subquery_guards_a_condition_on_a_view() -> None:
+    with twins(db, "guarded") as t:
+        t.run(f"""{TABLE}; create table plain as select 5 as k; create view one as select * from a where k > 1;
+            create view two as table one union all table one""")
+        for view, keys in itertools.product(("one", "two"), ("table plain", "select k from probe where k = 5")):
+            test = f"x.v not in ({keys}) and 100 / (x.v - 5) > 9"
+            t.run(f"select count(*) from {view} x where {test}")
+            t.run(f"select x.k, y.k from {view} x left join a y on y.v = x.k where {test} order by 1 limit 3")
+            t.run(f"select k from one x where {test} order by 1 for update")
+            t.run(f"update a set v = a.v from {view} x where a.k = x.k and {test}")
+
+
+def a_volatile_call_runs_for_the_rows_that_offset_skips() -> None:
+    with twins(db, "skipped") as t:
+        t.run(f"""{TABLE}; insert into a select 3, generate_series(4, 9); create sequence s;
+            create function drawn() returns int language plpgsql as $$ begin return nextval('s'); end $$""")
+        for where, limit, lock in itertools.product(("k = 3", "true"), ("2", "all"), ("", "for update")):
+            t.run(f"select v, drawn() from a where {where} order by v limit {limit} offset 2 {lock}")
+
+
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     tap.run(triggers_see_each_level_of_a_cascade_done, an_unread_outer_column_repeats_a_volatile_subquery,
-            a_value_fails_only_if_a_row_needs_it)
+            a_value_fails_only_if_a_row_needs_it, a_subquery_guards_a_condition_on_a_view,
+            a_volatile_call_runs_for_the_rows_that_offset_skips)

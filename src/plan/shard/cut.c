@@ -28,19 +28,32 @@ static const Expr *definition(void *arg, const Expr *column)
 }
 
 /* What a correlated subquery names cannot be rewritten. */
-Status cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e, const Expr **out)
+static Status rewrite(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e, bool takes_tests,
+                      const Expr **out)
 {
-    Definitions d = {&l->columns, by, (!(e->facts & EXPR_HAS_SUBLINK) || build_is_movable(e)) && !rel_is_huge(e)};
+    const bool may_go = !(e->facts & EXPR_HAS_SUBLINK) || build_is_movable(e) ||
+                        (takes_tests && !(e->facts & EXPR_HAS_VOLATILE) && !build_is_correlated(e));
+    Definitions d = {&l->columns, by, may_go && !rel_is_huge(e)};
     TRY(d.is_possible ? expr_substitute(&c->p.b, e, definition, &d, &e) : ST_OK);
     *out = d.is_possible ? e : NULL;
     return ST_OK;
 }
 
+Status cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e, const Expr **out)
+{
+    return rewrite(c, l, by, e, false, out);
+}
+
+/* A test such as NOT IN (SELECT ...) goes into a view or a union together with a condition that it may guard. */
 Status cut_push(Cutter *c, const Logical *l, const LogicalExprs *by, const Exprs *conds, Exprs *below, Exprs *above)
 {
+    bool takes_tests = false;
+    for (uint32_t i = 0; i < conds->n && (l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SET_OPERATION); i++) {
+        takes_tests |= build_may_fail(conds->v[i]);
+    }
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
-        TRY(cut_definitions(c, l, by, conds->v[i], &e));
+        TRY(rewrite(c, l, by, conds->v[i], takes_tests, &e));
         /* as in build_push_through */
         const bool is_guarded =
             l->kind == LOGICAL_SET_PROJECT || (above->n > 0 && (conds->v[i]->facts & EXPR_HAS_SUBLINK));

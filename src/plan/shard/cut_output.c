@@ -208,6 +208,17 @@ static Status fits_if(Cutter *c, const Part *part, const Logical *l, Logical **o
     return ST_OK;
 }
 
+/* A volatile call in the select list also runs for the rows that OFFSET skips. */
+static bool needs_skipped_rows(const Ending *e)
+{
+    const bool skips = e->waiting != NULL && e->limit != NULL && e->limit->u.limit.offset != NULL;
+    bool needs = false;
+    for (uint32_t i = 0; skips && i < e->waiting->u.project.n; i++) {
+        needs |= (e->waiting->u.project.v[i]->facts & EXPR_HAS_VOLATILE) != 0;
+    }
+    return needs;
+}
+
 static Status put_ending(Cutter *c, const Ending *e, Part *io)
 {
     Logical *sort, *other;
@@ -221,7 +232,7 @@ static Status put_ending(Cutter *c, const Ending *e, Part *io)
     /* An operator further up locks the rows. */
     const bool must_stay =
         io->anchors > (e->lock != NULL ? e->lock->u.lock.n : 0) && e->limit == NULL && e->distinct == NULL;
-    if (!part_is_remote(io) || (spread_is_single(&io->spread) && limits) || must_stay) {
+    if (!part_is_remote(io) || (spread_is_single(&io->spread) && limits && !needs_skipped_rows(e)) || must_stay) {
         return put_all(c, e, io);
     }
     const bool has_order = e->lock != NULL && sort != NULL;
