@@ -178,7 +178,7 @@ static Status row_of_params(Binder *b, const CatRelation *rel, const CatRelation
     for (uint32_t i = 0, at = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
         if (!c->dropped) {
-            at = column_named(given, c->name, at);
+            at = given == rel ? i : column_named(given, c->name, at); /* the columns of a filter have no names */
             if (at == given->n_columns) {
                 return bind_error(b, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
                                   c->name, given->name);
