@@ -8,6 +8,7 @@ With a second program, that one makes the definitions, and PROGRAM upgrades its 
 import dataclasses
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -305,6 +306,8 @@ def repeated_column_names_stay_in_a_whole_row() -> None:
 
 def they_are_shown_alike() -> None:
     here, there = (rows(connection, DEFINED) for connection in create_database("shown"))
+    # Earlier minor releases leave out the AS of a target's alias.
+    there = [(name, re.sub(r"((?:UPDATE|DELETE FROM|MERGE INTO) \w+) x\b", r"\1 AS x", text)) for name, text in there]
     # PostgreSQL's own text of the first five does not survive a dump. The others are just spelled differently.
     unlike = ("'01/02/2024'", "character varying(3)", "ROW(t.id)", "ROW(parts.*", " CYCLE ", "::pair[]", "whole = u.*",
               "*VALUES*")

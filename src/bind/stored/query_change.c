@@ -125,7 +125,7 @@ static Status put_set(Text *t, const AstList *list)
 
 /* ---- what all changes have ---- */
 
-static Status put_target(Text *t, const AstRangeVar *rv, const char *before_alias)
+static Status put_target(Text *t, const AstRangeVar *rv)
 {
     const RangeItem *item = target_of(t);
     strbuf_puts(t->out, rv->inherit ? "" : "ONLY ");
@@ -135,7 +135,7 @@ static Status put_target(Text *t, const AstRangeVar *rv, const char *before_alia
         TRY(text_relation(t, item->rel));
     }
     if (t->form->stored || item->aliased || strcmp(item->text->name, item->rel->name) != 0) {
-        strbuf_puts(t->out, t->form->stored ? " AS " : before_alias);
+        strbuf_puts(t->out, " AS "); /* which an alias called "set" needs */
         text_ident(t, item->text->name);
     }
     return ST_OK;
@@ -292,7 +292,7 @@ static Status put_insert(Text *t, const AstInsertStmt *q)
     const bool is_query = source != NULL && note_find(t->b->notes, source) != NULL;
     const uint32_t n_rows = source == NULL || is_query ? 1 : source->values.count;
     TRY(begin_change(t, q->with, " INSERT INTO ", q->relation, &(AstList){0}));
-    TRY(put_target(t, q->relation, " AS "));
+    TRY(put_target(t, q->relation));
     TRY(put_inserted_columns(t, given, n_rows, q->overriding));
     strbuf_putc(t->out, ' ');
     TRY(is_query ? text_query(t, source, NULL, true) : put_inserted_rows(t, given, n_rows));
@@ -302,7 +302,7 @@ static Status put_insert(Text *t, const AstInsertStmt *q)
 static Status put_update(Text *t, const AstUpdateStmt *q)
 {
     TRY(begin_change(t, q->with, " UPDATE ", q->relation, &q->from));
-    TRY(put_target(t, q->relation, " "));
+    TRY(put_target(t, q->relation));
     TRY(put_set(t, &q->targets));
     TRY(text_from(t, " FROM ", &q->from));
     return put_where(t, q->where);
@@ -311,7 +311,7 @@ static Status put_update(Text *t, const AstUpdateStmt *q)
 static Status put_delete(Text *t, const AstDeleteStmt *q)
 {
     TRY(begin_change(t, q->with, " DELETE FROM ", q->relation, &q->using));
-    TRY(put_target(t, q->relation, " "));
+    TRY(put_target(t, q->relation));
     TRY(text_from(t, " USING ", &q->using));
     return put_where(t, q->where);
 }
@@ -348,7 +348,7 @@ static Status put_merge(Text *t, const AstMergeStmt *q)
     AstNode *source = q->source;
     const AstList from = {&source, 1};
     TRY(begin_change(t, q->with, " MERGE INTO ", q->relation, &from));
-    TRY(put_target(t, q->relation, " "));
+    TRY(put_target(t, q->relation));
     TRY(text_from(t, " USING ", &from));
     TRY(text_clause(t, " ON ", 2, noted_expr(t, q->on)));
     for (uint32_t i = 0; i < q->whens.count; i++) {
