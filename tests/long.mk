@@ -15,7 +15,7 @@ tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
 fuzz: deps-test ## run each fuzzer, or FUZZERS, for FUZZ_SECONDS (60)
-	CC=clang $(CONFIGURE) $(BUILD)-fuzz $(ASAN_SETUP) -Db_lundef=false -Dfuzz=true
+	CC="$$(command -v ccache) clang" $(CONFIGURE) $(BUILD)-fuzz $(ASAN_SETUP) -Db_lundef=false -Dfuzz=true
 	$(NINJA) -C $(BUILD)-fuzz fuzzers
 	@$(call with_plugin,$(BUILD)-fuzz)
 	@JOBS=$(JOBS) $(FIXED_ADDRESSES) tools/fuzz.sh $(BUILD)-fuzz/tests $(FUZZERS)
