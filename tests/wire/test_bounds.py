@@ -4,6 +4,7 @@
 """
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -77,21 +78,30 @@ def a_transaction_changes_more_pages_than_memory_has_version_tables_for():
         assert os.path.getsize(f"{s.data}/versions") == 0
 
 
-def a_stop_leaves_purge_to_the_background_of_the_next_run():
+def purge_outlasts_two_runs(rows):
+    """False if purge has ended, or nearly so, before the stop or the kill. The log is silent about under 64 pages."""
+    gone = "the deleted rows of the last run are gone"
     with Server(PROGRAM, "--set", "buffer_pool_size=4MB") as s:
         c = s.connect()
-        c.query("CREATE TABLE t AS SELECT repeat(md5(i::text), 8) v FROM generate_series(1, 30000) i")
+        c.query(f"CREATE TABLE t AS SELECT repeat(md5(i::text), 8) v FROM generate_series(1, {rows}) i")
         c.query("CREATE UNIQUE INDEX ON t (v); CREATE INDEX ON t (reverse(v)); DELETE FROM t")
-        assert s.stop() == 0 and "left to purge after the next start" in s.log()
+        assert s.stop() == 0
+        left = re.search(r"on (\d+) pages are left to purge after the next start", s.log())
         s.start()
-        c = s.connect()
-        c.query("INSERT INTO t SELECT repeat(md5(i::text), 8) FROM generate_series(29901, 30000) i")
-        assert "the deleted rows of the last run are gone" not in s.log()
+        s.connect().query(f"INSERT INTO t SELECT repeat(md5(i::text), 8) FROM generate_series({rows - 99}, {rows}) i")
         s.kill()
+        outlasts = left is not None and int(left[1]) >= 64 and gone not in s.log()
         s.start()
         assert number(s.connect(), "SELECT count(*) FROM t WHERE v > ''") == 100
-        eventually(lambda: "the deleted rows of the last run are gone" in s.log())
+        if outlasts:
+            eventually(lambda: gone in s.log())
         check(s)
+        return outlasts
+
+
+def a_stop_leaves_purge_to_the_background_of_the_next_run():
+    """A stop gives purge a fixed time, so a faster machine needs more rows."""
+    assert any(purge_outlasts_two_runs(rows) for rows in (30_000, 90_000, 270_000, 810_000))
 
 
 def stop_during_a_long_rollback(timeout, answers):
