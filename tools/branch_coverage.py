@@ -4,8 +4,7 @@
     tools/branch_coverage.py BUILD_DIR
 
 BUILD_DIR/coverage.txt gets the same for each file, and BUILD_DIR/never_run.txt the functions that have not run. The
-last column leaves out the lines that begin with TRY or ASSERT, whose second branch only passes an error on, or must
-never run.
+last column leaves out the branches of assertions and failed allocations, and those of TRY, which only passes an error on.
 """
 import collections
 import json
@@ -15,8 +14,9 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-KINDS = ("functions", "lines", "branches", "without TRY, ASSERT")
-ERROR_PATH = re.compile(r"\s*(TRY|ASSERT|ASSERT_SLOW)\(")
+KINDS = ("functions", "lines", "branches", "without error paths")
+# Matches a line together with the next one.
+ERROR_PATH = re.compile(r"\s*(TRY|ASSERT|ASSERT_SLOW)\(|(\s*if \(.*\n)?.*(nomem|no_memory)\(")
 Counts = collections.Counter[tuple[str, bool]]  # by kind, and by whether it ran
 
 
@@ -30,7 +30,8 @@ def count_sources(build: pathlib.Path, notes: pathlib.Path) -> Iterator[tuple[st
             counts = Counts(("functions", function["execution_count"] > 0) for function in file["functions"])
             for line in file["lines"]:
                 counts["lines", line["count"] > 0] += 1
-                kinds = KINDS[2:3] if ERROR_PATH.match(text[line["line_number"] - 1]) else KINDS[2:]
+                at = line["line_number"] - 1
+                kinds = KINDS[2:3] if ERROR_PATH.match("\n".join(text[at:at + 2])) else KINDS[2:]
                 counts.update((kind, branch["count"] > 0) for kind in kinds for branch in line["branches"])
             yield name[1], counts, [f"src/{name[1]}:{function['start_line']}: {function['name']}\n"
                                     for function in file["functions"] if function["execution_count"] == 0]
