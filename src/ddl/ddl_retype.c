@@ -52,7 +52,7 @@ typedef struct Retype {
     bool rewrites;
     Remade *remade;
     uint32_t n_remade;
-    AstConstraint **checks; /* by old->constraints: those over the columns, as they were shown */
+    AstNode **checks; /* by old->constraints: those over the columns, as they were shown */
 } Retype;
 
 static const Change *change_of(const Retype *r, int16_t attnum)
@@ -532,18 +532,28 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
 
-/* Before anything changes, as for the indexes. Stored text names a user's function or operator as "#OID". */
+/* Stored text names a user's function or operator as "#OID". Without one, it reads as a client's text. */
+static Status show_check(Ddl *d, const CatConstraint *k, AstNode **out)
+{
+    AstConstraint *clause = NULL;
+    if (strstr(k->text, "\"#") == NULL) {
+        return parse_expr(NULL, d->cx, k->text, strlen(k->text), out);
+    }
+    TRY(ddl_constraint_definition(d, k->oid, &clause));
+    *out = clause->expr;
+    return ST_OK;
+}
+
+/* Before anything changes, as for the indexes. */
 static Status show_checks(Retype *r)
 {
-    r->checks = ARENA_ARRAY(r->d->cx->arena, AstConstraint *, r->old->n_constraints + 1u);
+    r->checks = ARENA_ARRAY(r->d->cx->arena, AstNode *, r->old->n_constraints + 1u);
     if (r->checks == NULL) {
         return ctx_nomem(r->d->cx, r->old->n_constraints * sizeof *r->checks);
     }
     for (uint16_t i = 0; i < r->old->n_constraints; i++) {
         const CatConstraint *k = &r->old->constraints[i];
-        if (k->type == 'c' && changes_any(r, k->keys, k->n_keys) && strstr(k->text, "\"#") != NULL) {
-            TRY(ddl_constraint_definition(r->d, k->oid, &r->checks[i]));
-        }
+        TRY(k->type == 'c' && changes_any(r, k->keys, k->n_keys) ? show_check(r->d, k, &r->checks[i]) : ST_OK);
     }
     return ST_OK;
 }
@@ -587,7 +597,7 @@ static Status retype_constraints(Retype *r)
     for (uint16_t i = 0; i < r->old->n_constraints; i++) {
         const CatConstraint *k = &r->old->constraints[i];
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
-            TRY(retype_check(r, now, k, r->checks != NULL && r->checks[i] != NULL ? r->checks[i]->expr : NULL));
+            TRY(retype_check(r, now, k, r->checks != NULL ? r->checks[i] : NULL));
         } else if (k->type == 'f' && k->parent == 0 && !keeps_equality(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }
