@@ -86,6 +86,9 @@ def a_volatile_call_runs_for_the_rows_that_offset_skips() -> None:
             create function drawn() returns int language plpgsql as $$ begin return nextval('s'); end $$""")
         for where, limit, lock in itertools.product(("k = 3", "true"), ("2", "all"), ("", "for update")):
             t.run(f"select v, drawn() from a where {where} order by v limit {limit} offset 2 {lock}")
+        for offset in ("1", "(select 1)"):
+            t.run(f"""select v, drawn() > 0 from a where k = 3 order by v
+                offset {offset} fetch first 2 rows with ties for update""")
 
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:

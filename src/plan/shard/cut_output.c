@@ -100,6 +100,11 @@ static bool is_plain_count(const Expr *e)
     return e == NULL || !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
 }
 
+static bool is_plain_limit(const Logical *limit)
+{
+    return is_plain_count(limit->u.limit.count) && is_plain_count(limit->u.limit.offset);
+}
+
 /* count + offset, which neither a NULL nor the largest numbers upset. */
 static Status rows_needed(Cutter *c, const Logical *limit, const Expr **out)
 {
@@ -124,8 +129,7 @@ static Status rows_needed(Cutter *c, const Logical *limit, const Expr **out)
 static Status limit_of_groups(Cutter *c, const Part *part, const Logical *limit, const Expr **out)
 {
     *out = NULL;
-    if (limit == NULL || limit->u.limit.count == NULL || !is_plain_count(limit->u.limit.count) ||
-        !is_plain_count(limit->u.limit.offset)) {
+    if (limit == NULL || limit->u.limit.count == NULL || !is_plain_limit(limit)) {
         return ST_OK;
     }
     TRY(rows_needed(c, limit, out));
@@ -208,7 +212,7 @@ static Status fits_if(Cutter *c, const Part *part, const Logical *l, Logical **o
     return ST_OK;
 }
 
-/* A volatile call in the select list also runs for the rows that OFFSET skips. */
+/* A volatile call in the select list also runs for the rows that OFFSET skips, unless that would lock further rows. */
 static bool needs_skipped_rows(const Ending *e)
 {
     const bool skips = e->waiting != NULL && e->limit != NULL && e->limit->u.limit.offset != NULL;
@@ -216,7 +220,7 @@ static bool needs_skipped_rows(const Ending *e)
     for (uint32_t i = 0; skips && i < e->waiting->u.project.n; i++) {
         needs |= (e->waiting->u.project.v[i]->facts & EXPR_HAS_VOLATILE) != 0;
     }
-    return needs;
+    return needs && (e->lock == NULL || is_plain_limit(e->limit));
 }
 
 static Status put_ending(Cutter *c, const Ending *e, Part *io)
@@ -232,8 +236,11 @@ static Status put_ending(Cutter *c, const Ending *e, Part *io)
     /* An operator further up locks the rows. */
     const bool must_stay =
         io->anchors > (e->lock != NULL ? e->lock->u.lock.n : 0) && e->limit == NULL && e->distinct == NULL;
-    if (!part_is_remote(io) || (spread_is_single(&io->spread) && limits && !needs_skipped_rows(e)) || must_stay) {
+    if (!part_is_remote(io) || must_stay) {
         return put_all(c, e, io);
+    }
+    if (spread_is_single(&io->spread) && limits) {
+        return needs_skipped_rows(e) ? put_in_halves(c, e, sort, io) : put_all(c, e, io);
     }
     const bool has_order = e->lock != NULL && sort != NULL;
     bool keeps_order = has_order && (e->limit != NULL || io->spread.list != NULL);
