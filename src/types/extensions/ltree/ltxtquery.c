@@ -33,21 +33,23 @@ static bool accept(Parser *p, char c)
 
 static Status parse_chain(Parser *p, char op, unsigned *out_height);
 
+/* "!(" is one level, because output puts parentheses between two NOTs. */
 static Status parse_operand(Parser *p, unsigned *out_height)
 {
     TRY(check_depth(p->s.cx, ++p->nesting));
-    if (accept(p, '!')) {
-        strbuf_puts(&p->out, "! ");
-        TRY(parse_operand(p, out_height));
-        ++*out_height;
-    } else if (accept(p, '(')) {
+    const bool negates = accept(p, '!');
+    strbuf_puts(&p->out, negates ? "! " : "");
+    if (accept(p, '(')) {
         TRY(parse_chain(p, '|', out_height));
         TRY(accept(p, ')') ? ST_OK : ltree_syntax_error(&p->s));
+    } else if (negates) {
+        TRY(parse_operand(p, out_height));
     } else {
         TRY(p->scan(&p->s, &p->out));
         strbuf_putc(&p->out, ' ');
         *out_height = 0;
     }
+    *out_height += negates;
     p->nesting--;
     return check_depth(p->s.cx, *out_height);
 }
@@ -104,8 +106,8 @@ static bool is_operator(char c)
     return c == '&' || c == '|' || c == '!';
 }
 
-/* Takes one operand off the stored text. An OR inside another operator gets parentheses, unless it `stands_alone`. */
-static Status put_operand(Ctx *cx, Str *io, bool stands_alone, StrBuf *out)
+/* Takes one operand off the stored text. Operators in `enclosed` get parentheses, as do those `on_right` of another. */
+static Status put_operand(Ctx *cx, Str *io, const char *enclosed, const char *on_right, StrBuf *out)
 {
     const Str token = ltree_take(io, ' ');
     const char op = token.p[0];
@@ -113,14 +115,14 @@ static Status put_operand(Ctx *cx, Str *io, bool stands_alone, StrBuf *out)
         strbuf_append(out, token.p, token.len);
         return ctx_work(cx, token.len);
     }
-    const bool is_enclosed = op == '!' ? is_operator(io->p[0]) : op == '|' && !stands_alone;
+    const bool is_enclosed = op == '!' ? is_operator(io->p[0]) : strchr(enclosed, op) != NULL;
     TRY(check_depth(cx, 0));
     strbuf_puts(out, op == '!' ? "!" : "");
     strbuf_puts(out, is_enclosed ? "( " : "");
-    TRY(put_operand(cx, io, op == '!', out));
+    TRY(put_operand(cx, io, op == '!' ? "" : "|", on_right, out));
     if (op != '!') {
         strbuf_printf(out, " %c ", op);
-        TRY(put_operand(cx, io, false, out));
+        TRY(put_operand(cx, io, on_right, on_right, out));
     }
     strbuf_puts(out, is_enclosed ? " )" : "");
     return ST_OK;
@@ -130,7 +132,12 @@ Status word_query_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *
 {
     (void)t;
     Str rest = strview_str(value);
-    return put_operand(fx->cx, &rest, true, sb);
+    size_t operators = 0;
+    for (size_t i = 0; i < rest.len && operators <= LTXTQUERY_DEPTH_MAX; i++) {
+        operators += is_operator(rest.p[i]);
+    }
+    /* Without its parentheses, a & (b & c) could be too deep to be read again. */
+    return put_operand(fx->cx, &rest, "", operators > LTXTQUERY_DEPTH_MAX ? "|&" : "|", sb);
 }
 
 const TypeOps LTXTQUERY_OPS = {
