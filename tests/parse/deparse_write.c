@@ -142,7 +142,7 @@ static bool plain_modifiers(const AstTypeName *type)
             return false;
         }
     }
-    return type->typmods.count <= 1 || str_eq(type->names.items[1], STR_LIT("numeric"));
+    return type->typmods.count <= 1 || str_eq(type->names.items[type->names.count - 1], STR_LIT("numeric"));
 }
 
 static void put_array_bounds(Printer *p, const AstList *bounds)
