@@ -91,7 +91,7 @@ def write_licences(build: pathlib.Path, foreign_files: list[pathlib.Path], doc: 
     shutil.copytree("/usr/share/common-licenses", licences / "common-licenses")
     shutil.copyfile(ROOT / "LICENSE", doc / "LICENSE")
     shutil.copyfile(build / "rustdb-raft.notices", licences / "rustdb-raft.txt")
-    console = re.search(r"-Dconsole=(/.*)", (build / "configured").read_text(encoding="utf-8"))
+    console = re.search(r"-Dconsole=(/.*?)( -D|\n)", (build / "configured").read_text(encoding="utf-8"))
     if console:
         shutil.copyfile(pathlib.Path(console[1], "console-notices.txt"), licences / "console.txt")
     packages = sorted({package_of(file) for file in foreign_files})
