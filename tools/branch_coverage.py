@@ -4,7 +4,7 @@
     tools/branch_coverage.py BUILD_DIR
 
 BUILD_DIR/coverage.txt gets the same for each file, and BUILD_DIR/never_run.txt the functions that have not run. The
-last column leaves out the branches of assertions and failed allocations, and those of TRY, which only passes an error on.
+last column leaves out the branches of assertions, of failed allocations, and of TRY, which only passes an error on.
 """
 import collections
 import json
