@@ -532,12 +532,12 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
 
-/* Stored text names a user's function or operator as "#OID". Without one, it reads as a client's text. */
+/* Stored text names a user's function or operator as "#OID". Without quoted names, it reads as a client's text. */
 static Status show_check(Ddl *d, const CatConstraint *k, AstNode **out)
 {
     AstConstraint *clause = NULL;
     if (strstr(k->text, "\"#") == NULL) {
-        return parse_expr(NULL, d->cx, k->text, strlen(k->text), out);
+        return strchr(k->text, '"') == NULL ? parse_expr(NULL, d->cx, k->text, strlen(k->text), out) : ST_OK;
     }
     TRY(ddl_constraint_definition(d, k->oid, &clause));
     *out = clause->expr;
