@@ -591,7 +591,7 @@ void put_expr(Printer *p, const AstNode *node)
     case AST_COLUMN_REF: put_column_ref(p, (const AstColumnRef *)node); break;
     case AST_PARAM_REF:
         put(p, "$");
-        put_int(p, ((const AstParamRef *)node)->number);
+        put_int(p, (uint32_t)((const AstParamRef *)node)->number); /* the lexer lets large numbers wrap */
         break;
     case AST_TYPE_CAST: put_cast(p, (const AstTypeCast *)node); break;
     case AST_OP_EXPR: put_op_expr(p, (const AstOpExpr *)node); break;
