@@ -191,7 +191,7 @@ coverage: deps-test $(WITH_CONSOLE) ## line and branch coverage of MODULES (all)
 	$(NINJA) -C $(BUILD)-coverage $(if $(TESTS),rustdb)
 	@$(call with_plugin,$(BUILD)-coverage)
 	@find $(BUILD)-coverage -name '*.gcda' -delete
-	@$(RUN_TESTS) $(BUILD)-coverage $(or $(TESTS),--short) $(TEST_ARGS) --timeout-multiplier 5; status=$$?; \
+	@RDB_COVERAGE=1 $(RUN_TESTS) $(BUILD)-coverage $(or $(TESTS),--short) $(TEST_ARGS) --timeout-multiplier 5; status=$$?; \
 	    tools/branch_coverage.py $(BUILD)-coverage && exit $$status
 
 # The lengths of the long runs in `make release-check`, unless the environment has others.

@@ -1,4 +1,5 @@
 """A RustDB server for a test: private folder, free port, stopped at the end."""
+import contextlib
 import os
 import pathlib
 import re
@@ -75,7 +76,11 @@ class Server:
         return report[0].splitlines() if report else []
 
     def kill(self):
-        """As a crash: kill -9."""
+        """As a crash: kill -9. Under `make coverage` the server first writes its counts (counted_kill.c)."""
+        if os.environ.get("RDB_COVERAGE"):
+            self.process.send_signal(signal.SIGRTMIN)
+            with contextlib.suppress(subprocess.TimeoutExpired):  # it may be stopped
+                self.process.wait(3)
         self.process.kill()
         self.process.wait()
 
