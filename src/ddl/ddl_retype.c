@@ -52,7 +52,6 @@ typedef struct Retype {
     bool rewrites;
     Remade *remade;
     uint32_t n_remade;
-    AstNode **checks; /* by old->constraints: those over the columns, as they were shown */
 } Retype;
 
 static const Change *change_of(const Retype *r, int16_t attnum)
@@ -532,41 +531,19 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
 
-/* Stored text names a user's function or operator as "#OID". Without quoted names, it reads as a client's text. */
-static Status show_check(Ddl *d, const CatConstraint *k, AstNode **out)
-{
-    AstConstraint *clause = NULL;
-    if (strstr(k->text, "\"#") == NULL) {
-        return strchr(k->text, '"') == NULL ? parse_expr(NULL, d->cx, k->text, strlen(k->text), out) : ST_OK;
-    }
-    TRY(ddl_constraint_definition(d, k->oid, &clause));
-    *out = clause->expr;
-    return ST_OK;
-}
-
-/* Before anything changes, as for the indexes. */
-static Status show_checks(Retype *r)
-{
-    r->checks = ARENA_ARRAY(r->d->cx->arena, AstNode *, r->old->n_constraints + 1u);
-    if (r->checks == NULL) {
-        return ctx_nomem(r->d->cx, r->old->n_constraints * sizeof *r->checks);
-    }
-    for (uint16_t i = 0; i < r->old->n_constraints; i++) {
-        const CatConstraint *k = &r->old->constraints[i];
-        TRY(k->type == 'c' && changes_any(r, k->keys, k->n_keys) ? show_check(r->d, k, &r->checks[i]) : ST_OK);
-    }
-    return ST_OK;
-}
-
 /* A function or operator of the check does not take the new type. As in PostgreSQL, another of its name may. */
-static Status resolve_check(Retype *r, const CatRelation *now, const CatConstraint *k, AstNode *shown)
+static Status resolve_check(Retype *r, const CatRelation *now, const CatConstraint *k)
 {
     Ddl *d = r->d;
     const CatAddress self = {CLASS_CONSTRAINT, k->oid, 0};
     CatDependency *on = NULL;
     uint32_t n = 0;
     BindDefinition def;
+    AstNode *shown = NULL;
+    Str text;
     err_clear(d->cx->err);
+    TRY(bind_shown(d->cx, &d->expressions, r->old, str_from(k->text), false, &text));
+    TRY(parse_expr(NULL, d->cx, text.p, text.len, &shown));
     TRY(without_position(d, bind_definition(d->cx, &d->expressions, now, NULL, shown, &def)));
     TRY(catalog_dependencies(d->cx, d->v, self, &on, &n));
     for (uint32_t i = 0; i < n; i++) {
@@ -576,7 +553,7 @@ static Status resolve_check(Retype *r, const CatRelation *now, const CatConstrai
     return ddl_store_check(d, now, k, shown, true);
 }
 
-static Status retype_check(Retype *r, const CatRelation *now, const CatConstraint *k, AstNode *shown)
+static Status retype_check(Retype *r, const CatRelation *now, const CatConstraint *k)
 {
     Ddl *d = r->d;
     AstNode *n = NULL;
@@ -584,7 +561,7 @@ static Status retype_check(Retype *r, const CatRelation *now, const CatConstrain
     TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
     const Status st = bind_definition(d->cx, &d->expressions, now, NULL, n, &def);
     if (st != ST_OK) {
-        return st == ST_UNDEFINED_FUNCTION && shown != NULL ? resolve_check(r, now, k, shown) : st;
+        return st == ST_UNDEFINED_FUNCTION ? resolve_check(r, now, k) : st;
     }
     return ddl_store_check(d, now, k, n, !keeps_meaning(r, def.expr));
 }
@@ -597,7 +574,7 @@ static Status retype_constraints(Retype *r)
     for (uint16_t i = 0; i < r->old->n_constraints; i++) {
         const CatConstraint *k = &r->old->constraints[i];
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
-            TRY(retype_check(r, now, k, r->checks != NULL ? r->checks[i] : NULL));
+            TRY(retype_check(r, now, k));
         } else if (k->type == 'f' && k->parent == 0 && !keeps_equality(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }
@@ -656,7 +633,6 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     }
     TRY(check_twice(&r));
     TRY(drop_computed_indexes(&r));
-    TRY(show_checks(&r));
     TRY(change_catalog(&r));
     TRY(ddl_reword_statistics(d, found->oid, NULL, NULL));
     TRY(retype_indexes(&r));
