@@ -282,6 +282,17 @@ STATUS ddl_lookup(Ddl *d, Str schema, Str name, Oid *out_oid, bool *out_schema_m
     return catalog_relation_oid(d->cx, d->v, o.oid, name, out_oid);
 }
 
+bool ddl_is_system_column(Str name)
+{
+    static const char *const names[] = {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"};
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
+        if (str_eq(name, str_from(names[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const CatColumn *ddl_column(const CatRelation *rel, Str name)
 {
     for (uint32_t i = 0; i < rel->n_columns; i++) {

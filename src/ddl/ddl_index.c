@@ -121,13 +121,9 @@ static Status note_definition(IndexParts *p, const BindDefinition *def)
 
 static Status refuse_system_column(const IndexParts *p, Str name)
 {
-    static const char *const names[] = {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"};
-    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
-        if (str_eq(name, str_from(names[i])) && ddl_column(p->rel, name) == NULL) {
-            return ddl_fail(p->d, -1, ST_FEATURE_NOT_SUPPORTED, "index creation on system columns is not supported");
-        }
-    }
-    return ST_OK;
+    return ddl_is_system_column(name) && ddl_column(p->rel, name) == NULL
+               ? ddl_fail(p->d, -1, ST_FEATURE_NOT_SUPPORTED, "index creation on system columns is not supported")
+               : ST_OK;
 }
 
 static Status refuse_system_columns(void *arg, AstNode *n)

@@ -89,6 +89,7 @@ STATUS ddl_open_table(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRel
 STATUS ddl_lookup(Ddl *d, Str schema, Str name, Oid *out_oid, bool *out_schema_missing);
 /* NULL = there is no such column. */
 const CatColumn *ddl_column(const CatRelation *rel, Str name);
+bool ddl_is_system_column(Str name);
 STATUS ddl_schema_text(Ddl *d, Oid schema, Str *out);
 
 /* Where a new relation goes, with a lock that keeps the schema. */

@@ -24,24 +24,13 @@ typedef struct Key {
     bool calls_hash; /* of a user's class */
 } Key;
 
-static bool is_system_column(Str name)
-{
-    static const char *const names[] = {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"};
-    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
-        if (str_eq(name, str_from(names[i]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static Status refuse_system_columns(void *ddl, AstNode *n)
 {
     if (n->tag != AST_COLUMN_REF) {
         return ast_each_child(n, refuse_system_columns, ddl);
     }
     const AstNames *names = &((const AstColumnRef *)n)->names;
-    return names->count > 0 && is_system_column(names->items[names->count - 1])
+    return names->count > 0 && ddl_is_system_column(names->items[names->count - 1])
                ? ddl_fail(ddl, -1, ST_INVALID_OBJECT_DEFINITION,
                           "partition key expressions cannot contain system column references")
                : ST_OK;
@@ -66,10 +55,11 @@ static Status read_column(Key *k, const AstPartitionElem *e, CatKeyColumn *out)
 {
     const CatColumn *c = ddl_column(k->rel, e->name);
     if (c == NULL) {
-        return is_system_column(e->name) ? ddl_fail(k->d, e->node.location, ST_INVALID_OBJECT_DEFINITION,
-                                                    "cannot use system column \"%s\" in partition key", e->name.p)
-                                         : ddl_fail(k->d, e->node.location, ST_UNDEFINED_COLUMN,
-                                                    "column \"%s\" named in partition key does not exist", e->name.p);
+        return ddl_is_system_column(e->name)
+                   ? ddl_fail(k->d, e->node.location, ST_INVALID_OBJECT_DEFINITION,
+                              "cannot use system column \"%s\" in partition key", e->name.p)
+                   : ddl_fail(k->d, e->node.location, ST_UNDEFINED_COLUMN,
+                              "column \"%s\" named in partition key does not exist", e->name.p);
     }
     *out = (CatKeyColumn){.attnum = c->attnum, .type = c->value_type};
     return use_column(k, c->attnum, e->node.location);

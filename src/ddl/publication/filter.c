@@ -81,17 +81,6 @@ Status publication_read_filter(Ddl *d, const CatRelation *rel, AstNode *where, B
     return st;
 }
 
-static bool is_system_column(Str name)
-{
-    static const char *const names[] = {"ctid", "xmin", "cmin", "xmax", "cmax", "tableoid"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (str_eq(name, str_from(names[i]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int by_number(const void *a, const void *b)
 {
     return *(const int16_t *)a - *(const int16_t *)b;
@@ -107,7 +96,7 @@ Status publication_read_columns(Ddl *d, const CatRelation *rel, const AstNames *
     for (uint32_t i = 0; i < names->count; i++) {
         const Str name = names->items[i];
         const CatColumn *c = ddl_column(rel, name);
-        if (c == NULL && !is_system_column(name)) {
+        if (c == NULL && !ddl_is_system_column(name)) {
             return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", name.p,
                             rel->name);
         }

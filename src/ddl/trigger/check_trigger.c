@@ -152,7 +152,7 @@ static Status check_generated(const WhenWalk *w, const CatColumn *column, int32_
     return st;
 }
 
-/* The condition has been bound, so the reference is to OLD or NEW, or to a column of one. */
+/* The condition has been bound, so the reference is to OLD or NEW, a column of one, or a call on one: new.f. */
 static Status check_reference(const WhenWalk *w, const AstColumnRef *ref)
 {
     const int32_t at = ref->node.location;
@@ -168,7 +168,7 @@ static Status check_reference(const WhenWalk *w, const AstColumnRef *ref)
                         "%s trigger's WHEN condition cannot reference %s values", is_new ? "DELETE" : "INSERT",
                         is_new ? "NEW" : "OLD");
     }
-    if (ref->names.count > 1 && column == NULL) {
+    if (ref->names.count > 1 && column == NULL && ddl_is_system_column(ref->names.items[1])) {
         return before_new ? ddl_fail(w->d, at, ST_FEATURE_NOT_SUPPORTED,
                                      "BEFORE trigger's WHEN condition cannot reference NEW system columns")
                           : ddl_unsupported(w->d, at, "a system column in a trigger's WHEN condition");
