@@ -36,7 +36,8 @@ static Status put_key(Deparse *d, const Expr *e);
 static const Expr *shown(const Expr *e)
 {
     while ((e->kind == EXPR_CALL && e->op == EXPR_FORM_REP) || (e->kind == EXPR_DOMAIN && e->u.domain->of_fields) ||
-           (e->kind == EXPR_COLLATE && e->op != 0)) {
+           (e->kind == EXPR_COLLATE && e->op != 0) ||
+           (e->kind == EXPR_CALL && user_fn_casts_parts(user_fn(e->u.call->call.fn)))) {
         e = e->args[0];
     }
     return e;

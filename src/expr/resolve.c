@@ -63,7 +63,9 @@ bool expr_resolve_fn_call(const Registry *registry, FnCall *io_call)
     if (io_call->fn == required->fn) {
         return adopt(required, io_call);
     }
-    if (user_fn(io_call->fn) != NULL && user_fn(io_call->fn)->quantified != NULL && !is_quantified(io_call)) {
+    const UserFn *u = user_fn(io_call->fn);
+    if (u != NULL && u->quantified != NULL &&
+        (user_fn_casts_parts(u) ? io_call->nargs != 1 : !is_quantified(io_call))) {
         return false;
     }
     if (resolve_function(registry, io_call->args, io_call)) {

@@ -5,6 +5,7 @@
 
 #include "types/array/array.h"
 #include "types/io.h"
+#include "types/json/json_cast.h"
 #include "types/json/sql_json.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
@@ -53,6 +54,9 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
                   FnCall *out_call)
 {
     const UserFn *u = user_fn(fn);
+    if (user_fn_casts_parts(u)) {
+        return json_cast_resolve(r, u, &args[0], err, out_call);
+    }
     if (u != NULL && u->quantified != NULL) {
         const Status st = array_any_resolve(r, u->quantified, &args[0], &args[1], u->is_for_all, err, out_call);
         out_call->fn = fn;

@@ -92,6 +92,7 @@ types_sources = files(
   'datetime/tz_abbreviation.c',
   'datetime/tz_rule.c',
   'json/json.c',
+  'json/json_cast.c',
   'json/json_construct.c',
   'json/json_make.c',
   'json/json_populate.c',

@@ -59,7 +59,7 @@ typedef struct UserFn {
     RecordFields columns; /* of a result of type record: the output parameters, or the column definition list */
     Oid oper;             /* the operator that it was written as; 0 = none */
     const char *oper_name;
-    const FnRow *quantified; /* of `op ANY (array)` and `op ALL (array)`: the function for each element */
+    const FnRow *quantified; /* for each element, in `op ANY (array)`, `op ALL (array)` and user_fn_casts_parts */
     bool is_for_all;
     const uint8_t *written; /* [n_written] the place in `args` of each argument in the text; NULL: all, in order */
     uint32_t n_written;
@@ -74,6 +74,12 @@ typedef struct UserFn {
 static inline const UserFn *user_fn(const FnRow *fn)
 {
     return fn != NULL && (fn->flags & FN_USER) != 0 ? (const UserFn *)(const void *)fn : NULL;
+}
+
+/* Is it the call that applies a cast to json within a record or an array (json/json_cast.h)? NULL is allowed. */
+static inline bool user_fn_casts_parts(const UserFn *u)
+{
+    return u != NULL && u->quantified != NULL && u->row.nargs == 1;
 }
 
 /* Does a language run its body? Otherwise it is a kernel of ours. */

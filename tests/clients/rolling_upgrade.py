@@ -117,6 +117,12 @@ TRIALS = {
            CREATE OPERATOR = (leftarg = int, rightarg = numeric, function = near);
            CREATE OR REPLACE VIEW joined AS SELECT a.n FROM (SELECT 1 AS n) a JOIN (SELECT 1.5 AS n) b USING (n)""",
         "55000", old_misreads=True),
+    "NESTED_JSON_CASTS": Trial(
+        """CREATE TYPE {0}.grade AS ENUM ('a'); CREATE TABLE {0}.graded (id int, marks {0}.grade[]) {1};
+           INSERT INTO {0}.graded SELECT generate_series(1, 20), ARRAY['a'::{0}.grade];
+           CREATE FUNCTION {0}.as_json({0}.grade) RETURNS json IMMUTABLE RETURN to_json($1::text)""",
+        """SELECT count(*) = 20 FROM {0}.graded WHERE to_jsonb(marks) = '["a"]'""",
+        "CREATE CAST ({0}.grade AS json) WITH FUNCTION {0}.as_json", None),
     "MORE_EXTENSIONS": Trial(
         "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),

@@ -154,7 +154,9 @@ static Status construct(Binder *b, Oid function, const ExprVec *values, JsonClau
     ValueType to;
     bool is_stable = false;
     for (uint32_t i = 0; i < values->n; i++) {
-        is_stable |= json_type_is_stable(values->v[i]->type.oid);
+        const Expr *value = values->v[i];
+        is_stable |= json_type_is_stable(value->type.oid) ||
+                     (value->kind == EXPR_CALL && user_fn_casts_parts(user_fn(value->u.call->call.fn)));
     }
     TRY(bind_check_width(b, values->n));
     TRY(result_type(b, output, values, &to));
@@ -170,7 +172,7 @@ static Status add_value(Binder *b, Scope *s, const AstJsonInput *input, ExprVec 
     const Expr *value = NULL;
     TRY(json_input(b, s, input, 0, &value));
     TRY(coerce_for_output(&b->c, OID_JSON, &value));
-    TRY(json_cast_fields(b, &value));
+    TRY(json_cast_parts(b, &value));
     return PUSH(b, values, value);
 }
 

@@ -62,6 +62,7 @@ STATUS table_join_call(Binder *b, const Expr *call, const Oid *types, uint32_t n
 STATUS table_project(Binder *b, Logical *rows, const Targets *columns, Rows *out);
 
 /* user_casts.c */
-STATUS json_cast_fields(Binder *b, const Expr **io);
+/* Applies users' casts to json within a row or an array that a built-in function is about to write as JSON. */
+STATUS json_cast_parts(Binder *b, const Expr **io);
 
 #endif

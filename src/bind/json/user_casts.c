@@ -1,87 +1,114 @@
 /*
- * bind/json/user_casts.c: users' casts to json, for the fields of a row that a built-in function writes as JSON.
+ * bind/json/user_casts.c: users' casts to json, within the rows and arrays that a built-in function writes as JSON.
  *
- * Kernels cannot call a user's function. So the binder builds the row again from fields that it has cast.
- * The elements of arrays are not cast.
+ * Each cast that may apply becomes one call around the value (types/json/json_cast.h). As in PostgreSQL, a definition
+ * neither shows these casts nor depends on them, but uses those that exist when it runs.
  */
 #include "bind/json/json.h"
+#include "bind/routine/authors.h"
 #include "bind/routine/routine_int.h"
-#include "types/extensions/hstore/hstore.h"
+#include "catalog/upgrade/features.h"
+#include "types/json/json_cast.h"
 
-/* Built-in types, rows and arrays have their own JSON, and the kernels know that of hstore. */
-static Status cast_of(Binder *b, const ValueType *t, const CastRow **out_cast)
-{
-    const ValueType json = value_type_of(OID_JSON);
-    const bool has_own = t->oid < OID_FIRST_NORMAL || t->oid == OID_HSTORE || type_element(t->oid) != 0;
-    const CastRow *cast = NULL;
-    TRY(has_own ? ST_OK : routine_find_cast(&b->c, t, &json, &cast));
-    *out_cast = cast != NULL && cast->method == 'f' ? cast : NULL;
-    return ST_OK;
-}
-
-/* Sets *io_has if the type or one of its fields has such a cast. */
-static Status find_cast(Binder *b, const ValueType *t, bool *io_has)
+/* Sets *io_may if a value of type `t` can be of type `source`, or hold one. A record without a type can hold any. */
+static Status type_may_hold(Binder *b, const ValueType *t, Oid source, bool *io_may)
 {
     const BindCatalog *catalog = b->env->catalog;
-    const CastRow *cast = NULL;
     CatComposite row = {0};
     TRY(bind_deeper(b));
-    TRY(type_is_composite(t) ? catalog->composite(catalog->arg, b->cx, t->domain, &row) : cast_of(b, t, &cast));
-    *io_has |= cast != NULL;
-    for (uint32_t i = 0; i < row.n && !*io_has; i++) {
-        TRY(find_cast(b, &row.types[i], io_has));
+    if (type_element(t->oid) != 0) {
+        ValueType element = value_type_of(type_element(t->oid));
+        TRY(type_is_composite_or_array(t) ? bind_counterpart(b, t, &element.domain) : ST_OK);
+        return type_may_hold(b, &element, source, io_may);
+    }
+    *io_may |= t->oid == source || (t->oid == OID_RECORD && !type_is_composite(t));
+    TRY(type_is_composite(t) ? catalog->composite(catalog->arg, b->cx, t->domain, &row) : ST_OK);
+    for (uint32_t i = 0; i < row.n && !*io_may; i++) {
+        TRY(type_may_hold(b, &row.types[i], source, io_may));
     }
     return ST_OK;
 }
 
-/* The type of an anonymous row does not tell its fields. */
-static Status needs_cast(Binder *b, const Expr *e, bool *io_needs)
+/* The expression of an anonymous row often tells the fields that its type does not. */
+static Status may_hold(Binder *b, const Expr *e, Oid source, bool *io_may)
 {
     TRY(bind_deeper(b));
     TRY(e->type.oid == OID_RECORD && !type_is_composite(&e->type) ? bind_open_record(b, &e) : ST_OK);
     if (e->kind != EXPR_ROW) {
-        return find_cast(b, &e->type, io_needs);
+        return type_may_hold(b, &e->type, source, io_may);
     }
-    for (uint32_t i = 0; i < e->nargs && !*io_needs; i++) {
-        TRY(needs_cast(b, e->args[i], io_needs));
+    for (uint32_t i = 0; i < e->nargs && !*io_may; i++) {
+        TRY(may_hold(b, e->args[i], source, io_may));
     }
     return ST_OK;
 }
 
-/* `shape` has the same value as *io, and tells its fields. They are read from the whole of *io, which GROUP BY may name. */
-static Status cast_value(Binder *b, const Expr *shape, const Expr **io)
+/* *out is NULL for a built-in function, which makes the same JSON as no cast does. */
+static Status function_of(Binder *b, const CastRow *cast, const ValueType *source, UserFn **out)
 {
-    const CastRow *cast = NULL;
-    ExprVec fields = {0};
-    bool needs = false;
-    TRY(needs_cast(b, shape, &needs));
-    TRY(cast_of(b, &shape->type, &cast));
-    if (!needs) {
+    const FnRow *fn = NULL;
+    const Expr *value = NULL;
+    TRY(catalog_routine(b->cx, b->c.view, cast->fn, &fn));
+    if (user_fn(fn) == NULL) {
         return ST_OK;
     }
-    TRY(bind_evaluate_once(b, io));
-    const Expr *value = *io;
-    if (cast != NULL) {
-        return coerce_unless_null(&b->c, cast, io);
-    }
-    TRY(bind_open_record(b, &shape));
-    for (uint32_t i = 0; i < shape->nargs; i++) {
-        const Expr *field = shape->args[i];
-        /* Records hold numerics in variable form. */
-        const ValueType type = field->type.oid == OID_NUMERIC ? value_type_of(OID_NUMERIC) : field->type;
-        TRY(expr_field(&b->c.b, value, i, &type, value->location, &field));
-        TRY(cast_value(b, shape->args[i], &field));
-        TRY(PUSH(b, &fields, field));
-    }
-    const char *const *names = shape->u.names != NULL ? shape->u.names : bind_record_names(b, shape);
-    TRY(bind_record(b, fields.v, names, fields.n, value->location, io));
-    return bind_record_guard(b, value, io);
+    const Author author = b->author;
+    TRY(expr_const_null(&b->c.b, source, &value));
+    TRY(author_enter_cast(b, cast, fn));
+    TRY(routine_instance(b, user_fn(fn), (const Expr *[]){value, value, value}, out));
+    b->author = author;
+    return routine_may_execute_call(b, *out);
 }
 
-/* As in PostgreSQL, a definition neither shows these casts nor depends on them, but uses those that exist when it runs. */
-Status json_cast_fields(Binder *b, const Expr **io)
+static Status apply_cast(Binder *b, const CastRow *cast, const Expr **io)
 {
-    const bool is_row = (*io)->type.oid == OID_RECORD && !((*io)->facts & EXPR_HAS_SET);
-    const bool will_run = b->inlines || (b->stored > 0 && b->notes == NULL);
-    return is_row && will_run && b->c.view != NULL ? cast_value(b, *io, io) : ST_OK;
+    const RoutineParam source = {.mode = 'i', .type = value_type_of(cast->source)};
+    const Expr *value = *io;
+    UserFn *function = NULL;
+    TRY(function_of(b, cast, &source.type, &function));
+    if (function == NULL) {
+        return ST_OK;
+    }
+    UserFn *u = arena_copy(b->c.b.arena, function, sizeof *u);
+    const RoutineParam *arg = arena_copy(b->c.b.arena, &source, sizeof source);
+    if (u == NULL || arg == NULL) {
+        return ctx_nomem(b->cx, sizeof *u);
+    }
+    u->quantified = &function->row;
+    u->args = arg;
+    u->row.nargs = 1;
+    u->row.flags |= FN_STRICT;
+    b->volatile_calls += u->row.volatility == 'v' && user_fn_has_body(u);
+    return expr_function(&b->c.b, &u->row, EXPR_FORM_FUNCTION, &value, 1,
+                         json_cast_result(value->type.oid, cast->source), 0, value->location, io);
+}
+
+/* Built-in types, rows and arrays have their own JSON. A domain has that of its base type. */
+static Status is_used(Binder *b, const CastRow *cast, bool *out_is)
+{
+    CatObject type = {0};
+    const bool may_be = cast->target == OID_JSON && cast->method == 'f' && cast->source >= OID_FIRST_NORMAL;
+    TRY(may_be ? catalog_object(b->cx, b->c.view, CAT_TYPE, cast->source, &type) : ST_OK);
+    *out_is = type.oid != 0 && type.kind != 'd' && type.kind != 'c' && type.element == 0;
+    return ST_OK;
+}
+
+/* An index keeps the meaning that it was built with, and the text of a query has no place for the casts. */
+Status json_cast_parts(Binder *b, const Expr **io)
+{
+    const Expr *value = *io;
+    const Oid element = type_element(value->type.oid);
+    const bool has_parts = value->type.oid == OID_RECORD || element == OID_RECORD || element >= OID_FIRST_NORMAL;
+    if (!has_parts || b->notes != NULL || b->in_index || b->c.view == NULL ||
+        !feature_is_active(b->c.view->catalog, FEATURE_NESTED_JSON_CASTS)) {
+        return ST_OK;
+    }
+    TRY(routine_load_casts(b));
+    for (uint32_t i = 0; i < b->n_casts; i++) {
+        bool is_candidate = false, applies = false;
+        TRY(is_used(b, &b->casts[i], &is_candidate));
+        TRY(is_candidate ? may_hold(b, value, b->casts[i].source, &applies) : ST_OK);
+        TRY(applies ? apply_cast(b, &b->casts[i], io) : ST_OK);
+    }
+    return ST_OK;
 }

@@ -219,6 +219,13 @@ static Status cast_type(const Coercer *c, const ValueType *t, Oid *out_type)
     return type_is_composite_or_array(t) ? catalog_below_domains(c->b.cx, c->view, t->domain, out_type) : ST_OK;
 }
 
+Status routine_load_casts(Binder *b)
+{
+    TRY(b->knows_casts ? ST_OK : catalog_casts(b->cx, b->c.view, &b->casts, &b->n_casts));
+    b->knows_casts = true;
+    return ST_OK;
+}
+
 Status routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast)
 {
     Binder *b = c->param_arg;
@@ -229,10 +236,7 @@ Status routine_find_cast(const Coercer *c, const ValueType *from, const ValueTyp
     if (c->view == NULL || key.source == key.target || key.source == OID_UNKNOWN) {
         return ST_OK;
     }
-    if (!b->knows_casts) {
-        TRY(catalog_casts(b->cx, c->view, &b->casts, &b->n_casts));
-        b->knows_casts = true;
-    }
+    TRY(routine_load_casts(b));
     *out_cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
     return ST_OK;
 }

@@ -10,6 +10,8 @@
 /* lookup.c */
 /* The functions of users that the name of a call may mean. */
 STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
+/* Fills b->casts, once. The binder must have a view of the catalog. */
+STATUS routine_load_casts(Binder *b);
 /* A user's cast of any context and age; NULL if there is none. */
 STATUS routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast);
 
@@ -19,6 +21,8 @@ Oid routine_stored_function(const AstNames *name);
 /* call.c */
 /* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
 STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);
+/* Checks EXECUTE on a function that does not check it when it is called. */
+STATUS routine_may_execute_call(Binder *b, const UserFn *u);
 /* The arguments in the order of the parameters, with defaults, converted. o->fn and o->result become the call's own. */
 STATUS routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Expr **out_args, uint32_t *out_n);
 /* The call of o->fn after routine_arguments; `s` may be NULL. */

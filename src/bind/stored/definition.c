@@ -227,7 +227,7 @@ static void note_routine(Objects *o, const ExprCall *call)
     const UserFn *u = user_fn(call->call.fn);
     const Oid oper = u != NULL ? u->oper : call->oper, fn = call->call.fn != NULL ? call->call.fn->oid : 0;
     const CatAddress routine = {cat_table_defs[oper != 0 ? CAT_pg_operator : CAT_pg_proc].oid, oper != 0 ? oper : fn, 0};
-    if (routine.oid >= OID_FIRST_NORMAL && o->status == ST_OK) {
+    if (routine.oid >= OID_FIRST_NORMAL && !user_fn_casts_parts(u) && o->status == ST_OK) {
         o->status = PUSH(o->b, &o->routines, routine);
     }
 }

@@ -4,6 +4,7 @@
 #ifndef RDB_TYPES_JSON_H
 #define RDB_TYPES_JSON_H
 
+#include "types/array/record.h"
 #include "types/kernels.h"
 
 typedef struct JsonMember {
@@ -20,6 +21,8 @@ Str json_trim(Str text);          /* without the blanks around it */
 char json_first(Str text);        /* the first character that is no blank; zero: there is none */
 /* Any value as json; `pretty`: members of the outermost array or record begin lines. */
 STATUS json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out);
+/* The fields that the type `t` declares for the record that `w` is about to read; n is 0 where the record's own names count. */
+STATUS json_declared_fields(FnCtx *fx, const ValueType *t, const RecordWalk *w, RecordFields *out);
 /* Tells of each member of an object or array. */
 STATUS json_members(Ctx *cx, Str text, JsonEach *each, void *arg);
 /* The member of that name, or, name NULL, of that index (negative: from the end); p NULL: there is none. */

@@ -55,16 +55,24 @@ static void put_name(const RecordFields *declared, const RecordField *f, uint32_
                     out);
 }
 
+Status json_declared_fields(FnCtx *fx, const ValueType *t, const RecordWalk *w, RecordFields *out)
+{
+    RecordFields declared = {0};
+    /* A value that was a whole row has the names of that time, and a field may have been renamed since. */
+    const bool asks_type = type_is_composite(t) && (!w->named || fx->facts->names != NULL);
+    TRY(asks_type ? record_type_fields(fx, t, &declared) : ST_OK);
+    declared.n = w->named && declared.n < w->left ? 0 : declared.n;
+    *out = declared;
+    return ST_OK;
+}
+
 static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out)
 {
     RecordWalk w = record_walk(v);
     RecordField f;
     RecordFields declared = {0};
     ArenaMark mark = arena_mark(fx->arena);
-    /* A value that was a whole row has the names of that time, and a field may have been renamed since. */
-    const bool asks_type = type_is_composite(t) && (!w.named || fx->facts->names != NULL);
-    Status st = asks_type ? record_type_fields(fx, t, &declared) : ST_OK;
-    declared.n = w.named && declared.n < w.left ? 0 : declared.n;
+    Status st = json_declared_fields(fx, t, &w, &declared);
     strbuf_putc(out, '{');
     for (uint32_t i = 0; st == ST_OK && record_next(&w, &f); i++) {
         if (i > 0) {

@@ -1,0 +1,18 @@
+/*
+ * types/json/json_cast.h: a user's cast to json, applied within a record or an array.
+ *
+ * The kernels that write JSON call no user's function. So the binder first passes their argument through one call for each
+ * cast that may apply. The call returns a value of the same shape, in which json stands for each value of the cast's type.
+ * To the planner it is a call of the cast's function, with that function's volatility and rights.
+ */
+#ifndef RDB_TYPES_JSON_CAST_H
+#define RDB_TYPES_JSON_CAST_H
+
+#include "types/user_fn.h"
+
+/* The type that a value of type `t` has once the values of type `source` in it are json. Records lose their declared type. */
+Oid json_cast_result(Oid t, Oid source);
+/* For user_fn_casts_parts: u->quantified is the cast's function, and u->args[0] has the cast's source type. */
+STATUS json_cast_resolve(const Registry *r, const UserFn *u, const ValueType *arg, Error *err, FnCall *out_call);
+
+#endif
