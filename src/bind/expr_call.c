@@ -776,7 +776,7 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     for (uint32_t i = has_keys; takes_any && (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
         const Expr *written = call->args[i];
         TRY(coerce_for_output(&b->c, makes_json ? OID_JSON : OID_TEXT, &call->args[i]));
-        TRY(makes_json ? json_cast_parts(b, &call->args[i]) : ST_OK);
+        TRY(makes_json && !e->distinct ? json_cast_parts(b, &call->args[i]) : ST_OK);
         is_changed |= call->args[i] != written;
     }
     if (is_changed && e->distinct) { /* json has no equality */

@@ -227,7 +227,7 @@ Status routine_may_execute_builtin(Binder *b, const FnRow *fn)
 }
 
 /* A function with a body is asked at each call, and so is any in an index. Text to be stored asks nothing. */
-Status routine_may_execute_call(Binder *b, const UserFn *u)
+static Status may_execute(Binder *b, const UserFn *u)
 {
     const HeapValue key = cat_oid(u->row.oid);
     CatRow row = {0};
@@ -258,7 +258,7 @@ Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Exp
     for (uint32_t i = 0; i < n; i++) {
         TRY(convert(b, &u->args[i].type, &out_args[i]));
     }
-    TRY(routine_may_execute_call(b, u));
+    TRY(may_execute(b, u));
     if (u->row.kind == 'a') {
         const Author author = b->author;
         TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
@@ -311,7 +311,7 @@ Status routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, u
         ASSERT(declared->row.nargs == n);
         TRY(routine_instance(b, declared, converted, &u));
         ASSERT(u != NULL);
-        TRY(routine_may_execute_call(b, u));
+        TRY(may_execute(b, u));
     } else if (!overload_polymorphic(given, params, n, fn->rettype, &result)) {
         return bind_error(b, location, ST_DATATYPE_MISMATCH, "arguments of function %s do not agree", fn->name);
     }
@@ -373,7 +373,7 @@ Status overload_user_operator(const Coercer *c, const Expr *left, const Expr *ri
     TRY(author_enter_operator(b, op->row.oid));
     TRY(routine_instance(b, &declared, args, &u));
     ASSERT(u != NULL);
-    TRY(routine_may_execute_call(b, u));
+    TRY(may_execute(b, u));
     b->author = author;
     op->function = &u->row;
     io->oper = &op->row;

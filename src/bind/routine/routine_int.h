@@ -21,8 +21,6 @@ Oid routine_stored_function(const AstNames *name);
 /* call.c */
 /* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
 STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);
-/* Checks EXECUTE on a function that does not check it when it is called. */
-STATUS routine_may_execute_call(Binder *b, const UserFn *u);
 /* The arguments in the order of the parameters, with defaults, converted. o->fn and o->result become the call's own. */
 STATUS routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Expr **out_args, uint32_t *out_n);
 /* The call of o->fn after routine_arguments; `s` may be NULL. */

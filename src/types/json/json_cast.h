@@ -3,7 +3,7 @@
  *
  * The kernels that write JSON call no user's function. So the binder first passes their argument through one call for each
  * cast that may apply. The call returns a value of the same shape, in which json stands for each value of the cast's type.
- * To the planner it is a call of the cast's function, with that function's volatility and rights.
+ * To the planner it is a stable call of the cast's function, which runs with the rights that it has anywhere.
  */
 #ifndef RDB_TYPES_JSON_CAST_H
 #define RDB_TYPES_JSON_CAST_H
