@@ -66,6 +66,7 @@ void session_notice(Session *s, const char *severity, Status code, const char *d
     if (detail != NULL) {
         err_detail(&notice, "%s", detail);
     }
+    catalog_name_types(&s->cx, &s->view, &notice);
     queue(s, severity, &notice);
 }
 
