@@ -732,7 +732,7 @@ static const char *named_types(Ctx *cx, CatView *v, const char *text, StrBuf *sb
         return text;
     }
     for (const char *p = text; *p != '\0'; p++) {
-        if (*p != TYPE_MARK) {
+        if (*p != TYPE_MARK || p[1] < '1' || p[1] > '9') { /* a user's text may have that byte too */
             strbuf_putc(sb, *p);
             continue;
         }
