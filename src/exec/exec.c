@@ -280,6 +280,7 @@ Status op_restart(Op *top)
         if (!op->started) {
             continue;
         }
+        ASSERT(op->node->kind != PHYSICAL_MODIFY && op->node->kind != PHYSICAL_ROUTE); /* rows change only once */
         to_start(op);
         Status st = op->class->restart == NULL ? ST_OK : op->class->restart(op);
         if (st != ST_OK) {

@@ -279,6 +279,11 @@ def a_live_query_resumes_only_if_its_rows_read_the_same() -> None:
     assert after_change("select twice(id) from t",
                         "create or replace function twice(int) returns int immutable return $1 * 3") == "snapshot"
     assert after_change("select id from t where id > 0", "select", "select id from t where id > 1") == "snapshot"
+    # The order of rows decides a sum of floats, and which of 0 and -0 a group shows.
+    for query, resumption in (("count(*) from t group by at", "delta"), ("sum(id) from t group by at", "delta"),
+                              ("sum(id::float8) from t group by at", "snapshot"),
+                              ("distinct at, id::float8 from t", "snapshot")):
+        assert after_change(f"select {query}", "select") == resumption, query
     root.query("drop table t; drop role eve")
 
 

@@ -368,16 +368,10 @@ uint64_t routing_row_fed(const Op *op)
     return done < r->fed.sel_count ? r->fed.sel[done] : UINT64_MAX;
 }
 
-static Status route_restart(Op *op)
-{
-    return err_set(op->exec->cx->err, ST_INTERNAL, "a part of a plan that changes rows was started twice");
-}
-
 const OpClass op_route = {
     .state_bytes = sizeof(Routing),
     .open = route_open,
     .step = route_step,
-    .restart = route_restart,
     .renew = route_renew,
     .end = route_end,
 };

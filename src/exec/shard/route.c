@@ -392,11 +392,6 @@ static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return late_errors_restore(&((Route *)op->state)->call, advance(op, in, out_answer));
 }
 
-static Status route_restart(Op *op)
-{
-    return err_set(op->exec->cx->err, ST_INTERNAL, "a part of a plan that changes rows was started twice");
-}
-
 static bool route_renew(Op *op)
 {
     Route *r = op->state;
@@ -414,7 +409,6 @@ const OpClass op_deal = {
     .state_bytes = sizeof(Route),
     .open = route_open,
     .step = route_step,
-    .restart = route_restart,
     .renew = route_renew,
     .end = route_end,
 };

@@ -324,11 +324,6 @@ uint64_t exec_row_fed(const Exec *e, uint64_t n)
     return m->main.failed != NULL ? expr_error_row(m->main.failed->state) : sel_row(m->in->sel, (uint32_t)n);
 }
 
-static Status modify_restart(Op *op)
-{
-    return err_set(op->exec->cx->err, ST_INTERNAL, "a part of a plan that changes rows was started twice");
-}
-
 static bool modify_renew(Op *op)
 {
     Modify *m = op->state;
@@ -353,7 +348,6 @@ const OpClass op_modify = {
     .state_bytes = sizeof(Modify),
     .open = modify_open,
     .step = modify_step,
-    .restart = modify_restart,
     .renew = modify_renew,
     .end = modify_end,
 };

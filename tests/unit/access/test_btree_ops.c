@@ -551,6 +551,40 @@ static void the_verifier_finds_damage(void **state)
     assert_true(found >= tried - pages * 2); /* a fence's last bytes may be another fence's business only */
 }
 
+static void an_entry_beyond_the_limit_is_refused(void **state)
+{
+    BtFix *f = *state;
+    static const uint8_t key[BTREE_ENTRY_MAX + 1];
+    BTreeWrite w;
+    assert_int_equal(bt_insert_entry(&f->cx, f->tree, (TxnId){7}, (BTreeBytes){key, sizeof key}, (Tid){1},
+                                     (BTreeBytes){0}, NULL, &w),
+                     ST_PROGRAM_LIMIT_EXCEEDED);
+    err_clear(&f->err);
+    assert_int_equal(bt_verify(&f->cx, f->tree, true).entries, 0);
+}
+
+/* Recovery and followers apply records to whatever the page holds. */
+static void redo_refuses_a_record_that_does_not_fit(void **state)
+{
+    BtFix *f = *state;
+    static const uint8_t garbage[3] = {0xff, 0xff, 0xff};
+    static uint8_t page[PAGE_BYTES];
+    StoreRegistry registry;
+    BufFrame *frame = NULL;
+    bt_registry(&registry);
+    assert_true(bt_insert(&f->cx, f->tree, &(TestEntry){.key = (uint8_t *)"key", .key_len = 3, .tid = {1}}));
+    const PageId root = btree_ref(f->tree).root;
+    OK(&f->cx, buf_fix(&f->cx, f->store, root, OBJ_NONE, LATCH_EXCLUSIVE, &frame));
+    for (unsigned kind = REDO_NODE_INIT; kind <= REDO_LEAF_REMOVE; kind++) {
+        const WalPage ref = {.id = root, .redo = (uint8_t)kind, .data = garbage, .len = sizeof garbage};
+        memcpy(page, buf_page(frame), PAGE_BYTES);
+        assert_int_equal(registry.redo[kind](&ref, page, &f->err), ST_CORRUPTED);
+        assert_memory_equal(page, buf_page(frame), PAGE_BYTES);
+        err_clear(&f->err);
+    }
+    buf_unfix(frame);
+}
+
 /* ---- without a root ---- */
 
 static bool any_tid(const void *arg, Tid tid)
@@ -617,6 +651,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(bounds_longer_than_any_key_are_fine, setup, teardown),
         cmocka_unit_test(changes_between_two_steps_are_noticed),
         cmocka_unit_test_setup_teardown(the_verifier_finds_damage, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_entry_beyond_the_limit_is_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(redo_refuses_a_record_that_does_not_fit, setup, teardown),
         cmocka_unit_test_setup_teardown(a_tree_gets_its_root_with_its_first_entry, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -161,6 +161,13 @@ static void each_allocation_fails(void **state)
          "RETURN QUERY SELECT 1.5, l[1]; END $$",
          "DROP FUNCTION IF EXISTS f"},
         {"DO $$ DECLARE k int; BEGIN FOR k IN SELECT n FROM t, f(t) LIMIT 2 LOOP COMMIT; END LOOP; END $$", NULL},
+        {"CREATE TYPE e AS ENUM ('x'); CREATE FUNCTION j(e) RETURNS json RETURN '1'::json; "
+         "CREATE CAST (e AS json) WITH FUNCTION j; SELECT to_json(ARRAY[ROW(repeat('x', 9000), ARRAY['x'::e])])",
+         "DROP TYPE IF EXISTS e CASCADE"},
+        {"CREATE TABLE whole (a int PRIMARY KEY, b text) PARTITION BY LIST (a); "
+         "CREATE TABLE part (b text CHECK (b <> ''), a int NOT NULL); ALTER TABLE whole ATTACH PARTITION part DEFAULT",
+         "DROP TABLE IF EXISTS whole, part"},
+        {"INSERT INTO whole VALUES (1, 'x') ON CONFLICT (a) DO UPDATE SET b = excluded.b || 'y' RETURNING *", NULL},
         {"SHOW ALL", NULL},
     };
     Sql q = {0};

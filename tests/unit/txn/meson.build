@@ -8,5 +8,6 @@ txn_tests = files(
   'test_shared.c',
   'test_snapshots.c',
   'test_spans.c',
+  'test_stress_model.c',
   'test_txn.c',
 )
