@@ -150,6 +150,36 @@ def reference_tables_change_from_any_group():
         t.same_copies("kinds")
 
 
+def a_reference_row_is_locked_in_home_by_its_key():
+    lock = "select k, id from t join {} on id = k % 3 order by k limit 1 for update"
+    with connect(1) as home, connect(2) as far:
+        home.query("""create table keyed (id int primary key) with (reference); insert into keyed values (0), (1), (2);
+                      create table keyless (id int) with (reference); insert into keyless table keyed""")
+        far.query("begin")
+        expect(far, lock.format("keyed"), "1|1")
+        expect(home, "select id from keyed order by id for update skip locked", "0", "2")
+        far.query("rollback")
+        fails(far, lock.format("keyless"), "0A000")
+
+
+def transition_tables_need_a_session_in_the_group_of_their_table():
+    with connect(1) as home, connect(2) as far:
+        home.query("""create table counted (n int);
+            create function counts() returns trigger language plpgsql as
+                $$ begin assert (select count(*) from added) = 2; return null; end $$;
+            create trigger counts after insert on counted referencing new table as added execute function counts()""")
+        fails(far, "insert into counted select k from t where k < 3", "0A000")
+        home.query("insert into counted select k from t where k < 3")
+        expect(far, "select count(*) from counted", "2")
+
+
+def a_follower_of_home_reads_the_commits_of_all_groups():
+    with connect(3) as writer, contextlib.closing(LEADERS[2].connect(cluster_route="local", timeout=90)) as reader:
+        for n in range(100, 110):
+            writer.query(f"update t set v = {n} where k = {KEYS[3]}")
+            expect(reader, "select max(v), count(*) from t", f"{n}|30")
+
+
 def rounds():
     text = web.request(LEADERS[1], "GET", "/metrics", user=None).body.decode()
     return float(re.search(r"^rustdb_cluster_read_rounds_total (\S+)", text, re.M)[1])
@@ -203,4 +233,6 @@ with tempfile.TemporaryDirectory() as FAULTS:
         tap.run(a_read_of_one_other_group_is_confirmed_there_alone,
                 advisory_locks_exclude_the_sessions_of_all_groups, the_locks_of_a_transaction_end_with_it,
                 notifications_reach_the_listeners_of_all_groups, a_notification_shares_the_fate_of_its_commit,
-                reference_tables_change_from_any_group, a_session_ends_with_what_it_has_in_home)
+                reference_tables_change_from_any_group, a_reference_row_is_locked_in_home_by_its_key,
+                transition_tables_need_a_session_in_the_group_of_their_table,
+                a_follower_of_home_reads_the_commits_of_all_groups, a_session_ends_with_what_it_has_in_home)

@@ -279,11 +279,11 @@ def a_live_query_resumes_only_if_its_rows_read_the_same() -> None:
     assert after_change("select twice(id) from t",
                         "create or replace function twice(int) returns int immutable return $1 * 3") == "snapshot"
     assert after_change("select id from t where id > 0", "select", "select id from t where id > 1") == "snapshot"
-    # The order of rows decides a sum of floats, and which of 0 and -0 a group shows.
-    for query, resumption in (("count(*) from t group by at", "delta"), ("sum(id) from t group by at", "delta"),
-                              ("sum(id::float8) from t group by at", "snapshot"),
-                              ("distinct at, id::float8 from t", "snapshot")):
-        assert after_change(f"select {query}", "select") == resumption, query
+    # NOT IN makes the server run the query again. The order of rows decides a sum of floats, and whether 0 or -0 shows.
+    for columns, keys, resumption in (("count(*)", "at", "delta"), ("sum(id)", "at", "delta"),
+                                      ("sum(id::float8)", "at", "snapshot"), ("1", "at, id::float8", "snapshot")):
+        query = f"select {columns} from t where id not in (select -id from t) group by {keys}"
+        assert after_change(query, "select") == resumption, query
     root.query("drop table t; drop role eve")
 
 
