@@ -3,6 +3,9 @@
  */
 #include "change_fixture.h"
 
+#include "exec/shard/copies.h"
+#include "exec/shard/placed_rows.h"
+
 /* ---- alone ---- */
 
 static void insert_many(Sql *s, int from, int to)
@@ -238,6 +241,25 @@ static void keys_are_unique(void **state)
     free(w);
 }
 
+/* Another group may change only reference tables that way, and only by whole messages. */
+static void a_malformed_change_of_a_copy_is_refused(void **state)
+{
+    Sql *s = *state;
+    char change[CHANGE_HEAD_BYTES + 1] = {0};
+    sql_table(s, "t", "a int", NULL);
+    sql_begin(s, TXN_READ_COMMITTED);
+    const ExecEnv env = {.cx = &s->f.cx, .txn = s->view.txn, .view = &s->view};
+    CatRelation *plain = sql_relation(s, "t");
+    store_u32(change, plain->oid);
+    store_u32(change + CHANGE_HEAD_BYTES - sizeof(uint32_t), 1); /* the length of the new row */
+    catalog_release(plain);
+    for (size_t len = 1; len <= sizeof change; len++) {
+        assert_int_equal(copies_apply(&env, (Str){change, len}), ST_PROTOCOL_VIOLATION);
+        err_clear(&s->f.err);
+    }
+    sql_end(s, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +271,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(locked_rows, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(no_update_is_lost, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(keys_are_unique, sql_setup, sql_teardown),
+        cmocka_unit_test_setup_teardown(a_malformed_change_of_a_copy_is_refused, sql_setup, sql_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
