@@ -408,7 +408,9 @@ def main():
         print(*report.table_of_aims(report.verdicts(cases)), sep="\n")
         print(*(f"{name}: the answers differ" for name, case in cases.items() if report.answers_differ(case)), sep="\n")
     elif options.brief:
-        print(*(report.table_of_figures(cases) if cases else ["no case has that in its name"]), sep="\n")
+        of_pools = {name: cases.pop(name) for name in pools.WORKLOADS if name in cases}
+        lines = [*(report.table_of_figures(cases) if cases else []), *(report.tables_of_pools(of_pools) if of_pools else [])]
+        print(*lines or ["no case has that in its name"], sep="\n")
     else:
         report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")
 
