@@ -87,7 +87,7 @@ bench-moving: all deps-test $(PEER_18) ## only subscribing and `rustdb migrate` 
 	@tools/install-deps.sh bench
 	PG18="$(PG18)" bench/moving.py $(BUILD) $(BENCH)
 
-bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
+bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 to 60 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
