@@ -141,8 +141,8 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     atomic_init(&ts->freeze_delay_us, FREEZE_NEVER);
 }
 
-static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
-                const TxnHooks *hooks, const ReplayHooks *replay, bool create, TxnSystem **out_system)
+Status txn_open_tuned(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
+                      const TxnHooks *hooks, const TxnOpening *how, TxnSystem **out_system)
 {
     TxnSystem *ts = mem_alloc_aligned(budget, sizeof *ts, _Alignof(TxnSystem));
     if (ts == NULL) {
@@ -150,8 +150,11 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
     }
     memset(ts, 0, sizeof *ts);
     init_fields(ts, vfs, budget, log, config, hooks);
-    Status st = open_parts(cx, ts, store, replay, create);
+    Status st = open_parts(cx, ts, store, how->replay, how->create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
+    if (st == ST_OK && how->tune != NULL) {
+        how->tune(how->arg, ts);
+    }
     if (st == ST_OK && ts->replayer == NULL) {
         st = losers_start(cx, ts, LOSERS_UNLINKED, config->background);
     }
@@ -170,14 +173,14 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
 Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
                 const TxnHooks *hooks, bool create, TxnSystem **out_system)
 {
-    return open_system(cx, vfs, budget, log, store, config, hooks, NULL, create, out_system);
+    return txn_open_tuned(cx, vfs, budget, log, store, config, hooks, &(TxnOpening){.create = create}, out_system);
 }
 
 Status txn_open_follower(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
                          const TxnHooks *hooks, const ReplayHooks *replay, TxnSystem **out_system)
 {
     ASSERT(store->entry_log != NULL);
-    return open_system(cx, vfs, budget, log, store, config, hooks, replay, false, out_system);
+    return txn_open_tuned(cx, vfs, budget, log, store, config, hooks, &(TxnOpening){.replay = replay}, out_system);
 }
 
 typedef struct Leaving {

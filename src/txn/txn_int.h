@@ -950,4 +950,14 @@ static inline ObjectRef get_object(const uint8_t *at)
     return (ObjectRef){{load_u64(at)}, {load_u64(at + 8)}};
 }
 
+typedef struct TxnOpening {
+    bool create;
+    const struct ReplayHooks *replay; /* NULL: it is no follower */
+    /* May be NULL. Called after redo and before the threads of this module start, so it may set any field. */
+    void (*tune)(const void *arg, TxnSystem *ts);
+    const void *arg;
+} TxnOpening;
+STATUS txn_open_tuned(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
+                      const TxnHooks *hooks, const TxnOpening *how, TxnSystem **out_system);
+
 #endif

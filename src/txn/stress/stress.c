@@ -465,6 +465,11 @@ void stress_tune(const Stress *s, TxnSystem *ts)
     if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
         store_allow_slots(ts->store);
     }
+}
+
+void stress_set_limits(const void *stress, TxnSystem *ts)
+{
+    const Stress *s = stress;
     ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
     if (s->config.small_chunks) { /* version tables go to their file too, all the time */
         ts->spill.limit_bytes = 64;
@@ -506,7 +511,8 @@ Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, u
     ctx_init(&cx, &err, budget, NULL);
     stress_hooks(s, &hooks);
     atomic_store_explicit(&s->stop, false, memory_order_relaxed);
-    Status st = txn_open(&cx, vfs, budget, log, &s->config.store, &s->config.txn, &hooks, is_new, &s->ts);
+    const TxnOpening how = {.create = is_new, .tune = stress_set_limits, .arg = s};
+    Status st = txn_open_tuned(&cx, vfs, budget, log, &s->config.store, &s->config.txn, &hooks, &how, &s->ts);
     if (st != ST_OK) {
         s->ts = NULL;
         if (!s->config.faults) {

@@ -261,6 +261,7 @@ void worker_init(Worker *w, Stress *s, Budget *budget, uint64_t salt, unsigned n
 void worker_done(Worker *w);
 /* Gives a system that was just opened the workload's limits of undo and version tables. */
 void stress_tune(const Stress *s, TxnSystem *ts);
+void stress_set_limits(const void *stress, TxnSystem *ts); /* for TxnOpening.tune */
 
 /* stress_frozen.c */
 void frozen_tune(const Stress *s, TxnSystem *ts);
