@@ -237,10 +237,11 @@ static Status open_follower(Ctx *cx, StressFollower *f)
     StoreConfig store = s->config.store;
     store.entry_log = c->entry_log;
     store.recovery_end = c->recovery_end;
+    TxnConfig txn = s->config.txn;
+    txn.large_undo_bytes = c->small_loser_bytes;
     const TxnOpening how = {.replay = &replay, .tune = stress_set_limits, .arg = s};
-    TRY(txn_open_tuned(cx, c->vfs, c->budget, c->log, &store, &s->config.txn, &hooks, &how, &f->ts));
+    TRY(txn_open_tuned(cx, c->vfs, c->budget, c->log, &store, &txn, &hooks, &how, &f->ts));
     stress_tune(s, f->ts);
-    f->ts->config.large_undo_bytes = c->small_loser_bytes;
     txn_set_replay_delay(f->ts, c->delay_us);
     TRY(txn_replay_start(cx, f->ts));
     for (unsigned i = 0; i < c->readers; i++) {

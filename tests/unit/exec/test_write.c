@@ -260,6 +260,31 @@ static void a_malformed_change_of_a_copy_is_refused(void **state)
     sql_end(s, false);
 }
 
+/* Home deletes the row (NULL), which only the first time is there to be deleted. */
+static void a_copy_that_lacks_a_row_is_reported(void **state)
+{
+    Sql *s = *state;
+    CatPlacement reference = {.is_reference = true};
+    char change[CHANGE_HEAD_BYTES + 2] = {[CHANGE_HEAD_BYTES] = TAG_NULL};
+    sql_table(s, "t", "a int", NULL);
+    run(s, "insert into t values (1), (null)");
+    for (int round = 0; round < 2; round++) {
+        sql_begin(s, TXN_READ_COMMITTED);
+        run(s, "insert into t values (2)"); /* A change belongs to an earlier command. */
+        const ExecEnv env = {.cx = &s->f.cx, .txn = s->view.txn, .view = &s->view, .vector_size = VECTOR_SIZE};
+        CatRelation *rel = sql_relation(s, "t");
+        rel->placement = &reference;
+        store_u32(change, rel->oid);
+        store_u32(change + CHANGE_HEAD_BYTES - 2 * sizeof(uint32_t), 2); /* the length of the old row */
+        assert_int_equal(copies_apply(&env, (Str){change, sizeof change}), round == 0 ? ST_OK : ST_CORRUPTED);
+        err_clear(&s->f.err);
+        rel->placement = NULL;
+        catalog_release(rel);
+        sql_end(s, round == 0);
+    }
+    EXPECT(s, "select a from t order by a", "1\n2\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +297,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(no_update_is_lost, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(keys_are_unique, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(a_malformed_change_of_a_copy_is_refused, sql_setup, sql_teardown),
+        cmocka_unit_test_setup_teardown(a_copy_that_lacks_a_row_is_reported, sql_setup, sql_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
