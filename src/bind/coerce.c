@@ -329,22 +329,15 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
     return expr_cast(&c->b, e, to, form, context == COERCE_EXPLICIT, location, out);
 }
 
-Status coerce_for_output(const Coercer *c, Oid to, const Expr **io)
+Status coerce_for_output(const Coercer *c, const Expr **io)
 {
-    const ValueType type = value_type_of(to);
-    const Oid from = (*io)->type.oid;
-    const CastRow *cast = NULL;
-    if (to == OID_JSON && (from < OID_FIRST_NORMAL || is_array(from))) {
-        return ST_OK; /* Built-in types, rows and arrays have their own JSON. */
-    }
-    TRY(coerce_find_user_cast(c, &(*io)->type, &type, COERCE_EXPLICIT, &cast));
-    return cast != NULL && cast->method == 'f' ? coerce_unless_null(c, cast, io) : ST_OK;
-}
-
-Status coerce_unless_null(const Coercer *c, const CastRow *cast, const Expr **io)
-{
-    const ValueType type = value_type_of(cast->target);
+    const ValueType type = value_type_of(OID_TEXT);
     const Expr *value = *io, *arms[3];
+    const CastRow *cast = NULL;
+    TRY(coerce_find_user_cast(c, &value->type, &type, COERCE_EXPLICIT, &cast));
+    if (cast == NULL || cast->method != 'f') {
+        return ST_OK;
+    }
     TRY(coerce_by_user_cast(c, cast, value, &type, COERCE_EXPLICIT, EXPR_FORM_CAST_EXPLICIT, value->location, io));
     /* NULL stays NULL also if the function is not strict. The test evaluates the value a second time. */
     arms[1] = *io;

@@ -51,9 +51,8 @@ STATUS coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
                              const CastRow **out_cast);
 STATUS coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e, const ValueType *to,
                            CoerceContext context, ExprForm form, int32_t location, const Expr **out);
-/* For a built-in function that writes any value as text or json (`to`): applies the function of a user's cast, if there is one. */
-STATUS coerce_for_output(const Coercer *c, Oid to, const Expr **io);
-STATUS coerce_unless_null(const Coercer *c, const CastRow *cast, const Expr **io); /* the same with a given cast */
+/* For a built-in function that writes any value as text: applies the function of a user's cast, if there is one. */
+STATUS coerce_for_output(const Coercer *c, const Expr **io);
 /* As coerce_expr, with PostgreSQL's error: 42846 "cannot cast type x to y". */
 STATUS coerce_cast(const Coercer *c, const Expr *e, const ValueType *to, int32_t location, const Expr **out);
 /* To boolean for `what` ("WHERE"): 42804 "argument of WHERE must be type boolean, not type integer". */

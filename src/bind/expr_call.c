@@ -436,6 +436,14 @@ static Status check_window(Binder *b, const Scope *s, const AstFuncCall *e, cons
     return ST_OK;
 }
 
+/* Is it a built-in function that writes values of any type as JSON? */
+static bool writes_json(const FnRow *fn)
+{
+    const Oid first = user_fn(fn) == NULL && fn->nargs > 0 ? fn->args[0] : 0;
+    return (first == OID_ANY || first == OID_ANYELEMENT || first == OID_ANYARRAY || first == OID_RECORD) &&
+           (fn->rettype == OID_JSON || fn->rettype == OID_JSONB);
+}
+
 static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overload *o, const Expr *const *args,
                         uint32_t n, const Expr **out)
 {
@@ -501,6 +509,7 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     TRY(level_of_args(b, s, all, total, &owner));
     TRY(check_aggregate(b, owner, e->node.location, "aggregate functions", all, total));
     TRY(expr_aggregate(&b->c.b, EXPR_AGGREGATE, &agg, all, &type, e->node.location, out));
+    TRY(e->distinct && writes_json(o->fn) ? json_cast_distinct(b, out) : ST_OK);
     return PUSH(b, &owner->aggregates, *out);
 }
 
@@ -766,21 +775,15 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     if (fn == NULL || user_fn(fn) != NULL || fn->nargs == 0) {
         return ST_OK;
     }
-    const Oid first = fn->args[0];
-    const bool takes_any = first == OID_ANY || first == OID_ANYELEMENT || first == OID_ANYARRAY || first == OID_RECORD;
-    const bool makes_json = fn->rettype == OID_JSON || fn->rettype == OID_JSONB;
+    const bool makes_json = writes_json(fn) && !e->distinct; /* DISTINCT is left to json_cast_distinct */
     const bool has_keys = (fn_properties(b->c.b.registry, fn) & FN_TAKES_PAIRS) != 0 ||
                           (fn->nargs == 2 && fn->args[1] == OID_ANY); /* json_object_agg and its relatives */
     const bool quotes = fn->args[0] == OID_ANYELEMENT && fn->rettype == OID_TEXT; /* quote_literal, quote_nullable */
     bool is_changed = false;
-    for (uint32_t i = has_keys; takes_any && (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
+    for (uint32_t i = has_keys; (makes_json || quotes) && i < call->n; i += 1U + has_keys) {
         const Expr *written = call->args[i];
-        TRY(coerce_for_output(&b->c, makes_json ? OID_JSON : OID_TEXT, &call->args[i]));
-        TRY(makes_json && !e->distinct ? json_cast_parts(b, &call->args[i]) : ST_OK);
+        TRY(makes_json ? json_cast_parts(b, &call->args[i]) : coerce_for_output(&b->c, &call->args[i]));
         is_changed |= call->args[i] != written;
-    }
-    if (is_changed && e->distinct) { /* json has no equality */
-        return bind_unsupported(b, e->node.location, "DISTINCT in a JSON aggregate of a type with a cast to json");
     }
     return is_changed ? choose_function(b, e, name, call, io) : ST_OK;
 }

@@ -465,7 +465,7 @@ Status bind_operator(const Coercer *c, const char *name, const Expr *left, const
     const Expr *args[2] = {left, right};
     if (st == ST_OK && (choice.oper->fn == PROC_TEXT_ANY_CAT || choice.oper->fn == PROC_ANY_TEXT_CAT)) {
         const bool is_right = choice.oper->fn == PROC_TEXT_ANY_CAT;
-        TRY(coerce_for_output(c, OID_TEXT, &args[is_right]));
+        TRY(coerce_for_output(c, &args[is_right]));
         if (args[0] != left || args[1] != right) {
             return bind_operator(c, name, args[0], args[1], location, out);
         }

@@ -74,7 +74,7 @@ static STATUS open_sorter(Op *op, CallState *c)
     }
     c->sorted = true;
     Status st = sorter_open(&c->sorter, op, types, 1 + n_args, keys, n_keys, op->exec->env->work_mem_bytes);
-    c->sorter.unique = call->distinct;
+    c->sorter.unique = call->distinct || (call->order_flags[0] & EXPR_ORDER_UNIQUE) != 0;
     return st;
 }
 

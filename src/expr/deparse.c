@@ -995,7 +995,8 @@ static Status put_aggregate(Deparse *d, const Expr *e)
     } else {
         TRY(put_function_name(d, a->fn));
     }
-    strbuf_puts(d->out, a->distinct ? "(DISTINCT " : "(");
+    const bool is_distinct = a->distinct || (a->norder > 0 && (a->order_flags[0] & EXPR_ORDER_UNIQUE) != 0);
+    strbuf_puts(d->out, is_distinct ? "(DISTINCT " : "(");
     strbuf_puts(d->out, a->star ? "*" : "");
     bool ordered_set = a->agg != NULL && a->agg->kind != 'n';
     uint32_t n = a->star ? 0 : a->ndirect + (ordered_set ? 0 : a->nargs);

@@ -172,12 +172,15 @@ typedef struct ExprAggregate {
     uint32_t ndirect;
     uint32_t nargs;
     uint32_t norder;
-    const uint8_t *order_flags; /* norder: 1 descending, 2 nulls first */
+    const uint8_t *order_flags; /* norder: 1 descending, 2 nulls first, EXPR_ORDER_UNIQUE */
     bool distinct;
     bool star;
     bool has_filter;
     uint32_t window; /* number of the window clause in its query */
 } ExprAggregate;
+
+/* A flag of an aggregate's first sort key: of rows whose sort keys are all equal, only one counts. */
+enum { EXPR_ORDER_UNIQUE = 4 };
 
 typedef struct ExprSublink {
     const void *query;   /* the binder's */

@@ -209,7 +209,7 @@ typedef struct PhysicalAggregateCall {
     AggCall call;
     /* Numbers of results of PhysicalAggregate.inputs. */
     uint32_t first_arg;
-    uint32_t first_order, n_order; /* ORDER BY within the call; flags: 1 descending, 2 nulls first */
+    uint32_t first_order, n_order; /* ORDER BY within the call; the flags are those of ExprAggregate */
     const uint8_t *order_flags;
     int32_t filter; /* -1 = none */
     bool distinct;

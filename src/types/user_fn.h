@@ -76,7 +76,7 @@ static inline const UserFn *user_fn(const FnRow *fn)
     return fn != NULL && (fn->flags & FN_USER) != 0 ? (const UserFn *)(const void *)fn : NULL;
 }
 
-/* Is it the call that applies a cast to json within a record or an array (json/json_cast.h)? NULL is allowed. */
+/* Is it the call that applies a cast to json to a value or its parts (json/json_cast.h)? NULL is allowed. */
 static inline bool user_fn_casts_parts(const UserFn *u)
 {
     return u != NULL && u->quantified != NULL && u->row.nargs == 1;

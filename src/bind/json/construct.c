@@ -171,7 +171,6 @@ static Status add_value(Binder *b, Scope *s, const AstJsonInput *input, ExprVec 
 {
     const Expr *value = NULL;
     TRY(json_input(b, s, input, 0, &value));
-    TRY(coerce_for_output(&b->c, OID_JSON, &value));
     TRY(json_cast_parts(b, &value));
     return PUSH(b, values, value);
 }

@@ -62,7 +62,9 @@ STATUS table_join_call(Binder *b, const Expr *call, const Oid *types, uint32_t n
 STATUS table_project(Binder *b, Logical *rows, const Targets *columns, Rows *out);
 
 /* user_casts.c */
-/* Applies users' casts to json within a row or an array that a built-in function is about to write as JSON. */
+/* Applies users' casts to json to a value that a built-in function is about to write as JSON, and to its parts. */
 STATUS json_cast_parts(Binder *b, const Expr **io);
+/* The same for the value of a JSON aggregate with DISTINCT, which compares the values as they were. */
+STATUS json_cast_distinct(Binder *b, const Expr **io_call);
 
 #endif

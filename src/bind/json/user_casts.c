@@ -1,5 +1,5 @@
 /*
- * bind/json/user_casts.c: users' casts to json, within the rows and arrays that a built-in function writes as JSON.
+ * bind/json/user_casts.c: users' casts to json, at any depth of the values that a built-in function writes as JSON.
  *
  * Each cast that may apply becomes one call around the value (types/json/json_cast.h). As in PostgreSQL, a definition
  * neither shows these casts nor depends on them, but uses those that exist when it runs.
@@ -97,9 +97,8 @@ static Status is_used(Binder *b, const CastRow *cast, bool *out_is)
 Status json_cast_parts(Binder *b, const Expr **io)
 {
     const Expr *value = *io;
-    const Oid element = type_element(value->type.oid);
-    const bool has_parts = value->type.oid == OID_RECORD || element == OID_RECORD || element >= OID_FIRST_NORMAL;
-    if (!has_parts || b->notes != NULL || b->in_index || b->c.view == NULL ||
+    const Oid base = type_element(value->type.oid) != 0 ? type_element(value->type.oid) : value->type.oid;
+    if ((base != OID_RECORD && base < OID_FIRST_NORMAL) || b->notes != NULL || b->in_index || b->c.view == NULL ||
         !feature_is_active(b->c.view->catalog, FEATURE_NESTED_JSON_CASTS)) {
         return ST_OK;
     }
@@ -111,4 +110,45 @@ Status json_cast_parts(Binder *b, const Expr **io)
         TRY(applies ? apply_cast(b, &b->casts[i], io) : ST_OK);
     }
     return ST_OK;
+}
+
+/* The arguments become the last sort keys, since json has no equality. The written keys are arguments too. */
+static Status sort_by_arguments(Binder *b, const Expr **io_call)
+{
+    const Expr *call = *io_call;
+    ExprAggregate a = *call->u.aggregate;
+    const uint32_t n_written = a.norder;
+    const Expr **args = ARENA_ARRAY(b->c.b.arena, const Expr *, call->nargs + a.nargs);
+    uint8_t *flags = ARENA_ARRAY(b->c.b.arena, uint8_t, n_written + a.nargs);
+    if (args == NULL || flags == NULL) {
+        return ctx_nomem(b->cx, call->nargs);
+    }
+    const Expr **keys = args + a.nargs;
+    for (uint32_t i = 0; i < a.nargs; i++) {
+        args[i] = call->args[i];
+        TRY(bind_evaluate_once(b, &args[i]));
+        keys[n_written + i] = args[i];
+    }
+    for (uint32_t k = 0; k < n_written; k++) {
+        keys[k] = args[call->args[a.nargs + k] == call->args[0] ? 0 : a.nargs - 1];
+        flags[k] = a.order_flags[k];
+    }
+    flags[0] |= EXPR_ORDER_UNIQUE;
+    a.order_flags = flags;
+    a.norder += a.nargs;
+    a.distinct = false;
+    if (a.has_filter) {
+        keys[a.norder] = call->args[call->nargs - 1];
+    }
+    TRY(json_cast_parts(b, &args[a.nargs - 1]));
+    return expr_aggregate(&b->c.b, EXPR_AGGREGATE, &a, args, &call->type, call->location, io_call);
+}
+
+Status json_cast_distinct(Binder *b, const Expr **io_call)
+{
+    const ExprAggregate *a = (*io_call)->u.aggregate;
+    ASSERT(a->distinct && a->ndirect == 0 && (a->nargs == 1 || a->nargs == 2)); /* a value, perhaps after its key */
+    const Expr *value = (*io_call)->args[a->nargs - 1], *cast = value;
+    TRY(json_cast_parts(b, &cast));
+    return cast != value ? sort_by_arguments(b, io_call) : ST_OK;
 }

@@ -109,10 +109,14 @@ static Status cast_value(Caster *c, const ValueType *t, void *io_value, bool *ou
 
 static Status cast_row(Caster *c, const Vector *values, uint32_t row, Vector *out)
 {
-    StrView value = *(const StrView *)vec_at(values, row);
+    StrView value VALUE_ALIGNED = {0};
     bool is_null = false;
+    memcpy(&value, vec_at(values, row), phys_bytes((PhysType)values->phys));
     TRY(cast_value(c, fn_arg_type(c->fx->call, 0), &value, &is_null));
-    ASSERT(!is_null);
+    if (is_null) {
+        vec_set_null(out, row);
+        return ST_OK;
+    }
     return heap_str(&out->heap, strview_ptr(&value), value.len, vec_at(out, row)) ? ST_OK
                                                                                   : ctx_nomem(c->fx->cx, value.len);
 }
@@ -146,9 +150,9 @@ KERNEL_FN(k_json_cast_parts)
 Status json_cast_resolve(const Registry *r, const UserFn *u, const ValueType *arg, Error *err, FnCall *out_call)
 {
     FnCall function;
-    TRY(arg->oid == OID_RECORD || type_element(arg->oid) != 0
+    TRY(arg->oid == u->args[0].type.oid || arg->oid == OID_RECORD || type_element(arg->oid) != 0
             ? resolve_function(r, u, err, &function)
-            : err_set(err, ST_DATATYPE_MISMATCH, "only a record or an array has parts to cast"));
+            : err_set(err, ST_DATATYPE_MISMATCH, "the value can hold nothing that the cast applies to"));
     *out_call = (FnCall){.fn = &u->row,
                          .registry = r,
                          .kernel = k_json_cast_parts,

@@ -1,5 +1,5 @@
 /*
- * types/json/json_cast.h: a user's cast to json, applied within a record or an array.
+ * types/json/json_cast.h: a user's cast to json, applied to a value or within a record or an array.
  *
  * The kernels that write JSON call no user's function. So the binder first passes their argument through one call for each
  * cast that may apply. The call returns a value of the same shape, in which json stands for each value of the cast's type.
