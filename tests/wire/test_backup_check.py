@@ -216,22 +216,29 @@ def a_wrong_clock_fails_a_restore_of_groups():
         assert "if a clock was ahead" in trial(s, before, *archive, "--to-time", end)
 
 
+def an_archive_file_with_a_wrong_time_proves_nothing():
+    """No commit gets the wrong time. So the table keeps no history, which the server would commit in the background."""
+    with Archiving(PROGRAM) as s, Archiving(PROGRAM) as copy:
+        set_clock = clock_of(s)
+        s.start_archiving().run("create table t (i int)")
+        before = s.backup("before", "--compress")
+        set_clock(30)
+        s.run("begin; insert into t values (0); rollback")
+        s.flush()
+        set_clock(0)
+        s.run("insert into t values (0)")
+        s.flush()
+        refusal = copy.refuses(before, "--archive", s.archive, "--to-time", s.value("select now() + '1 day'"))
+        assert "complete only up to" in refusal, refusal
+
+
 def backups_outlast_a_clock_that_was_ahead():
     with Archiving(PROGRAM) as s:
         set_clock, series = clock_of(s), pathlib.Path(s.folder, "series")
         s.start_archiving().run("create table t (i int) with (history = '1 year')")
         before = s.backup("before", "--compress")
         early = s.value("select clock_timestamp()")
-        set_clock(30)
-        s.run("begin; insert into t values (0); rollback")  # An archive file gets the wrong time, but no commit.
-        s.flush()
-        set_clock(0)
-        s.run("insert into t values (0); delete from t")
-        s.flush()
-        with Archiving(PROGRAM) as copy:
-            tomorrow = s.value("select now() + '1 day'")
-            assert "complete only up to" in copy.refuses(before, "--archive", s.archive, "--to-time", tomorrow)
-
+        s.run("insert into t values (0); delete from t")  # A later commit with the right time bounds that moment.
         set_clock(30)
         s.run("insert into t values (1)")
         s.checked(backup_directory=series, backup_schedule=RARELY, backup_full_interval=0)
@@ -257,4 +264,4 @@ def backups_outlast_a_clock_that_was_ahead():
 tap.run(backups_outlast_a_clock_that_was_ahead, a_wrong_clock_fails_a_restore_of_groups,
         the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
         the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
-        a_retention_without_a_unit_gets_a_warning)
+        a_retention_without_a_unit_gets_a_warning, an_archive_file_with_a_wrong_time_proves_nothing)
