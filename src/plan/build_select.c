@@ -9,6 +9,7 @@
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
 #include "types/agg/agg_select.h"
+#include "types/user_fn.h"
 
 /* ---- select lists ---- */
 
@@ -159,16 +160,25 @@ static Status place_filter(Planner *p, const Expr *call, const Expr **out)
     return compute_once(p, out);
 }
 
+/* The test goes below an EXPR_ONCE, because two CASEs would each evaluate it. Casts to json pass the NULL on. */
+static Status null_unless(Planner *p, const Expr *filter, const Expr *e, const Expr **out)
+{
+    const Expr *choice[3] = {filter, e};
+    TRY(plan_deeper(p));
+    if (e->kind == EXPR_ONCE || (e->kind == EXPR_CALL && user_fn_casts_parts(user_fn(e->u.call->call.fn)))) {
+        TRY(null_unless(p, filter, e->args[0], &choice[1]));
+        return expr_with_args(&p->b, e, &choice[1], out);
+    }
+    TRY(expr_const_null(&p->b, &e->type, &choice[2]));
+    return expr_case(&p->b, false, choice, ARRAY_LEN(choice), e->location, out);
+}
+
 /* An argument is computed only for the rows that `filter` (or NULL) lets through: sum(a / b) FILTER (WHERE b <> 0). */
 static Status place_argument(Planner *p, const Expr *e, const Expr *filter, const Expr **out)
 {
     TRY(place_expr(p, e, out));
-    if (filter == NULL || (*out)->kind == EXPR_COLUMN || expr_is_const(*out)) {
-        return ST_OK;
-    }
-    const Expr *choice[3] = {filter, *out};
-    TRY(expr_const_null(&p->b, &(*out)->type, &choice[2]));
-    return expr_case(&p->b, false, choice, ARRAY_LEN(choice), e->location, out);
+    const bool is_computed = (*out)->kind != EXPR_COLUMN && !expr_is_const(*out);
+    return filter != NULL && is_computed ? null_unless(p, filter, *out, out) : ST_OK;
 }
 
 /* A sort key that is also one of the call's arguments is that very value, volatile or not; `placed` has them. */
