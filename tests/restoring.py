@@ -28,6 +28,11 @@ def rustdb(program: str, *words: Any, status: int = 0) -> str:
     return done.stdout
 
 
+def inverted(content: bytes, offset: int) -> bytes:
+    """Damages 16 bytes. After a change of one bit, about one zstd frame in a hundred still has the same content."""
+    return content[:offset] + bytes(byte ^ 0xFF for byte in content[offset:offset + 16]) + content[offset + 16:]
+
+
 class Archiving(Directory):
     """A server, not started on entry, whose archive and backups lie beside its data directory."""
 

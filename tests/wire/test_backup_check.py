@@ -17,15 +17,14 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from answers import sqlstate  # noqa: E402
 from damage import PAGE  # noqa: E402
-from restoring import RARELY, Archiving, listed, restored, rustdb, until  # noqa: E402
+from restoring import RARELY, Archiving, inverted, listed, restored, rustdb, until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
 
 def flip(file, offset=None):
-    content = bytearray(file.read_bytes())
-    content[offset or len(content) // 2] ^= 1
-    file.write_bytes(content)
+    content = file.read_bytes()
+    file.write_bytes(inverted(content, offset or len(content) // 2))
 
 
 def trial(s, backup, *words, status=0):

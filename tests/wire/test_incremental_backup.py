@@ -16,7 +16,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from answers import fails  # noqa: E402
 from damage import PAGE  # noqa: E402
-from restoring import Archiving, listed, restored, rustdb, until  # noqa: E402
+from restoring import Archiving, inverted, listed, restored, rustdb, until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ROWS = "select count(*), md5(string_agg(t::text, '' order by i)) from t"
@@ -59,7 +59,7 @@ def damage_and_a_wrong_base_are_refused_by_name():
         for file in full / "blocks.0", later / "index.0", later / "packed_backup":
             content = file.read_bytes()
             half = len(content) // 2
-            for damaged in content[:half] + bytes([content[half] ^ 1]) + content[half + 1:], content[:half]:
+            for damaged in inverted(content, half), content[:half]:
                 file.write_bytes(damaged)
                 assert f'file "{file.name}" of backup "{file.parent}"' in copy.refuses(later)
             file.write_bytes(content)
