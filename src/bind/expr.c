@@ -6,6 +6,7 @@
 #include "bind/derive/collation.h"
 #include "types/extensions/extension.h"
 #include "bind/json/json.h"
+#include "bind/stored/repeated.h"
 #include "bind/xml/xml.h"
 #include "types/geometry/geometry.h"
 #include "types/numeric/numeric.h"
@@ -314,6 +315,11 @@ static Status case_results(Binder *b, const Expr **args, uint32_t first, uint32_
 
 static Status case_expr(Binder *b, Scope *s, const AstCaseExpr *e, const Expr **out)
 {
+    AstOpExpr *original;
+    TRY(repeated_original(b, e, &original));
+    if (original != NULL) {
+        return bind_op_expr(b, s, original, out);
+    }
     uint32_t first = e->arg != NULL;
     uint32_t n = first + 2 * e->whens.count + 1;
     const Expr **args = ARENA_ARRAY(b->c.b.arena, const Expr *, n);

@@ -5,6 +5,7 @@
 #include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
+#include "bind/stored/repeated.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
                                  OperChoice *out)
@@ -35,11 +36,18 @@ static Status compare_pair(Binder *b, const char *name, const Expr *l, const Exp
 Status bind_evaluate_once(Binder *b, const Expr **io)
 {
     ColumnId id = 0;
-    if (!b->inlines || !((*io)->facts & EXPR_HAS_VOLATILE)) {
+    if (!((*io)->facts & EXPR_HAS_VOLATILE)) {
         return ST_OK;
     }
     TRY(bind_new_column(b, NULL, NULL, "?column?", &id));
     return expr_once(&b->c.b, *io, id, io);
+}
+
+/* For an operand that a CASE repeats, if it or the other operand is volatile. */
+static Status repeatable(Binder *b, const Expr **io)
+{
+    TRY(b->inlines ? ST_OK : repeated_mark(b, io));
+    return bind_evaluate_once(b, io);
 }
 
 /* With an operator of a user's: CASE WHEN l IS NULL OR r IS NULL THEN NOT (both are) ELSE NOT (l = r) END. */
@@ -50,13 +58,14 @@ static Status distinct_of(Binder *b, const OperRow *eq, const Expr *l, const Exp
     if (user_operator(eq) == NULL) {
         return expr_distinct(&b->c.b, eq, l, r, is_not, location, out);
     }
-    TRY(bind_evaluate_once(b, &l));
-    TRY(bind_evaluate_once(b, &r));
+    const bool is_volatile = ((l->facts | r->facts) & EXPR_HAS_VOLATILE) != 0;
+    TRY(is_volatile ? repeatable(b, &l) : ST_OK);
+    TRY(is_volatile ? repeatable(b, &r) : ST_OK);
     TRY(expr_null_test(&b->c.b, l, false, &nulls[0]));
     TRY(expr_null_test(&b->c.b, r, false, &nulls[1]));
     /* Unlike OR, GREATEST evaluates both operands for all rows, which expr_once needs. */
-    TRY(r->kind == EXPR_ONCE ? expr_min_max(&b->c.b, false, nulls, 2, location, &parts[0])
-                             : expr_or(&b->c.b, nulls, 2, &parts[0]));
+    TRY(is_volatile ? expr_min_max(&b->c.b, false, nulls, 2, location, &parts[0])
+                    : expr_or(&b->c.b, nulls, 2, &parts[0]));
     TRY(expr_and(&b->c.b, nulls, 2, &parts[1]));
     TRY(overload_call_user_operator(&b->c, eq, l, r, location, &parts[2]));
     TRY(expr_case(&b->c.b, false, parts, ARRAY_LEN(parts), location, out));
@@ -330,7 +339,7 @@ static Status nullif(Binder *b, const AstOpExpr *e, const Expr *l, const Expr *r
     OperChoice choice;
     TRY(bind_operator_pair(b, "=", &l, &r, e->node.location, &choice));
     if (user_operator(choice.oper) != NULL) {
-        TRY(bind_evaluate_once(b, &l));
+        TRY(l->facts & EXPR_HAS_VOLATILE ? repeatable(b, &l) : ST_OK);
         const Expr *parts[3] = {NULL, NULL, l};
         TRY(overload_call_user_operator(&b->c, choice.oper, l, r, e->node.location, &parts[0]));
         TRY(coerce_boolean(&b->c, parts[0], "NULLIF", &parts[0]));

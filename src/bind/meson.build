@@ -75,6 +75,7 @@ bind_sources = files(
   'stored/query_note.c',
   'stored/query_table.c',
   'stored/query_text.c',
+  'stored/repeated.c',
   'stored/row_condition.c',
   'stored/stored_row.c',
   'stored/view.c',
