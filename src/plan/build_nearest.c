@@ -1,12 +1,13 @@
 /*
  * plan/build_nearest.c: a LIMIT over scans by distance.
  *
- * An approximate scan may find a row that is nearer than one which it has given. The nodes between the LIMIT and the
- * scan decide what becomes of that row (NearestMode). Where it can neither come out of order nor be left out, as below
- * groups, the scan is exact.
+ * An approximate scan may find a row that is nearer than one which it has given. It gives that row out of order, so
+ * that the sequence of its rows is the same for every page. Only the rows of a page are sorted, after the LIMIT has cut
+ * them from the sequence. Where a node between the two needs the order, as groups do, the scan stays exact.
  */
 #include <math.h>
 
+#include "expr/fold.h"
 #include "plan/build.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
@@ -68,7 +69,6 @@ typedef struct Limiting {
     Planner *p;
     const Rel *limit; /* NULL: the rows are grouped */
     bool sorts_again;
-    uint32_t n_exact; /* scans that had to be made so */
 } Limiting;
 
 /* What holds of the nodes from the LIMIT down to here. */
@@ -88,22 +88,12 @@ static bool has_count(const Rel *limit)
     return limit->count != NULL && is_repeatable(limit->count) && is_repeatable(limit->offset);
 }
 
-/* A group of shards is not told the OFFSET, so its first rows must be the same for any LIMIT. */
-static NearestMode mode_for(const CatRelation *table, Path path)
-{
-    if (path.keeps_rows && (table->placement != NULL || !(path.is_direct || path.bears_disorder))) {
-        return NEAREST_STRICT;
-    }
-    return path.is_direct ? NEAREST_PAGED : path.bears_disorder ? NEAREST_RELAXED : NEAREST_EXACT;
-}
-
 static Status tell_scan(Limiting *l, const Physical *n, Path path)
 {
     PhysicalNearest *nearest = n->u.scan.nearest;
     if (n->order.is_approximate) {
-        nearest->mode = mode_for(n->u.scan.relation, path);
+        nearest->mode = path.is_direct ? NEAREST_PAGED : path.bears_disorder ? NEAREST_RELAXED : NEAREST_EXACT;
         l->sorts_again |= nearest->mode == NEAREST_RELAXED;
-        l->n_exact += nearest->mode == NEAREST_EXACT;
     }
     if (l->limit == NULL || !has_count(l->limit) || (!path.keeps_rows && nearest->mode != NEAREST_RELAXED)) {
         return ST_OK;
@@ -112,15 +102,6 @@ static Status tell_scan(Limiting *l, const Physical *n, Path path)
     TRY(place_expr(l->p, l->limit->count, &nearest->bounds[NEAREST_COUNT]));
     return l->limit->offset != NULL ? place_expr(l->p, l->limit->offset, &nearest->bounds[NEAREST_OFFSET]) : ST_OK;
 }
-
-static Status sort_again(Planner *p, const PlanOrder *order, Physical **io_limit)
-{
-    order_promise(*io_limit, NULL, 0);
-    cost_node(p, *io_limit);
-    return order_complete(p, order, io_limit);
-}
-
-static Status find_scans(Limiting *l, Physical *n, Path path);
 
 /* Ranks depend on earlier rows only, and need no more of their order than that equal rows come together. */
 static bool has_only_ranks(const PhysicalWindow *w)
@@ -132,22 +113,8 @@ static bool has_only_ranks(const PhysicalWindow *w)
     return only;
 }
 
-/* Repeats the LIMIT below a window of ranks, and sorts its rows again there. */
-static Status limit_ranks(const Limiting *l, Physical *window)
-{
-    const PhysicalOrder *given = &window->left->order;
-    const PlanOrder order = {.keys = given->keys, .order = given->directions, .n = given->n};
-    if (l->limit->offset != NULL || order.n == 0 || order.n != window->u.window.n_order) {
-        return ST_OK;
-    }
-    TRY(find_scans(&(Limiting){.p = l->p, .limit = l->limit}, window->left, (Path){.bears_disorder = true}));
-    TRY(build_node(l->p, PHYSICAL_LIMIT, window->left, NULL, &window->left));
-    TRY(place_exprs(l->p, &l->limit->count, 1, &window->left->u.limit.count));
-    return sort_again(l->p, &order, &window->left);
-}
-
 /* Follows the order down to the scans that give it. */
-static Status find_scans(Limiting *l, Physical *n, Path path)
+static Status find_scans(Limiting *l, const Physical *n, Path path)
 {
     const bool is_window = n->kind == PHYSICAL_WINDOW, is_project = n->kind == PHYSICAL_PROJECT;
     const bool reorders =
@@ -159,7 +126,6 @@ static Status find_scans(Limiting *l, Physical *n, Path path)
     for (uint32_t i = 0; ordered_input(n, i) != NULL; i++) {
         TRY(find_scans(l, ordered_input(n, i), below));
     }
-    TRY(is_window && below.is_direct && l->n_exact > 0 ? limit_ranks(l, n) : ST_OK);
     return is_nearest(n) ? tell_scan(l, n, path) : ST_OK;
 }
 
@@ -179,7 +145,15 @@ static const Logical *sort_of(const Rel *limit)
     return serves ? l : NULL;
 }
 
-Status nearest_orders_limit(Planner *p, const Rel *limit, bool *out)
+/* Is it a group's share of a page, whose rows the coordinator cuts and sorts? put_share in shard/cut_output.c marks that. */
+static bool is_share(const Planner *p, const Rel *limit)
+{
+    const Logical *root = p->plan->statement->query->root;
+    return root->kind == LOGICAL_LIMIT && root->left == limit->l && root->u.limit.count == NULL &&
+           root->u.limit.offset == NULL && !root->u.limit.barrier;
+}
+
+static Status is_by_distance(Planner *p, const Rel *limit, bool *out)
 {
     const Logical *sort = sort_of(limit);
     const Expr *key = NULL;
@@ -193,20 +167,39 @@ Status nearest_orders_limit(Planner *p, const Rel *limit, bool *out)
     return ST_OK;
 }
 
+Status nearest_first_page(Planner *p, const Rel *limit, Rel *out_page)
+{
+    const Expr *sum = is_share(p, limit) ? limit->l->u.limit.count : NULL;
+    const bool has_sum = sum != NULL && sum->kind == EXPR_CALL && sum->nargs == 2;
+    bool applies = false;
+    TRY(limit->offset != NULL || has_sum ? is_by_distance(p, limit, &applies) : ST_OK);
+    *out_page = *limit;
+    out_page->offset = applies ? NULL : limit->offset;
+    if (!applies || !has_sum) {
+        return ST_OK;
+    }
+    TRY(params_put(p, sum->args[0], &out_page->count));
+    return expr_fold(&p->b, NULL, out_page->count, &out_page->count);
+}
+
 Status build_nearest(Planner *p, const Rel *limit, Physical **io)
 {
     const Logical *sort = sort_of(limit);
     Limiting l = {.p = p, .limit = limit};
     PlanOrder order;
     const Path path = {.keeps_rows = has_count(limit),
-                       .is_direct = has_count(limit) && !limit->l->u.limit.with_ties,
+                       .is_direct = has_count(limit) && !limit->l->u.limit.with_ties && !is_share(p, limit),
                        .bears_disorder = sort != NULL};
     TRY(find_scans(&l, (*io)->left, path));
-    if ((*io)->order.is_approximate) {
+    if ((*io)->order.is_approximate || l.sorts_again) {
         order_promise(*io, NULL, 0);
     }
-    TRY(l.sorts_again ? build_order_of(p, sort, &order) : ST_OK);
-    return l.sorts_again ? sort_again(p, &order, io) : ST_OK;
+    if (!l.sorts_again || is_share(p, limit)) {
+        return ST_OK;
+    }
+    cost_node(p, *io);
+    TRY(build_order_of(p, sort, &order));
+    return order_complete(p, &order, io);
 }
 
 Status build_nearest_grouped(Planner *p, Physical *input)

@@ -379,11 +379,11 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above
 }
 
 /* Rows that will be read below a LIMIT; -1: all. A count or offset that is not known yet is taken for that of a page of results. */
-static double limit_rows(const Rel *r, bool of_first_page)
+static double limit_rows(const Rel *r)
 {
     enum { PAGE_ROWS = 50 };
     double rows = 0;
-    const Expr *both[2] = {r->count, of_first_page ? NULL : r->offset};
+    const Expr *both[2] = {r->count, r->offset};
     for (uint32_t i = 0; i < 2; i++) {
         if (both[i] != NULL && !expr_is_null_const(both[i])) {
             rows += expr_is_const(both[i]) ? fmax(0, (double)both[i]->u.value->i64) : PAGE_ROWS;
@@ -413,9 +413,9 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
 {
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
-    bool is_by_distance = false;
-    TRY(r->offset != NULL ? nearest_orders_limit(p, r, &is_by_distance) : ST_OK);
-    PlanOrder first = {.limit = limit_rows(r, is_by_distance)};
+    Rel page;
+    TRY(nearest_first_page(p, r, &page));
+    PlanOrder first = {.limit = limit_rows(&page)};
     TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {

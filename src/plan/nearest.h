@@ -19,7 +19,7 @@ STATUS nearest_add_threshold(Planner *p, const Expr *cond, PhysicalScan *io);
 
 /* Gives the thresholds of a FILTER above a security barrier to the scans by distance below it. */
 STATUS nearest_pass_thresholds(Planner *p, Physical *filter);
-/* Is the LIMIT's query ordered by a distance of vectors? All of its pages must then have the same plan. */
-STATUS nearest_orders_limit(Planner *p, const Rel *limit, bool *out);
+/* The LIMIT to plan for. All pages by a distance of vectors must have the same plan, so for them it is the first page's. */
+STATUS nearest_first_page(Planner *p, const Rel *limit, Rel *out_page);
 
 #endif

@@ -110,6 +110,7 @@ wire_scripts = [
   'test_saved_files',
   'test_sealed_scratch',
   'test_search_forms',
+  'test_search_pages',
   'test_setting_classes',
   'test_system',
   'test_settings',

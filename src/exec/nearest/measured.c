@@ -40,7 +40,6 @@ Status measured_open(Op *op, Measured *m)
     for (size_t kind = 0; kind < DISTANCE_KINDS; kind++) {
         m->waiting[kind].budget = budget;
     }
-    m->late.budget = budget;
     m->counts = relation_tally_find(op->exec->tally, m->index->oid);
     u64map_init(&m->seen, budget);
     arena_init(&m->strings, budget, STRINGS_CHUNK_BYTES);
@@ -57,7 +56,6 @@ static void free_rows(Measured *m)
         VEC_DONE(&m->waiting[kind]);
     }
     VEC_DONE(&m->best);
-    VEC_DONE(&m->late);
     ivf_searcher_free(m->searcher);
     m->searcher = NULL;
     u64map_done(&m->seen);
@@ -156,10 +154,6 @@ static Status keep(Measured *m, Tid tid, const Vector *distances, uint32_t row, 
     if (distance > m->ceiling) {
         m->n_rejected++;
         return ST_OK;
-    }
-    if (distance < m->least) {
-        return min_heap_push(&m->late, (MinItem){distance, tid.v}) ? ST_OK
-                                                                   : ctx_nomem(m->op->exec->cx, sizeof(MinItem));
     }
     if (!min_heap_push(&m->waiting[kind], (MinItem){kind == DISTANCE_NUMBER ? distance : (double)tid.v, tid.v}) ||
         (remembers && !u64map_put(&m->seen, tid.v, load_u64(&distance)))) {

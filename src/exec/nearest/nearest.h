@@ -24,9 +24,7 @@ typedef struct Measured {
     double bound;                    /* the k-th least distance, or the ceiling while there are fewer rows */
     bool is_exact;                   /* no row may be missed */
     uint64_t n_given;                /* of DISTANCE_NUMBER */
-    double least;                    /* nearer rows come too late, and do not count */
     MinHeap waiting[DISTANCE_KINDS]; /* the TIDs of the rows that count and were not given, by distance */
-    MinHeap late;                    /* those that came too late */
     struct IvfSearcher *searcher;
     ScanMap map;
     ScanFilter filter;

@@ -100,12 +100,12 @@ static Status start(Op *op, NearestScan *s)
     const double count = fmax(0, bound_or(s, NEAREST_COUNT, m->plan->rows_wanted));
     const double offset = fmax(0, bound_or(s, NEAREST_OFFSET, 0)), rows = fmin(rows_max, count + offset);
     m->ceiling = ceiling_of(s);
-    m->least = -INFINITY;
     m->is_exact = m->plan->mode == NEAREST_EXACT || rows == rows_max;
     const bool reads_table = vec_is_null(query, 0) || (rows == rows_max && m->ceiling == INFINITY);
     m->query = reads_table ? NULL : vec_at(query, 0);
-    s->n_skipped = !m->is_exact && m->plan->mode == NEAREST_PAGED ? (uint64_t)offset : 0;
-    s->n_wanted = !m->is_exact && m->plan->mode != NEAREST_RELAXED ? (uint64_t)rows - s->n_skipped : 0;
+    const bool is_paged = !m->is_exact && m->plan->mode == NEAREST_PAGED;
+    s->n_skipped = is_paged ? (uint64_t)offset : 0;
+    s->n_wanted = is_paged ? (uint64_t)count : 0;
     return search(op, s, m->is_exact ? (uint64_t)fmax(1, rows) : APPROXIMATE_ROWS_MIN);
 }
 
@@ -136,7 +136,7 @@ static MinHeap *next_rows(NearestScan *s)
     if (!s->has_all) {
         return NULL;
     }
-    return s->n_wanted > 0 && m->late.n > 0 ? &m->late : nans->n > 0 ? nans : nulls->n > 0 ? nulls : NULL;
+    return nans->n > 0 ? nans : nulls->n > 0 ? nulls : NULL;
 }
 
 static int by_distance(const void *left, const void *right)
@@ -163,10 +163,9 @@ static Status choose(Op *op, NearestScan *s, uint64_t least, uint64_t most)
         }
         const MinItem row = min_heap_pop(h);
         TRY(VEC_PUSH(&s->chosen, row) ? ST_OK : ctx_nomem(op->exec->cx, s->chosen.n * sizeof row));
-        if (h == &m->waiting[DISTANCE_NUMBER] || h == &m->late) {
+        if (h == &m->waiting[DISTANCE_NUMBER]) {
             is_sorted &= n_numbers++ == 0 || s->chosen.v[numbers_end - 1].priority <= row.priority;
             numbers_end = s->chosen.n;
-            m->least = m->plan->mode == NEAREST_STRICT ? row.priority : m->least; /* N2 */
             m->n_given++;
         }
     }

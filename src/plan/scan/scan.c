@@ -454,7 +454,7 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     TRY(make_node(&s, &m, out));
     order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
-    (*out)->order.is_approximate = m.nearest != NULL && m.nearest->mode != NEAREST_EXACT;
+    (*out)->order.is_approximate = m.nearest != NULL && m.nearest->may_be_approximate;
     return never ? build_first(p, 0, out) : ST_OK;
 }
 

@@ -326,7 +326,7 @@ Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
     m->ordered = has_order && s->order->n == 1;
     nearest.table_rows = s->rows;
     if (has_order && is_limited) {
-        nearest.mode = index_is_vector(m->index) ? NEAREST_STRICT : NEAREST_EXACT;
+        nearest.may_be_approximate = index_is_vector(m->index);
         nearest.rows_wanted = s->order->limit;
         cost_nearest(s, passing, m);
     } else {

@@ -21,9 +21,8 @@ typedef enum NearestBound {
 /* What becomes of a *late* row, which a search finds after a farther one was chosen. */
 typedef enum NearestMode {
     NEAREST_EXACT,   /* there is none */
-    NEAREST_RELAXED, /* it comes out of order, and the plan sorts the rows of its LIMIT again */
-    NEAREST_PAGED,   /* likewise, but the scan sorts the rows of the LIMIT itself */
-    NEAREST_STRICT   /* it is left out, unless the rows that are wanted would be too few without it */
+    NEAREST_RELAXED, /* it comes out of order, and the rows of the LIMIT are sorted again */
+    NEAREST_PAGED    /* likewise, but the scan sorts the rows of the LIMIT itself */
 } NearestMode;
 
 typedef struct PhysicalNearest {
@@ -35,6 +34,7 @@ typedef struct PhysicalNearest {
     uint32_t n_bounds;
     PhysicalExprs distance;         /* one real or double precision, over the scan's chunk */
     double rows_wanted, table_rows; /* estimates */
+    bool may_be_approximate;        /* a LIMIT may then change the mode (build_nearest.c) */
     NearestMode mode;
     bool descends, nulls_first; /* the order is by a similarity, so NaN comes before numbers; and NULL before NaN */
     /* By the scan's columns: */

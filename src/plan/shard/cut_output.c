@@ -3,7 +3,11 @@
  *
  * Each group sorts and gives no more than the limit, and the coordinator merges. A select list that the groups cannot compute waits until
  * the coordinator has the rows that are left.
+ *
+ * A vector index may give a row out of order (plan/build_nearest.c). If a group sorted such rows, their places would depend on the limit,
+ * and pages would overlap. So the groups give them as they are found, and the coordinator sorts the page that it has cut from the merge.
  */
+#include "catalog/method/method.h"
 #include "plan/shard/cutter.h"
 
 /* From the top; each may be NULL. */
@@ -22,11 +26,26 @@ static const Logical *take(const Logical **io, bool is_it)
     return is_it ? l : NULL;
 }
 
+/* Might a vector index give the order? Only the groups' planners know. */
+static bool may_be_approximate(const Cutter *c, const Part *part, const Logical *sort)
+{
+    const Expr *key = sort->u.sort.keys[0].key;
+    int16_t attribute;
+    bool has_index = false;
+    for (uint32_t i = 0; i < c->statement->n_relations; i++) {
+        for (uint32_t k = 0; k < c->statement->relations[i]->n_indexes; k++) {
+            has_index |= index_is_vector(&c->statement->relations[i]->indexes[k]);
+        }
+    }
+    return has_index && (key->kind != EXPR_COLUMN || tree_scan_of(part->tree, key->u.column, &attribute) == NULL);
+}
+
 /* ---- the select list ---- */
 
 typedef struct Lowering {
     Cutter *c;
-    const Logical *project;
+    const Logical *l;
+    const LogicalExprs *by; /* what its columns stand for */
     bool is_possible;
 } Lowering;
 
@@ -34,7 +53,7 @@ static Status lower_key(void *arg, const Expr **io)
 {
     Lowering *w = arg;
     const Expr *e;
-    TRY(cut_definitions(w->c, w->project, &w->project->u.project, *io, &e));
+    TRY(cut_definitions(w->c, w->l, w->by, *io, &e));
     w->is_possible &= e != NULL;
     *io = e != NULL ? e : *io;
     return ST_OK;
@@ -57,11 +76,45 @@ static Status lower_lock(Cutter *c, const Logical *project, Logical *below, cons
     return ST_OK;
 }
 
+/* A merge needs its keys as columns. Changes nothing if the waiting list cannot be rewritten to new columns. */
+static Status project_keys(Cutter *c, Ending *e, Part *io)
+{
+    const LogicalColumns columns = io->tree->columns;
+    const uint32_t n_keys = e->lower_sort->u.sort.n;
+    LogicalSort *keys = arena_copy(c->p.b.arena, e->lower_sort->u.sort.keys, n_keys * sizeof *keys);
+    Logical *project = io->tree, *waiting, *sort;
+    Exprs values = {0}, names = {0};
+    const Expr *column;
+    TRY(keys != NULL ? ST_OK : plan_nomem(&c->p));
+    for (uint32_t i = 0; i < columns.n + n_keys; i++) {
+        TRY(i < columns.n ? tree_column(c, &columns.v[i], &column) : ST_OK);
+        TRY(ADD(c, &values, i < columns.n ? column : keys[i - columns.n].key));
+    }
+    TRY(tree_project(c, &values, &project));
+    for (uint32_t i = 0; i < columns.n; i++) {
+        TRY(tree_column(c, &project->columns.v[i], &column));
+        TRY(ADD(c, &names, column));
+    }
+    Lowering w = {c, io->tree, &(LogicalExprs){names.v, names.n}, true};
+    TRY(tree_map(c, e->waiting, project, NULL, lower_key, &w, &waiting));
+    if (!w.is_possible) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < n_keys; i++) {
+        TRY(tree_column(c, &project->columns.v[columns.n + i], &keys[i].key));
+    }
+    TRY(tree_over(c, e->lower_sort, project, NULL, &sort));
+    sort->u.sort.keys = keys;
+    e->waiting = waiting;
+    e->lower_sort = sort;
+    return cut_put_project(c, project, io);
+}
+
 /* Leaves e->waiting NULL if the groups can compute the list, or cannot sort without it. */
-static Status let_wait(Cutter *c, const Logical *project, const Part *part, Ending *e)
+static Status let_wait(Cutter *c, const Logical *project, Part *part, Ending *e)
 {
     Part unforced = *part;
-    Lowering w = {c, project, true};
+    Lowering w = {c, project, &project->u.project, true};
     Logical *fitted, *sort = NULL;
     unforced.anchors = 0;
     TRY(fit_node(c, &unforced, project, 0, &fitted));
@@ -77,7 +130,10 @@ static Status let_wait(Cutter *c, const Logical *project, const Part *part, Endi
     }
     e->waiting = project;
     e->lower_sort = sort;
-    return e->lock != NULL ? lower_lock(c, project, part->tree, &e->lock) : ST_OK;
+    if (e->lock != NULL) {
+        return lower_lock(c, project, part->tree, &e->lock);
+    }
+    return sort != NULL && may_be_approximate(c, part, sort) ? project_keys(c, e, part) : ST_OK;
 }
 
 static Status cut_rows(Cutter *c, const Logical *l, const Exprs *conds, Ending *e, Part *out)
@@ -106,17 +162,18 @@ static bool is_plain_limit(const Logical *limit)
 }
 
 /* count + offset, which neither a NULL nor the largest numbers upset. */
-static Status rows_needed(Cutter *c, const Logical *limit, const Expr **out)
+static Status rows_needed(Cutter *c, const Logical *limit, bool as_sum, const Expr **out)
 {
     enum { OPER_INT8_PLUS = 684 };
     const ValueType int8 = value_type_of(OID_INT8);
     const int64_t values[2] = {0, INT64_C(1) << 61};
     const Expr *count[2] = {limit->u.limit.count}, *offset[2] = {limit->u.limit.offset};
     *out = count[0];
-    if (offset[0] == NULL) {
+    if (offset[0] == NULL && !as_sum) {
         return ST_OK;
     }
     TRY(expr_const(&c->p.b, &int8, &values[0], -1, &offset[1]));
+    offset[0] = offset[0] != NULL ? offset[0] : offset[1];
     TRY(expr_coalesce(&c->p.b, offset, 2, -1, &offset[0]));
     TRY(expr_const(&c->p.b, &int8, &values[1], -1, &count[1]));
     offset[1] = count[1];
@@ -126,13 +183,13 @@ static Status rows_needed(Cutter *c, const Logical *limit, const Expr **out)
 }
 
 /* The limit that each group may keep to; NULL: none. */
-static Status limit_of_groups(Cutter *c, const Part *part, const Logical *limit, const Expr **out)
+static Status limit_of_groups(Cutter *c, const Part *part, const Logical *limit, bool as_sum, const Expr **out)
 {
     *out = NULL;
     if (limit == NULL || limit->u.limit.count == NULL || !is_plain_limit(limit)) {
         return ST_OK;
     }
-    TRY(rows_needed(c, limit, out));
+    TRY(rows_needed(c, limit, as_sum, out));
     return fit_expr(c, part, *out, 0, out);
 }
 
@@ -177,31 +234,47 @@ static Status put_locks_in_order(Cutter *c, const Ending *e, const Logical *sort
     return put_if(c, e->limit, io);
 }
 
+/*
+ * A *share* is a group's limit whose rows need not be sorted. Its count is a sum that begins with the size of the page. An empty LIMIT above
+ * it, at the root of the fragment, marks it: no statement has that form, and a node of release 0.3 runs it too.
+ */
+static Status put_share(Cutter *c, const Expr *count, Part *io)
+{
+    TRY(tree_limit(c, count, &io->tree));
+    return tree_limit(c, NULL, &io->tree);
+}
+
 /* `sort` is e->lower_sort, fitted. */
 static Status put_in_halves(Cutter *c, const Ending *e, Logical *sort, Part *io)
 {
     const bool with_ties = e->limit != NULL && e->limit->u.limit.with_ties;
     const bool merges = sort != NULL && e->lock == NULL && !with_ties && part_can_merge(io, sort);
+    const bool is_approximate = sort != NULL && !with_ties && may_be_approximate(c, io, sort);
     const Expr *count;
     bool is_distinct = true;
-    TRY(limit_of_groups(c, io, e->limit, &count));
+    TRY(limit_of_groups(c, io, e->limit, is_approximate, &count));
     if (sort != NULL && (merges || count != NULL || e->lock != NULL || e->distinct != NULL)) {
         io->tree = sort;
     }
     TRY(e->distinct != NULL ? cut_put_distinct(c, e->distinct, io, &is_distinct) : ST_OK);
     TRY(e->lock != NULL ? lock_put(c, e->lock, io) : ST_OK);
-    if (count != NULL && part_is_remote(io)) {
+    const bool limits = count != NULL && part_is_remote(io);
+    const bool shares = limits && is_approximate && is_distinct && (merges || spread_is_single(&io->spread));
+    if (shares) {
+        TRY(put_share(c, count, io));
+    } else if (limits) {
         TRY(tree_limit(c, count, &io->tree));
-        io->tree->u.limit.with_ties = with_ties;
+        io->tree->u.limit.with_ties = with_ties || is_approximate; /* ties make the search exact */
     }
     if (sort == NULL && e->limit == NULL) {
         return put_waiting(c, e, io);
     }
     TRY(merges ? part_gather_sorted(c, io, sort) : part_gather(c, io));
     TRY(put_waiting(c, e, io));
-    TRY(merges ? ST_OK : put_if(c, e->sort, io));
+    TRY(merges || shares ? ST_OK : put_if(c, e->sort, io));
     TRY(is_distinct ? ST_OK : put_if(c, e->distinct, io));
-    return put_if(c, e->limit, io);
+    TRY(put_if(c, e->limit, io));
+    return shares ? part_put(c, e->sort, io) : ST_OK;
 }
 
 static Status fits_if(Cutter *c, const Part *part, const Logical *l, Logical **out, bool *io_fits)
