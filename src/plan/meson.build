@@ -61,6 +61,7 @@ plan_sources = files(
   'scan/scan_nearest.c',
   'scan/source_scan.c',
   'selectivity.c',
+  'shard/ctid_flow.c',
   'shard/ctids.c',
   'shard/cut.c',
   'shard/cut_change.c',

@@ -231,6 +231,67 @@ def batches_are_deleted_by_ctid() -> None:
             t.refuses(sql, "ctid")
 
 
+# Each statement also casts a ctid, so it reads plain ones. {x} has the columns c, k and v; {on} is c, or c and k.
+CTID_SOURCES = ("(select ctid c, k, v from a {where})", "(select ctid c, k, v, generate_series(1, 2) from a {where})",
+                "(select ctid c, k, v from a {where} union all select null, null, null)", "kept",
+                "(select ctid c, k, min(v) v from a {where} group by 1, 2)")
+CTID_COMPARISONS = (
+    "select {on} from {x} x group by {on}", "select distinct {on} from {x} x", "select distinct on ({on}) c from {x} x",
+    "select c from {x} x group by grouping sets (({on}), ())", "select distinct md5(({on})::text) c from {x} x",
+    "select {on} from {x} x union select {none}", "select {on} from {x} x except select {none}",
+    "with recursive r as (select {on} from {x} x union select * from r) table r",
+    "select unnest(array_agg(distinct ({on})::text)) c from {x} x",
+    "select jsonb_object_keys(jsonb_object_agg(({on})::text, v)) c from {x} x where v > 0",
+    "select distinct unnest(p) c from (select array_agg(({on})::text) p from {x} x) y",
+    "select c from (select c, count(*) over (partition by {on}) n from {x} x) y where n < 3",
+    "select distinct dense_rank() over (order by {on}), null c from {x} x",
+    "select c from (select ({on})::text c, lag(({on})::text) over (order by {on}) b from {x} x) y where b <> c",
+    "(select c from {x} x where c is not null order by {on} fetch first 1 row with ties)",
+    "select {on} from kept intersect select {on} from kept",
+    "select {on} from kept except all select {on} from kept where v % 2 = 0",
+    "select c from kept x join kept y using ({on})",
+    "select c from kept where ({on}) in (select {on} from kept where v % 2 = 0)",
+    "select c from kept x where not exists (select from kept y where v % 2 = 0 and ({x_on}) = ({y_on}))",
+    "select x.c from kept x, kept y where ({x_on}) is distinct from ({y_on})",
+    "select x.c from kept x, kept y where case ({x_on})::text when ({y_on})::text then true end",
+    "select c from kept where array_position(array(select ({on})::text from kept where v < 9), ({on})::text) > 0")
+
+
+def equal_ctids_of_different_groups_never_meet() -> None:
+    with twins(db, "equal_ctids") as t:
+        t.run("create table a (k int, v int) with (distributed_by = 'k');"
+              "insert into a select g % 20, g from generate_series(1, 60) g")
+        failures = []
+        for where, on in (("", "c"), ("", "c, k"), ("where k = 3", "c")):
+            names = {"on": on, "none": re.sub(r"\w", "null", on), "x_on": re.sub(r"\b(?=\w)", "x.", on),
+                     "y_on": re.sub(r"\b(?=\w)", "y.", on)}
+            for form in sorted({form.format(x=x.format(where=where), **names)
+                                for form in CTID_COMPARISONS for x in CTID_SOURCES}):
+                kept = f"with kept as materialized (select ctid c, k, v from a {where})" if "kept" in form else ""
+                sql = f"{kept} select count(*), max(c::text) is null from ({form}) z"
+                spread, plain = outcome(t.spread, sql), outcome(t.plain, sql)
+                assert isinstance(plain, tuple), (sql, plain)
+                may_refuse = on == "c" and not where
+                if spread != plain and not (may_refuse and "ctid does not identify" in str(spread)):
+                    failures.append((sql, spread, plain))
+        assert not failures, (len(failures), failures)
+        kept = "with kept as materialized (select ctid c, k, v from a) "
+        for sql in ("select ctid c from a order by ctid limit 9", "select ctid c from a union all select null",
+                    "select c from (select ctid c, rank() over (order by ctid) n from a) x where n < 3",
+                    "select distinct c from (select ctid c, generate_series(1, 2) from a) x",
+                    "select ctid c from a order by ctid limit 50 for update",
+                    "select ctid c from a tablesample bernoulli (100) group by 1",
+                    "select max(ctid) c from a group by ctid < '(9,0)'",
+                    "select unnest(array_agg(distinct ctid)) c from a group by k",
+                    "select x.ctid c from a x join a y on x.k = y.k and x.ctid < y.ctid",
+                    "select '(9,9)'::tid c except select ctid from a",
+                    kept + "select c, row_number() over (order by c) from kept",
+                    kept + "select distinct c from kept where k = 3",
+                    kept + "select unnest(array_agg(distinct c)) c from kept group by k",
+                    kept + "select x.c, format('%s %s', x.c, y.c) from kept x join kept y using (v)"):
+            t.run(f"select count(*), max(c::text) is null from ({sql}) z")
+
+
 JOINED = """create table plans (code int primary key, price int) with (reference);
     create table notes (k int, note text);
     create table tenants (k int, plan int, partner int) with (distributed_by = 'k');
@@ -468,7 +529,7 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             only_an_update_changes_the_key, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
-            batches_are_deleted_by_ctid,
+            batches_are_deleted_by_ctid, equal_ctids_of_different_groups_never_meet,
             joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
             analyze_counts_the_rows_of_all_groups, analyze_describes_the_values_of_all_groups,

@@ -201,6 +201,17 @@ static CtidOrigin *origin_of_column(Forms *f, const Logical *l, uint32_t i)
 
 /* ---- comparisons ---- */
 
+bool ctid_is_compared_by(const Expr *e)
+{
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    const Oid type = e->type.oid;
+    if (fn == NULL) {
+        return type == OID_BOOL || e->kind == EXPR_NULLIF;
+    }
+    return type == OID_BOOL || type == OID_INT4 || type == OID_INT4_ARRAY || (fn->flags & FN_USER) != 0 ||
+           strcmp(fn->name, "array_remove") == 0 || strcmp(fn->name, "array_replace") == 0;
+}
+
 static bool is_equality(const OperRow *op)
 {
     return strcmp(op->name, "=") == 0 || strcmp(op->name, "<>") == 0;

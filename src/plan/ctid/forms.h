@@ -21,6 +21,8 @@ static inline bool attribute_is_any_ctid(int16_t attribute)
 
 /* Replaces the statement by a copy in b->arena, if it reads a ctid of such a table. */
 STATUS ctid_forms_choose(const ExprBuilder *b, const LogicalStatement **io);
+/* May the node's result depend on whether two of its operands hold equal tids? */
+bool ctid_is_compared_by(const Expr *e);
 /* The comparison that `e` has replaced; `e` itself if there is none. */
 STATUS ctid_order_as_written(const ExprBuilder *b, const Expr *e, const Expr **out);
 

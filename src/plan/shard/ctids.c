@@ -7,7 +7,8 @@
  * comparison, as in count(DISTINCT ctid).
  *
  * Other statements read plain ctids. Where they group rows by one, they get the row's distribution key as a further
- * key, because the two together identify the row.
+ * key, because the two together identify the row. Where the key cannot be had, the statement is refused
+ * (ctid_flow.c).
  */
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
@@ -103,8 +104,7 @@ Status ctids_widen(Cutter *c, Logical *io_scan)
 
 /* ---- grouping by plain ctids ---- */
 
-/* Do different values of an argument give different results? */
-static bool keeps_apart(const Expr *e)
+bool ctids_keeps_apart(const Expr *e)
 {
     static const char *const joiners[] = {"textcat", "anytextcat", "textanycat", "concat", "concat_ws"};
     if (e->kind != EXPR_CALL || (e->type.oid != OID_TEXT && e->type.oid != OID_VARCHAR)) {
@@ -124,7 +124,7 @@ static Status carry_keys(Cutter *c, Logical **io, const Expr *e, Exprs *keys)
     const Logical *l = *io;
     const uint32_t at = e->kind == EXPR_COLUMN ? columns_find(&l->columns, e->u.column) : NO_COLUMN;
     TRY(plan_deeper(&c->p));
-    for (uint32_t i = 0; i < e->nargs && keeps_apart(e); i++) {
+    for (uint32_t i = 0; i < e->nargs && ctids_keeps_apart(e); i++) {
         TRY(carry_keys(c, io, e->args[i], keys));
     }
     if (at == NO_COLUMN) {
@@ -137,7 +137,7 @@ static Status carry_keys(Cutter *c, Logical **io, const Expr *e, Exprs *keys)
         TRY(is_ctid ? scan_column(c, io, rel->placement->key, &key) : ST_OK);
         return is_ctid ? exprs_add(c, keys, key) : ST_OK;
     }
-    const bool computes = l->kind == LOGICAL_PROJECT;
+    const bool computes = l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SET_PROJECT;
     const Logical *source =
         computes || l->kind == LOGICAL_WINDOW ? l->left : tree_source_of(l, &(ColumnId){e->u.column});
     Logical *sides[2] = {l->left, l->right};
@@ -238,6 +238,24 @@ static Status extend_distinct(Cutter *c, Logical *l)
     return ST_OK;
 }
 
+/* Rows of different groups are no peers either. */
+static Status extend_window(Cutter *c, Logical *l)
+{
+    LogicalWindow *w = &l->u.window;
+    PLAN_VEC(LogicalSort) order = {0};
+    Exprs keys = {0};
+    for (uint32_t i = 0; i < w->n_order; i++) {
+        TRY(ADD(c, &order, w->order[i]));
+        TRY(carry_keys(c, &l->left, w->order[i].key, &keys));
+    }
+    for (uint32_t i = 0; i < keys.n; i++) {
+        TRY(ADD(c, &order, ((LogicalSort){.key = keys.v[i]})));
+    }
+    w->order = order.v;
+    w->n_order = order.n;
+    return extend_list(c, &l->left, &w->partition);
+}
+
 Status ctids_add_keys(Cutter *c, const Logical **io)
 {
     if (c->n_ctids == 0 || c->widens_ctids) {
@@ -245,7 +263,7 @@ Status ctids_add_keys(Cutter *c, const Logical **io)
     }
     Logical l = **io, *copy = NULL;
     TRY(l.kind == LOGICAL_AGGREGATE ? extend_aggregate(c, &l)
-        : l.kind == LOGICAL_WINDOW  ? extend_list(c, &l.left, &l.u.window.partition)
+        : l.kind == LOGICAL_WINDOW  ? extend_window(c, &l)
                                     : extend_distinct(c, &l));
     TRY(tree_over(c, &l, l.left, NULL, &copy));
     *io = copy;
@@ -253,12 +271,18 @@ Status ctids_add_keys(Cutter *c, const Logical **io)
 }
 
 /* Other ctids may meet only within one fragment. */
-Status ctids_check(Cutter *c)
+Status ctids_check(Cutter *c, const LogicalQuery *finished)
 {
     const uint32_t n = c->widens_ctids ? 0 : c->n_ctids;
     if ((n > 1 && c->n_calls > 1) || (n == 1 && c->changes_unpinned)) {
         return placement_refuse(c->p.cx, "Use the primary key in its place, or name one value of the distribution key.",
                                 "ctid does not identify a row of a table that is in several groups");
     }
-    return ST_OK;
+    const LogicalQuery all = {.root = finished->root, .ctes = c->ctes.v, .n_ctes = c->ctes.n};
+    bool may_merge = false;
+    TRY(n > 0 ? ctid_flow_may_merge(c, &all, &may_merge) : ST_OK);
+    return may_merge ? placement_refuse(c->p.cx,
+                                        "Compare the distribution key together with the ctid, or use the primary key.",
+                                        "ctid does not identify a row of a table that is in several groups")
+                     : ST_OK;
 }

@@ -363,7 +363,11 @@ STATUS ctids_survey(Cutter *c);
 STATUS ctids_widen(Cutter *c, Logical *io_scan);
 /* If the operator groups rows by a ctid that is not widened, *io becomes one that groups them by their key too. */
 STATUS ctids_add_keys(Cutter *c, const Logical **io);
-STATUS ctids_check(Cutter *c); /* after finishing */
+bool ctids_keeps_apart(const Expr *e); /* do different values of an argument give different results? */
+STATUS ctids_check(Cutter *c, const LogicalQuery *finished);
+
+/* ctid_flow.c. Could an operator of the finished query take plain ctids of different groups for the same row? */
+STATUS ctid_flow_may_merge(Cutter *c, const LogicalQuery *q, bool *out);
 
 /* cut_pair.c */
 typedef struct Pair {

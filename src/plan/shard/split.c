@@ -135,7 +135,7 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
         plan_column(&c->p, io->places[i].row)->uses = 1;
     }
     TRY(cut_and_finish(c, &body, NULL, &io->query));
-    TRY(ctids_check(c));
+    TRY(ctids_check(c, io->query));
     TRY(io->n_places == 0 ? whole_try(c, io->query) : ST_OK);
     io->query->ctes = c->ctes.v;
     io->query->n_ctes = c->ctes.n;
