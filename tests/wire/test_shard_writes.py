@@ -287,9 +287,12 @@ def equal_ctids_of_different_groups_never_meet() -> None:
                     "select '(9,9)'::tid c except select ctid from a",
                     kept + "select c, row_number() over (order by c) from kept",
                     kept + "select distinct c from kept where k = 3",
+                    "select c from probe p, lateral (select distinct md5(ctid::text) c from a where k = p.k) x",
                     kept + "select unnest(array_agg(distinct c)) c from kept group by k",
                     kept + "select x.c, format('%s %s', x.c, y.c) from kept x join kept y using (v)"):
             t.run(f"select count(*), max(c::text) is null from ({sql}) z")
+        t.refuses("select distinct c from probe p, lateral (select md5(ctid::text) c from a where k = p.k limit 9) x",
+                  "ctid does not identify")
 
 
 JOINED = """create table plans (code int primary key, price int) with (reference);

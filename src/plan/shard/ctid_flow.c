@@ -34,6 +34,8 @@ typedef struct Flow {
     bool is_single;              /* that fragment runs in the same one group whenever it is called */
     uint64_t local;              /* the sources that scan tables in it */
     uint64_t pinned;             /* the sources that a filter below has restricted to one key */
+    uint64_t pinned_per_row;     /* likewise for each outer row, which holds only straight above the filter */
+    const Logical *last;         /* the operator that was visited before */
     bool may_merge;
 } Flow;
 
@@ -68,7 +70,7 @@ static uint64_t without_key(Trace t)
 static bool identifies(const Flow *f, Trace t)
 {
     const uint64_t open = without_key(t) & ~f->local;
-    return open == 0 || (is_one_source(t.ctids) && (open & f->pinned) != 0);
+    return open == 0 || (is_one_source(t.ctids) && (open & (f->pinned | f->pinned_per_row)) != 0);
 }
 
 /* ---- expressions ---- */
@@ -363,10 +365,14 @@ static Status note_pins(Flow *f, const Logical *l, const Expr *cond)
     for (uint32_t i = 0; cond != NULL && i < cond->nargs; i++) {
         const Expr *arg = cond->args[i];
         TRY(cond->kind == EXPR_AND ? note_pins(f, l, arg) : ST_OK);
-        if (is_key_equality(cond) && f->remote == NULL && expr_is_row_free(cond->args[1 - i]) &&
-            key_operand(arg)->kind == EXPR_COLUMN &&
+        if (is_key_equality(cond) && key_operand(arg)->kind == EXPR_COLUMN &&
             columns_find(&l->columns, key_operand(arg)->u.column) != NO_COLUMN) {
-            f->pinned |= f->traces[key_operand(arg)->u.column].keys;
+            const Expr *value = cond->args[1 - i];
+            const uint64_t keys = f->traces[key_operand(arg)->u.column].keys;
+            Named named;
+            TRY(tree_names(f->c, value, &l->columns, &named));
+            f->pinned |= f->remote == NULL && expr_is_row_free(value) ? keys : 0;
+            f->pinned_per_row |= named.own || (value->facts & EXPR_HAS_VOLATILE) ? 0 : keys;
         }
     }
     return ST_OK;
@@ -391,6 +397,8 @@ static Status trace_operator(TreeWalk *w, const Logical *l)
 {
     Flow *f = w->arg;
     Logical own = *l;
+    f->pinned_per_row = l->left == f->last && l->right == NULL ? f->pinned_per_row : 0;
+    f->last = l;
     TRY(logical_own_exprs(&own, check_expr, f));
     switch (l->kind) {
     case LOGICAL_SCAN: trace_scan(f, l); return ST_OK;
