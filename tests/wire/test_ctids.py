@@ -1,4 +1,5 @@
 """A ctid counts pages from its table's start, so tools can copy a table by ranges."""
+import itertools
 import json
 import pathlib
 import sys
@@ -141,6 +142,52 @@ def a_plain_ctid_changes_no_row_of_another_partition():
         assert undone(f"delete from r where ctid = '(0,1)' and {condition} returning k") == ["2"]
 
 
+# Each counts the rows of {t} that are in `saved`, of which there is one. The flag says that it is never refused.
+MEETINGS = (("select ctid from {t} intersect table saved", True),
+            ("table saved intersect all select ctid from {t}", True),
+            ("select ctid::text from {t} intersect select place::text from saved", True),
+            ("select where not exists (select ctid from {t} except table saved)", True),
+            ("select from saved where place = any ((select array_agg(ctid) from {t})::tid[])", True),
+            ("select from {t} x, saved where coalesce(x.ctid, null) = place", True),
+            ("select from (select first_value(ctid) over () c from {t}) x, saved where c = place", True),
+            ("select from unnest(array(select ctid from {t})) c, saved where c = place", True),
+            ("select from {t} x, lateral (values (x.ctid)) v (c), saved where c = place", True),
+            ("select from (select ctid c from {t} union select ctid from {t}) x, saved where c = place", False),
+            ("select where not exists (table saved except select ctid from {t})", False),
+            ("select ctid from {t} union table saved", False),
+            ("with recursive w as (select ctid from {t} union select place from saved, w) table w", False),
+            ("select distinct * from (select ctid from {t} union all table saved) x", False),
+            ("select from (select ctid from {t} union all table saved) x group by ctid", False),
+            ("select from (select ctid from {t} union all table saved) x having count(distinct ctid) = 1", False),
+            ("select from (select ctid c, 1 n from {t} union all select *, 2 from saved) x, saved "
+             "where c = place and n = 1", False),
+            ("select from {t} x, saved where tideq(x.ctid, place)", False),
+            ("select from {t} x, saved where nullif(x.ctid, place) is null", False),
+            ("select from {t} x, saved where coalesce(x.ctid, place) = place", False),
+            ("select from {t} x, saved where array[x.ctid] && array[place]", False),
+            ("select from {t} x, saved where array_remove(array[place], x.ctid) = '{{}}'", False),
+            ("select from {t} x, saved where array_position(('[3:3]={{\"' || place || '\"}}')::tid[], x.ctid) = 3",
+             False))
+
+
+def the_two_forms_of_a_ctid_never_differ_silently():
+    c.query("""create table m (k int) partition by list (k); create table m1 partition of m default;
+               create table alone (k int); insert into m values (1); insert into alone values (1)""")
+    failures = []
+    for table, source in itertools.product(("m", "m1"), repeat=2):
+        c.query(f"truncate saved; insert into saved select ctid from {source}")
+        for form, is_answered in MEETINGS:
+            sql = form.format(t=table)
+            found = undone(f"select count(*) from ({sql}) z")
+            if found != ["1"] and (found != "0A000" or is_answered or table == source):
+                failures.append((source, sql, found))
+        assert len(undone(f"select ctid from {table} union all table saved")) == 2
+        assert undone(f"select distinct c from {table} x, saved, lateral (values (x.ctid), (place)) v (c)") == "0A000"
+        assert len(undone(f"select tableoid, ctid from {table} union select tableoid, ctid from alone "
+                          "union select tableoid, ctid from alone")) == 2
+    assert not failures, (len(failures), failures)
+
+
 def ranges_on_a_parent_count_the_pages_of_each_partition():
     c.query(f"""create table h (i int, v text) partition by range (i); create table h2 partition of h default;
                 create table h1 partition of h for values from (0) to (1500); insert into h {ROWS}""")
@@ -161,4 +208,4 @@ with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
             serializable_notices_a_row_at_a_ctid_that_was_free,
             each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
             a_ctid_from_a_parent_names_one_row, a_plain_ctid_changes_no_row_of_another_partition,
-            ranges_on_a_parent_count_the_pages_of_each_partition)
+            the_two_forms_of_a_ctid_never_differ_silently, ranges_on_a_parent_count_the_pages_of_each_partition)

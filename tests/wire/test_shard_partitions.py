@@ -4,6 +4,7 @@
 """
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import subprocess
 import sys
@@ -74,6 +75,19 @@ def a_ctid_from_a_parent_names_one_row():
                  assert r.k = 3; end $$""")
         assert t.run("select v, count(*) from ev where v like '%+' group by v") == t.run("select '++', 6")
         t.refuses("select from (select ctid from ev limit 9) s where ctid < '(9,0)'", "cannot mix a ctid")
+        one = "where k = 4 and day = 15"
+        for table, source in itertools.product(("ev", "ev1"), repeat=2):
+            fetched = (f"with f as materialized (select ctid c, ctid::text s from {table} {one}) "
+                       "select count(*) from f, down")
+            (place,) = rows(t.spread, f"select ctid from {source} {one}")
+            for condition in (f"c = '{place}'", f"s = '{place}'", f"c in ('{place}', null)", f"tideq(c, '{place}')",
+                              f"exists (select c intersect select '{place}')"):
+                if table == source:
+                    assert rows(t.spread, f"{fetched} where {condition}") == ["1"], condition
+                else:
+                    t.refuses(f"{fetched} where {condition}", "cannot mix a ctid")
+        t.refuses(f"select from (select coalesce(ctid, '(0,1)') c from ev limit 9) g where c = '{place}'",
+                  "cannot mix a ctid")
 
 
 def a_statement_may_also_name_tables_that_only_home_has() -> None:

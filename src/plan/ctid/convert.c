@@ -63,9 +63,9 @@ static bool other_form(const CatRelation *rel, uint64_t ctid, uint64_t *out)
     return true;
 }
 
-static Status refuse_mixed(FnCtx *fx)
+Status ctid_refuse_mixed(Ctx *cx)
 {
-    return placement_refuse(fx->cx, "Name the partition or child table in place of its parent.",
+    return placement_refuse(cx, "Name the partition or child table in place of its parent.",
                             "this comparison cannot mix a ctid that is read through a parent with one that is not");
 }
 
@@ -78,7 +78,7 @@ static Status convert_one(FnCtx *fx, const Converter *c, uint64_t *io_ctid)
     if (has_form(given, c->origin.is_marked)) {
         return ST_OK;
     }
-    TRY(c->how == CTID_CHECK || c->origin.is_remote ? refuse_mixed(fx) : ST_OK);
+    TRY(c->how == CTID_CHECK || c->origin.is_remote ? ctid_refuse_mixed(fx->cx) : ST_OK);
     for (uint32_t i = 0; i < c->origin.n_tables && n_found < 2; i++) {
         n_found += other_form(c->origin.tables[i], given, io_ctid);
     }
@@ -93,6 +93,16 @@ static Str print(uint64_t ctid, char out[TEXT_BYTES_MAX])
 {
     const int n = snprintf(out, TEXT_BYTES_MAX, "(%" PRIu64 ",%u)", ctid >> CTID_OFFSET_BITS, ctid_offset(ctid));
     return (Str){out, (size_t)n};
+}
+
+static Status copy_bytes(FnCtx *fx, Str bytes, Arena *heap, StrView *out)
+{
+    const char *copy = bytes.len > 0 ? arena_copy(heap, bytes.p, bytes.len) : "";
+    if (copy == NULL) {
+        return ctx_nomem(fx->cx, bytes.len);
+    }
+    *out = strview_make(copy, (uint32_t)bytes.len);
+    return ST_OK;
 }
 
 /* A text that is not how a tid prints equals no ctid's text, and stays. */
@@ -112,12 +122,7 @@ static Status convert_text(FnCtx *fx, const Converter *c, Arena *heap, StrView *
         TRY(convert_one(fx, c, &ctid));
         result = print(ctid, printed);
     }
-    const char *copy = result.len > 0 ? arena_copy(heap, result.p, result.len) : "";
-    if (copy == NULL) {
-        return ctx_nomem(fx->cx, result.len);
-    }
-    *io = strview_make(copy, (uint32_t)result.len);
-    return ST_OK;
+    return copy_bytes(fx, result, heap, io);
 }
 
 static Status add_element(FnCtx *fx, const void *value, ArrayBuilder *to)
@@ -156,9 +161,9 @@ static Status convert_array(FnCtx *fx, const Converter *c, const StrView *given,
             TRY(convert_element(fx, c, element, &converted));
         }
     }
-    TRY(array_builder_finish(&converted, fx->cx, heap, out));
+    TRY(c->how != CTID_CHECK ? array_builder_finish(&converted, fx->cx, heap, out) : ST_OK);
     arena_rewind(fx->arena, mark);
-    return ST_OK;
+    return c->how != CTID_CHECK ? ST_OK : copy_bytes(fx, strview_str(given), heap, out); /* with its dimensions */
 }
 
 static Status k_convert(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
@@ -203,7 +208,7 @@ static Status k_order(FnCtx *fx, const Vector *const *args, const uint16_t *sel,
         uint64_t x = *(const uint64_t *)vec_at(args[0], row), y = *(const uint64_t *)vec_at(args[1], row);
         if (x != 0 && !has_form(y, ctid_is_marked(x))) {
             fx->error_row = row;
-            TRY(c->origin.is_remote ? refuse_mixed(fx) : ST_OK);
+            TRY(c->origin.is_remote ? ctid_refuse_mixed(fx->cx) : ST_OK);
             convert_own(c, has_form(x, c->origin.is_marked) ? &x : &y);
         }
         ((uint8_t *)out->data)[row] = x == y ? wants_equal : (x < y) == wants_less;

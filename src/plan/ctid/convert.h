@@ -12,7 +12,7 @@ typedef struct CtidOrigin {
     uint32_t n_tables;
     bool is_marked;
     bool may_repeat; /* a plain ctid may stand for a row of each table */
-    bool is_remote;  /* some come from other groups, whose pages are not known here */
+    bool is_remote;  /* nothing is converted for them: some come from other groups, whose pages are not known here */
 } CtidOrigin;
 
 typedef enum CtidConversion {
@@ -21,6 +21,7 @@ typedef enum CtidConversion {
     CTID_CHECK,   /* 0A000 if it has the other form */
 } CtidConversion;
 
+STATUS ctid_refuse_mixed(Ctx *cx); /* 0A000 */
 /* Has the constant the origin's form already? */
 bool ctid_const_fits(const CtidOrigin *origin, const Expr *e);
 /* Brings a tid, its text or an array of either to the origin's form. One that names no page of its tables stays, and equals no ctid. */

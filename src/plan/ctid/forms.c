@@ -1,5 +1,8 @@
 /*
  * plan/ctid/forms.c: chooses the form of a statement's ctids, and finds their comparisons with other tids (see forms.h).
+ *
+ * A *mixture* holds the statement's own ctids and other tids, as the result of UNION ALL or COALESCE can. It may be
+ * returned. If it is compared, the copy is made again, and each other tid is checked for its form as it enters.
  */
 #include "bind/range/hierarchy.h"
 #include "plan/ctid/convert.h"
@@ -16,6 +19,11 @@ typedef struct Forms {
     bool reads_ctids;
     CtidOrigin all;       /* the statement's tables, and its form */
     CtidOrigin **origins; /* by ColumnId; NULL: the column may hold any tid */
+    CtidOrigin fixed[2];  /* by is_marked: of ctids that no other tid can be converted for */
+    CtidOrigin mixture;
+    CtidOrigin beside; /* a mixture whose other tids are the ctids of tables outside any hierarchy */
+    bool compares_mixture;
+    bool checks_mixtures;
 } Forms;
 
 static bool is_member(const CatRelation *rel)
@@ -23,9 +31,14 @@ static bool is_member(const CatRelation *rel)
     return rel->n_parents > 0 || rel->n_children > 0;
 }
 
+static bool holds_tids(Oid type)
+{
+    return type == OID_TID || type == OID_TID_ARRAY;
+}
+
 static bool may_hold_ctid(Oid type)
 {
-    return type == OID_TID || type == OID_TEXT;
+    return holds_tids(type) || type == OID_TEXT || type == OID_TEXT_ARRAY;
 }
 
 static uint32_t find_attribute(const Logical *scan, int16_t attribute)
@@ -64,6 +77,12 @@ static Status survey_node(TreeWalk *w, const Logical *l)
     }
     for (uint32_t i = 0; l->kind == LOGICAL_REMOTE && i < l->columns.n; i++) {
         f->all.is_remote |= l->columns.v[i].type.oid == OID_TID;
+    }
+    if (l->kind == LOGICAL_REMOTE) {
+        Forms inner = {.c.p = f->c.p};
+        TRY(tree_walk(&(TreeWalk){.c = &f->c, .node = survey_node, .arg = &inner},
+                      l->u.remote->call.fragment->statement->query));
+        f->reads_ctids |= inner.reads_ctids;
     }
     if (l->kind == LOGICAL_ROUTE) {
         TRY(survey_list(w, l->u.route->call.values));
@@ -159,26 +178,90 @@ static Status note_filter(Forms *f, const Expr *condition, const Logical *scan)
     return ST_OK;
 }
 
-/* Is it a cast of a tid to text, or the least or greatest of some tids? */
-static bool passes_tid(const Expr *e)
+/* May the tids of this operand, or their texts, be the result or among its elements? */
+static bool passes_operand(const Expr *e, uint32_t i)
 {
-    if (e->nargs != 1 || e->args[0]->type.oid != OID_TID) {
+    if (!may_hold_ctid(e->type.oid) || !may_hold_ctid(e->args[i]->type.oid) || expr_is_null_const(e->args[i])) {
         return false;
     }
-    return e->kind == EXPR_AGGREGATE
-               ? e->type.oid == OID_TID && !(e->u.aggregate->fn->flags & FN_USER)
-               : e->kind == EXPR_CALL && e->op == EXPR_FORM_CAST_EXPLICIT && e->type.oid == OID_TEXT;
+    switch (e->kind) {
+    case EXPR_CASE: return i > 0 || e->op == 0;
+    case EXPR_NULLIF: return i == 0;
+    case EXPR_AGGREGATE:
+    case EXPR_WINDOW:
+        return !(e->u.aggregate->fn->flags & FN_USER) && i < e->u.aggregate->nargs &&
+               (holds_tids(e->type.oid) || e->kind == EXPR_WINDOW || e->u.aggregate->nargs == 1);
+    case EXPR_SET:
+    case EXPR_CALL:
+        return e->u.call->call.fn == NULL || (!(e->u.call->call.fn->flags & FN_USER) && holds_tids(e->type.oid));
+    default: return e->kind != EXPR_SUBLINK;
+    }
 }
 
-static CtidOrigin *origin_of(const Forms *f, const Expr *e)
+static bool is_own(const Forms *f, const CtidOrigin *o)
 {
-    while (passes_tid(e)) {
-        e = e->args[0];
+    return o != NULL && o != &f->mixture && o != &f->beside;
+}
+
+/* The origin of a value that comes from either. */
+static CtidOrigin *either(Forms *f, CtidOrigin *a, CtidOrigin *b)
+{
+    if (a == b) {
+        return a;
     }
+    if (!is_own(f, a) || !is_own(f, b) || a->is_marked != b->is_marked) {
+        const CtidOrigin *own = is_own(f, a) ? a : b;
+        return f->checks_mixtures && is_own(f, own) ? &f->fixed[own->is_marked] : &f->mixture;
+    }
+    return a->is_marked && !a->is_remote && !b->is_remote ? &f->all : &f->fixed[a->is_marked];
+}
+
+/* The stack suffices, since expr_rewrite has been through the expression with larger frames. */
+static CtidOrigin *origin_of(Forms *f, const Expr *e)
+{
     if (e->kind == EXPR_SUBLINK && (e->op == EXPR_SUBLINK_SCALAR || e->op == EXPR_SUBLINK_ARRAY)) {
         return f->origins[((const LogicalQuery *)e->u.sublink->query)->output.v[0].id];
     }
-    return e->kind == EXPR_COLUMN ? f->origins[e->u.column] : NULL;
+    CtidOrigin *o = e->kind == EXPR_COLUMN ? f->origins[e->u.column] : NULL;
+    for (uint32_t i = 0, n = 0; i < e->nargs; i++) {
+        if (passes_operand(e, i)) {
+            o = n++ == 0 ? origin_of(f, e->args[i]) : either(f, o, origin_of(f, e->args[i]));
+        }
+    }
+    return o;
+}
+
+static CtidOrigin *own_origin_of(Forms *f, const Expr *e)
+{
+    CtidOrigin *o = origin_of(f, e);
+    return is_own(f, o) ? o : NULL;
+}
+
+static bool is_unrelated_ctid(const Logical *l, uint32_t i)
+{
+    int16_t attribute = 0;
+    const Logical *scan = tree_scan_of(l, l->columns.v[i].id, &attribute);
+    return scan != NULL && attribute == ATTRIBUTE_CTID && !is_member(scan->u.scan.relation);
+}
+
+static CtidOrigin *origin_of_union(Forms *f, const Logical *l, uint32_t i)
+{
+    CtidOrigin *a = f->origins[l->left->columns.v[i].id], *b = f->origins[l->right->columns.v[i].id];
+    const bool is_beside = (is_own(f, a) || a == &f->beside || is_unrelated_ctid(l->left, i)) &&
+                           (is_own(f, b) || b == &f->beside || is_unrelated_ctid(l->right, i));
+    return is_beside && !f->checks_mixtures && a != b && !(is_own(f, a) && is_own(f, b)) ? &f->beside : either(f, a, b);
+}
+
+static CtidOrigin *origin_of_values(Forms *f, const Logical *l, uint32_t i)
+{
+    CtidOrigin *o = NULL;
+    for (size_t row = 0, n = 0; row < l->u.values.n_rows; row++) {
+        const Expr *e = l->u.values.rows[row * l->columns.n + i];
+        CtidOrigin *next = expr_is_null_const(e) ? o : origin_of(f, e);
+        o = n == 0 || next == o ? next : is_own(f, o) && is_own(f, next) ? either(f, o, next) : &f->mixture;
+        n += !expr_is_null_const(e);
+    }
+    return o;
 }
 
 static CtidOrigin *origin_of_column(Forms *f, const Logical *l, uint32_t i)
@@ -189,12 +272,14 @@ static CtidOrigin *origin_of_column(Forms *f, const Logical *l, uint32_t i)
     case LOGICAL_SET_PROJECT: return origin_of(f, l->u.project.v[i]);
     case LOGICAL_MODIFY: return origin_of(f, l->u.modify.returning.v[i]);
     case LOGICAL_AGGREGATE: return origin_of(f, i < a->keys.n ? a->keys.v[i] : a->aggregates.v[i - a->keys.n]);
+    case LOGICAL_WINDOW:
+        return i < l->left->columns.n ? f->origins[l->columns.v[i].id]
+                                      : origin_of(f, l->u.window.calls.v[i - l->left->columns.n]);
+    case LOGICAL_VALUES: return origin_of_values(f, l, i);
+    case LOGICAL_FUNCTIONS: return l->u.functions.calls.n == 1 ? origin_of(f, l->u.functions.calls.v[0]) : NULL;
     case LOGICAL_CTE_SCAN: return f->origins[l->u.cte_scan.attributes[i]];
     case LOGICAL_SET_OPERATION:
-        return f->all.is_marked && f->origins[l->left->columns.v[i].id] != NULL &&
-                       f->origins[l->right->columns.v[i].id] != NULL
-                   ? &f->all
-                   : NULL;
+    case LOGICAL_RECURSIVE: return origin_of_union(f, l, i);
     default: return f->origins[l->columns.v[i].id];
     }
 }
@@ -218,19 +303,21 @@ static bool is_equality(const OperRow *op)
 }
 
 /* Which of two operands has to follow the other's form? False: neither. */
-static bool find_foreign(const Forms *f, const Expr *const *pair, unsigned *out)
+static bool find_foreign(Forms *f, const Expr *const *pair, unsigned *out)
 {
-    *out = origin_of(f, pair[0]) != NULL;
-    const CtidOrigin *o = origin_of(f, pair[1 - *out]);
-    const Oid type = pair[*out]->type.oid;
-    return o != NULL && (may_hold_ctid(type) || type == OID_TID_ARRAY || type == OID_TEXT_ARRAY) &&
-           origin_of(f, pair[*out]) == NULL && !ctid_const_fits(o, pair[*out]);
+    const CtidOrigin *own[] = {own_origin_of(f, pair[0]), own_origin_of(f, pair[1])};
+    *out = own[0] != NULL && (own[1] == NULL || !own[1]->is_remote);
+    const CtidOrigin *o = own[1 - *out];
+    return o != NULL && may_hold_ctid(pair[*out]->type.oid) && !ctid_const_fits(o, pair[*out]) &&
+           (own[*out] == NULL || own[*out]->is_marked != o->is_marked);
 }
 
 static Status convert_pair(Forms *f, CtidConversion how, const Expr **io_left, const Expr **io_right)
 {
     const Expr *const pair[] = {*io_left, *io_right};
+    const CtidOrigin *a = origin_of(f, pair[0]), *b = origin_of(f, pair[1]);
     unsigned foreign = 0;
+    f->compares_mixture |= (a != NULL || b != NULL) && !is_own(f, a) && !is_own(f, b);
     return find_foreign(f, pair, &foreign)
                ? ctid_convert(&f->c.p.b, origin_of(f, pair[1 - foreign]), how, foreign == 0 ? io_left : io_right)
                : ST_OK;
@@ -242,7 +329,7 @@ static Status rewrite_operator(Forms *f, const OperRow *op, const Expr **io)
     const Expr *e = *io, *args[] = {e->args[0], e->args[1]};
     unsigned foreign = 0;
     const bool has_foreign = find_foreign(f, args, &foreign), is_negated = op->name[0] != '=';
-    const CtidOrigin *o = origin_of(f, args[1 - foreign]);
+    const CtidOrigin *o = own_origin_of(f, args[1 - foreign]);
     if (e->kind == EXPR_CALL && !is_equality(op)) {
         return has_foreign || (o == NULL && (f->all.is_marked || f->all.is_remote))
                    ? ctid_order(b, o != NULL ? o : &f->all, io)
@@ -259,6 +346,28 @@ static Status rewrite_operator(Forms *f, const OperRow *op, const Expr **io)
     }
     TRY(convert_pair(f, is_equality(op) ? CTID_TO_ONE : CTID_CHECK, &args[0], &args[1]));
     return expr_with_args(b, e, args, io);
+}
+
+/* Checks the form of the other tids among those operands which the node compares, or which it mixes. */
+static Status check_operands(Forms *f, const Expr **io)
+{
+    const Expr *e = *io, *own = NULL;
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    const bool compares = (fn != NULL ? !(fn->flags & FN_USER) : e->kind == EXPR_NULLIF || e->kind == EXPR_DISTINCT) &&
+                          ctid_is_compared_by(e);
+    Exprs args = {0};
+    for (uint32_t i = 0; e->nargs > 1 && i < e->nargs; i++) {
+        const bool counts = compares ? holds_tids(e->args[i]->type.oid) : f->checks_mixtures && passes_operand(e, i);
+        own = counts && !(own != NULL && own_origin_of(f, own) != NULL) && origin_of(f, e->args[i]) != NULL ? e->args[i]
+                                                                                                            : own;
+    }
+    for (uint32_t i = 0; own != NULL && i < e->nargs; i++) {
+        const Expr *like = own, *arg = e->args[i];
+        const bool counts = compares ? holds_tids(arg->type.oid) : passes_operand(e, i);
+        TRY(counts && arg != own ? convert_pair(f, CTID_CHECK, &like, &arg) : ST_OK);
+        TRY(ADD(&f->c, &args, arg));
+    }
+    return own != NULL ? expr_with_args(&f->c.p.b, e, args.v, io) : ST_OK;
 }
 
 /* A comparison of rows, or a simple CASE. */
@@ -282,29 +391,83 @@ static Status rewrite_pairs(Forms *f, const Expr **io)
     return expr_with_args(&f->c.p.b, e, args, io);
 }
 
+/* Puts a project of these values above the tree, if any of them is converted. */
+static Status project_converted(Forms *f, const Exprs *values, Logical **io)
+{
+    Columns columns = {0};
+    bool converts = false;
+    for (uint32_t i = 0; i < values->n; i++) {
+        converts |= values->v[i]->kind != EXPR_COLUMN;
+    }
+    for (uint32_t i = 0; converts && i < values->n; i++) {
+        const LogicalColumn column = {.id = f->next_column++, .type = values->v[i]->type, .name = "?column?"};
+        TRY(ADD(&f->c, &columns, column));
+    }
+    if (converts) {
+        TRY(tree_node(&f->c, LOGICAL_PROJECT, *io, NULL, io));
+        (*io)->columns = (LogicalColumns){columns.v, columns.n};
+        (*io)->u.project = (LogicalExprs){values->v, values->n};
+    }
+    return ST_OK;
+}
+
 /* Converts the left operands of a sublink, or the columns of its query. */
 static Status convert_operands(Forms *f, const Expr *link, Exprs *io_left, LogicalQuery *io)
 {
     Exprs right = {0};
-    Columns columns = {0};
-    bool converts_right = false;
+    Logical *root = io->root;
     for (uint32_t i = 0; i < link->nargs; i++) {
-        LogicalColumn column = io->output.v[i];
         const Expr *x = link->args[i], *y = NULL;
-        TRY(tree_column(&f->c, &column, &y));
+        TRY(tree_column(&f->c, &io->output.v[i], &y));
         TRY(convert_pair(f, is_equality(link->u.sublink->opers[i]) ? CTID_TO_ONE : CTID_CHECK, &x, &y));
-        converts_right |= y->kind != EXPR_COLUMN;
-        column.id = f->next_column++;
         TRY(ADD(&f->c, io_left, x));
         TRY(ADD(&f->c, &right, y));
-        TRY(ADD(&f->c, &columns, column));
     }
-    if (converts_right) {
-        TRY(tree_node(&f->c, LOGICAL_PROJECT, io->root, NULL, &io->root));
-        io->output = io->root->columns = (LogicalColumns){columns.v, columns.n};
-        io->root->u.project = (LogicalExprs){right.v, right.n};
-    }
+    TRY(project_converted(f, &right, &io->root));
+    io->output = io->root != root ? io->root->columns : io->output;
     return ST_OK;
+}
+
+/* A tid is converted only where the result has the other side's values. Elsewhere its form is checked. */
+static Status convert_sides(Forms *f, Logical *io)
+{
+    const LogicalSetKind kind = io->kind == LOGICAL_SET_OPERATION ? io->u.set_operation.kind
+                                : io->u.recursive.distinct        ? LOGICAL_UNION
+                                                                  : LOGICAL_UNION_ALL;
+    Exprs left = {0}, right = {0};
+    for (uint32_t i = 0; i < io->columns.n; i++) {
+        const Expr *x = NULL, *y = NULL;
+        TRY(tree_column(&f->c, &io->left->columns.v[i], &x));
+        TRY(tree_column(&f->c, &io->right->columns.v[i], &y));
+        const bool compares = kind != LOGICAL_UNION_ALL && f->origins[io->columns.v[i].id] != &f->beside;
+        const bool converts = kind == LOGICAL_INTERSECT || kind == LOGICAL_INTERSECT_ALL ||
+                              ((kind == LOGICAL_EXCEPT || kind == LOGICAL_EXCEPT_ALL) && own_origin_of(f, x) != NULL);
+        f->compares_mixture |= compares && (origin_of(f, x) == &f->mixture || origin_of(f, y) == &f->mixture);
+        TRY(compares || f->checks_mixtures ? convert_pair(f, converts ? CTID_TO_ONE : CTID_CHECK, &x, &y) : ST_OK);
+        TRY(ADD(&f->c, &left, x));
+        TRY(ADD(&f->c, &right, y));
+    }
+    TRY(project_converted(f, &left, &io->left));
+    return project_converted(f, &right, &io->right);
+}
+
+static void note_keys(Forms *f, const Expr *const *keys, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        f->compares_mixture |= origin_of(f, keys[i]) == &f->mixture;
+    }
+}
+
+static void note_grouping(Forms *f, const Logical *l)
+{
+    const LogicalExprs keys = l->kind == LOGICAL_AGGREGATE  ? l->u.aggregate.keys
+                              : l->kind == LOGICAL_WINDOW   ? l->u.window.partition
+                              : l->kind == LOGICAL_DISTINCT ? l->u.distinct.on
+                                                            : (LogicalExprs){0};
+    note_keys(f, keys.v, keys.n);
+    for (uint32_t i = 0; l->kind == LOGICAL_DISTINCT && keys.n == 0 && i < l->columns.n; i++) {
+        f->compares_mixture |= f->origins[l->columns.v[i].id] == &f->mixture;
+    }
 }
 
 /* ---- the copy ---- */
@@ -328,16 +491,16 @@ static Status rewrite_node(void *arg, const ExprBuilder *b, const Expr *e, const
 {
     (void)b;
     *out = e;
-    if (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT) {
-        const OperRow *op = oper_by_oid(e->u.call->oper);
-        return op != NULL && (op->left == OID_TID || (op->left == OID_TEXT && is_equality(op)))
-                   ? rewrite_operator(arg, op, out)
-                   : ST_OK;
+    const bool is_call = e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT;
+    const OperRow *op = is_call ? oper_by_oid(e->u.call->oper) : NULL;
+    if (op != NULL && (op->left == OID_TID || (op->left == OID_TEXT && is_equality(op)))) {
+        return rewrite_operator(arg, op, out);
     }
-    if (e->kind == EXPR_ROW_COMPARE || (e->kind == EXPR_CASE && e->op == 1)) {
-        return rewrite_pairs(arg, out);
+    if (e->kind == EXPR_AGGREGATE && e->u.aggregate->distinct) {
+        note_keys(arg, e->args, e->u.aggregate->nargs);
     }
-    return e->kind == EXPR_SUBLINK ? rewrite_sublink(arg, out) : ST_OK;
+    TRY(e->kind == EXPR_ROW_COMPARE || (e->kind == EXPR_CASE && e->op == 1) ? rewrite_pairs(arg, out) : ST_OK);
+    return e->kind == EXPR_SUBLINK ? rewrite_sublink(arg, out) : check_operands(arg, out);
 }
 
 static Status rewrite_expr(void *arg, const Expr **io)
@@ -351,6 +514,24 @@ static Status rewrite_list(Forms *f, LogicalExprs *io)
     Logical *copy = NULL;
     TRY(tree_map(&f->c, &(Logical){.kind = LOGICAL_PROJECT, .u.project = *io}, NULL, NULL, rewrite_expr, f, &copy));
     *io = copy->u.project;
+    return ST_OK;
+}
+
+static Status copy_surveyed(Forms *f, const LogicalStatement **io);
+
+/* A fragment chooses its form by itself, and the pages of its tables are not known here. */
+static Status note_fetched(Forms *f, const Logical *l)
+{
+    const LogicalStatement *s = l->u.remote->call.fragment->statement;
+    Forms inner = {.c.p = f->c.p, .statement = s};
+    TRY(copy_surveyed(&inner, &s));
+    for (uint32_t i = 0; inner.origins != NULL && i < l->columns.n; i++) {
+        const CtidOrigin *o = inner.origins[s->query->output.v[i].id];
+        f->origins[l->columns.v[i].id] = is_own(&inner, o)    ? &f->fixed[o->is_marked]
+                                         : o == &inner.beside ? &f->beside
+                                         : o != NULL          ? &f->mixture
+                                                              : NULL;
+    }
     return ST_OK;
 }
 
@@ -376,6 +557,16 @@ static Status copy_call(Forms *f, Logical *io)
     return rewrite_list(f, &route->returning);
 }
 
+/* No check stands where a fragment or VALUES mixes tids. */
+static Status check_no_mixture(Forms *f, const Logical *l)
+{
+    for (uint32_t i = 0; f->checks_mixtures && i < l->columns.n; i++) {
+        const CtidOrigin *o = f->origins[l->columns.v[i].id];
+        TRY(o != NULL && !is_own(f, o) ? ctid_refuse_mixed(f->c.p.cx) : ST_OK);
+    }
+    return ST_OK;
+}
+
 static Status copy_node(Forms *f, Logical **io)
 {
     const Logical *l = *io;
@@ -386,12 +577,15 @@ static Status copy_node(Forms *f, Logical **io)
     TRY(find_ctid(l) != NO_COLUMN ? note_ctid(f, find_ctid(l), &copy) : ST_OK);
     TRY(l->kind == LOGICAL_FILTER && l->left != NULL ? note_filter(f, l->u.filter.condition, l->left) : ST_OK);
     TRY(l->kind == LOGICAL_REMOTE || l->kind == LOGICAL_ROUTE ? copy_call(f, &copy) : ST_OK);
+    TRY(l->kind == LOGICAL_REMOTE ? note_fetched(f, l) : ST_OK);
     TRY(tree_map(&f->c, &copy, copy.left, copy.right, rewrite_expr, f, io));
     (*io)->columns = l->columns;
     for (uint32_t i = 0; i < l->columns.n; i++) {
-        f->origins[l->columns.v[i].id] = may_hold_ctid(l->columns.v[i].type.oid) ? origin_of_column(f, l, i) : NULL;
+        f->origins[l->columns.v[i].id] = may_hold_ctid(l->columns.v[i].type.oid) ? origin_of_column(f, *io, i) : NULL;
     }
-    return ST_OK;
+    note_grouping(f, *io);
+    TRY(check_no_mixture(f, l));
+    return l->kind == LOGICAL_SET_OPERATION || l->kind == LOGICAL_RECURSIVE ? convert_sides(f, *io) : ST_OK;
 }
 
 static Status copy_query(Forms *f, const LogicalQuery *q, LogicalQuery **out)
@@ -410,6 +604,8 @@ static Status copy_query(Forms *f, const LogicalQuery *q, LogicalQuery **out)
 static Status copy_statement(Forms *f, const LogicalStatement **out)
 {
     Arena *arena = f->c.p.b.arena;
+    f->next_column = f->statement->next_column;
+    f->all.n_tables = 0;
     LogicalStatement *s = arena_copy(arena, f->statement, sizeof *s);
     f->origins = ARENA_ARRAY(arena, CtidOrigin *, f->next_column);
     f->all.tables = ARENA_ARRAY(arena, const CatRelation *, f->statement->n_relations);
@@ -425,9 +621,19 @@ static Status copy_statement(Forms *f, const LogicalStatement **out)
     return ST_OK;
 }
 
-static Status copy_guarded(Forms *f, const LogicalStatement **out)
+static Status copy_surveyed(Forms *f, const LogicalStatement **io)
 {
-    return GUARDED(f->c.p.cx, copy_statement(f, out));
+    f->fixed[0] = (CtidOrigin){.is_remote = true};
+    f->fixed[1] = (CtidOrigin){.is_remote = true, .is_marked = true};
+    TRY(tree_walk(&(TreeWalk){.c = &f->c, .node = survey_node, .arg = f}, f->statement->query));
+    TRY(f->reads_ctids || f->all.is_remote ? copy_statement(f, io) : ST_OK);
+    f->checks_mixtures = f->compares_mixture;
+    return f->checks_mixtures ? copy_statement(f, io) : ST_OK;
+}
+
+static Status copy_guarded(Forms *f, const LogicalStatement **io)
+{
+    return GUARDED(f->c.p.cx, copy_surveyed(f, io));
 }
 
 Status ctid_forms_choose(const ExprBuilder *b, const LogicalStatement **io)
@@ -440,7 +646,5 @@ Status ctid_forms_choose(const ExprBuilder *b, const LogicalStatement **io)
     if (!has_member) {
         return ST_OK;
     }
-    Forms f = {.c.p = {.cx = b->cx, .b = *b}, .statement = s, .next_column = s->next_column};
-    TRY(tree_walk(&(TreeWalk){.c = &f.c, .node = survey_node, .arg = &f}, s->query));
-    return f.reads_ctids || f.all.is_remote ? copy_guarded(&f, io) : ST_OK;
+    return copy_guarded(&(Forms){.c.p = {.cx = b->cx, .b = *b}, .statement = s}, io);
 }
