@@ -293,8 +293,10 @@ bool ctid_is_compared_by(const Expr *e)
     if (fn == NULL) {
         return type == OID_BOOL || e->kind == EXPR_NULLIF;
     }
-    return type == OID_BOOL || type == OID_INT4 || type == OID_INT4_ARRAY || (fn->flags & FN_USER) != 0 ||
-           strcmp(fn->name, "array_remove") == 0 || strcmp(fn->name, "array_replace") == 0;
+    /* A function that edits an array may search it, as array_remove does. The operator || does not. */
+    const bool edits_array = (type == OID_TID_ARRAY || type == OID_TEXT_ARRAY) && e->op == EXPR_FORM_FUNCTION &&
+                             e->nargs > 1 && e->args[0]->type.oid == type;
+    return type == OID_BOOL || type == OID_INT4 || type == OID_INT4_ARRAY || (fn->flags & FN_USER) != 0 || edits_array;
 }
 
 static bool is_equality(const OperRow *op)
