@@ -188,6 +188,26 @@ def the_two_forms_of_a_ctid_never_differ_silently():
     assert not failures, (len(failures), failures)
 
 
+def ctids_of_a_parent_and_of_another_table_may_stand_together():
+    c.query("""create view both_tables as select ctid c, 1 n from m union all select ctid, 2 from alone;
+               create view both_texts as select ctid::text c, 1 n from m union all select ctid::text, 2 from alone""")
+    for view in ("both_tables", "both_texts"):
+        for n in "12":
+            place, = column(f"select c from {view} where n = {n}")
+            assert undone(f"select n from {view} where c = '{place}'") == [n]
+        assert undone(f"select count(*) from {view} x join {view} y using (c)") == ["2"]
+        assert undone(f"select count(distinct c) from {view}") == ["2"]
+    assert undone("select count(distinct coalesce(x.ctid, y.ctid)) from m x full join alone y on x.k = -y.k") == ["2"]
+    place, = column("select ctid from m")
+    plain = "select ctid from m1 union all select ctid from alone"
+    assert undone(f"select from ({plain}) x where ctid = '{place}'") == "0A000"
+
+
+def an_array_collects_ctids_of_both_forms():
+    for call in ("array_append('{\"(0,1)\"}', ctid)", "array_cat('{\"(0,1)\"}', array_agg(ctid))"):
+        assert undone(f"select cardinality({call}) from m") == ["2"]
+
+
 def ranges_on_a_parent_count_the_pages_of_each_partition():
     c.query(f"""create table h (i int, v text) partition by range (i); create table h2 partition of h default;
                 create table h1 partition of h for values from (0) to (1500); insert into h {ROWS}""")
@@ -208,4 +228,5 @@ with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
             serializable_notices_a_row_at_a_ctid_that_was_free,
             each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
             a_ctid_from_a_parent_names_one_row, a_plain_ctid_changes_no_row_of_another_partition,
-            the_two_forms_of_a_ctid_never_differ_silently, ranges_on_a_parent_count_the_pages_of_each_partition)
+            the_two_forms_of_a_ctid_never_differ_silently, ctids_of_a_parent_and_of_another_table_may_stand_together,
+            an_array_collects_ctids_of_both_forms, ranges_on_a_parent_count_the_pages_of_each_partition)

@@ -21,7 +21,7 @@ typedef struct Forms {
     CtidOrigin **origins; /* by ColumnId; NULL: the column may hold any tid */
     CtidOrigin fixed[2];  /* by is_marked: of ctids that no other tid can be converted for */
     CtidOrigin mixture;
-    CtidOrigin beside; /* a mixture whose other tids are the ctids of tables outside any hierarchy */
+    CtidOrigin beside; /* ctids of tables outside any hierarchy, perhaps among marked ones: compared as they are */
     bool compares_mixture;
     bool checks_mixtures;
 } Forms;
@@ -209,8 +209,11 @@ static CtidOrigin *either(Forms *f, CtidOrigin *a, CtidOrigin *b)
     if (a == b) {
         return a;
     }
+    const CtidOrigin *own = is_own(f, a) ? a : b;
+    if (is_own(f, own) && (a == &f->beside || b == &f->beside)) {
+        return own->is_marked ? &f->beside : &f->fixed[0];
+    }
     if (!is_own(f, a) || !is_own(f, b) || a->is_marked != b->is_marked) {
-        const CtidOrigin *own = is_own(f, a) ? a : b;
         return f->checks_mixtures && is_own(f, own) ? &f->fixed[own->is_marked] : &f->mixture;
     }
     return a->is_marked && !a->is_remote && !b->is_remote ? &f->all : &f->fixed[a->is_marked];
@@ -235,21 +238,6 @@ static CtidOrigin *own_origin_of(Forms *f, const Expr *e)
 {
     CtidOrigin *o = origin_of(f, e);
     return is_own(f, o) ? o : NULL;
-}
-
-static bool is_unrelated_ctid(const Logical *l, uint32_t i)
-{
-    int16_t attribute = 0;
-    const Logical *scan = tree_scan_of(l, l->columns.v[i].id, &attribute);
-    return scan != NULL && attribute == ATTRIBUTE_CTID && !is_member(scan->u.scan.relation);
-}
-
-static CtidOrigin *origin_of_union(Forms *f, const Logical *l, uint32_t i)
-{
-    CtidOrigin *a = f->origins[l->left->columns.v[i].id], *b = f->origins[l->right->columns.v[i].id];
-    const bool is_beside = (is_own(f, a) || a == &f->beside || is_unrelated_ctid(l->left, i)) &&
-                           (is_own(f, b) || b == &f->beside || is_unrelated_ctid(l->right, i));
-    return is_beside && !f->checks_mixtures && a != b && !(is_own(f, a) && is_own(f, b)) ? &f->beside : either(f, a, b);
 }
 
 static CtidOrigin *origin_of_values(Forms *f, const Logical *l, uint32_t i)
@@ -279,12 +267,28 @@ static CtidOrigin *origin_of_column(Forms *f, const Logical *l, uint32_t i)
     case LOGICAL_FUNCTIONS: return l->u.functions.calls.n == 1 ? origin_of(f, l->u.functions.calls.v[0]) : NULL;
     case LOGICAL_CTE_SCAN: return f->origins[l->u.cte_scan.attributes[i]];
     case LOGICAL_SET_OPERATION:
-    case LOGICAL_RECURSIVE: return origin_of_union(f, l, i);
+    case LOGICAL_RECURSIVE:
+        return either(f, f->origins[l->left->columns.v[i].id], f->origins[l->right->columns.v[i].id]);
+    case LOGICAL_SCAN:
+        return l->u.scan.attributes[i] == ATTRIBUTE_CTID && !is_member(l->u.scan.relation) && !f->checks_mixtures
+                   ? &f->beside
+                   : f->origins[l->columns.v[i].id];
     default: return f->origins[l->columns.v[i].id];
     }
 }
 
 /* ---- comparisons ---- */
+
+static bool implements_concatenation(const FnRow *fn)
+{
+    uint32_t first = 0;
+    const uint32_t n = oper_by_name(STR_LIT("||"), &first);
+    bool found = false;
+    for (uint32_t i = 0; i < n && !found; i++) {
+        found = oper_rows[oper_name_index[first + i]].fn == fn->oid;
+    }
+    return found;
+}
 
 bool ctid_is_compared_by(const Expr *e)
 {
@@ -293,9 +297,9 @@ bool ctid_is_compared_by(const Expr *e)
     if (fn == NULL) {
         return type == OID_BOOL || e->kind == EXPR_NULLIF;
     }
-    /* A function that edits an array may search it, as array_remove does. The operator || does not. */
-    const bool edits_array = (type == OID_TID_ARRAY || type == OID_TEXT_ARRAY) && e->op == EXPR_FORM_FUNCTION &&
-                             e->nargs > 1 && e->args[0]->type.oid == type;
+    /* A function that edits an array may search it, as array_remove does. */
+    const bool edits_array = (type == OID_TID_ARRAY || type == OID_TEXT_ARRAY) && e->nargs > 1 &&
+                             e->args[0]->type.oid == type && !implements_concatenation(fn);
     return type == OID_BOOL || type == OID_INT4 || type == OID_INT4_ARRAY || (fn->flags & FN_USER) != 0 || edits_array;
 }
 
@@ -319,7 +323,7 @@ static Status convert_pair(Forms *f, CtidConversion how, const Expr **io_left, c
     const Expr *const pair[] = {*io_left, *io_right};
     const CtidOrigin *a = origin_of(f, pair[0]), *b = origin_of(f, pair[1]);
     unsigned foreign = 0;
-    f->compares_mixture |= (a != NULL || b != NULL) && !is_own(f, a) && !is_own(f, b);
+    f->compares_mixture |= (a == &f->mixture || b == &f->mixture) && !is_own(f, a) && !is_own(f, b);
     return find_foreign(f, pair, &foreign)
                ? ctid_convert(&f->c.p.b, origin_of(f, pair[1 - foreign]), how, foreign == 0 ? io_left : io_right)
                : ST_OK;
@@ -525,7 +529,7 @@ static Status copy_surveyed(Forms *f, const LogicalStatement **io);
 static Status note_fetched(Forms *f, const Logical *l)
 {
     const LogicalStatement *s = l->u.remote->call.fragment->statement;
-    Forms inner = {.c.p = f->c.p, .statement = s};
+    Forms inner = {.c.p = f->c.p, .statement = s, .reads_ctids = !f->checks_mixtures}; /* for `beside` */
     TRY(copy_surveyed(&inner, &s));
     for (uint32_t i = 0; inner.origins != NULL && i < l->columns.n; i++) {
         const CtidOrigin *o = inner.origins[s->query->output.v[i].id];
