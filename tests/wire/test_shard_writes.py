@@ -295,6 +295,23 @@ def equal_ctids_of_different_groups_never_meet() -> None:
                   "ctid does not identify")
 
 
+def page_numbers_and_lists_of_ctids_span_groups() -> None:
+    with twins(db, "ctid_pages") as t:
+        t.run("create table a (k int) with (distributed_by = 'k'); insert into a select generate_series(1, 60)")
+        t.run("select (ctid::text::point)[0]::bigint / 10, count(*) from a group by 1")
+        t.run("select max((ctid::text::point)[0]::int) - min((ctid::text::point)[0]::int) from a")
+        t.run("select cardinality(array_append(array_agg(ctid), min(ctid))) from a")
+        t.refuses("select distinct (ctid::text::point)[0], (ctid::text::point)[1] from a", "ctid does not identify")
+
+
+def nested_conditions_beside_a_ctid_are_planned_quickly() -> None:
+    with twins(db, "ctid_depth") as t:
+        value = "k"
+        for _ in range(40):
+            value = f"case when {value} = 1 and k > 0 then 1 else 2 end"
+        t.run(f"set statement_timeout = '20s'; select max(ctid::text) is null, sum({value}) from probe")
+
+
 JOINED = """create table plans (code int primary key, price int) with (reference);
     create table notes (k int, note text);
     create table tenants (k int, plan int, partner int) with (distributed_by = 'k');
@@ -533,6 +550,7 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
             batches_are_deleted_by_ctid, equal_ctids_of_different_groups_never_meet,
+            page_numbers_and_lists_of_ctids_span_groups, nested_conditions_beside_a_ctid_are_planned_quickly,
             joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
             analyze_counts_the_rows_of_all_groups, analyze_describes_the_values_of_all_groups,

@@ -4,7 +4,8 @@
  *
  * Key idea: a ctid and the distribution key of the same row together identify the row. So this pass follows both
  * through the finished statement. An operator may compare a value that is computed from a ctid only if it compares the
- * key too, or if all of its rows come from one group. A truth value or a count says nothing of a row's identity.
+ * key too, or if all of its rows come from one group. A truth value, a count or a page number says
+ * nothing of a row's identity.
  *
  * A *source* is a scan of a table or of a WITH query, and has a bit. A comparison of a ctid with a constant or a stored
  * tid has only one source, and is allowed.
@@ -15,6 +16,7 @@
 #include "plan/ctid/forms.h"
 #include "plan/shard/cutter.h"
 #include "types/agg/agg.h"
+#include "types/geometry/geometry.h"
 
 enum { SOURCES_MAX = 63 };
 #define ANY_SOURCE (UINT64_C(1) << SOURCES_MAX) /* some row, whose key no column has */
@@ -78,6 +80,7 @@ static bool identifies(const Flow *f, Trace t)
 typedef struct Context {
     uint64_t compared_keys; /* by the conditions that stand beside this one */
     Trace case_value;
+    bool skips_conditions; /* Tracing them again would double the work with each level of nesting. */
 } Context;
 
 static Status trace_expr(Flow *f, const Expr *e, Context cx, Trace *out);
@@ -99,12 +102,19 @@ static Status add_compared_keys(Flow *f, const Expr *e, const Expr *cond, uint64
     const bool wants_equal = (e->kind == EXPR_AND) != (cond->kind == EXPR_DISTINCT && cond->op == 0);
     Trace x = {0}, y = {0};
     if (op != NULL && strcmp(op->name, wants_equal ? "=" : "<>") == 0 && cond->nargs == 2 &&
-        !(cond->facts & EXPR_HAS_SUBLINK) && cond->args[0]->type.oid != OID_BOOL) {
-        TRY(trace_list(f, &cond->args[0], 1, &x));
-        TRY(trace_list(f, &cond->args[1], 1, &y));
+        !(cond->facts & EXPR_HAS_SUBLINK)) {
+        TRY(trace_expr(f, cond->args[0], (Context){.skips_conditions = true}, &x));
+        TRY(trace_expr(f, cond->args[1], (Context){.skips_conditions = true}, &y));
     }
     *io |= x.keys != 0 && y.keys != 0 ? x.keys | y.keys : 0;
     return ST_OK;
+}
+
+/* Is it (ctid::text::point)[0], or another point's first part? */
+static bool is_page_number(const Expr *e)
+{
+    return e->kind == EXPR_SUBSCRIPT && e->nargs == 2 && e->args[0]->type.oid == OID_POINT &&
+           expr_is_const(e->args[1]) && !expr_is_null_const(e->args[1]) && e->args[1]->u.value->i32 == 0;
 }
 
 /* The operands of a sublink include the columns of its query. */
@@ -136,13 +146,17 @@ static Status trace_node(Flow *f, const Expr *e, Context cx, Trace *out)
                 : e->kind == EXPR_CALL || e->kind == EXPR_ARRAY ? all.ctids
                 : e->kind == EXPR_FIELD                         ? 0
                                                                 : all.ctids & ~open;
-    *out = e->type.oid == OID_BOOL ? (Trace){0} : all;
+    *out = e->type.oid == OID_BOOL || is_page_number(e) ? (Trace){0} : all;
     return ST_OK;
 }
 
 static Status trace_expr(Flow *f, const Expr *e, Context cx, Trace *out)
 {
     TRY(plan_deeper(&f->c->p));
+    if (cx.skips_conditions && e->type.oid == OID_BOOL) {
+        *out = (Trace){0};
+        return ST_OK;
+    }
     if (e->kind == EXPR_PARAM && f->remote != NULL) {
         const LogicalRemote *remote = f->remote;
         f->remote = NULL;
