@@ -141,11 +141,13 @@ static Status domain_of(Binder *b, Oid oid, const ValueType *record, const Bound
         return ctx_nomem(b->cx, sizeof *made);
     }
     *made = (BoundDomain){.oid = oid};
+    const uint32_t n_ids = b->owners.n;
     TRY(record == NULL              ? read_domain(b, oid, made)
         : type_is_composite(record) ? bind_fields(b, record, made)
                                     : bind_elements(b, record, made));
     *out = made;
-    return PUSH(b, &b->domains, made);
+    /* Conditions that took an id, as EXPR_ONCE does, are bound for each use: all nodes with that id have one value. */
+    return b->owners.n == n_ids ? PUSH(b, &b->domains, made) : ST_OK;
 }
 
 Status bind_domain(void *arg, const Expr *value, const ValueType *to, ExprForm form, int32_t location, const Expr **out)

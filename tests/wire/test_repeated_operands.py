@@ -75,6 +75,16 @@ HOLDERS = (
 )
 CASES = [[text.format(f"h{i}", f"({expression})::text") for text in holder]
          for i, (holder, expression) in enumerate(itertools.product(HOLDERS, EXPRESSIONS))]
+# A statement binds the checks of a domain for several values.
+CASES += [
+    ["CREATE FUNCTION counted(bigint) RETURNS bigint LANGUAGE plpgsql "
+     "AS 'BEGIN RETURN $1 + 0 * public.next_int(); END'; "
+     "CREATE DOMAIN nonzero bigint CHECK (coalesce(nullif(counted(VALUE), '0'::text), -1) = VALUE)",
+     "SELECT i::nonzero, (i + 1)::nonzero FROM generate_series(1, 3) i"],
+    ["CREATE DOMAIN not_two bigint CHECK (counted(VALUE) IS DISTINCT FROM '2'::text); "
+     "CREATE TABLE two_values (a not_two, b not_two)",
+     "INSERT INTO two_values SELECT i, i + 1 FROM generate_series(1, 1) i"],
+]
 
 
 def outcome(connection, sql):
