@@ -67,6 +67,8 @@ FORMS = {
         "select b.id from item a, lateral (select id from item order by v <=> a.v limit 3) b "
         "where a.id between 1 and 5 order by 1",
     "a rank": f"select id, rank() over (order by {D}) from item {TOP}",
+    "a rank over a join": f"select id, rank() over (order by {D}) from plain where kind < 4 {TOP}",
+    "ordered by the rank": f"select id, row_number() over (order by 1 - {D} desc) from plain order by 2 limit 20",
     "UNION ALL": f"select id from (table item union all table item) twice {TOP}",
     "a function in SQL": "select * from match_sql($1, 1 - {near}, 10)",
     "a LIMIT outside the function": "select id from match_all($1, 1 - {far}) where id % 3 > 0 limit 10",
@@ -77,8 +79,6 @@ EXACT_FORMS = {
     "a radius": f"select id from item where {D} < {{near}} order by {D}",
     "a count within a radius": f"select count(*) from item where 1 - {D} > 1 - {{near}}",
     "a cursor": "select * from first_by_cursor($1)",
-    "a rank over a join": f"select id, rank() over (order by {D}) from plain where kind < 4 {TOP}",
-    "ordered by the rank": f"select id, row_number() over (order by 1 - {D} desc) from plain order by 2 limit 20",
 }
 
 ROLES = {"tenant": "a policy", "member": "a policy with a subquery"}

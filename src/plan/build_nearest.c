@@ -113,8 +113,44 @@ static bool has_only_ranks(const PhysicalWindow *w)
     return only;
 }
 
+static Status find_scans(Limiting *l, Physical *n, Path path);
+
+/* A scan sorts its page itself, and a lower window gets its rows sorted. Other inputs need a page sort (exec/sort/sort.c). */
+static bool needs_page_sort(const Physical *window)
+{
+    const Physical *source = window->left;
+    while (source != NULL && source->kind == PHYSICAL_PROJECT) {
+        source = source->left;
+    }
+    return source != NULL && !is_nearest(source) && source->kind != PHYSICAL_WINDOW && window->left->order.n > 0 &&
+           window->left->order.n == window->u.window.n_order;
+}
+
+/* Lets the scans below a window of ranks be approximate, and sorts the page before it is ranked. */
+static Status sort_page_below(const Limiting *l, Physical *window, bool keeps_rows)
+{
+    const PhysicalOrder given = window->left->order;
+    const Expr *const top[2] = {l->limit->count, l->limit->offset};
+    Limiting below = {.p = l->p, .limit = l->limit};
+    Path path = {.keeps_rows = keeps_rows, .bears_disorder = true};
+    for (uint32_t i = 0; i < given.n; i++) {
+        path.bears_disorder &= is_repeatable(given.keys[i]);
+    }
+    TRY(find_scans(&below, window->left, path));
+    if (!below.sorts_again) {
+        return ST_OK;
+    }
+    TRY(build_node(l->p, PHYSICAL_SORT, window->left, NULL, &window->left));
+    Physical *sort = window->left;
+    sort->order = given;
+    sort->u.sort = (PhysicalSort){.order = given.directions, .n_presorted = given.n};
+    TRY(place_exprs(l->p, given.keys, given.n, &sort->u.sort.keys));
+    cost_node(l->p, sort);
+    return place_exprs(l->p, top, top[1] != NULL ? 2 : 1, &sort->u.sort.top);
+}
+
 /* Follows the order down to the scans that give it. */
-static Status find_scans(Limiting *l, const Physical *n, Path path)
+static Status find_scans(Limiting *l, Physical *n, Path path)
 {
     const bool is_window = n->kind == PHYSICAL_WINDOW, is_project = n->kind == PHYSICAL_PROJECT;
     const bool reorders =
@@ -123,6 +159,9 @@ static Status find_scans(Limiting *l, const Physical *n, Path path)
                         .is_direct = path.is_direct && (is_window ? has_only_ranks(&n->u.window) : is_project),
                         .bears_disorder = path.bears_disorder && !is_window};
     TRY(plan_deeper(l->p));
+    if (is_window && below.is_direct && needs_page_sort(n)) {
+        return sort_page_below(l, n, below.keeps_rows);
+    }
     for (uint32_t i = 0; ordered_input(n, i) != NULL; i++) {
         TRY(find_scans(l, ordered_input(n, i), below));
     }
@@ -162,6 +201,10 @@ static Status is_by_distance(Planner *p, const Rel *limit, bool *out)
     const Column *c = key != NULL && key->kind == EXPR_COLUMN ? plan_column(p, key->u.column) : NULL;
     if (c != NULL && c->producer != NULL && c->producer->kind == LOGICAL_PROJECT) {
         key = c->producer->u.project.v[c->index];
+    }
+    c = key != NULL && key->kind == EXPR_COLUMN ? plan_column(p, key->u.column) : NULL;
+    if (c != NULL && c->producer != NULL && c->producer->kind == LOGICAL_WINDOW && c->producer->u.window.n_order > 0) {
+        TRY(place_aliases(p, c->producer->u.window.order[0].key, &key)); /* the order may be by a rank */
     }
     *out = key != NULL && form_of(key, &f) && form_is_of_vectors(&f);
     return ST_OK;

@@ -34,9 +34,14 @@ APPROXIMATE = PLAIN | {
     "a subquery": "select * from (select id, {d} as d from {rows}) s order by d " + LIMIT,
     "a call in the coordinator": "select id, {d}, nextval('calls') from {rows} order by 2 " + LIMIT,
 }
-OTHERS = {
+RANKS = {
     "a rank": "select id, {d}, rank() over (order by {d}) from {rows} order by 2 " + LIMIT,
     "by the rank": "select id, {d}, row_number() over (order by {d}) from {rows} order by 3 " + LIMIT,
+    "a rank by two keys": "select id, {d}, dense_rank() over (order by {d}, id) from {rows} order by 2, id " + LIMIT,
+    "a rank above a project": "select id, d, rank() over (order by d) from (select id, {d} as d from {rows}) s "
+                              "order by d " + LIMIT,
+}
+OTHERS = RANKS | {
     "bounds on a rank": "select * from (select id, {d}, row_number() over (order by {d}) n from {rows}) s "
                         "where n > {offset} and n <= {offset} + {count}",
     "another window": "select id, {d}, lag(id) over (order by {d}) from {rows} order by 2 " + LIMIT,
@@ -79,7 +84,7 @@ def pages_up_to_the_last_have_each_row_once():
 
 def far_pages_keep_the_plan_of_the_first():
     c.query("reset enable_seqscan")
-    assert_sound(PLAIN, "true", ROWS, KEYS[:1], count=150)
+    assert_sound(PLAIN | {"by the rank": RANKS["by the rank"]}, "true", ROWS, KEYS[:1], count=150)
     c.query("set enable_seqscan = off")
 
 
@@ -89,11 +94,23 @@ def workers_change_nothing():
     c.query("reset parallel_setup_cost; reset parallel_tuple_cost; reset min_parallel_table_scan_size")
 
 
+def exact_among(forms, sources):
+    return [(name, source) for name, form in forms.items() for source in sources
+            if all(page(form, source, "true", key, 0, 30) == page(form, source, "true", f"({key} + 0)", 0, 30)
+                   for key in KEYS)]
+
+
 def the_usual_forms_stay_approximate():
-    exact = [(name, source) for name, form in APPROXIMATE.items() for source in SOURCES
-             if all(page(form, source, "true", key, 0, 30) == page(form, source, "true", f"({key} + 0)", 0, 30)
-                    for key in KEYS)]
+    exact = exact_among(APPROXIMATE, SOURCES) + exact_among(RANKS, [s for s in SOURCES if not s.startswith("spread")])
     assert not exact, exact
+
+
+def ranks_go_on_from_page_to_page():
+    for form in RANKS.values():
+        for count, offset in (7, 0), (7, 7), (1, 31), (32, 32), (5, 2100), (0, 3), ("null", 2990), (20, 2990):
+            sql = form.format(d=KEYS[0], rows="parts join near using (id)", count=count, offset=offset)
+            end = ROWS if count == "null" else min(ROWS, offset + count)
+            assert [int(row[2]) for row in rows(c, sql)] == list(range(offset + 1, end + 1)), sql
 
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as server:
@@ -101,4 +118,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as server:
     c.query(f"{SCHEMA}; analyze; set hnsw.ef_search = 1; set enable_seqscan = off")
     KEYS = [f"(v <=> {value})" for value in queries(c)]
     tap.run(the_first_pages_have_each_row_once, pages_up_to_the_last_have_each_row_once,
-            far_pages_keep_the_plan_of_the_first, workers_change_nothing, the_usual_forms_stay_approximate)
+            far_pages_keep_the_plan_of_the_first, workers_change_nothing, the_usual_forms_stay_approximate,
+            ranks_go_on_from_page_to_page)

@@ -3,6 +3,9 @@
  *
  * An incremental sort gets its rows in the order of the first keys. It sorts and gives out what it has whenever those keys change, so a limit
  * above ends its input early. Rows behind the change wait in the input chunk, which stays valid until the next one is asked for (Z1).
+ *
+ * A *page sort* has all of its keys presorted, but only approximately (plan/build_nearest.c). Its two batches are the rows that the OFFSET
+ * skips and the rows of the LIMIT, so no row moves to another page.
  */
 #include "base/code_paths.h"
 #include "base/try.h"
@@ -28,6 +31,8 @@ typedef struct SortState {
     const Chunk *waiting; /* its rows from `cut` on belong to the next batch; NULL: none do */
     uint32_t cut;
     uint64_t collected; /* rows of this batch */
+    bool is_paged;
+    uint64_t batch_rows; /* of a page sort: what `collected` is to reach */
 } SortState;
 
 static STATUS open_incremental(Op *op)
@@ -37,6 +42,7 @@ static STATUS open_incremental(Op *op)
     Arena *a = &op->exec->arena;
     ValueType *types = ARENA_ARRAY(a, ValueType, sort->n_presorted);
     s->is_approximate = op->node->order.is_approximate;
+    s->is_paged = sort->n_presorted == sort->keys.n;
     s->marks = SCRATCH(a, uint8_t, op->capacity);
     s->sel = SCRATCH(a, uint16_t, op->capacity);
     if (types == NULL || s->marks == NULL || s->sel == NULL) {
@@ -80,7 +86,7 @@ static Status sort_open(Op *op)
 static STATUS find_top(Op *op, uint64_t *out_top)
 {
     SortState *s = op->state;
-    uint64_t sum = 0;
+    uint64_t sum = 0, offset = 0;
     for (uint32_t i = 0; i < op->node->u.sort.top.n; i++) {
         ExprValue v;
         bool is_null;
@@ -90,11 +96,13 @@ static STATUS find_top(Op *op, uint64_t *out_top)
         }
         if (!is_null && v.i64 > 0) {
             sum += (uint64_t)v.i64;
+            offset = i == 1 ? (uint64_t)v.i64 : 0;
         } else if (is_null && i == 0) { /* LIMIT NULL: all rows */
             sum = UINT64_MAX / 2;
         }
     }
     *out_top = op->node->u.sort.top.n == 0 || sum >= UINT64_MAX / 2 ? UINT64_MAX : sum;
+    s->batch_rows = offset > 0 ? offset : *out_top;
     return ST_OK;
 }
 
@@ -118,10 +126,21 @@ static void cut_at_next_change(SortState *s, const Chunk *in, uint32_t from)
     s->waiting = s->cut < chunk_rows(in) ? in : NULL;
 }
 
+static void cut_at_batch_rows(SortState *s, const Chunk *in, uint32_t from)
+{
+    const uint64_t n_missing = s->batch_rows - s->collected;
+    s->waiting = n_missing <= chunk_rows(in) - from ? in : NULL;
+    s->cut = s->waiting != NULL ? from + (uint32_t)n_missing : 0;
+}
+
 /* Ends the batch at the chunk's last change of the presorted keys, if it is long enough then. */
 static STATUS find_cut(SortState *s, const Chunk *in)
 {
     const uint64_t enough = s->sorter.top < BATCH_ROWS ? s->sorter.top : BATCH_ROWS;
+    if (s->is_paged) {
+        cut_at_batch_rows(s, in, 0);
+        return ST_OK;
+    }
     TRY(changes_mark(&s->changes, s->keys.values, in->sel, chunk_rows(in), s->marks));
     if (s->is_approximate) {
         cut_at_next_change(s, in, s->collected == 0);
@@ -163,7 +182,10 @@ static STATUS next_batch(SortState *s)
     s->waiting = NULL;
     s->collected = 0;
     const uint32_t first = s->cut;
-    if (s->is_approximate) {
+    if (s->is_paged) {
+        s->batch_rows = s->sorter.top;
+        cut_at_batch_rows(s, in, first);
+    } else if (s->is_approximate) {
         cut_at_next_change(s, in, first + 1);
     }
     TRY(add_rows(s, in, first, s->waiting != NULL ? s->cut : chunk_rows(in)));
@@ -176,7 +198,7 @@ static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     SortState *s = op->state;
     *out_answer = EXEC_INPUT;
     if (op->node->u.sort.n_presorted > 0) {
-        op->child[0]->wanted = op->wanted == UINT32_MAX ? UINT32_MAX : BATCH_ROWS;
+        op->child[0]->wanted = op->wanted == UINT32_MAX && !s->is_paged ? UINT32_MAX : BATCH_ROWS;
     }
     if (!s->finished) {
         TRY(in != NULL ? sort_add(op, in) : !op->ended[0] ? find_top(op, &s->sorter.top) : ST_OK);
