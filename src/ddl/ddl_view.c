@@ -109,7 +109,8 @@ static Status check_column(Ddl *d, const CatColumn *old, const CatColumnNew *now
         err_hint(d->cx->err, "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead.");
         return st;
     }
-    if (old->type != now->type || old->typmod != now->typmod) {
+    const bool has_typmod = old->value_type.domain == 0; /* otherwise the domain has it, and the column -1 */
+    if (old->type != now->type || (has_typmod && old->typmod != now->typmod)) {
         TRY(type_words(d, old->type, old->typmod, &from));
         TRY(type_words(d, now->type, now->typmod, &to));
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
