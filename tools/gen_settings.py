@@ -115,6 +115,8 @@ OWN = [
      'Sets how many failed logins in a minute ban an address for a role; 0 turns bans off.', '10', 0, 1000000, None),
     ('login_ban_time', 'integer', 'sighup', 's', SECURITY, 'Sets how long a ban lasts.', '60', 1, 2147483647, None),
 
+    ('code_privileges', 'enum', 'suset', '', SECURITY,
+     "Selects whose privileges apply when a protected role runs another role's code.", 'auto', 0, 0, 'auto,caller,author'),
     ('statement_firewall', 'enum', 'suset', '', SECURITY, "Learns a role's statements, or refuses those that were not learnt.",
      'off', 0, 0, 'off,learn,enforce'),
     ('audit', 'string', 'sighup', '', AUDIT, 'Lists the classes of events that the audit log records.', 'login,denied,role,ddl,admin', 0, 0, None),
@@ -145,6 +147,8 @@ OWN = [
     ('auto_explain.log_nested_statements', 'bool', 'suset', '', AUDIT, 'Also logs the plans of statements within routines.', 'off', 0, 0, None),
     ('auto_explain.sample_rate', 'real', 'suset', '', AUDIT, 'Sets the fraction of statements whose plans may be logged.', '1', 0, 1, None),
 
+    ('compatibility_level', 'enum', 'user', '', 'Version and Platform Compatibility / Other Platforms and Clients',
+     'Selects the release of RustDB whose defaults apply where releases differ. An upgrade sets it.', '0.5', 0, 0, '0.3,0.4,0.5'),
     ('postgres_version', 'enum', 'user', '', 'Version and Platform Compatibility / Other Platforms and Clients',
      'Selects the version of PostgreSQL that the server reports, and whose catalogs it shows.', '15', 0, 0, '15,16,17'),
     ('extension_directory', 'string', 'sighup', '', 'File Locations',

@@ -89,6 +89,7 @@ static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
     {4, "collations only on types that have them", whole_note_gathering, drop_needless_collations},
     {5, "rules and routine bodies are stored bound", NULL, set_frozen_xids},
+    {6, "defaults of the earlier release, exact dependencies", NULL, NULL},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
