@@ -106,7 +106,7 @@ static char *decode(Str s, Error *err)
         }
         int high = i + 2 < s.len ? hex_of(s.p[i + 1]) : -1, low = high >= 0 ? hex_of(s.p[i + 2]) : -1;
         if (low < 0 || high + low == 0) {
-            (void)wrong(err, "invalid percent-encoded token:", s);
+            (void)wrong(err, "invalid percent-encoded token:", (Str){s.p + i, s.len - i < 3 ? s.len - i : 3}); /* not all of a password */
             free(out);
             return NULL;
         }
@@ -151,11 +151,21 @@ static bool skip(Str *io_text, char c)
     return is;
 }
 
+/* As in libpq, a password may have a question mark. But in host?user=a@b, the parameters begin there. */
+static bool has_parameter(Str before_at)
+{
+    (void)cut(&before_at, "?");
+    skip(&before_at, '?');
+    const Str name = cut(&before_at, "=");
+    return skip(&before_at, '=') &&
+           (keyword_named(name) != CONN_PARAMS || str_eq(name, STR_LIT("ssl")) || str_eq(name, STR_LIT("requiressl")));
+}
+
 static Status parse_user(ConnInfo *c, Str *io_text, Error *err)
 {
     Str rest = *io_text;
-    Str before = cut(&rest, "@/?");
-    if (!skip(&rest, '@')) {
+    Str before = cut(&rest, "@/");
+    if (!skip(&rest, '@') || has_parameter(before)) {
         return ST_OK;
     }
     *io_text = rest;

@@ -105,7 +105,16 @@ def what_cannot_be_honoured_is_refused():
     assert "2 port numbers to 1 hosts" in shell(f"{THEIRS} port=1,2")
 
 
+def a_question_mark_belongs_to_the_password_or_begins_the_parameters():
+    ours.connect().query("""create user asker password 'wh?y=no'; create user "a@b" """)
+    at = f"{ours.host}:{ours.port}"
+    assert shell(f"postgresql://asker:wh?y=no@{at}/postgres") == "asker"
+    assert shell(f"postgresql://{at}?dbname=postgres&user=a@b") == "a@b"
+    assert "secret" not in shell(f"postgresql://asker:100%secret@{at}/postgres")
+
+
 with server.Server(sys.argv[1]) as ours:
     prepare_md5_role()
     tap.run(md5_is_answered_unless_more_is_required, passwords_and_services_come_from_files,
-            a_host_of_the_wanted_kind_is_chosen, tls_options_take_effect, what_cannot_be_honoured_is_refused)
+            a_host_of_the_wanted_kind_is_chosen, tls_options_take_effect, what_cannot_be_honoured_is_refused,
+            a_question_mark_belongs_to_the_password_or_begins_the_parameters)
