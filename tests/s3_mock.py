@@ -48,6 +48,7 @@ class Service(http.server.ThreadingHTTPServer):
         self.endpoint = f"http://127.0.0.1:{self.server_port}"
         self.objects: dict[str, bytes] = {}
         self.parts: dict[str, dict[str, bytes]] = collections.defaultdict(dict)
+        self.keeps_folders = False  # in listings, after their last object is deleted
         self.seen: list[Request] = []
         self.override: Callable[[Request], Optional[Answer]] = lambda request: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -68,10 +69,11 @@ class Service(http.server.ThreadingHTTPServer):
     def listing(self, query: dict[str, str]) -> bytes:
         encode = urllib.parse.quote_plus if "encoding-type" in query else str
         entries = set()
-        for key, content in list(self.objects.items()):
+        gone = [(r.key, None) for r in list(self.seen) if self.keeps_folders and r.method == "DELETE"]
+        for key, content in [*self.objects.items(), *gone]:
             if "delimiter" in query and (folder := re.match(re.escape(query["prefix"]) + "[^/]*/", key)):
                 entries.add(xml("CommonPrefixes", Prefix=encode(folder[0])))
-            elif key.startswith(query["prefix"]):
+            elif content is not None and key.startswith(query["prefix"]):
                 entries.add(xml("Contents", Key=encode(key), Size=len(content)))
         entries.add(f"<EncodingType>{query.get('encoding-type', '')}</EncodingType>".encode())
         return b"<ListBucketResult>" + b"".join(sorted(entries)) + b"</ListBucketResult>"

@@ -65,13 +65,14 @@ static Status verify(Ctx *cx, Vfs *folder, const SeriesEntry *entry)
     return st;
 }
 
-/* R4 */
-static Status remove_complete(Ctx *cx, Vfs *folder, const SeriesEntry *entry)
+/* R4. A bucket may go on listing the folder, so series_list has to look into it. */
+static Status remove_complete(Ctx *cx, Vfs *folder, SeriesEntry *entry)
 {
     Vfs *own = NULL;
     TRY(location_open_folder(cx, folder, entry->name, false, &own));
     const Status st = side_file_remove(cx, own, PACKED_DESCRIPTOR_FILE);
     vfs_free(own);
+    entry->is_stale = true;
     return st == ST_OK ? location_remove_folder(cx, folder, entry->name) : st;
 }
 
@@ -132,12 +133,12 @@ static bool is_removed(const SeriesEntry *entry, const SeriesEntry *oldest_kept)
 }
 
 /* A backup that the bucket keeps also keeps the rest of its chain (R4). */
-static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, const SeriesEntry *oldest_kept, Log *log,
+static Status remove_expired(Ctx *cx, Vfs *folder, Series *series, const SeriesEntry *oldest_kept, Log *log,
                              Error *io_refusal)
 {
     int64_t locked_full_us = -1;
     for (size_t i = series->n; i-- > 0;) {
-        const SeriesEntry *e = &series->v[i];
+        SeriesEntry *e = &series->v[i];
         if (!is_removed(e, oldest_kept) || e->info.full_us == locked_full_us) {
             continue;
         }
@@ -152,7 +153,7 @@ static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, const S
     return ST_OK;
 }
 
-Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log)
+Status series_expire(Ctx *cx, Vfs *folder, Series *series, int64_t since_us, Vfs *archive, Log *log)
 {
     const SeriesEntry *needed = find_needed(series, since_us), *oldest_kept = series_oldest_kept(series, since_us);
     bool has_expired = false;

@@ -117,7 +117,7 @@ static Status note_name(void *arg, const char *name)
     memcpy(entry.name, name, strlen(name));
     const SeriesEntry *known =
         l->known->n > 0 ? bsearch(&entry, l->known->v, l->known->n, sizeof entry, by_name) : NULL;
-    if (known != NULL && known->state == SERIES_COMPLETE) {
+    if (known != NULL && known->state == SERIES_COMPLETE && !known->is_stale) {
         entry = *known;
     } else {
         TRY(read_entry(l, &entry));

@@ -20,6 +20,7 @@ typedef struct SeriesEntry {
     char name[SERIES_NAME_BYTES];
     SeriesState state;
     BackupInfo info; /* if it is complete */
+    bool is_stale;   /* it may have been removed since it was read */
 } SeriesEntry;
 typedef VEC(SeriesEntry) Series;
 
@@ -49,6 +50,6 @@ STATUS series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, cons
  * Removes the backups, and the log of `archive` unless that is NULL, which no restore to `since_us` or later needs. If a bucket
  * refuses to remove some, it goes on with the others, and then fails with that refusal.
  */
-STATUS series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log);
+STATUS series_expire(Ctx *cx, Vfs *folder, Series *series, int64_t since_us, Vfs *archive, Log *log);
 
 #endif

@@ -177,8 +177,19 @@ def only_silence_ends_an_attempt():
     assert [future.result() for future in SLOW] == [1, 2]
 
 
+def an_emptied_folder_may_stay_listed():
+    service = Service().use()
+    service.keeps_folders = True
+    with Archiving(PROGRAM).start() as s:
+        s.checked(**SCHEDULE, backup_full_interval=0)
+        while "has expired" not in s.log():
+            assert s.back_up_by_schedule(backup_retention="1s")["state"] == "ok"
+        assert s.checked()["state"] == "ok"
+        restores_the_present(s)
+
+
 SLOW = list_after(20, 2), list_after(1, 300)  # these wait beside the other cases
 tap.run(locked_objects_expire_later, a_cold_base_makes_the_next_backup_full, the_archive_begins_again_when_it_is_gone,
         pruning_reads_few_files_and_removes_many_at_once, options_reach_the_requests,
         files_are_described_side_by_side_whatever_their_names, an_object_without_a_length_is_read,
-        only_silence_ends_an_attempt)
+        only_silence_ends_an_attempt, an_emptied_folder_may_stay_listed)
