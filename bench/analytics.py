@@ -214,7 +214,7 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
 
 
 def size_of_lineitem(ours: Ours) -> str:
-    answer = ours.query("select pg_table_size('lineitem') / 1000000", 1)
+    answer = ours.query("select rustdb_disk_size('lineitem') / 1000000", 1)
     assert answer is not None
     on_disk = (ours.data / "data").stat().st_blocks * 512 // 10**6
     return (f"lineitem takes **{answer.rows[0][0]} MB** (target 300). "

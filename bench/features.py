@@ -129,7 +129,8 @@ def long_values(build: pathlib.Path) -> Iterator[Figure]:
             for db in systems:
                 db.do("drop table if exists t",
                       f"create table t as select id, {value} v from generate_series(1, 10000) id")
-            ours, theirs = (int(timed_query(db, "select pg_table_size('t')")[0][0][0]) / 1e6 for db in systems)
+            ours, theirs = (int(timed_query(db, f"select {size}('t')")[0][0][0]) / 1e6
+                            for db, size in zip(systems, ("rustdb_disk_size", "pg_table_size"), strict=True))
             yield Figure(f"10,000 {kind}, on disk", f"{ours / theirs:.2f} x ({ours:.1f} and {theirs:.1f} MB)",
                          "at most 1.2 x", ours <= 1.2 * theirs)
 

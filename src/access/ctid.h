@@ -7,8 +7,9 @@
  * A *store ctid* has the page's number in the store instead, so it differs between the partitions of a table. SQL never
  * shows one. Statements on shards and projections identify rows by them.
  *
- * A *marked ctid* is a store ctid with CTID_MARK added to its offset, which tells it from a *plain* one. SQL shows it for a
- * row that is read through a parent table (plan/ctid/forms.h).
+ * A *marked ctid* is a store ctid with CTID_MARK added to its offset and CTID_PAGE_MARK to its page. Either tells it from a
+ * *plain* one, so a bound that is made from its page alone is marked too. SQL shows it for a row that is read through a parent
+ * table (plan/ctid/forms.h).
  */
 #ifndef RDB_ACCESS_CTID_H
 #define RDB_ACCESS_CTID_H
@@ -19,6 +20,8 @@ enum {
     CTID_OFFSET_BITS = 16,
     CTID_NO_ROW = 2049, /* the offset behind those of all slots */
     CTID_MARK = 16384,  /* clear of 32767 and 65535, with which tools end a range */
+    CTID_PAGE_MARK = 1 << 30,
+    CTID_MARKED_PAGES = 1 << 29, /* likewise clear of 2000000000 and 2147483647 */
 };
 
 static inline uint64_t ctid_make(uint64_t page, unsigned offset)
@@ -41,9 +44,36 @@ static inline unsigned ctid_offset(uint64_t ctid)
     return (uint16_t)ctid;
 }
 
-static inline bool ctid_is_marked(uint64_t ctid)
+static inline bool ctid_has_marked_offset(uint64_t ctid)
 {
     return ctid_offset(ctid) > CTID_MARK && ctid_offset(ctid) <= CTID_MARK + CTID_NO_ROW;
+}
+
+static inline bool ctid_is_marked(uint64_t ctid)
+{
+    return ctid_has_marked_offset(ctid) || (ctid >> CTID_OFFSET_BITS) - CTID_PAGE_MARK < CTID_MARKED_PAGES;
+}
+
+static inline uint64_t marked_ctid_make(PageId page, unsigned offset)
+{
+    return ctid_make(page_number(page) + CTID_PAGE_MARK, offset + CTID_MARK);
+}
+
+static inline PageId marked_ctid_page(uint64_t ctid)
+{
+    return store_ctid_page(ctid - ctid_make(CTID_PAGE_MARK, 0));
+}
+
+/* Adds the mark that a marked tid lacks: a bound may have a plain offset, and a ctid of release 0.4 has a plain page. */
+static inline uint64_t ctid_complete_marks(uint64_t ctid)
+{
+    const uint64_t page = ctid >> CTID_OFFSET_BITS;
+    const unsigned offset = ctid_offset(ctid);
+    if (!ctid_is_marked(ctid) || offset == 0) {
+        return ctid;
+    }
+    return ctid_make(page < CTID_PAGE_MARK ? page + CTID_PAGE_MARK : page,
+                     offset <= CTID_MARK ? offset + CTID_MARK : offset);
 }
 
 #endif

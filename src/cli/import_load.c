@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "cli/import_int.h"
 #include "import/data_set.h"
+#include "settings/compatibility.h"
 #include "sources/sources.h"
 
 enum { INDENT = 2, GAP = 2 };
@@ -16,6 +17,7 @@ enum { INDENT = 2, GAP = 2 };
 typedef struct Load {
     Shell *s;
     const ImportJob *job;
+    ImportOptions options; /* the job's, and what the server's compatibility_level adds */
     ImportFile *file;
     Error err;
     Error refusal; /* the server's error of the COPY, which counts rows rather than lines */
@@ -111,9 +113,24 @@ static Status set_encoding(Load *l, Encoding encoding)
     return run_sql(l, (Fate){0});
 }
 
+static Status complete_options(Load *l)
+{
+    Table t;
+    table_init(&t, &l->s->budget);
+    strbuf_puts(&l->sql, "SELECT " COMPATIBILITY_LEVEL_SQL);
+    const Status st = run_sql(l, (Fate){.keep = &t});
+    const Str level = st == ST_OK && t.n_rows == 1 && t.n_columns == 1 ? table_value(&t, 0, 0) : STR_LIT("");
+    l->options = l->job->options;
+    l->options.ignores_layout = !level_has_behavior(level, BEHAVIOR_sheet_layout);
+    l->options.ignores_pandas_index = !level_has_behavior(level, BEHAVIOR_pandas_index);
+    table_done(&t);
+    return st;
+}
+
 static Status look_up_table(Load *l)
 {
     Table t;
+    TRY(complete_options(l));
     table_init(&t, &l->s->budget);
     import_put_lookup(&l->table, &l->sql);
     Status st = run_sql(l, (Fate){.keep = &t});
@@ -224,9 +241,9 @@ static Status survey(Load *l)
         uint32_t n = 0;
         TRY(sources_list_folder(&l->cx, l->file->folder, &l->paths, &n));
         l->files = (ImportFiles){.n = n, .arg = l, .source = &l->file->source, .choose = choose_file};
-        return import_open_files(&l->cx, &l->files, &l->job->options, &l->table, &l->arena, &l->import);
+        return import_open_files(&l->cx, &l->files, &l->options, &l->table, &l->arena, &l->import);
     }
-    return import_open(&l->cx, &l->file->source, &l->job->options, &l->table, &l->import);
+    return import_open(&l->cx, &l->file->source, &l->options, &l->table, &l->import);
 }
 
 static Status convert_only(Load *l)

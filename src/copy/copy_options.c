@@ -4,6 +4,7 @@
  */
 #include "parse/parse.h"
 #include "copy/copy_int.h"
+#include "settings/compatibility.h"
 #include "types/text/text_format.h"
 
 typedef struct Reader {
@@ -429,6 +430,7 @@ Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOpti
                          .encoding = r.client_encoding,
                          .parquet = {.codec = PARQUET_SNAPPY, .group_rows = PARQUET_GROUP_ROWS},
                          .lists_columns = stmt->columns.count > 0};
+    out->parquet.numerics_as_text = !setting_has_behavior(s->settings, BEHAVIOR_decimal_exports);
     const bool is_parquet = asks_for_parquet(stmt);
     for (uint32_t i = 0; i < stmt->options.count; i++) {
         const AstDefElem *e = AST_CAST(stmt->options.items[i], DefElem, DEF_ELEM);

@@ -16,7 +16,7 @@
 #include "distributed/sequences.h"
 
 /* The numbers are sent. */
-typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_LENGTH = 2 } SizeKind;
+typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_LENGTH = 2, SIZE_DATABASE_LENGTH = 3 } SizeKind;
 
 typedef struct SizeRequest {
     uint32_t kind;
@@ -39,7 +39,8 @@ Status sizes_serve(Session *s, Str request, StrBuf *answer)
     switch (asked.kind) {
     case SIZE_RELATION: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, MEASURE_DISK, &sizes)); break;
     case SIZE_LENGTH: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, MEASURE_LENGTH, &sizes)); break;
-    case SIZE_DATABASE: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
+    case SIZE_DATABASE: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, MEASURE_DISK, &sizes)); break;
+    case SIZE_DATABASE_LENGTH: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, MEASURE_LENGTH, &sizes)); break;
     default: return malformed(&s->cx);
     }
     strbuf_append(answer, &sizes, sizeof sizes);
@@ -89,12 +90,14 @@ static Status relation_sizes(void *session, const CatRelation *table, Oid relati
     return add_groups(s, groups, (SizeRequest){asks_length ? SIZE_LENGTH : SIZE_RELATION, relation}, io_sizes);
 }
 
-static Status database_sizes(void *session, Oid database, SysSizes *io_sizes)
+static Status database_sizes(void *session, Oid database, SizeMeasure measure, SysSizes *io_sizes)
 {
     Session *s = session;
     GroupList members;
     TRY(catalog_member_groups(&s->cx, &s->view, &members));
-    return add_groups(s, members, (SizeRequest){SIZE_DATABASE, database}, io_sizes);
+    const bool asks_length = measure == MEASURE_LENGTH && feature_is_active(s->view.catalog, FEATURE_DATABASE_LENGTHS);
+    return add_groups(s, members, (SizeRequest){asks_length ? SIZE_DATABASE_LENGTH : SIZE_DATABASE, database},
+                      io_sizes);
 }
 
 static bool is_participant(void *session)

@@ -13,8 +13,10 @@
 #include "http/routes.h"
 #include "http/sql_run.h"
 #include "import/import.h"
+#include "session/services.h"
 #include "session/statement/work.h"
 #include "session/temp_file.h"
+#include "settings/compatibility.h"
 #include "types/json/json.h"
 
 enum { SAMPLE_ROWS = 20, SAMPLE_VALUE_BYTES = 200 };
@@ -334,6 +336,8 @@ static Status survey(void *exchange, Ctx *cx)
 static Status import_file(HttpExchange *x, ImportState *s)
 {
     TRY(look_up_table(x, s));
+    s->options.ignores_layout = !setting_has_behavior(s->session->settings, BEHAVIOR_sheet_layout);
+    s->options.ignores_pandas_index = !setting_has_behavior(s->session->settings, BEHAVIOR_pandas_index);
     TRY(run_work(x, survey, str_from(s->table.name)));
     return s->dry_run != NULL ? ST_OK : load(x, s);
 }

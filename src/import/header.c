@@ -188,12 +188,13 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
     Below below = look_below(lines, head, head, column);
     bool typed_below = below.values > 0 && 2 * below.typed >= below.values;
     if (!(traits & HAS(TEXT))) {
-        const bool is_moment = (traits & (HAS(DATE) | HAS(TIME))) != 0;
+        const bool has_months = !lines->im->options->ignores_layout;
+        const bool is_moment = has_months && (traits & (HAS(DATE) | HAS(TIME))) != 0;
         const bool is_period = is_moment ? below.numbers > 0 && below.numbers == below.typed
                                          : is_year(text) && 2 * below.years < below.values;
         e->periods += is_period;
         /* The columns of the months to come are still empty. */
-        e->typed_above_typed += !is_period && (typed_below || (below.values == 0 && e->periods == 0));
+        e->typed_above_typed += !is_period && (typed_below || (below.values == 0 && !(has_months && e->periods > 0)));
         return;
     }
     Name name = name_simplified(text);

@@ -78,6 +78,8 @@ typedef struct ImportOptions {
     bool keep_empty;     /* an empty field of a text column is '', not NULL */
     bool pad;            /* fields missing at the end of a row are NULL */
     bool coerce;         /* a column's type may round or shorten a value */
+    /* By compatibility_level (settings/compatibility.def): */
+    bool ignores_pandas_index, ignores_layout;
 } ImportOptions;
 
 /* The options as a user writes them. NULL: not given. A switch is on if it has any text. */

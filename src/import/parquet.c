@@ -60,6 +60,10 @@ Status parquet_rows_detect(Import *im)
                        textual_option(im->options));
     }
     TRY(parquet_describe(im->cx, &im->arena, &input, &im->parquet));
+    if (im->parquet->has_index && im->options->ignores_pandas_index) {
+        im->parquet->has_index = false;
+        im->parquet->columns.n--;
+    }
     for (uint32_t i = 0; i < im->parquet->columns.n; i++) {
         TRY(add_column(im, im->parquet->columns.names[i], &im->parquet->columns.types[i]));
     }
@@ -80,6 +84,9 @@ Status parquet_rows_settle(Import *im)
         const Target target = target_of(c->type);
         if (target_is_number(target) || target.kind == TARGET_TIMESTAMP) {
             parquet_read_as_stored(im->parquet, (uint32_t)(c - im->columns.v));
+        }
+        if (is_one_of(str_from(c->type), "numeric numeric[] text ")) {
+            TRY(parquet_read_with_scales(im->cx, &im->arena, (uint32_t)(c - im->columns.v), im->parquet));
         }
         converts |= !c->ignored && strcmp(c->type, c->stated_type) != 0;
     }

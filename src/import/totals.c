@@ -129,12 +129,17 @@ void totals_note(Import *im, Totals *t, const Record *record)
     if (im->is_json || t->cause == TAIL_BELOW_TABLE) {
         return;
     }
+    const bool only_last = im->options->ignores_layout;
+    if (only_last) {
+        t->cause = TAIL_NONE;
+    }
     const TailCause cause = cause_of(im, t, record, r->totals.count - t->last_stated);
     /* A word that comes again is a value of its column, as in statistics by sex: Male, Female, Total. */
     bool is_value = false;
     if (cause == TAIL_WORD) {
         const Shown word = import_show(leading_word(record));
         is_value = str_eq_ascii_nocase(str_from(word.text), str_from(t->word.text));
+        is_value |= only_last && (t->word.text[0] != '\0' || is_one_of(leading_word(record), "subtotal "));
         t->word = word;
     }
     if (cause == TAIL_FORMULA || (cause == TAIL_WORD && im->content.packing == PACKED_SHEET)) {

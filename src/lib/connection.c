@@ -10,6 +10,8 @@
 #include "os/process.h"
 #include "os/thread.h"
 #include "os/vmem.h"
+#include "session/services.h"
+#include "settings/compatibility.h"
 
 /* ---- errors ---- */
 
@@ -298,4 +300,11 @@ bool conn_durable(rdb_conn *c)
     }
     error_out(&c->err, &c->last_error);
     return false;
+}
+
+int rdb_has_behavior(const rdb_conn *conn, const char *name)
+{
+    const Behavior behavior = behavior_named(name);
+    return behavior != BEHAVIOR_COUNT && conn != NULL && conn->session != NULL &&
+           setting_has_behavior(conn->session->settings, behavior);
 }

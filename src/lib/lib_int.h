@@ -102,6 +102,8 @@ struct rdb_stmt {
     uint32_t n_params;
     AddedRows added;
     char tag[STMT_TAG_BYTES];
+    bool is_set_aside; /* of this run; its values are then written in `style` */
+    ValueStyle style;
 };
 
 /* ---- connections (connection.c) ---- */

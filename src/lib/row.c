@@ -147,7 +147,9 @@ static const char *written(rdb_stmt *t, int column, const void *p, bool binary, 
         text = strview_str(p);
     } else {
         strbuf_reset(&t->text);
-        if (IN_C_LOCALE(session_write_value(t->conn->session, type, p, binary, &t->text)) != ST_OK) {
+        Session *s = t->conn->session;
+        if (IN_C_LOCALE(t->is_set_aside && !binary ? session_write_styled(s, &t->style, type, p, &t->text)
+                                                   : session_write_value(s, type, p, binary, &t->text)) != ST_OK) {
             conn_failed(t->conn);
             return NULL;
         }

@@ -75,7 +75,7 @@ static void end_run(rdb_stmt *t)
         session_statement_shape(t->statement, &types, &n, &t->columns); /* those of the run may be gone */
     }
     t->portal = NULL;
-    t->running = false;
+    t->running = t->is_set_aside = false;
 }
 
 void rdb_reset(rdb_stmt *stmt)
@@ -105,12 +105,16 @@ static int failed(rdb_stmt *t)
     return answer;
 }
 
-static int done(rdb_stmt *t)
+static void keep_tag(rdb_stmt *t, const char *tag)
 {
-    const char *tag = portal_tag(t->portal);
     size_t len = strlen(tag);
     ASSERT(len < STMT_TAG_BYTES);
     memcpy(t->tag, tag, len + 1);
+}
+
+static int done(rdb_stmt *t)
+{
+    keep_tag(t, portal_tag(t->portal));
     const bool has_ended = end_text_of(t);
     end_run(t);
     return has_ended && conn_durable(t->conn) ? RDB_DONE : RDB_ERROR;
@@ -209,6 +213,8 @@ bool stmt_set_aside(rdb_stmt *t)
         return false;
     }
     portal_unread(t->portal, t->rows - t->at);
+    session_value_style(c->session, &t->style);
+    t->is_set_aside = true;
     if (IN_C_LOCALE(session_set_aside(c->session, t->portal)) != ST_OK) {
         conn_failed(c);
         (void)end_text_of(t);
@@ -218,6 +224,9 @@ bool stmt_set_aside(rdb_stmt *t)
     if (!end_text_of(t)) {
         forget_row(t);
         return false;
+    }
+    if (t->portal != NULL) {
+        keep_tag(t, portal_tag_when_read(t->portal));
     }
     t->has_texts = false; /* those of the row stay valid, as the row does */
     bool good = true;

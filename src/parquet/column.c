@@ -19,8 +19,8 @@ Status parquet_leaf_init(LeafReader *r, Ctx *cx, Arena *arena, const ParquetInpu
 
 void parquet_leaf_done(LeafReader *r)
 {
-    PageBuffer *buffers[] = {&r->pages.window, &r->decompressed, &r->decoded, &r->dictionary_bytes,
-                             &r->dictionary_values};
+    PageBuffer *buffers[] = {&r->pages.window,     &r->decompressed,      &r->decoded,
+                             &r->dictionary_bytes, &r->dictionary_values, &r->scales};
     if (r->leaf == NULL) {
         return;
     }
@@ -39,6 +39,7 @@ void parquet_leaf_seek(LeafReader *r, const ParquetChunk *chunk)
     r->to_skip = r->page_left = r->n = r->at = 0;
     r->dictionary_page.offset = 0;
     r->dictionary = NULL;
+    r->scales.len = 0;
 }
 
 /* ---- pages ---- */
@@ -279,7 +280,7 @@ Status parquet_leaf_read(LeafReader *r, uint32_t n)
         TRY(parquet_convert(r->pages.cx, r->leaf, &r->plain, n_values, &r->values.heap, r->values.data));
         spread(r, n_values, phys_bytes((PhysType)r->values.phys), r->values.data);
     }
-    return ST_OK;
+    return parquet_leaf_restore_scales(r);
 }
 
 void parquet_leaf_look_up(LeafReader *r)

@@ -155,6 +155,8 @@ static void measure(ColumnWriter *c, Str number)
     const size_t whole = *first == '0' ? 0 : (size_t)((point != NULL ? point : end) - first);
     const size_t scale = point != NULL ? (size_t)(end - point - 1) : 0;
     c->whole_digits = whole > c->whole_digits ? whole : c->whole_digits;
+    c->mixes_scales |= c->has_value && scale != c->scale;
+    c->has_value = true;
     c->scale = scale > c->scale ? scale : c->scale;
     c->why_text = !ascii_digit(*first) ? "A DECIMAL has neither NaN nor Infinity."
                   : c->whole_digits + c->scale > INT128_DIGITS
@@ -176,11 +178,26 @@ static Int128 digits_of(Str number, size_t scale)
     return (number.p[0] == '-' ? -digits : digits) * pow10_i128[scale];
 }
 
+static Status collect_scales(const ParquetWriter *w, ColumnWriter *c)
+{
+    Bytes texts = bytes_of(strbuf_str(&c->plain));
+    for (size_t i = 0; i < c->definitions.len; i++) {
+        const bool has_value = c->definitions.p[i] == (c->is_list ? LEVEL_ELEMENT : 1);
+        const Str number = has_value ? bytes_take(&texts, bytes_number(&texts, LENGTH_BYTES)) : STR_LIT("");
+        const char *point = memchr(number.p, '.', number.len);
+        strbuf_putc(&c->scales, (char)(point != NULL ? number.p + number.len - point - 1 : 0));
+    }
+    return c->scales.failed ? ctx_nomem(w->cx, c->definitions.len) : ST_OK;
+}
+
 /* The precision is all that the width allows, so that exports of like values have one type. */
 Status parquet_column_settle(ParquetWriter *w, ColumnWriter *c)
 {
     ASSERT(c->is_open && c->whole_digits + c->scale <= INT128_DIGITS);
     set_decimal(c, c->whole_digits + c->scale <= INT64_DIGITS ? INT64_DIGITS : INT128_DIGITS, (int)c->scale);
+    if (c->mixes_scales) {
+        TRY(collect_scales(w, c));
+    }
     TRY(parquet_buffer_resize(w->cx, &w->numbers, c->n_values * c->width));
     Bytes texts = bytes_of(strbuf_str(&c->plain));
     for (size_t i = 0; i < c->n_values; i++) {

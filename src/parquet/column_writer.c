@@ -289,6 +289,9 @@ Status parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out)
         TRY(put_data(w, c, i, n_dictionary, out));
     }
     put_metadata(w, c, start, n_dictionary);
+    if (c->scales.len > 0) {
+        TRY(put_page(w, PAGE_OF_DATA, ENCODING_PLAIN, c->scales.len, &c->scales, out));
+    }
     parquet_column_reset(c);
     return ST_OK;
 }
@@ -296,6 +299,7 @@ Status parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out)
 void parquet_column_reset(ColumnWriter *c)
 {
     strbuf_reset(&c->plain);
+    strbuf_reset(&c->scales);
     strbuf_reset(&c->definitions);
     strbuf_reset(&c->repetitions);
     c->n_values = c->pages.n = 0;

@@ -9,8 +9,14 @@
 #define PARQUET_MAGIC "PAR1"
 #define PARQUET_MAGIC_ENCRYPTED "PARE"
 #define PARQUET_CREATOR "RustDB version "
-/* The value of this key has a digit for each leaf: 1 if its strings are the text of numerics, otherwise 0. */
+/* The value of this key has one of these digits for each leaf. */
 #define PARQUET_KEY_NUMERICS "rustdb.numerics"
+enum {
+    NUMERICS_NONE = '0',
+    NUMERICS_AS_TEXT,
+    /* Each chunk of the DECIMAL is followed by a page that the footer does not list, with a byte for each entry: its scale. */
+    NUMERICS_WITH_SCALES,
+};
 enum { MAGIC_BYTES = 4, LENGTH_BYTES = 4 };
 
 /* Parquet counts from 1970, and SQL values from 2000. The greatest integer and its negative are the infinities, as in DuckDB. */

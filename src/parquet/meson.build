@@ -9,6 +9,7 @@ parquet_sources = files(
   'nested.c',
   'page.c',
   'reader.c',
+  'scales.c',
   'schema.c',
   'spool.c',
   'statistics.c',

@@ -159,8 +159,10 @@ Status parquet_read_metadata(FnCtx *fx, Arena *arena, const KeyValues *values, P
 {
     const ValueType numeric = value_type_of(OID_NUMERIC);
     for (uint32_t i = 0; values->numerics.len == io_file->n_leaves && i < io_file->n_leaves; i++) {
-        if (values->numerics.p[i] == '1' && io_file->leaves[i].annotation.meaning == MEANS_STRING) {
-            TRY(parquet_retype_leaf(fx->cx, arena, &numeric, &io_file->leaves[i]));
+        ParquetLeaf *leaf = &io_file->leaves[i];
+        leaf->has_scales = values->numerics.p[i] == NUMERICS_WITH_SCALES && leaf->annotation.meaning == MEANS_DECIMAL;
+        if (values->numerics.p[i] == NUMERICS_AS_TEXT && leaf->annotation.meaning == MEANS_STRING) {
+            TRY(parquet_retype_leaf(fx->cx, arena, &numeric, leaf));
         }
     }
     TRY(values->arrow.len > 0 ? read_arrow_schema(fx, values->arrow, io_file) : ST_OK);

@@ -52,6 +52,10 @@ bool parquet_is_untyped(const ParquetFile *file, uint32_t column);
 STATUS parquet_widen(Ctx *cx, const ValueType *other, const ValueType *target, ValueType *io_type);
 /* Gives a column a type from parquet_widen, or an untyped column any type. ST_NOT_FOUND, without an error, if a list cannot have it. */
 STATUS parquet_retype(Ctx *cx, Arena *arena, uint32_t column, const ValueType *type, ParquetFile *io_file);
+/* Does this `target` tell 9.5 from 9.50? */
+bool parquet_shows_scales(const ValueType *target);
+/* If the file has the scale of each value of a DECIMAL, the column becomes an unbounded numeric that keeps them. */
+STATUS parquet_read_with_scales(Ctx *cx, Arena *arena, uint32_t column, ParquetFile *io_file);
 /* Drops the unit of a duration, or the time zone of INT96, which Arrow's metadata gave. Not after parquet_retype. */
 void parquet_read_as_stored(ParquetFile *io_file, uint32_t column);
 

@@ -28,6 +28,7 @@ typedef struct ParquetLeaf {
     ValueType type;
     uint32_t definition_max, repetition_max;
     bool has_other_order;             /* its statistics follow an order that is not known here */
+    bool has_scales;                  /* NUMERICS_WITH_SCALES */
     const struct ParquetLeaf *stored; /* if `type` is not the one that the file states: the leaf with that type */
 } ParquetLeaf;
 
@@ -141,6 +142,7 @@ typedef struct LeafReader {
     uint32_t n_dictionary;
     PageBuffer dictionary_bytes, dictionary_values;
     Arena dictionary_heap;
+    PageBuffer scales; /* of all entries of the chunk; empty until a batch needs them */
     /* The batch: */
     uint32_t n, at; /* `at` is the caller's */
     Vector values;
@@ -157,6 +159,11 @@ void parquet_leaf_seek(LeafReader *r, const ParquetChunk *chunk);
 STATUS parquet_leaf_limit(LeafReader *r, uint32_t *io_n);
 STATUS parquet_leaf_read(LeafReader *r, uint32_t n); /* after parquet_leaf_limit */
 void parquet_leaf_look_up(LeafReader *r);            /* ends `lacks_values` */
+
+/* ---- scales.c ---- */
+
+/* For the batch that has just been read. It does nothing unless the leaf has scales, and is read as an unbounded numeric. */
+STATUS parquet_leaf_restore_scales(LeafReader *r);
 
 /* ---- nested.c, variant.c ---- */
 

@@ -92,6 +92,12 @@ static Oid common_scalar(const ValueType *a, const ValueType *b, const ValueType
     return are(a, b, OID_TEXT, OID_NUMERIC) ? OID_NUMERIC : 0; /* an export may have its numerics as text */
 }
 
+bool parquet_shows_scales(const ValueType *target)
+{
+    const Oid oid = target == NULL ? 0 : is_array(target) ? type_element(target->oid) : target->oid;
+    return oid == OID_TEXT || oid == OID_VARCHAR || (oid == OID_NUMERIC && target->typmod == -1);
+}
+
 Status parquet_widen(Ctx *cx, const ValueType *other, const ValueType *target, ValueType *io_type)
 {
     ValueType a, b;
@@ -108,7 +114,7 @@ Status parquet_widen(Ctx *cx, const ValueType *other, const ValueType *target, V
     TRY(scalar_of(cx, io_type, &a));
     TRY(scalar_of(cx, other, &b));
     const Oid oid = common_scalar(&a, &b, target);
-    const int32_t typmod = oid == OID_NUMERIC ? common_typmod(&a, &b) : -1;
+    const int32_t typmod = oid == OID_NUMERIC && !parquet_shows_scales(target) ? common_typmod(&a, &b) : -1;
     return oid != 0 ? value_type(is_array(other) ? type_array(oid) : oid, typmod, cx->err, io_type) : ST_NOT_FOUND;
 }
 

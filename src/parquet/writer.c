@@ -21,6 +21,7 @@ static Status add_columns(ParquetWriter *w, const RecordFields *columns)
         ColumnWriter *c = &w->columns[w->n_columns];
         *c = (ColumnWriter){.name = names[w->n_columns], .pages.budget = budget};
         strbuf_init(&c->plain, budget);
+        strbuf_init(&c->scales, budget);
         strbuf_init(&c->definitions, budget);
         strbuf_init(&c->repetitions, budget);
         parquet_column_choose(c, &columns->types[w->n_columns], w->options.numerics_as_text);
@@ -59,6 +60,7 @@ void parquet_writer_free(ParquetWriter *w)
     for (uint32_t i = 0; i < w->n_columns; i++) {
         ColumnWriter *c = &w->columns[i];
         strbuf_done(&c->plain);
+        strbuf_done(&c->scales);
         strbuf_done(&c->definitions);
         strbuf_done(&c->repetitions);
         VEC_DONE(&c->pages);
@@ -264,10 +266,15 @@ static void put_numerics(const ParquetWriter *w, ThriftWriter *file)
 {
     char marks[SOURCE_COLUMNS_MAX] = "";
     ThriftWriter pair = {.out = file->out};
+    bool has_mark = false;
     for (uint32_t i = 0; i < w->n_columns; i++) {
-        marks[i] = w->columns[i].why_text != NULL ? '1' : '0';
+        const ColumnWriter *c = &w->columns[i];
+        marks[i] = (char)(c->why_text != NULL ? NUMERICS_AS_TEXT
+                          : c->mixes_scales   ? NUMERICS_WITH_SCALES
+                                              : NUMERICS_NONE);
+        has_mark |= marks[i] != NUMERICS_NONE;
     }
-    if (memchr(marks, '1', w->n_columns) != NULL) {
+    if (has_mark) {
         thrift_put_list(file, F_FILE_PAIRS, THRIFT_STRUCT, 1);
         thrift_put_binary(&pair, F_PAIR_KEY, STR_LIT(PARQUET_KEY_NUMERICS));
         thrift_put_binary(&pair, F_PAIR_VALUE, (Str){marks, w->n_columns});

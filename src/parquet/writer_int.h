@@ -30,6 +30,8 @@ typedef struct ColumnWriter {
     /* Of a numeric whose values choose its type: */
     bool is_open; /* a DECIMAL holds all of them so far */
     size_t whole_digits, scale;
+    bool has_value, mixes_scales;
+    StrBuf scales; /* of a settled row group that mixes them: a byte for each entry */
     const char *why_text;
     StrBuf plain;
     size_t n_values;

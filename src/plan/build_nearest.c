@@ -159,7 +159,7 @@ static Status find_scans(Limiting *l, Physical *n, Path path)
                         .is_direct = path.is_direct && (is_window ? has_only_ranks(&n->u.window) : is_project),
                         .bears_disorder = path.bears_disorder && !is_window};
     TRY(plan_deeper(l->p));
-    if (is_window && below.is_direct && needs_page_sort(n)) {
+    if (is_window && below.is_direct && !l->p->settings->only_plain_nearest && needs_page_sort(n)) {
         return sort_page_below(l, n, below.keeps_rows);
     }
     for (uint32_t i = 0; ordered_input(n, i) != NULL; i++) {

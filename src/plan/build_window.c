@@ -318,7 +318,7 @@ static Status is_wanted_by_rank(Planner *p, const Rel *r, const PlanOrder *above
     *out = order_is_limited(above) && above->n == 1 && !above->order[0].descending && above->keys[0]->kind == EXPR_COLUMN &&
            plan_column(p, above->keys[0]->u.column)->producer == r->l && looks_back(w) && w->partition.n == 0 && w->n_order > 0;
     TRY(*out ? place_aliases(p, w->order[0].key, &key) : ST_OK);
-    *out = *out && nearest_may_order(key);
+    *out = *out && !p->settings->only_plain_nearest && nearest_may_order(key);
     return ST_OK;
 }
 

@@ -541,6 +541,7 @@ typedef struct PlanSettings {
         enable_mergejoin;
     bool enable_bitmapscan, enable_tidscan, enable_indexonlyscan, enable_incremental_sort;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
+    bool only_plain_nearest; /* without approximate_searches of settings/compatibility.def */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
     Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */
 } PlanSettings;

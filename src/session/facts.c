@@ -14,6 +14,7 @@
 #include "session/core.h"
 #include "session/known_roles.h"
 #include "session/resources/sizing.h"
+#include "settings/compatibility.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
 
@@ -83,6 +84,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->enable_tidscan = setting_on(v, SETTING_enable_tidscan);
     out->enable_indexonlyscan = setting_on(v, SETTING_enable_indexonlyscan);
     out->enable_incremental_sort = setting_on(v, SETTING_enable_incremental_sort);
+    out->only_plain_nearest = !setting_has_behavior(v, BEHAVIOR_approximate_searches);
     out->force_generic_plan = setting_i64(v, SETTING_plan_cache_mode) == 1; /* the places of its words */
     out->force_custom_plan = setting_i64(v, SETTING_plan_cache_mode) == 2;
 }

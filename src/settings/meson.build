@@ -1,5 +1,6 @@
 settings_sources = files(
   'bare_time.c',
+  'compatibility.c',
   'conf_file.c',
   'file_report.c',
   'limited.c',

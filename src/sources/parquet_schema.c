@@ -5,6 +5,8 @@
  * the values of all files, and each file is then read as if it had that type.
  */
 #include "parquet/reader.h"
+#include "session/services.h"
+#include "settings/compatibility.h"
 #include "sources/table_int.h"
 
 /* A name as some file has it. */
@@ -115,9 +117,12 @@ static void make_columns(Union *u)
 }
 
 /* A table need not have a column for the index of pandas. */
-static void drop_unwanted_index(const RecordFields *declared, ParquetFile *io)
+static void drop_unwanted_index(const Union *u, ParquetFile *io)
 {
-    bool is_wanted = !io->has_index || declared->n == 0;
+    const RecordFields *declared = u->declared;
+    const Session *s = u->fx->cx->session;
+    const bool is_listed = s == NULL || setting_has_behavior(s->settings, BEHAVIOR_pandas_index);
+    bool is_wanted = !io->has_index || (declared->n == 0 && is_listed);
     for (uint32_t i = 0; declared->names != NULL && i < declared->n && !is_wanted; i++) {
         is_wanted = str_eq_ascii_nocase(str_from(declared->names[i]), str_from(io->columns.names[io->columns.n - 1]));
     }
@@ -166,6 +171,9 @@ static Status add_type(Union *u, const TableFile *file, uint32_t i)
     if (target != NULL && lacks_unit_and_zone(target)) {
         parquet_read_as_stored(parquet, i);
     }
+    if (parquet_shows_scales(target)) {
+        TRY(parquet_read_with_scales(u->fx->cx, u->fx->arena, i, parquet));
+    }
     if (parquet_is_untyped(parquet, i)) {
         const bool says_more = common->oid == OID_TEXT || type_element(own->oid) != 0;
         *common = u->typed_by[column].file == NULL && says_more ? *own : *common;
@@ -182,7 +190,7 @@ static Status unite(Union *u)
 {
     TableFile *const files = u->t->files, *const end = files + u->t->n_files;
     for (TableFile *file = files; file < end; file++) {
-        drop_unwanted_index(u->declared, file->details);
+        drop_unwanted_index(u, file->details);
         TRY(add_spellings(u, file));
     }
     make_columns(u);

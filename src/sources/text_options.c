@@ -1,6 +1,8 @@
 /*
  * sources/text_options.c: the options of read_csv and read_json, which are those of `rustdb import` in a JSON object.
  */
+#include "session/services.h"
+#include "settings/compatibility.h"
 #include "sources/text_int.h"
 #include "types/jsonb/jsonb.h"
 
@@ -81,6 +83,8 @@ Status text_read_options(FnCtx *fx, const char *format, Str object, TextOptions 
     }
     TRY(take_declared(fx, &io->declared, &words.types));
     TRY(import_options_read(&words, fx->cx->err, &io->import));
+    const Session *s = fx->cx->session;
+    io->import.ignores_layout = s != NULL && !setting_has_behavior(s->settings, BEHAVIOR_sheet_layout);
     io->import.only_typed = io->declared.n > 0;
     return io->import.format != IMPORT_FORMAT_PARQUET ? ST_OK : refuse(fx, STR_LIT("format"), "cannot be parquet here");
 }

@@ -45,7 +45,7 @@ typedef struct SysGroups {
     /* Turns the sizes in the own group into those in the cluster. `relation` is `table` or one of its indexes. */
     Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SizeMeasure measure,
                              SysSizes *io_sizes);
-    Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);
+    Status (*database_sizes)(void *arg, Oid database, SizeMeasure measure, SysSizes *io_sizes);
     /* Has the other groups archive their commits, and warns of each that does not. */
     Status (*flush_archives)(void *arg);
     /* As SysSession.activity, lock_each and lock_blockers, over all groups. */
@@ -58,6 +58,6 @@ typedef struct SysGroups {
 
 /* The sizes in the view's group; zeros if there is no such relation. */
 STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SizeMeasure measure, SysSizes *out_sizes);
-STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes);
+STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SizeMeasure measure, SysSizes *out_sizes);
 
 #endif

@@ -2,6 +2,7 @@
  * sysinfo/size.c: how much room things take, and sizes as people read them.
  */
 
+#include "settings/compatibility.h"
 #include "storage/frozen/frozen.h"
 #include "storage/page.h"
 #include "sysinfo/groups.h"
@@ -80,42 +81,60 @@ static Status sizes_of(SysRow *r, Oid oid, SizeMeasure measure, SysSizes *out, b
     return st;
 }
 
-static Status own_size(SysRow *r, SizeMeasure measure)
+/* Tools divide pg_relation_size into ranges of ctid, so it counts every page. The totals follow, or they would be smaller. */
+static Status measure_by(SysRow *r, Behavior counts_frozen, SizeMeasure *out_measure)
+{
+    StrBuf level;
+    bool found = false;
+    strbuf_init(&level, r->cx->budget);
+    const Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("compatibility_level"), &level, &found);
+    const bool lacks_memory = level.failed;
+    *out_measure = level_has_behavior(strbuf_str(&level), counts_frozen) ? MEASURE_LENGTH : MEASURE_DISK;
+    strbuf_done(&level);
+    return lacks_memory ? ctx_nomem(r->cx, 1) : st;
+}
+
+enum { PART_TABLE = 1, PART_INDEXES = 2 };
+
+static Status measure_parts(SysRow *r, SizeMeasure measure, unsigned parts)
 {
     SysSizes s;
     bool found;
     TRY(sizes_of(r, sys_oid(r, 0), measure, &s, &found));
-    r->value.i64 = s.table;
+    r->value.i64 = (parts & PART_TABLE ? s.table : 0) + (parts & PART_INDEXES ? s.indexes : 0);
     return found ? ST_OK : sys_null(r);
 }
 
-/* Tools divide it into ranges of ctid, so it counts every page. */
+static Status size_of_parts(SysRow *r, Behavior counts_frozen, unsigned parts)
+{
+    SizeMeasure measure;
+    TRY(measure_by(r, counts_frozen, &measure));
+    return measure_parts(r, measure, parts);
+}
+
 SYS_FN(relation_size)
 {
-    return own_size(r, MEASURE_LENGTH);
+    return size_of_parts(r, BEHAVIOR_frozen_sizes, PART_TABLE);
 }
 
 SYS_FN(table_size)
 {
-    return own_size(r, MEASURE_DISK);
+    return size_of_parts(r, BEHAVIOR_uniform_sizes, PART_TABLE);
 }
 
 SYS_FN(indexes_size)
 {
-    SysSizes s;
-    bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &s, &found));
-    r->value.i64 = s.indexes;
-    return found ? ST_OK : sys_null(r);
+    return measure_parts(r, MEASURE_DISK, PART_INDEXES);
 }
 
 SYS_FN(total_size)
 {
-    SysSizes s;
-    bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &s, &found));
-    r->value.i64 = s.table + s.indexes;
-    return found ? ST_OK : sys_null(r);
+    return size_of_parts(r, BEHAVIOR_frozen_sizes, PART_TABLE | PART_INDEXES);
+}
+
+SYS_FN(disk_size)
+{
+    return measure_parts(r, MEASURE_DISK, PART_TABLE);
 }
 
 /* There is one fork; the others of PostgreSQL are empty. */
@@ -178,12 +197,12 @@ SYS_FN(filenode_relation)
 
 /* ---- databases ---- */
 
-static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SysSizes *io_sizes)
+static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SizeMeasure measure, SysSizes *io_sizes)
 {
     StoreObject *object = NULL;
     TRY(object_open(cx, store, (ObjectRef){{row[rdb_storage_object].u64}, {row[rdb_storage_header].u64}}, &object));
     if (row[rdb_storage_root].u64 == PAGE_NONE.v) {
-        io_sizes->table += bytes_of(object, MEASURE_DISK);
+        io_sizes->table += bytes_of(object, measure);
     } else {
         io_sizes->indexes += index_bytes(object);
     }
@@ -192,7 +211,7 @@ static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SysSizes 
 }
 
 /* Reads the page maps that rdb_storage names, and no definition. */
-static Status add_up_database(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
+static Status add_up_database(Ctx *cx, CatView *v, Oid database, SizeMeasure measure, SysSizes *out_sizes)
 {
     enum { BATCH_ROWS = 256 };
     HeapValue from[] = {cat_oid(database), cat_oid(UINT32_MAX)};
@@ -202,7 +221,7 @@ static Status add_up_database(Ctx *cx, CatView *v, Oid database, SysSizes *out_s
         const ArenaMark mark = arena_mark(cx->arena);
         TRY(cat_find_last(cx, v, rdb_storage_relation_index, from, ARRAY_LEN(from), BATCH_ROWS, &batch));
         for (uint32_t i = 0; i < batch.n; i++) {
-            TRY(add_storage(cx, txn_store(catalog_txns(v->catalog)), batch.rows[i].values, out_sizes));
+            TRY(add_storage(cx, txn_store(catalog_txns(v->catalog)), batch.rows[i].values, measure, out_sizes));
             from[1] = cat_oid(cat_get_oid(&batch.rows[i].values[rdb_storage_relid]) - 1);
         }
         arena_rewind(cx->arena, mark);
@@ -211,25 +230,25 @@ static Status add_up_database(Ctx *cx, CatView *v, Oid database, SysSizes *out_s
 }
 
 /* No table is locked. The snapshot keeps the storage of those that are dropped meanwhile (txn/objects.h). */
-Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
+Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SizeMeasure measure, SysSizes *out_sizes)
 {
     const TxnFresh fresh = txn_fresh_begin(v->txn);
-    const Status st = add_up_database(cx, v, database, out_sizes);
+    const Status st = add_up_database(cx, v, database, measure, out_sizes);
     txn_fresh_end(v->txn, fresh);
     return st;
 }
 
-static Status database_bytes(SysRow *r, Oid database, int64_t *out)
+static Status database_bytes(SysRow *r, Oid database, SizeMeasure measure, int64_t *out)
 {
     const SysGroups *groups = r->session->groups;
     SysSizes sizes;
-    TRY(sysinfo_database_sizes(r->cx, r->view, database, &sizes));
-    TRY(groups != NULL ? groups->database_sizes(r->session->arg, database, &sizes) : ST_OK);
+    TRY(sysinfo_database_sizes(r->cx, r->view, database, measure, &sizes));
+    TRY(groups != NULL ? groups->database_sizes(r->session->arg, database, measure, &sizes) : ST_OK);
     *out = sizes.table + sizes.indexes;
     return ST_OK;
 }
 
-SYS_FN(database_size)
+static Status measure_database(SysRow *r, SizeMeasure measure)
 {
     CatObject o;
     bool by_name = r->fx->call->fn->args[0] == OID_NAME;
@@ -239,7 +258,19 @@ SYS_FN(database_size)
         return err_set(r->cx->err, ST_INVALID_CATALOG_NAME, "database \"%.*s\" does not exist", (int)sys_str(r, 0).len,
                        sys_str(r, 0).p);
     }
-    return o.oid == 0 ? sys_null(r) : database_bytes(r, o.oid, &r->value.i64);
+    return o.oid == 0 ? sys_null(r) : database_bytes(r, o.oid, measure, &r->value.i64);
+}
+
+SYS_FN(database_size)
+{
+    SizeMeasure measure;
+    TRY(measure_by(r, BEHAVIOR_uniform_sizes, &measure));
+    return measure_database(r, measure);
+}
+
+SYS_FN(database_disk_size)
+{
+    return measure_database(r, MEASURE_DISK);
 }
 
 /* All data lie in pg_default but the shared catalogs. */
@@ -258,10 +289,12 @@ SYS_FN(tablespace_size)
         }
         oid = cat_get_oid(&row.values[pg_tablespace_oid]);
     }
+    SizeMeasure measure;
+    TRY(measure_by(r, BEHAVIOR_uniform_sizes, &measure));
     TRY(cat_find(r->cx, r->view, pg_database_oid_index, NULL, 0, &databases));
     for (uint32_t i = 0; i < databases.n && oid == OID_PG_DEFAULT; i++) {
         int64_t bytes;
-        TRY(database_bytes(r, cat_get_oid(&databases.rows[i].values[pg_database_oid]), &bytes));
+        TRY(database_bytes(r, cat_get_oid(&databases.rows[i].values[pg_database_oid]), measure, &bytes));
         r->value.i64 += bytes;
     }
     return oid == OID_PG_DEFAULT || oid == OID_PG_GLOBAL ? ST_OK : sys_null(r);
@@ -391,6 +424,8 @@ static const KernelDef kernels[] = {
     SYS("pg_total_relation_size", total_size, FN_READS_STORAGE | FN_ANY_ROLE),
     SYS("pg_database_size_name", database_size, FN_READS_STORAGE | FN_RUNS_RESTRICTED),
     SYS("pg_database_size_oid", database_size, FN_READS_STORAGE | FN_RUNS_RESTRICTED),
+    SYS("rustdb_disk_size", disk_size, FN_READS_STORAGE | FN_ANY_ROLE),
+    SYS("rustdb_database_disk_size", database_disk_size, FN_READS_STORAGE | FN_RUNS_RESTRICTED),
     SYS("pg_tablespace_size_name", tablespace_size, FN_READS_STORAGE),
     SYS("pg_tablespace_size_oid", tablespace_size, FN_READS_STORAGE),
     SYS("pg_tablespace_location", tablespace_location, FN_READS_SESSION),

@@ -147,6 +147,10 @@ TRIALS = {
         "CREATE TABLE {0}.sized (id int) {1}; INSERT INTO {0}.sized SELECT generate_series(1, 20)",
         "SELECT pg_relation_size('{0}.sized') >= pg_table_size('{0}.sized')",
         "INSERT INTO {0}.sized VALUES (0)", None),
+    "DATABASE_LENGTHS": Trial(
+        "CREATE TABLE {0}.part (id int) {1}; INSERT INTO {0}.part SELECT generate_series(1, 20)",
+        "SELECT pg_database_size(current_database()) > pg_total_relation_size('{0}.part')",
+        "INSERT INTO {0}.part VALUES (0)", None),
     "IRREGULAR_VECTORS": Trial(
         """CREATE EXTENSION IF NOT EXISTS vector; CREATE TABLE {0}.embedded (id int, v vector(2)) {1};
            CREATE INDEX ON {0}.embedded USING hnsw (v vector_cosine_ops);

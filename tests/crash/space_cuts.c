@@ -178,7 +178,7 @@ static void frozen_rows_are_deleted_in_place(void **state)
     (void)state;
     begin_story(&s, "CREATE TABLE t AS " ROWS "; ALTER TABLE t ADD PRIMARY KEY (id); CREATE EXTENSION pgstattuple");
     run(&s.q, s.q.session, "VACUUM FREEZE t");
-    const int64_t frozen = number(&s, "SELECT pg_table_size('t')");
+    const int64_t frozen = number(&s, "SELECT rustdb_disk_size('t')");
     step(&s, "BEGIN; DELETE FROM t WHERE id % 9 = 0; CHECKPOINT; DELETE FROM t WHERE id % 9 = 1");
     run(&s.q, s.q.session, "ROLLBACK");
     run(&s.q, s.other, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
@@ -188,7 +188,7 @@ static void frozen_rows_are_deleted_in_place(void **state)
     step(&s, "DELETE FROM t WHERE id > 1000");
     run(&s.q, s.q.session, "VACUUM FREEZE t");
     assert_int_equal(number(&s, "SELECT count(*) FROM t"), 900);
-    assert_true(number(&s, "SELECT pg_table_size('t')") <= frozen + frozen / 10);
+    assert_true(number(&s, "SELECT rustdb_disk_size('t')") <= frozen + frozen / 10);
 
     /* The pages that have become empty take new rows. */
     const int64_t pages = number(&s, "SELECT table_len FROM pgstattuple('t')");
@@ -234,10 +234,10 @@ static void patches_of_narrow_rows_get_pages_of_their_own(void **state)
     (void)state;
     begin_story(&s, "CREATE TABLE t AS SELECT i AS id, NULL::text AS note FROM generate_series(1, 160000) i");
     run(&s.q, s.q.session, "VACUUM FREEZE t");
-    const int64_t frozen = number(&s, "SELECT pg_table_size('t')");
+    const int64_t frozen = number(&s, "SELECT rustdb_disk_size('t')");
     step(&s, "DELETE FROM t WHERE id % 1000 = 0");
     assert_int_equal(number(&s, "SELECT count(*) FROM t"), 160000 - 160);
-    assert_true(number(&s, "SELECT pg_table_size('t')") <= frozen + frozen / 10);
+    assert_true(number(&s, "SELECT rustdb_disk_size('t')") <= frozen + frozen / 10);
     run(&s.q, s.q.session, "VACUUM FREEZE t");
     end_story(&s);
 }

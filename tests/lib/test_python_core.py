@@ -263,10 +263,40 @@ def the_interpreter_ends_with_calls_under_way():
     subprocess.run([sys.executable, "-c", script, BUILD], cwd=os.path.dirname(__file__), check=True, timeout=200)
 
 
+def a_long_result_keeps_its_count_and_its_settings():
+    for parameters in None, [LONG]:
+        series = f"generate_series(1, {'%s' if parameters else LONG})"
+        with ENGINE.connect() as c:
+            c.execute("create temp table counted (n int); set local timezone = 'Asia/Tokyo'")
+            with c.execute(f"insert into counted select {series} returning n", parameters) as inserted:
+                inserted.fetchmany(LONG - 3000)
+            unread = c.execute(f"select {series}", parameters)
+            zoned = c.execute(f"select timestamptz '2020-01-01 20:00Z', interval '1 day' from {series}", parameters)
+            c.commit()
+            c.execute("set datestyle = sql; set intervalstyle = iso_8601")
+            unread.close()
+            assert inserted.rowcount == unread.rowcount == LONG
+            assert {(at.day, span.days) for at, span in zoned} == {(2, 1)}
+
+
+def level_0_3_reads_all_rows_and_commits_each():
+    with ENGINE.connect(autocommit=True) as c, ENGINE.connect() as other:
+        c.execute(f"set compatibility_level = '0.3'; create table whole as select generate_series(1, {LONG}) n")
+        with raises(rustdb.DataError):
+            c.execute(f"select 1 / (n - {LONG}) from whole")
+        c.cursor().executemany("insert into whole values (%s)", [(0,), (0,)])
+        assert one(c, "select count(distinct xmin::text) from whole where n = 0") == 2
+        cursor = c.execute("table whole")
+        other.execute("lock whole nowait")
+        c.execute("discard all")
+        assert len(cursor.fetchall()) == LONG + 2
+
+
 run(a_handler_that_raises_cancels_any_call, a_handler_that_returns_cancels_nothing_and_may_use_connections,
     a_long_result_streams_and_outlasts_other_statements, changes_are_whole_though_no_row_is_fetched,
     a_cached_statement_means_what_a_new_one_would, a_cached_statement_follows_the_change_that_it_has_waited_for,
     executemany_equals_a_loop_of_execute, the_iterator_of_executemany_may_use_the_connection,
     a_batch_is_repeated_only_for_an_error_of_its_rows, rows_outlast_their_connection,
-    a_cursor_can_be_subclassed_and_kept_in_its_connection,
-    threads_share_a_connection, the_interpreter_ends_with_calls_under_way)
+    a_cursor_can_be_subclassed_and_kept_in_its_connection, threads_share_a_connection,
+    the_interpreter_ends_with_calls_under_way, a_long_result_keeps_its_count_and_its_settings,
+    level_0_3_reads_all_rows_and_commits_each)

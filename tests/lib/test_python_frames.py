@@ -131,6 +131,15 @@ def older_libraries_get_the_ipc_stream():
             assert [str(value) for value in read("select %s::numeric n", ["1.50"])["n"]] == ["1.50"]
 
 
+def level_0_3_has_the_types_of_the_ipc_stream():
+    with ENGINE.connect() as c:
+        for level, kinds in ("0.4", ["d:", "tD"]), ("0.3", ["u", "ti"]):
+            c.execute(f"set compatibility_level = '{level}'")
+            frame = rustdb.frames.read(c._session, "select '1.5'::numeric a, interval '1 s' a", None, "pandas")
+            fields = rustdb.native.core().stream_schema(frame.__arrow_c_stream__())[3]
+            assert [field[1][:2] for field in fields] == kinds and (fields[1][0] == "a") == (level == "0.3"), fields
+
+
 run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
     every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
-    a_column_rounds_no_value, older_libraries_get_the_ipc_stream)
+    a_column_rounds_no_value, older_libraries_get_the_ipc_stream, level_0_3_has_the_types_of_the_ipc_stream)

@@ -42,9 +42,9 @@ def ctids_ascend_in_pages_that_are_used_again():
 
 
 def frozen_pages_count():
-    before, size = column("select ctid from t"), number("select pg_table_size('t')")
+    before, size = column("select ctid from t"), number("select rustdb_disk_size('t')")
     c.query("vacuum freeze t")
-    assert number("select pg_table_size('t')") < size / 2 and column("select ctid from t") == before
+    assert number("select rustdb_disk_size('t')") < size / 2 and column("select ctid from t") == before
     c.query(f"insert into t {ROWS}")
     assert_ranges_hold_all_rows()
     assert "rows=16000 " in column("explain table t")[0]
@@ -222,11 +222,40 @@ def ranges_on_a_parent_count_the_pages_of_each_partition():
     assert len(set(seen)) == len(seen) == 4001
 
 
+def no_total_is_smaller_than_its_parts():
+    c.query(f"create table cold as {ROWS}; create index on cold (i)")
+    c.query("vacuum freeze cold")
+    disk, indexes = number("select rustdb_disk_size('cold')"), number("select pg_indexes_size('cold')")
+    for level, counts_disk in ("0.3", [1, 1, 1]), ("0.4", [0, 1, 1]), ("0.5", [0, 0, 0]):
+        c.query(f"set compatibility_level = '{level}'")
+        main, table, total = (number(f"select pg_{part}_size('cold')")
+                              for part in ("relation", "table", "total_relation"))
+        frozen = number("select pg_database_size('postgres') - rustdb_database_disk_size('postgres')")
+        assert [main == disk, table == disk, frozen < main / 2] == counts_disk, level
+        assert total == main + indexes >= table + indexes
+
+
+def ranges_from_the_pages_of_a_parent_hold_each_row_once():
+    whole = column("select ctid from h order by 1")
+    pages = column("select distinct (ctid::text::point)[0]::int from h order by 1")
+    for bounds in ">= '({0},0)' and ctid < '({1},0)'", "between '({0},1)' and '({0},2048)'", \
+            "between '({0},0)' and '({0},65535)'":
+        found = [ctid for page in pages[:9] for ctid in column(
+            f"select ctid from h where ctid {bounds.format(page, int(page) + 1)} order by 1")]
+        assert found == [ctid for ctid in whole if ctid[1:].split(",")[0] in pages[:9]], bounds
+    page, offset = whole[5][1:-1].split(",")
+    assert column(f"select ctid from h where ctid = '({int(page) - 2 ** 30},{offset})'") == [whole[5]], "as of 0.4"
+    for end in 999999999, 2 ** 31 - 1, 2 ** 32 - 1:
+        assert number(f"select count(*) from h where ctid > '(0,0)' and ctid < '({end},0)'") == len(whole)
+    assert sqlstate(c, f"select from h where ctid >= '({2 ** 30 - 9},0)' and ctid < '({page},0)'") == "0A000"
+
+
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
     c = server.connect()
     tap.run(ctids_ascend_in_pages_that_are_used_again, frozen_pages_count, a_range_reads_only_its_pages,
-            serializable_notices_a_row_at_a_ctid_that_was_free,
-            each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
-            a_ctid_from_a_parent_names_one_row, a_plain_ctid_changes_no_row_of_another_partition,
-            the_two_forms_of_a_ctid_never_differ_silently, ctids_of_a_parent_and_of_another_table_may_stand_together,
-            an_array_collects_ctids_of_both_forms, ranges_on_a_parent_count_the_pages_of_each_partition)
+            serializable_notices_a_row_at_a_ctid_that_was_free, each_partition_counts_its_own_pages,
+            batches_by_ctid_tell_partitions_apart, a_ctid_from_a_parent_names_one_row,
+            a_plain_ctid_changes_no_row_of_another_partition, the_two_forms_of_a_ctid_never_differ_silently,
+            ctids_of_a_parent_and_of_another_table_may_stand_together, an_array_collects_ctids_of_both_forms,
+            ranges_on_a_parent_count_the_pages_of_each_partition, no_total_is_smaller_than_its_parts,
+            ranges_from_the_pages_of_a_parent_hold_each_row_once)

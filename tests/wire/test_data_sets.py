@@ -250,10 +250,40 @@ def exports_have_numbers():
     db.query("RESET temp_file_limit")
 
 
+def a_load_restores_the_scale_of_each_value():
+    query = """v, CASE i % 5 WHEN 0 THEN NULL WHEN 1 THEN '{}' ELSE ARRAY[v, NULL, 1.0] END AS a, i
+        FROM generate_series(1, %d) i, round(nullif(i % @, 3) / -7.0, i % 4) v"""
+    db.query("CREATE TABLE scaled (v numeric, a numeric[], i int)")
+    for distinct, n, options in ("5", 40000, "COMPRESSION none"), ("9999", 900, "ROW_GROUP_SIZE 200"):
+        select, path = "SELECT " + query.replace("@", distinct).replace("%d", str(n)), folder() / "out"
+        db.query(f"TRUNCATE scaled; COPY ({select}) TO '{path}' (FORMAT parquet, {options});"
+                 f"COPY scaled FROM '{path}' (FORMAT parquet)")
+        assert answer("TABLE scaled ORDER BY i") == answer(select)
+        assert (answer(f"SELECT * FROM read_parquet('{path}') AS (v numeric, a numeric[], i int) WHERE i > {n} - 9")
+                == answer(select)[-9:])
+    db.query("TRUNCATE scaled")
+    says(run_import(path, "--table", "scaled"), "Appended")
+    assert answer("TABLE scaled ORDER BY i") == answer(select)
+    path = exported("1.5::text::numeric AS v", "2.25::text::numeric AS v", "3 AS v")
+    assert answer(f"SELECT * FROM read_parquet('{path}') AS (v numeric)") == ["1.5", "2.25", "3"]
+
+
+def level_0_3_has_its_own_defaults():
+    db.query("SET compatibility_level = '0.3'; ALTER DATABASE postgres SET compatibility_level FROM CURRENT")
+    assert answer(f"SELECT pg_typeof(v) FROM read_parquet('{exported('sum(9.5) / 3 AS v')}')") == ["text"]
+    says(answer(f"SELECT id FROM read_parquet('{SAMPLE}')"), "42703")
+    assert answer(f"SELECT min(id) FROM read_parquet('{SAMPLE}') AS (id int8)") == ["97"]
+    says(run_import(SAMPLE, "--table", "unindexed"), "Created")
+    says(answer("SELECT id FROM unindexed"), "42703")
+    assert len(read("part,stock\nbolt,4\nSubtotal,4\n")) == 2
+    says(read("part,stock\nbolt,4\nTotal,4\n"), "looks like a total")
+    db.query("RESET compatibility_level; ALTER DATABASE postgres RESET ALL")
+
+
 with Server(sys.argv[1]) as server:
     db = server.connect(timezone="UTC", on_notice=notices.append)
     tap.run(a_file_that_is_cut_at_any_rows_reads_as_before, files_of_other_programs_keep_their_form,
             a_header_with_new_names_is_no_row, files_that_leave_no_doubt_may_contradict_each_other,
             a_doubt_names_its_file, a_folder_is_imported, parquet_types_widen, no_value_changes_in_silence,
             names_differ_in_case_only_where_both_are_used, the_metadata_of_arrow_and_pandas_is_read,
-            exports_have_numbers)
+            exports_have_numbers, a_load_restores_the_scale_of_each_value, level_0_3_has_its_own_defaults)

@@ -39,7 +39,7 @@ def rows(s, sql):
 
 
 def size(s):
-    return int(rows(s, "select pg_table_size('t')")[0][0])
+    return int(rows(s, "select rustdb_disk_size('t')")[0][0])
 
 
 def blocks(s):
@@ -453,7 +453,7 @@ def followers_freeze_and_thaw_with_the_leader():
         rows(leader, "update t set few = 99 where id % 5000 = 0")
         expected = leader.rows(DIGEST)
         assert follower.rows(DIGEST, cluster_route="local") == expected
-        assert follower.rows("select pg_table_size('t')", cluster_route="local") == [(str(size(leader)),)]
+        assert follower.rows("select rustdb_disk_size('t')", cluster_route="local") == [(str(size(leader)),)]
         leader.kill()
         wait_until(lambda: c.leader().rows("update t set few = few where id % 7000 = 1 returning 1"), "a write")
         assert c.leader().rows(DIGEST) == expected

@@ -283,23 +283,24 @@ def what_unpacks_beyond_the_limit_is_refused():
         refused(zipped({"a": text}).replace(len(text).to_bytes(4, "little"), stated.to_bytes(4, "little")), cause)
 
 
+def level_0_3_reads_only_the_values():
+    rows("ALTER DATABASE postgres SET compatibility_level = '0.3'")
+    parts = [*PARTS, ["nut", 7]]
+    for tail in [[None, "=SUM(B2:B3)"]], [["set", "=SUM(B2:B3)"]], [["Total", "=SUM(B2:B3)"], ["Draft"]]:
+        assert len(loaded(stating(parts + tail, ("add_table", "A1:B3")))) == 2 + len(tail), tail
+    refused(stating([*parts, ["Total", "=SUM(B2:B3)"]]), "looks like a total")
+    assert len(loaded(stating([[1, 2], [5, 6], [7, 8]], ("freeze_panes", 1, 0), ("autofilter", "A1:B3")))) == 3
+    assert len(loaded(b"2024-01-01,2024-02-01\n1,2\n3,4\n")) == 3
+    rows("ALTER DATABASE postgres RESET ALL")
+
+
 with Server(PROGRAM) as server:
-    tap.run(
-        cells_keep_their_values_below_titles,
-        escapes_are_units_of_utf16,
-        a_cell_with_two_texts_has_the_one_that_its_type_names,
-        the_header_is_the_row_that_the_workbook_sets_off,
-        stated_totals_are_left_out_and_reported,
-        formulas_that_are_filled_down_compute_data,
-        a_pivot_table_states_its_header_and_total,
-        parts_that_no_cell_needs_may_be_missing,
-        doubtful_totals_and_notes_are_asked_about,
-        a_tag_has_a_bound,
-        days_around_the_false_leap_day,
-        one_sheet_is_chosen_or_asked_for,
-        messages_name_the_row_of_the_sheet,
-        a_damaged_or_encrypted_workbook_loads_nothing,
-        packed_files_of_many_blocks,
-        one_member_is_chosen_and_verified,
-        what_unpacks_beyond_the_limit_is_refused,
-    )
+    tap.run(cells_keep_their_values_below_titles, escapes_are_units_of_utf16,
+            a_cell_with_two_texts_has_the_one_that_its_type_names, the_header_is_the_row_that_the_workbook_sets_off,
+            stated_totals_are_left_out_and_reported, formulas_that_are_filled_down_compute_data,
+            a_pivot_table_states_its_header_and_total, parts_that_no_cell_needs_may_be_missing,
+            doubtful_totals_and_notes_are_asked_about, a_tag_has_a_bound, days_around_the_false_leap_day,
+            one_sheet_is_chosen_or_asked_for, messages_name_the_row_of_the_sheet,
+            a_damaged_or_encrypted_workbook_loads_nothing, packed_files_of_many_blocks,
+            one_member_is_chosen_and_verified, what_unpacks_beyond_the_limit_is_refused,
+            level_0_3_reads_only_the_values)

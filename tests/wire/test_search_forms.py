@@ -7,7 +7,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from answers import one  # noqa: E402
 from nearest import assert_pages, assert_sound, fill, plan, queries, rows  # noqa: E402
-from search_forms import EXACT_FORMS, FORMS, POLICY_FORMS, ROLES, SCHEMA, THRESHOLDS, TOP, D  # noqa: E402
+from search_forms import EXACT_FORMS, FORMS, LIKE_SEVEN, POLICY_FORMS, ROLES, SCHEMA, THRESHOLDS, TOP, D  # noqa: E402
 from server import Server  # noqa: E402
 
 ROWS = 6000
@@ -49,6 +49,20 @@ def the_index_serves_each_form():
     for form in EXACT_FORMS.values():
         served(form, probes=1)
     assert "Seq Scan" in plan(c, f"select count(*) from item where v <=> {Q[0]} < 1")
+
+
+def level_0_3_approximates_only_plain_searches():
+    c.query("set compatibility_level = '0.3'")
+    for name in "the nearest 10", "the third page, with a second key":
+        served(FORMS[name])
+    ranked = f"select id, row_number() over (order by {D}) from plain"
+    for form in (f"select id from item order by 1 - {D} desc", f"select id from plain order by {LIKE_SEVEN}",
+                 "select id from item, (values ($1::vector)) given(q) order by v <=> q", f"{ranked} order by {D}",
+                 f"{ranked} order by 2", f"select id from (table item union all table item) u order by {D}",
+                 f"select id from item where {D} < 0.2 order by {D}"):
+        c.query("set enable_seqscan = off; set ivfflat.probes = 1")
+        same(form.replace("$1", Q[0]) + " limit 200")
+    c.query("reset compatibility_level; reset enable_seqscan")
 
 
 def thresholds_pass_policies_and_see_no_hidden_row():
@@ -182,7 +196,8 @@ with Server(sys.argv[1], "--set", "autovacuum=off") as server:
             f"insert into item values (-1, null), (-2, {ZEROS}); analyze item;"
             f"create index near on item using ivfflat (v vector_cosine_ops) with (lists = 1000); {SCHEMA}")
     Q = queries(c)
-    tap.run(the_index_serves_each_form, thresholds_pass_policies_and_see_no_hidden_row, a_row_at_the_threshold_passes,
+    tap.run(the_index_serves_each_form, level_0_3_approximates_only_plain_searches,
+            thresholds_pass_policies_and_see_no_hidden_row, a_row_at_the_threshold_passes,
             other_conditions_set_no_ceiling, other_orders_stay_exact, a_radius_and_a_cursor_miss_no_row,
             a_tiny_vector_finds_its_products, a_null_limit_gives_all_rows,
             nulls_and_zeros_come_first_among_similarities, pages_have_each_row_once, the_verifier_agrees)

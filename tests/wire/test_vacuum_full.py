@@ -57,7 +57,7 @@ def rows_indexes_and_long_values_are_copied():
             "create trigger fail before insert on t for each row execute function fail()")
     c.query("vacuum freeze t")
     c.query("delete from only t where k % 20 <> 0")
-    size = "select pg_total_relation_size('t')"
+    size = "select rustdb_disk_size('t') + pg_indexes_size('t')"
     before = int(value(c, size))
     expected = digest(c, "t")
     assert warnings(c, "vacuum (full, analyze) t") == ""

@@ -152,7 +152,7 @@ def rollbacks_and_crashes() -> None:
 def frozen_and_packed_rows() -> None:
     c = server.connect()
     create(c, more="".join(f", p{i} text default repeat('p', 200)" for i in range(8)), count=900)
-    size = "select pg_table_size('t')"
+    size = "select rustdb_disk_size('t')"
     plain = int(value(c, size))
     c.query("vacuum freeze t")
     assert int(value(c, size)) < plain - (256 << 10)

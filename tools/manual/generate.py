@@ -224,10 +224,20 @@ def commands_page(program: str) -> str:
     return page
 
 
+def with_behaviors(page: str) -> str:
+    table = (ROOT / "src/settings/compatibility.def").read_text(encoding="utf-8")
+    behaviors = re.findall(r'(?m)^BEHAVIOR\((\w+), "(.*?)",\s+"(.*?)",\s+"(.*?)"\)', table)
+    assert len(behaviors) == table.count("\nBEHAVIOR(")
+    head = "| behavior | level | from that level on | below it |\n|---|---|---|---|\n"
+    before, rest = page.split(head)
+    rows = "".join("| `{}` | {} | {} | {} |\n".format(*row) for row in behaviors)
+    return before + head + rows + rest[rest.index("\n\n") + 1:]
+
+
 def upgrade_page() -> str:
-    """Only the last section is generated."""
+    """Only the table of behaviors and the last section are generated."""
     heading = "\n## What each format introduces\n"
-    written = (ROOT / "docs/operate/UPGRADE.md").read_text(encoding="utf-8").partition(heading)[0]
+    written = with_behaviors((ROOT / "docs/operate/UPGRADE.md").read_text(encoding="utf-8")).partition(heading)[0]
     table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
     features = re.findall(r'(?m)^FEATURE\(\w+, (\d+), (?:NULL|"[^"]*"),\s+"([^"]*)"\)', table)
     assert len(features) == table.count("\nFEATURE(")

@@ -105,7 +105,8 @@ static bool bind(Session *s, Many *m, Request *r)
     s->many = m;
     const bool is_open = statement_open(s, r, &m->st);
     m->is_alone = rdb_transaction_state(s->conn) == 'I';
-    m->collects = is_open && (m->may_repeat || !m->is_alone) && rdb_may_add_rows(m->st.stmt);
+    const bool may_collect = !m->is_alone || (m->may_repeat && rdb_has_behavior(s->conn, "batched_autocommit"));
+    m->collects = is_open && may_collect && rdb_may_add_rows(m->st.stmt);
     return is_open;
 }
 

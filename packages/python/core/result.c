@@ -147,6 +147,9 @@ static bool read_rows(Result *r, rdb_stmt *stmt, Py_ssize_t wanted)
 static bool pause_statement(Result *r, Statement *st)
 {
     Session *s = r->session;
+    if (!rdb_has_behavior(s->conn, "streamed_results")) {
+        return read_rows(r, st->stmt, PY_SSIZE_T_MAX);
+    }
     if (!rdb_may_pause(st->stmt) && IN_ENGINE(s, rdb_set_aside(s->conn)) == RDB_ERROR) {
         return false;
     }
@@ -234,6 +237,18 @@ static PyObject *tag(Result *r, PyObject *reads_on)
     return r->tag != NULL ? Py_NewRef(r->tag) : PyUnicode_FromString("");
 }
 
+/* A statement that is set aside has its tag before its last row is read. This does not wait for another thread's turn. */
+static PyObject *known_tag(Result *r, PyObject *Py_UNUSED(args))
+{
+    Session *s = r->session;
+    if (r->handle == NULL || !session_try_enter(s)) {
+        return tag(r, Py_False);
+    }
+    PyObject *text = PyUnicode_FromString(s->conn != NULL ? rdb_tag(PyLong_AsVoidPtr(r->handle)) : "");
+    session_leave(s);
+    return text;
+}
+
 static PyObject *columns(Result *r, PyObject *Py_UNUSED(args))
 {
     return Py_NewRef(r->columns);
@@ -268,6 +283,7 @@ static void dealloc(Result *r)
 
 static PyMethodDef methods[] = {
     {"tag", (PyCFunction)tag, METH_O, "(whether to read all rows for it) -> the command tag, or ''"},
+    {"known_tag", (PyCFunction)known_tag, METH_NOARGS, "() -> the command tag if the statement has ended, or ''"},
     {"columns", (PyCFunction)columns, METH_NOARGS, "() -> (name, OID, name, OID, ...)"},
     {"keep_alive", (PyCFunction)keep_alive, METH_O, "(connection) -> itself"},
     {0},

@@ -236,6 +236,16 @@ static PyObject *state(Session *s, PyObject *Py_UNUSED(args))
     return PyUnicode_FromStringAndSize(&letter, 1);
 }
 
+static PyObject *has_native_frames(Session *s, PyObject *Py_UNUSED(args))
+{
+    if (!session_enter(s, NULL)) {
+        return NULL;
+    }
+    const int has = rdb_has_behavior(s->conn, "native_frames");
+    session_leave(s);
+    return PyBool_FromLong(has);
+}
+
 /* A result that fails in its remaining rows must not prevent it. That result's next fetch raises. */
 static int roll_back(rdb_conn *conn)
 {
@@ -307,6 +317,7 @@ static PyMethodDef methods[] = {
     {"parameter_types", (PyCFunction)session_parameter_types, METH_O, "(sql) -> OIDs, or None if it is not valid"},
     {"loaders", (PyCFunction)loaders, METH_NOARGS, "() -> a dict, which may be changed before the first statement"},
     {"state", (PyCFunction)state, METH_NOARGS, "() -> 'I', 'T' or 'E'"},
+    {"has_native_frames", (PyCFunction)has_native_frames, METH_NOARGS, "() -> bool, by compatibility_level"},
     {"end", (PyCFunction)end, METH_O, "(commits) -> the state before"},
     {"set_autocommit", (PyCFunction)set_autocommit, METH_O, "(bool)"},
     {"next_notification", (PyCFunction)next_notification, METH_VARARGS, "(ms) -> (channel, payload, pid) or None"},

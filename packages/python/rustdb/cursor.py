@@ -123,7 +123,7 @@ class Cursor:
 
     def close(self) -> None:
         if self._result is not None:
-            self._description, self._tag = self.description, self._tag or self._result.tag(False)
+            self._description, self._tag = self.description, self._tag or self._result.known_tag()
         self.closed, self._result = True, None
 
     def __enter__(self) -> Self:

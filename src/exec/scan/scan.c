@@ -87,7 +87,7 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
         case ATTRIBUTE_SNAPSHOT_CTID:
         case ATTRIBUTE_CLUSTER_CTID: wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), tid_slot(tids[i]) + 1); break;
         case ATTRIBUTE_MARKED_CTID:
-            wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), CTID_MARK + tid_slot(tids[i]) + 1);
+            wide[i] = (int64_t)marked_ctid_make(tid_page(tids[i]), tid_slot(tids[i]) + 1);
             break;
         case ATTRIBUTE_XMIN: narrow[i] = stamps[i]; break;
         case ATTRIBUTE_TABLEOID: narrow[i] = rel->oid; break;
@@ -207,7 +207,7 @@ static void replace_ctids(const Op *op, const PhysicalScan *scan, Chunk *out, ui
             scan_system_column(scan->relation, attribute, &out->columns[i], row, &pin->first, NULL, 1);
         } else if (attribute_is_any_ctid(attribute) && pin->hides_ctid && !may_be_found_by_ctid(op->exec, scan->relation)) {
             uint64_t *ctid = (uint64_t *)out->columns[i].data + row;
-            *ctid = ctid_make(*ctid >> CTID_OFFSET_BITS, CTID_NO_ROW + (ctid_is_marked(*ctid) ? CTID_MARK : 0));
+            *ctid = ctid_make(*ctid >> CTID_OFFSET_BITS, CTID_NO_ROW + (ctid_has_marked_offset(*ctid) ? CTID_MARK : 0));
             pin->gave_ctid = true;
         }
     }

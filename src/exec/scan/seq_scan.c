@@ -524,6 +524,20 @@ static Status one_row(Op *op, SeqScan *s, const ExecPinned *pinned, ExecAnswer *
     return st;
 }
 
+/* Ranges that count from 0 up to the page of a marked ctid would find each row twice: by its plain page, and by that one. */
+static Status check_lower_bound(const Op *op, uint64_t plain)
+{
+    const PhysicalScan *scan = &op->node->u.scan;
+    const bool is_range_of_member = scan->relation->n_parents > 0 && (uint32_t)scan->high < scan->bounds.n;
+    if (!is_range_of_member || ctid_ordinal(plain) < CTID_PAGE_MARK / 2 || ctid_ordinal(plain) >= CTID_PAGE_MARK) {
+        return ST_OK;
+    }
+    Error *err = op->exec->cx->err;
+    (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "the pages of a ctid that is read through a parent do not begin at 0");
+    err_hint(err, "Begin the ranges at the page of min(ctid), or make them for each partition.");
+    return ST_FEATURE_NOT_SUPPORTED;
+}
+
 /* Leaves the pages that may have ctids within the bounds. */
 static Status narrow_pages(const Op *op, SeqScan *s)
 {
@@ -541,6 +555,7 @@ static Status narrow_pages(const Op *op, SeqScan *s)
         }
         const uint32_t page = ctid_ordinal(ctid) < s->n_pages ? ctid_ordinal(ctid) : s->n_pages;
         if ((int32_t)i < scan->high) {
+            TRY(check_lower_bound(op, ctid));
             s->page = page > s->page ? page : s->page;
         } else if (page < s->n_pages) {
             s->n_pages = page + (ctid_offset(ctid) > 0);

@@ -68,7 +68,7 @@ static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *
     const unsigned offset = ctid_offset(ctid) > mark ? ctid_offset(ctid) - mark : 0;
     const CatRelation *rel = scan->relation;
     StoreObject *table = txn_table_object(rel->table);
-    PageId page = store_ctid_page(ctid);
+    PageId page = mark != 0 ? marked_ctid_page(ctid) : store_ctid_page(ctid);
     const bool has_page = scan->attributes[0] == ATTRIBUTE_CTID ? object_page_at(table, ctid_ordinal(ctid), &page)
                                                                 : object_has_page(table, page);
     Tid tid = TID_NONE;

@@ -83,6 +83,7 @@ static Status open_archive(Content *c, Ctx *cx, const ImportOptions *o)
     }
     c->packing = PACKED_SHEET;
     TRY(workbook_open(cx, c->archive, o->sheet, &c->workbook));
+    c->workbook->hides_marks = o->ignores_layout;
     c->name = c->workbook->chosen->name;
     return ST_OK;
 }

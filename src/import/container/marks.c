@@ -11,7 +11,7 @@ enum { TABLE_SHIFT = 32, TABLE_MARKS = MARK_TABLE_HEADER | MARK_TABLE_DATA | MAR
 static uint64_t entry_of(const Workbook *w, uint64_t row)
 {
     uint64_t entry = 0;
-    return w != NULL && u64map_get(&w->marks, row, &entry) ? entry : 0;
+    return w != NULL && !w->hides_marks && u64map_get(&w->marks, row, &entry) ? entry : 0;
 }
 
 Status marks_add(Workbook *w, uint32_t row, uint64_t marks)

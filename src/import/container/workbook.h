@@ -121,7 +121,8 @@ struct Workbook {
     size_t titled; /* the sheet whose print titles are being read */
     const Sheet *chosen;
     VEC(SheetTable) tables;
-    U64Map marks;                       /* by row */
+    U64Map marks; /* by row */
+    bool hides_marks;
     uint32_t width;                     /* its columns with values */
     uint16_t places[SHEET_COLUMNS_MAX]; /* of each column among those, from 1; 0 = it has no value */
 };

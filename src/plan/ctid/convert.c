@@ -38,18 +38,21 @@ static bool has_form(uint64_t ctid, bool is_marked)
 
 bool ctid_const_fits(const CtidOrigin *origin, const Expr *e)
 {
-    return expr_is_const(e) && e->type.oid == OID_TID &&
-           (expr_is_null_const(e) || has_form((uint64_t)e->u.value->i64, origin->is_marked));
+    if (!expr_is_const(e) || e->type.oid != OID_TID) {
+        return false;
+    }
+    const uint64_t ctid = expr_is_null_const(e) ? 0 : (uint64_t)e->u.value->i64;
+    return has_form(ctid, origin->is_marked) && ctid_complete_marks(ctid) == ctid;
 }
 
 /* The other form of a ctid of this table. False: the table lacks the page. */
 static bool other_form(const CatRelation *rel, uint64_t ctid, uint64_t *out)
 {
     StoreObject *table = txn_table_object(rel->table);
-    PageId page = store_ctid_page(ctid);
+    PageId page = marked_ctid_page(ctid);
     if (ctid_is_marked(ctid)) {
         const uint32_t ordinal = object_page_ordinal(table, page);
-        if (ordinal == ORDINAL_NONE) {
+        if (ordinal == ORDINAL_NONE || !ctid_has_marked_offset(ctid)) {
             return false;
         }
         *out = ctid_make(ordinal, ctid_offset(ctid) - CTID_MARK);
@@ -59,7 +62,7 @@ static bool other_form(const CatRelation *rel, uint64_t ctid, uint64_t *out)
         !object_page_at(table, ctid_ordinal(ctid), &page)) {
         return false;
     }
-    *out = ctid_make(page_number(page), ctid_offset(ctid) + CTID_MARK);
+    *out = marked_ctid_make(page, ctid_offset(ctid));
     return true;
 }
 
@@ -73,8 +76,11 @@ Status ctid_refuse_mixed(Ctx *cx)
 
 static Status convert_one(FnCtx *fx, const Converter *c, uint64_t *io_ctid)
 {
-    const uint64_t given = *io_ctid;
+    const uint64_t given = ctid_complete_marks(*io_ctid);
     uint32_t n_found = 0;
+    if (c->how != CTID_CHECK && !c->origin.is_remote) {
+        *io_ctid = given;
+    }
     if (has_form(given, c->origin.is_marked)) {
         return ST_OK;
     }
@@ -136,7 +142,7 @@ static Status convert_element(FnCtx *fx, const Converter *c, ExprValue element, 
         TRY(convert_text(fx, c, fx->arena, &element.str));
         return add_element(fx, &element, to);
     }
-    uint64_t ctid = (uint64_t)element.i64;
+    uint64_t ctid = c->how == CTID_TO_EACH ? ctid_complete_marks((uint64_t)element.i64) : (uint64_t)element.i64;
     TRY(c->how == CTID_TO_EACH ? ctx_poll(fx->cx) : convert_one(fx, c, &ctid));
     for (uint32_t i = 0; c->how == CTID_TO_EACH && !ctid_is_marked(ctid) && i < c->origin.n_tables; i++) {
         uint64_t marked = 0;
@@ -205,7 +211,8 @@ static Status k_order(FnCtx *fx, const Vector *const *args, const uint16_t *sel,
     const bool wants_less = c->order->name[0] == '<', wants_equal = c->order->name[1] == '=';
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
-        uint64_t x = *(const uint64_t *)vec_at(args[0], row), y = *(const uint64_t *)vec_at(args[1], row);
+        uint64_t x = ctid_complete_marks(load_u64(vec_at(args[0], row)));
+        uint64_t y = ctid_complete_marks(load_u64(vec_at(args[1], row)));
         if (x != 0 && !has_form(y, ctid_is_marked(x))) {
             fx->error_row = row;
             TRY(c->origin.is_remote ? ctid_refuse_mixed(fx->cx) : ST_OK);

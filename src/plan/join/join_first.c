@@ -86,7 +86,7 @@ static Status find_giver(const Group *g, const Expr *key, Lead *io)
 /* How many of the leading keys are of this leaf alone, or the distance from its giver? */
 static Status keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io, uint32_t *out)
 {
-    const bool is_by_distance = o->n > 0 && nearest_may_order(o->keys[0]);
+    const bool is_by_distance = o->n > 0 && !g->p->settings->only_plain_nearest && nearest_may_order(o->keys[0]);
     TRY(is_by_distance ? find_giver(g, o->keys[0], io) : ST_OK);
     for (*out = 0; *out < o->n; ++*out) {
         const unsigned obstacles = is_by_distance && *out == 0 ? 0 : EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;

@@ -124,7 +124,8 @@ static Status match_order(Scan *s, const Match *m, PhysicalNearest *io)
         return ST_OK;
     }
     const bool descends = o->order[0].descending;
-    const bool may_serve = descends ? f.n > 0 && vector_has_irregular(m->index) : f.n == 0 && !o->order[0].nulls_first;
+    const bool may_serve = descends ? f.n > 0 && !s->p->settings->only_plain_nearest && vector_has_irregular(m->index)
+                                    : f.n == 0 && !o->order[0].nulls_first;
     TRY(may_serve ? match_distance(s, m, &f, io) : ST_OK);
     return descends && io->distance.n > 0 ? match_similarity(s, io) : ST_OK;
 }
@@ -194,6 +195,9 @@ static Status add_threshold(Planner *p, const Expr *cond, PhysicalNearest *io)
     const Expr *query = NULL, *disabling = take_disabling(&cond);
     DistanceForm f;
     bool found = false;
+    if (io->may_be_approximate && p->settings->only_plain_nearest) {
+        return ST_OK; /* As a mere filter, it keeps the search going until enough rows have passed. */
+    }
     TRY(fixed_form(p, cond, &f, &found));
     TRY(found && (form_is_of_vectors(&f) || f.steps[0].op != FORM_AT_LEAST) ? match_call(p, io, &f, &query) : ST_OK);
     if (query == NULL || !may_have_ceiling(&f) || io->n_bounds + f.n >= NEAREST_BOUNDS_MAX) {
@@ -320,13 +324,13 @@ Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
     if (!*out_useful) {
         return ST_OK;
     }
+    nearest.may_be_approximate = has_order && is_limited && index_is_vector(m->index);
     TRY(fill_bounds(s, &nearest, &passing));
     m->part = m->predicate != NULL ? cost_selectivity(s->p, m->predicate, s->rows) : 1;
     m->n_sorted = has_order;
     m->ordered = has_order && s->order->n == 1;
     nearest.table_rows = s->rows;
     if (has_order && is_limited) {
-        nearest.may_be_approximate = index_is_vector(m->index);
         nearest.rows_wanted = s->order->limit;
         cost_nearest(s, passing, m);
     } else {

@@ -104,12 +104,32 @@ static bool is_named(Oid type)
            (type_is_unsigned_i32(type) && type != OID_OID && type != OID_XID && type != OID_CID);
 }
 
-Status session_write_value(Session *s, const ValueType *type, const void *value, bool binary, StrBuf *out)
+static SessionFacts facts_in_style(const Session *s, const ValueStyle *style)
+{
+    SessionFacts f = s->facts;
+    f.timezone = &style->zone;
+    f.date_style = style->date_style;
+    f.date_order = style->date_order;
+    f.interval_style = style->interval_style;
+    f.extra_float_digits = style->extra_float_digits;
+    f.bytea_escape = style->bytea_escape;
+    f.dollar_currency = style->dollar_currency;
+    return f;
+}
+
+/* `style` NULL: that of the session. */
+static Status write_value(Session *s, const ValueStyle *style, const ValueType *type, const void *value, bool binary,
+                          StrBuf *out)
 {
     FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
+    SessionFacts styled;
     bool begins = UNLIKELY(s->txn == NULL && is_named(type->oid)); /* rows may outlive their transaction */
     session_enter(s);
     Status st = begins ? SESSION_GUARDED(s, session_prepare(s)) : ST_OK;
+    if (style != NULL) {
+        styled = facts_in_style(s, style);
+        fx.facts = &styled;
+    }
     if (st == ST_OK) {
         st = SESSION_GUARDED(s, (binary ? type_send : type_out)(&fx, type, value, out));
     }
@@ -120,6 +140,28 @@ Status session_write_value(Session *s, const ValueType *type, const void *value,
         st = end_implicit(s);
     }
     return session_leave(s, st);
+}
+
+Status session_write_value(Session *s, const ValueType *type, const void *value, bool binary, StrBuf *out)
+{
+    return write_value(s, NULL, type, value, binary, out);
+}
+
+void session_value_style(const Session *s, ValueStyle *out_style)
+{
+    const SessionFacts *f = &s->facts;
+    *out_style = (ValueStyle){.zone = s->own->timezone,
+                              .date_style = f->date_style,
+                              .date_order = f->date_order,
+                              .interval_style = f->interval_style,
+                              .extra_float_digits = f->extra_float_digits,
+                              .bytea_escape = f->bytea_escape,
+                              .dollar_currency = f->dollar_currency};
+}
+
+Status session_write_styled(Session *s, const ValueStyle *style, const ValueType *type, const void *value, StrBuf *out)
+{
+    return write_value(s, style, type, value, false, out);
 }
 
 /* ---- runs ---- */

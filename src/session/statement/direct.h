@@ -5,6 +5,7 @@
 #define RDB_SESSION_STATEMENT_DIRECT_H
 
 #include "session/session.h"
+#include "types/datetime/timezone.h"
 
 /* Rises with every definition, and with every change of a setting by which texts are read or planned. */
 uint64_t session_definitions(Session *s);
@@ -24,6 +25,20 @@ void portal_set_holder(Portal *p, Portal **holder);
 bool portal_may_stop(const Portal *p);
 /* That, and no timeout or queue counts the time until its next rows are asked for. */
 bool portal_may_pause(const Portal *p);
+
+/* Of a portal that is set aside: the tag that it has once its other rows are read. */
+const char *portal_tag_when_read(Portal *p);
+
+/* The settings by which values are written, for rows that are read after other statements have run. */
+typedef struct ValueStyle {
+    TimeZone zone;
+    uint8_t date_style, date_order, interval_style;
+    int8_t extra_float_digits;
+    bool bytea_escape, dollar_currency;
+} ValueStyle;
+void session_value_style(const Session *s, ValueStyle *out_style);
+/* Appends the text of a value, as session_write_value would have under these settings. */
+STATUS session_write_styled(Session *s, const ValueStyle *style, const ValueType *type, const void *value, StrBuf *out);
 
 /* For this folder: locks what the plan uses, and tells whether all of it is still the same. */
 struct Plan;

@@ -10,6 +10,7 @@
 #include "session/access/authors.h"
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/direct.h"
 #include "session/statement/rewritten.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
@@ -597,7 +598,7 @@ static void counted_tag(Portal *p, const char *verb, uint64_t n)
     p->tag[len + 1 + sizeof digits - i] = '\0';
 }
 
-static void make_tag(Portal *p)
+static void make_tag(Portal *p, uint64_t rows)
 {
     if (p->kind == PORTAL_COPY) {
         counted_tag(p, "COPY", portal_copy_ops(p)->rows(p->copy));
@@ -609,8 +610,16 @@ static void make_tag(Portal *p)
                            : tree->tag == AST_MERGE_STMT  ? "MERGE"
                                                           : "SELECT";
         /* What gives rows counts those of the last run, also with RETURNING. */
-        counted_tag(p, verb, p->columns == NULL ? p->changed : p->run_rows);
+        counted_tag(p, verb, p->columns == NULL ? p->changed : rows);
     }
+}
+
+const char *portal_tag_when_read(Portal *p)
+{
+    ASSERT(p->exec == NULL);
+    const uint32_t in_chunk = p->chunk != NULL ? chunk_rows(p->chunk) - p->given : 0;
+    make_tag(p, p->run_rows + in_chunk + exec_kept_count(p->kept) - p->kept_at);
+    return p->tag;
 }
 
 /* The last row is out: gives back what the execution held, and ends what was implicit. */
@@ -619,7 +628,7 @@ static Status finish(Session *s, Portal *p)
     TRY(portal_audit(s, p));
     end_execution(p);
     TRY(UNLIKELY(s->own->coordinator != NULL) ? distribution(s)->export_snapshot(s) : ST_OK);
-    make_tag(p);
+    make_tag(p, p->run_rows);
     end_copy(p);
     p->done = true;
     if (s->txn != NULL && s->own->live == NULL && !s->own->frame->keeps_view) { /* a cursor may go on reading */
@@ -750,7 +759,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
     if (p->done) {
         if (p->columns != NULL && p->told) { /* run once more */
             p->run_rows = 0;
-            make_tag(p);
+            make_tag(p, p->run_rows);
         }
         p->told = true;
         return ST_OK;

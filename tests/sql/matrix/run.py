@@ -76,7 +76,7 @@ def load(judge, batch, rng):
     judge.ask(f"create table sharded_rows ({columns}) with (distributed_by = 'id', shards = 3)")
     judge.ask("insert into sharded_rows table plain_rows")
     judge.ask("analyze plain_rows, frozen_rows")
-    size = "select pg_table_size('frozen_rows')"
+    size = "select rustdb_disk_size('frozen_rows')"
     before = int(judge.ask(size)[0][0])
     judge.ask("vacuum freeze frozen_rows")
     assert int(judge.ask(size)[0][0]) < before - 2e6, "less than two groups of rows are frozen"

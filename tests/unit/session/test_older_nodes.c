@@ -189,6 +189,9 @@ static const Oid KERNELS_OF_3[][2] = {
 static const Oid KERNELS_OF_4[][2] = {
 #include "kernels_of_format_4.inc"
 };
+static const Oid KERNELS_OF_5[][2] = {
+#include "kernels_of_format_5.inc"
+};
 
 static void compare_with_release(const Registry *r, int format, const Oid (*ranges)[2], size_t n)
 {
@@ -210,10 +213,11 @@ static void since_format_agrees_with_the_releases(void **state)
 {
     Sql q;
     (void)state;
-    STATIC_ASSERT(CATALOG_FORMAT == 5, "record the kernels of the release that has the format before");
+    STATIC_ASSERT(CATALOG_FORMAT == 6, "record the kernels of the release that has the format before");
     sql_open(&q);
     compare_with_release(&q.engine->registry, 3, KERNELS_OF_3, ARRAY_LEN(KERNELS_OF_3));
     compare_with_release(&q.engine->registry, 4, KERNELS_OF_4, ARRAY_LEN(KERNELS_OF_4));
+    compare_with_release(&q.engine->registry, 5, KERNELS_OF_5, ARRAY_LEN(KERNELS_OF_5));
     sql_close(&q);
 }
 
