@@ -28,6 +28,7 @@ cli_sources = files(
   'migrate/copy.c',
   'migrate/cron.c',
   'migrate/definitions.c',
+  'migrate/differences.c',
   'migrate/dump.c',
   'migrate/endpoint.c',
   'migrate/finish.c',

@@ -293,7 +293,10 @@ def check_analyzes_the_applications_statements():
     x = Move("create extension pg_stat_statements; create table t (id int primary key); create table gone ()")
     x.there.query("select * from t where id = 1; select interval '1 day'; table gone; drop table gone;"
                   " select date '2020-01-01', ts_debug('a')")
-    (refused,) = findings(x.run("check", ok=False))
+    events = x.run("check", ok=False)
+    (refused,), notes = findings(events), findings(events, "note")
+    assert "does not exist" in notes["STATEMENT table gone"] and "syntax" in notes["STATEMENT drop table gone"]
+    assert sum(name.startswith("STATEMENT") for name in notes) == facts(events)["statements_not_checked"], notes
     assert refused.startswith("STATEMENT select $1::date, ts_debug"), refused
 
 
@@ -414,8 +417,48 @@ def pgcopydb_clones_and_follows():
 def the_manuals_examples_run():
     x = Move("create table orders (id serial primary key, total numeric); insert into orders (total) values (20), (22);"
              "create table visits (at timestamptz); insert into visits values (now())")
+    x.there.query(f"alter database {x.name} connection limit 50")
     manual.run("COMING_FROM_POSTGRESQL.md", ours, {"SOURCE": x.source})
     assert value(x.there, "select nextval('orders_id_seq')") == "4"
+
+
+def check_warns_of_the_differences_that_the_schema_shows():
+    x = Move("""create unlogged table cache (a int); create table tuned (a int) with (fillfactor = 70);
+        create table plain (id serial primary key) with (autovacuum_analyze_threshold = 9); create sequence s cache 9;
+        create view sampled as select * from plain tablesample system (1); create type pair as (a int);
+        create view checked as table plain with check option; create table nested (p pair[]);
+        create function is_new() returns bool language sql as 'select xmax = 0 from public.plain'""")
+    assert set(findings(x.run("check"), "warning")) == {
+        "TABLE public.cache", "TABLE public.tuned", "SEQUENCE public.s", "VIEW public.sampled", "VIEW public.checked",
+        "COLUMN public.nested.p", "FUNCTION public.is_new()"}
+
+
+def event_triggers_may_rely_on_the_search_path():
+    x = Move("""create table ddl (id serial primary key, tag text); create table keyless (a int);
+        create materialized view m as table keyless;
+        create function note() returns event_trigger language plpgsql
+            as 'begin insert into ddl (tag) values (tg_tag); end';
+        create function look() returns event_trigger language plpgsql as 'begin perform from ddl; end';
+        create event trigger note on ddl_command_end execute function note();
+        create event trigger look on ddl_command_start execute function look();
+        alter event trigger look enable always""")
+    assert "EVENT TRIGGER note" in findings(x.run("start"), "note")
+    x.run("finish", "--way-back")
+    x.here().query("comment on table keyless is null")
+    x.run("back")
+    assert rows(x.there, "select tag from ddl") == [["COMMENT"]] and x.traces() == []
+
+
+def level_0_3_minds_only_changes_of_the_source():
+    x = Move("create table t (id int primary key, a int)")
+    x.run("start", "--offline")
+    x.here().query("create index extra on t (a)")
+    x.target += "?options=-ccompatibility_level%3D0.3"
+    x.run("verify", "--pg-dump", "false")
+    assert "INDEX public.extra" in findings(x.run("status"), "warning")
+    x.there.query("create view newer as table t")
+    assert list(findings(x.run("finish", ok=False))) == ["VIEW public.newer"]
+    x.run("finish", "--accept-ddl")
 
 
 with ours:
@@ -425,6 +468,7 @@ with ours:
             the_servers_defaults_for_clients_are_copied, what_is_refused_is_listed_and_can_be_left_out,
             check_analyzes_the_applications_statements, offline_changes_nothing_in_the_source,
             an_owner_with_replication_suffices, finish_notices_every_late_write,
-            rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice,
-            bad_requests_name_their_cause, pgbench_moves_while_it_writes_and_all_are_killed,
-            pgcopydb_clones_and_follows)
+            rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,
+            pgbench_moves_while_it_writes_and_all_are_killed, pgcopydb_clones_and_follows,
+            check_warns_of_the_differences_that_the_schema_shows, event_triggers_may_rely_on_the_search_path,
+            level_0_3_minds_only_changes_of_the_source)

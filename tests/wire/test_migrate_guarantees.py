@@ -248,7 +248,7 @@ def what_rustdb_does_not_keep_is_named():
         assert list(findings(x.run(step, "--pg-dump", str(wrapper), ok=False))) == ["CLAUSE of TABLE public.t"]
         warnings = findings(x.run(step), "warning")
         assert warnings["CLAUSE of TABLE public.t"].endswith(": WITH autovacuum_enabled off"), warnings
-        assert "RIGHT to EXECUTE pg_stat_statements_reset of resetter" in warnings
+    x.here().query("set role resetter; select pg_stat_statements_reset(), public.pg_stat_statements_reset()")
 
 
 def check_loads_every_row():

@@ -2,10 +2,26 @@
  * cli/migrate/check.c: `rustdb migrate check`: asks the source about itself, and loads its schema into a temporary server.
  */
 #include "cli/migrate/migrate.h"
+#include "parse/parse.h"
 
 enum { STATEMENT_BYTES_SHOWN = 300 };
 
 /* ---- the application's statements ---- */
+
+static Status name_hidden_statements(Migration *m, const char *schema)
+{
+    ClientRows roles;
+    TRY(ASK(&m->source, &roles,
+            "SELECT 'STATEMENTS of ' || userid::regrole, count(*) || ' were not checked, because the role may not read"
+            " them' FROM %s.pg_stat_statements WHERE queryid IS NULL AND dbid = (SELECT oid" THIS_DATABASE
+            ") GROUP BY 1 ORDER BY 1",
+            schema));
+    for (size_t i = 0; i < roles.n; i++) {
+        report_finding(m->report, SEVERITY_NOTE, rows_text(&roles, i, 0), rows_text(&roles, i, 1),
+                       "Grant pg_read_all_stats to the role of --from.");
+    }
+    return ST_OK;
+}
 
 /*
  * Each row has a statement, and a role as which the source may parse it. A typed literal is shown as `date $1`, which is
@@ -38,7 +54,7 @@ static Status list_statements(Migration *m, ClientRows *out_statements)
                        "Run the application's tests against the target.");
     }
     err_clear(&m->err);
-    return ST_OK;
+    return schema.n > 0 && st == ST_OK ? name_hidden_statements(m, rows_text(&schema, 0, 0)) : ST_OK;
 }
 
 static Status parse_in_source(Migration *m, const char *sql, const char *role)
@@ -47,29 +63,69 @@ static Status parse_in_source(Migration *m, const char *sql, const char *role)
     return client_parse(m->source.client, sql, &m->err);
 }
 
+static const char *statement_object(Migration *m, const char *sql)
+{
+    return arena_printf(&m->arena, "STATEMENT %.*s", (int)utf8_clip(sql, strlen(sql), STATEMENT_BYTES_SHOWN), sql);
+}
+
+static void name_unchecked(Migration *m, const char *sql, const char *why, int64_t *io_unchecked)
+{
+    report_finding(m->report, SEVERITY_NOTE, statement_object(m, sql),
+                   sql_format(&m->arena, "it was not checked: %s", why), NULL);
+    ++*io_unchecked;
+}
+
+/* A server analyzes a command only when it runs it. Those that begin, end or configure something need no analysis. */
+static bool is_only_parsed(Migration *m, const char *sql)
+{
+    static const AstTag others[] = {
+        AST_SELECT_STMT,  AST_INSERT_STMT,      AST_UPDATE_STMT,       AST_DELETE_STMT,        AST_MERGE_STMT,
+        AST_CALL_STMT,    AST_TRANSACTION_STMT, AST_VARIABLE_SET_STMT, AST_VARIABLE_SHOW_STMT, AST_DEALLOCATE_STMT,
+        AST_DISCARD_STMT, AST_FETCH_STMT,       AST_CLOSE_PORTAL_STMT};
+    const ArenaMark mark = arena_mark(&m->arena);
+    AstStmtList *list = NULL;
+    Error unwanted;
+    Ctx cx;
+    bool is = true;
+    err_clear(&unwanted);
+    ctx_init(&cx, &unwanted, &m->budget, &m->arena);
+    const bool is_one = parse_sql(NULL, &cx, sql, strlen(sql), &list) == ST_OK && list->count == 1;
+    for (size_t i = 0; is_one && i < ARRAY_LEN(others); i++) {
+        is &= list->items[0].stmt->tag != others[i];
+    }
+    arena_rewind(&m->arena, mark);
+    return is;
+}
+
 /* A normalized text need not be valid, and its tables may be gone. So it counts only if the source takes it. */
 static Status check_statement(Migration *m, const char *sql, const char *role, int64_t *io_unchecked)
 {
     Error refusal;
     err_clear(&refusal);
     Status st = client_parse(m->target.client, sql, &refusal);
+    if (st == ST_OK && is_only_parsed(m, sql)) {
+        name_unchecked(m, sql, "its syntax is valid, but only a run would show more", io_unchecked);
+    }
     if (st == ST_OK || refusal.status != ST_INTERNAL) {
         err_copy(&m->err, &refusal);
         return st;
     }
     if (role == NULL && strcmp(refusal.sqlstate, "0A000") != 0) {
-        ++*io_unchecked;
+        name_unchecked(m, sql,
+                       sql_format(&m->arena, "it may not be valid in the source; RustDB says: %s", refusal.message),
+                       io_unchecked);
         return ST_OK;
     }
     st = role != NULL ? parse_in_source(m, sql, role) : ST_OK;
     TRY(st == ST_OK || m->err.status == ST_INTERNAL ? ST_OK : st);
-    err_clear(&m->err);
-    *io_unchecked += st != ST_OK;
     if (st == ST_OK) {
-        report_difference(
-            m, arena_printf(&m->arena, "STATEMENT %.*s", (int)utf8_clip(sql, strlen(sql), STATEMENT_BYTES_SHOWN), sql),
-            refusal.message, "Rewrite it, if an application still sends it.");
+        report_difference(m, statement_object(m, sql), refusal.message,
+                          "Rewrite it, if an application still sends it.");
+    } else {
+        name_unchecked(m, sql, sql_format(&m->arena, "the source refuses this text too: %s", m->err.message),
+                       io_unchecked);
     }
+    err_clear(&m->err);
     return ST_OK;
 }
 
@@ -131,6 +187,7 @@ static Status check(Migration *m, Trial *t, Script *script)
         TRY(rules_apply(m, AT_CHECK));
     }
     TRY(load_schema(m, t, script));
+    TRY(differences_warn(m));
     TRY(m->given->from != NULL ? definitions_check_kept(m, script) : ST_OK);
     TRY(m->given->from != NULL && m->given->no_verify == NULL ? copy_on_trial(m) : ST_OK);
     TRY(statements.n > 0 ? check_statements(m, &statements) : ST_OK);

@@ -185,8 +185,8 @@ Status refresh_views(Migration *m)
         if (i == 0) {
             report_activity(m->report, "refreshing materialized views", "views", (int64_t)views.n);
         }
-        TRY(view != NULL ? RUN(receiver_of(m), "%s REFRESH MATERIALIZED VIEW %s %s", OWN_SETTINGS,
-                               rows_text(&views, i, 1), view[1][0] == 't' ? "" : "WITH NO DATA")
+        TRY(view != NULL ? DEFINE(receiver_of(m), "SET LOCAL search_path = ''; %s REFRESH MATERIALIZED VIEW %s %s",
+                                  OWN_SETTINGS, rows_text(&views, i, 1), view[1][0] == 't' ? "" : "WITH NO DATA")
                          : ST_OK);
         report_advance(m->report, 1);
     }

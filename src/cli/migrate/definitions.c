@@ -79,6 +79,33 @@ static Status read_side(Migration *m, Endpoint *c, const ClientRows *ignored, Sc
     return ST_OK;
 }
 
+#define LIMIT_CLAUSE " CONNECTION LIMIT "
+
+static Entry *database_entry(const Script *script)
+{
+    for (size_t i = script->n; i-- > 0;) {
+        if (script->v[i].is_global && strcmp(script->v[i].object, "DATABASE") == 0) {
+            return &script->v[i];
+        }
+    }
+    return NULL;
+}
+
+/* A limit of 0 shuts the applications out of one side, and counts as that of the other. */
+static Status ignore_shut_out(Migration *m, const Script *other, Script *io_script)
+{
+    Entry *own = database_entry(io_script);
+    const Entry *theirs = database_entry(other);
+    const char *zero = own != NULL ? strstr(own->sql, LIMIT_CLAUSE "0;") : NULL;
+    const char *limit = theirs != NULL ? strstr(theirs->sql, LIMIT_CLAUSE) : NULL;
+    if (zero == NULL || limit == NULL) {
+        return ST_OK;
+    }
+    own->sql = arena_printf(&m->arena, "%.*s%.*s%s", (int)(zero - own->sql), own->sql, (int)strcspn(limit, ";"), limit,
+                            strchr(zero, ';'));
+    return own->sql != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
 /* What the migration itself has changed for its duration is no difference. */
 static Status read_both(Migration *m, Definitions *d)
 {
@@ -91,7 +118,9 @@ static Status read_both(Migration *m, Definitions *d)
             rows_text(&here, 0, 0), rows_text(&triggers, 0, 0)));
     rows_sort(&ignored);
     TRY(read_side(m, &m->source, &ignored, &d->source));
-    return read_side(m, &m->target, &ignored, &d->target);
+    TRY(read_side(m, &m->target, &ignored, &d->target));
+    TRY(ignore_shut_out(m, &d->target, &d->source));
+    return ignore_shut_out(m, &d->source, &d->target);
 }
 
 static void definitions_done(Definitions *d)
@@ -286,21 +315,38 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
                         (int)utf8_clip(x.p, x.len, BYTES_SHOWN), x.p, (int)utf8_clip(y.p, y.len, BYTES_SHOWN), y.p);
 }
 
-static void name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
+/* Without strict_migration, only a change in the source since the start is an error. `there` is NULL if it lacks the object. */
+static Status is_tolerated(Migration *m, const char *object, const Entry *there, bool *out_is)
 {
+    ClientRows recorded;
+    *out_is = m->is_lenient && !m->is_back;
+    if (!*out_is || m->given->accept_ddl != NULL) {
+        return ST_OK;
+    }
+    TRY(ASK(&m->target, &recorded, "SELECT FROM rustdb_migrate.entries WHERE object = %L AND strpos(sql, %L) > 0",
+            object, there != NULL ? there->sql : ""));
+    *out_is = (recorded.n > 0) == (there != NULL);
+    return ST_OK;
+}
+
+static Status name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
+{
+    bool tolerates = false;
     const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
     if (here == NULL && is_right_on_omitted(e)) {
         report_finding(m->report, SEVERITY_NOTE, e->object, "it is left out, because RustDB lacks the function", NULL);
-        return;
+        return ST_OK;
     }
-    if (e->is_global && of_globals != SEVERITY_ERROR) {
-        report_finding(m->report, of_globals, e->object, describe(m, there, here), NULL);
-        return;
+    TRY(is_tolerated(m, e->object, there, &tolerates));
+    if (tolerates || (e->is_global && of_globals != SEVERITY_ERROR)) {
+        report_finding(m->report, tolerates ? SEVERITY_WARNING : of_globals, e->object, describe(m, there, here), NULL);
+        return ST_OK;
     }
     report_difference(m, e->object, describe(m, there, here),
                       (m->is_back ? there == NULL && !e->is_global : here == NULL)
                           ? "Run start again to create it, or give --accept."
                           : "Make it the same on both sides, or give --accept.");
+    return ST_OK;
 }
 
 /* The record remembers differences that have proved to be of wording, so that finish seldom needs the temporary server. */
@@ -328,7 +374,7 @@ static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severit
         if (may_be && (known.n > 0 || agree(&d->reworded, &d->target, e))) {
             TRY(name_lost_clauses(m, &d->source, &d->target, e));
         } else {
-            name_difference(m, d, e, of_globals);
+            TRY(name_difference(m, d, e, of_globals));
             is_proved &= !may_be;
         }
     }

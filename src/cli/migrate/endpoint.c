@@ -110,11 +110,38 @@ Status endpoint_copy(Endpoint *c, const char *sql)
     return endpoint_outcome(c, client_copy_begin(c->client, sql, c->err));
 }
 
+/* set_config resets a setting that is given NULL. event_triggers exists from version 17 on. */
+static Status set_event_triggers(Endpoint *c, bool are_off)
+{
+    return RUN(c,
+               "SET search_path = ''; SELECT set_config(name, CASE WHEN %s THEN value END, false) FROM (VALUES"
+               " ('session_replication_role', 'replica'), ('event_triggers', 'off')) s (name, value)"
+               " WHERE current_setting(name, true) IS NOT NULL AND current_setting('is_superuser')::bool; %s",
+               are_off ? "true" : "false",
+               are_off ? "RESET search_path; SET row_security = on" : "SET row_security = off");
+}
+
+/* Some DDL must be alone in its transaction, so the settings are the session's. A failed block takes them back itself. */
+Status endpoint_define(Endpoint *c, const char *sql)
+{
+    Error *err = c->err, later;
+    if (c->is_target) {
+        return endpoint_query(c, sql, NULL);
+    }
+    TRY(set_event_triggers(c, true));
+    const Status st = endpoint_query(c, sql, NULL);
+    err_clear(&later);
+    c->err = st == ST_OK ? err : &later;
+    const Status restored = st == ST_OK || err->status == ST_INTERNAL ? set_event_triggers(c, false) : st;
+    c->err = err;
+    return st != ST_OK ? st : restored;
+}
+
 Status endpoint_run_politely(Endpoint *c, const char *sql)
 {
     const int64_t end_us = os_monotonic_us() + (int64_t)c->address->wait_s * SECOND_US;
     for (;; os_sleep_us(LOCK_RETRY_US)) {
-        const Status st = RUN(c, "SET LOCAL lock_timeout = '100ms'; %s", sql);
+        const Status st = DEFINE(c, "SET LOCAL lock_timeout = '100ms'; %s", sql);
         if (st == ST_OK || strcmp(c->err->sqlstate, "55P03") != 0 || os_monotonic_us() >= end_us) {
             return st;
         }
@@ -150,7 +177,9 @@ static Status set_up(Endpoint *c, EndpointKind kind)
         return RUN(c, "SET synchronous_commit = local; SET constraint_exclusion = off; SET jit = off");
     }
     const int version = c->address->postgres_version;
-    return RUN(c, "SET role = none; SET synchronous_commit = on; SET session_replication_role = replica; %s",
+    return RUN(c,
+               "SET role = none; SET synchronous_commit = on; SET session_replication_role = replica;"
+               " SET event_triggers = off; %s",
                version != 0 ? arena_printf(&c->arena, "SET postgres_version = %d", version) : "");
 }
 
@@ -160,6 +189,7 @@ Status endpoint_open(Endpoint *c, const Address *address, EndpointKind kind, Err
     ASSERT(c->address == NULL);
     c->address = address;
     c->err = err;
+    c->is_target = kind.is_target;
     budget_init(&c->budget, address->role, NULL, 0, 0);
     arena_init(&c->arena, &c->budget, ARENA_BYTES);
     TRY(endpoint_outcome(c, client_target(&address->info, err, &target)));

@@ -78,12 +78,12 @@ static Status switch_over(Migration *m)
 Status migrate_finish(Migration *m)
 {
     const bool wants_way_back = m->given->way_back != NULL;
-    if (m->given->accept_ddl != NULL) {
+    TRY(state_open_started(m));
+    if (m->given->accept_ddl != NULL && !m->is_lenient) {
         report_finding(m->report, SEVERITY_WARNING, "OPTION --accept-ddl",
                        "it has no effect: DDL that has run on both sides is always accepted",
                        "Name each object that may differ with --accept.");
     }
-    TRY(state_open_started(m));
     if (m->stage >= STAGE_RETURNING) {
         return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration has returned to the source");
     }

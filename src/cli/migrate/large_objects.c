@@ -31,7 +31,8 @@ Status large_objects_version(Migration *m, ClientRows *out_rows)
 static Status copy_object(Migration *m, const ClientRows *objects, size_t i)
 {
     const char *id = rows_text(objects, i, 0);
-    TRY(RUN(receiver_of(m), "BEGIN; SELECT lo_create(%L); %s", id, rows_text(objects, i, 2)));
+    TRY(RUN(receiver_of(m), "BEGIN; SELECT lo_create(%L)", id));
+    TRY(endpoint_define(receiver_of(m), rows_text(objects, i, 2)));
     for (int64_t n = 0; n < rows_number(objects, i, 3); n++) {
         const ArenaMark sender_mark = arena_mark(&sender_of(m)->arena),
                         receiver_mark = arena_mark(&receiver_of(m)->arena);

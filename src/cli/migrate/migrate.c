@@ -26,7 +26,9 @@ static const Option options[] = {
      "start: how the target's server reaches the source (--from);\nfinish --way-back: the reverse (--to)", &given.link,
      NULL, false},
     {"way-back", 0, NULL, "finish: the source then follows the target", &given.way_back, NULL, false},
-    {"accept-ddl", 0, NULL, "finish: has no effect; see --accept", &given.accept_ddl, NULL, false},
+    {"accept-ddl", 0, NULL,
+     "finish: accepts changed definitions if the target has\ncompatibility_level 0.3; otherwise see --accept",
+     &given.accept_ddl, NULL, false},
     {"no-verify", 0, NULL, "check: loads no rows; finish, back: compares none", &given.no_verify, NULL, false},
 };
 const Command migrate_command = {

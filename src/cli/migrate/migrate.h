@@ -31,7 +31,7 @@ typedef struct Address {
     const char *role; /* "source" or "target" */
     ConnInfo info;
     const char *text, *text_without_password, *text_without_file; /* that is the password file */
-    int wait_s;                                                   /* the longest wait for a lock */
+    _Atomic int wait_s;                                           /* the longest wait for a lock */
     int postgres_version;                                         /* that RustDB's sessions get; 0 = the database's */
 } Address;
 
@@ -39,6 +39,7 @@ typedef struct Address {
 typedef struct Endpoint {
     const Address *address;
     Client *client;
+    bool is_target;
     Error *err;
     Budget budget;
     Arena arena; /* of statements and results */
@@ -63,7 +64,13 @@ STATUS endpoint_copy(Endpoint *c, const char *sql); /* begins a COPY */
 /* Both take the arguments of sql_format. */
 #define RUN(c, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), NULL)
 #define ASK(c, out_rows, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), out_rows)
-/* For statements that lock a table: applications would queue behind the request, so it gives up soon and is repeated. */
+/*
+ * Runs DDL. The database's event triggers stay off as far as the role can turn them off. The others run under the usual
+ * search path, so the statements must qualify their names.
+ */
+STATUS endpoint_define(Endpoint *c, const char *sql);
+#define DEFINE(c, ...) endpoint_define(c, sql_format(&(c)->arena, __VA_ARGS__))
+/* The same for DDL that locks a table: applications would queue behind the request, so it gives up soon and is repeated. */
 STATUS endpoint_run_politely(Endpoint *c, const char *sql);
 /* Statements that give the rest of the transaction the settings under which the database's own code usually runs. */
 extern const char OWN_SETTINGS[];
@@ -107,6 +114,7 @@ typedef struct Migration {
     const MigrateOptions *given;
     struct Report *report;
     unsigned n_jobs;
+    bool is_lenient; /* the compatibility_level of the target lacks strict_migration */
     Error err;
     Budget budget;
     Arena arena;
@@ -201,6 +209,11 @@ typedef enum Occasion {
 STATUS rules_apply(Migration *m, Occasion occasion);
 /* The same, and fails if one is an error. */
 STATUS rules_require(Migration *m, Occasion occasion);
+
+/* ---- differences.c ---- */
+
+/* For check, whose temporary server has the schema: warns of the objects that work otherwise than in PostgreSQL. */
+STATUS differences_warn(Migration *m);
 
 /* ---- trial.c: a temporary RustDB in this process ---- */
 

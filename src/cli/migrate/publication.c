@@ -30,12 +30,12 @@ Status publication_create(Endpoint *c, const char *name, const Tables *tables)
     const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
     ClientRows found;
     TRY(ASK(c, &found, "SELECT FROM pg_publication WHERE pubname = %L", name));
-    TRY(found.n == 0 ? RUN(c, "CREATE PUBLICATION %I %s", name, options) : ST_OK);
+    TRY(found.n == 0 ? DEFINE(c, "CREATE PUBLICATION %I %s", name, options) : ST_OK);
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
         if (t->can_be_followed) {
             const ArenaMark mark = arena_mark(&c->arena);
             TRY(t->lacks_identity ? give_identity(c, name, t) : ST_OK);
-            TRY(t->is_followed ? ST_OK : RUN(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
+            TRY(t->is_followed ? ST_OK : DEFINE(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
             arena_rewind(&c->arena, mark);
         }
     }
@@ -108,7 +108,7 @@ Status publication_remove(Endpoint *c, const char *name)
     for (size_t i = 0; i < changed.n; i++) {
         TRY(endpoint_run_politely(c, rows_text(&changed, i, 0)));
     }
-    return RUN(c, "DROP PUBLICATION IF EXISTS %I", name);
+    return DEFINE(c, "DROP PUBLICATION IF EXISTS %I", name);
 }
 
 Status drop_subscription(Endpoint *c, const char *name)
@@ -116,8 +116,8 @@ Status drop_subscription(Endpoint *c, const char *name)
     ClientRows found;
     TRY(ASK(c, &found, "SELECT FROM pg_subscription WHERE subname = %L", name));
     return found.n == 0 ? ST_OK
-                        : RUN(c,
-                              "ALTER SUBSCRIPTION %I DISABLE; ALTER SUBSCRIPTION %I SET (slot_name = NONE);"
-                              " DROP SUBSCRIPTION %I",
-                              name, name, name);
+                        : DEFINE(c,
+                                 "ALTER SUBSCRIPTION %I DISABLE; ALTER SUBSCRIPTION %I SET (slot_name = NONE);"
+                                 " DROP SUBSCRIPTION %I",
+                                 name, name, name);
 }

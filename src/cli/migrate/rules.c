@@ -23,6 +23,12 @@ typedef struct Rule {
     CLIENT_WITH_MONEY("SELECT (length(set_config(name, reset_val, true)) * 0 - 1234.56)::money::text AS sample"        \
                       " FROM pg_settings WHERE name = 'lc_monetary'")
 
+/* See endpoint_define. */
+#define DDL_TRIGGERS " FROM pg_event_trigger WHERE evtenabled <> 'D' AND evtevent NOT IN ('login', 'table_rewrite')"
+#define STILL_FIRES                                                                                                    \
+    "CASE current_setting('is_superuser') WHEN 'off' THEN evtenabled <> 'R'"                                           \
+    " ELSE evtenabled <> 'O' AND current_setting('event_triggers', true) IS NULL END"
+
 static const Rule rules[] = {
     {SEVERITY_ERROR, AT_FIRST | ONLY_ONLINE,
      "SELECT 'SETTING wal_level', 'it is ' || setting FROM pg_settings WHERE name = 'wal_level' AND setting <>"
@@ -111,11 +117,13 @@ static const Rule rules[] = {
      " THEN"
      " (SELECT datcollate" THIS_DATABASE " AND " IS_LIBC ") END !~ '^(C|POSIX)([.]|$)')",
      "start fails on such a row. Give --accept if the keys differ only in letters and digits."},
-    {SEVERITY_WARNING, AT_FIRST | AT_COMPARISON,
-     "SELECT DISTINCT format('RIGHT to EXECUTE %s of %s', proname, coalesce(rolname, 'PUBLIC')), 'it has no effect in"
-     " RustDB' FROM pg_proc, aclexplode(proacl) LEFT JOIN pg_roles r ON r.oid = grantee WHERE proname ="
-     " 'pg_stat_statements_reset' AND probin IS NOT NULL AND rolsuper IS NOT TRUE",
-     "Let the role call it through a SECURITY DEFINER function of an administrator."},
+    {SEVERITY_WARNING, AT_FIRST | ONLY_ONLINE,
+     "SELECT 'EVENT TRIGGER ' || evtname, 'it fires for the DDL of the migration'" DDL_TRIGGERS " AND " STILL_FIRES,
+     "A step fails if it refuses that DDL. Disable it for the move if it does, or if it writes rows."},
+    {SEVERITY_NOTE, AT_FIRST | ONLY_ONLINE,
+     "SELECT 'EVENT TRIGGER ' || evtname, 'it does not fire for the DDL of the migration'" DDL_TRIGGERS
+     " AND NOT " STILL_FIRES,
+     NULL},
     {SEVERITY_WARNING, AT_FIRST | AT_COMPARISON,
      "SELECT 'SETTING ' || name, 'the jobs of pg_cron are in the database ' || setting || ', and are not copied' FROM"
      " pg_settings WHERE name = 'cron.database_name' AND setting <> current_database()",

@@ -5,6 +5,7 @@
 
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
+#include "settings/compatibility.h"
 
 static const char *const stages[] = {"none",     "starting", "started",   "finishing",
                                      "finished", "aborted",  "returning", "returned"};
@@ -45,9 +46,23 @@ static Status open_rustdb(Migration *m, Endpoint *c, const char *database)
                                   : err_set(&m->err, ST_INSUFFICIENT_PRIVILEGE, "the role of --to must be a superuser");
 }
 
+/* Later sessions get the longest lock_timeout that there is. */
+static Status wait_without_limit(Migration *m)
+{
+    m->from.wait_s = m->to.wait_s = INT32_MAX / 1000;
+    if (m->source.client != NULL) {
+        TRY(RUN(&m->source, "SET lock_timeout = 0"));
+    }
+    return RUN(&m->target, "SET lock_timeout = 0");
+}
+
 Status open_target(Migration *m)
 {
-    return open_rustdb(m, &m->target, NULL);
+    ClientRows level;
+    TRY(open_rustdb(m, &m->target, NULL));
+    TRY(ASK(&m->target, &level, "SELECT " COMPATIBILITY_LEVEL_SQL));
+    m->is_lenient = !level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_strict_migration);
+    return m->is_lenient && m->given->wait == NULL ? wait_without_limit(m) : ST_OK;
 }
 
 static Status create_database(Migration *m, Endpoint *other, bool copies_locale)

@@ -79,7 +79,7 @@ static Status choose_applying_role(Migration *m, const char *name)
                    "policies or privileges restrict its owner, so the source applies all changes of the way back as a "
                    "superuser",
                    "Use the way back only if you trust the code of the tables' owners.");
-    return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
+    return DEFINE(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
 }
 
 /*
@@ -128,10 +128,10 @@ static Status subscribe_source(Migration *m, const char *name, const char *addre
             " JOIN pg_settings USING (name) WHERE %s",
             m->source.client->version >= 15 ? "has_parameter_privilege(name, 'SET')"
                                             : "current_setting('is_superuser')::bool"));
-    TRY(RUN(&m->source,
-            "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
-            " WITH (create_slot = false, enabled = false, copy_data = false%s)",
-            name, address, name, m->source.client->version >= 14 ? ", streaming = off" : ""));
+    TRY(DEFINE(&m->source,
+               "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
+               " WITH (create_slot = false, enabled = false, copy_data = false%s)",
+               name, address, name, m->source.client->version >= 14 ? ", streaming = off" : ""));
     return RUN(&m->source, "COMMIT");
 }
 
@@ -186,7 +186,7 @@ Status way_back_create_slot(Migration *m)
 Status way_back_open(Migration *m)
 {
     TRY(ensure_slot(&m->target, m->back_name, true));
-    return RUN(&m->source, "ALTER SUBSCRIPTION %I ENABLE", m->back_name);
+    return DEFINE(&m->source, "ALTER SUBSCRIPTION %I ENABLE", m->back_name);
 }
 
 Status way_back_remove(Migration *m)
@@ -267,14 +267,15 @@ static Status create_missing(Migration *m, const Script *script, Phase phase)
         report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
         const char *sql = NULL;
         TRY(entry_without_default_rights(&m->source, e->object, e->sql, &sql));
-        TRY(endpoint_run_politely(&m->source, sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", sql)));
+        TRY(endpoint_run_politely(
+            &m->source, sql_format(&m->arena, "SET LOCAL search_path = ''; SET LOCAL timezone TO DEFAULT; %s", sql)));
     }
     return ST_OK;
 }
 
 static Status refresh_subscription(Migration *m)
 {
-    return RUN(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
+    return DEFINE(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
 }
 
 /*
