@@ -285,6 +285,10 @@ static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, Co
         *out = e;
         return ST_OK;
     }
+    /* In PostgreSQL a parameter gets the domain as its type, whose input truncates no text. */
+    if (e->type.oid == OID_UNKNOWN && e->kind == EXPR_PARAM && !c->params_are_literals && context == COERCE_EXPLICIT) {
+        context = COERCE_ASSIGNMENT;
+    }
     Status st = coerce_expr(c, e, &base, context, EXPR_FORM_CAST_IMPLICIT, location, &e);
     return st == ST_OK ? c->domain(c->param_arg, e, to, form, location, out) : st;
 }

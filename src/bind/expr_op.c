@@ -6,6 +6,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/stored/repeated.h"
+#include "catalog/objects/record_domain.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
                                  OperChoice *out)
@@ -244,6 +245,11 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
     TRY(bind_expr(b, s, e->left, &left));
     for (uint32_t i = 0; i < n; i++) {
         TRY(bind_expr(b, s, list->items.items[i], &all[i]));
+        if (n > 1 && all[i]->type.oid == OID_UNKNOWN && type_is_composite(&left->type)) {
+            ValueType base = left->type;
+            TRY(catalog_below_domains(b->cx, b->c.view, left->type.domain, &base.domain));
+            TRY(coerce_cast(&b->c, all[i], &base, -1, &all[i]));
+        }
         v[1 + n_free] = all[i];
         TRY(stands_free(b, s, all[i], &is_free[i]));
         n_free += is_free[i];

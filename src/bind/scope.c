@@ -368,7 +368,14 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
                         : scope_missing_column(b, s, NULL, name.p, location);
 }
 
-/* t.f stands for f(t.*) if a function of users takes a row. ST_NOT_FOUND: there is none. */
+static bool takes_a_row(const FnRow *fn)
+{
+    const Oid first = fn->nargs > 0 && fn->nargs - fn->ndefaults <= 1 ? fn->args[0] : 0;
+    return (fn->kind == 'f' || fn->kind == 'a') &&
+           (first == OID_RECORD || first == OID_ANY || first == OID_ANYELEMENT || first == OID_ANYNONARRAY);
+}
+
+/* t.f stands for f(t.*) if such a function takes a row, as in PostgREST's t.count. ST_NOT_FOUND: there is none. */
 static Status computed_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
 {
     AstColumnRef row = {.node = ref->node, .names = {ref->names.items, ref->names.count - 1}, .star = true};
@@ -378,13 +385,13 @@ static Status computed_column(Binder *b, Scope *s, const AstColumnRef *ref, cons
                         .args = {&arg, 1}};
     Visible visible;
     TRY(routine_visible_functions(b, &call.name, false, &visible));
-    for (uint32_t i = 0; i < visible.n; i++) {
-        const FnRow *fn = visible.rows[i].fn;
-        if (fn->kind == 'f' && fn->nargs > 0 && fn->nargs - fn->ndefaults <= 1 && fn->args[0] == OID_RECORD) {
-            return bind_expr(b, s, &call.node, out);
-        }
+    uint32_t first = 0;
+    const uint32_t n_built_in = fn_by_name(call.name.items[0], &first);
+    bool is_found = false;
+    for (uint32_t i = 0; i < n_built_in + visible.n; i++) {
+        is_found |= takes_a_row(i < n_built_in ? &fn_rows[fn_name_index[first + i]] : visible.rows[i - n_built_in].fn);
     }
-    return ST_NOT_FOUND;
+    return is_found ? bind_expr(b, s, &call.node, out) : ST_NOT_FOUND;
 }
 
 Status scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)

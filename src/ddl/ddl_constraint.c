@@ -587,6 +587,15 @@ static Status is_left_empty(Ddl *d, const CatColumn *c, bool *out)
     return ST_OK;
 }
 
+static Status may_reference(Ddl *d, const ForeignKey *f)
+{
+    CatColumnUse uses[ARRAY_LEN(f->ref_keys)];
+    for (uint32_t i = 0; i < f->n; i++) {
+        uses[i] = (CatColumnUse){.table = f->parent->oid, .attribute = f->ref_keys[i], .mode = ACL_REFERENCES};
+    }
+    return catalog_may_use_columns(d->cx, d->v, f->parent, ACL_REFERENCES, uses, f->n, 0);
+}
+
 /* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
@@ -614,7 +623,7 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
     TRY(reset_columns(d, c, &f));
     TRY(referenced_index(d, c, &f));
     TRY(check_generated_keys(d, c, &f));
-    TRY(catalog_may_use(d->cx, d->v, f.parent, ACL_REFERENCES));
+    TRY(may_reference(d, &f));
     TRY(foreign_name(d, c, &f, &name));
     TRY(check_types(d, name, &f));
     CatConstraintNew k = {.name = name,

@@ -187,27 +187,44 @@ static void put_columns(const CatRelation *rel, const char *separator, const cha
     }
 }
 
+typedef struct Refreshed {
+    Ddl *d;
+    const CatRelation *rel;
+} Refreshed;
+
+static Status report_duplicate(void *arg, const Str *values, uint32_t n)
+{
+    const Refreshed *r = arg;
+    bool shows_row = false; /* MAINTAIN allows a refresh, but no look at the rows */
+    ASSERT(n == 1);
+    TRY(session_has_role(r->d->s, r->rel->owner, &shows_row));
+    const Status st = ddl_fail(r->d, -1, ST_CARDINALITY_VIOLATION,
+                               "new data for materialized view \"%s\" contains duplicate rows without any null columns",
+                               r->rel->name);
+    if (shows_row) {
+        err_detail(r->d->cx->err, "Row: %.*s", (int)values[0].len, values[0].p);
+    }
+    return st;
+}
+
 /* Two new rows that look the same would both pass for one that is there. */
 static Status check_unique(Ddl *d, const CatRelation *rel, const char *fresh)
 {
     StrBuf all, given;
-    bool twice = false;
     strbuf_init(&all, d->cx->budget);
     strbuf_init(&given, d->cx->budget);
-    put_columns(rel, ", ", "::text COLLATE pg_catalog.\"C\"", &all);
+    put_columns(rel, ", ", "", &all);
     put_columns(rel, " AND ", " IS NOT NULL", &given);
     const char *sql = NULL;
     if (!all.failed && !given.failed) {
-        sql = ddl_text(d, "SELECT 1 FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", fresh, given.p, all.p);
+        sql = ddl_text(d, "SELECT ROW(%s)::text COLLATE pg_catalog.\"C\" FROM %s WHERE %s GROUP BY 1 HAVING count(*) > 1 LIMIT 1",
+                       all.p, fresh, given.p);
     }
-    Status st = sql != NULL ? ddl_any_row(d, sql, &twice) : ctx_nomem(d->cx, all.len);
+    Status st = sql != NULL ? frame_query(d->s, NULL, sql, report_duplicate, &(Refreshed){d, rel}, NULL)
+                            : ctx_nomem(d->cx, all.len);
     strbuf_done(&all);
     strbuf_done(&given);
-    return st != ST_OK || !twice
-               ? st
-               : ddl_fail(d, -1, ST_CARDINALITY_VIOLATION,
-                          "new data for materialized view \"%s\" contains duplicate rows without any null columns",
-                          rel->name);
+    return st;
 }
 
 static Status take_differences(Ddl *d, const CatRelation *rel, const CatIndex *x, const char *name, const char *fresh)

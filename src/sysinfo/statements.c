@@ -5,7 +5,9 @@
 
 #include <math.h>
 
+#include "catalog/extension/members.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/array/array.h"
 #include "types/numeric/numeric.h"
 
 /* Positions in the function's result. The columns between them count what does not happen here, and are 0. */
@@ -102,10 +104,63 @@ static Status table_info(FnCtx *fx, SrfState *state, const void *const *values)
     return srf_add(fx, state, (const void *[]){&info.evictions, &info.reset_us});
 }
 
+/* Is it the built-in function, or its alias in the schema of the extension? */
+static Status is_reset_function(SysRow *r, const HeapValue *row, bool *out_is)
+{
+    const CatAddress address = {cat_table_defs[CAT_pg_proc].oid, cat_get_oid(&row[pg_proc_oid]), 0};
+    const char *name = "";
+    Oid extension = 0;
+    bool is_trusted = false;
+    TRY(catalog_extension_of(r->cx, r->view, address, &extension));
+    if (extension != 0) {
+        TRY(catalog_extension_name(r->cx, r->view, extension, &name));
+    }
+    TRY(catalog_is_member(r->cx, r->view, cat_get_oid(&row[pg_proc_proowner]), ROLE_ADMINISTRATOR, CAT_PRIVILEGED,
+                          &is_trusted));
+    *out_is = address.oid < OID_FIRST_NORMAL || (is_trusted && strcmp(name, "pg_stat_statements") == 0);
+    return ST_OK;
+}
+
+/* PUBLIC has EXECUTE on both from the start, so only a grant to a role counts. */
+static Status has_own_grant(SysRow *r, const HeapValue *acl, bool *io_has)
+{
+    const Str bytes = cat_get_str(acl);
+    const StrView value = strview_make(bytes.p, (uint32_t)bytes.len);
+    ArrayView items;
+    array_view(&value, &items);
+    for (uint32_t i = 0; i < items.n && !*io_has; i++) {
+        StrView text;
+        AclItem item;
+        array_element(&items, i, &text);
+        TRY(acl_item(r->cx, r->view, strview_str(&text), &item));
+        if (item.grantee != 0 && (item.granted & ACL_EXECUTE) != 0) {
+            TRY(catalog_is_member(r->cx, r->view, r->view->role, item.grantee, CAT_PRIVILEGED, io_has));
+        }
+    }
+    return ST_OK;
+}
+
+static Status may_reset(SysRow *r, bool *out_may)
+{
+    const HeapValue name = cat_text("pg_stat_statements_reset");
+    CatRowSet functions;
+    TRY(catalog_is_member(r->cx, r->view, r->view->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, out_may));
+    TRY(cat_find(r->cx, r->view, pg_proc_proname_args_nsp_index, &name, 1, &functions));
+    for (uint32_t i = 0; i < functions.n && !*out_may; i++) {
+        const HeapValue *row = functions.rows[i].values;
+        bool counts = false;
+        TRY(is_reset_function(r, row, &counts));
+        if (counts && row[pg_proc_proacl].state == HEAP_PRESENT) {
+            TRY(has_own_grant(r, &row[pg_proc_proacl], out_may));
+        }
+    }
+    return ST_OK;
+}
+
 SYS_FN(reset)
 {
     bool may = false;
-    TRY(catalog_is_member(r->cx, r->view, r->view->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, &may));
+    TRY(may_reset(r, &may));
     if (!may) {
         return sys_fail(r, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_stat_statements_reset");
     }

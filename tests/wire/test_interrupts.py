@@ -176,8 +176,19 @@ def nothing_is_cancelled_between_requests():
     c.close()
 
 
+def the_statement_timeout_ends_before_the_deferred_checks():
+    admin.query("create table slow (a int); create function nap() returns trigger language plpgsql as"
+                " 'begin perform pg_sleep(2.1); return null; end';"
+                "create constraint trigger nap after insert on slow initially deferred for each row execute function nap()")
+    c = s.connect()
+    c.query("begin; insert into slow values (1); set statement_timeout = '2s'")
+    c.query("commit")
+    assert one("select count(*) from slow") == b"1"
+    c.close()
+
+
 with server.Server(sys.argv[1]) as s:
     admin = s.connect()
     admin.query("create table t (a int)")
     tap.run(cancel_requests, statement_timeout, transaction_timeout, termination, cancel_requests_do_not_put_off_idle_timeouts,
-            nothing_is_cancelled_between_requests)
+            nothing_is_cancelled_between_requests, the_statement_timeout_ends_before_the_deferred_checks)

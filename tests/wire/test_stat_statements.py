@@ -118,6 +118,9 @@ def the_texts_of_other_roles_are_hidden():
         "select $1 as mine", "create role watcher login in role pg_read_all_stats"}
     assert rows("select count(query) from pg_stat_statements(false)") == [("0",)]
     assert sqlstate(watcher, "select pg_stat_statements_reset()") == "42501"
+    admin.query("create role resetter; grant execute on function pg_stat_statements_reset to resetter")
+    admin.query("set local role resetter; select pg_stat_statements_reset(dbid => 1)")
+    assert sqlstate(watcher, "select pg_stat_statements_reset()") == "42501"
     assert sqlstate(ann, "set pg_stat_statements.track = none") == "42501"
 
 

@@ -262,19 +262,18 @@ Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
     return ST_OK;
 }
 
-/* A function that also takes the modifier and the explicitness gets -1: the modifier is applied to its result. */
-static Status cast_by_function(Binder *b, const CastRow *cast, const Expr *e, bool is_explicit, int32_t location,
-                               const Expr **out)
+/* The function may also take the modifier and the explicitness. */
+static Status cast_by_function(Binder *b, const CastRow *cast, const Expr *e, int32_t modifier, bool is_explicit,
+                               int32_t location, const Expr **out)
 {
     const ValueType int4 = value_type_of(OID_INT4);
-    const int32_t no_modifier = -1;
     const Expr *args[3] = {e};
     const FnRow *fn = NULL;
     TRY(catalog_routine(b->cx, b->c.view, cast->fn, &fn));
     if (fn == NULL) {
         return bind_error(b, location, ST_UNDEFINED_FUNCTION, "function with OID %u does not exist", cast->fn);
     }
-    TRY(expr_const(&b->c.b, &int4, &no_modifier, -1, &args[1]));
+    TRY(expr_const(&b->c.b, &int4, &modifier, -1, &args[1]));
     TRY(expr_const_bool(&b->c.b, is_explicit, &args[2]));
     const Author author = b->author;
     TRY(author_enter_cast(b, cast, fn));
@@ -288,7 +287,8 @@ Status coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e,
 {
     const ValueType text = value_type_of(OID_TEXT);
     if (cast->method == 'f') {
-        TRY(cast_by_function(c->param_arg, cast, e, context == COERCE_EXPLICIT, location, &e));
+        const int32_t modifier = to->typmod >= 0 ? to->typmod : -1;
+        TRY(cast_by_function(c->param_arg, cast, e, modifier, context == COERCE_EXPLICIT, location, &e));
         return coerce_expr(c, e, to, context, form, location, out);
     }
     TRY(type_category(e->type.oid) != 'S' ? expr_cast(&c->b, e, &text, form, true, location, &e) : ST_OK);

@@ -384,7 +384,7 @@ static Status may_use_named(Ctx *cx, CatView *v, const CatRelation *rel, AclMode
 /* What the whole table does not allow, do its columns? *io: what they do not, either. */
 static Status ask_columns(Ctx *cx, CatView *v, const CatRelation *rel, const Uses *uses, AclMode *io)
 {
-    static const AclMode modes[] = {ACL_SELECT, ACL_INSERT, ACL_UPDATE};
+    static const AclMode modes[] = {ACL_SELECT, ACL_INSERT, ACL_UPDATE, ACL_REFERENCES};
     Status st = ST_OK;
     ArenaMark mark = arena_mark(cx->arena);
     for (unsigned i = 0; st == ST_OK && i < ARRAY_LEN(modes); i++) {

@@ -179,30 +179,36 @@ static Status drop_item(Ddl *d, const Item *item, Oid role, Oid heir, CatAddress
     return gone || part ? ST_OK : address_of(d, item, &doomed[(*io_n)++]);
 }
 
+/* The objects of all roles go in one step, since they may depend on each other. */
 static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool cascade)
 {
     Ddl *d = items->d;
-    uint32_t n = 0;
-    size_t ends[2] = {0, 0};
+    Oid *heirs = ARENA_ARRAY(d->cx->arena, Oid, n_roles);
+    size_t *ends = ARENA_ARRAY(d->cx->arena, size_t, n_roles);
+    if (heirs == NULL || ends == NULL) {
+        return ctx_nomem(d->cx, n_roles * sizeof *ends);
+    }
     for (uint32_t i = 0; i < n_roles; i++) {
-        Oid heir = 0;
-        TRY(stand_in_before_drop_owned(d, roles[i], &heir));
+        TRY(stand_in_before_drop_owned(d, roles[i], &heirs[i]));
         items->role = roles[i];
         TRY(find_items(items));
-        ends[0] = ends[1];
-        ends[1] = items->list.n;
-        CatAddress *doomed = ARENA_ARRAY(d->cx->arena, CatAddress, ends[1] - ends[0] + 1);
-        if (doomed == NULL) {
-            return ctx_nomem(d->cx, (ends[1] - ends[0]) * sizeof *doomed);
+        ends[i] = items->list.n;
+    }
+    CatAddress *doomed = ARENA_ARRAY(d->cx->arena, CatAddress, items->list.n + 1);
+    uint32_t n = 0;
+    if (doomed == NULL) {
+        return ctx_nomem(d->cx, items->list.n * sizeof *doomed);
+    }
+    for (size_t i = 0, k = 0; i < n_roles; i++) {
+        for (; k < ends[i]; k++) {
+            TRY(drop_item(d, &items->list.v[k], roles[i], heirs[i], doomed, &n));
         }
-        n = 0;
-        for (size_t k = ends[0]; k < ends[1]; k++) {
-            TRY(drop_item(d, &items->list.v[k], roles[i], heir, doomed, &n));
-        }
-        TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
+    }
+    TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
+    for (uint32_t i = 0; i < n_roles; i++) {
         TRY(default_acl_forget(d, 0, roles[i]));
-        TRY(policies_forget_role(d, roles[i], heir));
-        TRY(parameters_forget_role(d, roles[i], heir));
+        TRY(policies_forget_role(d, roles[i], heirs[i]));
+        TRY(parameters_forget_role(d, roles[i], heirs[i]));
     }
     return ST_OK;
 }

@@ -197,7 +197,20 @@ static Status check_due(Session *s, bool at_commit)
 
 Status references_settle_deferred(Session *s)
 {
-    return LIKELY(check_queue_end(&s->own->deferred.events) == 0) ? ST_OK : check_due(s, true);
+    SessionPrivate *own = s->own;
+    if (LIKELY(check_queue_end(&own->deferred.events) == 0)) {
+        return ST_OK;
+    }
+    /* As in PostgreSQL, statement_timeout does not cover the checks of a client's COMMIT. It does cover waits for other groups. */
+    const bool is_timed = timer_is_armed(&own->timers, TIMER_STATEMENT) && own->frame->parent == NULL;
+    if (is_timed) {
+        timer_disarm(&own->timers, TIMER_STATEMENT);
+    }
+    TRY(check_due(s, true));
+    if (is_timed && own->statement_timeout_us != 0) {
+        timer_arm(s->engine, &own->timers, TIMER_STATEMENT, own->statement_timeout_us);
+    }
+    return ST_OK;
 }
 
 /* ---- SET CONSTRAINTS ---- */

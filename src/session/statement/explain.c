@@ -377,7 +377,8 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
         return rewritten_refuse(s, p->plan);
     }
     if (!tree_is_planned(query)) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(s, query));
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN%s of %s is not supported",
+                       query->tag == AST_CREATE_TABLE_AS_STMT ? " ANALYZE" : "", tree_command(s, query));
     }
     return portal_plan_query(s, p, query, NULL);
 }
@@ -421,7 +422,7 @@ Status explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p)
     if (x.o.analyze) {
         audit_portal_runs(s, p, stmt->query);
     }
-    if (tree_creates_table_as(stmt->query)) {
+    if (tree_creates_table_as(stmt->query) || (stmt->query->tag == AST_CREATE_TABLE_AS_STMT && !x.o.analyze)) {
         return explain_create_as(&x, s, p, stmt->query);
     }
     if (x.o.generic_plan && tree_is_planned(stmt->query)) { /* its parameters get types, but no values */
