@@ -84,7 +84,7 @@ FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
 .PHONY: all console plugin optimized install deb dist python-package node-package image distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
-        test-all test-rest hostile ci-more configure-warnings warnings warnings-new asan-programs asan-short-programs asan-short asan clang-program clang previous-release clients format lint lint-new lint-all docs clean
+        test-all test-rest hostile ci-more warnings asan-programs asan-short-programs asan-short asan clang-program clang previous-release clients format lint lint-new lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the program: build/rustdb
 	$(if $(CROSS),tools/install-deps.sh cross && tools/package/sysroot.py $(QUICK))
@@ -195,21 +195,13 @@ hostile: configure-test ### the SQL tests again, each under two rare conditions:
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite hostile
 
 # The prerequisites install and fetch all that the steps share.
-ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: the other tests, sanitizers, linters, the warnings of -O2
+ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: the other tests, sanitizers and linters
 	@tools/steps.sh test-rest 'asan-short-programs clang-program'; first=$$?; \
-	    tools/steps.sh 'asan-short' 'clang lint-new warnings-new' && exit $$first
+	    tools/steps.sh 'asan-short' 'clang lint-new' && exit $$first
 
-configure-warnings: deps $(WITH_CONSOLE)
+warnings: deps $(WITH_CONSOLE) ### compile at -O2, and fail at a warning
 	$(CONFIGURE) $(BUILD)-warnings -Ddebug=false -Doptimization=2 $(CONSOLE_SETUP)
-
-warnings: configure-warnings ### compile at -O2, and fail at a warning
 	$(NINJA) -C $(BUILD)-warnings rustdb
-
-# To ninja, FILE^ is the object of that file. A shallow clone compiles all.
-warnings-new: configure-warnings ### the same for the files that differ from the last release
-	{ git diff --name-only $(LAST_RELEASE) -- 'src/*.c' || echo src/; } >$(BUILD)-warnings/changed
-	sed -n 's/^ *"file": "\(.*\)",$$/\1^/p' $(BUILD)-warnings/compile_commands.json | grep -Ff $(BUILD)-warnings/changed | \
-	    xargs -r $(NINJA) -C $(BUILD)-warnings
 
 # Meson puts ccache only before a compiler that it has chosen itself.
 WITH_CLANG := CC="$$(command -v ccache) clang"

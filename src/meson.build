@@ -36,6 +36,9 @@ foreach module, header : precompiled # gcc finds one by its name, so it could ta
   precompiled_names += fs.name(header)
 endforeach
 
+# These have a twentieth of the code, and half of the run time of an unoptimised build under a sanitizer.
+always_optimized = sanitized and get_option('optimization') == '0' ? ['base', 'access'] : []
+
 module_deps = {}
 module_libraries = {}
 module_externals = []
@@ -47,6 +50,7 @@ foreach module : modules
     library = static_library('rdb_' + module, get_variable(module + '_sources'),
       c_args: get_variable(module + '_args', []) + (module in covered ? ['--coverage', '-O0'] : []),
       c_pch: precompiled.get(module, []),
+      override_options: module in always_optimized ? ['optimization=1'] : [],
       dependencies: [engine_dep, external_deps],
       gnu_symbol_visibility: 'hidden',
     )

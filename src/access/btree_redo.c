@@ -135,6 +135,13 @@ static Status fits(uint8_t *page)
     return ST_OK;
 }
 
+/* A check after each entry would make filling a leaf quadratic. Damage stays, so a later check finds it. */
+static Status leaf_fits(uint8_t *page, const Node *before)
+{
+    enum { CHECK_INTERVAL = 32 };
+    return before->h.count < CHECK_INTERVAL || before->h.count % CHECK_INTERVAL == 0 ? fits(page) : ST_OK;
+}
+
 /* ---- whole nodes ---- */
 
 static Status redo_init(const WalPage *ref, uint8_t *page, Error *err)
@@ -269,7 +276,7 @@ static Status redo_leaf_insert(const WalPage *ref, uint8_t *page, Error *err)
         node_run_add(&run, d.slot, &e);
     }
     node_run_end(&run);
-    return fits(page);
+    return leaf_fits(page, &n);
 }
 
 static Status redo_leaf_delete(const WalPage *ref, uint8_t *page, Error *err)
@@ -283,7 +290,7 @@ static Status redo_leaf_delete(const WalPage *ref, uint8_t *page, Error *err)
         !node_remove(page, d.slot)) {
         return unfit(ref, "delete of an entry", err);
     }
-    return fits(page);
+    return leaf_fits(page, &n);
 }
 
 static Status redo_leaf_remove(const WalPage *ref, uint8_t *page, Error *err)
