@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "txn/serial/serial.h"
 
 const CatIndex *catalog_index_of(const CatRelation *table, Oid index)
 {
@@ -27,6 +28,9 @@ STATUS catalog_set_index_state(Ctx *cx, CatView *v, Oid table, Oid index, CatInd
                             {pg_index_indisvalid, cat_bool(state == CAT_INDEX_VALID)}};
     const CatSet unmarked[] = {{pg_index_indisclustered, cat_bool(false)}, {pg_index_indisreplident, cat_bool(false)}};
     TRY(cat_changed_relation(cx, v, table));
+    if (state < CAT_INDEX_READY) {
+        txn_retire_storage(v->txn);
+    }
     TRY(index_set(cx, v, index, flags, ARRAY_LEN(flags)));
     return state == CAT_INDEX_VALID ? ST_OK : index_set(cx, v, index, unmarked, ARRAY_LEN(unmarked));
 }

@@ -13,8 +13,14 @@
 static bool records_reads(const Session *s)
 {
     const SessionPrivate *own = s->own;
-    return own->block.isolation == ISOLATION_SERIALIZABLE && s->txn != NULL && txn_records_reads(s->txn) &&
-           (!own->frame->defines || own->frame->options.refreshed != 0 || own->block.savepoints.n > 0);
+    if (own->block.isolation != ISOLATION_SERIALIZABLE || s->txn == NULL || !txn_records_reads(s->txn)) {
+        return false;
+    }
+    if (own->frame->defines && own->frame->options.refreshed == 0 && own->block.savepoints.n == 0) {
+        txn_read_unrecorded(s->txn);
+        return false;
+    }
+    return true;
 }
 
 /* Helpers get the processors that the session's own thread leaves. Forced, there are two on any machine. */

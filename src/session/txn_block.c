@@ -70,12 +70,18 @@ Status block_need(Session *s)
     return ST_OK;
 }
 
+static bool awaits_serializable_snapshot(const Session *s)
+{
+    return s->own->block.isolation == ISOLATION_SERIALIZABLE && txn_snapshot_ts(s->txn).v == 0;
+}
+
 /* With the first snapshot READ ONLY is final, unless a rollback to a savepoint can take it back. */
 static void settle_validation(Session *s)
 {
     const Block *b = &s->own->block;
-    if (b->isolation == ISOLATION_SERIALIZABLE && txn_snapshot_ts(s->txn).v == 0 &&
-        ((b->read_only && b->savepoints.n == 0) || setting_on(s->settings, SETTING_debug_skip_validation))) {
+    txn_set_serial_modes(s->txn,
+                         (TxnSerialModes){.read_only = b->read_only && b->savepoints.n == 0, .deferrable = b->deferrable});
+    if (setting_on(s->settings, SETTING_debug_skip_validation)) {
         txn_forgo_validation(s->txn);
     }
 }
@@ -90,7 +96,10 @@ Status block_statement(Session *s, const Portal *running)
         (void)before;
         return ST_OK;
     }
-    settle_validation(s);
+    if (UNLIKELY(awaits_serializable_snapshot(s))) {
+        settle_validation(s);
+        TRY(txn_await_safe_snapshot(&s->cx, s->txn));
+    }
     if (UNLIKELY(s->own->coordinator != NULL)) {
         distribution(s)->before_statement(s);
     }
@@ -440,7 +449,7 @@ static Status set_deferrable(Session *s, bool deferrable)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION [NOT] DEFERRABLE must be called before any query");
     }
-    b->deferrable = deferrable; /* there is nothing to wait for: every snapshot is safe for who only reads */
+    b->deferrable = deferrable;
     return ST_OK;
 }
 
@@ -495,7 +504,9 @@ Status block_import_snapshot(Session *s, Str name)
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
                        "a snapshot-importing transaction must have isolation level SERIALIZABLE or REPEATABLE READ");
     }
-    settle_validation(s);
+    if (awaits_serializable_snapshot(s)) {
+        settle_validation(s);
+    }
     TRY(txn_import_snapshot(&s->cx, s->txn, s->view.database, name));
     b->statements++;
     return UNLIKELY(s->engine->links != NULL) ? distribution(s)->import_snapshot(s) : ST_OK;

@@ -87,6 +87,9 @@ Status chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen
     *out_seen = ts != 0 && (ts <= snapshot || is_for_all(rec, ts)) ? SEEN_VISIBLE : SEEN_INVISIBLE;
     if (*out_seen == SEEN_VISIBLE) {
         txn_raise_gate(t, end.gate);
+        if (UNLIKELY(ts > t->first_snapshot) && !reads_in_log_order(t)) {
+            note_commit_seen(t, ts);
+        }
     }
     return ST_OK;
 }

@@ -18,7 +18,8 @@ MUST_CHECK TxnFresh txn_fresh_begin_with(Txn *t, TxnNewerRows newer);
 /*
  * Locks the row with this key of a unique index FOR KEY SHARE. It sees as TXN_NEWER_HIDDEN does, so it never waits for an insert.
  * *out_locked false: there is no such row, or it changed during a wait and only a new search can tell. Statuses: those of txn_lock_row.
+ * `in_savepoint`: a rollback may release the lock, so a SERIALIZABLE transaction has to record the read.
  */
-STATUS txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool *out_locked);
+STATUS txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool in_savepoint, bool *out_locked);
 
 #endif

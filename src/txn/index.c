@@ -52,6 +52,7 @@ static Status judge(Ctx *cx, UniqueCheck *u, const BufFrame *f, const HeapPage *
                 return st;
             }
             txn_raise_gate(t, lsn);
+            note_commit_seen(t, ts != COMMIT_ABORTED ? ts : 0);
             /* An unfinished insert or delete: its end decides. An unfinished update in place leaves keys alone. */
             if (ts == 0 && r->type != UNDO_UPDATE) {
                 u->wait_for.v = r->txn;
@@ -310,7 +311,8 @@ Status txn_met_rival(Ctx *cx, Txn *t, TxnTable *tb, const TxnRival *rival, bool 
 
 /* ---- foreign keys ---- */
 
-static Status lock_visible(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool *out_locked)
+static Status lock_visible(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool in_savepoint,
+                           bool *out_locked)
 {
     BTreeBatch b;
     TxnRowResult result = TXN_ROW_GONE;
@@ -322,7 +324,7 @@ static Status lock_visible(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeByt
         if (!visible) {
             continue;
         }
-        if (t->reads != NULL) { /* the lock does not outlast a rollback to a savepoint */
+        if (in_savepoint) {
             txn_read_row(t, tb, b.tids[i], 0);
         }
         TRY(txn_lock_row(cx, t, tb, b.tids[i], TXN_KEY_SHARE, LOCK_WAIT, (TxnSeen){TS_NONE}, &result, &now));
@@ -331,10 +333,10 @@ static Status lock_visible(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeByt
     return ST_OK;
 }
 
-Status txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool *out_locked)
+Status txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool in_savepoint, bool *out_locked)
 {
     TxnFresh saved = txn_fresh_begin_with(t, TXN_NEWER_HIDDEN);
-    Status st = lock_visible(cx, t, index, tb, key, out_locked);
+    Status st = lock_visible(cx, t, index, tb, key, in_savepoint, out_locked);
     saved.last = t->last; /* a lock is no change: it uses up no command number */
     txn_fresh_end(t, saved);
     return st;

@@ -6,6 +6,7 @@
 #include "storage/frozen/frozen.h"
 #include "storage/pool/damage.h"
 #include "txn/objects.h"
+#include "txn/serial/serial.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
 
@@ -543,6 +544,9 @@ Status txn_create_index_as(Ctx *cx, Txn *t, ObjectLogging logging, BTreeRef *out
 
 static Status drop_object(Ctx *cx, Txn *t, ObjectRef ref, FreeRule rule)
 {
+    if (!object_is_unlogged(ref.id)) { /* temporary tables take no part in SERIALIZABLE */
+        txn_retire_storage(t);
+    }
     Status st = txn_assign_id(cx, t);
     if (st == ST_OK) {
         mutex_lock(&t->undo_mutex);

@@ -41,4 +41,5 @@ void txn_reader_begin(Txn *reader, const Txn *t)
 void txn_reader_end(const Txn *reader, Txn *t)
 {
     txn_raise_gate(t, reader->gate);
+    note_commit_seen(t, reader->newest_seen);
 }

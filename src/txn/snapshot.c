@@ -13,6 +13,7 @@
 #include "txn/distributed.h"
 #include "txn/foreign_key.h"
 #include "txn/replay/replay_int.h"
+#include "txn/serial/read_set.h"
 
 /* Txn.floor_uses */
 enum { FLOOR_STATEMENT = 1, FLOOR_FRESH = 2, FLOOR_VIEWS = 4, FLOOR_SHARED = 8 };
@@ -76,7 +77,7 @@ uint64_t snapshot_now(Txn *t)
     return take_above_floor(t, FLOOR_STATEMENT);
 }
 
-static void snapshot_take(Txn *t)
+void snapshot_take(Txn *t)
 {
     t->snapshot = snapshot_now(t);
     if (t->kept_views == 0) {
@@ -132,6 +133,9 @@ Status txn_snapshot_check(Ctx *cx, const Txn *t)
 
 void txn_statement(Txn *t)
 {
+    if (UNLIKELY(t->reads != NULL)) {
+        readers_begin_statement(t);
+    }
     if (t->snapshot == 0 || t->isolation == TXN_READ_COMMITTED) {
         snapshot_take(t);
         t->first_snapshot = t->snapshot;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "txn/serial/read_set.h"
 #include "txn/snapshot.h"
 #include "txn/txn_int.h"
 
@@ -40,6 +41,7 @@ Status txn_export_snapshot(Ctx *cx, Txn *t, uint32_t database, char out_name[TXN
                           .database = database,
                           .serializable = t->isolation == TXN_SERIALIZABLE,
                           .validates = t->reads != NULL,
+                          .may_write = t->reads != NULL && !t->reads->modes.read_only,
                           .in_log_order = t->in_log_order};
     mutex_lock(&ts->export_mutex);
     e->key = (uint64_t)(t->locks.pid & INT32_MAX) << 32 | ++ts->n_exported;
@@ -78,13 +80,16 @@ static Status import_locked(Ctx *cx, Txn *t, uint32_t database, const SnapshotEx
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
                        "a serializable transaction cannot import a snapshot from a non-serializable transaction");
     }
-    if (t->reads != NULL && !e->validates) {
+    if (t->reads != NULL && !t->reads->modes.read_only && !e->may_write) {
         return err_set(
             cx->err, ST_FEATURE_NOT_SUPPORTED,
             "a non-read-only serializable transaction cannot import a snapshot from a read-only transaction");
     }
     if (e->database != database) {
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot import a snapshot from a different database");
+    }
+    if (!e->validates) { /* the snapshot is safe */
+        txn_forgo_validation(t);
     }
     snapshot_hold(t, e->snapshot);
     t->first_snapshot = t->snapshot;
@@ -102,5 +107,8 @@ Status txn_import_snapshot(Ctx *cx, Txn *t, uint32_t database, Str name)
                     : err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "invalid snapshot identifier: \"%.*s\"",
                               (int)name.len, name.p);
     mutex_unlock(&t->ts->export_mutex);
+    if (st == ST_OK && t->reads != NULL) {
+        readers_join_imported(t);
+    }
     return st;
 }

@@ -143,7 +143,10 @@ static void empty(Txn *t)
         deferred_drop(t);
     }
     lock_owner_end(&t->locks);
-    read_set_free(ts, t->reads);
+    if (UNLIKELY(t->reads != NULL)) {
+        readers_leave(ts, t->reads);
+        read_set_free(ts, t->reads);
+    }
     undo_reader_done(&t->reader);
     if (t->retained.count > 0) {
         overflow_release_tables(t);
@@ -554,6 +557,9 @@ static Status admit_queued(Ctx *cx, Txn *t)
 Status txn_commit_begin(Ctx *cx, Txn *t)
 {
     ASSERT(t->state == TXN_ACTIVE && t->deferred == NULL);
+    if (UNLIKELY(t->reads != NULL) && !validation_due(t)) {
+        TRY(validate_reader(cx, t));
+    }
     if (t->id.v == 0) {
         t->state = TXN_COMMITTING;
         return ST_OK;
@@ -592,7 +598,9 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
         ASSERT(t->shared_ts >= t->mark);
         atomic_store(&h->shared_ts, t->shared_ts); /* until the commit it serves as a higher mark */
     }
+    uint64_t place = 0;
     if (validation_due(t)) {
+        place = t->reads->place;
         h->last = t->last;
         h->older_serial = atomic_load_explicit(&ts->newest_serial, memory_order_relaxed); /* relaxed: serial_mutex */
     }
@@ -601,6 +609,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     *out_space = wal_reserve(&t->commit_op, COMMIT_BODY_BYTES);
     uint64_t last = atomic_load_explicit(&ts->published, memory_order_relaxed);
     uint64_t mine = now > last ? now : last + 1;
+    h->serial_place = place < mine ? place : mine;
     h->commit_lsn = out_space->end.v;
     h->gate_lsn = t->async_commit ? t->gate.v : h->commit_lsn;
     /* seq_cst: before the ender asks who waits (lock_wait_txn); a reader that sees it sees commit_lsn. */
@@ -617,7 +626,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
     if (validation_due(t)) {
-        validation_publish(t);
+        validation_publish(t, place < mine ? place : mine);
     }
     return mine;
 }

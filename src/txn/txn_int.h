@@ -113,6 +113,7 @@ typedef struct UndoHeader {
     _Atomic uint64_t commit_ts; /* 0 running, COMMIT_ABORTED, or when */
     uint64_t commit_lsn;        /* set before commit_ts */
     UndoPtr last, older_serial; /* likewise, if it was validated: its newest record; the header of the one before */
+    uint64_t serial_place;      /* likewise: its place in the serial order (serial/README.md) */
     uint64_t gate_lsn; /* likewise; for who meets the commit: commit_lsn, or what an asynchronous one had met itself */
     _Atomic uint64_t shared_ts; /* of a distributed transaction: its mark, and before commit_ts is set its shared timestamp */
 } UndoHeader;
@@ -398,7 +399,7 @@ typedef struct SnapshotExport {
     uint64_t key;
     uint64_t snapshot;
     uint32_t database;
-    bool serializable, validates, in_log_order; /* the exporter */
+    bool serializable, validates, may_write, in_log_order; /* the exporter */
 } SnapshotExport;
 
 struct Txn {
@@ -411,6 +412,7 @@ struct Txn {
     uint64_t snapshot;       /* 0 = none taken */
     uint64_t first_snapshot; /* above READ COMMITTED: the one of all its statements */
     ReadSet *reads;          /* NULL: it validates nothing */
+    uint64_t newest_seen;    /* the newest commit whose rows a check of a constraint has seen, whatever the snapshot */
     bool changed;            /* it has done more than lock rows, even if that was rolled back since */
     uint32_t command;
     uint32_t last_command; /* the highest so far: an older statement may be underway (txn_view_swap) */
@@ -564,6 +566,19 @@ typedef struct SharedCount {
 void marks_wake(SharedCount *c); /* Those who wait for marks or parts look again. */
 STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
+typedef struct ReadSetList {
+    ReadSet *oldest, *newest;
+} ReadSetList;
+
+/* serial/readers.c */
+typedef struct SerialReaders {
+    bool are_known;         /* txn_allow_reordering; without it the rest is unused */
+    _Atomic uint64_t floor; /* no transaction takes a place at or below it */
+    ReadSetList running;    /* by snapshot */
+    ReadSetList ended;      /* by ReadSet.ended_at */
+    size_t ended_bytes;
+} SerialReaders;
+
 struct TxnSystem {
     struct { /* What every first write changes, on one cache line. */
         _Alignas(CACHE_LINE_BYTES) Mutex mutex; /* RANK_TXN_LIST: running writers, lanes, free slots */
@@ -597,9 +612,10 @@ struct TxnSystem {
     uint32_t n_slots;
     uint32_t free_slot;
     _Atomic uint32_t slots_top; /* no slot at or above it was ever taken */
-    Mutex serial_mutex;             /* RANK_VALIDATION: changes of the next two */
+    Mutex serial_mutex;             /* RANK_VALIDATION: changes of the next three */
     _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
     ReadSet *prepared_reads;
+    SerialReaders readers;
     TxnCommitHook *commit_hook;
     CommitQueue commit_queue;
     SpinLock marks_lock; /* RANK_VERSION_TABLE: the map and the two lists below */
@@ -690,6 +706,11 @@ static inline bool reads_in_log_order(const Txn *t)
     return t->in_log_order || t->fresh_depth > t->waiting_depth;
 }
 
+static inline void note_commit_seen(Txn *t, uint64_t commit_ts)
+{
+    t->newest_seen = commit_ts > t->newest_seen ? commit_ts : t->newest_seen;
+}
+
 /* shared/count.c */
 STATUS ceiling_checkpoint(Ctx *cx, TxnSystem *ts); /* before the state, which has what is published */
 STATUS ceiling_replay(void *ts, Ctx *cx, const WalRecord *rec);
@@ -735,6 +756,7 @@ STATUS log_pending(Ctx *cx, Txn *t, bool is_undo);
 /* snapshot.c, snapshot_export.c */
 /* Makes it the transaction's snapshot. Something else keeps purge away from it during the call. */
 void snapshot_hold(Txn *t, uint64_t snapshot);
+void snapshot_take(Txn *t); /* of now */
 /* The newest commit timestamp, at which the statement may read from now on. */
 uint64_t snapshot_now(Txn *t);
 /* The transaction reads no more. */

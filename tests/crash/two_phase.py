@@ -124,8 +124,23 @@ def a_foreign_key_holds_a_parent_that_moves():
         verify(s)
 
 
+def a_moved_transaction_stays_before_the_writer():
+    begin = "begin isolation level serializable"
+    with server.Server(PROGRAM, *SMALL) as s:
+        c = s.connect()
+        c.query("create table rate as select 1 v; create table sums (v int)")
+        c.query(f"{begin}; insert into sums table rate; prepare transaction 'p'")
+        c.query(f"{begin}; update rate set v = 2; commit")
+        for c in restarts(s):
+            fails(c, f"{begin} read only; table rate; table sums; commit", "40001")
+            c.query(f"{begin}; update rate set v = v + 1; commit")
+        c.query("commit prepared 'p'")
+        c.query(f"{begin} read only; table rate; table sums; commit")
+
+
 def serializable_reads_survive():
-    serializable = "set transaction isolation level serializable; set local enable_seqscan = off"
+    """A deferrable transaction does not move when it is prepared, so it protects its reads."""
+    serializable = "set transaction isolation level serializable, deferrable; set local enable_seqscan = off"
     with server.Server(PROGRAM, *SMALL) as s:
         c = s.connect()
         c.query("create table t (k int primary key, v int); insert into t values (1, 1), (5, 1); create table u (v int); create table sums (v int)")
@@ -257,4 +272,5 @@ def psycopg2_recovers_and_commits():
 
 
 tap.run(rows_and_locks_survive, a_foreign_key_holds_a_parent_that_moves, definitions_survive, databases_and_limits, kills_under_load,
-        serializable_reads_survive, a_recovered_change_of_a_reused_slot_conflicts, psycopg2_recovers_and_commits)
+        a_moved_transaction_stays_before_the_writer, serializable_reads_survive,
+        a_recovered_change_of_a_reused_slot_conflicts, psycopg2_recovers_and_commits)

@@ -2,6 +2,7 @@
 test('isolation/specs', python, args: [files('run.py'), rustdb_program, '--one-server'],
   suite: 'isolation', protocol: 'tap', timeout: 900, priority: 1)
 test('isolation/anomaly_table', python, args: [files('anomaly_table.py'), rustdb_program, '--tap'], suite: 'isolation', protocol: 'tap', timeout: 300)
+test('isolation/interleavings', python, args: [files('interleavings.py'), rustdb_program], suite: 'isolation', protocol: 'tap', timeout: 300)
 
 # The history checker, in short rounds; `make history` runs long ones.
 test('isolation/history_checker', python, args: files('history/test_checker.py'), suite: 'isolation', protocol: 'tap', timeout: 300)

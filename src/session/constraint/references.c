@@ -269,7 +269,7 @@ static bool changes_children(char action)
 static Status lock_key(Session *s, const CatRelation *parent, const CatIndex *x, BTreeBytes key, bool *out_found)
 {
     const PageMark pages = page_mark(&s->cx);
-    TRY(txn_lock_key(&s->cx, s->txn, x->tree, parent->table, key, out_found));
+    TRY(txn_lock_key(&s->cx, s->txn, x->tree, parent->table, key, s->own->block.savepoints.n > 0, out_found));
     relation_count_lookup(table_changes_of(s, x->oid), &s->cx, pages, *out_found, *out_found);
     return ST_OK;
 }

@@ -39,6 +39,7 @@
 #include "sysinfo/sysinfo.h"
 #include "txn/freeze/freeze.h"
 #include "txn/losers/losers.h"
+#include "txn/serial/serial.h"
 
 static const char secret_name[] = "rustdb.secret";
 
@@ -532,6 +533,9 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
         size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
         notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
         txn_watch_freezing(e->txns, e->crash_watch, background_key(e, BACKGROUND_FREEZING, 0, 0));
+        if (e->replica == NULL && e->links == NULL) {
+            txn_allow_reordering(e->txns);
+        }
         locks_attach(e);
         avoid_pids_of_losers(e);
         apply_settings(e);

@@ -218,7 +218,9 @@ Status txn_prepare(Ctx *cx, Txn **io_txn, Str gid, uint32_t owner, uint32_t data
     t->read_only = false; /* one that only holds locks needs an id too, for its records */
     TRY(txn_assign_id(cx, t));
     TRY(take_gid(cx, t, gid, owner, database));
-    TRY(validation_due(t) && !t->is_shared ? validate_prepare(cx, t) : ST_OK);
+    if (t->reads != NULL && !t->is_shared) {
+        TRY(validation_due(t) ? validate_prepare(cx, t) : validate_reader(cx, t));
+    }
     TRY(txn_detach(cx, io_txn));
     t = *io_txn;
     reserve_ending(t);

@@ -286,6 +286,9 @@ Status txn_skip_dead(Ctx *cx, Txn *t, TxnTable *tb, BTree *index, BTreeCursor *c
     if (txn_is_follower(t->ts) || !btree_cursor_place(cursor, &place) || !range_end_set(&s.place, place)) {
         return ST_OK;
     }
+    if (!reads_in_log_order(t)) {
+        note_commit_seen(t, t->snapshot); /* a range does not tell who has deleted its rows */
+    }
     while (s.goes_on) {
         RangeSlot *slot = begin_round(&s, btree_ref(index).object.id);
         btree_cursor_move(cursor, range_end_place(&s.place));

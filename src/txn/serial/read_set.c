@@ -12,6 +12,7 @@
 
 enum {
     FILTERS_MAX = 256,       /* of a table: each changed row is tested against all of them */
+    MERGED_PREDICATES_MAX = 32, /* of a filter that goes into another set */
     STRING_BYTES_MAX = 4096, /* of a predicate's constant */
 };
 
@@ -21,6 +22,8 @@ Status read_set_new(Ctx *cx, TxnSystem *ts, ReadSet **out_reads)
     if (reads == NULL) {
         return ctx_nomem(cx, sizeof *reads);
     }
+    mutex_init(&reads->mutex, RANK_LEAF);
+    reads->place = PLACE_AT_COMMIT;
     spans_init(&reads->spans, ts->budget, ts->config.read_set_bytes);
     u64map_init(&reads->tables, ts->budget);
     arena_init(&reads->arena, ts->budget, 1024);
@@ -31,6 +34,8 @@ Status read_set_new(Ctx *cx, TxnSystem *ts, ReadSet **out_reads)
 void read_set_free(TxnSystem *ts, ReadSet *reads)
 {
     if (reads != NULL) {
+        ASSERT(!reads->is_running);
+        mutex_done(&reads->mutex);
         spans_done(&reads->spans);
         u64map_done(&reads->tables);
         arena_done(&reads->arena);
@@ -57,17 +62,30 @@ static void add_span(ReadSet *reads, PageId object, const BTreeRange *range, Txn
     reads->everything = reads->everything || !spans_add(&reads->spans, object.v, range, columns);
 }
 
+/* The keys are those of a KeySpan. */
+static void add_keys(ReadSet *reads, PageId object, BTreeBytes low, BTreeBytes high, TxnColumns columns)
+{
+    const BTreeRange range = {.lower = {.edge = BTREE_INCLUSIVE, .key = low},
+                              .upper = {.edge = high.len > 0 ? BTREE_EXCLUSIVE : BTREE_UNBOUNDED, .key = high}};
+    add_span(reads, object, &range, columns);
+}
+
 /*
  * An index without a root yet goes by its header. Undo records that recovery has rebuilt know only the root, so they are
  * tested against the spans of all such indexes, which stand under BTREE_ROOT_LATER.
  */
 void txn_read_keys(Txn *t, const BTree *index, const BTreeRange *range)
 {
+    if (t->reads == NULL) {
+        return;
+    }
     const BTreeRef ref = btree_ref(index);
+    mutex_lock(&t->reads->mutex);
     add_span(t->reads, ref.root, range, 0);
     if (page_eq(ref.root, BTREE_ROOT_LATER)) {
         add_span(t->reads, ref.object.header, range, 0);
     }
+    mutex_unlock(&t->reads->mutex);
 }
 
 bool read_set_has_key(const ReadSet *reads, const UndoRec *insert, BTreeBytes key)
@@ -88,7 +106,11 @@ void txn_read_row(Txn *t, const TxnTable *tb, Tid tid, TxnColumns columns)
     uint8_t key[8];
     put_row_key(key, tid);
     const BTreeBound at = {.edge = BTREE_INCLUSIVE, .key = {key, sizeof key}};
-    add_span(t->reads, tb->ref.header, &(BTreeRange){.lower = at, .upper = at}, columns);
+    if (t->reads != NULL) {
+        mutex_lock(&t->reads->mutex);
+        add_span(t->reads, tb->ref.header, &(BTreeRange){.lower = at, .upper = at}, columns);
+        mutex_unlock(&t->reads->mutex);
+    }
 }
 
 const KeySpan *read_set_row(const ReadSet *reads, PageId header, Tid tid)
@@ -200,20 +222,29 @@ static bool add_filter(Arena *arena, TableRead *table, const HeapLayout *layout,
     return true;
 }
 
-void txn_read_table(Txn *t, const TxnTable *tb, const HeapShape *shape, const HeapPredicate *preds, unsigned n_preds,
-                    TxnColumns columns)
+static void add_scan(ReadSet *reads, PageId header, const HeapLayout *layout, const HeapPredicate *preds,
+                     unsigned n_preds, TxnColumns columns)
 {
-    ReadSet *reads = t->reads;
-    TableRead *table = add_table(reads, tb->ref.header);
+    TableRead *table = add_table(reads, header);
     if (table == NULL || (table->whole && (columns & ~table->whole_columns) == 0)) {
         return;
     }
-    bool room = table->n_filters < FILTERS_MAX && reads->arena.total_bytes <= t->ts->config.read_set_bytes;
-    if (n_preds > 0 && room && add_filter(&reads->arena, table, heap_newest(shape), preds, n_preds)) {
+    bool room = table->n_filters < FILTERS_MAX && reads->arena.total_bytes <= reads->spans.limit_bytes;
+    if (n_preds > 0 && room && add_filter(&reads->arena, table, layout, preds, n_preds)) {
         table->filtered_columns |= columns;
     } else {
         table->whole = true;
         table->whole_columns |= columns;
+    }
+}
+
+void txn_read_table(Txn *t, const TxnTable *tb, const HeapShape *shape, const HeapPredicate *preds, unsigned n_preds,
+                    TxnColumns columns)
+{
+    if (t->reads != NULL) {
+        mutex_lock(&t->reads->mutex);
+        add_scan(t->reads, tb->ref.header, heap_newest(shape), preds, n_preds, columns);
+        mutex_unlock(&t->reads->mutex);
     }
 }
 
@@ -243,16 +274,80 @@ void read_set_lose_object(Txn *t, ObjectRef object)
     PageId root; /* if it is an index */
     err_clear(&err);
     ctx_init(&quiet, &err, t->ts->budget, NULL);
-    reads->everything = reads->everything || find_table(reads, object.header) != NULL ||
+    const bool was_read = reads->everything || find_table(reads, object.header) != NULL ||
                         spans_has_object(&reads->spans, object.header.v) ||
                         object_open(&quiet, t->ts->store, object, &o) != ST_OK ||
                         (object_page_at(o, 0, &root) && spans_has_object(&reads->spans, root.v));
     object_close(o);
+    mutex_lock(&reads->mutex);
+    reads->everything = was_read;
+    mutex_unlock(&reads->mutex);
+}
+
+/* ---- whole sets ---- */
+
+void read_set_sort(ReadSet *reads)
+{
+    mutex_lock(&reads->mutex);
+    if (!reads->everything) {
+        spans_sort(&reads->spans);
+    }
+    mutex_unlock(&reads->mutex);
+}
+
+bool read_set_is_empty(const ReadSet *reads)
+{
+    return !reads->everything && reads->tables.count == 0 && reads->spans.spans.n == 0;
+}
+
+size_t read_set_bytes(const ReadSet *reads)
+{
+    return sizeof *reads + reads->spans.spans.cap * sizeof(KeySpan) + reads->spans.bytes.cap +
+           reads->tables.capacity * sizeof *reads->tables.slots + reads->arena.total_bytes;
+}
+
+static void merge_scans(ReadSet *into, PageId header, const TableRead *table)
+{
+    const HeapLayout layout = {.n_columns = table->n_columns, .columns = table->columns};
+    if (table->whole) {
+        add_scan(into, header, &layout, NULL, 0, table->whole_columns);
+    }
+    for (const ReadFilter *filter = table->filters; filter != NULL; filter = filter->next) {
+        HeapPredicate preds[MERGED_PREDICATES_MAX];
+        const unsigned n = filter->n < MERGED_PREDICATES_MAX ? filter->n : MERGED_PREDICATES_MAX;
+        for (unsigned i = 0; i < n; i++) {
+            preds[i] = filter->preds[i];
+            preds[i].column = table->tested[preds[i].column];
+        }
+        add_scan(into, header, &layout, preds, n, table->filtered_columns);
+    }
+}
+
+static BTreeBytes span_key(const SpanSet *spans, SpanKey key)
+{
+    return (BTreeBytes){(const uint8_t *)spans->bytes.p + key.at, key.len};
+}
+
+void read_set_merge(ReadSet *into, ReadSet *from)
+{
+    size_t cursor = 0;
+    mutex_lock(&from->mutex);
+    into->everything |= from->everything;
+    for (uint64_t header, table; !into->everything && u64map_next(&from->tables, &cursor, &header, &table);) {
+        merge_scans(into, (PageId){header}, (const TableRead *)(uintptr_t)table);
+    }
+    for (size_t i = 0; !into->everything && i < from->spans.spans.n; i++) {
+        const KeySpan *span = &from->spans.spans.v[i];
+        add_keys(into, (PageId){span->object}, span_key(&from->spans, span->low), span_key(&from->spans, span->high),
+                 span->columns);
+    }
+    mutex_unlock(&from->mutex);
 }
 
 /* ---- across a restart; the format is in prepared/README.md ---- */
 
 enum { ENTRY_HEAD_BYTES = 24 };
+enum { READS_EVERYTHING = 1, READS_MAY_MOVE = 2 };
 #define WHOLE_TABLE UINT64_MAX /* in place of the lengths of a span's keys */
 
 static void put_entry(StrBuf *state, uint64_t object, TxnColumns columns, uint64_t lengths)
@@ -268,7 +363,7 @@ void read_set_put(StrBuf *state, Txn *t)
         return;
     }
     const ReadSet *reads = t->reads;
-    strbuf_putc(state, reads->everything);
+    strbuf_putc(state, (char)((reads->everything ? READS_EVERYTHING : 0) | (reads->floor != FLOOR_OF_COMMIT ? READS_MAY_MOVE : 0)));
     if (reads->everything) {
         return;
     }
@@ -306,10 +401,7 @@ static size_t restore_entry(ReadSet *reads, Str s)
         return 0;
     }
     const uint8_t *keys = (const uint8_t *)s.p + ENTRY_HEAD_BYTES;
-    const BTreeRange range = {
-        .lower = {.edge = BTREE_INCLUSIVE, .key = {keys, low}},
-        .upper = {.edge = high > 0 ? BTREE_EXCLUSIVE : BTREE_UNBOUNDED, .key = {keys + low, high}}};
-    add_span(reads, object, &range, columns);
+    add_keys(reads, object, (BTreeBytes){keys, low}, (BTreeBytes){keys + low, high}, columns);
     return bytes;
 }
 
@@ -319,7 +411,9 @@ Status read_set_restore(Ctx *cx, Txn *t, Str section)
         return ST_OK;
     }
     TRY(read_set_new(cx, t->ts, &t->reads));
-    t->reads->everything = section.p[0] != 0;
+    t->reads->everything = (section.p[0] & READS_EVERYTHING) != 0;
+    t->reads->place = (section.p[0] & READS_MAY_MOVE) != 0 ? PLACE_UNKNOWN : PLACE_AT_COMMIT;
+    t->reads->floor = FLOOR_OF_COMMIT;
     for (size_t at = 1, bytes; at < section.len; at += bytes) {
         bytes = restore_entry(t->reads, (Str){section.p + at, section.len - at});
         if (bytes == 0) {

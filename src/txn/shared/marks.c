@@ -36,8 +36,7 @@ static void set_mark(Txn *t, uint64_t mark, bool defines)
 
 bool txn_has_reads(const Txn *t)
 {
-    const ReadSet *reads = t->reads;
-    return reads != NULL && (reads->everything || reads->tables.count > 0 || reads->spans.spans.n > 0);
+    return t->reads != NULL && !read_set_is_empty(t->reads);
 }
 
 static Ts publish_mark(Txn *t, bool defines)

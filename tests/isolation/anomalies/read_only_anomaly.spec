@@ -28,5 +28,3 @@ step c_commit: COMMIT
 permutation: a_read b_deposit b_commit c_report c_commit a_withdraw a_commit
 differs at serializable: Reads are validated at COMMIT, so the error comes there and not at the write.
 permutation: a_read b_deposit b_commit a_withdraw a_commit
-differs at serializable: A writer fails whenever what it read has changed. Readers leave no trace, so it cannot know that nobody saw
-    the deposit alone; in return they never fail.

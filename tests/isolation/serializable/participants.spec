@@ -27,7 +27,7 @@ step b_insert: INSERT INTO t SELECT 3, 0 WHERE NOT EXISTS (SELECT FROM t WHERE k
 step b_delete: DELETE FROM t WHERE k = 2 AND (SELECT sum(v) FROM t) = 0
 step b_truncate: TRUNCATE t
 
-# Who changes nothing that others see never fails.
+# Who changes nothing that others see does not fail for a later commit.
 permutation: begin read b_skew read commit
 permutation: begin read lock b_skew commit
 permutation: read_only read write_own b_skew commit
@@ -40,7 +40,6 @@ permutation: begin other_read b_blind define commit
 permutation: begin look b_insert insert commit
 permutation: begin other_read b_insert insert commit
 permutation: begin read write b_blind commit
-differs: A writer's place in the serial order is its commit; PostgreSQL can place it before a transaction that committed earlier.
 # The row that made the INSERT do nothing counts as read.
 permutation: begin upsert write b_delete commit
 permutation: begin undone_read b_truncate commit

@@ -28,6 +28,4 @@ permutation: a_skew a_prepare a_rollback b_skew b_commit
 permutation: a_skew a_prepare b_read b_commit a_commit
 permutation: a_notify a_prepare
 permutation: a_skew a_prepare b_read b_prepare a_commit
-differs: Two prepared transactions must be able to commit in either order, because commit order is the serial order.
 permutation: a_skew a_prepare b_write b_commit a_commit
-differs: Readers are not tracked, so none may see b without a, which comes before it.
