@@ -16,6 +16,7 @@ typedef struct LocalLink {
     ProgramLog log;
     Arena arena; /* of a chunk's texts */
     const char *wanted_encoding;
+    const ShellSink *sink; /* of the text that is running; NULL = none */
 } LocalLink;
 
 /* Nothing is shown that a crash could take back. False: the log has failed, which `run` reports. */
@@ -72,6 +73,14 @@ static void tell_notices(LocalLink *l, const ShellSink *sink)
     SessionNotice notice;
     while (session_next_notice(l->session, &notice) && may_tell(l)) {
         tell_problem(l, notice.severity, &notice.error, sink);
+    }
+}
+
+static void noticed(void *owner)
+{
+    LocalLink *l = owner;
+    if (l->sink != NULL) {
+        tell_notices(l, l->sink);
     }
 }
 
@@ -239,6 +248,7 @@ static Status run(Link *link, Str text, const ShellSink *sink, Error *err)
 {
     LocalLink *l = (LocalLink *)link;
     Portal *p;
+    l->sink = sink;
     Status st = submit(l, text);
     while (st == ST_OK && (st = session_next_statement(l->session, &p)) == ST_OK) {
         st = run_portal(l, p, sink);
@@ -250,6 +260,7 @@ static Status run(Link *link, Str text, const ShellSink *sink, Error *err)
     if (session_end_of_batch(l->session) != ST_OK && st == ST_END) {
         tell_error(l, st, sink);
     }
+    l->sink = NULL;
     tell_notices(l, sink);
     tell_notifications(l, sink);
     take_reports(l);
@@ -304,6 +315,8 @@ Status link_local_again(Link *link, const char *user, const char *database, Erro
                          .settings = settings,
                          .n_settings = 1,
                          .client_address = "",
+                         .owner = l,
+                         .noticed = noticed,
                          .converts_text = true};
     ctx_init(&cx, err, engine_budget(l->engine), NULL);
     Status st = session_open(&cx, l->engine, &so, &l->session);

@@ -7,8 +7,7 @@
 #include "copy/copy_int.h"
 #include "expr/eval.h"
 
-/* A session holds a thousand notices at a time. The rest of that room is for the summary and for warnings. */
-enum { ROWS_LISTED_MAX = 900, SHOWN_BYTES = 100 };
+enum { SHOWN_BYTES = 100 };
 
 /* ---- domains ---- */
 
@@ -126,7 +125,7 @@ Status copy_skip_row(Copy *c, Status st, uint32_t column, Str text)
     }
     err_clear(&c->s->error);
     uint64_t skipped = ++c->in.skip.rows;
-    if (c->o.verbosity == COPY_LOG_VERBOSE && skipped <= ROWS_LISTED_MAX) {
+    if (c->o.verbosity == COPY_LOG_VERBOSE) {
         list_row(c, column, text);
     }
     if (c->o.reject_limit > 0 && skipped > c->o.reject_limit) {
@@ -143,7 +142,6 @@ void copy_skip_report(Copy *c)
     if (rows == 0 || c->o.verbosity == COPY_LOG_SILENT) {
         return;
     }
-    bool all_listed = c->o.verbosity != COPY_LOG_VERBOSE || rows <= ROWS_LISTED_MAX;
-    session_notice(c->s, "NOTICE", ST_OK, all_listed ? NULL : "Only the first of them are listed.",
-                   "%llu %s skipped due to data type incompatibility", rows, rows == 1 ? "row was" : "rows were");
+    session_notice(c->s, "NOTICE", ST_OK, NULL, "%llu %s skipped due to data type incompatibility", rows,
+                   rows == 1 ? "row was" : "rows were");
 }

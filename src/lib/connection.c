@@ -187,7 +187,8 @@ rdb_conn *rdb_connect(rdb_engine *engine, const char *user, const char *database
                                   .client_address = "",
                                   .owner = c,
                                   .interrupted = conn_interrupted,
-                                  .notified = conn_wake};
+                                  .notified = conn_wake,
+                                  .noticed = conn_noticed};
         st = IN_C_LOCALE(session_open(&cx, engine->engine, &o, &c->session));
     }
     tell(&err, error);
@@ -220,6 +221,7 @@ void rdb_disconnect(rdb_conn *conn)
     for (rdb_stmt *t = conn->statements; t != NULL; t = t->next) {
         stmt_detach(t);
     }
+    conn->notice = NULL;
     session_close(conn->session);
     conn->session = NULL;
     conn_release(conn);
@@ -259,6 +261,15 @@ void rdb_on_notice(rdb_conn *conn, void (*notice)(void *arg, const char *severit
 {
     conn->notice = notice;
     conn->notice_arg = arg;
+}
+
+/* Those of the login wait for the first call, before which the program can set its callback. */
+void conn_noticed(void *owner)
+{
+    rdb_conn *c = owner;
+    if (c->engine != NULL) {
+        (void)IN_HOST_LOCALE((conn_tell_notices(c), 0));
+    }
 }
 
 void conn_tell_notices(rdb_conn *c)

@@ -121,6 +121,7 @@ int conn_failed(rdb_conn *c);
 /* An error of our own; the session does not hear of it. Returns RDB_ERROR. */
 int conn_fail(rdb_conn *c, Status st, const char *fmt, ...) PRINTF_LIKE(3, 4);
 void conn_tell_notices(rdb_conn *c);
+void conn_noticed(void *owner); /* SessionOptions.noticed */
 void conn_release(rdb_conn *c);
 static inline Budget *conn_budget(const rdb_conn *c)
 {

@@ -18,6 +18,7 @@ net_sources = files(
   'login_secret.c',
   'login_token.c',
   'outq.c',
+  'push.c',
   'next_start.c',
   'secure.c',
   'server.c',

@@ -189,6 +189,11 @@ bool connection_flush(Connection *c, bool all);
  * needs no turn when the reply has left, unless a deadline is set. It may wait for the log; the caller holds no lock.
  */
 void connection_flush_last(Connection *c);
+/*
+ * From within a running statement: sends all that is queued, and waits for the log, the fence and the client to allow
+ * that. The worker gives up its seat for a wait. False: an interrupt or a failure has left output in the queue.
+ */
+bool connection_push(Connection *c);
 /* Takes the status of queueing a reply. A failure breaks the connection, because the stream would be out of step. */
 void connection_sent(Connection *c, Status st);
 

@@ -222,6 +222,7 @@ static Status open_session(Connection *c, Str carried)
         .poll_hook = worker_poll,
         .interrupted = connection_interrupted,
         .notified = connection_notified,
+        .noticed = query_noticed,
         .make_room = connection_make_room,
         .reports_before_undo = true,
         .converts_text = true,

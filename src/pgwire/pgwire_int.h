@@ -65,8 +65,9 @@ typedef struct PgState {
     Portal *portal;    /* being run; NULL: the next statement is due */
     uint64_t rows_max; /* of this run; 0 = all */
     CopyState copy;
-    bool answered; /* some statement of the Query was */
-    bool has_tag;  /* of the last statement, held back until its transaction has ended */
+    bool answered;      /* some statement of the Query was */
+    bool sends_notices; /* the session runs a statement, and no message is half built */
+    bool has_tag;       /* of the last statement, held back until its transaction has ended */
     char tag[64];
 } PgState;
 
@@ -140,6 +141,11 @@ void query_abandon(Connection *c);
 bool query_notifications(Connection *c, uint64_t queued_bytes_max);
 /* Notices and changed settings. */
 void query_tell(Connection *c, bool settings);
+/* SessionOptions.noticed; `owner` is the Connection. */
+void query_noticed(void *owner);
+/* A call of the session during which notices leave at once. Evaluates to its status. */
+#define SENDING_NOTICES(c, call) (pg(c)->sends_notices = true, query_end_sending(c, call))
+STATUS query_end_sending(Connection *c, Status st);
 
 /* ---- walsender.c ---- */
 

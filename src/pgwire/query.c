@@ -41,6 +41,22 @@ void query_tell(Connection *c, bool settings)
     }
 }
 
+/* While an interrupt keeps a full queue from being sent, notices stay in the session, which limits their number. */
+void query_noticed(void *owner)
+{
+    Connection *c = owner;
+    if (pg(c)->sends_notices && (outq_queued_bytes(&c->out) < QUEUED_BYTES_MAX || connection_push(c))) {
+        query_tell(c, false);
+        (void)connection_push(c);
+    }
+}
+
+Status query_end_sending(Connection *c, Status st)
+{
+    pg(c)->sends_notices = false;
+    return st;
+}
+
 bool query_notifications(Connection *c, uint64_t queued_bytes_max)
 {
     SessionNotification n;
@@ -126,7 +142,7 @@ static void fail_session(Connection *c, const Error *e)
 static void end_query(Connection *c, bool failed)
 {
     pg(c)->work = WORK_NONE;
-    Status st = session_end_of_batch(pg(c)->session);
+    Status st = SENDING_NOTICES(c, session_end_of_batch(pg(c)->session));
     if (st != ST_OK && !failed) {
         pg(c)->has_tag = false;
         if (!send_error(c)) {
@@ -245,7 +261,7 @@ static void copy_out(Connection *c)
 {
     Error *err = &c->scratch->err;
     Str data;
-    if (portal_copy_next(pg(c)->portal, &data) != ST_OK) {
+    if (SENDING_NOTICES(c, portal_copy_next(pg(c)->portal, &data)) != ST_OK) {
         fail_work(c);
     } else if (data.len > 0) {
         err_reuse(err);
@@ -263,7 +279,7 @@ static void run_portal(Connection *c)
 {
     Chunk *chunk = NULL;
     PortalState state = PORTAL_READY;
-    if (portal_next(pg(c)->portal, pg(c)->rows_max, &chunk, &state) != ST_OK) {
+    if (SENDING_NOTICES(c, portal_next(pg(c)->portal, pg(c)->rows_max, &chunk, &state)) != ST_OK) {
         fail_work(c);
         return;
     }
@@ -480,7 +496,7 @@ static void close_object(Connection *c, const WireMsg *m)
 
 static void sync(Connection *c)
 {
-    if (session_end_of_batch(pg(c)->session) != ST_OK && !send_error(c)) {
+    if (SENDING_NOTICES(c, session_end_of_batch(pg(c)->session)) != ST_OK && !send_error(c)) {
         return;
     }
     send_ready(c);
@@ -492,9 +508,9 @@ static void copy_in(Connection *c, const WireMsg *m)
 {
     Status st;
     if (m->type == WIRE_COPY_DATA) {
-        st = portal_copy_data(pg(c)->portal, m->copy_data.bytes.p, m->copy_data.bytes.len);
+        st = SENDING_NOTICES(c, portal_copy_data(pg(c)->portal, m->copy_data.bytes.p, m->copy_data.bytes.len));
     } else if (m->type == WIRE_COPY_DONE) {
-        st = portal_copy_end(pg(c)->portal, NULL);
+        st = SENDING_NOTICES(c, portal_copy_end(pg(c)->portal, NULL));
     } else {
         st = portal_copy_end(pg(c)->portal, m->copy_fail.message.p);
     }

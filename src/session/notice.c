@@ -5,8 +5,8 @@
 #include "catalog/shard/oid_tape.h"
 #include "session/whole_error.h"
 
-/* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */
-enum { NOTICES_MAX = 1000, ROUTINE_NOTICES_MAX = 100000 };
+/* More at a time are dropped. Only a session whose notices are not taken at once (SessionOptions.noticed) comes that far. */
+enum { NOTICES_MAX = 100000 };
 
 /* Places in client_min_messages: debug5 ... debug1, log, notice, warning, error. INFO is always told. */
 static int64_t rank_of(const char *severity)
@@ -23,9 +23,9 @@ static int64_t rank_of(const char *severity)
     return INT64_MAX;
 }
 
-static bool is_wanted(const Session *s, const char *severity, uint32_t max)
+static bool is_wanted(const Session *s, const char *severity)
 {
-    return s->own->n_notices < max && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
+    return s->own->n_notices < NOTICES_MAX && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
 }
 
 /* A notice is allocated without the part of its text that it does not use. */
@@ -47,13 +47,16 @@ static void queue(Session *s, const char *severity, const Error *error)
     *(own->last_notice != NULL ? own->last_notice : &own->notices) = n;
     own->last_notice = &n->next;
     own->n_notices++;
+    if (own->options.noticed != NULL) {
+        own->options.noticed(own->options.owner);
+    }
 }
 
 void session_notice(Session *s, const char *severity, Status code, const char *detail, const char *fmt, ...)
 {
     Error notice;
     va_list ap;
-    if (tape_replays(&s->view) || !is_wanted(s, severity, NOTICES_MAX)) { /* home has said it already */
+    if (tape_replays(&s->view) || !is_wanted(s, severity)) { /* home has said it already */
         return;
     }
     err_clear(&notice);
@@ -82,7 +85,7 @@ void frame_notice(Session *s, const char *severity, Error *notice)
             session_log_message(s, levels[i].level, notice->message);
         }
     }
-    if (!is_wanted(s, severity, ROUTINE_NOTICES_MAX)) {
+    if (!is_wanted(s, severity)) {
         return;
     }
     StrBuf stack;
@@ -95,7 +98,7 @@ void frame_notice(Session *s, const char *severity, Error *notice)
 
 void notice_pass_on(Session *s, const char *severity, const Error *notice)
 {
-    if (is_wanted(s, severity, ROUTINE_NOTICES_MAX)) {
+    if (is_wanted(s, severity)) {
         queue(s, severity, notice);
     }
 }

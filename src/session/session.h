@@ -52,6 +52,11 @@ typedef struct SessionOptions {
     void (*interrupted)(void *owner, uint32_t bits);
     /* Told, under the same rules, when a notification comes for a session that had none waiting. NULL = nothing. */
     void (*notified)(void *owner);
+    /*
+     * A notice has been queued, within a call of the session and on its thread. The hook may take it with session_next_notice, and
+     * may wait: no latch is held. NULL = notices wait for the end of the call.
+     */
+    void (*noticed)(void *owner);
     /* The login has met the CONNECTION LIMIT of its role or database, and tries once more after this call. NULL = it fails. */
     void (*make_room)(void *owner);
     bool internal;            /* the engine's own, not a client's: it is not audited */

@@ -656,6 +656,13 @@ static void keep_notice(void *arg, const char *severity, const rdb_error *notice
     snprintf(arg, 128, "%.20s %.100s", severity, notice->message);
 }
 
+static void interrupt_at_notice(void *arg, const char *severity, const rdb_error *notice)
+{
+    (void)severity;
+    (void)notice;
+    rdb_interrupt(arg);
+}
+
 static void test_notices(void **state)
 {
     (void)state;
@@ -663,6 +670,8 @@ static void test_notices(void **state)
     rdb_on_notice(conn, keep_notice, notice);
     good(rdb_exec(conn, "DROP TABLE IF EXISTS nothing"));
     assert_string_equal(notice, "NOTICE table \"nothing\" does not exist, skipping");
+    rdb_on_notice(conn, interrupt_at_notice, conn); /* it comes while the statement runs */
+    assert_int_equal(rdb_exec(conn, "DO $$ BEGIN RAISE NOTICE 'halfway'; PERFORM pg_sleep(30); END $$"), RDB_ERROR);
     rdb_on_notice(conn, NULL, NULL);
 }
 

@@ -27,6 +27,7 @@ wire_scripts = [
   'test_cluster_silence',
   'test_cluster_storage',
   'test_copy_files',
+  'test_notices',
   'test_parquet',
   'test_psql_commands',
   'test_read_ahead',

@@ -141,7 +141,7 @@ def on_error_ignore_over_many_chunks():
                    for n in range(9000))
     load = Load("FORMAT csv, ON_ERROR ignore, LOG_VERBOSITY verbose", data)
     assert load.rows == [(f"item {n:020}" if n % 3 else None, str(n)) for n in range(9000) if n % 3 != 1]
-    assert load.messages[-1].startswith("3000 rows were") and "Only the first" in load.notices[-1]["D"]
+    assert load.messages[-1].startswith("3000 rows were") and len(load.messages) == 3001
 
 
 def a_marker_stands_for_the_default():

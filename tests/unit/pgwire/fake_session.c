@@ -505,6 +505,15 @@ Lsn wal_durable(Store *store)
     return lsn;
 }
 
+/* Only for notices that leave within a statement, of which these sessions have none. */
+Status wal_force(Ctx *cx, Store *s, Lsn lsn)
+{
+    (void)cx;
+    (void)s;
+    (void)lsn;
+    UNREACHABLE();
+}
+
 void wal_on_durable(Store *store, Lsn lsn, WalWaiter *w, void (*fn)(WalWaiter *w, bool durable))
 {
     Engine *e = (Engine *)(void *)store;
