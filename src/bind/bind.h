@@ -88,6 +88,7 @@ typedef struct BindEnv {
     bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
     bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
     bool restores;            /* a lower role's code runs for a restore, which has granted nothing yet (routine/restore.h) */
+    bool locks_late;          /* the caller locks the descendants of tables that the plan needs (range/hierarchy.h) */
     struct BindRewrite *rewrite; /* rules apply, and catalogs may be targets (modify/rewrite.h); NULL = neither */
 } BindEnv;
 

@@ -324,6 +324,20 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     return ST_OK;
 }
 
+/* What stored expressions need of an environment, without the parts that end with the call. NULL: no memory. */
+static const BindEnv *lasting_env(Ctx *cx, const BindEnv *env)
+{
+    BindEnv kept = *env;
+    kept.catalog = NULL;
+    kept.text = NULL;
+    kept.text_len = 0;
+    kept.param_types = NULL;
+    kept.n_params = 0;
+    kept.variables = NULL;
+    kept.rewrite = NULL;
+    return arena_copy(cx->arena, &kept, sizeof kept);
+}
+
 static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalStatement **out)
 {
     Binder b = {.cx = cx, .env = env, .next_range = 1, .inlines = true};
@@ -359,6 +373,13 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
         return st;
     }
 #endif
+    if (env->locks_late && s->hierarchies != NULL) {
+        s->late_env = lasting_env(cx, env);
+        if (s->late_env == NULL) {
+            logical_release(env->catalog, s);
+            return ctx_nomem(cx, sizeof *env);
+        }
+    }
     *out = s;
     return ST_OK;
 }

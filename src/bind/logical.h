@@ -351,6 +351,7 @@ typedef struct LogicalStatement {
     const Oid *as; /* that role: the owner of the view that reads it; 0 = whose statement it is */
     uint32_t n_relations;
     const struct Hierarchy *hierarchies; /* a list of all that scans and changes have */
+    const struct BindEnv *late_env;      /* with hierarchies and BindEnv.locks_late: for bind_member_rules; else NULL */
     const CatColumnUse *uses; /* which columns it reads and changes; some stand there more than once */
     uint32_t n_uses;
     const ValueType *params;

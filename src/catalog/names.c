@@ -156,6 +156,29 @@ STATUS catalog_lock_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode)
     return lock_relation(cx, v, oid, mode, LOCK_WAIT);
 }
 
+STATUS catalog_try_lock_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode)
+{
+    return atomic_load(&v->catalog->n_barriers) == 0 ? lock_relation(cx, v, oid, mode, LOCK_TRY) : ST_WOULD_BLOCK;
+}
+
+STATUS catalog_is_current(Ctx *cx, CatView *v, const CatRelation *held, bool *out_is)
+{
+    CatRelation *now = NULL;
+    *out_is = catalog_is_cached(v, held);
+    if (*out_is) {
+        return ST_OK;
+    }
+    const Status st = catalog_relation(cx, v, held->oid, &now);
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    *out_is = now->version == held->version;
+    catalog_release(now);
+    return ST_OK;
+}
+
 /* Barriers and losers are passed table by table. */
 STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables)
 {

@@ -230,6 +230,7 @@ STATUS ddl_view_check(Ddl *d, Oid oid)
     env.text = sql;
     env.text_len = strlen(sql);
     env.catalog_path = true; /* Bodies in strings are not inlined: in a restore their names mean nothing yet. */
+    env.locks_late = true;
     Status st = bind_statement(d->cx, &env, list->items[0].stmt, &l);
     if (st == ST_OK) {
         logical_release(&d->catalog, l);

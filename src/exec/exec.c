@@ -548,6 +548,16 @@ static bool is_after_snapshot(const ExecEnv *env, Ts time)
     return time.v != 0 && txn_snapshot_ts(env->txn).v != TS_NONE.v && txn_snapshot_ts(env->txn).v < time.v;
 }
 
+/* The session has locked the partitions and children that the run may read. */
+static bool is_left_out(const ExecEnv *env, const LogicalStatement *l, const CatRelation *rel)
+{
+    if (l->late_env == NULL || rel->n_parents == 0) {
+        return false;
+    }
+    const LockTag tag = lock_tag_table(env->view->database, rel->oid);
+    return !lock_held(txn_lock_owner(env->txn), &tag, LOCK_ACCESS_SHARE);
+}
+
 /* A table that the statement reads and that was filled after its snapshot; NULL = none. *io_latest rises to each such time. */
 static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement *l, Ts *io_latest)
 {
@@ -555,7 +565,7 @@ static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement
         const Ts filled_at = l->relations[i]->filled_at;
         if (UNLIKELY(filled_at.v != TS_NONE.v) && l->wanted[i] != ACL_INSERT) {
             *io_latest = filled_at.v > io_latest->v ? filled_at : *io_latest;
-            if (is_after_snapshot(env, filled_at)) {
+            if (is_after_snapshot(env, filled_at) && !is_left_out(env, l, l->relations[i])) {
                 return l->relations[i];
             }
         }

@@ -29,6 +29,7 @@ exec_sources = files(
   'scan/member_scan.c',
   'op_arena.c',
   'order_check.c',
+  'route/enter.c',
   'route/place.c',
   'route/route.c',
   'route/router.c',

@@ -530,6 +530,7 @@ typedef struct PhysicalPlan {
     /* For EXPLAIN: what columns are, and which one an exec parameter stands for (UINT32_MAX: none). */
     const struct PlanColumn *columns;
     const ColumnId *exec_columns;
+    const struct MemberUse *member_uses; /* a list of its scans of tables with descendants (scan/member_scan.h) */
 } PhysicalPlan;
 
 typedef struct PlanSettings {
@@ -555,6 +556,8 @@ typedef struct PlanStatistics {
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
     /* The same about its columns together (CREATE STATISTICS). */
     const struct CatJointStatistics *(*joint)(void *arg, const CatRelation *r);
+    /* May the pages of a partition or child be read until the plan is made? It may not be locked. NULL = always. */
+    bool (*may_read)(void *arg, const CatRelation *r);
     const SessionFacts *facts; /* to guess what stable functions like now() will give; NULL = not at all */
     Ts snapshot;               /* by which the plan will run; TS_NONE: by one that is yet to be taken */
     const ExprParam *params;   /* $1.. of the one execution that the plan is for; NULL = it is for any */

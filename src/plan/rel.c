@@ -10,6 +10,7 @@
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
+#include "plan/shard/split.h"
 
 static Status new_rel(Planner *p, LogicalKind kind, const Logical *l, Rel **out)
 {
@@ -521,8 +522,48 @@ static Status sort_first(Planner *p, const Logical *l, const Logical **out)
     return ST_OK;
 }
 
+static bool is_row_of_constants(const Logical *l)
+{
+    const uint16_t varying = EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_SET;
+    bool is = l->kind == LOGICAL_VALUES && l->u.values.n_rows == 1 && l->columns.n > 0;
+    for (uint32_t i = 0; is && i < l->columns.n; i++) {
+        is = (l->u.values.rows[i]->facts & varying) == 0;
+    }
+    return is;
+}
+
+static bool has_join(const Logical *l)
+{
+    while (l != NULL && l->kind != LOGICAL_JOIN) {
+        l = l->left;
+    }
+    return l != NULL;
+}
+
+/* As a select list its values take the place of its columns in the conditions of a join, where they prune partitions. */
+static Status row_as_select_list(Planner *p, const Logical **io)
+{
+    const Logical *values = *io;
+    Logical *nothing = ARENA_NEW(p->b.arena, Logical), *project = ARENA_NEW(p->b.arena, Logical);
+    if (nothing == NULL || project == NULL) {
+        return plan_nomem(p);
+    }
+    *nothing = (Logical){.kind = LOGICAL_VALUES, .u.values.n_rows = 1};
+    *project = (Logical){.kind = LOGICAL_PROJECT,
+                         .columns = values->columns,
+                         .left = nothing,
+                         .u.project = {.v = values->u.values.rows, .n = values->columns.n}};
+    *io = project;
+    return ST_OK;
+}
+
 Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
 {
+    const LogicalStatement *s = p->plan->statement;
+    if (s->late_env != NULL && (s->split == NULL || !s->split->is_cut) && is_row_of_constants(l) &&
+        has_join(s->query->root)) {
+        TRY(row_as_select_list(p, &l));
+    }
     if (sorts_first(l)) {
         TRY(sort_first(p, l, &l));
     }

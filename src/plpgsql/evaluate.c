@@ -76,6 +76,7 @@ static Status bind(PlSite *site, AstNode *node, const BindDestination *to)
     const Expr *e = NULL;
     BindCatalog catalog;
     BindEnv env = frame_bind_env(s, &catalog, site->expr != NULL ? site->expr->text : STR_LIT(""));
+    env.locks_late = true; /* an expression that reads a table is bound again as a statement */
     env.variables = &site->variables.names;
     show_transition_tables(site->run, &catalog);
     pl_site_unbind(site);

@@ -147,6 +147,9 @@ struct Plan {
     uint64_t locked_serial;
     Plan *uncut; /* plan_uncut; NULL = none so far */
     struct PlanDescendants *descendants; /* statement/plan_tables.c */
+    /* The transaction's locks and catalog_generation, before its relations were last found unchanged. */
+    LockMark checked_locks;
+    uint64_t checked_generation;
     bool knows_descendants;
     bool lacks_uncut; /* plan_uncut has found that there can be none */
     uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */

@@ -95,13 +95,13 @@ def a_crowd_on_one_row_loses_nothing():
             time.sleep(0.002)
 
 
-def a_plan_that_is_used_again_locks_and_checks_all_partitions():
+def a_plan_that_is_used_again_locks_and_checks_its_partitions():
     read, write = "execute reading (1)", "execute writing (2)"
     held = "select count(*) from pg_locks where pid = pg_backend_pid() and relation::regclass::text ~ '^t[0-9]*$'"
     with concurrent.futures.ThreadPoolExecutor(1) as pool, server.Server(PROGRAM, "--set", "max_prepared_transactions=1") as s:
         a, b = s.connect(), s.connect()
         a.query("create table t (k int, v int) partition by list (k);" + "".join(f"create table t{k} partition of t for values in ({k});" for k in range(8)))
-        a.query("prepare reading as select count(*) from t where k = $1; prepare writing as insert into t values ($1, -1)")
+        a.query("prepare reading as select count(*) from t where k + 0 = $1; prepare writing as insert into t values ($1, -1)")
         for query in (read, write) * 2:
             a.query(query)
         assert one(a, f"begin; {read}; {read}; {held}") == "9"
@@ -116,7 +116,8 @@ def a_plan_that_is_used_again_locks_and_checks_all_partitions():
         reading.result()
 
         a.query(f"begin; {write}; prepare transaction 'x'")
-        assert error_of(b, "begin; lock t7 in share mode nowait").sqlstate == "55P03"
+        b.query("begin; lock t7 in share mode nowait")
+        assert error_of(b, "lock t2 in share mode nowait").sqlstate == "55P03"
         b.query("rollback")
         b.query("commit prepared 'x'")
 
@@ -128,6 +129,6 @@ def a_plan_that_is_used_again_locks_and_checks_all_partitions():
         assert one(a, "truncate t8; execute reading (8)") == "0" and one(a, "rollback; execute reading (8)") == "1"
 
 
-tap.run(a_plan_that_is_used_again_locks_and_checks_all_partitions,
+tap.run(a_plan_that_is_used_again_locks_and_checks_its_partitions,
         a_failed_wait_names_its_row, the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database,
         a_crowd_on_one_row_loses_nothing)

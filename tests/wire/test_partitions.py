@@ -134,6 +134,25 @@ def a_foreign_key_goes_to_the_partition_of_its_key():
     assert [answer(b, f"delete from site where k = {k}") for k in (1, 2, 3)] == ["23503"] * 3
 
 
+def a_running_copy_takes_partitions_as_they_are_when_their_rows_come():
+    a.query("""create table loaded (k int, v int, g int generated always as (v + 1) stored) partition by list (k);
+        create table loaded1 partition of loaded for values in (1);
+        create table loaded2 partition of loaded for values in (2);
+        create table loaded3 partition of loaded for values in (3); insert into loaded values (2, 0)""")
+    a._send(b"Q", b"copy loaded (k, v) from stdin\0")
+    assert a._receive()[0] == b"G"
+    a._send(b"d", b"1\t1\n" * 3000)
+    b.query("set lock_timeout = '20s'; truncate loaded2; create index on loaded2 (g)")
+    b.query("alter table loaded2 add check (v >= 0)")
+    b.query("vacuum full loaded2")
+    b.query("begin; lock loaded3")
+    a._send(b"d", b"".join(b"2\t%d\n" % v for v in range(3000)))
+    a._send(b"c", b"")
+    assert a.read_results()[0].tag == "COPY 6000"
+    assert number(b, "set local enable_seqscan = off; select count(*) from loaded2 where g > 0") == 3000
+    b.query("commit; reset lock_timeout")
+
+
 with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
                    "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
@@ -141,4 +160,5 @@ with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
     tap.run(a_new_partition_does_not_read_its_siblings,
             a_new_referenced_partition_does_not_read_the_keys_to_its_siblings, between_and_in_keep_their_plan,
             rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it,
-            a_foreign_key_goes_to_the_partition_of_its_key)
+            a_foreign_key_goes_to_the_partition_of_its_key,
+            a_running_copy_takes_partitions_as_they_are_when_their_rows_come)

@@ -6,6 +6,7 @@
  */
 #include "bind/range/hierarchy.h"
 #include "bind/modify/modify_int.h"
+#include "bind/routine/authors.h"
 
 static uint16_t next_check(const CatRelation *rel, uint16_t from)
 {
@@ -46,6 +47,11 @@ static bool same_generated(const CatRelation *named, const Member *m)
         }
     }
     return unmatched == 0;
+}
+
+static bool has_own_rules(const CatRelation *named, const Member *m)
+{
+    return m->rel->partitioning == NULL && !(same_checks(named, m->rel) && same_generated(named, m));
 }
 
 /* A scope with one row of the member, whose columns have the named table's ids where it has them. */
@@ -149,10 +155,46 @@ Status modify_members(Modify *m)
     h->rules = rules;
     for (uint32_t i = 1; i < h->n_members && l->kind != LOGICAL_DELETE; i++) {
         const Member *member = &h->members[i];
-        if (member->rel->partitioning == NULL &&
-            !(same_checks(m->rel, member->rel) && same_generated(m->rel, member))) {
+        if (has_own_rules(m->rel, member)) {
             TRY(bind_rules(m, member, &rules[i]));
         }
     }
     return ST_OK;
+}
+
+/* ---- for a statement that is running ---- */
+
+/* The binder goes on numbering where that of the statement has stopped, so the ids of the row keep their meaning. */
+static Status bind_rules_alone(Modify *m, const LogicalStatement *s, const Member *member, MemberRules *out)
+{
+    Scope *scope = scope_new(m->b, NULL);
+    if (scope == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    TRY(author_enter_statement(m->b));
+    for (ColumnId id = 0; m->b->owners.n < s->next_column;) {
+        TRY(bind_new_column(m->b, scope, NULL, "", &id));
+    }
+    return bind_rules(m, member, out);
+}
+
+Status bind_member_rules(Ctx *cx, CatView *view, const LogicalStatement *s, const CatRelation *named,
+                         const ColumnId *row_ids, const Member *member, MemberRules *out)
+{
+    *out = (MemberRules){0};
+    if (!has_own_rules(named, member)) {
+        return ST_OK;
+    }
+    const BindCatalog catalog = bind_catalog(view);
+    BindEnv env = *s->late_env;
+    env.catalog = &catalog;
+    Frame frame = {0};
+    Binder b = {.cx = cx, .env = &env, .next_range = 1, .inlines = true, .frame = &frame};
+    b.c = bind_coercer(&b);
+    Logical change = {.kind = LOGICAL_MODIFY, .u.modify.row_columns = row_ids};
+    const Status st = bind_rules_alone(&(Modify){.b = &b, .rel = named, .l = &change}, s, member, out);
+    for (uint32_t i = 0; i < b.relations.n; i++) {
+        catalog.release(catalog.arg, b.relations.v[i]);
+    }
+    return st;
 }

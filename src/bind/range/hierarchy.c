@@ -5,6 +5,7 @@
 
 #include "base/sort.h"
 #include "bind/bind_int.h"
+#include "catalog/shard/placement.h"
 
 /* ---- questions ---- */
 
@@ -42,6 +43,17 @@ int16_t hierarchy_named_attribute(const Hierarchy *h, const Member *m, int16_t a
         }
     }
     return 0;
+}
+
+/* The groups of a cluster must agree on the partitions of a table that several of them store. */
+static bool may_lock_late(const CatRelation *named)
+{
+    return !cat_is_distributed(named) && !cat_is_reference(named);
+}
+
+bool hierarchy_locks_late(const LogicalStatement *s, const Hierarchy *h)
+{
+    return s->late_env != NULL && may_lock_late(h->members[0].rel);
 }
 
 /* ---- binding ---- */
@@ -98,21 +110,30 @@ static const CatColumn *column_named(const CatRelation *rel, const char *name, u
 }
 
 /* *io_same becomes false if the table lacks a column, or has it with another type. */
-static Status map_columns(const Expansion *x, const CatRelation *rel, Member *out, bool *io_same)
+static Status map_columns(Ctx *cx, const CatRelation *named, const CatRelation *rel, Member *out, bool *io_same)
 {
-    int16_t *attributes = ARENA_ARRAY(x->b->c.b.arena, int16_t, x->named->n_columns);
+    int16_t *attributes = ARENA_ARRAY(cx->arena, int16_t, named->n_columns);
     uint16_t next = 0;
     if (attributes == NULL) {
-        return ctx_nomem(x->b->cx, x->named->n_columns * sizeof *attributes);
+        return ctx_nomem(cx, named->n_columns * sizeof *attributes);
     }
-    for (uint16_t i = 0; i < x->named->n_columns; i++) {
-        const CatColumn *own = &x->named->columns[i];
+    for (uint16_t i = 0; i < named->n_columns; i++) {
+        const CatColumn *own = &named->columns[i];
         const CatColumn *c = own->dropped ? NULL : column_named(rel, own->name, &next);
         *io_same &= own->dropped || (c != NULL && c->type == own->type && c->typmod == own->typmod);
         attributes[i] = c != NULL ? c->attnum : 0;
     }
     *out = (Member){.rel = rel, .attributes = attributes, .parent = MEMBER_NONE};
     return ST_OK;
+}
+
+Status hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation *rel, Member *out)
+{
+    bool same = true;
+    TRY(map_columns(cx, named, rel, out, &same));
+    return same ? ST_OK /* otherwise in the middle of ALTER TABLE */
+                : err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                          "columns of relation \"%s\" do not match those of its parent", rel->name);
 }
 
 static bool has_parent(const CatRelation *rel, Oid parent)
@@ -142,21 +163,18 @@ static Status add_child(Expansion *x, uint32_t parent, Oid oid, uint32_t *out_me
     const uint32_t held = b->relations.n;
     uint64_t unused;
     Member member;
-    bool reachable = false, same = true;
+    bool reachable = false;
     if (u64map_get(&x->seen, oid, &unused)) {
         return ST_OK;
     }
-    TRY(hold_by_oid(b, oid, x->mode, &rel));
+    TRY(hold_by_oid(b, oid, b->env->locks_late && may_lock_late(x->named) ? 0 : x->mode, &rel));
     TRY(rel != NULL && has_parent(rel, x->members.v[parent].rel->oid) ? is_reachable(b, rel, &reachable) : ST_OK);
     if (!reachable) {
         release_from(b, held);
         return ST_OK;
     }
-    TRY(map_columns(x, rel, &member, &same));
-    if (!same) { /* in the middle of ALTER TABLE */
-        return bind_error(b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                          "columns of relation \"%s\" do not match those of its parent", rel->name);
-    }
+    b->lock_modes.v[held] = x->mode;
+    TRY(hierarchy_new_member(b->cx, x->named, rel, &member));
     member.parent = parent;
     *out_member = x->members.n;
     TRY(PUSH(b, &x->members, member));
@@ -188,7 +206,7 @@ static Status add_ancestors(Expansion *x)
         TRY(bind_deeper(x->b));
         TRY(hold_by_oid(x->b, child->parents[0], 0, &parent));
         ASSERT(parent != NULL && parent->partitioning != NULL); /* H3 */
-        TRY(map_columns(x, parent, &ancestor.table, &same));
+        TRY(map_columns(x->b->cx, x->named, parent, &ancestor.table, &same));
         ancestor.partition = partition_number(parent->partitioning, child->oid);
         ASSERT(ancestor.partition != PARTITION_NONE);
         TRY(PUSH(x->b, &x->ancestors, ancestor));
@@ -265,7 +283,7 @@ static Status add_descendants(Expansion *x, bool descends)
         bool current = true;
         x->members.n = 0;
         u64map_clear(&x->seen);
-        TRY(map_columns(x, x->named, &named, &current));
+        TRY(map_columns(b->cx, x->named, x->named, &named, &current));
         TRY(PUSH(b, &x->members, named));
         for (uint32_t i = 0; descends && i < x->members.n; i++) {
             TRY(x->members.v[i].rel->n_children > 0 ? add_children(x, i) : ST_OK);

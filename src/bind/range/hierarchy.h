@@ -5,8 +5,14 @@
  * comes from, and the planner and executor translate attribute numbers. A row's address names its page, and the page its
  * table (hierarchy_member_at), so no column has to say where a row came from.
  *
- * All tables are among the statement's relations. Descendants are locked like the named table and need no privilege;
- * ancestors are not locked (H3 of catalog/partition/partition.h).
+ * All tables are among the statement's relations. Descendants have the lock mode of the named table and need no
+ * privilege; ancestors are not locked (H3 of catalog/partition/partition.h).
+ *
+ * In a hierarchy that *locks late* the binder reads the definitions of the descendants without their locks.
+ *
+ * L1  No page of such a member is read or written before the member is locked, and its definition is found to be current
+ *     under that lock. The session does this for scans (session/statement/plan_tables.h), the router for new rows
+ *     (exec/route/enter.c), and the planner asks PlanStatistics.may_read.
  */
 #ifndef RDB_BIND_RANGE_HIERARCHY_H
 #define RDB_BIND_RANGE_HIERARCHY_H
@@ -60,5 +66,15 @@ const Hierarchy *hierarchy_of(const LogicalStatement *s, const CatRelation *rel)
 STATUS hierarchy_member_at(Ctx *cx, Txn *t, const Hierarchy *h, Tid tid, uint32_t *out);
 /* The named table's number for a column of a member; 0: the named table lacks it. */
 int16_t hierarchy_named_attribute(const Hierarchy *h, const Member *m, int16_t attnum);
+
+bool hierarchy_locks_late(const LogicalStatement *s, const Hierarchy *h);
+/* A member without partitions and parent, for a descendant of `named`. Allocates in cx->arena. */
+STATUS hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation *rel, Member *out);
+/*
+ * The rules of a partition that has changed since `s` was bound, with the privileges that `s` was bound with. `row_ids`
+ * are LogicalModify.row_columns. Allocates in cx->arena.
+ */
+STATUS bind_member_rules(Ctx *cx, CatView *view, const LogicalStatement *s, const CatRelation *named,
+                         const ColumnId *row_ids, const Member *member, MemberRules *out);
 
 #endif

@@ -23,7 +23,7 @@ static void close_targets(Routing *r)
     while (r->open != NULL) {
         WriteTarget *t = r->open;
         r->open = t->next;
-        r->targets[t->member * TARGET_ROLES + t->role] = NULL;
+        r->targets.v[t->member * TARGET_ROLES + t->role] = NULL;
         if (t->op.class != NULL) {
             t->op.class->end(&t->op);
         }
@@ -73,7 +73,15 @@ static Status open_target(WriteTarget *t)
 Status routing_target(Routing *r, uint32_t member, TargetRole role, WriteTarget **out)
 {
     Exec *e = r->op->exec;
-    WriteTarget **slot = &r->targets[member * TARGET_ROLES + role];
+    const size_t n_slots = (size_t)r->h->n_members * TARGET_ROLES;
+    if (r->targets.n < n_slots) { /* at first, and when the router has found new partitions */
+        if (!VEC_RESERVE(&r->targets, n_slots - r->targets.n)) {
+            return ctx_nomem(e->cx, n_slots * sizeof(void *));
+        }
+        memset(r->targets.v + r->targets.n, 0, (n_slots - r->targets.n) * sizeof(void *));
+        r->targets.n = n_slots;
+    }
+    WriteTarget **slot = &r->targets.v[member * TARGET_ROLES + role];
     if (*slot == NULL) {
         WriteTarget *t = mem_alloc0(&e->budget, sizeof *t);
         if (t == NULL) {
@@ -141,15 +149,15 @@ static Status route_open(Op *op)
     Routing *r = op->state;
     Exec *e = op->exec;
     r->op = op;
-    r->h = physical_written_hierarchy(op->node);
+    r->h = &r->router.tables;
     op->capacity = op->child[0]->capacity;
-    r->targets = ARENA_ARRAY(&e->arena, WriteTarget *, (size_t)r->h->n_members * TARGET_ROLES);
+    r->targets.budget = &e->budget;
     r->sorted = arena_alloc(&e->arena, op->capacity * sizeof *r->sorted);
     r->numbers = arena_alloc(&e->arena, op->capacity * sizeof *r->numbers);
-    if (r->targets == NULL || r->sorted == NULL || r->numbers == NULL) {
+    if (r->sorted == NULL || r->numbers == NULL) {
         return ctx_nomem(e->cx, op->capacity * sizeof *r->sorted);
     }
-    TRY(router_open(op, r->h, &r->router));
+    TRY(router_open(op, physical_written_hierarchy(op->node), &r->router));
     TRY(open_row_source(r));
     TRY(write_open(&r->writer, e->env, &e->budget, &e->arena, r->h->members[0].rel));
     r->writer.routes = true;
@@ -164,6 +172,7 @@ static void route_end(Op *op)
     batch_end(&r->batch);
     write_done(&r->writer);
     router_end(&r->router);
+    VEC_DONE(&r->targets);
 }
 
 static bool route_renew(Op *op)
@@ -175,7 +184,8 @@ static bool route_renew(Op *op)
     r->in = NULL;
     r->n_rows = r->at = 0;
     r->begun = false;
-    return true;
+    r->router.run++;
+    return r->router.reloaded.n == 0;
 }
 
 /* ---- which target ---- */
@@ -271,7 +281,8 @@ static Status deal_old_rows(Routing *r)
         const Tid tid = vec_is_null(tids, row) ? TID_NONE : *(const Tid *)vec_at(tids, row);
         if (tid.v != 0 && r->h->n_members > 1 && !page_eq(tid_page(tid), page)) {
             page = tid_page(tid);
-            TRY(hierarchy_member_at(r->op->exec->cx, r->op->exec->env->txn, r->h, tid, &member));
+            TRY(hierarchy_member_at(r->op->exec->cx, r->op->exec->env->txn, physical_written_hierarchy(node), tid,
+                                    &member));
             ASSERT(member != MEMBER_NONE);
         }
         r->sorted[r->n_rows++] = (uint64_t)(tid.v != 0 ? member : 0) << 16 | row;

@@ -38,19 +38,33 @@ typedef struct WriteTarget {
 
 typedef struct RouteLevel RouteLevel;
 
+/* What a router knows of one member. */
+typedef struct RouteMember {
+    RouteLevel *level;  /* of a partitioned table; made when first needed */
+    uint64_t locked_in; /* the Router.run in which it was last locked */
+    bool is_reloaded;   /* its definition is not the plan's */
+    bool is_dropped;
+} RouteMember;
+
 /* Finds the partitions of rows that are given in the named table's columns. */
 typedef struct Router {
     Op *op;
-    const Hierarchy *h;
-    RouteLevel **levels; /* the members', then the ancestors'; made when first needed */
+    Hierarchy tables;       /* the plan's, with the members that enter.c has reloaded or added; without `storage` */
+    RouteMember *members;   /* [tables.n_members] */
+    RouteLevel **ancestors; /* made when first needed */
+    bool locks_late;
+    uint64_t run;                /* counts the executions */
+    Member *own_members;         /* tables.members once they differ from the plan's; NULL before */
+    uint32_t capacity;           /* of own_members and `members` */
+    VEC(CatRelation *) reloaded; /* held */
     StrBuf key;
 } Router;
 
 struct Routing {
     Op *op;
-    const Hierarchy *h;
+    const Hierarchy *h; /* the router's */
     Router router;
-    WriteTarget **targets; /* [TARGET_ROLES * n_members] */
+    VEC(WriteTarget *) targets; /* TARGET_ROLES for each member */
     WriteTarget *open;
     uint32_t n_open;
     Writer writer;        /* on the named table */
@@ -85,10 +99,15 @@ STATUS router_open(Op *op, const Hierarchy *h, Router *out);
 void router_end(Router *r); /* also of a zeroed one */
 /* Does the row satisfy the partition constraint of the named table? */
 STATUS router_fits_named(Router *r, const Chunk *rows, uint16_t row, bool *out_fits);
-/* The member that takes the row. MEMBER_NONE: there is none, and with `reports` that is 23514. */
+/* The member that takes the row, which is locked then. MEMBER_NONE: there is none, and with `reports` that is 23514. */
 STATUS router_find(Router *r, const Chunk *rows, uint16_t row, bool reports, uint32_t *out_member);
 /* Does the place of a member's rows depend on a column that is set? `set` is in the named table's numbers. */
 bool router_reads(const Hierarchy *h, uint32_t member, const PhysicalModifyColumn *set, uint32_t n_set);
+
+/* ---- enter.c ---- */
+
+/* Locks a member whose parent is locked. *out_changed: members and bounds were reloaded, so the row must be routed again. */
+STATUS router_enter(Router *r, uint32_t member, bool *out_changed);
 
 /* ---- target_plan.c ---- */
 

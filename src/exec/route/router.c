@@ -17,19 +17,44 @@ struct RouteLevel {
 
 Status router_open(Op *op, const Hierarchy *h, Router *out)
 {
-    *out = (Router){op, h, ARENA_ARRAY(&op->exec->arena, RouteLevel *, h->n_members + h->n_ancestors), {0}};
-    strbuf_init(&out->key, &op->exec->budget);
-    return out->levels != NULL ? ST_OK : ctx_nomem(op->exec->cx, h->n_members * sizeof *out->levels);
+    Exec *e = op->exec;
+    RouteMember *members = ARENA_ARRAY(&e->arena, RouteMember, h->n_members);
+    RouteLevel **ancestors = ARENA_ARRAY(&e->arena, RouteLevel *, h->n_ancestors);
+    if (members == NULL || ancestors == NULL) {
+        return ctx_nomem(e->cx, h->n_members * sizeof *members);
+    }
+    *out = (Router){.op = op,
+                    .tables = *h,
+                    .members = members,
+                    .ancestors = ancestors,
+                    .locks_late = hierarchy_locks_late(e->plan->statement, h),
+                    .run = 1,
+                    .reloaded.budget = &e->budget};
+    out->tables.storage = NULL;
+    strbuf_init(&out->key, &e->budget);
+    return ST_OK;
+}
+
+static void end_level(const RouteLevel *level)
+{
+    expr_state_free(level != NULL ? level->state : NULL);
 }
 
 void router_end(Router *r)
 {
-    if (r->levels == NULL) {
+    if (r->members == NULL) {
         return;
     }
-    for (uint32_t i = 0; i < r->h->n_members + r->h->n_ancestors; i++) {
-        expr_state_free(r->levels[i] != NULL ? r->levels[i]->state : NULL);
+    for (uint32_t i = 0; i < r->tables.n_members; i++) {
+        end_level(r->members[i].level);
     }
+    for (uint32_t i = 0; i < r->tables.n_ancestors; i++) {
+        end_level(r->ancestors[i]);
+    }
+    for (size_t i = 0; i < r->reloaded.n; i++) {
+        catalog_release(r->reloaded.v[i]);
+    }
+    VEC_DONE(&r->reloaded);
     strbuf_done(&r->key);
 }
 
@@ -51,22 +76,22 @@ static Status open_computed(Router *r, const Member *m, RouteLevel *level)
     }
     for (uint16_t i = 0; i < c->n_inputs; i++) {
         types[i] = m->rel->columns[c->inputs[i]].value_type;
-        level->inputs[i] = named_column(r->h, m, c->inputs[i] + 1);
+        level->inputs[i] = named_column(&r->tables, m, c->inputs[i] + 1);
     }
     TRY(op_new_view(r->op, types, c->n_inputs, &level->view));
     return expr_state_new(e->cx, c->key_program, &e->expr, r->op->capacity, &e->arena, &level->state);
 }
 
-static Status open_level(Router *r, uint32_t number, const Member *m)
+static Status open_level(Router *r, const Member *m, RouteLevel **out)
 {
     const CatIndex *key = partition_routing_key(m->rel->partitioning);
-    RouteLevel *level = r->levels[number] = ARENA_NEW(&r->op->exec->arena, RouteLevel);
+    RouteLevel *level = *out = ARENA_NEW(&r->op->exec->arena, RouteLevel);
     if (level == NULL) {
         return ctx_nomem(r->op->exec->cx, sizeof *level);
     }
     level->rel = m->rel;
     for (uint16_t k = 0; k < key->n_keys; k++) {
-        level->columns[k] = key->columns[k].attnum > 0 ? named_column(r->h, m, key->columns[k].attnum) : 0;
+        level->columns[k] = key->columns[k].attnum > 0 ? named_column(&r->tables, m, key->columns[k].attnum) : 0;
     }
     return key->computed != NULL ? open_computed(r, m, level) : ST_OK;
 }
@@ -92,11 +117,14 @@ static Status read_key(RouteLevel *level, const Chunk *rows, uint16_t row)
     return ST_OK;
 }
 
-static Status partition_at(Router *r, uint32_t number, const Member *m, const Chunk *rows, uint16_t row, uint32_t *out)
+static Status partition_at(Router *r, RouteLevel **io_level, const Member *m, const Chunk *rows, uint16_t row,
+                           uint32_t *out)
 {
-    TRY(r->levels[number] == NULL ? open_level(r, number, m) : ST_OK);
-    TRY(read_key(r->levels[number], rows, row));
-    return partition_find(r->op->exec->cx, m->rel->partitioning, r->levels[number]->key, &r->key, out);
+    if (*io_level == NULL) {
+        TRY(open_level(r, m, io_level));
+    }
+    TRY(read_key(*io_level, rows, row));
+    return partition_find(r->op->exec->cx, m->rel->partitioning, (*io_level)->key, &r->key, out);
 }
 
 /* ---- no partition ---- */
@@ -159,10 +187,10 @@ static Status no_partition(Router *r, const RouteLevel *level)
 Status router_fits_named(Router *r, const Chunk *rows, uint16_t row, bool *out_fits)
 {
     *out_fits = true;
-    for (uint32_t i = 0; i < r->h->n_ancestors && *out_fits; i++) {
+    for (uint32_t i = 0; i < r->tables.n_ancestors && *out_fits; i++) {
         uint32_t partition;
-        TRY(partition_at(r, r->h->n_members + i, &r->h->ancestors[i].table, rows, row, &partition));
-        *out_fits = partition == r->h->ancestors[i].partition;
+        TRY(partition_at(r, &r->ancestors[i], &r->tables.ancestors[i].table, rows, row, &partition));
+        *out_fits = partition == r->tables.ancestors[i].partition;
     }
     return ST_OK;
 }
@@ -170,15 +198,19 @@ Status router_fits_named(Router *r, const Chunk *rows, uint16_t row, bool *out_f
 Status router_find(Router *r, const Chunk *rows, uint16_t row, bool reports, uint32_t *out_member)
 {
     uint32_t at = 0;
-    while (at != MEMBER_NONE && r->h->members[at].rel->partitioning != NULL) {
-        const Member *m = &r->h->members[at];
+    while (at != MEMBER_NONE && r->tables.members[at].rel->partitioning != NULL) {
+        const Member *m = &r->tables.members[at];
         uint32_t partition;
-        TRY(partition_at(r, at, m, rows, row, &partition));
+        TRY(partition_at(r, &r->members[at].level, m, rows, row, &partition));
         const uint32_t next = partition != PARTITION_NONE ? m->partitions[partition] : MEMBER_NONE;
         if (next == MEMBER_NONE && reports) {
-            return no_partition(r, r->levels[at]);
+            return no_partition(r, r->members[at].level);
         }
-        at = next;
+        bool changed = false;
+        if (next != MEMBER_NONE && r->locks_late && r->members[next].locked_in != r->run) {
+            TRY(router_enter(r, next, &changed));
+        }
+        at = changed ? at : next;
     }
     *out_member = at;
     return ST_OK;

@@ -336,15 +336,45 @@ static Status translate_insert(const Translation *x, const PhysicalModify *from,
     return translate(x, from, given, out);
 }
 
+/* The ids of the row that the statement's checks read. */
+static const ColumnId *checked_row(const Physical *top)
+{
+    for (uint32_t i = 0; top->kind == PHYSICAL_MERGE_INTO && i < top->u.merge_into.n_whens; i++) {
+        const PhysicalModify *action = top->u.merge_into.whens[i].action;
+        if (action != NULL && action->kind != LOGICAL_DELETE) {
+            return action->row_ids;
+        }
+    }
+    ASSERT(top->kind == PHYSICAL_MODIFY && top->u.modify.kind != LOGICAL_DELETE);
+    return top->u.modify.row_ids;
+}
+
+static Status rules_of(WriteTarget *t, MemberRules *out)
+{
+    const Routing *r = t->routing;
+    Exec *e = r->op->exec;
+    if (!r->router.members[t->member].is_reloaded) {
+        *out = r->h->rules[t->member];
+        return ST_OK;
+    }
+    Arena *outer = e->cx->arena;
+    e->cx->arena = &t->arena;
+    const Status st = bind_member_rules(e->cx, e->env->view, e->plan->statement, r->h->members[0].rel,
+                                        checked_row(r->op->node), &r->h->members[t->member], out);
+    e->cx->arena = outer;
+    return st;
+}
+
 Status target_plan(WriteTarget *t)
 {
     Routing *r = t->routing;
     const Physical *top = r->op->node;
-    const MemberRules *rules = &r->h->rules[t->member];
+    MemberRules rules;
+    TRY(rules_of(t, &rules));
     t->node = *top;
     t->node.left = t->role == TARGET_CHANGES ? top->left : &r->row_source;
     const Translation x = {t,           r->op->exec->cx,           &t->arena,
-                           r->h,        &r->h->members[t->member], rules->row_ids != NULL ? rules : NULL,
+                           r->h,        &r->h->members[t->member], rules.row_ids != NULL ? &rules : NULL,
                            t->node.left};
     if (t->role != TARGET_CHANGES) {
         t->node.kind = PHYSICAL_MODIFY;

@@ -14,6 +14,7 @@
 #include "session/cluster/distribution.h"
 #include "session/feed/feeds.h"
 #include "incremental/live/live_int.h"
+#include "session/statement/plan_tables.h"
 #include "types/user_fn.h"
 
 enum { COMPARE_PAUSE_US = 100000, POLL_US = 1000000 };
@@ -309,10 +310,13 @@ static Status run_query(Live *live, LiveEvent *io_event)
     bool has_missed = false;
     TRY(session_prepare(s));
     const bool routines_changed = have_routines_changed(live);
-    for (bool is_current = false; !is_current;) { /* again if shards have moved meanwhile */
+    for (bool is_current = false; !is_current;) { /* again if shards or partitions have changed meanwhile */
         portals_drop(s, 0, NULL);
         TRY(open_portal(live, &p));
         TRY(plan_lock_shards(s, p->plan, &is_current));
+        if (is_current) {
+            TRY(plan_lock_all_members(s, p->plan, &is_current));
+        }
     }
     const LogicalStatement *query = p->plan->logical;
     TRY(capture_tables(live, query, &has_missed));

@@ -15,6 +15,7 @@
 #include "incremental/projection/projection_int.h"
 #include "os/thread.h"
 #include "session/engine/paused_work.h"
+#include "session/statement/plan_tables.h"
 #include "types/search/config.h"
 #include "types/text/collator.h"
 #include "types/user_fn.h"
@@ -366,6 +367,23 @@ static Status bind_query(Session *s, Frame *frame, bool is_run, Source **out_sou
     return st;
 }
 
+/* The plans for the changes may read other partitions than that of the whole query. */
+static Status bind_and_lock(Session *s, Frame *frame, bool is_run, Source **out_source, Plan **out_plan)
+{
+    for (;;) { /* Each further round follows the DDL of another transaction. */
+        bool is_current = false;
+        TRY(bind_query(s, frame, is_run, out_source, out_plan));
+        TRY(plan_lock_all_members(s, *out_plan, &is_current));
+        if (is_current) {
+            return ST_OK;
+        }
+        plan_drop(s, *out_plan);
+        source_release(s, *out_source);
+        *out_plan = NULL;
+        *out_source = NULL;
+    }
+}
+
 /* Immutable functions depend on these, and a definition must get the same rows as a worker. The frame undoes it. */
 static Status fix_settings(Session *s)
 {
@@ -407,7 +425,7 @@ static Status in_frame(Work *w, WorkFn *fn, bool can_be_undone)
     TRY(frame_push(s, &options, &frame));
     Status st = view_rows_open(s, frame, w->view, &w->rows);
     st = st == ST_OK ? fix_settings(s) : st;
-    st = st == ST_OK ? bind_query(s, frame, fn != check_only, &source, &query) : st;
+    st = st == ST_OK ? bind_and_lock(s, frame, fn != check_only, &source, &query) : st;
     /* Which functions are inlined depends on the owner and the privileges, which a restore sets later. Its REFRESH decides. */
     st = st == ST_OK && !(fn == check_only && frame->restores) ? analyse(w, plan_logical(query)) : st;
     st = st == ST_OK ? fn(w) : st;

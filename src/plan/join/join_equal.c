@@ -48,6 +48,19 @@ static const Expr *value_of(const Expr *cond, const Expr *a, Oid oper)
     return NULL;
 }
 
+static bool is_integer(const Expr *e)
+{
+    return e->type.oid == OID_INT2 || e->type.oid == OID_INT4 || e->type.oid == OID_INT8;
+}
+
+/* The operator by which `cond` may give a value to a column of the edge. Integers of any width serve to prune partitions. */
+static Oid operator_for_value(const Planner *p, const Expr *edge, const Expr *cond)
+{
+    const bool widths_may_differ = p->plan->statement->hierarchies != NULL && join_is_equality(cond) &&
+                                   is_integer(cond->args[0]) && is_integer(cond->args[1]) && is_integer(edge->args[0]);
+    return (widths_may_differ ? cond : edge)->u.call->oper;
+}
+
 /* Gives leaf `to` the value that the edge says its column has, if it is known for leaf `from`. */
 static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
 {
@@ -67,9 +80,12 @@ static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
     for (uint32_t i = 0; i < leaf->conds.n + n_own && !edge->done; i++) {
         const Expr *cond = i < leaf->conds.n ? leaf->conds.v[i] : leaf->rel->conds.v[i - leaf->conds.n], *implied;
         TRY(i < leaf->conds.n ? ST_OK : place_aliases(g->p, cond, &cond));
-        const Expr *value = value_of(cond, a, e->u.call->oper);
+        const Oid oper = operator_for_value(g->p, e, cond);
+        const Expr *value = value_of(cond, a, oper);
         if (value != NULL) {
-            TRY(expr_operator(&g->p->b, oper_by_oid(e->u.call->oper), b, value, OID_BOOL, 0, -1, &implied));
+            const bool is_first = oper != e->u.call->oper && value == cond->args[0];
+            TRY(expr_operator(&g->p->b, oper_by_oid(oper), is_first ? value : b, is_first ? b : value, OID_BOOL, 0, -1,
+                              &implied));
             TRY(PUSH(g->p, &g->v[to].conds, implied));
             edge->done = true;
         }

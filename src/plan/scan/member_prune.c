@@ -5,8 +5,11 @@
  * binary searches find among the bounds (catalog/partition/partition.h has the form of keys).
  */
 #include "base/try.h"
+#include "expr/fold.h"
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
+#include "plan/scan/members.h"
+#include "plan/scan/scan.h"
 #include "types/array/array.h"
 #include "types/place.h"
 #include "types/portable_hash.h"
@@ -19,6 +22,7 @@ typedef struct Pruning {
     const PhysicalMembers *m;
     const PruneValue *values;
     const SessionFacts *facts;
+    bool covers_runs; /* it keeps all that a search with more known values could keep */
     StrBuf scratch;
     uint32_t *members;
     uint32_t n_members;
@@ -200,7 +204,7 @@ static Status keep_interval(Search *s, uint32_t column, Str prefix)
 static const PruneTerm *find_term(const Search *s, uint32_t column, ExprBoundKind kind)
 {
     for (const PruneTerm *t = s->step->terms; t < s->step->terms + s->step->n_terms; t++) {
-        if (t->key == column && t->kind == kind && is_usable(s, t)) {
+        if (t->key == column && t->kind == kind && (is_usable(s, t) || s->x->covers_runs)) {
             return t;
         }
     }
@@ -249,10 +253,13 @@ static Status descend(Search *s, uint32_t column, Prefix prefix)
 {
     const bool hashes = s->p->strategy == PARTITION_HASH;
     const PruneTerm *t = find_term(s, column, EXPR_BOUND_EQ);
-    if (t != NULL) {
+    t = t != NULL ? t : find_term(s, column, EXPR_BOUND_IN);
+    if (t != NULL && !is_usable(s, t)) { /* a run will follow this term alone */
+        return keep_all(s);
+    }
+    if (t != NULL && t->kind == EXPR_BOUND_EQ) {
         return descend_with(s, t, &s->x->m->values.exprs[t->value]->type, &s->x->values[t->value].value, prefix);
     }
-    t = find_term(s, column, EXPR_BOUND_IN);
     if (t != NULL) {
         ArrayView list;
         array_view(&s->x->values[t->value].value.str, &list);
@@ -298,6 +305,74 @@ static Status new_set(Pruning *x, const CatPartitioning *p, uint64_t **out)
     return *out != NULL ? ST_OK : ctx_nomem(x->cx, set_words(p) * sizeof **out);
 }
 
+/* `io_excluded` has a flag for each listed value of the table. */
+static Status exclude_value(Search *s, const PruneTerm *t, const ValueType *type, const ExprValue *value,
+                            bool *io_excluded)
+{
+    const Placed v = place(s, t, type, value, SIDE_BOTH);
+    Str key;
+    if (v.place != PLACE_EQUAL) {
+        return ST_OK;
+    }
+    TRY(make_key(s, STR_LIT(""), &v, -1, &key));
+    const uint32_t at = partition_listed_from(s->p, key);
+    if (at < s->p->n_listed && str_eq(s->p->listed[at].key, key)) {
+        io_excluded[at] = true;
+    }
+    return ctx_poll(s->x->cx);
+}
+
+/* A NULL key passes only the comparison with an empty list. */
+static Status exclude_term(Search *s, const PruneTerm *t, bool *io_excluded, bool *io_keeps_null)
+{
+    const PruneValue *given = &s->x->values[t->value];
+    const ValueType *type = &s->x->m->values.exprs[t->value]->type;
+    ArrayView list;
+    if (!is_usable(s, t) || given->is_null) {
+        return ST_OK;
+    }
+    if (t->kind == EXPR_BOUND_EQ) {
+        *io_keeps_null = false;
+        return exclude_value(s, t, type, &given->value, io_excluded);
+    }
+    const ValueType element = value_type_of(type_element(type->oid));
+    array_view(&given->value.str, &list);
+    *io_keeps_null &= list.n == 0;
+    for (uint32_t i = 0; i < list.n; i++) {
+        ExprValue value = {0};
+        if (!array_is_null(&list, i)) {
+            array_element(&list, i, &value);
+            TRY(exclude_value(s, t, &element, &value, io_excluded));
+        }
+    }
+    return ST_OK;
+}
+
+/* Takes out the partitions all of whose values are excluded. */
+static Status apply_exclusions(Search *s)
+{
+    const CatPartitioning *p = s->p;
+    Search left = *s;
+    bool *excluded = ARENA_ARRAY(s->x->cx->arena, bool, p->n_listed);
+    bool keeps_null = true;
+    if (excluded == NULL) {
+        return ctx_nomem(s->x->cx, p->n_listed);
+    }
+    for (uint32_t i = 0; i < s->step->n_exclusions; i++) {
+        TRY(exclude_term(s, &s->step->exclusions[i], excluded, &keeps_null));
+    }
+    TRY(new_set(s->x, p, &left.set));
+    keep(&left, p->fallback);
+    keep(&left, keeps_null ? p->takes_null : PARTITION_NONE);
+    for (uint32_t i = 0; i < p->n_listed; i++) {
+        keep(&left, excluded[i] ? PARTITION_NONE : p->listed[i].partition);
+    }
+    for (size_t w = 0; w < set_words(p); w++) {
+        s->set[w] &= left.set[w];
+    }
+    return ST_OK;
+}
+
 /* Adds the partitions that the step keeps to io_set. */
 static Status apply(Pruning *x, const CatPartitioning *p, const PruneStep *step, uint64_t *io_set)
 {
@@ -308,6 +383,9 @@ static Status apply(Pruning *x, const CatPartitioning *p, const PruneStep *step,
     }
     TRY(new_set(x, p, &s.set));
     TRY(apply_terms(&s));
+    if (step->n_exclusions > 0) {
+        TRY(apply_exclusions(&s));
+    }
     for (const PruneChoice *c = step->choices; c < step->choices + step->n_choices; c++) {
         uint64_t *any;
         TRY(new_set(x, p, &any));
@@ -345,19 +423,74 @@ static Status visit(Pruning *x, uint32_t number)
     return ST_OK;
 }
 
+static Status prune(Pruning *x, uint32_t *out_n)
+{
+    const ArenaMark mark = arena_mark(x->cx->arena);
+    const uint32_t n_tops = x->m->steps != NULL ? 1 : x->m->hierarchy->n_members;
+    Status st = ST_OK;
+    strbuf_init(&x->scratch, x->cx->budget);
+    for (uint32_t i = 0; i < n_tops && st == ST_OK; i++) {
+        st = visit(x, i);
+    }
+    strbuf_done(&x->scratch);
+    arena_rewind(x->cx->arena, mark);
+    *out_n = x->n_members;
+    return st;
+}
+
 Status members_prune(Ctx *cx, const PhysicalMembers *m, const PruneValue *values, const SessionFacts *facts,
                      uint32_t *out_members, uint32_t *out_n)
 {
-    Pruning x = {.cx = cx, .m = m, .values = values, .facts = facts, .members = out_members};
-    const ArenaMark mark = arena_mark(cx->arena);
-    const uint32_t n_tops = m->steps != NULL ? 1 : m->hierarchy->n_members;
-    Status st = ST_OK;
-    strbuf_init(&x.scratch, cx->budget);
-    for (uint32_t i = 0; i < n_tops && st == ST_OK; i++) {
-        st = visit(&x, i);
+    return prune(&(Pruning){.cx = cx, .m = m, .values = values, .facts = facts, .members = out_members}, out_n);
+}
+
+/* ---- before a run ---- */
+
+PruneValue members_value_of(const Expr *e)
+{
+    PruneValue v = {.known = expr_is_const(e), .is_null = expr_is_null_const(e)};
+    if (v.known && !v.is_null) {
+        memcpy(&v.value, e->u.value, phys_bytes((PhysType)e->type.phys));
     }
-    strbuf_done(&x.scratch);
-    arena_rewind(cx->arena, mark);
-    *out_n = x.n_members;
-    return st;
+    return v;
+}
+
+Status members_with_params(const ExprBuilder *b, const ExprParam *params, const Expr **io)
+{
+    if (params == NULL || ((*io)->facts & EXPR_HAS_PARAM) == 0) {
+        return ST_OK;
+    }
+    TRY(expr_rewrite(b, *io, scan_put_extern_parameter, (void *)(uintptr_t)params, io));
+    return expr_fold(b, NULL, *io, io);
+}
+
+Status members_needed(const ExprBuilder *b, const MemberUse *use, const ExprParam *params, const uint32_t **out_members,
+                      uint32_t *out_n)
+{
+    const PhysicalMembers *m = &use->pruning;
+    *out_members = use->planned;
+    *out_n = use->n_planned;
+    if (params == NULL || !m->prunes_when_run || use->n_planned <= 1) { /* a single scan is not pruned again */
+        return ST_OK;
+    }
+    PruneValue *values = ARENA_ARRAY(b->arena, PruneValue, m->values.n);
+    uint32_t *members = arena_alloc(b->arena, m->hierarchy->n_members * sizeof *members);
+    uint32_t n = 0;
+    if (values == NULL || members == NULL) {
+        return ctx_nomem(b->cx, m->hierarchy->n_members * sizeof *members);
+    }
+    for (uint32_t i = 0; i < m->values.n; i++) {
+        const Expr *e = m->values.exprs[i];
+        TRY(members_with_params(b, params, &e));
+        values[i] = members_value_of(e);
+    }
+    TRY(prune(&(Pruning){.cx = b->cx, .m = m, .values = values, .covers_runs = true, .members = members}, &n));
+    *out_members = members;
+    *out_n = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        if (m->scan_of[members[i]] != MEMBER_NONE) {
+            members[(*out_n)++] = members[i];
+        }
+    }
+    return ST_OK;
 }

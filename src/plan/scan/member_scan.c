@@ -65,26 +65,27 @@ const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, in
 static Status choose_members(Scanning *s, const Exprs *conds)
 {
     Planner *p = s->p;
+    Exprs with_params = {0}; /* a plan for one execution prunes as if they were literals */
     bool never = false;
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
         TRY(place_expr(p, conds->v[i], &e));
-        never |= expr_is_false(e) || expr_is_null_const(e);
         TRY(PUSH(p, &s->conds, e));
+        TRY(members_with_params(&p->b, p->statistics != NULL ? p->statistics->params : NULL, &e));
+        never |= expr_is_false(e) || expr_is_null_const(e);
+        for (uint32_t k = 0; k < (e->kind == EXPR_AND ? e->nargs : 1); k++) {
+            TRY(PUSH(p, &with_params, e->kind == EXPR_AND ? e->args[k] : e));
+        }
     }
     s->plan = (PhysicalMembers){.hierarchy = s->h, .range = s->r->l->u.scan.range};
-    TRY(members_read_steps(p, s->r->l, &s->conds, &s->plan));
+    TRY(members_read_steps(p, s->r->l, &with_params, &s->plan));
     PruneValue *values = ARENA_ARRAY(p->b.arena, PruneValue, s->plan.values.n);
     s->chosen = ARENA_ARRAY(p->b.arena, uint32_t, s->h->n_members);
     if (values == NULL || s->chosen == NULL) {
         return plan_nomem(p);
     }
     for (uint32_t i = 0; i < s->plan.values.n; i++) {
-        const Expr *e = s->plan.values.exprs[i];
-        values[i] = (PruneValue){.known = expr_is_const(e), .is_null = expr_is_null_const(e)};
-        if (values[i].known && !values[i].is_null) {
-            memcpy(&values[i].value, e->u.value, phys_bytes((PhysType)e->type.phys));
-        }
+        values[i] = members_value_of(s->plan.values.exprs[i]);
     }
     return never ? ST_OK : members_prune(p->cx, &s->plan, values, NULL, s->chosen, &s->n_chosen);
 }
@@ -279,6 +280,22 @@ static Status make_node(Scanning *s, const PlanOrder *order, Physical **out)
     return ST_OK;
 }
 
+/* A scan that is built in another arena than the plan's is only being priced. */
+static Status note_use(const Scanning *s)
+{
+    Planner *p = s->p;
+    if (p->b.arena != &p->plan->arena) {
+        return ST_OK;
+    }
+    uint32_t n_with_rows = 0;
+    for (uint32_t i = 0; i < s->h->n_members; i++) {
+        n_with_rows += s->h->members[i].rel->partitioning == NULL;
+    }
+    const MemberUse use = {p->plan->member_uses, s->plan, s->chosen, s->n_chosen, s->n_chosen == n_with_rows};
+    p->plan->member_uses = arena_copy(p->b.arena, &use, sizeof use);
+    return p->plan->member_uses != NULL ? ST_OK : plan_nomem(p);
+}
+
 Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Scanning s = {.p = p, .r = r, .h = r->l->u.scan.hierarchy};
@@ -288,9 +305,10 @@ Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, const Pl
         TRY(enter_member(&s, 0, &member));
         TRY(build_scan(p, &member, &s.conds, order, out));
         produce_by(p, r->l);
-        return ST_OK;
+        return note_use(&s);
     }
     TRY(build_scans(&s, can_merge(&s, order) ? order : NULL));
+    TRY(note_use(&s));
     return make_node(&s, order, out);
 }
 

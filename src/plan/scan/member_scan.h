@@ -29,12 +29,14 @@ typedef struct PruneChoice {
     uint32_t n_arms;
 } PruneChoice;
 
-/* An AND of terms and choices; with neither it keeps every partition. */
+/* An AND of terms, choices and exclusions; with none it keeps every partition. */
 struct PruneStep {
     const PruneTerm *terms;
     uint32_t n_terms;
     const PruneChoice *choices;
     uint32_t n_choices;
+    const PruneTerm *exclusions; /* equalities and lists that are false; only for a key of lists */
+    uint32_t n_exclusions;
 };
 
 typedef struct PruneValue {
@@ -72,5 +74,21 @@ typedef struct PhysicalMembers {
  */
 STATUS members_prune(Ctx *cx, const PhysicalMembers *m, const PruneValue *values, const SessionFacts *facts,
                      uint32_t *out_members, uint32_t *out_n);
+
+/* Which members one scan of a table with descendants may read. A scan of a single member has one too. */
+typedef struct MemberUse {
+    const struct MemberUse *next;
+    PhysicalMembers pruning; /* only what members_prune needs */
+    const uint32_t *planned; /* the members that have scans */
+    uint32_t n_planned;
+    bool reads_all; /* of the members that hold rows */
+} MemberUse;
+
+/*
+ * The members that a run with these parameters may read, whatever its stable functions and subqueries give. `params`
+ * NULL: with any parameters. *out_members is in b->arena, which is cx->arena, or in the plan.
+ */
+STATUS members_needed(const ExprBuilder *b, const MemberUse *use, const ExprParam *params, const uint32_t **out_members,
+                      uint32_t *out_n);
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * plan/scan/member_steps.c: what the conditions of a scan say about partition keys, as pruning steps (member_scan.h).
  */
+#include "expr/fold.h"
 #include "plan/scan/members.h"
 #include "types/place.h"
 
@@ -12,6 +13,7 @@ typedef struct Reading {
     bool varies;
     /* Of the partitioned table at hand: */
     const CatIndex *key;
+    bool has_lists;
     ColumnId *ids;                        /* by attribute, plus one; 0 = not read */
     const Expr *keys[PARTITION_KEYS_MAX]; /* those that are computed, over the scan's columns */
 } Reading;
@@ -68,16 +70,28 @@ static Status add_term(Reading *r, uint32_t k, const ExprBound *b, Terms *io)
     return PUSH(r->p, io, term);
 }
 
-/* A boolean key on its own, or negated. */
+/* A boolean key on its own, negated, or with IS TRUE or IS FALSE. */
 static Status boolean_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
 {
-    const Expr *column = cond->kind == EXPR_NOT ? cond->args[0] : cond;
+    const bool is_test = cond->kind == EXPR_BOOL_TEST && (cond->op == EXPR_IS_TRUE || cond->op == EXPR_IS_FALSE);
+    const Expr *column = cond->kind == EXPR_NOT || is_test ? cond->args[0] : cond;
     *out_found = column->kind == EXPR_COLUMN && column->u.column == id;
     *out = (ExprBound){.column = column, .kind = EXPR_BOUND_EQ};
-    return *out_found ? expr_const_bool(&p->b, column == cond, &out->value) : ST_OK;
+    return *out_found ? expr_const_bool(&p->b, is_test ? cond->op == EXPR_IS_TRUE : column == cond, &out->value)
+                      : ST_OK;
 }
 
-static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, Terms *io)
+/* Does the bound hold for exactly the rows whose key equals one of its values? */
+static bool is_exact_equality(const ValueType *column, const ExprBound *b)
+{
+    if (!b->exact || (b->kind != EXPR_BOUND_EQ && b->kind != EXPR_BOUND_IN)) {
+        return false;
+    }
+    const Oid from = compared_type(b);
+    return from == column->oid || (column->oid != OID_BPCHAR && !type_place_is_loose(from, column->oid));
+}
+
+static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, bool is_false, Terms *io)
 {
     const CatKeyColumn *key = &r->key->columns[k];
     const ColumnId id = key->attnum > 0 ? r->ids[key->attnum] : INDEX_KEY_COLUMN + 1;
@@ -90,7 +104,8 @@ static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, Terms *i
     TRY(boolean_bound(r->p, cond, id - 1, &found, &b));
     TRY(found ? ST_OK : expr_index_bound(&r->p->b, cond, id - 1, NULL, NULL, &found, &b));
     const bool usable = found && b.kind != EXPR_BOUND_PREFIX && expr_bound_fits(&b, key->type.collator) &&
-                        (b.value == NULL || fits_key(&key->type, &b));
+                        (b.value == NULL || fits_key(&key->type, &b)) &&
+                        (!is_false || is_exact_equality(&key->type, &b));
     return usable ? add_term(r, k, &b, io) : ST_OK;
 }
 
@@ -107,7 +122,7 @@ static Status read_choice(Reading *r, const Expr *e, Choices *io)
         const Expr *arm = e->args[i];
         TRY(arm->kind == EXPR_AND ? read_step(r, arm->args, arm->nargs, &arms[i])
                                   : read_step(r, &e->args[i], 1, &arms[i]));
-        if (arms[i].n_terms + arms[i].n_choices == 0) {
+        if (arms[i].n_terms + arms[i].n_choices + arms[i].n_exclusions == 0) {
             return ST_OK;
         }
     }
@@ -115,24 +130,53 @@ static Status read_choice(Reading *r, const Expr *e, Choices *io)
     return PUSH(r->p, io, choice);
 }
 
+/* A search follows the first equality or list of a column. So where the first column has more terms, each is a choice too. */
+static Status repeat_terms(Reading *r, const Terms *terms, Choices *io)
+{
+    uint32_t n = 0;
+    bool has_equality = false;
+    for (uint32_t i = 0; i < terms->n; i++) {
+        const PruneTerm *t = &terms->v[i];
+        n += t->key == 0;
+        has_equality |= t->key == 0 && (t->kind == EXPR_BOUND_EQ || t->kind == EXPR_BOUND_IN);
+    }
+    for (uint32_t i = 0; i < terms->n && n > 1 && has_equality; i++) {
+        const PruneStep alone = {.terms = &terms->v[i], .n_terms = 1};
+        const PruneChoice choice = {arena_copy(r->p->b.arena, &alone, sizeof alone), 1};
+        if (choice.arms == NULL) {
+            return plan_nomem(r->p);
+        }
+        TRY(PUSH(r->p, io, choice));
+    }
+    return ST_OK;
+}
+
 static Status read_step(Reading *r, const Expr *const *conds, uint32_t n, PruneStep *out)
 {
     Terms terms = {0};
+    Terms exclusions = {0};
     Choices choices = {0};
     TRY(plan_deeper(r->p));
     for (uint32_t i = 0; i < n; i++) {
         TRY(conds[i]->kind == EXPR_OR ? read_choice(r, conds[i], &choices) : ST_OK);
         for (uint32_t k = 0; k < r->key->n_keys && conds[i]->kind != EXPR_OR; k++) {
-            TRY(read_comparison(r, conds[i], k, &terms));
+            TRY(read_comparison(r, conds[i], k, false, &terms));
+        }
+        if (r->has_lists && (conds[i]->kind == EXPR_CALL || conds[i]->kind == EXPR_ANY_ALL)) {
+            const Expr *opposite = NULL;
+            TRY(expr_negate(&r->p->b, conds[i], &opposite));
+            TRY(read_comparison(r, opposite, 0, true, &exclusions));
         }
     }
-    *out = (PruneStep){terms.v, terms.n, choices.v, choices.n};
+    TRY(repeat_terms(r, &terms, &choices));
+    *out = (PruneStep){terms.v, terms.n, choices.v, choices.n, exclusions.v, exclusions.n};
     return ST_OK;
 }
 
 static Status begin_table(Reading *r, const Member *m)
 {
     r->key = &m->rel->partitioning->key;
+    r->has_lists = m->rel->partitioning->strategy == PARTITION_LIST;
     r->ids = ARENA_ARRAY(r->p->b.arena, ColumnId, m->rel->n_columns + 1u);
     if (r->ids == NULL) {
         return plan_nomem(r->p);

@@ -19,4 +19,9 @@ void members_size(const Planner *p, const Hierarchy *h, double *out_pages, doubl
 /* The statistics of the largest member stand for those of the whole; NULL = none. */
 const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, int16_t attribute);
 
+/* Unknown unless the expression is a constant. */
+PruneValue members_value_of(const Expr *e);
+/* Puts the values of $1.. in, unless `params` is NULL, and folds what is immutable. */
+STATUS members_with_params(const ExprBuilder *b, const ExprParam *params, const Expr **io);
+
 #endif

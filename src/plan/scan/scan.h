@@ -132,4 +132,15 @@ STATUS scan_find_ctid_range(Scan *s); /* sets s->ctids */
 
 void scan_index_taken(Planner *p, const CatIndex *x);
 
+/* An ExprRewriteFn that replaces $n by its value in the array of ExprParam at `arg`. */
+Status scan_put_extern_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out);
+
+/* To be asked before the planner reads pages of the scan's table or of its indexes. */
+static inline bool scan_may_probe(const Scan *s)
+{
+    const PlanStatistics *known = s->p->statistics;
+    return s->relation->n_parents == 0 || known == NULL || known->may_read == NULL ||
+           known->may_read(known->arg, s->relation);
+}
+
 #endif

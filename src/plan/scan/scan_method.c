@@ -253,7 +253,7 @@ static Status find_common(Scan *s, Probe *probe, const KeyTest *test, const Expr
     return ST_OK;
 }
 
-static Status put_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+Status scan_put_extern_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     const ExprParam *params = arg;
     *out = e;
@@ -274,11 +274,12 @@ static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Foun
         return ST_OK;
     }
     if (known->params != NULL) {
-        TRY(expr_rewrite(&s->p->b, found.value, put_parameter, (void *)(uintptr_t)known->params, &found.value));
+        TRY(expr_rewrite(&s->p->b, found.value, scan_put_extern_parameter, (void *)(uintptr_t)known->params,
+                         &found.value));
     }
     TRY(expr_fold(&s->p->b, known->facts, found.value, &found.value));
     TRY(test_of(s, x, &found, &test));
-    if (test == NULL) {
+    if (test == NULL || !scan_may_probe(s)) {
         return ST_OK;
     }
     Probe probe = {s->p->b.cx, x->tree, (char)found.condition.column, .steps_left = PROBE_STEPS_MAX};

@@ -277,6 +277,9 @@ static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest 
             break;
         }
         if (nearest->ops[i] == FORM_NONE) {
+            if (!scan_may_probe(s)) {
+                break;
+            }
             TRY(vector_index_open(s->p->cx, x, x->tree, &index));
             return ivf_share_within(s->p->cx, &index, strview_str(&e->u.value->str), range.high, out);
         }

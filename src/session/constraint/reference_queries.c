@@ -2,6 +2,7 @@
  * session/constraint/reference_queries.c: see reference_queries.h.
  */
 #include "session/constraint/reference_queries.h"
+#include "session/statement/plan_tables.h"
 
 /* The statements for one constraint; their texts have names in them, of these versions of the tables. */
 struct RefConstraint {
@@ -230,6 +231,7 @@ static FrameSnapshot snapshot_of(RefQuery q)
     }
 }
 
+/* ST_RETRY: a partition has changed since the plan was made. */
 static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
 {
     Session *s = w->s;
@@ -244,6 +246,11 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
             by_child ? &w->child->columns[w->c->keys[k] - 1] : &w->parent->columns[w->c->ref_keys[k] - 1];
         const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
         TRY(references_param(s, &column->value_type, v, &l->params[i], &params[i]));
+    }
+    bool is_current = false;
+    TRY(plan_lock_members(s, p, params, LOCK_WAIT, &is_current));
+    if (!is_current) {
+        return ST_RETRY;
     }
     TRY(frame_execute(frame, p, params, l->n_params, NULL, &counts));
     *out_any = counts.rows > 0;
@@ -263,7 +270,7 @@ static Status plan_and_run(const RefWork *w, RefQuery q, Frame *frame, bool *out
     TRY(source_of(w, q, &schema, &source));
     ASSERT(source != NULL);
     (void)source_hold(source);
-    Status st = frame_plan(frame, &source->statements[0], &p);
+    Status st = frame_plan_unlocked(frame, &source->statements[0], &p);
     if (st == ST_OK) {
         st = p->logical->relations[0]->oid == table->oid ? run_plan(w, frame, p, out_any) : ST_RETRY;
         plan_drop(s, p);
@@ -284,7 +291,7 @@ Status references_query(const RefWork *w, RefQuery q, bool *out_any)
     *out_any = false;
     TRY(frame_push(s, &options, &frame));
     Status st = ST_RETRY;
-    while (st == ST_RETRY) { /* Each round has met another rename. */
+    while (st == ST_RETRY) { /* Each round has met the DDL of another transaction. */
         st = plan_and_run(w, q, frame, out_any);
     }
     return frame_pop(frame, st);

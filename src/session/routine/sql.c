@@ -72,6 +72,7 @@ static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool 
     BindRewrite rewrite = {.is_checked_only = true};
     env.variables = &variables.names;
     env.rewrite = &rewrite;
+    env.locks_late = true;
     if (tree != NULL && (tree_is_planned(tree) || tree->tag == AST_CALL_STMT)) {
         TRY(bind_statement(&s->cx, &env, tree, &bound));
     }

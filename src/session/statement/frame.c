@@ -5,6 +5,7 @@
 #include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/plan_tables.h"
 #include "settings/undo.h"
 #include "txn/deferred.h"
 
@@ -325,20 +326,20 @@ static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_pl
 }
 
 /* The query of a foreign key looks at rows of shards that the change behind it has locked. */
-static Status plan_kept(Frame *f, Statement *st, Plan **out_plan)
+static Status plan_kept(Frame *f, Statement *st, bool locks_members, Plan **out_plan)
 {
     for (bool is_current = f->session->engine->links == NULL || (f->options.internal && f->options.leaves_events);
          !is_current;) {
         Plan *p = NULL;
-        TRY(plan_get(f->session, st, &p));
+        TRY(plan_get_unlocked(f->session, st, &p));
         const Status status = plan_lock_shards(f->session, p, &is_current);
         plan_drop(f->session, p);
         TRY(status);
     }
-    return plan_get(f->session, st, out_plan);
+    return (locks_members ? plan_get : plan_get_unlocked)(f->session, st, out_plan);
 }
 
-Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
+static Status plan_in_frame(Frame *f, Statement *st, bool locks_members, Plan **out_plan)
 {
     Session *s = f->session;
     const FrameOptions *o = &f->options;
@@ -353,10 +354,20 @@ Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
     /* A materialized view reads what its owner may read, also through views that ask for their reader's rights. */
     const Oid checked_role = o->refreshed != 0 ? running.role : s->view.role;
     const bool reusable = o->over == NULL && o->refreshed == 0;
-    Status status = reusable ? plan_kept(f, st, out_plan) : plan_once(f, st, checked_role, out_plan);
+    Status status = reusable ? plan_kept(f, st, locks_members, out_plan) : plan_once(f, st, checked_role, out_plan);
     s->view.role = running.role;
     set_path(s, running.path, running.n_path);
     return status;
+}
+
+Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
+{
+    return plan_in_frame(f, st, true, out_plan);
+}
+
+Status frame_plan_unlocked(Frame *f, Statement *st, Plan **out_plan)
+{
+    return plan_in_frame(f, st, false, out_plan);
 }
 
 static Status drain(Exec *exec, const PhysicalPlan *plan, const ChunkSink *sink, FrameCounts *out_counts)

@@ -11,6 +11,7 @@
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
 #include "session/statement/direct.h"
+#include "session/statement/plan_tables.h"
 #include "session/statement/rewritten.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
@@ -191,9 +192,23 @@ static Status read_params(Session *s, Portal *p, const SessionValue *values, uin
     return ST_OK;
 }
 
+/* A plan for the values at hand may need fewer partitions, so the statement waits only for those of such a plan. */
+static Status lock_members(Session *s, Portal *p, Statement *st)
+{
+    bool is_current = false;
+    if (LIKELY(p->plan->logical->late_env == NULL)) {
+        return ST_OK;
+    }
+    const Status status = plan_lock_members(s, p->plan, p->params, LOCK_TRY, &is_current);
+    if (status == ST_WOULD_BLOCK || (status == ST_OK && !is_current)) {
+        return plan_with_params(s, st, p->params, &p->plan);
+    }
+    return status;
+}
+
 Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n)
 {
-    TRY(plan_get(s, st, &p->plan));
+    TRY(plan_get_unlocked(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
     const PlanSettings *planning = &s->own->planning;
     const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
@@ -202,7 +217,7 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
         return plan_with_params(s, st, p->params, &p->plan);
     }
     st->generic_plans++;
-    return ST_OK;
+    return lock_members(s, p, st);
 }
 
 /* A command plans its query when it runs; by then the message that brought the values is gone. */
@@ -224,9 +239,18 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
                             const GivenRelations *over)
 {
     ASSERT(p->plan == NULL);
-    TRY(plan_new_over(s, query, of->source->text, of->params, of->n_params, over, &p->plan));
-    TRY(plan_may_run(s, p->plan));
-    return of->n_params > 0 || p->plan->has_variables ? read_params(s, p, values, of->n_params) : ST_OK;
+    for (bool is_current = false; !is_current;) {
+        plan_drop(s, p->plan);
+        p->plan = NULL;
+        TRY(plan_new_unlocked(s, query, of->source->text, of->params, of->n_params, over, &p->plan));
+        TRY(plan_may_run(s, p->plan));
+        const bool has_params = of->n_params > 0 || p->plan->has_variables;
+        if (has_params) {
+            TRY(read_params(s, p, values, of->n_params));
+        }
+        TRY(plan_lock_members(s, p->plan, has_params ? p->params : NULL, LOCK_WAIT, &is_current));
+    }
+    return ST_OK;
 }
 
 Status portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over)
@@ -505,14 +529,15 @@ static Status try_begin_planned(Session *s, Portal *p)
     TRY(session_prepare(s));
     if (p->plan->locked_serial != s->own->block.serial) { /* there was a definition since Bind */
         Plan *now;
-        TRY(plan_get(s, p->statement, &now));
+        TRY(plan_get_unlocked(s, p->statement, &now));
         bool same = now == p->plan || now->physical->output.n == p->plan->physical->output.n;
         plan_drop(s, p->plan);
         p->plan = now;
         if (!same) {
             return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
         }
-        p->columns = p->columns != NULL ? &now->physical->output : NULL;
+        TRY(lock_members(s, p, p->statement));
+        p->columns = p->columns != NULL ? &p->plan->physical->output : NULL;
     }
     if (block_is_read_only(s)) {
         TRY(block_may_change(s, p->plan->logical, tree_command(s, p->statement->tree)));

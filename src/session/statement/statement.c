@@ -1,6 +1,7 @@
 /*
  * session/statement/statement.c: texts, their statements, and plans.
  */
+#include "catalog/many_tables.h"
 #include "catalog/rights/loan.h"
 #include "session/access/restoring.h"
 #include "session/core.h"
@@ -428,6 +429,8 @@ typedef struct Asked {
     Arena arena; /* the answers, while a plan is made */
     Status failed;
     bool hides_values;
+    bool has_locked; /* for may_read, since: */
+    LockMark locks;
 } Asked;
 
 static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
@@ -465,6 +468,26 @@ static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *
     return found;
 }
 
+/* The plan may turn out not to need the table, so it is not waited for, and is locked only until the plan is made. */
+static bool may_read(void *arg, const CatRelation *r)
+{
+    Asked *a = arg;
+    Session *s = a->s;
+    bool is_current = false;
+    if (a->failed != ST_OK) {
+        return false;
+    }
+    if (!a->has_locked) {
+        a->has_locked = true;
+        a->locks = lock_mark(txn_lock_owner(s->txn));
+    }
+    const Status st = catalog_try_lock_oid(&s->cx, &s->view, r->oid, LOCK_ACCESS_SHARE);
+    if (st != ST_WOULD_BLOCK) {
+        a->failed = st == ST_OK ? catalog_is_current(&s->cx, &s->view, r, &is_current) : st;
+    }
+    return is_current;
+}
+
 static uint64_t pages_of(const LogicalStatement *l)
 {
     uint64_t pages = 0;
@@ -485,6 +508,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .relation = relation_size,
         .column = column_statistics,
         .joint = joint_statistics,
+        .may_read = l->late_env != NULL ? may_read : NULL,
         .facts = hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
         .snapshot = txn_snapshot_ts(s->txn),
         .params = params,
@@ -496,6 +520,9 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     settings.unindexed = s->own->filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
     arena_done(&asked.arena);
+    if (asked.has_locked) {
+        lock_release_since(txn_lock_owner(s->txn), asked.locks);
+    }
     return st == ST_OK ? asked.failed : st;
 }
 
@@ -561,6 +588,7 @@ typedef struct PlanFor {
     bool literals;              /* its parameters stand for literals (text_cache.c) */
     bool rows;                  /* its parameters are the columns of rows that are handed in */
     bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
+    bool leaves_members;        /* the caller locks them */
     BindRewrite *product;       /* which one, of a statement that is rewritten; NULL = the statement itself */
 } PlanFor;
 
@@ -628,6 +656,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor && !p->reads_past,
                          .reads_past = p->reads_past,
+                         .locks_late = !p->reads_past,
                          .catalog_path = (is_internal && !frame->options.refreshes_query) || text_asks_for_catalog_path(text),
                          .rewrite = is_internal || tree->tag == AST_COPY_STMT ? NULL : rewrite,
                          .restores = authors_run_for_restore(s),
@@ -662,6 +691,7 @@ static Plan *plan_for_now(Session *s)
     /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
     p->locked_serial = s->own->block.serial;
+    plan_tables_begin_check(s, p);
     p->rights_serial = 0;
     p->has_rules = p->is_rewritten = false;
     return p;
@@ -699,11 +729,14 @@ Status plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t 
 static Status new_current_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                                const PlanFor *use, Plan **out_plan)
 {
-    for (;;) { /* Once the shards are locked they stay, so the second plan is current. */
+    for (;;) { /* What is locked stays as it is, so each further round follows the DDL of another transaction. */
         Plan *p = NULL;
         bool is_current = true;
         TRY(new_plan(s, tree, text, given, n_given, use, &p));
-        const Status st = plan_lock_shards(s, p, &is_current);
+        Status st = plan_lock_shards(s, p, &is_current);
+        if (st == ST_OK && is_current && !use->leaves_members) {
+            st = plan_lock_members(s, p, use->params, LOCK_WAIT, &is_current);
+        }
         if (st == ST_OK && is_current) {
             *out_plan = p;
             return ST_OK;
@@ -713,15 +746,27 @@ static Status new_current_plan(Session *s, AstNode *tree, Str text, const Oid *g
     }
 }
 
-Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
-                     const GivenRelations *over, Plan **out_plan)
+static Status new_whole_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                             const PlanFor *use, Plan **out_plan)
 {
     Plan *p = NULL;
-    TRY(new_current_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, &p));
+    TRY(new_current_plan(s, tree, text, given, n_given, use, &p));
     const Status st = rewritten_refuse(s, p);
     plan_drop(s, st != ST_OK ? p : NULL);
     *out_plan = st == ST_OK ? p : *out_plan;
     return st;
+}
+
+Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                     const GivenRelations *over, Plan **out_plan)
+{
+    return new_whole_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, out_plan);
+}
+
+Status plan_new_unlocked(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                         const GivenRelations *over, Plan **out_plan)
+{
+    return new_whole_plan(s, tree, text, given, n_given, &(PlanFor){.over = over, .leaves_members = true}, out_plan);
 }
 
 static Status param_types(Session *s, const LogicalStatement *l, Oid **out_types)
@@ -753,12 +798,19 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
     const LogicalStatement *l = (*io_plan)->logical;
     Oid *types = NULL;
     TRY(param_types(s, l, &types));
-    const PlanFor use = {
-        .params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
-    TRY(new_plan(s, st->tree, st->source->text, types, l->n_params, &use, &p));
-    plan_drop(s, *io_plan);
-    *io_plan = p;
-    return plan_may_run(s, p);
+    const PlanFor use = {.params = params,
+                         .cursor = st->is_cursor,
+                         .rows = st->takes_rows,
+                         .prepared = !(*io_plan)->has_variables && st->analysed};
+    const uint32_t n_params = l->n_params;
+    for (bool is_current = false; !is_current;) {
+        TRY(new_plan(s, st->tree, st->source->text, types, n_params, &use, &p));
+        plan_drop(s, *io_plan);
+        *io_plan = p;
+        TRY(plan_may_run(s, p));
+        TRY(plan_lock_members(s, p, params, LOCK_WAIT, &is_current));
+    }
+    return ST_OK;
 }
 
 /* What was right for a few rows may take forever for many. The more tables a plan has, the less often they are measured. */
@@ -990,6 +1042,17 @@ Status plan_refresh_bound_whole(Session *s, PlanBinder *bind, void *arg, Plan **
 
 Status plan_get(Session *s, Statement *st, Plan **out_plan)
 {
+    for (bool is_current = false; !is_current;) {
+        TRY(refresh_plan(s, st));
+        TRY(plan_may_run(s, st->plan));
+        TRY(plan_lock_members(s, st->plan, NULL, LOCK_WAIT, &is_current));
+    }
+    *out_plan = plan_keep(st->plan);
+    return ST_OK;
+}
+
+Status plan_get_unlocked(Session *s, Statement *st, Plan **out_plan)
+{
     TRY(refresh_plan(s, st));
     TRY(plan_may_run(s, st->plan));
     *out_plan = plan_keep(st->plan);
@@ -1054,7 +1117,7 @@ static Status analyse_command(Session *s, Statement *st)
     if (query != NULL) {
         Plan *p;
         TRY(session_prepare(s));
-        TRY(plan_new(s, query, st->source->text, st->given, st->n_given, &p));
+        TRY(plan_new_unlocked(s, query, st->source->text, st->given, st->n_given, NULL, &p));
         Status status = note_params(s, st, p->logical);
         plan_drop(s, p);
         TRY(status);
