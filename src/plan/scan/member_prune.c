@@ -481,8 +481,13 @@ Status members_needed(const ExprBuilder *b, const MemberUse *use, const ExprPara
     }
     for (uint32_t i = 0; i < m->values.n; i++) {
         const Expr *e = m->values.exprs[i];
-        TRY(members_with_params(b, params, &e));
-        values[i] = members_value_of(e);
+        if (e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXTERN) {
+            const ExprParam *param = &params[e->u.number - 1];
+            values[i] = (PruneValue){.value = param->value, .known = true, .is_null = param->is_null};
+        } else {
+            TRY(members_with_params(b, params, &e));
+            values[i] = members_value_of(e);
+        }
     }
     TRY(prune(&(Pruning){.cx = b->cx, .m = m, .values = values, .covers_runs = true, .members = members}, &n));
     *out_members = members;
