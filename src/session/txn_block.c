@@ -11,6 +11,7 @@
 #include "session/cluster/distribution.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
+#include "settings/compatibility.h"
 #include "txn/freeze/freeze.h"
 #include "txn/next.h"
 #include "txn/serial/serial.h"
@@ -79,8 +80,9 @@ static bool awaits_serializable_snapshot(const Session *s)
 static void settle_validation(Session *s)
 {
     const Block *b = &s->own->block;
+    const bool deferrable = b->deferrable || !setting_has_behavior(s->settings, BEHAVIOR_failing_readers);
     txn_set_serial_modes(s->txn,
-                         (TxnSerialModes){.read_only = b->read_only && b->savepoints.n == 0, .deferrable = b->deferrable});
+                         (TxnSerialModes){.read_only = b->read_only && b->savepoints.n == 0, .deferrable = deferrable});
     if (setting_on(s->settings, SETTING_debug_skip_validation)) {
         txn_forgo_validation(s->txn);
     }

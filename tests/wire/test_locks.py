@@ -129,6 +129,18 @@ def a_plan_that_is_used_again_locks_and_checks_its_partitions():
         assert one(a, "truncate t8; execute reading (8)") == "0" and one(a, "rollback; execute reading (8)") == "1"
 
 
-tap.run(a_plan_that_is_used_again_locks_and_checks_its_partitions,
-        a_failed_wait_names_its_row, the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database,
-        a_crowd_on_one_row_loses_nothing)
+def below_level_0_5_the_writer_fails_in_place_of_a_reader():
+    with server.Server(sys.argv[1], "--set", "compatibility_level=0.4",
+                       "--set", "default_transaction_isolation=serializable") as s:
+        writer, other, reader = s.connect(), s.connect(), s.connect()
+        other.query("create table rate as select 1 as v; create table t as select 0 as v")
+        writer.query("begin; table rate")
+        other.query("update rate set v = 2")
+        reader.query("begin; table rate")
+        assert error_of(writer, "update t set v = 1; commit").sqlstate == "40001"
+        reader.query("table t; commit")
+
+
+tap.run(a_plan_that_is_used_again_locks_and_checks_its_partitions, a_failed_wait_names_its_row,
+        the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database,
+        a_crowd_on_one_row_loses_nothing, below_level_0_5_the_writer_fails_in_place_of_a_reader)
