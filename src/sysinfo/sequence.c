@@ -1,6 +1,7 @@
 /*
  * sysinfo/sequence.c: nextval and its kin (PostgreSQL's commands/sequence.c).
  */
+#include "catalog/objects/identity.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -113,7 +114,7 @@ SYS_FN_AS_OWNER(nextval)
     CatRelation *rel;
     Oid oid = sys_oid(r, 0);
     TRY(open_sequence(r->cx, r->view, oid, &rel));
-    Status st = may_take(r, rel);
+    Status st = call_fills_identity(r->fx->call) ? ST_OK : may_take(r, rel);
     st = st == ST_OK ? may_write(r, rel, "nextval()") : st;
     const SysGroups *groups = groups_of(r, rel);
     if (st == ST_OK) {

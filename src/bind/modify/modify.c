@@ -6,6 +6,7 @@
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
+#include "catalog/objects/identity.h"
 #include "catalog/objects/record_domain.h"
 
 const CatColumn *modify_column(const Modify *m, Str name)
@@ -117,6 +118,33 @@ static Status enter_author_of_default(Modify *m, const CatColumn *c, const char 
                : author_enter_domain(m->b, column->value_type.domain);
 }
 
+/* Is this the default that the table's identity gives the column, or that of a table above the partition? */
+static bool is_identity_default(const Modify *m, const CatColumn *c, const char *text)
+{
+    if (text == NULL || c->attnum == 0) {
+        return false;
+    }
+    const CatColumn *own = &m->rel->columns[c->attnum - 1];
+    const bool is_of_view = m->default_sources != NULL && m->default_sources[c->attnum - 1].column != NULL;
+    return own->identity != '\0' ? text == own->default_text
+                                 : m->rel->is_partition && own->default_text == NULL && !is_of_view &&
+                                       text == default_text(m, c);
+}
+
+static Status mark_identity(Binder *b, const Expr **io_nextval)
+{
+    ASSERT((*io_nextval)->kind == EXPR_CALL);
+    Expr *e = arena_copy(b->c.b.arena, *io_nextval, sizeof *e);
+    ExprCall *call = arena_copy(b->c.b.arena, (*io_nextval)->u.call, sizeof *call);
+    if (e == NULL || call == NULL) {
+        return ctx_nomem(b->cx, sizeof *call);
+    }
+    call->call.args[0].typmod = TYPMOD_OF_IDENTITY;
+    e->u.call = call;
+    *io_nextval = e;
+    return ST_OK;
+}
+
 /*
  * By the text that was found for it. Of a generated column it is not asked for: generated.c says what becomes of it.
  */
@@ -126,6 +154,7 @@ static Status default_of(Modify *m, const CatColumn *c, const char *text, const 
     if (c->generated != '\0' || m->b->notes != NULL) {
         return expr_const_null(&m->b->c.b, &c->value_type, out);
     }
+    const bool is_identity = is_identity_default(m, c, text);
     bool has_domain = false;
     TRY(catalog_has_domain(m->b->cx, m->b->c.view, &c->value_type, &has_domain));
     if (text == NULL && has_domain) {
@@ -145,6 +174,9 @@ static Status default_of(Modify *m, const CatColumn *c, const char *text, const 
     TRY(enter_author_of_default(m, c, text));
     TRY(modify_stored_expr(m->b, none, NULL, text, PLACE_DEFAULT, &e));
     m->b->author = author;
+    if (is_identity) {
+        TRY(mark_identity(m->b, &e));
+    }
     return modify_assign(m, c, e, out);
 }
 
