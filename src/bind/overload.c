@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "bind/bind_int.h"
+#include "catalog/newer_names.h"
 #include "catalog/objects/record_domain.h"
 #include "types/json/sql_json.h"
 
@@ -777,6 +778,34 @@ static Status finish(const Coercer *c, const char *name, const CallArgs *call, c
     return ST_OK;
 }
 
+/* For a client of PostgreSQL 15 the newer functions do not compete with one of a user that can take the arguments. */
+static Status drop_newer(const Coercer *c, const CallArgs *call, Candidates *io)
+{
+    Oid from[OVERLOAD_ARGS_MAX] = {0};
+    uint32_t n_older = 0;
+    for (uint32_t i = 0; i < io->n; i++) {
+        n_older += !builtin_gives_way(io->v[i].fn->oid);
+    }
+    if (call->visible.n == 0 || n_older == io->n || (c->facts != NULL && c->facts->postgres_version > 15)) {
+        return ST_OK;
+    }
+    Candidates older = *io;
+    older.v = ARENA_ARRAY(c->b.arena, Candidate, n_older + 1u);
+    older.n = 0;
+    if (older.v == NULL) {
+        return ctx_nomem(c->b.cx, n_older * sizeof *older.v);
+    }
+    for (uint32_t i = 0; i < io->n; i++) {
+        if (!builtin_gives_way(io->v[i].fn->oid)) {
+            older.v[older.n++] = io->v[i];
+        }
+    }
+    given_types(call, from);
+    TRY(keep_coercible(&older, from));
+    *io = older.n > 0 ? older : *io;
+    return ST_OK;
+}
+
 Status overload_function(const Coercer *c, const char *name, CallArgs *call, Overload *out)
 {
     const Visible *visible = &call->visible;
@@ -794,7 +823,7 @@ Status overload_function(const Coercer *c, const char *name, CallArgs *call, Ove
     for (uint32_t i = 0; i < n + n_added; i++) {
         const FnRow *fn = &fn_rows[fn_name_index[i < n ? first + i : first_added + i - n]];
         /* A function that a user has made for want of a newer built-in one keeps its calls. */
-        const uint32_t place = fn->oid >= OID_FIRST_NEWER ? PLACE_NOWHERE - 1 : visible->built_in_place;
+        const uint32_t place = builtin_gives_way(fn->oid) ? PLACE_NOWHERE - 1 : visible->built_in_place;
         TRY(fn_is_syntax(fn->oid) ? ST_OK : add_function(&cand, fn, place, call));
     }
     for (uint32_t i = 0; i < visible->n; i++) {
@@ -803,6 +832,7 @@ Status overload_function(const Coercer *c, const char *name, CallArgs *call, Ove
     Candidate best = {0};
     bool cast = false;
     Oid type = 0;
+    TRY(drop_newer(c, call, &cand));
     TRY(choose(c, name, call, &cand, &best, &cast, &type));
     if (cast) {
         *out = (Overload){.cast_to = type, .result = type, .n = 1, .n_given = 1};

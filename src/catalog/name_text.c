@@ -6,6 +6,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/newer_names.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/extension.h"
 #include "catalog/objects/record_domain.h"
@@ -194,8 +195,8 @@ static unsigned place_in_path(const CatView *v, Oid schema)
  * The functions that a name stands for: those of the schema or, with 0, of the search path, where a function hides those with the
  * same arguments in later schemas. `args` NULL: whatever the arguments. *out_n is their number, *out_oid one of them.
  */
-static Status functions_named(Ctx *cx, CatView *v, Oid schema, Str name, const Arguments *args, Oid *out_oid,
-                              uint32_t *out_n)
+static Status functions_among(Ctx *cx, CatView *v, Oid schema, Str name, const Arguments *args, bool newer,
+                              Oid *out_oid, uint32_t *out_n)
 {
     CatRowSet set;
     unsigned best = 0;
@@ -207,7 +208,8 @@ static Status functions_named(Ctx *cx, CatView *v, Oid schema, Str name, const A
         const HeapValue *r = set.rows[i].values;
         Oid in = cat_get_oid(&r[pg_proc_pronamespace]);
         unsigned place = schema == 0 ? place_in_path(v, in) : 0;
-        if ((schema == 0 ? place == v->n_path : in != schema) || (args != NULL && !has_arguments(r, args))) {
+        if ((schema == 0 ? place == v->n_path : in != schema) || (args != NULL && !has_arguments(r, args)) ||
+            builtin_gives_way(cat_get_oid(&r[pg_proc_oid])) != newer) {
             continue;
         }
         Str types = cat_get_str(&r[pg_proc_proargtypes]);
@@ -220,6 +222,13 @@ static Status functions_named(Ctx *cx, CatView *v, Oid schema, Str name, const A
         last = types;
     }
     return st;
+}
+
+static Status functions_named(Ctx *cx, CatView *v, Oid schema, Str name, const Arguments *args, Oid *out_oid,
+                              uint32_t *out_n)
+{
+    TRY(functions_among(cx, v, schema, name, args, false, out_oid, out_n));
+    return *out_n == 0 ? functions_among(cx, v, schema, name, args, true, out_oid, out_n) : ST_OK;
 }
 
 /* regproc: the name; regprocedure: with the types of the arguments. */

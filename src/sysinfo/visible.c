@@ -4,6 +4,7 @@
  * It does when no schema before the object's in the search path has one of the same name (and, for functions and operators, of the
  * same arguments). The unique index over names says so: its key with another schema in it.
  */
+#include "catalog/newer_names.h"
 #include "sysinfo/sysinfo_int.h"
 
 typedef struct Named {
@@ -12,17 +13,40 @@ typedef struct Named {
     uint8_t schema; /* column */
 } Named;
 
+static bool gives_way(const Named *n, const CatRow *row)
+{
+    return (n->by_oid == pg_proc_oid_index || n->by_oid == pg_collation_oid_index) &&
+           builtin_gives_way(cat_get_oid(&row->values[0]));
+}
+
+/* The empty list of arguments of a built-in function has other bytes than that of a user's, so it makes no key. */
+static Status same_without_arguments(SysRow *r, const Named *n, const CatRow *row, Oid schema, bool *out_found)
+{
+    CatRowSet set;
+    TRY(cat_find(r->cx, r->view, n->by_name, &row->values[pg_proc_proname], 1, &set));
+    *out_found = false;
+    for (uint32_t i = 0; i < set.n; i++) {
+        const CatRow *other = &set.rows[i];
+        *out_found |= other->values[pg_proc_pronargs].u16 == 0 && cat_get_oid(&other->values[n->schema]) == schema &&
+                      !gives_way(n, other);
+    }
+    return ST_OK;
+}
+
 static Status same_name_in(SysRow *r, const Named *n, const CatRow *row, Oid schema, bool *out_found)
 {
     const CatIndexDef *def = &cat_index_defs[n->by_name];
     HeapValue keys[CAT_KEYS_MAX];
     CatRow other;
+    if (n->by_oid == pg_proc_oid_index && row->values[pg_proc_pronargs].u16 == 0) {
+        return same_without_arguments(r, n, row, schema, out_found);
+    }
     for (unsigned i = 0; i < def->n_keys; i++) {
         unsigned column = def->keys[i] - 1u;
         keys[i] = column == n->schema ? cat_oid(schema) : row->values[column];
     }
     TRY(cat_find_one(r->cx, r->view, n->by_name, keys, def->n_keys, &other));
-    *out_found = other.values != NULL;
+    *out_found = other.values != NULL && !gives_way(n, &other);
     return ST_OK;
 }
 
@@ -42,10 +66,13 @@ static Status visible(SysRow *r, const Named *n)
         }
         if (r->view->path[i] == schema) {
             r->value.b = true;
-            return ST_OK;
+            if (!gives_way(n, &row)) {
+                return ST_OK;
+            }
         }
         TRY(same_name_in(r, n, &row, r->view->path[i], &hidden));
         if (hidden) {
+            r->value.b = false;
             break;
         }
     }

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/newer_names.h"
 
 /* ---- collators ---- */
 
@@ -185,8 +186,9 @@ static Status find_named(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid
     const HeapValue key = cat_str(name);
     TRY(cat_find(cx, v, pg_collation_name_enc_nsp_index, &key, 1, &named));
     *out_oid = schema != 0 ? in_schema(&named, schema) : 0;
-    for (unsigned i = 0; schema == 0 && *out_oid == 0 && i < v->n_path; i++) {
-        *out_oid = v->path[i] != v->temp ? in_schema(&named, v->path[i]) : 0;
+    for (unsigned i = 0; schema == 0 && (*out_oid == 0 || builtin_gives_way(*out_oid)) && i < v->n_path; i++) {
+        const Oid found = v->path[i] != v->temp ? in_schema(&named, v->path[i]) : 0;
+        *out_oid = found != 0 ? found : *out_oid;
     }
     return ST_OK;
 }

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/newer_names.h"
 #include "ddl/routine/routine_ddl.h"
 #include "types/array/array.h"
 
@@ -150,7 +151,7 @@ static bool is_sought(const Sought *s, const HeapValue *row)
             lists_types(&row[pg_proc_proallargtypes], s->types, s->n));
 }
 
-static Status search(Ddl *d, const Sought *s, CatRow *out_row, bool *out_ambiguous)
+static Status search_among(Ddl *d, const Sought *s, bool newer, CatRow *out_row, bool *out_ambiguous)
 {
     const HeapValue key = cat_str(s->name);
     CatRowSet set;
@@ -159,7 +160,8 @@ static Status search(Ddl *d, const Sought *s, CatRow *out_row, bool *out_ambiguo
     TRY(cat_find(d->cx, d->v, pg_proc_proname_args_nsp_index, &key, 1, &set));
     for (const CatRow *row = set.rows; row < set.rows + set.n; row++) {
         const uint32_t place = place_of(d, s->schema, row->values);
-        if (place == UINT32_MAX || !is_sought(s, row->values)) {
+        if (place == UINT32_MAX || !is_sought(s, row->values) ||
+            builtin_gives_way(cat_get_oid(&row->values[pg_proc_oid])) != newer) {
             continue;
         }
         const HeapValue *best = out_row->values;
@@ -170,6 +172,12 @@ static Status search(Ddl *d, const Sought *s, CatRow *out_row, bool *out_ambiguo
         }
     }
     return ST_OK;
+}
+
+static Status search(Ddl *d, const Sought *s, CatRow *out_row, bool *out_ambiguous)
+{
+    TRY(search_among(d, s, false, out_row, out_ambiguous));
+    return out_row->values == NULL ? search_among(d, s, true, out_row, out_ambiguous) : ST_OK;
 }
 
 Status routine_find(Ddl *d, Oid schema, Str name, const Oid *types, uint32_t n, CatRow *out_row)
@@ -285,7 +293,8 @@ static Status lookup_routine(Ddl *d, AstObjectKind kind, const AstNode *name, bo
     if (skipped) {
         return ST_OK;
     }
-    TRY(search(d, &s, &row, &ambiguous));
+    /* A migration says DROP IF EXISTS before it creates its own function. */
+    TRY(missing_ok ? search_among(d, &s, false, &row, &ambiguous) : search(d, &s, &row, &ambiguous));
     if (row.values == NULL && missing_ok) {
         return skip_routine(d, kind, o);
     }
