@@ -27,6 +27,8 @@ typedef struct TextRows {
     void *arg;
 } TextRows;
 
+/* Pushes the read-only frame in which a built-in function runs a query with its caller's privileges. */
+STATUS native_frame(FnCtx *fx, const char *function, Frame **out_frame);
 /* Both run a text that is one query; 42601 otherwise. */
 STATUS native_query(Session *s, Frame *f, Str sql, const RowSink *sink);
 STATUS text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows);

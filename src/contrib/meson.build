@@ -9,6 +9,7 @@ contrib_sources = files(
   'crosstab.c',
   'language.c',
   'moddatetime.c',
+  'table_xml.c',
   'text_rows.c',
   'ts_stat.c',
 )

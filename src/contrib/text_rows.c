@@ -2,6 +2,7 @@
  * contrib/text_rows.c: rows as texts, from a query and into the result of a call.
  */
 #include "contrib/contrib_int.h"
+#include "session/core.h"
 
 enum { ROW_ARENA_BYTES = 4096 };
 
@@ -59,6 +60,22 @@ static Status give_rows(void *arg, const LogicalColumns *columns, const Chunk *c
         arena_rewind(&r->arena, mark);
     }
     return ST_OK;
+}
+
+Status native_frame(FnCtx *fx, const char *function, Frame **out_frame)
+{
+    Session *s = fx->cx->session;
+    if (s == NULL) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
+                       function);
+    }
+    /* The call may stand in a policy, which must not read the past. Only the calls of routines tell whether they do. */
+    const Portal *caller = s->own->frame->computing;
+    if (as_of_applies(s) && caller != NULL && caller->plan->logical->secured != NULL) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                       "%s is not supported under row-level security while as_of is set", function);
+    }
+    return frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY}, out_frame);
 }
 
 Status native_query(Session *s, Frame *f, Str sql, const RowSink *sink)

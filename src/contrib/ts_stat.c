@@ -84,16 +84,7 @@ static Status count_and_return(FnCtx *fx, SrfState *state, Str query, Counting *
     const RowSink sink = {.begin = check_columns, .take = count_rows, .arg = c};
     Session *s = fx->cx->session;
     Frame *f = NULL;
-    if (s == NULL) {
-        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function ts_stat outside of a session is not supported");
-    }
-    /* The call may stand in a policy, which must not read the past. Only the calls of routines tell whether they do. */
-    const Portal *caller = s->own->frame->computing;
-    if (as_of_applies(s) && caller != NULL && caller->plan->logical->secured != NULL) {
-        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                       "ts_stat is not supported under row-level security while as_of is set");
-    }
-    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY}, &f));
+    TRY(native_frame(fx, "ts_stat", &f));
     TRY(frame_pop(f, native_query(s, f, query, &sink)));
     if (c->counts.n > 0) {
         qsort(c->counts.v, c->counts.n, sizeof(Count), descending);

@@ -149,6 +149,11 @@ static Status put_value(FnCtx *fx, const ValueType *t, const void *value, bool e
     return ST_OK;
 }
 
+Status xml_put_content(FnCtx *fx, const ValueType *t, const void *value, StrBuf *out)
+{
+    return put_value(fx, t, value, true, out);
+}
+
 /* ---- functions ---- */
 
 enum { MAKER_ARGS_MAX = 3 };

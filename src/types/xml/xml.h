@@ -40,6 +40,8 @@ bool xml_split(Str text, XmlParts *out_parts);
 bool xml_put_declaration(Str version, XmlStandalone standalone, StrBuf *out);
 /* Appends a text as character data. */
 void xml_put_escaped(Str text, StrBuf *out);
+/* Appends a value that is not NULL as the content of an element. */
+STATUS xml_put_content(FnCtx *fx, const ValueType *t, const void *value, StrBuf *out);
 /* Appends the XML name of an SQL identifier. `fully` is for names that were taken from a column. */
 void xml_put_name(Str identifier, bool fully, StrBuf *out);
 
