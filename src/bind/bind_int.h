@@ -65,6 +65,9 @@ typedef struct RangeColumn {
     Oid table;
     int16_t attribute;
     bool unlisted; /* no part of `*` */
+    uint32_t call;             /* of a function: its number in ROWS FROM, from 1, */
+    BindField field;           /* and the attribute of its result; with type 0 the position there, from 1 */
+    uint32_t n_dropped_before; /* columns that stored text lists just before it, and that are gone */
 } RangeColumn;
 
 /* One FROM item, or the columns of a join with USING or an alias. */
@@ -76,6 +79,7 @@ typedef struct RangeItem {
     RangeColumn *columns;
     uint32_t n_columns;
     uint32_t n_later; /* behind them: those added to `rel` since stored text named it, which only its whole row has */
+    uint32_t n_dropped_after; /* as RangeColumn.n_dropped_before, behind the last of n_columns */
     Oid row_type;     /* of a function: the composite type that its columns are the fields of; 0 = none */
     Logical *scan;    /* of a table: where system columns are added */
     LogicalColumns *returned; /* of the row that RETURNING sees: the same; with a scan too, xmin is the scan's */
@@ -174,6 +178,7 @@ struct Scope {
     bool has_set;      /* set-returning functions were bound in the select list */
     ExprVec carried;   /* of such a step: the columns of SEARCH and CYCLE, which go behind its select list */
     BIND_VEC(RecordSet) record_sets;
+    bool records_are_values;                    /* they run as other sets do, and are not joined (record_values.h) */
     BIND_VEC(SeenSublink) sublinks;             /* of the select list and the clauses that refer to it */
     ExprVec aggregates;                         /* EXPR_AGGREGATE that belong to this level */
     BIND_VEC(const AstWindowDef *) window_defs; /* of the WINDOW clause, then those written after OVER */
@@ -218,6 +223,7 @@ typedef struct ColumnOwner {
     const char *name;
     const char *merged; /* the name by which USING takes it in the text of the query */
     const RecordFields *fields; /* of a record that a routine has returned; NULL = not known */
+    const Expr *source;         /* of a field of a record that a subquery puts out: what it is there */
 } ColumnOwner;
 
 #define READER_ANY ACL_NOBODY
@@ -342,7 +348,6 @@ STATUS scope_add(Binder *b, Scope *s, RangeItem *item);
 STATUS scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target);
 STATUS scope_from_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out); /* t.* as one value */
 STATUS scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
-#define STORED_WHOLE_ROW "#row" /* in the stored text of a table's definition, as the name of a column */
 #define SYSTEM_ROW "" /* ATTRIBUTE_ROW: the one name that no SQL text can spell */
 STATUS scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *name, int32_t location, const Expr **out,
                            bool *out_found);
@@ -390,6 +395,8 @@ STATUS bind_stored_field(const Binder *b, Oid composite, const char **io_name);
 struct ExprAttributes;
 Status bind_attributes(void *binder, Oid composite, struct ExprAttributes *out); /* ExprNames.attributes */
 STATUS bind_note_field(Binder *b, const Expr *field);                            /* in Binder.fields, once */
+/* The text to be stored names the column: it depends on that of a table, or on the attribute of a function's result. */
+STATUS bind_note_column(Binder *b, const RangeColumn *column);
 bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to);
 STATUS bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out);
 
@@ -545,7 +552,7 @@ STATUS bind_record_nullable(Binder *b, const Expr **io); /* guards what bind_rec
 /* A call in the select list that delivers records: the record of one of them. */
 STATUS bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out);
 /* Joins the calls of the level to its rows, in no order. `out_number`, unless NULL: the column that counts what they deliver for a row. */
-STATUS bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const Expr **out_number);
+STATUS bind_record_sets(Binder *b, Scope *s, Logical **io, const Expr **out_number);
 /* A column of type record of the query `root`, as a record of columns of its own; *out is left alone when that cannot be. */
 STATUS bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const Expr **out);
 

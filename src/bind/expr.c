@@ -4,6 +4,7 @@
  */
 #include "bind/bind_int.h"
 #include "bind/derive/collation.h"
+#include "bind/stored/query_text.h"
 #include "types/extensions/extension.h"
 #include "bind/json/json.h"
 #include "bind/stored/repeated.h"
@@ -254,6 +255,14 @@ static bool may_be_grouped(const Binder *b, const Scope *s, const Expr *row)
     return bind_place_is_matched(s->place);
 }
 
+/* A check must not come to name the columns, where it can be stored with a whole row. */
+static bool stays_whole_in_check(const Binder *b, const Scope *s, const Expr *row)
+{
+    const RangeItem *item = s->place == PLACE_CHECK ? bind_record_item(b, row) : NULL;
+    return item != NULL && item->rel != NULL && item->rel->n_children == 0 && item->rel->partitioning == NULL &&
+           bind_depends_exactly(b);
+}
+
 /* A row is (not) null when all its fields are; so neither may hold. */
 static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **out)
 {
@@ -265,7 +274,7 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     }
     /* The planner makes more of a test for each field. But a row may be a group key, and one without fields has only its guard. */
     const Expr *row = bind_record_unguarded(b, arg);
-    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || may_be_grouped(b, s, row)) {
+    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || stays_whole_in_check(b, s, row) || may_be_grouped(b, s, row)) {
         return expr_fields_test(&b->c.b, arg, is_not, out);
     }
     const Expr **tests = ARENA_ARRAY(b->c.b.arena, const Expr *, row->nargs);

@@ -4,8 +4,6 @@
  * While the list is being bound, what stands to the left is in scope->names as lateral_only: LATERAL items see it, others
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
-#include <stdlib.h>
-
 #include "bind/derive/collation.h"
 #include "bind/range/given_row.h"
 #include "bind/range/hierarchy.h"
@@ -17,6 +15,7 @@
 #include "bind/range/sample.h"
 #include "bind/range/source.h"
 #include "bind/stored/forms.h"
+#include "bind/stored/function_columns.h"
 #include "bind/stored/query_text.h"
 #include "bind/range/transition.h"
 #include "bind/range/version_shape.h"
@@ -44,13 +43,15 @@ Status bind_alias(Binder *b, RangeItem *item, const AstAlias *alias, int32_t loc
         return ST_OK;
     }
     item->name = alias->name.p;
-    if (alias->columns.count > item->n_columns) {
+    uint32_t at = 0;
+    for (RangeColumn *c = item->columns; c < item->columns + item->n_columns; c++, at++) {
+        at += c->n_dropped_before;
+        c->name = at < alias->columns.count ? alias->columns.items[at].p : c->name;
+    }
+    if (alias->columns.count > at + item->n_dropped_after) {
         return bind_error(b, location, ST_INVALID_COLUMN_REFERENCE,
                           "table \"%s\" has %u columns available but %u columns specified", item->name, item->n_columns,
                           alias->columns.count);
-    }
-    for (uint32_t i = 0; i < alias->columns.count; i++) {
-        item->columns[i].name = alias->columns.items[i].p;
     }
     return ST_OK;
 }
@@ -306,25 +307,15 @@ static Status table_function(Binder *b, Scope *s, const AstNode *node, RangeItem
 
 /* ---- functions ---- */
 
-typedef BIND_VEC(RangeColumn) RangeColumnVec;
-
-typedef struct FunctionMember {
-    uint32_t end;     /* of its columns in Functions.shown */
-    Oid type;         /* a user's composite type, which may gain attributes; else 0 */
-    uint32_t n_later; /* attributes that it has gained, see find_later_attributes */
-} FunctionMember;
-
 typedef struct Functions {
     const AstRangeFunction *r;
     ExprVec calls;
     RangeItem *item;
     ColumnVec columns;    /* of the operator */
-    RangeColumnVec shown; /* of the item: the same, or the fields of records */
+    FunctionColumns own;  /* of the item: the same, or the fields of records */
     bool has_fields;
     Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
-    BIND_VEC(FunctionMember) members;
-    uint32_t n_composites; /* members that may grow */
 } Functions;
 
 /* A function's only column is called as its OUT argument; else as the item, when it has the item for itself; else as the function. */
@@ -338,7 +329,7 @@ static Status function_column(Binder *b, Scope *s, Functions *f, LogicalColumn c
     RangeColumn shown = {.name = c.name};
     TRY(bind_new_column(b, s, f->item, c.name, &c.id));
     TRY(expr_column(&b->c.b, c.id, &c.type, -1, &shown.expr));
-    TRY(PUSH(b, &f->shown, shown));
+    TRY(PUSH(b, &f->own.shown, shown));
     return PUSH(b, &f->columns, c);
 }
 
@@ -347,7 +338,7 @@ static Status opened_member(Binder *b, Functions *f, const OpenedRows *rows)
     const char *const *names = bind_record_names(b, rows->record);
     for (uint32_t i = 0; i < rows->record->nargs; i++) {
         const RangeColumn field = {.name = names[i], .expr = rows->record->args[i]};
-        TRY(PUSH(b, &f->shown, field));
+        TRY(PUSH(b, &f->own.shown, field));
     }
     f->has_fields = true;
     TRY(PUSH(b, &f->columns, rows->value));
@@ -362,7 +353,6 @@ static Status noted_member(Binder *b, Scope *s, Functions *f, const Expr *e)
     TRY(bind_open_record(b, &record));
     for (uint32_t i = 0; i < record->nargs; i++) {
         const LogicalColumn c = {.type = record->args[i]->type, .name = bind_record_names(b, record)[i]};
-        TRY(type_is_composite(&e->type) ? bind_note_field(b, record->args[i]) : ST_OK);
         TRY(function_column(b, s, f, c));
     }
     f->item->row_type = e->type.domain;
@@ -487,7 +477,7 @@ static Status member_columns(Binder *b, Scope *s, Functions *f, const AstNodeLis
         return composite_member(b, s, f, e);
     }
     if ((type_is_composite(&e->type) || routine_columns_of(b, e) != NULL) && defs->count == 0) {
-        f->n_composites += type_is_composite(&e->type) && e->type.domain >= OID_FIRST_NORMAL;
+        f->own.n_composites += type_is_composite(&e->type) && e->type.domain >= OID_FIRST_NORMAL;
         return composite_member(b, s, f, e);
     }
     TRY(bind_sets_on_top(b, e));
@@ -526,10 +516,9 @@ static Status member_columns(Binder *b, Scope *s, Functions *f, const AstNodeLis
 
 static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
 {
-    const uint32_t n_composites = f->n_composites;
+    const uint32_t n_composites = f->own.n_composites;
     TRY(member_columns(b, s, f, pair));
-    const FunctionMember m = {.end = f->shown.n, .type = f->n_composites > n_composites ? f->item->row_type : 0};
-    return PUSH(b, &f->members, m);
+    return function_columns_end_call(b, &f->own, f->own.n_composites > n_composites ? f->item->row_type : 0);
 }
 
 uint32_t bind_count_calls(const AstNodeList *pair)
@@ -561,7 +550,7 @@ static Status collate_member(Binder *b, Functions *f, const AstList *defs)
 {
     for (uint32_t i = 0; i < defs->count && f->source.root == NULL; i++) {
         const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
-        const Expr **shown = &f->shown.v[f->shown.n - defs->count + i].expr, *plain = *shown;
+        const Expr **shown = &f->own.shown.v[f->own.shown.n - defs->count + i].expr, *plain = *shown;
         if (def->collation == NULL) {
             continue;
         }
@@ -609,134 +598,6 @@ static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem 
     return is_collated ? project_fields(b, s, item, io) : ST_OK;
 }
 
-static Status attributes_of(Binder *b, Oid type, CatAddress *out_relation, CatComposite *out)
-{
-    CatObject o;
-    TRY(catalog_below_domains(b->cx, b->c.view, type, &type));
-    TRY(catalog_object(b->cx, b->c.view, CAT_TYPE, type, &o));
-    *out_relation = (CatAddress){cat_table_defs[CAT_pg_class].oid, o.relation, 0};
-    return catalog_composite(b->cx, b->c.view, b->c.b.arena, type, out);
-}
-
-/* For each member, counts the attributes from the first that `user` does not depend on. The sum is 0 if it lacks a type altogether. */
-static Status count_later(Binder *b, CatAddress user, Functions *f, uint32_t *out_sum)
-{
-    CatDependency *on = NULL;
-    uint32_t n = 0;
-    TRY(catalog_dependencies(b->cx, b->c.view, user, &on, &n));
-    *out_sum = 0;
-    for (FunctionMember *m = f->members.v; m < f->members.v + f->members.n; m++) {
-        CatAddress relation = {0};
-        CatComposite type = {0};
-        uint32_t n_known = 0;
-        TRY(m->type != 0 ? attributes_of(b, m->type, &relation, &type) : ST_OK);
-        for (uint32_t i = 0; i < n && n_known < type.n;) {
-            const bool is_next = on[i].object.oid == relation.oid && on[i].object.sub == type.attnums[n_known];
-            n_known += is_next;
-            i = is_next ? 0 : i + 1;
-        }
-        if (n_known == 0 && type.n > 0) {
-            *out_sum = 0;
-            break;
-        }
-        m->n_later = type.n - n_known;
-        *out_sum += m->n_later;
-    }
-    return ST_OK;
-}
-
-/*
- * The object whose text is being bound depends on just the attributes that the types had when it was stored. So it is among those
- * that lack `n_later` attributes. Sets n_later of the members if all of these lack the same ones, and else leaves it 0.
- */
-static Status find_later_attributes(Binder *b, Functions *f, uint32_t n_later)
-{
-    const size_t bytes = f->members.n * sizeof *f->members.v;
-    FunctionMember *unknown = f->members.v, *found = NULL, *first = unknown;
-    CatDependency *users = NULL;
-    CatAddress attribute;
-    CatComposite type;
-    uint32_t n = 0, sum = 0;
-    while (first->type == 0) {
-        first++;
-    }
-    TRY(attributes_of(b, first->type, &attribute, &type));
-    attribute.sub = type.n > 0 ? type.attnums[0] : 0;
-    TRY(catalog_dependents(b->cx, b->c.view, attribute, &users, &n));
-    for (uint32_t i = 0; i < n && found != unknown; i++) {
-        f->members.v = arena_copy(b->c.b.arena, unknown, bytes);
-        TRY(f->members.v != NULL ? count_later(b, users[i].object, f, &sum) : ctx_nomem(b->cx, bytes));
-        if (sum == n_later) {
-            found = found == NULL || memcmp(found, f->members.v, bytes) == 0 ? f->members.v : unknown;
-        }
-    }
-    f->members.v = found != NULL ? found : unknown;
-    return ST_OK;
-}
-
-/*
- * Where nothing tells which type has grown, only the names can show that the columns are still in their places. The query may have
- * renamed the first ones; those are in their places if the rest is.
- */
-static Status check_not_shifted(Binder *b, const Functions *f, const AstAlias *alias)
-{
-    bool has_matched = false;
-    for (uint32_t i = 0; i < alias->columns.count; i++) {
-        const char *name = alias->columns.items[i].p;
-        const size_t len = strlen(f->shown.v[i].name);
-        if (strncmp(name, f->shown.v[i].name, len) == 0 && (name[len] == '\0' || name[len] == '#')) {
-            has_matched = true;
-        } else if (has_matched || i + 1 == alias->columns.count) {
-            const Status st = bind_error(b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                                         "a stored query does not tell which type in ROWS FROM has gained an attribute");
-            err_hint(b->cx->err, "Define the view or routine again with CREATE OR REPLACE.");
-            return st;
-        }
-    }
-    return ST_OK;
-}
-
-/*
- * The alias in bound text (stored/change.h) names all columns of its day. Moves the attributes that types have gained since behind
- * those, and counts them. The alias tells which of several types has grown (stored/query_text.h), unless an earlier release wrote it
- * or the calls are too many.
- */
-static Status move_later_columns(Binder *b, Functions *f, uint32_t *out_n_later)
-{
-    const AstAlias *alias = b->stored > 0 && b->rule_text != b->stored + 1 ? f->r->alias : NULL;
-    if (alias == NULL || f->n_composites == 0 || alias->columns.count >= f->shown.n) {
-        return ST_OK;
-    }
-    const uint32_t n_later = f->shown.n - alias->columns.count;
-    const char *widths = query_text_plain_alias(alias->name.p) != alias->name.p ? alias->name.p : NULL;
-    RangeColumnVec named = {0}, later = {0};
-    uint32_t at = 0;
-    TRY(widths == NULL && f->n_composites > 1 ? find_later_attributes(b, f, n_later) : ST_OK);
-    for (const FunctionMember *m = f->members.v; m < f->members.v + f->members.n; m++) {
-        uint64_t end = m->end - m->n_later;
-        if (f->n_composites == 1) {
-            end -= m->type != 0 && n_later <= end ? n_later : 0;
-        } else if (widths != NULL) {
-            end = at + strtoul(widths + 1, NULL, 10);
-            widths = strchr(widths + 1, ',');
-        }
-        for (; at < m->end; at++) {
-            RangeColumnVec *to = at < end ? &named : &later;
-            TRY(PUSH(b, to, f->shown.v[at]));
-        }
-    }
-    if (later.n != n_later) {
-        return check_not_shifted(b, f, alias);
-    }
-    TRY(f->r->ordinality ? PUSH(b, &named, f->shown.v[at]) : ST_OK);
-    for (uint32_t i = 0; i < n_later; i++) {
-        TRY(PUSH(b, &named, later.v[i]));
-    }
-    f->shown = named;
-    *out_n_later = n_later;
-    return ST_OK;
-}
-
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
 {
     const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
@@ -764,16 +625,14 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     if (r->ordinality) {
         LogicalColumn c = {.type = value_type_of(OID_INT8), .name = "ordinality"};
         TRY(function_column(b, s, &f, c));
+        TRY(function_columns_end_call(b, &f.own, 0));
     }
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
     uint32_t n_later = 0;
-    TRY(move_later_columns(b, &f, &n_later));
-    item->columns = f.shown.v;
-    item->n_columns = f.shown.n;
-    item->scalar = f.shown.n == 1 && !f.has_fields &&
+    TRY(function_columns_name(b, r, &f.own, item, &n_later));
+    item->scalar = f.own.shown.n == 1 && !f.has_fields && f.own.n_composites == 0 &&
                    definitions(r, AST_CAST(r->functions.items[0], NodeList, NODE_LIST))->count == 0;
     item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
-    TRY(bind_alias(b, item, r->alias, -1));
     Rows inlined = {0};
     TRY(f.calls.n == 1 && !r->ordinality ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
     if (inlined.root != NULL) {
@@ -864,6 +723,10 @@ static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const Ran
     Oid type;
     TRY(bind_reads(b, l->table, l->attribute));
     TRY(bind_reads(b, r->table, r->attribute));
+    if (b->notes != NULL) {
+        TRY(bind_note_column(b, l));
+        TRY(bind_note_column(b, r));
+    }
     TRY(coerce_common_type(&b->c, pair, 2, "JOIN/USING", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "JOIN/USING"));
     const bool same_typmod = l->expr->type.oid == r->expr->type.oid && l->expr->type.typmod == r->expr->type.typmod;
@@ -878,6 +741,7 @@ static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const Ran
     /* An inner join may show either side: the one that needs no cast. */
     const bool right = kind == AST_JOIN_RIGHT || (kind == AST_JOIN_INNER && is_cast[0] && !is_cast[1]);
     *out = right ? *r : *l;
+    out->n_dropped_before = 0;
     if (kind == AST_JOIN_FULL) {
         out->table = 0;
         out->attribute = 0;
@@ -931,15 +795,24 @@ static Status using_names(Binder *b, const AstJoinExpr *j, const JoinSide *l, co
     return ST_OK;
 }
 
-static Status rest_columns(Binder *b, const JoinSide *side, const NameVec *merged, RangeColumnVec *out)
+/* *io_n_dropped counts the dropped columns behind the last one of `out`. */
+static Status rest_columns(Binder *b, const JoinSide *side, const NameVec *merged, uint32_t *io_n_dropped,
+                           RangeColumnVec *out)
 {
     for (uint32_t i = 0; i < side->names.n; i++) {
         const RangeItem *item = side->names.v[i].item;
-        for (uint32_t k = 0; side->names.v[i].columns_visible && k < item->n_columns; k++) {
+        if (!side->names.v[i].columns_visible) {
+            continue;
+        }
+        for (uint32_t k = 0; k < item->n_columns; k++) {
+            *io_n_dropped += item->columns[k].n_dropped_before;
             if (!is_merged(merged->v, merged->n, item->columns[k].name)) {
                 TRY(PUSH(b, out, item->columns[k]));
+                out->v[out->n - 1].n_dropped_before = *io_n_dropped;
+                *io_n_dropped = 0;
             }
         }
+        *io_n_dropped += item->n_dropped_after;
     }
     return ST_OK;
 }
@@ -989,8 +862,9 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
         TRY(PUSH(b, &conditions, condition));
         TRY(PUSH(b, &columns, c));
     }
-    TRY(rest_columns(b, l, &names, &columns));
-    TRY(rest_columns(b, r, &names, &columns));
+    uint32_t n_dropped = 0;
+    TRY(rest_columns(b, l, &names, &n_dropped, &columns));
+    TRY(rest_columns(b, r, &names, &n_dropped, &columns));
     if (conditions.n > 0) {
         TRY(expr_and(&b->c.b, conditions.v, conditions.n, out_condition));
     }
@@ -999,6 +873,7 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
         memcpy((*out)->columns, columns.v, columns.n * sizeof *columns.v);
     }
     (*out)->is_join = true;
+    (*out)->n_dropped_after = n_dropped;
     (*out)->merged = names.v;
     (*out)->merged_from = inputs.v;
     (*out)->using_alias = j->using_alias != NULL ? j->using_alias->name.p : NULL;

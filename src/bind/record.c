@@ -9,6 +9,7 @@
 
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
+#include "catalog/index_text.h"
 #include "catalog/objects/record_domain.h"
 #include "types/srf.h"
 
@@ -128,18 +129,13 @@ Status bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out)
 }
 
 /* Runs them beside each other, as the select list does, for each row that WHERE let through. */
-Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const Expr **out_number)
+Status bind_record_sets(Binder *b, Scope *s, Logical **io, const Expr **out_number)
 {
     uint32_t n = s->record_sets.n;
     Logical *functions;
     ColumnVec columns = {0};
-    if (n == 0) {
+    if (n == 0 || s->records_are_values) {
         return ST_OK;
-    }
-    if (grouped || s->has_set) {
-        return bind_unsupported(b, s->record_sets.v[0].call->location,
-                                grouped ? "a function that returns records beside grouping"
-                                        : "a function that returns records beside other set-returning functions");
     }
     const Expr **calls = ARENA_ARRAY(b->c.b.arena, const Expr *, n);
     uint32_t *widths = ARENA_ARRAY(b->c.b.arena, uint32_t, n);
@@ -216,6 +212,7 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
         exprs[n + i] = record->args[i];
         *c = (LogicalColumn){.type = record->args[i]->type, .name = names[i]};
         TRY(bind_new_column(b, s, NULL, names[i], &c->id));
+        b->owners.v[c->id].source = record->args[i];
         TRY(expr_column(&b->c.b, c->id, &c->type, -1, &fields[i]));
     }
     l->columns = (LogicalColumns){columns, total};
@@ -334,9 +331,6 @@ Status bind_open_record(Binder *b, const Expr **io)
     }
     return bind_record(b, fields, type.names, type.n, x->location, io);
 }
-
-/* Stored text calls a field by its attribute number, so that it may be renamed. */
-#define STORED_FIELD "#%d"
 
 Status bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out)
 {

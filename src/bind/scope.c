@@ -6,6 +6,7 @@
 #include "bind/scope_error.h"
 #include "bind/stored/query_text.h"
 #include "bind/range/version_shape.h"
+#include "catalog/index_text.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
 {
@@ -226,7 +227,7 @@ static Oid row_type_of(const Binder *b, const RangeItem *item)
 /* Aliases name the fields for (t).a, but a value of a relation's type has the names of the relation. It carries them, so that json need not look them up. */
 static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, const Expr **out)
 {
-    uint32_t n = item->n_columns + item->n_later;
+    uint32_t n = item->n_columns + (item->rel != NULL || item->row_type != 0 ? item->n_later : 0);
     while (item->rel != NULL && n > 0 && item->columns[n - 1].unlisted) { /* a check's tableoid */
         n--;
     }
@@ -237,7 +238,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         return ctx_nomem(b->cx, n * sizeof *fields);
     }
     const char **carried = names + n;
-    const bool follows_columns = b->notes != NULL && (b->notes->is_change || b->notes->is_condition) && item->rel != NULL;
+    const bool follows_columns = b->notes != NULL && (item->rel != NULL ? !b->notes->pins_whole_rows : bind_depends_exactly(b));
     for (uint32_t i = 0; i < n; i++) {
         const RangeColumn *c = &item->columns[i];
         fields[i] = c->expr;

@@ -5,6 +5,7 @@
  * distinct, limit, lock.
  */
 #include "bind/derive/collation.h"
+#include "bind/record_values.h"
 #include "bind/stored/query_text.h"
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: what an item means ---- */
@@ -354,7 +355,7 @@ static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortIt
     TRY(bind_logical(b, LOGICAL_DISTINCT, l, NULL, &l));
     l->u.distinct.on = (LogicalExprs){keys.v, keys.n};
     LogicalSort within_row = {0};
-    TRY(bind_record_sets(b, s, false, &l, &within_row.key));
+    TRY(bind_record_sets(b, s, &l, &within_row.key));
     if (within_row.key != NULL) { /* their join keeps no order */
         TRY(sort_again(b, sort.v, sort.n, within_row, &l));
     }
@@ -819,8 +820,9 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     }
     const bool grouped = q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window;
     bool records_last = false;
-    TRY(grouped ? ST_OK : records_come_last(b, s, &targets, &order, &on, &records_last));
-    TRY(records_last ? ST_OK : bind_record_sets(b, s, grouped, &l, NULL));
+    TRY(record_values_choose(b, s, grouped));
+    TRY(s->records_are_values ? ST_OK : records_come_last(b, s, &targets, &order, &on, &records_last));
+    TRY(records_last ? ST_OK : bind_record_sets(b, s, &l, NULL));
     TRY(bind_grouping(b, s, q, l, &targets, &having, &l));
     TRY(add_filter(b, having, &l));
     TRY(add_windows(b, s, &order, &targets, &l));

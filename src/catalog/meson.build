@@ -27,6 +27,7 @@ catalog_sources = files(
   'objects/extension.c',
   'facts.c',
   'index_key.c',
+  'index_text.c',
   'index_state.c',
   'keyed_rows.c',
   'method/classes.c',

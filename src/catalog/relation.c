@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
+#include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/rule.h"
@@ -776,4 +777,14 @@ STATUS referencing_load(Ctx *cx, CatView *v, const CatReference *reference, CatR
     v->used_temp |= e->rel.persistence == 't';
     *out_rel = &e->rel;
     return ST_OK;
+}
+
+Status relation_read_columns(Ctx *cx, CatView *v, Oid oid, CatRelation *out)
+{
+    Load l = {.cx = cx, .v = v, .arena = cx->arena, .rel = out};
+    const HeapValue *row = NULL;
+    ASSERT(v->fresh > 0); /* I1 */
+    *out = (CatRelation){0};
+    TRY(load_class(&l, oid, &row));
+    return load_columns(&l, row[pg_class_relnatts].u16);
 }

@@ -2,6 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/catalog_write.h"
+#include "ddl/renew.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/named.h"
 #include "ddl/collation.h"
@@ -204,4 +205,6 @@ const DdlOps DDL_OPS = {.create_table = create_table,
                         .convert_table = ddl_convert_table,
                         .run_step = ddl_run_step,
                         .write_catalog = ddl_write_catalog,
-                        .bind_named = ddl_bind_named};
+                        .bind_named = ddl_bind_named,
+                        .renew_text = ddl_renew_text,
+                        .renew_dependencies = ddl_renew_dependencies};

@@ -9,6 +9,7 @@
 #include "catalog/objects/record_domain.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
+#include "ddl/stored_records.h"
 #include "ddl/typed_table.h"
 #include "ddl/wrong_kind.h"
 #include "expr/eval.h"
@@ -845,7 +846,8 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     TRY(rename_in_checks(d, rel, c, q->new_name));
     TRY(ddl_reword_statistics(d, rel->oid, rename_refs, &(RenameRefs){q->old_name, q->new_name}));
-    return rename_in_generated(d, rel, c, q->new_name);
+    TRY(rename_in_generated(d, rel, c, q->new_name));
+    return stored_records_reindex(d, rel->row_type);
 }
 
 /* A constraint and its index have one name. */

@@ -96,34 +96,9 @@ Status ddl_refuse_recursion(Ddl *d, Oid member, Oid type)
                   : ST_OK;
 }
 
-Status ddl_refuse_computed_keys(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg)
-{
-    CatDependency *by = NULL;
-    uint32_t n = 0;
-    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_TYPE, type, 0}, &by, &n));
-    for (uint32_t i = 0; i < n; i++) {
-        const CatAddress a = by[i].object;
-        const CatRelation *index = NULL;
-        if (a.class_id != CLASS_RELATION || a.sub != 0 || (skip != NULL && skip(arg, a))) {
-            continue;
-        }
-        TRY(ddl_again(d, a.oid, &index));
-        for (uint16_t k = 0; index->kind == 'i' && k < index->n_columns; k++) {
-            if (index->columns[k].type == type) {
-                return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                                "changing the attributes of a type is not supported while index \"%s\" computes "
-                                "values of it",
-                                index->name);
-            }
-        }
-    }
-    return ST_OK;
-}
-
 Status ddl_row_type_grew(Ddl *d, Oid type, const CatColumnNew *added)
 {
     TRY(ddl_refuse_recursion(d, added->type, type));
-    TRY(ddl_refuse_computed_keys(d, type, NULL, NULL));
     return stored_records_rewrite(d, &(RecordReshape){type, RESHAPE_NO_FIELD}, NULL, NULL);
 }
 
@@ -221,7 +196,6 @@ STATUS ddl_alter_attributes(Ddl *d, const AstAlterTableStmt *q)
     Users users;
     TRY(open_composite(d, q->relation, &rel, &users));
     const Oid relation = rel->oid;
-    TRY(ddl_refuse_computed_keys(d, rel->row_type, NULL, NULL));
     d->bind.text = NULL; /* PostgreSQL gives no positions here */
     d->bind.text_len = 0;
     for (uint32_t i = 0; i < q->commands.count; i++) {
@@ -248,5 +222,6 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q)
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
     TRY(typed_tables_follow(d, rel, &q->node, q->behavior == AST_DROP_CASCADE));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
+    TRY(stored_records_reindex(d, rel->row_type));
     return touch_users(d, &users);
 }

@@ -2,6 +2,7 @@
  * ddl/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
  */
 #include "catalog/index_state.h"
+#include "catalog/index_text.h"
 #include "catalog/objects/projection.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
@@ -50,7 +51,7 @@ static Status put_order(Ddl *d, const CatRelation *table, const CatIndex *x, Str
 {
     for (uint16_t i = 0; i < x->n_keys && type_has_key(x->columns[i].type.oid); i++) {
         strbuf_puts(sb, i == 0 ? " ORDER BY " : ", ");
-        TRY(catalog_index_key_text(d->cx, table, x, i, false, NULL, sb));
+        TRY(catalog_index_stored_key(d->cx, d->v, table, x, i, sb));
         strbuf_puts(sb, x->columns[i].desc ? " DESC" : "");
         strbuf_puts(sb, x->columns[i].nulls_first ? " NULLS FIRST" : " NULLS LAST");
     }

@@ -385,7 +385,7 @@ static bool goes_too(void *drop, CatAddress column)
     return whole_goes(p, column) || u64map_get(&p->places, place_key(column), &at);
 }
 
-/* A key that an index computes would keep the field of an attribute that goes. */
+/* Nobody may begin to use the type while an attribute of it goes. */
 static Status keep_attribute(Drop *p, CatAddress a)
 {
     const CatRelation *rel = NULL;
@@ -394,8 +394,7 @@ static Status keep_attribute(Drop *p, CatAddress a)
     }
     TRY(ddl_again(p->d, a.oid, &rel));
     const Oid type = rel->row_type;
-    TRY(type != 0 ? ddl_lock_object(p->d, CAT_TYPE, type, LOCK_EXCLUSIVE) : ST_OK);
-    return type != 0 ? ddl_refuse_computed_keys(p->d, type, goes_too, p) : ST_OK;
+    return type != 0 ? ddl_lock_object(p->d, CAT_TYPE, type, LOCK_EXCLUSIVE) : ST_OK;
 }
 
 static Status keep_attributes(Drop *p)

@@ -357,8 +357,6 @@ STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... lock
  */
 typedef bool DdlSkipColumn(void *arg, CatAddress column);
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out);
-/* 0A000 if a key expression of an index is of the composite type. `skip` may pass over indexes. */
-STATUS ddl_refuse_computed_keys(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg);
 /* A column of a table, or a view, default, check or index whose text has a value of the type, or of one that holds it; out->oid 0: there is none. */
 STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out);
 STATUS ddl_depends_on_fields(Ddl *d, CatAddress object, const BindField *fields, uint32_t n);

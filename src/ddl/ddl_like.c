@@ -4,6 +4,7 @@
  * Names, types and NOT NULL of the columns are copied as if they had been written there. All else that INCLUDING names is added once the table
  * is there, from the definitions that the catalog has of it, by the ways that statements take.
  */
+#include "catalog/index_text.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
 #include "parse/parse.h"
@@ -189,6 +190,11 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     const CatRelation *before = NULL, *now = NULL;
     AstIndexStmt *stmt = NULL;
     const CatConstraint *k = ddl_constraint_of_index(like->from, x->oid);
+    if (catalog_index_takes_row(x)) {
+        const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot convert whole-row table reference");
+        err_detail(d->cx->err, "Index \"%s\" contains a whole-row table reference.", x->name);
+        return st;
+    }
     TRY(ddl_again(d, like->table, &before));
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;

@@ -17,6 +17,7 @@
 #include "ddl/history.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/relabel.h"
+#include "ddl/stored_records.h"
 #include "expr/refute.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
@@ -39,7 +40,10 @@ typedef struct Remade {
     AstIndexStmt *stmt;
     AstConstraint *exclusion; /* in its place, if the index is that of an exclusion constraint */
     Str comment, constraint_comment;
-    bool clustered;
+    bool clustered, replica_identity;
+    Oid oid;
+    CatDependency *dependents; /* among them the foreign keys that reference it */
+    uint32_t n_dependents;
 } Remade;
 
 typedef struct Retype {
@@ -93,6 +97,16 @@ static bool keeps_meaning(const Retype *r, const Expr *e)
     for (const Change *c = r->changes; keeps && e != NULL && c < r->changes + r->n; c++) {
         const bool compares_alike = c->how <= RELABEL_WIDER && c->now.collation == c->was->collation;
         keeps = expr_only_tests(e, (ColumnId)c->was->attnum - 1, compares_alike);
+    }
+    return keeps;
+}
+
+/* Is each whole row the value that it was? */
+static bool keeps_rows(const Retype *r)
+{
+    bool keeps = true;
+    for (const Change *c = r->changes; c < r->changes + r->n; c++) {
+        keeps &= c->how == RELABEL_SAME && c->now.collation == c->was->collation;
     }
     return keeps;
 }
@@ -457,12 +471,37 @@ static Status drop_computed_indexes(Retype *r)
         if (reads && !(keeps_entries(r, x) && feature_is_active(d->v->catalog, FEATURE_RETYPING_IN_PLACE))) {
             Remade *m = &r->remade[r->n_remade++];
             m->clustered = x->clustered;
+            m->replica_identity = x->replica_identity;
+            m->oid = x->oid;
+            TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_RELATION, x->oid, 0}, &m->dependents,
+                                   &m->n_dependents));
             TRY(ddl_index_definition(d, x->oid, &m->stmt));
             TRY(ddl_comment_of(d, (CatAddress){CLASS_RELATION, x->oid, 0}, &m->comment));
             TRY(k != NULL ? drop_exclusion(r, k, m) : catalog_drop_index(d->cx, d->v, x->oid));
         }
     }
     return r->n_remade > 0 ? ddl_again(d, r->old->oid, &r->old) : ST_OK;
+}
+
+static Status move_foreign_keys(Ddl *d, const Remade *m, Oid index)
+{
+    for (uint32_t i = 0; i < m->n_dependents; i++) {
+        const CatAddress key = m->dependents[i].object;
+        const HeapValue oid = cat_oid(key.oid);
+        CatRow row = {0};
+        if (key.class_id == CLASS_CONSTRAINT) {
+            TRY(cat_find_one(d->cx, d->v, pg_constraint_oid_index, &oid, 1, &row));
+        }
+        if (row.values == NULL || cat_get_oid(&row.values[pg_constraint_conindid]) != m->oid) {
+            continue;
+        }
+        const CatRelation *child = NULL;
+        TRY(ddl_open_oid(d, cat_get_oid(&row.values[pg_constraint_conrelid]), LOCK_ACCESS_EXCLUSIVE, &child));
+        TRY(catalog_set_constraint(d->cx, d->v, child->oid, key.oid, pg_constraint_conindid, cat_oid(index)));
+        TRY(catalog_independent(d->cx, d->v, key, (CatAddress){CLASS_RELATION, m->oid, 0}));
+        TRY(catalog_depend(d->cx, d->v, key, (CatAddress){CLASS_RELATION, index, 0}, 'n'));
+    }
+    return ST_OK;
 }
 
 static Status make_again(Retype *r, const Remade *m)
@@ -481,6 +520,10 @@ static Status make_again(Retype *r, const Remade *m)
                 TRY(ddl_set_comment(d, constraint, m->constraint_comment));
             }
             TRY(m->clustered ? catalog_flag_index(d->cx, d->v, now, pg_index_indisclustered, x->oid) : ST_OK);
+            if (m->replica_identity) {
+                TRY(catalog_flag_index(d->cx, d->v, now, pg_index_indisreplident, x->oid));
+            }
+            TRY(move_foreign_keys(d, m, x->oid));
             return m->comment.len > 0 ? ddl_set_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0}, m->comment) : ST_OK;
         }
     }
@@ -634,10 +677,17 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     TRY(check_twice(&r));
     TRY(drop_computed_indexes(&r));
     TRY(change_catalog(&r));
+    for (uint16_t i = 0; i < found->n_indexes; i++) {
+        if (catalog_index_takes_row(&found->indexes[i])) {
+            session_types_changed(d->s); /* Its functions were compiled for the former row. */
+        }
+    }
     TRY(ddl_reword_statistics(d, found->oid, NULL, NULL));
     TRY(retype_indexes(&r));
     if (r.rewrites) {
         TRY(rewrite(&r));
+    } else if (!keeps_rows(&r)) {
+        TRY(stored_records_reindex(d, found->row_type));
     }
     for (uint32_t i = 0; i < r.n_remade; i++) {
         TRY(make_again(&r, &r.remade[i]));

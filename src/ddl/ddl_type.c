@@ -5,6 +5,7 @@
  */
 #include "catalog/upgrade/features.h"
 #include "ddl/role/handover.h"
+#include "ddl/stored_records.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
@@ -164,7 +165,9 @@ STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out)
         } else if (by[i].type == 'n' && a.class_id != CLASS_FUNCTION) { /* not the type's own relation */
             TRY(a.class_id == CLASS_RELATION ? ddl_again(d, a.oid, &rel) : ST_OK);
             const bool is_typed_table = rel != NULL && rel->kind == 'r';
-            *out = is_typed_table ? *out : a;
+            bool is_named = false;
+            TRY(stored_records_named(d, a, type, &is_named));
+            *out = is_named && !is_typed_table ? a : *out;
         }
     }
     return ST_OK;

@@ -9,6 +9,7 @@
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
 #include "types/agg/agg_select.h"
+#include "types/srf.h"
 #include "types/user_fn.h"
 
 /* ---- select lists ---- */
@@ -66,7 +67,24 @@ static bool is_result(void *arg, ColumnId id)
     return id >= ((const SetCalls *)arg)->first;
 }
 
-/* Bottom-up: a call becomes the column that it delivers. */
+/* A function that has ended before the others delivers NULLs, and its record is then NULL. */
+static Status record_of_columns(const ExprBuilder *b, const Expr *const *columns, const Str *names, uint32_t n,
+                                const Expr **out)
+{
+    const Expr *arms[3];
+    const char **texts = ARENA_ARRAY(b->arena, const char *, n);
+    for (uint32_t i = 0; i < n; i++) {
+        if (texts == NULL || (texts[i] = arena_strndup(b->arena, names[i].p, names[i].len)) == NULL) {
+            return ctx_nomem(b->cx, names[i].len);
+        }
+    }
+    TRY(expr_row(b, columns, texts, n, -1, &arms[2]));
+    TRY(expr_fields_test(b, arms[2], false, &arms[0]));
+    TRY(expr_const_null(b, &arms[2]->type, &arms[1]));
+    return expr_case(b, false, arms, ARRAY_LEN(arms), -1, out);
+}
+
+/* Bottom-up: a call becomes the column that it delivers, or the record of its columns. */
 static Status set_call(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     SetCalls *s = arg;
@@ -82,12 +100,21 @@ static Status set_call(void *arg, const ExprBuilder *b, const Expr *e, const Exp
     if (nested) {
         return build_unsupported(p, "a set-returning function within the arguments of another one is");
     }
-    TRY(build_function(p, e, 1, &s->args, &f));
-    TRY(plan_new_column(p, &id));
+    ValueType types[SRF_COLUMNS_MAX];
+    Str names[SRF_COLUMNS_MAX] = {{0}};
+    const Expr *columns[SRF_COLUMNS_MAX];
+    const uint32_t n = srf_columns(&e->u.call->call, types, names, SRF_COLUMNS_MAX);
+    types[0] = n == 1 ? e->type : types[0];
+    TRY(build_function(p, e, n, &s->args, &f));
     TRY(PUSH(p, &s->v, f));
-    TRY(PUSH(p, &s->ids, id));
-    TRY(PUSH(p, &s->types, e->type));
-    return expr_column(b, id, &e->type, e->location, out);
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(plan_new_column(p, &id));
+        TRY(PUSH(p, &s->ids, id));
+        TRY(PUSH(p, &s->types, types[i]));
+        TRY(expr_column(b, id, &types[i], e->location, &columns[i]));
+    }
+    *out = columns[0];
+    return n > 1 ? record_of_columns(b, columns, names, n, out) : ST_OK;
 }
 
 /* The calls' results stand behind the node's columns in ids and types: layout.c compiles `output` by them. */

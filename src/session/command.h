@@ -75,6 +75,9 @@ typedef struct DdlOps {
     Status (*write_catalog)(Session *s, CatTableNo table, const HeapValue *old, const HeapValue *now);
     /* Turns the named text of a rule or a routine into bound text (bind/stored/change.h), in this group alone. */
     Status (*bind_named)(Session *s, CatAddress object);
+    /* The two passes of session/engine/exact_dependencies.h over one object, in this group alone. */
+    Status (*renew_text)(Session *s, CatAddress object);
+    Status (*renew_dependencies)(Session *s, CatAddress object);
 } DdlOps;
 
 typedef struct SessionModules {

@@ -35,6 +35,7 @@ session_sources = files(
   'engine/directory.c',
   'engine/encryption.c',
   'engine/engine.c',
+  'engine/exact_dependencies.c',
   'engine/last_login.c',
   'engine/locks.c',
   'engine/mend.c',

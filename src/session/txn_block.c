@@ -127,6 +127,7 @@ void block_note_settings(Session *s)
 void session_types_changed(Session *s)
 {
     s->own->block.types_changed = true;
+    s->own->routines.is_stale = true; /* The statement may go on to call one, as for an index. */
     s->own->path_serial++;
 }
 

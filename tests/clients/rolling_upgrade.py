@@ -170,6 +170,31 @@ TRIALS = {
            SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
     "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
     "GROUP_MEMORY_LIMITS": None,  # see an_old_coordinator_keeps_a_superuser_exempt
+    "EXACT_DEPENDENCIES": Trial(
+        """CREATE TABLE {0}.crew (spare int, id int); INSERT INTO {0}.crew VALUES (1, 2);
+           CREATE TYPE {0}.leg AS (wind int, miles int);
+           CREATE FUNCTION {0}.aboard() RETURNS SETOF {0}.crew LANGUAGE sql AS 'TABLE {0}.crew';
+           CREATE VIEW {0}.roster AS SELECT id, miles, (SELECT to_json(c) FROM {0}.crew c)
+               FROM ROWS FROM ({0}.aboard(), unnest(ARRAY[(3, 4)::{0}.leg]));
+           CREATE VIEW {0}.many AS SELECT miles
+               FROM ROWS FROM ({0}.aboard(), """ + "abs(1), " * 30 + """unnest(ARRAY[(3, 4)::{0}.leg]));
+           CREATE POLICY p ON {0}.crew USING (id IN (SELECT id FROM {0}.aboard()));
+           CREATE RULE r AS ON DELETE TO {0}.crew WHERE old.id IN (SELECT id FROM {0}.aboard())
+               DO SELECT id FROM {0}.aboard();
+           CREATE FUNCTION {0}.first_id() RETURNS int RETURN (SELECT id FROM {0}.aboard());
+           ALTER TABLE {0}.crew ADD later int""",
+        "SELECT (id, r.miles, m.miles, {0}.first_id()) = (2, 4, 4, 2) FROM {0}.roster r, {0}.many m",
+        "ALTER TABLE {0}.crew DROP spare; ALTER TYPE {0}.leg DROP ATTRIBUTE wind", "2BP01"),
+    "INDEXED_RECORDS": Trial(
+        """CREATE TYPE {0}.extent AS (width int); CREATE TABLE {0}.crate (id int, e {0}.extent) {1};
+           INSERT INTO {0}.crate VALUES (1, ROW(2))""",
+        "SET LOCAL enable_seqscan = off; SELECT id = 1 FROM {0}.crate WHERE (e).width = 2",
+        "CREATE INDEX ON {0}.crate (((e).width))", "55000"),
+    "SETS_OF_RECORDS": Trial(
+        "CREATE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key",
+        "SELECT key = 'a' FROM {0}.json_keys",
+        "CREATE OR REPLACE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key GROUP BY 1",
+        "55000"),
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 

@@ -68,6 +68,7 @@ def assert_same(wanted, got):
 
 
 def has_what_a_new_directory_has(server, first_format):
+    assert "former dependencies" not in server.log(), server.log()
     for (database,) in rows(server.connect(), "SELECT datname FROM pg_database"):
         connection = server.connect(database=database)
         assert_same(NEW_BUILTINS, builtins(connection))

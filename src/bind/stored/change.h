@@ -16,6 +16,11 @@
 /* As bind_view, for a statement that may change rows. out->columns stays empty. */
 STATUS bind_change(Ctx *cx, const BindEnv *env, AstNode *statement, bool is_bound, BindView *out);
 
+/* As bind_view, for the tree of a stored view or condition. */
+STATUS bind_query_again(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
+/* Does the bound text have a keyed list (function_columns.h)? */
+bool bind_has_keyed_list(const char *text);
+
 static inline AstCommand bind_rule_command(const CatRule *rule)
 {
     return rule->event == RULE_INSERT ? AST_CMD_INSERT : rule->event == RULE_UPDATE ? AST_CMD_UPDATE : AST_CMD_DELETE;
@@ -25,6 +30,7 @@ typedef struct RulePart {
     const AstRuleStmt *rule;
     AstNode *action; /* NULL: the condition */
     bool was_named;  /* the tree is of named text, not a client's */
+    bool was_bound;  /* or of bound text */
 } RulePart;
 /* The same for a part of a rule. */
 STATUS bind_rule_part(Ctx *cx, const BindEnv *env, const RulePart *part, bool is_bound, BindView *out);

@@ -8,6 +8,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/named_value.h"
 #include "bind/stored/partition.h"
+#include "catalog/index_text.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/upgrade/features.h"
 #include "expr/deparse.h"
@@ -111,7 +112,6 @@ static Status check_expr(Binder *b, const CatRelation *rel, AstNode *node, const
 {
     Scope *s = NULL;
     TRY(check_scope(b, rel, &s));
-    s->place = PLACE_CHECK; /* for stored_row */
     TRY(bind_expr_at(b, s, node, PLACE_CHECK, out));
     return coerce_boolean(&b->c, *out, "CHECK", out);
 }
@@ -152,7 +152,6 @@ static Status row_value(Binder *b, const CatRelation *rel, const CatColumn *c, A
     Scope *s = NULL;
     const Expr *e;
     TRY(table_scope(b, rel, &s));
-    s->place = place; /* for stored_row */
     TRY(bind_expr_at(b, s, node, place, &e));
     TRY(place == PLACE_GENERATED ? reads_no_generated(b, rel, e) : ST_OK);
     *out = e;
@@ -256,6 +255,9 @@ static ExprVisit note_objects(void *arg, const Expr *e)
 {
     Objects *o = arg;
     Oid type = type_declared(&e->type);
+    if (bind_record_item(o->b, e) != NULL) {
+        return EXPR_SKIP;
+    }
     if (expr_is_const(e) && !expr_is_null_const(e) && type_is_unsigned_i32(e->type.oid) && o->status == ST_OK) {
         o->status = note_value(o, e->type.oid, (Oid)e->u.value->i32);
     }
@@ -300,8 +302,32 @@ static Status field_text(const Binder *b, const Expr *field, bool stored, StrBuf
     return bind_field_text(b, field, stored, out);
 }
 
+/* The scope of a definition over a table's row; NULL: it is over none. */
+static const Scope *scope_of_table(const Binder *b)
+{
+    return b->owners.n > 0 ? b->owners.v[0].scope : NULL;
+}
+
+static bool is_of_index(const Scope *s)
+{
+    return s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE);
+}
+
+/* For a whole row, or a field of a composite value. */
+static Status admit_record(Binder *b, const Expr *e)
+{
+    const Scope *s = scope_of_table(b);
+    if (s != NULL && s->place == PLACE_PARTITION_KEY) {
+        return bind_unsupported(b, e->location, "a whole row or a field of a composite value in a partition key");
+    }
+    return is_of_index(s)
+               ? feature_require(b->c.view->catalog, FEATURE_INDEXED_RECORDS, s->names.v[0].item->name, b->cx->err)
+               : ST_OK;
+}
+
 static Status stored_field(void *arg, const Expr *field, StrBuf *out)
 {
+    TRY(admit_record(arg, field));
     TRY(field_text(arg, field, true, out));
     return bind_note_field(arg, field);
 }
@@ -320,11 +346,8 @@ static Status stored_row(void *arg, const Expr *row, StrBuf *out, bool *out_done
     if (item == NULL) {
         return ST_OK;
     }
-    const BindPlace place = b->owners.v[0].scope->place;
-    if (place != PLACE_CHECK && place != PLACE_TRANSFORM) {
-        return bind_unsupported(b, row->location, "a whole row in an index or a partition key");
-    }
-    if (item->rel->n_children > 0 || item->rel->partitioning != NULL) {
+    TRY(admit_record(b, row));
+    if (item->rel->partitioning != NULL || (item->rel->n_children > 0 && !is_of_index(scope_of_table(b)))) {
         return bind_unsupported(b, row->location, "a whole row in the definition of a table with children");
     }
     catalog_quote(STR_LIT(STORED_WHOLE_ROW), out);
@@ -551,6 +574,7 @@ static Status index_part(Binder *b, const CatRelation *rel, AstNode *node, BindP
     const bool is_predicate = place == PLACE_INDEX_WHERE;
     Scope *s = NULL;
     TRY(table_scope(b, rel, &s));
+    s->place = place; /* for admit_record */
     TRY(bind_expr_at(b, s, node, place, &out->expr));
     TRY(is_predicate ? coerce_boolean(&b->c, out->expr, "WHERE", &out->expr) : ST_OK);
     out->collation = out->expr->type.collation;
@@ -559,9 +583,7 @@ static Status index_part(Binder *b, const CatRelation *rel, AstNode *node, BindP
     }
     TRY(used_columns(b, rel, out->expr, out));
     TRY(used_objects(b, out->expr, out));
-    const ExprNames names = {
-        .arg = b, .column = column_name, .attributes = bind_attributes}; /* fields of composite values: 0A000 */
-    return text_with(b, out->expr, false, &names, &out->text);
+    return stored_text(b, out);
 }
 
 Status bind_index_part(Ctx *cx, const BindEnv *env, const CatRelation *rel, AstNode *node, bool is_predicate,
@@ -645,7 +667,7 @@ static Status shown(Binder *b, const CatRelation *rel, const ValueType *value, S
     if (s == NULL) {
         return ST_OUT_OF_MEMORY;
     }
-    TRY(bind_expr_at(b, s, node, PLACE_WHERE, &e));
+    TRY(bind_expr_at(b, s, node, rel != NULL ? PLACE_CHECK : PLACE_WHERE, &e));
     return text_of(b, e, pretty, b->env->facts, out);
 }
 

@@ -4,6 +4,7 @@
 #include "bind/range/sample.h"
 #include "bind/derive/collation.h"
 #include "bind/stored/forms.h"
+#include "bind/stored/function_columns.h"
 #include "bind/stored/query_text_int.h"
 #include "catalog/upgrade/features.h"
 #include "types/extensions/extension.h"
@@ -131,13 +132,15 @@ static void put_stored_relation(Text *t, const RangeItem *item)
     }
     strbuf_printf(t->out, "\".\"%u\" ", rel->oid);
     text_ident(t, item->text->name);
-    for (uint32_t i = 0; i < rel->n_columns; i++) {
+    /* Text that is stored again must not come to know the later columns. */
+    const uint32_t n = item->n_later > 0 ? (uint32_t)item->columns[item->n_columns].attribute - 1 : rel->n_columns;
+    for (uint32_t i = 0; i < n; i++) {
         bool live = at < item->n_columns && item->columns[at].attribute == rel->columns[i].attnum;
         strbuf_puts(t->out, i == 0 ? "(" : ", ");
         text_ident(t, live ? item->text->columns[at] : rel->columns[i].name);
         at += live;
     }
-    strbuf_puts(t->out, rel->n_columns > 0 ? ")" : "");
+    strbuf_puts(t->out, n > 0 ? ")" : "");
 }
 
 Status text_relation(Text *t, const CatRelation *rel)
@@ -323,6 +326,11 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     }
     strbuf_puts(t->out, unnest || rows ? ")" : "");
     strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");
+    if (t->form->stored && function_columns_need_keys(t->b, n->item)) {
+        put_alias(t, n->item, false);
+        function_columns_put_keyed(n->item, n->item->text->columns, t->out);
+        return ST_OK;
+    }
     if (r->column_defs.count == 0) {
         return put_alias_with_newer(t, &r->node, n->item, true);
     }

@@ -79,9 +79,20 @@ unsigned query_text_version(const AstRangeVar *rv)
     return query_text_relation(rv) != 0 && read_number(rv->name, oid_length(rv->name) + 1, &version) ? version : 0;
 }
 
+/* Of the attributes between two live ones, those that were not yet dropped when the list was written. */
+static uint32_t count_dropped(const AstNames *names, uint32_t after, uint32_t before)
+{
+    static const char dropped[] = "........pg.dropped.";
+    uint32_t n = 0;
+    for (uint32_t attribute = after + 1; attribute < before; attribute++) {
+        n += strncmp(names->items[attribute - 1].p, dropped, sizeof dropped - 1) != 0;
+    }
+    return n;
+}
+
 void query_text_names(const AstRangeVar *rv, RangeItem *item)
 {
-    uint32_t written = 0, n = 0;
+    uint32_t written = 0, n = 0, previous = 0;
     const AstNames *names = &rv->alias->columns;
     item->name = rv->alias->name.p;
     item->aliased = rv->schema.len > mark_length(rv);
@@ -91,8 +102,12 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
     }
     (void)read_number(rv->schema, 1, &written);
     for (; n < item->n_columns && (uint32_t)item_column_number(item, n) <= names->count; n++) {
-        item->columns[n].name = names->items[item_column_number(item, n) - 1].p;
+        const uint32_t attribute = (uint32_t)item_column_number(item, n);
+        item->columns[n].name = names->items[attribute - 1].p;
+        item->columns[n].n_dropped_before = count_dropped(names, previous, attribute);
+        previous = attribute;
     }
+    item->n_dropped_after = count_dropped(names, previous, names->count + 1);
     item->n_later = item->n_columns - n;
     item->n_columns = n;
     item->written = (int16_t)written;
@@ -219,8 +234,9 @@ static Status name_function(Text *t, const FromNote *n)
         n_composites += type_is_composite(&n->calls[i]->type) && n->calls[i]->type.domain >= OID_FIRST_NORMAL;
         len += (size_t)snprintf(name + len, sizeof name - len, "%c%u", i == 0 ? STORED_MARK : ',', n->widths[i]);
     }
-    if (!t->form->stored || n->item->n_later > 0 || n_composites < 2 || len > WIDTHS_BYTES_MAX) {
-        n->item->text->name = t->form->stored ? n->item->name : plain;
+    const bool by_position = t->form->stored && !bind_depends_exactly(t->b);
+    if (!by_position || n->item->n_later > 0 || n_composites < 2 || len > WIDTHS_BYTES_MAX) {
+        n->item->text->name = by_position ? n->item->name : plain;
         return ST_OK;
     }
     const int kept = (int)utf8_clip(plain, strlen(plain), CAT_NAME_MAX - len - 1);

@@ -3,6 +3,12 @@
  */
 #include "bind/range/source.h"
 #include "bind/stored/query_text.h"
+#include "catalog/upgrade/features.h"
+
+bool bind_depends_exactly(const Binder *b)
+{
+    return b->c.view == NULL || feature_is_active(b->c.view->catalog, FEATURE_EXACT_DEPENDENCIES);
+}
 
 static uint64_t key_of(const void *node)
 {

@@ -49,11 +49,16 @@ static Status put_field(Text *t, const Expr *column, const ColumnOwner *o, StrBu
 }
 
 /* The column may have been taken out of a whole row, which depends on none. */
-static Status depend_on_column(Binder *b, const RangeItem *item, ColumnId id)
+static Status depend_on_column(Binder *b, ColumnId id)
 {
-    for (const RangeColumn *c = item->columns; c < item->columns + item->n_columns; c++) {
+    while (b->owners.v[id].source != NULL && b->owners.v[id].source->kind == EXPR_COLUMN) {
+        id = b->owners.v[id].source->u.column;
+    }
+    const RangeItem *item = b->owners.v[id].item;
+    for (uint32_t i = 0; item != NULL && i < item->n_columns; i++) {
+        const RangeColumn *c = &item->columns[i];
         if (c->expr->kind == EXPR_COLUMN && c->expr->u.column == id) {
-            return bind_uses(b, c->table, c->attribute, ACL_SELECT);
+            return bind_note_column(b, c);
         }
     }
     return ST_OK;
@@ -68,11 +73,12 @@ static Status put_column(void *arg, const Expr *column, StrBuf *out)
         strbuf_puts(out, "MERGE_ACTION()");
         return ST_OK;
     }
+    if (t->form->stored) {
+        TRY(depend_on_column(t->b, column->u.column));
+    }
     if (name == NULL) {
         return put_field(t, column, o, out);
     }
-    const Notes *notes = t->b->notes;
-    TRY(notes->is_change || notes->is_condition ? depend_on_column(t->b, o->item, column->u.column) : ST_OK);
     const char *qualifier = text_qualifier(t, o);
     if (qualifier != NULL) {
         catalog_quote(str_from(qualifier), out);

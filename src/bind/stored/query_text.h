@@ -10,8 +10,8 @@
  * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
  * "OID@17" is a catalog in the shape of that version (version_shape.h), whose columns are listed by position.
  * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
- * The alias of ROWS FROM with several calls of users' composite types begins with the number of columns of each call, as in "#2,1#t".
- * To an earlier release that is an alias like any other.
+ * The alias of a join lists the columns of its day by position; the lists of its sides tell which are gone. function_columns.h has the
+ * alias of a function.
  * The target of a change has "##" for "#". The grammar gives it no list of names, so its columns are "#n" by attribute number, as are
  * those of `excluded`, `old` and `new`. The constraint of ON CONFLICT is "#OID".
  * The text to be shown is made by binding the stored one and writing it with the names of now.
@@ -65,9 +65,12 @@ typedef BIND_VEC(Assignment) Assignments;
 struct Notes {
     U64Map map;
     BIND_VEC(RangeItem *) rows; /* `old`, `new` and `excluded`, which stand in no FROM */
-    bool is_change;             /* or a part of a rule. A whole row in it does not depend on the table's columns */
-    bool is_condition;          /* of a policy or trigger, whose whole rows do not either */
+    bool is_change;             /* or a part of a rule */
+    bool pins_whole_rows;       /* a relation's whole row depends on all its columns, as in the views of format 5 */
 };
+
+/* Is FEATURE_EXACT_DEPENDENCIES active? Until then all groups must record what the nodes of format 5 do. */
+bool bind_depends_exactly(const Binder *b);
 
 /* All are for b->notes != NULL; ST_OUT_OF_MEMORY. */
 STATUS note_query(Binder *b, Scope *s, const AstNode *query); /* sets s->note, for the clauses to fill */

@@ -111,7 +111,7 @@ static inline bool text_is_for_dump(const Text *t)
 }
 
 /* view.c: bind_view, also for the queries of row_condition.h. */
-typedef enum QueryUse { QUERY_OF_VIEW, QUERY_OF_CONDITION, QUERY_OF_STORED_CONDITION } QueryUse;
+typedef enum QueryUse { QUERY_OF_VIEW, QUERY_OF_CONDITION, QUERY_OF_STORED_TEXT } QueryUse;
 STATUS bind_query_definition(Ctx *cx, const BindEnv *env, AstNode *query, QueryUse use, BindView *out);
 
 #endif

@@ -104,7 +104,7 @@ Status bind_row_condition_again(Ctx *cx, const BindEnv *env, const char *text, B
     BindEnv without_positions = *env;
     without_positions.text = NULL;
     TRY(parse_sql(&parse_stored, cx, text, strlen(text), &list));
-    TRY(bind_query_definition(cx, &without_positions, list->items[0].stmt, QUERY_OF_STORED_CONDITION, out));
+    TRY(bind_query_definition(cx, &without_positions, list->items[0].stmt, QUERY_OF_STORED_TEXT, out));
     out->text = str_from(text);
     return ST_OK;
 }

@@ -26,6 +26,16 @@ Status bind_attributes(void *binder, Oid composite, ExprAttributes *out)
     return ST_OK;
 }
 
+static Status note_attribute(Binder *b, BindField read)
+{
+    for (uint32_t i = 0; i < b->fields.n; i++) {
+        if (b->fields.v[i].type == read.type && b->fields.v[i].attribute == read.attribute) {
+            return ST_OK;
+        }
+    }
+    return PUSH(b, &b->fields, read);
+}
+
 Status bind_note_field(Binder *b, const Expr *field)
 {
     ExprAttributes a;
@@ -35,13 +45,14 @@ Status bind_note_field(Binder *b, const Expr *field)
     }
     TRY(catalog_below_domains(b->cx, b->c.view, composite, &composite));
     TRY(bind_attributes(b, composite, &a));
-    const BindField read = {composite, a.numbers[field->u.number]};
-    for (uint32_t i = 0; i < b->fields.n; i++) {
-        if (b->fields.v[i].type == read.type && b->fields.v[i].attribute == read.attribute) {
-            return ST_OK;
-        }
-    }
-    return PUSH(b, &b->fields, read);
+    return note_attribute(b, (BindField){composite, a.numbers[field->u.number]});
+}
+
+Status bind_note_column(Binder *b, const RangeColumn *column)
+{
+    ASSERT(b->notes != NULL);
+    return column->field.type != 0 ? note_attribute(b, column->field)
+                                   : bind_uses(b, column->table, column->attribute, ACL_SELECT);
 }
 
 bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to)

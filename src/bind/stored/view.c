@@ -133,8 +133,8 @@ Status bind_query_definition(Ctx *cx, const BindEnv *env, AstNode *query, QueryU
     Rows rows;
     *out = (BindView){.n_uses = 0};
     work_begin(&w, cx, env);
-    w.b.stored |= use == QUERY_OF_STORED_CONDITION;
-    w.notes.is_condition = use != QUERY_OF_VIEW;
+    w.b.stored |= use == QUERY_OF_STORED_TEXT;
+    w.notes.pins_whole_rows = use == QUERY_OF_VIEW && !bind_depends_exactly(&w.b);
     const Status st = bind_select(&w.b, NULL, query, true, &rows);
     return end_definition(&w, st == ST_OK ? describe(&w.b, query, rows, out) : st);
 }
@@ -142,6 +142,11 @@ Status bind_query_definition(Ctx *cx, const BindEnv *env, AstNode *query, QueryU
 Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
 {
     return bind_query_definition(cx, env, query, QUERY_OF_VIEW, out);
+}
+
+Status bind_query_again(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
+{
+    return bind_query_definition(cx, env, query, QUERY_OF_STORED_TEXT, out);
 }
 
 static Status bind_stored_query(Binder *b, const CatRelation *view, AstNode **out_query, Rows *out)
@@ -244,6 +249,7 @@ Status bind_rule_part(Ctx *cx, const BindEnv *env, const RulePart *part, bool is
     work_begin(&w, cx, env);
     w.notes.is_change = true;
     w.b.rule_text = part->was_named;
+    w.b.stored |= part->was_bound;
     const Status st = bind_rule_definition(&w.b, part->rule, part->action);
     return end_definition(&w, st == ST_OK ? describe_change(&w.b, node_of(part), is_bound, out) : st);
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/index_text.h"
 #include "catalog/objects/collation.h"
 #include "catalog/rights/loan.h"
 #include "catalog/shard/oid_tape.h"
@@ -485,7 +486,8 @@ static bool index_names(const CatIndex *x, int16_t attnum)
             return true;
         }
     }
-    return index_computes_with(x, attnum);
+    /* What an index names beside a whole row only pg_depend tells, by which it has been dropped already. */
+    return index_computes_with(x, attnum) && !catalog_index_takes_row(x);
 }
 
 static STATUS drop_users_of_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum)

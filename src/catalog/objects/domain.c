@@ -9,6 +9,7 @@
 
 #include "catalog/objects/collation.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/relation_columns.h"
 #include "catalog/shard/oid_tape.h"
 #include "os/thread.h"
 #include "types/extensions/extension.h"
@@ -102,19 +103,8 @@ Status catalog_has_domain(Ctx *cx, CatView *v, const ValueType *t, bool *out_has
     return ST_OK;
 }
 
-STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *out)
+static Status composite_of(Ctx *cx, const CatRelation *rel, Arena *a, CatComposite *out)
 {
-    CatObject o;
-    CatRelation *rel;
-    Status st = catalog_object(cx, v, CAT_TYPE, type, &o);
-    if (st == ST_OK && o.oid != 0 && o.kind == 'd') {
-        TRY(catalog_below_domains(cx, v, type, &type));
-        st = catalog_object(cx, v, CAT_TYPE, type, &o);
-    }
-    st = st != ST_OK ? st : o.relation != 0 ? catalog_relation(cx, v, o.relation, &rel) : unsupported(cx, type, "type");
-    if (st != ST_OK) {
-        return st;
-    }
     *out = (CatComposite){.names = ARENA_ARRAY(a, const char *, rel->n_columns + 1u),
                           .types = ARENA_ARRAY(a, ValueType, rel->n_columns + 1u),
                           .attnums = ARENA_ARRAY(a, int16_t, rel->n_columns + 1u)};
@@ -135,8 +125,29 @@ STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *
         out->names[out->n] = arena_strdup(a, c->name);
         failed = out->names[out->n++] == NULL;
     }
-    catalog_release(rel);
     return failed ? ctx_nomem(cx, out->n * sizeof *out->types) : ST_OK;
+}
+
+STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *out)
+{
+    CatObject o;
+    CatRelation *rel, columns;
+    TRY(catalog_object(cx, v, CAT_TYPE, type, &o));
+    if (o.oid != 0 && o.kind == 'd') {
+        TRY(catalog_below_domains(cx, v, type, &type));
+        TRY(catalog_object(cx, v, CAT_TYPE, type, &o));
+    }
+    if (o.relation == 0) {
+        return unsupported(cx, type, "type");
+    }
+    if (v->fresh > 0) { /* A table is being loaded, and its index may use the row type of that very table. */
+        TRY(relation_read_columns(cx, v, o.relation, &columns));
+        return composite_of(cx, &columns, a, out);
+    }
+    TRY(catalog_relation(cx, v, o.relation, &rel));
+    const Status st = composite_of(cx, rel, a, out);
+    catalog_release(rel);
+    return st;
 }
 
 STATUS catalog_domain_base(Ctx *cx, CatView *v, Oid domain, ValueType *out)

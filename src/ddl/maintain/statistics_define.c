@@ -5,6 +5,7 @@
  */
 #include "ddl/maintain/statistics_define.h"
 
+#include "catalog/index_text.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "ddl/trigger/table_part.h"
 #include "parse/parse.h"
@@ -112,6 +113,9 @@ static Status add_expression(Ddl *d, const CatRelation *rel, AstNode *node, Expr
     BindDefinition *e = &io->v[io->n++];
     TRY(ddl_require_newest_format(d, "statistics on an expression of", rel->name));
     TRY(bind_index_part(d->cx, &d->expressions, rel, node, false, e));
+    if (strstr(e->text.p, "\"" STORED_WHOLE_ROW "\"") != NULL) {
+        return ddl_unsupported(d, -1, "a whole row in a statistics object");
+    }
     for (const BindDefinition *other = io->v; other < e; other++) {
         if (str_eq(other->text, e->text)) {
             return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "duplicate expression in statistics definition");

@@ -42,7 +42,7 @@ static Status same_definition(Ddl *d, const CatRelation *parent, const CatIndex 
     const bool may_be = same_columns(parent, a, child, b);
     *out = may_be && same_text(a->expressions, b->expressions) && same_text(a->predicate, b->predicate);
     return may_be && !*out && !d->s->facts.has_older_nodes
-               ? catalog_indexes_compute_alike(d->cx, parent, a, child, b, out)
+               ? catalog_indexes_compute_alike(d->cx, d->v, parent, a, child, b, out)
                : ST_OK;
 }
 

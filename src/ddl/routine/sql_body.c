@@ -5,6 +5,7 @@
  */
 #include "bind/stored/change.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/renew.h"
 #include "ddl/routine/named.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
@@ -103,6 +104,14 @@ Status routine_body_depends(Ddl *d, const RoutineNew *r, Oid oid)
         TRY(ddl_depends_on_query(d, (CatAddress){CLASS_FUNCTION, oid, 0}, 0, &r->statements[i]));
     }
     return ST_OK;
+}
+
+Status routine_bind_again(Ddl *d, const HeapValue *row, AstNode *statement, BindView *out)
+{
+    BodyEnv body;
+    TRY(open_env(d, row, &body));
+    body.variables.names.conflict = BIND_STORED_QUERY;
+    return bind_change(d->cx, &body.env, statement, true, out);
 }
 
 /* Named text depends on all columns of a whole row. */

@@ -169,7 +169,8 @@ static Status store(Ddl *d, const AstRuleStmt *q, const CatRelation *rel, const 
         return ctx_nomem(d->cx, n_parts * sizeof *parts);
     }
     for (uint32_t i = 0; i < n_parts; i++) {
-        const RulePart part = {q, i >= first_action ? q->actions.items[i - first_action] : NULL, was_named};
+        const RulePart part = {
+            .rule = q, .action = i >= first_action ? q->actions.items[i - first_action] : NULL, .was_named = was_named};
         TRY(bind_rule_part(d->cx, &d->bind, &part, is_bound, &parts[i]));
         TRY(append_part(d, is_bound ? RULE_BOUND_MARK : "", &parts[i],
                         i >= first_action ? &rule.actions : &rule.condition));

@@ -77,6 +77,11 @@ static Status check_immutable(const Shaper *s, const Expr *e)
 static ExprVisit stamp_node(void *arg, const Expr *e)
 {
     stamp_type(arg, &e->type);
+    for (uint32_t i = 0; e->kind == EXPR_ROW && e->u.names != NULL && i < e->nargs; i++) {
+        for (const char *c = e->u.names[i]; *c != '\0'; c++) { /* A function of a whole row sees the names. */
+            stamp(arg, (uint64_t)i << 8 | (uint8_t)*c);
+        }
+    }
     return EXPR_DESCEND;
 }
 

@@ -12,6 +12,7 @@
 #include "catalog/define/template.h"
 #include "session/access/authors.h"
 #include "session/advice/advice.h"
+#include "session/engine/exact_dependencies.h"
 #include "session/engine/named_texts.h"
 #include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
@@ -451,7 +452,8 @@ static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
     return ST_OK;
 }
 
-static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doing)
+/* Clears *io_complete if a database is damaged, or `fn` returns ST_RETRY for it. */
+static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doing, bool *io_complete)
 {
     Task t;
     Lsn gate;
@@ -461,20 +463,58 @@ static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doin
         st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
     }
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
-        st = pass_over_damage(cx, e, doing, unless_deferred(cx, e, fn, all.admin, &all.v.v[i]));
+        st = unless_deferred(cx, e, fn, all.admin, &all.v.v[i]);
+        *io_complete &= st == ST_OK;
+        st = st == ST_RETRY ? ST_OK : pass_over_damage(cx, e, doing, st);
     }
+    *io_complete &= st == ST_OK;
     VEC_DONE(&all.v);
     return pass_over_damage(cx, e, doing, st);
 }
 
 Status engine_sweep_temporary(Ctx *cx, Engine *e)
 {
-    return each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left");
+    return each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left", &(bool){true});
+}
+
+/* ST_RETRY: something is left for the next start. */
+static Status renew_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
+{
+    Task t;
+    Lsn gate;
+    StoredQueries found = {.budget = &e->budget};
+    bool complete = true;
+    TRY(task_begin_in(cx, e, d->oid, &t));
+    Status st = task_end(&t, exact_dependencies_find(cx, &t.view, &found), &gate);
+    if (st == ST_OK) {
+        st = exact_dependencies_record(cx, e, admin, d->name, &found, &complete);
+    }
+    VEC_DONE(&found);
+    return st == ST_OK && !complete ? ST_RETRY : st;
+}
+
+static Status renew_dependencies(Ctx *cx, Engine *e, const char *doing)
+{
+    Task t;
+    Lsn gate;
+    bool is_due = false, complete = true;
+    TRY(task_begin(cx, e, &t));
+    TRY(task_end(&t, exact_dependencies_are_due(cx, &t.view, &is_due), &gate));
+    if (is_due) {
+        TRY(each_database(cx, e, renew_in_database, doing, &complete));
+    }
+    if (!is_due || !complete) {
+        return ST_OK;
+    }
+    TRY(task_begin(cx, e, &t));
+    return task_end(&t, exact_dependencies_note_done(cx, &t.view), &gate);
 }
 
 Status engine_bind_named_texts(Ctx *cx, Engine *e)
 {
-    return each_database(cx, e, bind_in_database, "looking for rules and routines of an earlier format");
+    static const char renewing[] = "recomputing the dependencies of an earlier format";
+    TRY(each_database(cx, e, bind_in_database, "looking for rules and routines of an earlier format", &(bool){true}));
+    return pass_over_damage(cx, e, renewing, renew_dependencies(cx, e, renewing));
 }
 
 /* ---- opening ---- */

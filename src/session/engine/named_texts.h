@@ -12,7 +12,7 @@
 #include "catalog/catalog.h"
 #include "session/engine/engine.h"
 
-/* In all databases; the caller keeps DDL out. In engine.c. */
+/* In all databases, followed by the work of exact_dependencies.h; the caller keeps DDL out. In engine.c. */
 STATUS engine_bind_named_texts(Ctx *cx, Engine *e);
 
 typedef VEC(CatAddress) NamedTexts;

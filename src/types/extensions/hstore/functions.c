@@ -110,7 +110,10 @@ static Status open_fields(RowCall *r, Fields *out)
     if (r->args[0] != NULL) {
         out->walk = record_walk(r->args[0]);
     }
-    TRY(type_is_composite(t) ? record_type_fields(r->fx, t, &out->declared) : ST_OK);
+    /* An index has no catalog at hand, but a whole row carries its names. */
+    if (type_is_composite(t) && !(out->walk.named && r->fx->facts->names == NULL)) {
+        TRY(record_type_fields(r->fx, t, &out->declared));
+    }
     out->n = out->declared.n > 0 ? out->declared.n : out->walk.left;
     return ST_OK;
 }
