@@ -92,6 +92,7 @@ common_deps = [dependency('threads'), cc.find_library('m')]
 
 subdir('tools/pg_query')
 subdir('tools/pg_text')
+subdir('tools/glibc_order')
 subdir('src')
 
 # The library: librustdb.so, librustdb.a, rustdb.h, rustdb.pc. Both libraries show the names of rustdb.h and no other.
@@ -117,7 +118,7 @@ foreach module, library : module_libraries
   lower_libraries += library
 endforeach
 rustdb_all = custom_target('rustdb_all',
-  input: [module_libraries['lib'], without_importer] + lower_libraries + [stemmer_archive],
+  input: [module_libraries['lib'], without_importer] + lower_libraries + [stemmer_archive, spencer_archive],
   output: 'rustdb_all.o',
   command: [find_program('ld'), '-r', '--whole-archive', '@INPUT0@', '@INPUT1@', '--no-whole-archive', '--start-group', '@INPUT@',
     '--end-group', '-o', '@OUTPUT@'],

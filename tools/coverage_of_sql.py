@@ -368,7 +368,7 @@ def document(results):
              "It leaves out other types, and functions that ask the server. [Missing functions](../reference/MISSING_FUNCTIONS.md) covers all of `pg_proc`.", "",
              "## Types", "",
              "| | |", "|---|---|", *(f"| {kind} | {', '.join(f'`{t}`' for t in types)} |" for kind, types in KINDS.items()),
-             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](../reference/DIFFERENCES.md#queries-and-the-protocol).", "", "## Functions", "",
+             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's.", "", "## Functions", "",
              "| | work | in part | missing |", "|---|---|---|---|"]
     chapters = {title: [] for title, _ in CHAPTERS}
     for _, name, types, result, documented, state, *_ in of("functions"):

@@ -35,7 +35,7 @@ libcurl4-openssl-dev tzdata
 test_packages='
 ccache clang clang-format clang-tidy flake8 g++ libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client python3-psycopg2
-git procps python3-pytest python3-venv valgrind
+git locales procps python3-pytest python3-venv valgrind
 curl iproute2 nginx-light|nginx python3-h2 python3-yaml
 python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
 chromium|chromium-browser nftables qemu-user shellcheck sqlsmith strace util-linux zstd

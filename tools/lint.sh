@@ -29,7 +29,8 @@ candidates() {
     else
         find . -path './build*' -prune -o -path ./data -prune -o -name .git -prune -o -name node_modules -prune \
             -o -path './subprojects/libpg_query-*' -prune -o -path './subprojects/postgresql-*' -prune \
-            -o -path './subprojects/snowball/source-*' -prune -o -path ./packages/node/native -prune -o -type f -printf '%P\n'
+            -o -path './subprojects/glibc-*' -prune \
+            -o -path './subprojects/*/source-*' -prune -o -path ./packages/node/native -prune -o -type f -printf '%P\n'
     fi
 }
 
@@ -79,6 +80,8 @@ tools/gen_protos.py proto "$generated/grpc"
 tools/pg_text/extract.py "$generated/pg_text"
 tools/sources.py snowball "$generated/snowball"
 c_flags+=(-isystem "$generated" -isystem "$generated/snowball/include")
+tools/sources.py postgresql-15 subprojects/spencer/source-15
+c_flags+=(-Isubprojects/spencer/include)
 
 # The parse module includes PostgreSQL's headers, which Meson unpacks.
 if ! compgen -G 'subprojects/libpg_query-*' >/dev/null; then

@@ -74,6 +74,14 @@ SOURCES = {source.package: source for source in (
     Source("snowball", "2.2.0-2", "https://github.com/snowballstem/snowball/archive/refs/tags/v2.2.0.tar.gz",
            "COPYING algorithms/*.sbl compiler/*.[ch] include/*.h libstemmer/libstemmer_c.in runtime/*.[ch]",
            "c9c9ebf873c685e4f39cfc9cc5592c1a84819c44032e468b8eb370dc4d10aba2"),
+    Source("postgresql-15", "15.18", "https://ftp.postgresql.org/pub/source/v15.18/postgresql-15.18.tar.bz2",
+           "src/backend/regex/regc_[cln]*.c src/backend/regex/regcomp.c src/backend/regex/rege_dfa.c "
+           "src/backend/regex/regerror.c src/backend/regex/regexec.c src/backend/regex/regfree.c "
+           "src/include/regex/*.h",
+           "fb7b0d3c8ec9cc28db6ab5af3574578afacafda24d73fc5ba75bdd9ec590e974", suite="bookworm"),
+    Source("glibc", "2.36", "https://ftp.gnu.org/gnu/glibc/glibc-2.36.tar.xz",
+           "localedata/locales/*_[A-Z][A-Z] localedata/locales/iso14651_t1 localedata/locales/iso14651_t1_common",
+           "3a2873444d47bc6b42d9dcf4d5be913b9c6085d12f6005edef01a4b19fa384d4"),
     Source("etcd", "3.4.23-4", "https://github.com/etcd-io/etcd/archive/refs/tags/v3.4.23.tar.gz",
            "LICENSE NOTICE raft/*.go",
            "d3d4830190a46de6be4925f0613add5af6683a8016cf79beaf2b67314519ca83"),

@@ -461,6 +461,7 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
         opers[i] = choice.oper;
         TRY(value_type(choice.right, -1, b->cx->err, &types[i]));
         TRY(bind_common_collation(b, (const Expr *[]){left[i], r}, 2, true, &types[i]));
+        TRY(bind_input_collation(b, oper_function(choice.oper), (const Expr *[]){left[i], r}, 2));
         TRY(expr_order_as(&b->c.b, left[i], &types[i], &left[i]));
     }
     b->c = outer;

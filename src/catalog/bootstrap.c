@@ -8,6 +8,8 @@
 
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/objects/collation.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "pg_text/fields.h"
 #include "types/text/collator.h"
@@ -91,11 +93,12 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
 
 static STATUS insert_databases(const Boot *b, const BuiltinRows *to)
 {
+    const char *version = catalog_new_format(b->c) >= feature_format(FEATURE_GLIBC_ORDER) ? GLIBC_MARK : "~";
     const char *databases =
         arena_printf(b->cx->arena,
-                     "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|~|{=c/postgres,postgres=CTc/postgres}\n"
-                     "5|postgres|10|6|c|false|true|-1|3|1|1663|%s|%s|~|~|~\n",
-                     b->collate, b->ctype, b->collate, b->ctype);
+                     "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|%s|{=c/postgres,postgres=CTc/postgres}\n"
+                     "5|postgres|10|6|c|false|true|-1|3|1|1663|%s|%s|~|%s|~\n",
+                     b->collate, b->ctype, version, b->collate, b->ctype, version);
     return databases != NULL ? builtin_text_rows(to, str_from(databases)) : ctx_nomem(b->cx, strlen(b->collate));
 }
 

@@ -30,6 +30,7 @@ typedef struct CatDatabase {
     Oid oid; /* 0: the shared tables */
     _Atomic uint32_t refs;    /* it leaves 0 only under databases_mutex */
     const Collator *collator; /* of its locale */
+    bool sorts_as_glibc;      /* objects/collation.h */
     CatTable tables[CAT_TABLE_COUNT];
 } CatDatabase;
 
@@ -123,7 +124,7 @@ struct Catalog {
     Mutex databases_mutex; /* RANK_LEAF: `databases` and `collator_of`; nothing else happens under it */
     U64Map databases;      /* OID -> CatDatabase */
     size_t databases_trim_at; /* at this count the dropped ones are freed */
-    U64Map collator_of;    /* OID of a collation -> Collator */
+    U64Map collator_of;    /* OID of a collation, with sorts_as_glibc above it -> Collator */
     struct CollatorSet *collators;
     CatDatabase *shared;
     Stamps stamps;
@@ -285,9 +286,14 @@ typedef struct StorageRow {
     CatStorage storage;
     Ts valid_from;
     int32_t icu_version; /* collator_library_version() when the storage was created; 0 = not known */
+    bool is_corrected;   /* upgrade/earlier_keys.h; storage_add sets it by the active format, and storage_replace keeps it */
     Shape shape;         /* of an index: empty, or see narrow_key.h */
 } StorageRow;
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out); /* ST_NOT_FOUND */
+/* Both read the column icu_version of a row. */
+int32_t storage_icu_version(const HeapValue *row);
+bool storage_is_corrected(const HeapValue *row);
+STATUS storage_set_corrected(Ctx *cx, CatView *v, Oid database, Oid relid, bool is_corrected);
 /* Sets rel->filled_at (define/filled.h). */
 STATUS storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel);
 STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorage *s, Ts valid_from,
@@ -310,6 +316,8 @@ STATUS sequence_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel);
 
 /* Binds what is in the index's texts into `computed`; all in `a`, which lives as long as the relation. */
 STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatIndex *x);
+/* After that, for keys that are stored: gives them their earlier programs if they need them (upgrade/earlier_keys.h). */
+STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage, CatIndex *x);
 bool index_computes_with(const CatIndex *x, int16_t attnum);
 /* Rewrites the texts of indexes for a column's new name. To be called before the column has it. */
 STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);

@@ -271,6 +271,7 @@ static Status copy_index(Ctx *cx, const Copy *c, const CatIndex *source, const U
     TRY(catalog_check_index_version(cx, source));
     TRY(txn_create_index(cx, c->v->txn, &ref));
     TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, &old.shape));
+    TRY(storage_set_corrected(cx, c->v, c->to->oid, source->oid, old.is_corrected));
     if (moved->count == 0 && !index_is_vector(source)) {
         return ST_OK;
     }
@@ -291,6 +292,7 @@ static Status copy_table(Ctx *cx, const Copy *c, const CatRelation *source)
     TRY(storage_find(cx, c->v, c->from->database, source->oid, &old));
     TRY(txn_create_table(cx, r.txn, &storage.object));
     TRY(storage_add(cx, c->v, c->to->oid, source->oid, &storage, TS_NONE, &old.shape));
+    TRY(storage_set_corrected(cx, c->v, c->to->oid, source->oid, old.is_corrected));
     TRY(txn_table_open(cx, c->v->catalog->ts, storage.object, &r.target));
     txn_table_set_relation(r.target, c->to->oid, source->oid, source->name);
     u64map_init(&r.moved, cx->budget);

@@ -15,6 +15,9 @@
 #include "catalog/method/long_key.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/search.h"
+#include "catalog/upgrade/earlier_keys.h"
+#include "expr/deparse.h"
+#include "types/earlier_results.h"
 
 struct CatKeyMaker {
     ExprState *keys, *predicate; /* NULL = nothing to compute */
@@ -90,7 +93,7 @@ static STATUS find_inputs(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_
     return st;
 }
 
-static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys, CatComputed *c)
+static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys, bool is_earlier, CatComputed *c)
 {
     ColumnId *ids = ARENA_ARRAY(a, ColumnId, c->n_inputs + 1u);
     ValueType *types = ARENA_ARRAY(a, ValueType, c->n_inputs + 1u);
@@ -109,9 +112,9 @@ static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys
         }
     }
     const ExprLayout layout = {ids, types, c->n_inputs};
-    Status st = n > 0 ? expr_compile(cx, a, keys, n, &layout, &c->key_program) : ST_OK;
-    return st == ST_OK && c->predicate != NULL ? expr_compile(cx, a, &c->predicate, 1, &layout, &c->predicate_program)
-                                               : st;
+    __auto_type make = is_earlier ? expr_compile_earlier : expr_compile;
+    Status st = n > 0 ? make(cx, a, keys, n, &layout, &c->key_program) : ST_OK;
+    return st == ST_OK && c->predicate != NULL ? make(cx, a, &c->predicate, 1, &layout, &c->predicate_program) : st;
 }
 
 STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatIndex *x)
@@ -144,9 +147,50 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
     }
     st = st == ST_OK ? search_load_for_index(cx, v, a, x->n_keys, c) : st;
     st = st == ST_OK ? find_inputs(&sub, a, rel, x->n_keys, c) : st;
-    st = st == ST_OK ? compile(&sub, a, rel, x->n_keys, c) : st;
+    st = st == ST_OK ? WITH_RESULTS(false, &sub, compile(&sub, a, rel, x->n_keys, false, c)) : st;
     x->computed = c;
     return st;
+}
+
+typedef struct Corrections {
+    Ctx *cx;
+    CatView *v;
+    Status status;
+    bool may_apply;
+} Corrections;
+
+static ExprVisit find_correction(void *arg, const Expr *e)
+{
+    Corrections *c = arg;
+    c->status = call_may_be_corrected(c->cx, c->v, e, &c->may_apply);
+    return c->status != ST_OK || c->may_apply ? EXPR_STOP : EXPR_DESCEND;
+}
+
+static uint32_t count_steps(const CatComputed *c)
+{
+    return (c->key_program != NULL ? expr_program_steps(c->key_program) : 0) +
+           (c->predicate_program != NULL ? expr_program_steps(c->predicate_program) : 0);
+}
+
+/* An earlier program with fewer steps has merged expressions of different collations. */
+STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage, CatIndex *x)
+{
+    if (x->computed == NULL || storage->is_corrected) {
+        return ST_OK;
+    }
+    CatComputed earlier = *x->computed;
+    TRY(compile(cx, a, rel, x->n_keys, true, &earlier));
+    Corrections c = {cx, v, ST_OK, count_steps(&earlier) != count_steps(x->computed)};
+    for (unsigned k = 0; k <= x->n_keys && c.status == ST_OK; k++) {
+        const Expr *e = k < x->n_keys ? earlier.keys[k] : earlier.predicate;
+        if (e != NULL) {
+            TRY(expr_walk(e, find_correction, &c, cx->err));
+        }
+    }
+    if (c.may_apply) {
+        *x->computed = earlier;
+    }
+    return c.status;
 }
 
 void catalog_index_reads(const CatRelation *rel, const CatIndex *index, bool *io_physical)

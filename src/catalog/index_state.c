@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "txn/serial/serial.h"
+#include "catalog/upgrade/earlier_keys.h"
 
 const CatIndex *catalog_index_of(const CatRelation *table, Oid index)
 {
@@ -63,6 +64,8 @@ STATUS catalog_swap_index_trees(Ctx *cx, CatView *v, Oid table, Oid a, Oid b)
     TRY(cat_delete(cx, v, CAT_rdb_storage, &of_b.row)); /* no two rows may name one object */
     TRY(storage_replace(cx, v, &of_a, &of_b.storage, of_b.valid_from, &of_b.shape));
     TRY(storage_add(cx, v, v->database, b, &of_a.storage, of_a.valid_from, &of_a.shape));
+    TRY(storage_set_corrected(cx, v, v->database, a, of_b.is_corrected));
+    TRY(storage_set_corrected(cx, v, v->database, b, of_a.is_corrected));
     return swap_filenodes(cx, v, a, b);
 }
 
@@ -77,7 +80,7 @@ static bool same_keys(const CatIndex *a, const CatIndex *b)
 {
     bool same = a->method == b->method && a->n_keys == b->n_keys && a->unique == b->unique && a->immediate == b->immediate &&
                 a->nulls_not_distinct == b->nulls_not_distinct && same_text(a->expressions, b->expressions) &&
-                same_text(a->predicate, b->predicate);
+                same_text(a->predicate, b->predicate) && index_has_earlier_keys(a) == index_has_earlier_keys(b);
     for (unsigned i = 0; same && i < a->n_keys; i++) {
         const CatKeyColumn *x = &a->columns[i], *y = &b->columns[i];
         same = x->attnum == y->attnum && x->desc == y->desc && x->nulls_first == y->nulls_first;

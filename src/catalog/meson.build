@@ -99,6 +99,7 @@ catalog_sources = files(
   'objects/trigger.c',
   'upgrade/active.c',
   'upgrade/collations.c',
+  'upgrade/earlier_keys.c',
   'upgrade/features.c',
   'upgrade/functions.c',
   'upgrade/operators.c',

@@ -358,6 +358,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         }
     }
     st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
+    st = st == ST_OK ? index_load_earlier_keys(l->cx, l->v, l->arena, l->rel, &s, x) : st;
     st = st == ST_OK ? index_load_version(l->cx, x, s.icu_version) : st;
     return st == ST_OK ? index_load_sections(l->cx, l->v, l->arena, x) : st;
 }

@@ -4,11 +4,34 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/define/filled.h"
+#include "catalog/upgrade/features.h"
 #include "txn/objects.h"
 #include "txn/shared/birth.h"
 #include "types/text/collator.h"
 
 enum { MARK_FILLED = 2 }; /* in the valid_from of a table; 1 is that of catalog_note_rows_moved */
+
+enum { CORRECTED = 1 << 24 }; /* in icu_version */
+
+static int32_t versions_of(const HeapValue *row)
+{
+    return row[rdb_storage_icu_version].state == HEAP_NULL ? 0 : (int32_t)row[rdb_storage_icu_version].u32;
+}
+
+static HeapValue versions(int32_t icu_version, bool is_corrected)
+{
+    return cat_int4(icu_version | (is_corrected ? CORRECTED : 0));
+}
+
+int32_t storage_icu_version(const HeapValue *row)
+{
+    return versions_of(row) & ~CORRECTED;
+}
+
+bool storage_is_corrected(const HeapValue *row)
+{
+    return (versions_of(row) & CORRECTED) != 0;
+}
 
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out)
 {
@@ -24,7 +47,8 @@ STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *ou
     out->storage = (CatStorage){.object = {{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}},
                                 .root = {r[rdb_storage_root].u64}};
     out->valid_from = (Ts){r[rdb_storage_valid_from].u64};
-    out->icu_version = r[rdb_storage_icu_version].state == HEAP_NULL ? 0 : (int32_t)r[rdb_storage_icu_version].u32;
+    out->icu_version = storage_icu_version(r);
+    out->is_corrected = storage_is_corrected(r);
     return shape_decode(cx, cx->arena, &r[rdb_storage_layouts], &out->shape);
 }
 
@@ -38,7 +62,6 @@ static STATUS make_row(Ctx *cx, Oid database, Oid relid, const CatStorage *s, Ts
     row[rdb_storage_root] = heap_i64((int64_t)s->root.v);
     row[rdb_storage_valid_from] = heap_i64((int64_t)valid_from.v);
     row[rdb_storage_layouts] = heap_null();
-    row[rdb_storage_icu_version] = cat_int4(collator_library_version());
     const bool has_shape = shape != NULL && (shape->n_columns + shape->n_layouts > 0 || s->root.v == PAGE_NONE.v);
     return !has_shape ? ST_OK : shape_encode(cx, cx->arena, shape, &row[rdb_storage_layouts]);
 }
@@ -47,6 +70,7 @@ STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorag
 {
     HeapValue row[CAT_COLUMNS_MAX];
     Status st = make_row(cx, database, relid, s, valid_from, shape, row);
+    row[rdb_storage_icu_version] = versions(collator_library_version(), feature_is_active(v->catalog, FEATURE_CORRECTED_KEYS));
     return st == ST_OK ? cat_insert(cx, v, CAT_rdb_storage, row) : st;
 }
 
@@ -57,10 +81,19 @@ STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStor
     const HeapValue *r = old->row.values;
     Status st =
         make_row(cx, cat_get_oid(&r[rdb_storage_dbid]), cat_get_oid(&r[rdb_storage_relid]), s, valid_from, shape, row);
+    row[rdb_storage_icu_version] = versions(collator_library_version(), old->is_corrected);
     if (s->object.id.v == old->storage.object.id.v) {
         row[rdb_storage_icu_version] = r[rdb_storage_icu_version];
     }
     return st == ST_OK ? cat_update(cx, v, CAT_rdb_storage, &old->row, row) : st;
+}
+
+STATUS storage_set_corrected(Ctx *cx, CatView *v, Oid database, Oid relid, bool is_corrected)
+{
+    StorageRow old;
+    TRY(storage_find(cx, v, database, relid, &old));
+    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version, is_corrected)};
+    return old.is_corrected != is_corrected ? cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1) : ST_OK;
 }
 
 /* The timestamp of the commit is not known yet. So the row is inserted anew with a mark, and its birth tells the time. */
@@ -70,7 +103,8 @@ Status catalog_note_filled(Ctx *cx, CatView *v, Oid table)
     TRY(cat_changed_relation(cx, v, table));
     TRY(storage_find(cx, v, v->database, table, &old));
     TRY(cat_delete(cx, v, CAT_rdb_storage, &old.row));
-    return storage_add(cx, v, v->database, table, &old.storage, (Ts){MARK_FILLED}, &old.shape);
+    TRY(storage_add(cx, v, v->database, table, &old.storage, (Ts){MARK_FILLED}, &old.shape));
+    return storage_set_corrected(cx, v, v->database, table, old.is_corrected);
 }
 
 Status storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel)

@@ -31,8 +31,8 @@ STATUS ddl_create_collation(Ddl *d, const AstDefineStmt *q);
 /* Gives the ICU locale these rules in place of those that it has; p NULL leaves them. 42P17 for another provider. */
 STATUS ddl_set_icu_rules(Ddl *d, Str rules, CollatorSpec *io_spec);
 STATUS ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q);
-/* The version to store in place of `recorded`; a notice tells the client. */
-STATUS ddl_refresh_version(Ddl *d, const CollatorSpec *spec, const HeapValue *recorded, HeapValue *out_version);
+/* The notice of REFRESH VERSION. */
+void ddl_tell_version(Ddl *d, const HeapValue *recorded, const HeapValue *actual);
 /* The locales of PostgreSQL 17's provider builtin are the same here as libc's of their names, and are stored as those. */
 STATUS ddl_check_builtin_locale(Ddl *d, Str locale);
 

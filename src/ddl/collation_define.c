@@ -159,7 +159,7 @@ static Status copied_spec(Ddl *d, const AstDefElem *from, CollatorSpec *out_spec
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "collation \"default\" cannot be copied");
     }
     TRY(ddl_keep_collation(d, source, &row));
-    *out_spec = catalog_collation_spec(row.values);
+    *out_spec = catalog_collation_spec(d->v, row.values);
     return ST_OK;
 }
 
@@ -178,7 +178,7 @@ static Status require(Ddl *d, Str value, const char *parameter)
 static Status given_spec(Ddl *d, const AstDefElem *const given[OPTIONS], CollatorSpec *out_spec)
 {
     Str provider = STR_LIT("libc"), locale = {0};
-    *out_spec = (CollatorSpec){.deterministic = true};
+    *out_spec = (CollatorSpec){.deterministic = true, .sorts_as_glibc = catalog_sorts_as_glibc(d->v)};
     TRY(text_of(d, given[PROVIDER], &provider));
     TRY(text_of(d, given[LOCALE], &locale));
     TRY(given[DETERMINISTIC] != NULL ? ddl_option_bool(d, given[DETERMINISTIC], &out_spec->deterministic) : ST_OK);
@@ -262,20 +262,16 @@ Status ddl_create_collation(Ddl *d, const AstDefineStmt *q)
 
 /* ---- REFRESH VERSION ---- */
 
-Status ddl_refresh_version(Ddl *d, const CollatorSpec *spec, const HeapValue *recorded, HeapValue *out_version)
+void ddl_tell_version(Ddl *d, const HeapValue *recorded, const HeapValue *actual)
 {
-    const Collator *collator = NULL;
-    TRY(catalog_open_collator(d->cx, d->v->catalog, spec, &collator));
-    TRY(ddl_collator_version(d, collator, out_version));
     const Str was = recorded->state != HEAP_NULL ? cat_get_str(recorded) : STR_LIT("NULL");
-    const Str now = out_version->state != HEAP_NULL ? cat_get_str(out_version) : STR_LIT("NULL");
+    const Str now = actual->state != HEAP_NULL ? cat_get_str(actual) : STR_LIT("NULL");
     if (str_eq(was, now)) {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "version has not changed");
     } else {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "changing version from %.*s to %.*s", (int)was.len, was.p,
                        (int)now.len, now.p);
     }
-    return ST_OK;
 }
 
 Status ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q)
@@ -292,7 +288,9 @@ Status ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q)
         return st;
     }
     TRY(object_open_owned(d, AST_OBJECT_COLLATION, &name.node, false, LOCK_SHARE_UPDATE_EXCLUSIVE, &row));
-    const CollatorSpec spec = catalog_collation_spec(row.values);
-    TRY(ddl_refresh_version(d, &spec, &row.values[pg_collation_collversion], &set.value));
+    const Collator *collator = NULL;
+    TRY(catalog_collator(d->cx, d->v, oid, &collator));
+    TRY(ddl_collator_version(d, collator, &set.value));
+    ddl_tell_version(d, &row.values[pg_collation_collversion], &set.value);
     return object_set(d, &COLLATION_CLASS, &row, &set, 1);
 }

@@ -3,6 +3,7 @@
  */
 #include "ddl/catalog_write.h"
 #include "ddl/renew.h"
+#include "ddl/maintain/renew_keys.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/named.h"
 #include "ddl/collation.h"
@@ -202,6 +203,7 @@ const DdlOps DDL_OPS = {.create_table = create_table,
                         .create_matview = create_matview,
                         .drop_quietly = ddl_drop_quietly,
                         .apply_stored_settings = stored_settings_apply,
+                        .renew_keys = ddl_renew_keys,
                         .convert_table = ddl_convert_table,
                         .run_step = ddl_run_step,
                         .write_catalog = ddl_write_catalog,

@@ -420,7 +420,8 @@ Status database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q)
         return ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", q->name.p);
     }
     const CollatorSpec spec = catalog_database_spec(row.values);
-    TRY(ddl_refresh_version(d, &spec, &row.values[pg_database_datcollversion], &set.value));
+    TRY(database_version(d, &spec, (Str){0}, &set.value));
+    ddl_tell_version(d, &row.values[pg_database_datcollversion], &set.value);
     return cat_set(d->cx, d->v, CAT_pg_database, &row, &set, 1);
 }
 

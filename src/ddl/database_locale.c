@@ -7,6 +7,7 @@
 #include "ddl/database_locale.h"
 
 #include "catalog/database_copy.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/collation.h"
 
 Str *locale_option(LocaleOptions *options, Str name)
@@ -89,6 +90,36 @@ static Status incompatible(Ddl *d, const CollatorSpec *own, const CollatorSpec *
     return st;
 }
 
+Status database_version(Ddl *d, const CollatorSpec *spec, Str claimed, HeapValue *out_version)
+{
+    const char *text = NULL;
+    TRY(catalog_database_version(d->cx, d->v->catalog, spec, claimed, &text));
+    *out_version = text[0] != '\0' ? cat_text(text) : heap_null();
+    return ST_OK;
+}
+
+static bool asks_for_icu_order(const LocaleOptions *o)
+{
+    return o->version.p != NULL && str_eq_ascii_nocase(o->version, STR_LIT("icu"));
+}
+
+/* A copy has the order of its template. A template1 without tables makes a new database, whatever its own order. */
+static Status choose_libc_order(Ddl *d, const LocaleOptions *o, Oid template_db, bool has_tables, CollatorSpec *io_spec)
+{
+    if (asks_for_icu_order(o) && has_tables && io_spec->sorts_as_glibc) {
+        const Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
+                                   "collation version \"icu\" is incompatible with the template database");
+        err_hint(d->cx->err, "Use template0 as template.");
+        return st;
+    }
+    if (asks_for_icu_order(o)) {
+        io_spec->sorts_as_glibc = false;
+    } else if (template_db == OID_TEMPLATE1 && !has_tables) {
+        io_spec->sorts_as_glibc = feature_is_active(d->v->catalog, FEATURE_GLIBC_ORDER);
+    }
+    return ST_OK;
+}
+
 Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
                               CatSet out_columns[LOCALE_COLUMNS])
 {
@@ -106,20 +137,18 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     TRY(ddl_set_icu_rules(d, options->icu_rules, &own));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &own, &collators[0]));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &template, &collators[1]));
-    TRY(is_empty || collators[0] == collators[1] ? ST_OK
-                                                 : catalog_database_has_storage(d->cx, d->v, template_db, &has_tables));
-    if (has_tables) {
+    if (!is_empty) {
+        TRY(catalog_database_has_storage(d->cx, d->v, template_db, &has_tables));
+    }
+    if (has_tables && collators[0] != collators[1]) {
         return incompatible(d, &own, &template);
     }
+    TRY(choose_libc_order(d, options, template_db, has_tables, &own));
     out_columns[0] = (CatSet){pg_database_datlocprovider, cat_char(own.provider)};
     out_columns[1] = (CatSet){pg_database_datcollate, cat_str(own.collate)};
     out_columns[2] = (CatSet){pg_database_datctype, cat_str(own.ctype)};
     out_columns[3] =
         (CatSet){pg_database_daticulocale, own.provider == PROVIDER_ICU ? cat_str(own.icu_locale) : heap_null()};
     out_columns[4] = (CatSet){pg_database_datcollversion, heap_null()};
-    if (options->version.p != NULL) {
-        out_columns[4].value = cat_str(options->version);
-        return ST_OK;
-    }
-    return ddl_collator_version(d, collators[0], &out_columns[4].value);
+    return database_version(d, &own, asks_for_icu_order(options) ? (Str){0} : options->version, &out_columns[4].value);
 }

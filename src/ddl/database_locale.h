@@ -5,6 +5,7 @@
 #define RDB_DDL_DATABASE_LOCALE_H
 
 #include "ddl/ddl_int.h"
+#include "types/text/collator.h"
 
 /* The options of CREATE DATABASE that concern it; p NULL = not given. */
 typedef struct LocaleOptions {
@@ -22,6 +23,9 @@ enum { LOCALE_COLUMNS = 5 };
  */
 STATUS database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
                               CatSet out_columns[LOCALE_COLUMNS]);
+
+/* catalog_database_version as the value of a column. */
+STATUS database_version(Ddl *d, const CollatorSpec *spec, Str claimed, HeapValue *out_version);
 
 /* ALTER DATABASE ... REFRESH COLLATION VERSION (database.c) */
 STATUS database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q);

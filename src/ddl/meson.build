@@ -45,6 +45,7 @@ ddl_sources = files(
   'maintain/analyze_joint.c',
   'maintain/compact.c',
   'maintain/maintain.c',
+  'maintain/renew_keys.c',
   'maintain/statistics_define.c',
   'large_object.c',
   'proof.c',

@@ -16,6 +16,7 @@ enum { SCRATCH_BYTES = 4096 };
 typedef struct SetCall {
     const PhysicalFunction *f;
     SrfState *state;
+    void *site;     /* of a KERNEL_SITE function, for all its starts */
     Arena arena;    /* of the state */
     Chunk *buffer;  /* its columns; NULL: it writes into the output */
     Vector **out;   /* [n_columns] where it writes */
@@ -91,6 +92,7 @@ static void lockstep_end(Lockstep *l)
         SetCall *c = &l->calls[i];
         if (c->f != NULL) {
             srf_end(c->state);
+            fn_site_free(&c->f->fn, &c->site);
             arena_done(&c->arena);
         }
         if (c->buffer != NULL) {
@@ -141,6 +143,7 @@ static Status lockstep_start(Op *op, Lockstep *l, uint32_t row)
             c->value = l->args.values[f->first_arg];
         } else {
             fx.call = &f->fn;
+            fx.site = (f->fn.flags & KERNEL_SITE) != 0 ? &c->site : NULL;
             st = srf_start(&fx, &f->fn, f->def, l->values + f->first_arg, &c->arena, &c->state);
         }
     }

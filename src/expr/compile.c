@@ -8,7 +8,9 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "base/work.h"
+#include "expr/earlier_program.h"
 #include "expr/eval_int.h"
+#include "types/earlier_results.h"
 #include "types/fused.h"
 
 enum { NO_STEP = UINT32_MAX };
@@ -40,14 +42,15 @@ static Status planner_only(Compiler *c, const char *what)
 
 /* ---- numbering ---- */
 
-/* A cast that leaves the bytes alone is no step, so one step may be an argument of several types: oid and regclass. */
+/* COLLATE and a cast that leaves the bytes alone are no steps, so one step may be an argument of several types and collations. */
 static bool same_step(const Step *a, const Step *b)
 {
     bool same = a->kind == b->kind && a->nargs == b->nargs && expr_same_node(a->expr, b->expr) &&
                 (a->expr->kind != EXPR_CALL || a->expr->u.call->call.kernel == b->expr->u.call->call.kernel);
     for (uint32_t i = 0; i < a->nargs && same; i++) {
-        same = a->args[i] == b->args[i] &&
-               type_declared(&a->expr->args[i]->type) == type_declared(&b->expr->args[i]->type);
+        const ValueType *x = &a->expr->args[i]->type, *y = &b->expr->args[i]->type;
+        same = a->args[i] == b->args[i] && type_declared(x) == type_declared(y) &&
+               (x->collation == y->collation || wants_earlier_results);
     }
     return same;
 }
@@ -454,4 +457,19 @@ static Status compile_all(Ctx *cx, Arena *arena, const Expr *const *exprs, uint3
 uint32_t expr_program_steps(const ExprProgram *p)
 {
     return p->nsteps;
+}
+
+Status expr_compile_earlier(Ctx *cx, Arena *arena, const Expr *const *exprs, uint32_t n, const ExprLayout *layout,
+                            const ExprProgram **out_program)
+{
+    const ExprProgram *program = NULL;
+    TRY(WITH_RESULTS(true, cx, expr_compile(cx, arena, exprs, n, layout, &program)));
+    ((ExprProgram *)(uintptr_t)program)->is_earlier = true; /* Nobody else has it yet. */
+    *out_program = program;
+    return ST_OK;
+}
+
+bool expr_program_is_earlier(const ExprProgram *program)
+{
+    return program != NULL && program->is_earlier;
 }

@@ -5,6 +5,7 @@
 #include "base/work.h"
 #include "expr/eval_int.h"
 #include "types/array/record.h"
+#include "types/earlier_results.h"
 
 enum { SCRATCH_BYTES = 4096 };
 
@@ -441,11 +442,22 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
     return st;
 }
 
+static __attribute__((noinline)) Status eval_earlier(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, const Vector **out)
+{
+    return WITH_RESULTS(true, s->cx, step_eval(s, id, sel, n, out));
+}
+
+static inline Status eval_root(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
+{
+    const uint32_t id = s->program->roots[i];
+    return UNLIKELY(s->program->is_earlier) ? eval_earlier(s, id, sel, n, out) : step_eval(s, id, sel, n, out);
+}
+
 Status expr_project(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)
 {
     Status st = begin(s, chunk, sel, n);
     for (uint32_t i = 0; i < s->program->nroots && n > 0 && st == ST_OK; i++) {
-        st = step_eval(s, s->program->roots[i], sel, n, &out[i]);
+        st = eval_root(s, i, sel, n, &out[i]);
     }
     return st;
 }
@@ -463,7 +475,7 @@ Status expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vect
 Status expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)
 {
     Status st = begin(s, chunk, sel, n);
-    return st == ST_OK && n > 0 ? step_eval(s, s->program->roots[0], sel, n, out) : st;
+    return st == ST_OK && n > 0 ? eval_root(s, 0, sel, n, out) : st;
 }
 
 Status expr_eval_next(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)

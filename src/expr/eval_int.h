@@ -59,6 +59,7 @@ struct ExprProgram {
     uint32_t args_max;
     uint32_t depth_max; /* of nested scopes */
     uint32_t ncolumns;
+    bool is_earlier; /* earlier_program.h */
 };
 
 /* The distinct values of an IN list, open addressing, at most half full. */

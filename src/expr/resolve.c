@@ -88,7 +88,7 @@ static bool resolve_set(const Registry *registry, FnCall *io)
         usable &= has_values(io->args[i].oid);
     }
     if (usable) {
-        srf_call(NULL, io->fn, io->args, io->nargs, io->result.oid, &found);
+        srf_call(srf_of(registry, io->fn), io->fn, io->args, io->nargs, io->result.oid, &found);
         found.registry = registry;
     }
     return usable && adopt(&found, io);

@@ -246,6 +246,9 @@ static Status take_type(PlParser *p, PlVar *io_var)
         return err_set(&p->s->error, ST_FEATURE_NOT_SUPPORTED, "variable \"%s\" has pseudo-type %s", io_var->name,
                        type_text(type.oid).s);
     }
+    if (p->program->routine != NULL) { /* DO has none. */
+        routine_collate(p->program->routine, &type);
+    }
     return set_type(p, io_var, &type);
 }
 

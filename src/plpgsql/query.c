@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "plpgsql/run.h"
+#include "types/earlier_results.h"
 #include "types/user_fn.h"
 
 /* ---- preparing ---- */
@@ -19,6 +20,9 @@ static Status evaluate_using(PlRun *run, const PlQuery *query, FrameArguments *o
         PlValue value = {0};
         TRY(pl_eval(run, item->expr, NULL, &value));
         types[out->n] = *value.type;
+        if (value.type->collation != 0 && value.type->domain == 0 && !wants_earlier_results) {
+            types[out->n].collation = value_type_of(value.type->oid).collation; /* USING passes only the type. */
+        }
         values[out->n++] = value.v;
     }
     return ST_OK;

@@ -68,6 +68,8 @@ typedef struct DdlOps {
     Status (*drop_quietly)(Session *s, CatAddress object);
     /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
     Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
+    /* Renews the keys of an index or a partitioned table in this group alone (engine/renew_keys.h). */
+    Status (*renew_keys)(Session *s, Oid table, Oid relation);
     /* These two run as definitions (distributed/define/definition.h). */
     Status (*convert_table)(Session *s, const TableConversion *conversion);
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);

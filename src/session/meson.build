@@ -42,6 +42,7 @@ session_sources = files(
   'engine/named_texts.c',
   'engine/parts.c',
   'engine/paused_work.c',
+  'engine/renew_keys.c',
   'engine/sessions.c',
   'engine/stale_indexes.c',
   'engine/start_check.c',

@@ -1,9 +1,10 @@
 /*
  * session/routine.h: functions and procedures that users define, and the languages that run them.
  *
- * Key idea: a Routine is a row of pg_proc for one combination of actual types, with what its language has compiled from
- * the source. A session caches them. The caller of a language has dealt with all that pg_proc says about a call: the
- * EXECUTE privilege, STRICT, SECURITY DEFINER, SET clauses and the depth of the stack. The language runs the body.
+ * Key idea: a Routine is a row of pg_proc for one combination of actual types and one collation, with what its language
+ * has compiled from the source. A session caches them. The caller of a language has dealt with all that pg_proc says
+ * about a call: the EXECUTE privilege, STRICT, SECURITY DEFINER, SET clauses and the depth of the stack. The language
+ * runs the body.
  *
  * Values are ExprParams in the representation that their ValueType names. Parameters and results have no typmod, so a
  * numeric is in variable form, also as a column of a row; such a column keeps its typmod, which the language applies.
@@ -40,6 +41,8 @@ typedef struct Routine {
     uint32_t n_params;
     uint32_t n_inputs;
     uint32_t n_outputs;
+    Oid collation;   /* of the call's arguments, which parameters and variables take; 0: each has that of its type */
+    bool is_earlier; /* it serves types/earlier_results.h, so its plans may hold such results */
 
     /* The actual type of the value, or of each member of the set. void for a procedure without output parameters. */
     ValueType result;
@@ -61,6 +64,14 @@ typedef struct Routine {
     Arena *arena;   /* lives as long as the routine; the language may allocate here */
     void *compiled; /* the language's */
 } Routine;
+
+/* Gives the type of a parameter or a variable the routine's collation. The binder looks up its collator. */
+static inline void routine_collate(const Routine *r, ValueType *io_type)
+{
+    if (r->collation != 0 && io_type->collation != 0) {
+        io_type->collation = r->collation;
+    }
+}
 
 /* One call. The language reads the first fields and answers through the routine_return functions. */
 typedef struct RoutineCall {

@@ -37,7 +37,7 @@ SYS_FN(collation_version)
     CatRow row;
     TRY(sys_find(r, pg_collation_oid_index, sys_oid(r, 0), &row));
     return row.values != NULL
-               ? give_version(r, catalog_collation_spec(row.values))
+               ? give_version(r, catalog_collation_spec(r->view, row.values))
                : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "collation with OID %u does not exist", sys_oid(r, 0));
 }
 
@@ -45,9 +45,14 @@ SYS_FN(database_version)
 {
     CatRow row;
     TRY(sys_find(r, pg_database_oid_index, sys_oid(r, 0), &row));
-    return row.values != NULL
-               ? give_version(r, catalog_database_spec(row.values))
-               : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "database with OID %u does not exist", sys_oid(r, 0));
+    if (row.values == NULL) {
+        return err_set(r->cx->err, ST_UNDEFINED_OBJECT, "database with OID %u does not exist", sys_oid(r, 0));
+    }
+    const CollatorSpec spec = catalog_database_spec(row.values);
+    const char *version = NULL;
+    TRY(catalog_database_version(r->cx, r->view->catalog, &spec, (Str){0}, &version));
+    strbuf_puts(&r->text, version);
+    return version[0] != '\0' ? ST_OK : sys_null(r);
 }
 
 typedef struct StaleRows {

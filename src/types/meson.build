@@ -1,6 +1,7 @@
 types_sources = files(
   'bits.c',
   'compare.c',
+  'earlier_results.c',
   'enum.c',
   'func.c',
   'fused.c',
@@ -130,6 +131,7 @@ types_sources = files(
   'text/bytea.c',
   'text/collator.c',
   'text/collator_order.c',
+  'text/glibc_order.c',
   'text/encoding.c',
   'text/encoding_fn.c',
   'text/format.c',
@@ -139,6 +141,8 @@ types_sources = files(
   'text/md5.c',
   'text/regex.c',
   'text/regex_fn.c',
+  'text/regex_groups.c',
+  'text/regex_plain.c',
   'text/regex_translate.c',
   'text/similar.c',
   'text/text.c',
@@ -166,6 +170,11 @@ types_deps += [dependency('icu-i18n'), dependency('libxml-2.0', version: '>= 2.9
 snowball = subproject('snowball')
 stemmer_archive = snowball.get_variable('stemmer_archive')
 types_deps += snowball.get_variable('stemmer_dep')
+
+spencer = subproject('spencer')
+spencer_archive = spencer.get_variable('spencer_archive')
+types_deps += spencer.get_variable('spencer_dep')
+types_sources += glibc_tables
 
 types_sources += files(
   'extensions/bloom.c',

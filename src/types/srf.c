@@ -276,10 +276,10 @@ static const SrfDef srf_defs[] = {
     {.fn = 6160, .start = to_table_start, .next = unnest_next, .flags = FN_COLLATES_SEARCH},
     {.fn = 6161, .start = to_table_start, .next = unnest_next, .flags = FN_COLLATES_SEARCH},
     {.fn = 1293, .rows = multirange_unnest_rows},
-    {.fn = 2763, .rows = regexp_matches_rows, .flags = FN_COLLATES_REGEX},
-    {.fn = 2764, .rows = regexp_matches_rows, .flags = FN_COLLATES_REGEX},
-    {.fn = 2765, .rows = regexp_split_rows, .flags = FN_COLLATES_REGEX},
-    {.fn = 2766, .rows = regexp_split_rows, .flags = FN_COLLATES_REGEX},
+    {.fn = 2763, .rows = regexp_matches_rows, .flags = KERNEL_SITE | FN_COLLATES_REGEX},
+    {.fn = 2764, .rows = regexp_matches_rows, .flags = KERNEL_SITE | FN_COLLATES_REGEX},
+    {.fn = 2765, .rows = regexp_split_rows, .flags = KERNEL_SITE | FN_COLLATES_REGEX},
+    {.fn = 2766, .rows = regexp_split_rows, .flags = KERNEL_SITE | FN_COLLATES_REGEX},
     {.fn = 3955, .rows = json_elements_rows},
     {.fn = 3969, .rows = json_elements_rows},
     {.fn = 3961, .rows = json_populate_rows, .flags = FN_READS_CLOCK | FN_READS_SETTINGS},
@@ -522,8 +522,8 @@ void srf_end(SrfState *s)
 
 void srf_call(const SrfDef *def, const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, FnCall *out)
 {
-    (void)def;
     *out = (FnCall){.fn = fn,
+                    .flags = (uint8_t)(def != NULL ? def->flags & KERNEL_SITE : 0),
                     .nargs = (uint16_t)nargs,
                     .strict = (fn->flags & FN_STRICT) != 0,
                     .result = value_type_of(result_oid)};
@@ -532,6 +532,7 @@ void srf_call(const SrfDef *def, const FnRow *fn, const ValueType *args, unsigne
         out->args[i] = value_type_of(args[i].oid);
         out->args[i].typmod = args[i].typmod;
         out->args[i].domain = args[i].domain;
+        type_copy_collation(&out->args[i], &args[i]);
     }
 }
 

@@ -195,6 +195,23 @@ TRIALS = {
         "SELECT key = 'a' FROM {0}.json_keys",
         "CREATE OR REPLACE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key GROUP BY 1",
         "55000"),
+    "GLIBC_ORDER": Trial(
+        """CREATE COLLATION {0}.english (locale = 'en_US.UTF-8');
+           CREATE TABLE {0}.town (id int, name text COLLATE {0}.english) {1}; CREATE INDEX ON {0}.town (name);
+           INSERT INTO {0}.town SELECT generate_series(1, 20), 'La Paz'""",
+        "SET LOCAL enable_seqscan = off; SELECT count(*) = 20 FROM {0}.town WHERE name < 'Lagos'",
+        "CREATE DATABASE {0}_english LOCALE 'en_US.UTF-8'", None),
+    "CORRECTED_KEYS": Trial(
+        """CREATE TABLE {0}.dose (id int, t text) {1}; CREATE INDEX ON {0}.dose (substring(t, '(m|mg).*'))""",
+        """INSERT INTO {0}.dose SELECT generate_series(1, 20), '5 mg'; SET LOCAL enable_seqscan = off;
+           SELECT count(*) = (SELECT count(*) FROM {0}.dose WHERE substring(t || '', '(m|mg).*') = 'mg')
+           FROM {0}.dose WHERE substring(t, '(m|mg).*') = 'mg'""",
+        """DO $$ DECLARE line text; BEGIN SET LOCAL enable_seqscan = off; FOR i IN 1..900 LOOP
+               FOR line IN EXECUTE 'EXPLAIN SELECT FROM {0}.dose WHERE substring(t, ''(m|mg).*'') = ''mg'' ' LOOP
+                   IF line LIKE '%dose_substring_idx%' THEN RETURN; END IF;
+               END LOOP;
+               COMMIT; SET LOCAL enable_seqscan = off; PERFORM pg_sleep(0.1);
+           END LOOP; RAISE 'the index is not rebuilt'; END $$""", None),
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 

@@ -48,6 +48,13 @@ test('sql/random_search', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_search.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
+test('sql/random_regex', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('random_regex.py'), rustdb_program],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
+test('sql/random_order', python, args: [files('random_order.py'), rustdb_program],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
 test('sql/random_json', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_json.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)

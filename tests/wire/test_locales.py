@@ -79,6 +79,27 @@ def a_database_sorts_by_its_locale() -> None:
     c.close()
 
 
+def libc_locales_sort_as_glibc_unless_the_database_keeps_icu() -> None:
+    def order(collation: str, texts: str) -> str:
+        return f"select string_agg(n, ',' order by n collate \"{collation}\") from unnest('{{{texts}}}'::text[]) n"
+    for collation, texts in (("en_US", "1-a,1a,_b,Lagos,La Paz"), ("en_US.UTF-8", "a,A,á"), ("de_DE.utf8", "ab,ä c"),
+                             ("es_MX", "La Paz,Lagos,nz,ña"), ("cs_CZ", "cz,h,ch"), ("da_DK", "A,a,z,aa"),
+                             ("fr_CA", "côte,coté"), ("en-x-icu", "La Paz,Lagos"), ("ja_JP", "La Paz,Lagos")):
+        expect(admin, order(collation, texts), texts)
+    for name, options, texts in (("glibc", "lc_collate 'en_US.utf8' collation_version '2.31'", "Lagos,La Paz"),
+                                 ("kept", "locale 'en_US' collation_version 'icu'", "La Paz,Lagos"),
+                                 ("kept_copy", "template kept collation_version 'glibc 2.36'", "La Paz,Lagos")):
+        expect(admin, f"create database {name} {options}", "CREATE DATABASE")
+        admin.query(f"alter database {name} refresh collation version")
+        c = s.connect(database=name)
+        c.query("create collation if not exists own (locale = 'en_US.UTF-8')")
+        for collation in "default", "en_US", "own":
+            expect(c, order(collation, texts), texts)
+        c.close()
+    expect(admin, "create database refused template libc collation_version 'icu'", "22023")
+    expect(admin, "select bool_and(datcollversion = pg_database_collation_actual_version(oid)) from pg_database", "t")
+
+
 def bad_locales_are_refused() -> None:
     for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.ISO-8859-1'", "42809"),
                            ("icu_locale 'en'", "42P17"),
@@ -146,4 +167,5 @@ def the_directory_is_sound() -> None:
 with server.Server(sys.argv[1], locale=None) as s:
     admin = s.connect()
     tap.run(a_new_directory_has_byte_order_and_unicode_case, a_database_sorts_by_its_locale, bad_locales_are_refused,
+            libc_locales_sort_as_glibc_unless_the_database_keeps_icu,
             a_copy_has_all_that_its_template_has, template0_has_nothing_of_template1, the_directory_is_sound)

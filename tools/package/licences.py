@@ -3,7 +3,8 @@ import pathlib
 import re
 
 FOLDER = "share/doc/rustdb/licences"
-COMPILED_IN = {"PostgreSQL", "Apache-2.0", "BSD-2-Clause", "BSD-3-Clause", "MIT", "OFL-1.1"}  # see LICENSE
+# See LICENSE.
+COMPILED_IN = {"PostgreSQL", "Apache-2.0", "BSD-2-Clause", "BSD-3-Clause", "MIT", "OFL-1.1", "Spencer-99", "TCL"}
 # Debian's source packages by the licence of their libraries. Where there is a choice, the more permissive one.
 SOURCES = {
     "Apache-2.0": "etcd openssl",

@@ -7,6 +7,7 @@
 #include "bind/derive/collation.h"
 
 #include "os/thread.h"
+#include "types/user_fn.h"
 
 /* What the operands seen so far come to. */
 typedef struct Derived {
@@ -88,7 +89,9 @@ static bool is_operand(const Expr *e, uint32_t i)
     switch (e->kind) {
     case EXPR_CASE: return i + 1 == e->nargs || (i >= e->op && (i - e->op) % 2 == 1); /* the results */
     case EXPR_AGGREGATE:
-    case EXPR_WINDOW: return i < e->u.aggregate->ndirect + e->u.aggregate->nargs && e->type.phys == P_STR;
+    case EXPR_WINDOW:
+        return i < e->u.aggregate->ndirect + e->u.aggregate->nargs &&
+               (e->type.phys == P_STR || user_fn(e->u.aggregate->fn) != NULL);
     case EXPR_SUBSCRIPT:
     case EXPR_STORE:
     case EXPR_DOMAIN: return i == 0;
@@ -236,6 +239,60 @@ static Status update_call(const Binder *b, Expr *e)
     return find_collator(b, COLLATION_DEFAULT, &call->locale);
 }
 
+/* ---- routines ---- */
+
+static void give_input_collation(const FnRow *fn, const ValueType *input);
+
+static void give_to_step(const FnCall *step, const ValueType *input)
+{
+    ValueType *args = (ValueType *)(uintptr_t)step->args;
+    for (uint32_t i = 0; i < step->nargs; i++) {
+        if (args[i].collation != 0) {
+            type_copy_collation(&args[i], input);
+        }
+    }
+    give_input_collation(step->fn, input);
+}
+
+/* Each call has a UserFn of its own. Its `args` take the collation to the session, which compiles the body for it. */
+static void give_input_collation(const FnRow *fn, const ValueType *input)
+{
+    const UserFn *u = user_fn(fn);
+    if (u == NULL) {
+        return;
+    }
+    RoutineParam *args = (RoutineParam *)(uintptr_t)u->args;
+    for (uint32_t i = 0; i < u->row.nargs; i++) {
+        if (args[i].type.collation != 0) {
+            type_copy_collation(&args[i].type, input);
+        }
+    }
+    give_input_collation(u->quantified, input);
+    if (u->aggregate != NULL) {
+        give_to_step(&u->aggregate->transition, input);
+        give_to_step(&u->aggregate->final, input);
+    }
+}
+
+/* After a conflict the parameters keep the collations of their types. */
+static void give_if_derived(const FnRow *fn, const Derived *input)
+{
+    if (input->winner != NULL && input->how != EXPR_DERIVED_CONFLICT) {
+        give_input_collation(fn, &input->winner->type);
+    }
+}
+
+Status bind_input_collation(Binder *b, const FnRow *fn, const Expr *const *args, uint32_t n)
+{
+    Derived input = {.how = EXPR_DERIVED_NONE};
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(bind_collations(b, args[i]));
+        TRY(combine(b, args[i], &input));
+    }
+    give_if_derived(fn, &input);
+    return ST_OK;
+}
+
 /* ---- results ---- */
 
 static bool has_own_collation(const Expr *e)
@@ -279,7 +336,12 @@ Status bind_collations(Binder *b, const Expr *tree)
     TRY(input.winner != NULL ? bring_operands(b, e, &input) : ST_OK);
     TRY(e->kind == EXPR_ROW_COMPARE ? bring_pairs(b, e) : ST_OK);
     TRY(derive_result(b, e, &input));
-    TRY(has_call(e) ? update_call(b, e) : ST_OK);
+    if (has_call(e)) {
+        TRY(update_call(b, e));
+        give_if_derived(e->u.call->call.fn, &input);
+    } else if (e->kind == EXPR_AGGREGATE || e->kind == EXPR_WINDOW) {
+        give_if_derived(e->u.aggregate->fn, &input);
+    }
     if (e->nargs > 0) {
         (void)expr_seal(e); /* The hash covers the children. */
     }

@@ -24,6 +24,8 @@ STATUS bind_key_collation(Binder *b, const Expr *key);
  * `needed`: a conflict is an error.
  */
 STATUS bind_common_collation(Binder *b, const Expr *const *values, uint32_t n, bool needed, ValueType *io_type);
+/* Gives the parameters of a call that is no expression, as in CALL, the collation of these arguments. */
+STATUS bind_input_collation(Binder *b, const FnRow *fn, const Expr *const *args, uint32_t n);
 /* `arg` COLLATE name. */
 STATUS bind_collate(Binder *b, const AstCollateClause *clause, const Expr *arg, const Expr **out);
 /* Finds a collation; *out_oid is 0 if there is none. */

@@ -1,6 +1,7 @@
 /*
  * bind/routine/call.c: a call of a user's routine, once overload.c has chosen it: arguments, actual types, columns.
  */
+#include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
@@ -513,6 +514,7 @@ Status routine_bind_call_statement(Binder *b, const AstCallStmt *stmt, Rows *out
             TRY(PUSH(b, &inputs, input));
         }
     }
+    TRY(bind_input_collation(b, o.fn, args, n));
     TRY(describe_call(b, u));
     TRY(bind_one_row(b, &row));
     return bind_project(b, row, &inputs, out);

@@ -11,6 +11,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "os/thread.h"
+#include "types/earlier_results.h"
 
 enum { CHEAP_NODES = 10 };
 
@@ -328,13 +329,17 @@ static Status keep_call_visible(Binder *b, const UserFn *u, const Uses *uses, co
     return expr_case(&b->c.b, false, arms, ARRAY_LEN(arms), (*io)->location, io);
 }
 
-/* A call's result takes the collation of its arguments, and never that of the body. */
+/* A call's result and all its parameters take one collation, that of its arguments. The body has those of their types. */
 static Status substitute(Binder *b, const UserFn *u, const Expr *body, Uses *uses, const Expr **out)
 {
     bool may = true;
+    Oid common = 0;
     TRY(keeps_collation(b, body, &u->result, &may));
     for (uint32_t i = 0; i < uses->n; i++) {
         TRY(keeps_collation(b, uses->args[i], &u->args[i].type, &may));
+        const Oid own = u->args[i].type.collation;
+        common = common != 0 ? common : own;
+        may &= own == 0 || own == common;
     }
     *out = NULL;
     TRY(may ? expr_substitute(&b->c.b, body, argument_of, uses, out) : ST_OK);
@@ -491,6 +496,28 @@ static Status refuse_query(void *arg, AstNode *node)
     return ast_each_child(node, refuse_query, arg);
 }
 
+/* A parameter has the collation of the call, or in a stored body that of its type, and never has it explicitly. */
+static Status as_parameters(Binder *b, const Body *body, const Expr *call, const Expr **out_args)
+{
+    const RoutineParam *declared = body->fn->params;
+    TRY(bind_collations(b, call));
+    for (uint32_t i = 0; i < call->nargs; i++, declared++) {
+        const Expr *parameter = NULL, *arg = out_args[i] = call->args[i];
+        while (!routine_mode_is_input(declared->mode)) {
+            declared++;
+        }
+        if (declared->type.collation == 0 || wants_earlier_results) {
+            continue;
+        }
+        TRY(expr_const_null(&b->c.b, body->is_stored ? &declared->type : &body->fn->args[i].type, &parameter));
+        TRY(bind_collations(b, parameter));
+        if (arg->derivation != parameter->derivation || arg->type.collation != parameter->type.collation) {
+            TRY(expr_collate_as(&b->c.b, arg, &parameter->type, &out_args[i]));
+        }
+    }
+    return ST_OK;
+}
+
 Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
 {
     const UserFn *u = call->kind == EXPR_SET ? user_fn(call->u.call->call.fn) : NULL;
@@ -511,7 +538,9 @@ Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
     if (body.query == NULL || is_lowered || refuse_query(&is_correlated, &body.query->node) != ST_OK) {
         return ST_OK;
     }
-    InlinedArgs inlined = {.v = call->args, .n = call->nargs};
+    const Expr *args[FN_ARGS_MAX];
+    TRY(as_parameters(b, &body, call, args));
+    InlinedArgs inlined = {.v = args, .n = call->nargs};
     const Outside outside = enter_body(b, &body, &inlined);
-    return leave_body(b, &body, &outside, bind_query(b, &body, call->args, out));
+    return leave_body(b, &body, &outside, bind_query(b, &body, args, out));
 }

@@ -8,6 +8,7 @@
 #include "catalog/partition/partition.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/upgrade/features.h"
 #include "txn/objects.h"
 #include "types/array/array.h"
 
@@ -423,6 +424,7 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         TxnFresh fresh = txn_fresh_begin(v->txn);
         Ts now = txn_snapshot_ts(v->txn);
         txn_fresh_end(v->txn, fresh);
+        old.is_corrected = feature_is_active(v->catalog, FEATURE_CORRECTED_KEYS);
         st = storage_replace(cx, v, &old, &s, now, shape);
     }
     if (st == ST_OK) {

@@ -14,13 +14,25 @@ static Str text_or_empty(const HeapValue *value)
     return value->state == HEAP_NULL ? STR_LIT("") : cat_get_str(value);
 }
 
-CollatorSpec catalog_collation_spec(const HeapValue *row)
+static bool has_glibc_mark(Str version)
+{
+    const Str mark = STR_LIT(GLIBC_MARK);
+    return version.len >= mark.len && str_eq((Str){version.p + version.len - mark.len, mark.len}, mark);
+}
+
+bool catalog_sorts_as_glibc(const CatView *v)
+{
+    return v->db != NULL && v->db->sorts_as_glibc;
+}
+
+CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row)
 {
     return (CollatorSpec){.provider = (char)row[pg_collation_collprovider].u8,
                           .deterministic = row[pg_collation_collisdeterministic].u8 != 0,
                           .collate = text_or_empty(&row[pg_collation_collcollate]),
                           .ctype = text_or_empty(&row[pg_collation_collctype]),
-                          .icu_locale = text_or_empty(&row[pg_collation_colliculocale])};
+                          .icu_locale = text_or_empty(&row[pg_collation_colliculocale]),
+                          .sorts_as_glibc = catalog_sorts_as_glibc(v)};
 }
 
 CollatorSpec catalog_database_spec(const HeapValue *row)
@@ -29,12 +41,27 @@ CollatorSpec catalog_database_spec(const HeapValue *row)
                           .deterministic = true,
                           .collate = text_or_empty(&row[pg_database_datcollate]),
                           .ctype = text_or_empty(&row[pg_database_datctype]),
-                          .icu_locale = text_or_empty(&row[pg_database_daticulocale])};
+                          .icu_locale = text_or_empty(&row[pg_database_daticulocale]),
+                          .sorts_as_glibc = has_glibc_mark(text_or_empty(&row[pg_database_datcollversion]))};
 }
 
 Status catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, const Collator **out_collator)
 {
     return collator_open(cx, c->collators, spec, out_collator);
+}
+
+Status catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, Str claimed, const char **out_text)
+{
+    const Collator *collator = NULL;
+    char of_icu[COLLATOR_VERSION_BYTES] = "";
+    TRY(catalog_open_collator(cx, c, spec, &collator));
+    if (spec->provider == PROVIDER_ICU || !spec->sorts_as_glibc) {
+        collator_version(collator, of_icu);
+    }
+    const Str own = claimed.p != NULL && !has_glibc_mark(claimed) ? claimed : str_from(of_icu);
+    const char *mark = own.len > 0 ? ", " GLIBC_MARK : GLIBC_MARK;
+    *out_text = arena_printf(cx->arena, "%.*s%s", (int)own.len, own.p, spec->sorts_as_glibc ? mark : "");
+    return *out_text != NULL ? ST_OK : ctx_nomem(cx, own.len);
 }
 
 static Status find_row(Ctx *cx, CatView *v, Oid collation, CatRow *out_row)
@@ -50,7 +77,7 @@ static Status load_collator(Ctx *cx, CatView *v, Oid collation, const Collator *
     if (row.values == NULL) {
         return err_set(cx->err, ST_UNDEFINED_OBJECT, "collation with OID %u does not exist", collation);
     }
-    const CollatorSpec spec = catalog_collation_spec(row.values);
+    const CollatorSpec spec = catalog_collation_spec(v, row.values);
     return catalog_open_collator(cx, v->catalog, &spec, out_collator);
 }
 
@@ -61,15 +88,16 @@ Status catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out
         *out_collator = collation == COLLATION_DEFAULT && v->db != NULL ? v->db->collator : NULL;
         return ST_OK;
     }
+    const uint64_t key = (uint64_t)catalog_sorts_as_glibc(v) << 32 | collation;
     uint64_t known = 0;
     mutex_lock(&c->databases_mutex);
-    const bool found = u64map_get(&c->collator_of, collation, &known);
+    const bool found = u64map_get(&c->collator_of, key, &known);
     mutex_unlock(&c->databases_mutex);
     const Collator *collator = (const Collator *)(uintptr_t)known;
     if (!found) {
         TRY(load_collator(cx, v, collation, &collator));
         mutex_lock(&c->databases_mutex);
-        const bool kept = u64map_put(&c->collator_of, collation, (uintptr_t)collator);
+        const bool kept = u64map_put(&c->collator_of, key, (uintptr_t)collator);
         mutex_unlock(&c->databases_mutex);
         TRY(kept ? ST_OK : ctx_nomem(cx, sizeof known));
     }
@@ -86,6 +114,7 @@ Status database_load_locale(Ctx *cx, CatView *shared, CatDatabase *db)
         return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID %u does not exist", db->oid);
     }
     const CollatorSpec spec = catalog_database_spec(row.values);
+    db->sorts_as_glibc = spec.sorts_as_glibc;
     return catalog_open_collator(cx, shared->catalog, &spec, &db->collator);
 }
 
@@ -114,7 +143,7 @@ static ExprVisit note_icu_comparison(void *found, const Expr *e)
                         (op != NULL && strchr("<>", op->name[0]) != NULL && strcmp(op->name, "<>") != 0);
     for (uint32_t i = 0; i < e->nargs; i++) {
         const Collator *order = collator_order(e->args[i]->type.collator);
-        *(bool *)found |= order != NULL && (orders || (op != NULL && !order->deterministic));
+        *(bool *)found |= collator_sorts_by_icu(order) && (orders || (op != NULL && !order->deterministic));
     }
     return EXPR_DESCEND;
 }
@@ -127,7 +156,7 @@ Status index_load_version(Ctx *cx, CatIndex *index, int32_t made_by)
         return ST_OK;
     }
     for (uint16_t k = 0; k < index->n_keys; k++) {
-        depends |= collator_order(index->columns[k].type.collator) != NULL;
+        depends |= collator_sorts_by_icu(index->columns[k].type.collator);
         if (computed != NULL && computed->keys[k] != NULL) {
             TRY(expr_walk(computed->keys[k], note_icu_comparison, &depends, cx->err));
         }

@@ -4,6 +4,9 @@
  * What a collation does never changes after it was created, and its OID is not given again. So the engine keeps the
  * Collator of each OID that was asked for, and needs no invalidation.
  *
+ * All libc locales of a database sort as glibc does if its datcollversion ends with GLIBC_MARK, and otherwise by ICU.
+ * That is decided when the database is created. No release before format 6 writes the mark.
+ *
  * Another release of ICU may order texts otherwise, and its sort keys cannot be compared with stored ones. So rdb_storage
  * has the release that made each index. An index that depends on ICU's order and was made by another release is stale:
  * the planner passes it over, and what needs one of its keys fails, until it is rebuilt.
@@ -13,6 +16,9 @@
 
 #include "catalog/catalog.h"
 #include "types/text/collator.h"
+#include "types/text/glibc_order.h"
+
+#define GLIBC_MARK "glibc " GLIBC_ORDER_VERSION
 
 enum { CLASS_COLLATION = 3456, COLLATION_ANY_ENCODING = -1, COLLATION_UTF8 = 6 };
 
@@ -24,8 +30,14 @@ STATUS catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out
 /* The collator of a definition, which need not be in the catalog. Statuses: collator_open. */
 STATUS catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, const Collator **out_collator);
 /* The definitions in rows of pg_collation and pg_database; they point into the rows. */
-CollatorSpec catalog_collation_spec(const HeapValue *row);
+CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row);
 CollatorSpec catalog_database_spec(const HeapValue *row);
+bool catalog_sorts_as_glibc(const CatView *v); /* of the view's database */
+/*
+ * The datcollversion of a database with this definition, in cx->arena; empty for NULL. `claimed` takes the place of its
+ * collator's version, unless p is NULL. The text has the mark exactly if spec->sorts_as_glibc.
+ */
+STATUS catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, Str claimed, const char **out_text);
 
 /*
  * Finds a collation in a schema, or along the search path if schema.p is NULL. *out_oid is 0 if there is none. Stored

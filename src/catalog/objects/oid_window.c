@@ -151,7 +151,7 @@ static void note_remembered(Catalog *c, const U64Map *by_oid, OidWindow *w)
     uint64_t oid, unused;
     mutex_lock(&c->databases_mutex);
     while (u64map_next(by_oid, &cursor, &oid, &unused)) {
-        note_oid(w, oid);
+        note_oid(w, (Oid)oid);
     }
     mutex_unlock(&c->databases_mutex);
 }

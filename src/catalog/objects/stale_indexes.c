@@ -45,11 +45,10 @@ Status catalog_each_stale_index(Ctx *cx, CatView *v, Oid database, StaleIndexFn 
     CatRowSet storages;
     TRY(cat_find(cx, v, rdb_storage_relation_index, &key, 1, &storages));
     for (uint32_t i = 0; i < storages.n; i++) {
-        const HeapValue *row = storages.rows[i].values, *built_by = &row[rdb_storage_icu_version];
+        const HeapValue *row = storages.rows[i].values;
         Search search = {fn, arg, cat_get_oid(&row[rdb_storage_relid])};
         const bool is_table = row[rdb_storage_root].u64 == PAGE_NONE.v;
-        if (search.index >= OID_FIRST_NORMAL && !is_table &&
-            (built_by->state == HEAP_NULL || (int32_t)built_by->u32 != current)) {
+        if (search.index >= OID_FIRST_NORMAL && !is_table && storage_icu_version(row) != current) {
             TRY(catalog_in_database(cx, v, database, visit_index, &search));
         }
     }

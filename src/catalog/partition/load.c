@@ -10,6 +10,7 @@
 #include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
+#include "catalog/upgrade/earlier_keys.h"
 #include "types/array/array.h"
 #include "types/portable_hash.h"
 
@@ -125,6 +126,12 @@ static Status load_key(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, Ca
         TRY(index_key_load_collator(cx, v, &p->key.columns[i]));
     }
     TRY(index_load_computed(cx, v, a, rel, &p->key));
+    if (p->key.computed != NULL) {
+        StorageRow storage;
+        TRY(storage_find(cx, v, v->database, rel->oid, &storage));
+        TRY(index_load_earlier_keys(cx, v, a, rel, &storage, &p->key));
+        p->has_own_rules = index_has_earlier_keys(&p->key);
+    }
     return apply_classes(cx, v, a, rel, p);
 }
 

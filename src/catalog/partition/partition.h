@@ -56,7 +56,7 @@ typedef struct CatPartitioning {
     CatIndex key; /* columns, expressions and computed; it has no tree */
     CatIndex
         hashed; /* the key, with a call in place of each column that a user's class hashes; all zero if there is none */
-    bool has_own_rules; /* a class hashes or orders otherwise than the column's type, so conditions prune nothing */
+    bool has_own_rules; /* by a class, or by earlier keys (upgrade/earlier_keys.h): conditions prune nothing */
     Partition *partitions;
     uint32_t n_partitions;
     uint32_t n_bounded;      /* all but the default partition */

@@ -436,5 +436,12 @@ Status locales_compare(Migration *m)
                                   rows_text(&there, 0, 0), rows_text(&here, 0, 0)),
                        "Texts may sort otherwise. A target that start creates has the source's locale.");
     }
+    TRY(ASK(&m->target, &here,
+            "SELECT 1 FROM pg_database WHERE datname = current_database() AND datlocprovider = 'c'"
+            " AND datcollate !~ '^(C|POSIX)([.]|$)' AND coalesce(datcollversion, '') !~ 'glibc'"));
+    if (here.n > 0) {
+        report_finding(m->report, SEVERITY_WARNING, "DATABASE", "the target sorts its libc locale by ICU",
+                       "Spaces and punctuation sort otherwise. A new database has the order of glibc.");
+    }
     return ST_OK;
 }

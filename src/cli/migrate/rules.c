@@ -3,13 +3,14 @@
  */
 #include "cli/migrate/migrate.h"
 #include "client/money.h"
+#include "types/text/glibc_order.h"
 
-enum { AT_FIRST = AT_CHECK | AT_START, ONLY_ONLINE = 256, ACCEPTABLE = 512 };
+enum { AT_FIRST = AT_CHECK | AT_START, ONLY_ONLINE = 256, ACCEPTABLE = 512, WITH_LOCALES = 1024 };
 
 /* Its query gives an object and its problem in each row. */
 typedef struct Rule {
     Severity severity;
-    unsigned flags; /* its occasions, and the two above */
+    unsigned flags; /* its occasions, and the three above */
     const char *query, *advice;
 } Rule;
 
@@ -80,11 +81,11 @@ static const Rule rules[] = {
      " AND encoding <> 6",
      "Clients keep it as their client_encoding. Lengths in bytes change. Text that cannot be converted stops the "
      "copy."},
-    {SEVERITY_WARNING, AT_FIRST,
-     "SELECT object, 'RustDB sorts ' || locale || ' by ICU, whose order is not exactly that of libc' FROM"
+    {SEVERITY_WARNING, AT_FIRST | WITH_LOCALES,
+     "SELECT object, 'RustDB may sort ' || locale || ' otherwise than the libc of the source' FROM"
      " (SELECT 'DATABASE', datcollate" THIS_DATABASE " AND " IS_LIBC " UNION SELECT 'COLLATION ' || collname,"
      " collcollate FROM pg_collation WHERE collprovider = 'c' AND oid IN (SELECT attcollation FROM pg_attribute))"
-     " s (object, locale) WHERE locale !~ '^(C|POSIX)([.]|$)'",
+     " s (object, locale) WHERE locale !~ (TABLE same_order)",
      "Check queries and partition bounds that depend on the order of spaces and punctuation."},
     {SEVERITY_WARNING, AT_FIRST | AT_COMPARISON,
      "SELECT 'SUBSCRIPTION ' || subname, 'it is not copied' FROM pg_subscription WHERE subname !~ '^rustdb_migrate_'"
@@ -110,12 +111,12 @@ static const Rule rules[] = {
      " other partitions in the target' FROM pg_partitioned_table WHERE partstrat = 'h' AND EXISTS (SELECT FROM"
      " pg_opclass WHERE oid = ANY (partclass::oid[]) AND opcintype = 'anyenum'::regtype)",
      "Partition the table by list."},
-    {SEVERITY_ERROR, AT_CHECK | ACCEPTABLE,
+    {SEVERITY_ERROR, AT_CHECK | ACCEPTABLE | WITH_LOCALES,
      "SELECT 'PARTITION KEY of ' || partrelid::regclass, 'its ranges follow the order of libc, so a row may belong to"
      " another partition in the target' FROM pg_partitioned_table WHERE partstrat = 'r' AND EXISTS (SELECT FROM"
      " pg_collation WHERE oid = ANY (partcollation::oid[]) AND CASE collprovider WHEN 'c' THEN collcollate WHEN 'd'"
      " THEN"
-     " (SELECT datcollate" THIS_DATABASE " AND " IS_LIBC ") END !~ '^(C|POSIX)([.]|$)')",
+     " (SELECT datcollate" THIS_DATABASE " AND " IS_LIBC ") END !~ (TABLE same_order))",
      "start fails on such a row. Give --accept if the keys differ only in letters and digits."},
     {SEVERITY_WARNING, AT_FIRST | ONLY_ONLINE,
      "SELECT 'EVENT TRIGGER ' || evtname, 'it fires for the DDL of the migration'" DDL_TRIGGERS " AND " STILL_FIRES,
@@ -154,12 +155,28 @@ static Status check_tables(Migration *m)
     return ST_OK;
 }
 
+/* Defines same_order, a pattern of the locales that sort alike on both sides. glibc has had its order since 2.28. */
+static const char *with_locales(Migration *m)
+{
+    const char *names = "";
+    for (size_t i = 0; glibc_order_locale(i) != NULL; i++) {
+        names = sql_format(&m->arena, "%s|%s", names, glibc_order_locale(i));
+    }
+    return sql_format(&m->arena,
+                      "WITH same_order AS (SELECT '^(C|POSIX' || CASE WHEN bool_or(v ~ '^2[.](2[89]|[3-9][0-9])$')"
+                      " THEN %L ELSE '' END || ')([.]|$)' FROM (SELECT collversion FROM pg_collation UNION"
+                      " SELECT to_jsonb(pg_database) ->> 'datcollversion'" THIS_DATABASE ") s (v)) ",
+                      names);
+}
+
 Status rules_apply(Migration *m, Occasion occasion)
 {
     for (const Rule *rule = rules; rule < rules + ARRAY_LEN(rules); rule++) {
         const bool applies = (rule->flags & occasion) != 0 && !(m->is_offline && (rule->flags & ONLY_ONLINE) != 0);
         ClientRows rows = {0};
-        TRY(applies ? ASK(&m->source, &rows, "%s", rule->query) : ST_OK);
+        if (applies) {
+            TRY(ASK(&m->source, &rows, "%s%s", (rule->flags & WITH_LOCALES) != 0 ? with_locales(m) : "", rule->query));
+        }
         for (size_t i = 0; i < rows.n; i++) {
             const char *object = rows_text(&rows, i, 0);
             const bool accepts = (rule->flags & ACCEPTABLE) != 0 && is_accepted(m, object);

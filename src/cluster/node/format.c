@@ -19,6 +19,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
+#include "session/engine/renew_keys.h"
 #include "storage/archive/history.h"
 #include "cluster/node/report_format.h"
 #include "session/engine/format.h"
@@ -115,6 +116,9 @@ static void run_upgrader(void *arg)
         err_clear(&err);
         const Status st = engine_upgrade(node->engine, intr, &err);
         node_wake(node);
+        if (st == ST_OK) {
+            engine_renew_keys(node->engine, intr);
+        }
         if (atomic_load(intr) != 0 || !engine_needs_upgrade(node->engine) ||
             engine_state(node->engine, NULL) != ST_OK) {
             return;

@@ -218,6 +218,7 @@ static Status ship(Session *s, const Invocation *call)
 static bool is_shippable(const Routine *r)
 {
     bool is = r->oid >= OID_FIRST_NORMAL && r->volatility == 'v' && r->n_inputs > 0 && !r->is_polymorphic &&
+              (r->collation == 0 || r->collation == COLLATION_DEFAULT) &&
               (r->result.oid != OID_RECORD || r->n_outputs > 0 || type_is_composite(&r->result));
     for (uint32_t i = 0; is && i < r->n_params; i++) {
         is = r->params[i].type.oid != OID_RECORD || type_is_composite(&r->params[i].type);

@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "bind/derive/walk.h"
 #include "catalog/shard/whole.h"
+#include "catalog/upgrade/earlier_keys.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
@@ -176,6 +177,7 @@ static Status each_state(void *arg, uint32_t leaf, Status (*fn)(void *fn_arg, St
 typedef struct FunctionWalk {
     Work *work;
     Status failed;
+    bool may_be_corrected; /* releases before format 6 may have stored other results */
 } FunctionWalk;
 
 static Status stamp_function(Work *w, Oid function)
@@ -223,15 +225,20 @@ static ExprVisit stamp_call(void *arg, const Expr *e)
     if (u != NULL && walk->failed == ST_OK) {
         walk->failed = stamp_function(walk->work, u->quantified != NULL ? u->quantified->oid : u->row.oid);
     }
+    walk->may_be_corrected |=
+        e->kind == EXPR_COLLATE || u != NULL || builtin_may_be_corrected(&walk->work->session->cx, e);
     return walk->failed == ST_OK ? EXPR_DESCEND : EXPR_STOP;
 }
 
 /* A row that a function's old body has added to a sum cannot be taken back by its new one. */
 static Status stamp_functions(Work *w, const LogicalQuery *query)
 {
-    FunctionWalk walk = {w, ST_OK};
+    FunctionWalk walk = {w, ST_OK, false};
     w->functions = 0;
     TRY(logical_walk_exprs(query, stamp_call, &walk, &w->session->error));
+    if (walk.may_be_corrected) { /* Until the feature is active, such a release may compute a shard's part. */
+        w->functions = mix64(w->functions + 1 + feature_is_active(w->session->view.catalog, FEATURE_CORRECTED_KEYS));
+    }
     return walk.failed;
 }
 

@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "catalog/method/method.h"
+#include "catalog/upgrade/earlier_keys.h"
 #include "plan/order.h"
 #include "plan/sample.h"
 #include "plan/scan/scan_nearest.h"
@@ -54,7 +55,7 @@ static bool is_safer(const Scan *s, const Match *a, const Match *b)
 bool scan_may_use(const Planner *p, const CatRelation *table, const CatIndex *x)
 {
     return x->valid && x->stale_icu == 0 && x->n_keys <= KEYS_MAX && x->valid_from.v <= p->snapshot.v &&
-           table->oid != p->settings->unindexed;
+           table->oid != p->settings->unindexed && !index_has_earlier_keys(x);
 }
 
 /* So that a later snapshot may have a better plan. */

@@ -1,6 +1,7 @@
 /*
  * session/advice/surplus.c: indexes that nothing has used, and those that another index makes needless.
  */
+#include "catalog/upgrade/earlier_keys.h"
 #include "os/thread.h"
 #include "session/advice/advice_int.h"
 #include "session/stats/counts.h"
@@ -44,7 +45,8 @@ static bool covers(const CatIndex *wide, const CatIndex *narrow)
     const bool has_same_rows = wide->predicate == NULL || narrow->predicate == NULL
                                    ? wide->predicate == narrow->predicate
                                    : strcmp(wide->predicate, narrow->predicate) == 0;
-    bool does = wide->valid && wide->stale_icu == 0 && wide->method == narrow->method && has_same_rows &&
+    bool does = wide->valid && wide->stale_icu == 0 && !index_has_earlier_keys(wide) &&
+                wide->method == narrow->method && has_same_rows &&
                 (wide->sections == NULL ? wide->n_keys >= narrow->n_keys : wide->n_keys == narrow->n_keys);
     for (uint16_t k = 0; does && k < narrow->n_columns; k++) {
         does = k < narrow->n_keys ? is_same_key(wide, narrow, k)

@@ -29,6 +29,7 @@
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
 #include "session/engine/paused_work.h"
+#include "session/engine/renew_keys.h"
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
 #include "session/replica/replica_int.h"
@@ -714,6 +715,9 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (follows) {
         return replica_start(cx, e);
+    }
+    if (!e->is_new) {
+        engine_renew_keys(e, NULL);
     }
     /* An engine that only founds a further group must not start the backups, jobs and subscriptions of home. */
     TRY(e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK);

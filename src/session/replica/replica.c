@@ -9,6 +9,7 @@
 #include "session/engine/archiving.h"
 #include "session/engine/named_texts.h"
 #include "session/engine/part.h"
+#include "session/engine/renew_keys.h"
 #include "session/replica/replica_int.h"
 #include "session/stats/metrics.h"
 #include "session/two_phase.h"
@@ -131,6 +132,7 @@ static void settle(void *arg)
     atomic_store(&r->is_unsettled, 0);
     os_unpark(&r->is_unsettled, UINT_MAX);
     report(e, e->has_threads ? parts_step(&job.cx, e, STEP_SETTLED) : ST_OK, &err, "resuming background work");
+    engine_renew_keys(e, &r->settler_intr);
     arena_done(&job.arena);
 }
 
@@ -212,6 +214,7 @@ void replica_stop(Engine *e)
         return;
     }
     atomic_store(&r->settler_intr, INTR_TERMINATE);
+    os_unpark(&r->settler_intr, UINT_MAX);
     replica_set_admission(r, ADMISSION_ENDED);
     if (r->settler != NULL) {
         os_thread_join(r->settler);

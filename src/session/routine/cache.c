@@ -7,6 +7,7 @@
 #include "bind/routine/routine.h"
 #include "catalog/objects/routine.h"
 #include "session/routine/routine_int.h"
+#include "types/earlier_results.h"
 #include "types/range/range.h"
 
 enum { ROUTINE_ARENA_BYTES = 4096 };
@@ -113,6 +114,9 @@ static Status take_params(Session *s, const UserFn *declared, const UserFn *call
     for (uint32_t i = 0; i < declared->n_params; i++) {
         io->is_polymorphic |= bind_is_polymorphic(params[i].type.oid);
         params[i].type = call != NULL ? call->params[i].type : stand_in(&params[i].type);
+        if (!io->has_sql_body) { /* That was bound when it was created. */
+            routine_collate(io, &params[i].type);
+        }
         io->n_inputs += routine_mode_is_input(params[i].mode);
         io->n_outputs += routine_mode_is_output(params[i].mode);
     }
@@ -264,9 +268,23 @@ Status routine_validate(Session *s, Oid oid)
 
 /* ---- finding ---- */
 
-static uint64_t key_of(Oid oid, const UserFn *call, Oid table)
+/* The binder has given it to all arguments that take one. */
+static Oid collation_of(const UserFn *call)
 {
-    uint64_t key = (uint64_t)oid << 32 | table;
+    Oid collation = 0;
+    for (uint32_t i = 0; call != NULL && !wants_earlier_results && i < call->row.nargs; i++) {
+        const Oid own = call->args[i].type.collation;
+        if (own != 0 && collation != 0 && own != collation) {
+            return 0;
+        }
+        collation = own != 0 ? own : collation;
+    }
+    return collation;
+}
+
+static uint64_t key_of(Oid oid, const UserFn *call, Oid table, Oid collation)
+{
+    uint64_t key = ((uint64_t)oid << 32 | table) ^ mix64((uint64_t)collation << 1 | wants_earlier_results);
     key += call != NULL ? (uint8_t)call->row.volatility : 0;
     for (uint32_t i = 0; call != NULL && i < call->n_params + call->columns.n; i++) {
         key = key * 1000003 +
@@ -280,9 +298,10 @@ static bool is_same_type(const ValueType *a, const ValueType *b)
     return a->oid == b->oid && a->domain == b->domain && a->typmod == b->typmod;
 }
 
-static bool is_for(const Routine *r, Oid oid, const UserFn *call, Oid table)
+static bool is_for(const Routine *r, Oid oid, const UserFn *call, Oid table, Oid collation)
 {
-    bool same = r->oid == oid && r->trigger_table == table;
+    bool same = r->oid == oid && r->trigger_table == table && r->collation == collation &&
+                r->is_earlier == wants_earlier_results;
     if (!same || call == NULL) {
         return same;
     }
@@ -304,17 +323,20 @@ static bool is_for(const Routine *r, Oid oid, const UserFn *call, Oid table)
 Status routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRoutine **out)
 {
     U64Map *cached = &s->own->routines.cached;
-    const uint64_t key = key_of(oid, call, table);
+    const Oid collation = collation_of(call);
+    const uint64_t key = key_of(oid, call, table, collation);
     uint64_t found = 0;
     routines_forget_if_stale(s);
     CachedRoutine *r = u64map_get(cached, key, &found) ? (CachedRoutine *)(uintptr_t)found : NULL;
-    if (r != NULL && is_for(&r->routine, oid, call, table)) {
+    if (r != NULL && is_for(&r->routine, oid, call, table, collation)) {
         r->references++;
         *out = r;
         return ST_OK;
     }
     const uint64_t generation = s->own->routines.generation;
-    TRY(routine_new(s, &(Routine){.oid = oid, .trigger_table = table}, call, &r));
+    const Routine wanted = {
+        .oid = oid, .trigger_table = table, .collation = collation, .is_earlier = wants_earlier_results};
+    TRY(routine_new(s, &wanted, call, &r));
     ASSERT(r != NULL);
     if (u64map_remove(cached, key, &found)) {
         routine_release(s, (CachedRoutine *)(uintptr_t)found);

@@ -12,6 +12,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "os/thread.h"
+#include "types/text/glibc_order.h"
 #include "types/text/icu_rules.h"
 
 enum { NAME_BYTES = 256 };   /* of a locale's name, with its zero byte */
@@ -22,7 +23,7 @@ typedef struct Definition {
     char order_locale[NAME_BYTES];
     char case_locale[NAME_BYTES];
     char rules[RULES_BYTES];
-    bool has_order, deterministic;
+    bool has_order, sorts_as_glibc, deterministic;
     uint8_t casing;
 } Definition;
 
@@ -127,6 +128,7 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
     }
     out->deterministic = true;
     out->has_order = order == LIBC_LANGUAGE;
+    out->sorts_as_glibc = spec->sorts_as_glibc && glibc_order_of(out->order_locale) != NULL;
     out->casing = ctype == LIBC_C ? CASING_ASCII : CASING_SIMPLE;
     return ST_OK;
 }
@@ -184,7 +186,8 @@ static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, E
     e->definition = *definition;
     const Definition *d = &e->definition;
     e->collator = (Collator){
-        .icu = d->has_order ? open_order(budget, d, &code) : NULL,
+        .icu = d->has_order && !d->sorts_as_glibc ? open_order(budget, d, &code) : NULL,
+        .glibc = d->sorts_as_glibc ? glibc_order_of(d->order_locale) : NULL,
         .deterministic = d->deterministic,
         .casing = d->casing,
         .turkic = is_turkic(d->case_locale),
@@ -296,7 +299,9 @@ void collator_version(const Collator *c, char out_text[COLLATOR_VERSION_BYTES])
     STATIC_ASSERT(COLLATOR_VERSION_BYTES >= U_MAX_VERSION_STRING_LENGTH, "room for ICU's text");
     UVersionInfo version;
     out_text[0] = '\0';
-    if (collator_order(c) != NULL) {
+    if (c != NULL && c->glibc != NULL) {
+        memcpy(out_text, GLIBC_ORDER_VERSION, sizeof GLIBC_ORDER_VERSION);
+    } else if (collator_sorts_by_icu(c)) {
         ucol_getVersion(c->icu, version);
         u_versionToString(version, out_text);
     }

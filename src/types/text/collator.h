@@ -5,7 +5,8 @@
  * locale C: texts are in the order of their bytes, and only the letters of ASCII have two cases. Code that relies on
  * bytes asks collator_order() or collator_is_deterministic() first.
  *
- * Locales of the provider libc are served by ICU, whatever locales the operating system has.
+ * Locales of the provider libc never use those of the operating system. Their order is glibc's (glibc_order.h) if the
+ * definition asks for it and the locale has such tables. Otherwise it is ICU's.
  *
  * Invariants
  *  L1  A Collator is immutable, and lives as long as its CollatorSet. Any thread may use it.
@@ -25,7 +26,8 @@ typedef enum CollatorCasing {
 } CollatorCasing;
 
 struct Collator {
-    struct UCollator *icu; /* NULL = the order of bytes */
+    struct UCollator *icu; /* At most one of these two is set; neither means the order of bytes. */
+    const struct GlibcOrder *glibc;
     bool deterministic;
     uint8_t casing;            /* CollatorCasing */
     bool turkic;               /* I and i are not each other's case */
@@ -36,7 +38,11 @@ struct Collator {
 /* What decides the order: two collators order alike if this is the same for both. NULL = the bytes. */
 static inline const Collator *collator_order(const Collator *c)
 {
-    return c != NULL && c->icu != NULL ? c : NULL;
+    return c != NULL && (c->icu != NULL || c->glibc != NULL) ? c : NULL;
+}
+static inline bool collator_sorts_by_icu(const Collator *c)
+{
+    return c != NULL && c->icu != NULL;
 }
 static inline bool collator_is_deterministic(const Collator *c)
 {
@@ -63,6 +69,7 @@ typedef struct CollatorSpec {
     bool deterministic;
     Str collate, ctype; /* of libc */
     Str icu_locale;
+    bool sorts_as_glibc; /* as its database says (catalog/objects/collation.h) */
 } CollatorSpec;
 
 typedef struct CollatorSet CollatorSet;

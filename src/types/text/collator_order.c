@@ -1,7 +1,7 @@
 /*
- * types/text/collator_order.c: the order, key and hash of a text under an ICU collator (see collator.h).
+ * types/text/collator_order.c: the order, key and hash of a text under a collator (see collator.h).
  *
- * A key is ICU's sort key, which ends with its only zero byte. Under a deterministic collator the text's own bytes and
+ * Under ICU a key is its sort key, which ends with its only zero byte. If it is deterministic, the text's own bytes and
  * another zero byte follow, and decide between texts that ICU holds equal.
  */
 #include <unicode/ucol.h>
@@ -10,6 +10,7 @@
 
 #include "base/rng.h"
 #include "types/text/collator.h"
+#include "types/text/glibc_order.h"
 
 enum {
     SHORT_UNITS = 512,     /* Texts up to this length become UTF-16 on the stack. */
@@ -21,6 +22,9 @@ int collator_compare(const Collator *c, Str a, Str b)
     UErrorCode code = U_ZERO_ERROR;
     if (str_eq(a, b)) {
         return 0;
+    }
+    if (c->glibc != NULL) {
+        return glibc_compare(c->glibc, a, b);
     }
     const int order = ucol_strcollUTF8(c->icu, a.p, (int32_t)a.len, b.p, (int32_t)b.len, &code);
     ASSERT(U_SUCCESS(code)); /* The texts are valid, so only malloc can have failed. */
@@ -60,6 +64,10 @@ static void append_sort_key(const Collator *c, const UChar *units, int32_t count
 
 void collator_key(const Collator *c, Str text, StrBuf *out)
 {
+    if (c->glibc != NULL) {
+        glibc_key(c->glibc, text, out);
+        return;
+    }
     UChar few[SHORT_UNITS];
     const bool is_short = text.len <= SHORT_UNITS;
     UChar *units = is_short ? few : mem_alloc(out->budget, text.len * sizeof *units);

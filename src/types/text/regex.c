@@ -1,10 +1,12 @@
 /*
  * types/text/regex.c: regular expressions, and their operators ~ ~* !~ !~*. Functions are in regex_fn.c.
  *
- * Patterns are PostgreSQL's; the engine is PCRE2, so they are translated first (regex_translate.c). A boolean match asks pcre2_match. Where the extent
- * of the match matters, PostgreSQL takes the longest, or the shortest: it is found by pcre2_dfa_match, and pcre2_match fills the groups on that span.
- * The DFA cannot follow back references: with them pcre2_match is made to try every way, by a callout at the end that refuses each match.
- * What still differs: the groups of patterns that mix greedy and non-greedy quantifiers.
+ * Patterns are PostgreSQL's, and are translated for PCRE2 (regex_translate.c). A boolean match asks pcre2_match, and so does any match of a plain
+ * pattern (regex_plain.c). Of other patterns PostgreSQL takes the longest match, or the shortest, which pcre2_dfa_match finds. Their groups and
+ * back references need PostgreSQL's own engine (regex_groups.c).
+ *
+ * For types/earlier_results.h, pcre2_match fills the groups on the DFA's span instead. The DFA cannot follow back references: with them pcre2_match
+ * is made to try every way, by a callout at the end that refuses each match.
  *
  * Classes (\w, [[:alpha:]]) and cases are those of ASCII under the locale C, and those of Unicode (PCRE2_UCP) under all others.
  *
@@ -17,6 +19,7 @@
 #include "types/text/regex.h"
 
 #include "base/try.h"
+#include "types/earlier_results.h"
 #include "types/text/collator.h"
 
 enum { SHORT_SUBJECT = 4096, SHORT_MATCH_LIMIT = 5000 }; /* without callouts */
@@ -36,7 +39,7 @@ static void *block_new(PCRE2_SIZE bytes, void *budget)
     return head + BLOCK_HEAD;
 }
 
-static void block_free(void *block, void *budget)
+void regex_block_free(void *block, void *budget)
 {
     if (block != NULL) {
         char *head = (char *)block - BLOCK_HEAD;
@@ -46,20 +49,33 @@ static void block_free(void *block, void *budget)
     }
 }
 
+void *regex_block_resize(void *block, size_t bytes, Budget *budget)
+{
+    void *resized = block_new(bytes, budget);
+    if (resized != NULL && block != NULL) {
+        PCRE2_SIZE had;
+        memcpy(&had, (char *)block - BLOCK_HEAD, sizeof had);
+        memcpy(resized, block, had < bytes ? had : bytes);
+        regex_block_free(block, budget);
+    }
+    return resized;
+}
+
 void regex_free(void *self)
 {
     Regex *re = self;
     if (re == NULL) {
         return;
     }
+    regex_groups_free(re->groups);
     pcre2_code_free(re->code);
     pcre2_code_free(re->watched);
     pcre2_code_free(re->ending);
     pcre2_match_context_free(re->short_limits);
-    block_free(re->text, re->budget);
+    regex_block_free(re->text, re->budget);
     pcre2_match_data_free(re->data);
     pcre2_match_context_free(re->limits);
-    block_free(re->pattern, re->budget);
+    regex_block_free(re->pattern, re->budget);
     pcre2_general_context_free(re->memory);
     budget_release(re->budget, re->jit_bytes);
     mem_free(re->budget, re, sizeof *re);
@@ -139,7 +155,7 @@ static Regex *regex_new(Budget *budget, Str pattern, RegexFlags flags)
     }
     re->site.free = regex_free;
     re->budget = budget;
-    re->memory = pcre2_general_context_create(block_new, block_free, budget);
+    re->memory = pcre2_general_context_create(block_new, regex_block_free, budget);
     if (re->memory != NULL) {
         re->pattern = block_new(pattern.len, budget);
         re->limits = pcre2_match_context_create(re->memory);
@@ -254,6 +270,7 @@ static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
         (void)pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &back);
         re->back_references = back > 0;
         re->non_greedy = shortest;
+        re->is_plain = regex_is_plain((Str){re->text, re->text_len});
         re->data = pcre2_match_data_create_from_pattern(re->code, re->memory);
         st = re->data == NULL ? ctx_nomem(fx->cx, 0) : ST_OK;
     }
@@ -277,6 +294,7 @@ Status regex_use(FnCtx *fx, Str pattern, RegexFlags flags, Regex **io_last)
     Regex *re = *io_last;
     flags.casing = fn_collator(fx) != NULL ? fn_collator(fx)->casing : CASING_ASCII;
     if (re != NULL && same_pattern(re, pattern, &flags)) {
+        re->knows_subject = false;
         return ST_OK;
     }
     Status st = compile(fx, pattern, flags, &re);
@@ -429,7 +447,7 @@ static Status find_with_back_references(FnCtx *fx, Regex *re, Str s, size_t from
 /*
  * The match from `start` on with PostgreSQL's extent; group offsets are then in re->data. *out false = none.
  */
-Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
+static Status find_extent(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
 {
     int rc;
     Status st = match(fx, re, s, start, 0, &rc);
@@ -440,15 +458,15 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
         *out = false;
         return ST_OK;
     }
-    if (rc < 0) {
-        return match_error(fx, rc);
+    if (rc < 0) { /* Backtracking has met a limit. */
+        return rc == PCRE2_ERROR_NOMEMORY || re->flags.literal ? match_error(fx, rc) : regex_find_groups(fx->cx, re, s, start, out);
     }
     *out = true;
     PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
     size_t from = v[0];
     size_t to = v[1];
-    if (to == s.len && !re->non_greedy) {
-        return ST_OK; /* no match is longer */
+    if (re->is_plain || (to == s.len && !re->non_greedy)) {
+        return ST_OK; /* no match is better */
     }
     if (re->back_references) {
         return find_with_back_references(fx, re, s, from, to);
@@ -463,7 +481,7 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
         to = pcre2_get_ovector_pointer(spans)[1];
     }
     pcre2_match_data_free(spans);
-    if (pcre2_get_ovector_count(re->data) == 1) { /* no groups to fill */
+    if (regex_groups(re) == 0 || re->flags.whole) { /* no groups to fill */
         v[1] = to;
     }
     if (st == ST_OK && to != v[1]) {
@@ -474,6 +492,50 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
         }
     }
     return st != ST_OK ? st : rc < 0 ? match_error(fx, rc) : ST_OK;
+}
+
+/* PCRE2 is much faster at telling whether and where a match begins, unless it has to backtrack far. */
+static Status find_with_groups(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
+{
+    if (!re->back_references && s.len - start <= SHORT_SUBJECT) {
+        TRY(ctx_work(fx->cx, s.len - start + 64));
+        const int rc = pcre2_match(re->code, (PCRE2_SPTR)s.p, s.len, start, PCRE2_NO_UTF_CHECK, re->data, re->short_limits);
+        if (rc == PCRE2_ERROR_NOMATCH) {
+            *out = false;
+            return ST_OK;
+        }
+        start = rc >= 0 ? pcre2_get_ovector_pointer(re->data)[0] : start;
+    }
+    return regex_find_groups(fx->cx, re, s, start, out);
+}
+
+/* The shortcuts of PCRE2 10.42 can miss a match behind a lookahead, or where a repetition follows a choice. */
+static Status avoid_shortcuts(FnCtx *fx, Regex *re)
+{
+    const char *end = re->text + re->text_len, *choice = memchr(re->text, '|', re->text_len);
+    const char *behind = choice != NULL ? memchr(choice, ')', (size_t)(end - choice)) : NULL;
+    const size_t left = behind != NULL ? (size_t)(end - behind) : 0;
+    const bool repeats = left > 0 && (memchr(behind, '*', left) != NULL || memchr(behind, '+', left) != NULL ||
+                                      memchr(behind, '{', left) != NULL);
+    pcre2_code *code = NULL;
+    if (re->is_plain || wants_earlier_results || !(repeats || looks_ahead(re))) {
+        return ST_OK;
+    }
+    re->options |= PCRE2_NO_START_OPTIMIZE;
+    TRY(compile_text(fx, re, (Str){re->text, re->text_len}, re->options, &code));
+    pcre2_code_free(re->code);
+    re->code = code;
+    return ST_OK;
+}
+
+Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
+{
+    if (!re->has_searched) {
+        TRY(avoid_shortcuts(fx, re));
+        re->has_searched = true;
+    }
+    const bool needs_groups = !re->is_plain && (re->back_references || (!re->flags.whole && regex_groups(re) > 0));
+    return needs_groups && !wants_earlier_results ? find_with_groups(fx, re, s, start, out) : find_extent(fx, re, s, start, out);
 }
 
 /* ---- boolean operators ---- */

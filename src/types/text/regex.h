@@ -14,6 +14,7 @@ typedef enum RegexSyntax { REGEX_ARE, REGEX_ERE, REGEX_BRE } RegexSyntax;
 typedef struct RegexFlags {
     bool nocase;
     bool global;
+    bool whole;     /* the caller asks for no group but 0 */
     bool stops;     /* . and [^...] match no newline */
     bool anchors;   /* ^ and $ match at newlines */
     bool extended;  /* x */
@@ -31,8 +32,13 @@ enum { REGEX_BAD_OPTION = 1, REGEX_BAD_BRACES, REGEX_BAD_COLLATION, REGEX_BAD_PA
  */
 int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_shortest);
 
+/* Is PCRE2's first match of this translation always PostgreSQL's, with all its groups? (regex_plain.c) */
+bool regex_is_plain(Str translated);
+
 /* A row of a KERNEL_LIST whose kernel keeps its pattern at the call site. */
 #define KS(src, kernel) K(src, kernel, KERNEL_SITE | FN_COLLATES_REGEX)
+
+typedef struct RegexGroups RegexGroups;
 
 typedef struct Regex {
     SiteObject site; /* first */
@@ -57,6 +63,10 @@ typedef struct Regex {
     RegexFlags flags;
     bool non_greedy; /* PostgreSQL makes the whole expression prefer the shortest match */
     bool back_references;
+    bool is_plain;
+    bool has_searched;   /* regex_find has been called */
+    RegexGroups *groups; /* NULL = not needed yet */
+    bool knows_subject;  /* `groups` has decoded it */
 } Regex;
 
 /* Makes *io_last the compiled pattern: kept when it is the same, else a new one takes its place. The owner ends it with regex_free. */
@@ -69,8 +79,19 @@ void regex_give(FnCtx *fx, Regex *re);
 
 /* Is there a match? */
 STATUS regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out);
-/* The match from `start` on with PostgreSQL's extent, for regex_group. *out false = none. */
+/*
+ * PostgreSQL's match from `start` on, for regex_group. *out false = none. The calls after one regex_use have the same
+ * subject, and none starts before the previous match.
+ */
 STATUS regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out);
+
+/* The same by PostgreSQL's engine (regex_groups.c). */
+STATUS regex_find_groups(Ctx *cx, Regex *re, Str s, size_t start, bool *out_found);
+void regex_groups_free(RegexGroups *groups); /* takes NULL */
+
+/* The memory of both engines: realloc and free on a budget. */
+void *regex_block_resize(void *block, size_t bytes, Budget *budget);
+void regex_block_free(void *block, void *budget);
 
 /* Bytes of a group of the last match; 0 is all of it. false: it took no part. */
 static inline bool regex_group(const Regex *re, uint32_t group, size_t *out_from, size_t *out_to)

@@ -5,6 +5,7 @@
  * characters from 1.
  */
 #include "types/array/array.h"
+#include "types/earlier_results.h"
 #include "types/text/regex.h"
 #include "types/srf_rows.h"
 
@@ -231,6 +232,7 @@ static Status count_row(FnCtx *fx, const Vector *const *args, uint32_t row, Rege
     int32_t count = 0;
     Walk w = {.s = strview_str(vec_at(args[0], row))};
     Status st = options_of(fx, args, row, "regexp_count()", "sf", &o);
+    o.flags.whole = true;
     st = st != ST_OK ? st : regex_use(fx, strview_str(vec_at(args[1], row)), o.flags, re);
     w.re = *re;
     w.at = st == ST_OK ? byte_of(w.s, o.start) : 0;
@@ -248,11 +250,15 @@ static Status find_part(FnCtx *fx, const Vector *const *args, uint32_t row, Rege
                         bool *out)
 {
     w->s = strview_str(vec_at(args[0], row));
-    Status st = regex_use(fx, strview_str(vec_at(args[1], row)), o->flags, re);
+    RegexFlags flags = o->flags;
+    flags.whole = o->group == 0;
+    Status st = regex_use(fx, strview_str(vec_at(args[1], row)), flags, re);
     w->re = *re;
     st = st != ST_OK ? st : nth_match(fx, w, o, out);
     if (st == ST_OK && *out) {
-        *out = (uint32_t)o->group <= regex_groups(*re) && regex_group(*re, (uint32_t)o->group, &w->from, &w->to);
+        const bool is_all = o->group == 1 && regex_groups(*re) == 0 && !wants_earlier_results; /* as in regexp_match */
+        const uint32_t group = is_all ? 0 : (uint32_t)o->group;
+        *out = group <= regex_groups(*re) && regex_group(*re, group, &w->from, &w->to);
     }
     return st;
 }
@@ -310,6 +316,16 @@ static void put_replacement(const Regex *re, Str s, Str with, StrBuf *sb)
     }
 }
 
+static bool names_group(Str with)
+{
+    for (size_t i = 0; i + 1 < with.len; i++) {
+        if (with.p[i] == '\\' && with.p[++i] >= '1' && with.p[i] <= '9') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Replaces the n-th match, or all when n is 0. */
 static Status replace(FnCtx *fx, Walk *w, Str with, int32_t n, StrBuf *sb)
 {
@@ -343,6 +359,7 @@ static Status replace_row(FnCtx *fx, const Vector *const *args, uint32_t row, Re
         st = parse_flags(fx, "regexp_replace()", strview_str(vec_at(args[fx->call->nargs - 1], row)), true, &o.flags);
     }
     o.n = fx->call->nargs <= 4 && o.flags.global ? 0 : o.n;
+    o.flags.whole = !names_group(strview_str(vec_at(args[2], row)));
     st = st != ST_OK ? st : regex_use(fx, strview_str(vec_at(args[1], row)), o.flags, re);
     if (st != ST_OK) {
         return st;
@@ -383,6 +400,7 @@ static Status split_row(FnCtx *fx, const Vector *const *args, uint32_t row, Rege
     bool more = true;
     Walk w = {.s = strview_str(vec_at(args[0], row))};
     Status st = options_of(fx, args, row, "regexp_split_to_array()", "f", &o);
+    o.flags.whole = true;
     st = st != ST_OK ? st : regex_use(fx, strview_str(vec_at(args[1], row)), o.flags, re);
     w.re = *re;
     array_builder_init(&b, fx->arena, OID_TEXT);
@@ -399,12 +417,13 @@ EACH_ROW(k_split, split_row)
 
 Status regexp_split_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    Regex *re = NULL;
+    Regex *re = regex_take(fx);
     RegexFlags flags = {0};
     size_t done = 0;
     bool more = true;
     Status st =
         fx->call->nargs > 2 ? parse_flags(fx, "regexp_split_to_table()", strview_str(values[2]), false, &flags) : ST_OK;
+    flags.whole = true;
     st = st != ST_OK ? st : regex_use(fx, strview_str(values[1]), flags, &re);
     Walk w = {.re = re, .s = strview_str(values[0])};
     while (st == ST_OK && more) {
@@ -413,13 +432,13 @@ Status regexp_split_rows(FnCtx *fx, SrfState *state, const void *const *values)
         st = next_piece(fx, &w, &done, &more, &piece);
         st = st != ST_OK ? st : srf_add(fx, state, row);
     }
-    regex_free(re);
+    regex_give(fx, re);
     return st;
 }
 
 Status regexp_matches_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    Regex *re = NULL;
+    Regex *re = regex_take(fx);
     RegexFlags flags = {0};
     bool hit = true;
     Status st = fx->call->nargs > 2 ? parse_flags(fx, "regexp_matches()", strview_str(values[2]), true, &flags) : ST_OK;
@@ -437,7 +456,7 @@ Status regexp_matches_rows(FnCtx *fx, SrfState *state, const void *const *values
         st = st != ST_OK ? st : srf_add(fx, state, row);
         arena_rewind(fx->arena, mark);
     }
-    regex_free(re);
+    regex_give(fx, re);
     return st;
 }
 

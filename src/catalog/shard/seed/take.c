@@ -189,8 +189,10 @@ static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
     } else {
         TRY(txn_create_table(cx, v->txn, &storage.object));
     }
-    return storage_add(cx, v, v->database, cat_get_oid(&home[rdb_storage_relid]), &storage, TS_NONE,
-                       home[rdb_storage_layouts].state != HEAP_NULL ? &shape : NULL);
+    const Oid relation = cat_get_oid(&home[rdb_storage_relid]);
+    TRY(storage_add(cx, v, v->database, relation, &storage, TS_NONE,
+                    home[rdb_storage_layouts].state != HEAP_NULL ? &shape : NULL));
+    return storage_set_corrected(cx, v, v->database, relation, storage_is_corrected(home));
 }
 
 static Status take_database(void *arg, Ctx *cx, CatView *v)
@@ -288,7 +290,8 @@ static Status reload_locales(Ctx *cx, CatView *v)
         CatDatabase *db = (CatDatabase *)(uintptr_t)open;
         const CollatorSpec spec = catalog_database_spec(row.values);
         TRY(catalog_open_collator(cx, v->catalog, &spec, &collator));
-        if (db->collator != collator) {
+        if (db->collator != collator || db->sorts_as_glibc != spec.sorts_as_glibc) {
+            db->sorts_as_glibc = spec.sorts_as_glibc;
             db->collator = collator;
             cache_forget_relations(v->catalog);
         }

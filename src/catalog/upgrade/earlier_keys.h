@@ -1,0 +1,43 @@
+/*
+ * catalog/upgrade/earlier_keys.h: stored keys whose expressions may give other results since format 6.
+ *
+ * Key idea: the storage of an index or a partitioned table records whether its keys have the corrected results. If not,
+ * and a correction may concern them, it has *earlier keys*: they go on being computed as before (types/earlier_results.h).
+ * So writes, uniqueness and nodes of the earlier release work as they did. Queries have the corrected results, and
+ * therefore neither read such an index nor prune by such a partition key.
+ *
+ * No answer depends on when the keys are renewed (session/engine/renew_keys.h), or on whether that succeeds.
+ */
+#ifndef RDB_CATALOG_UPGRADE_EARLIER_KEYS_H
+#define RDB_CATALOG_UPGRADE_EARLIER_KEYS_H
+
+#include "base/map.h"
+#include "catalog/catalog.h"
+#include "expr/earlier_program.h"
+
+/* Of an index or a partition key. */
+static inline bool index_has_earlier_keys(const CatIndex *x)
+{
+    return x->computed != NULL && (expr_program_is_earlier(x->computed->key_program) ||
+                                   expr_program_is_earlier(x->computed->predicate_program));
+}
+
+/*
+ * Sets *io_may if the function that this node calls may give another result than before. It errs towards yes: the body
+ * of a routine is judged by its words, and by all routines that have one of them as their name.
+ */
+STATUS call_may_be_corrected(Ctx *cx, CatView *v, const Expr *node, bool *io_may);
+bool builtin_may_be_corrected(Ctx *cx, const Expr *node); /* the same without the routines of users */
+
+typedef struct UncorrectedKeys {
+    Oid table;
+    Oid relation; /* an index, or the table for its partition key */
+} UncorrectedKeys;
+typedef VEC(UncorrectedKeys) UncorrectedKeysVec;
+
+/* Appends the computed keys of the view's database that are not recorded as corrected. */
+STATUS catalog_find_uncorrected_keys(Ctx *cx, CatView *v, UncorrectedKeysVec *io_found);
+/* Records them as corrected. The caller has locked the table. */
+STATUS catalog_note_corrected_keys(Ctx *cx, CatView *v, UncorrectedKeys keys);
+
+#endif
