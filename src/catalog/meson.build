@@ -100,6 +100,7 @@ catalog_sources = files(
   'upgrade/active.c',
   'upgrade/collations.c',
   'upgrade/earlier_keys.c',
+  'upgrade/defaults.c',
   'upgrade/features.c',
   'upgrade/functions.c',
   'upgrade/operators.c',

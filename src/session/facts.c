@@ -12,6 +12,7 @@
 #include "session/access/restoring.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "session/engine/defaults.h"
 #include "session/known_roles.h"
 #include "session/resources/sizing.h"
 #include "settings/compatibility.h"
@@ -400,6 +401,9 @@ static Status read_catalog(Session *s)
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
     const uint64_t generation = session_generation(s);
     TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
+    if (own->generation != generation) {
+        TRY(session_read_defaults(s));
+    }
     TRY(find_role(s));
     const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
     TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */

@@ -32,6 +32,7 @@ session_sources = files(
   'engine/archiving.c',
   'engine/auto_analyze.c',
   'engine/check.c',
+  'engine/defaults.c',
   'engine/directory.c',
   'engine/encryption.c',
   'engine/engine.c',

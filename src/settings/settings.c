@@ -6,15 +6,18 @@
  *
  * Invariants
  *  G1  A cell's `now` is in force when `is_set`; otherwise its `reset`, if it has one (`has_reset`); otherwise the server's value.
+ *      Its `stored`, if it has one, takes the place of a server's value that is only the program's default.
  *  G2  Strings of cells and of the undo list are owned by them.
  *  G3  Levels in the undo list never fall from its start to its end.
  */
 #include "base/scrub.h"
 #include "base/map.h"
 #include "base/rng.h"
+#include "base/try.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"
 #include "settings/copies.h"
+#include "settings/defaults.h"
 #include "settings/undo.h"
 #include "settings/value.h"
 
@@ -311,11 +314,13 @@ typedef struct Cell {
     uint32_t next; /* with the same hash of the name */
     bool is_set;
     bool has_reset;
+    bool has_stored;
     uint8_t reset_by; /* SettingHow; SETTING_SET: by the session itself (setting_put) */
     bool decided;     /* while a commit goes through the undo list */
     uint64_t touched; /* the serial after its last change */
     SettingValue now;
     SettingValue reset;
+    SettingValue stored; /* setting_put_default */
 } Cell;
 
 typedef struct Undo {
@@ -402,6 +407,7 @@ void session_settings_free(SessionSettings *s)
         Cell *c = &s->cells.v[i];
         string_free(s, &c->now);
         string_free(s, &c->reset);
+        string_free(s, &c->stored);
         string_free(s, &(SettingValue){.s = c->name});
     }
     for (size_t i = 0; i < s->undo.n; i++) {
@@ -446,11 +452,17 @@ uint64_t settings_serial(const SessionSettings *s)
 
 /* ---- reading ---- */
 
+static const SettingValue *reset_value(const SessionSettings *s, const Cell *c)
+{
+    if (c->has_reset || c->id == SETTING_COUNT) {
+        return &c->reset;
+    }
+    return c->has_stored && s->base->source[c->id] == SETTING_FROM_DEFAULT ? &c->stored : &s->base->v[c->id];
+}
+
 static const SettingValue *cell_value(const SessionSettings *s, const Cell *c)
 {
-    static const SettingValue empty;
-    const SettingValue *otherwise = c->id == SETTING_COUNT ? &empty : &s->base->v[c->id];
-    return c->is_set ? &c->now : c->has_reset ? &c->reset : otherwise;
+    return c->is_set ? &c->now : reset_value(s, c);
 }
 
 static const SettingValue *value_of(const SessionSettings *s, SettingId id)
@@ -550,7 +562,7 @@ bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch)
 void setting_reset_text(const SessionSettings *s, SettingId id, StrBuf *out)
 {
     const Cell *c = s->slot[id] != 0 ? &s->cells.v[s->slot[id] - 1] : NULL;
-    write_for_sql(s, id, c != NULL && c->has_reset ? &c->reset : &s->base->v[id], false, out);
+    write_for_sql(s, id, c != NULL ? reset_value(s, c) : &s->base->v[id], false, out);
 }
 
 bool setting_touched_since(const SessionSettings *s, SettingId id, uint64_t serial)
@@ -798,6 +810,23 @@ Status setting_put(SessionSettings *s, SettingId id, Str value, Error *err)
         return st;
     }
     put_reset(s, &s->cells.v[at], v, SETTING_SET);
+    return ST_OK;
+}
+
+Status setting_put_default(SessionSettings *s, SettingId id, Str value, Error *err)
+{
+    uint32_t at = NO_CELL;
+    SettingValue v = {0};
+    ASSERT(id < SETTING_COUNT);
+    TRY(cell_for(s, id, (Str){0}, err, &at));
+    TRY(read_value(s, id, value, err, &v));
+    Cell *c = &s->cells.v[at];
+    if (!c->has_stored || !same_value(&c->stored, &v)) {
+        c->touched = ++s->serial;
+    }
+    string_free(s, &c->stored);
+    c->stored = v;
+    c->has_stored = true;
     return ST_OK;
 }
 

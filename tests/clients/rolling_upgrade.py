@@ -168,6 +168,9 @@ TRIALS = {
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",
         """CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
            SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
+    "STORED_DEFAULTS": Trial(  # the old program lacks the settings
+        "SELECT", """SELECT coalesce(current_setting('compatibility_level', true) < '0.5'
+                                     AND current_setting('code_privileges', true) = 'author', true)""", "SELECT", None),
     "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
     "GROUP_MEMORY_LIMITS": None,  # see an_old_coordinator_keeps_a_superuser_exempt
     "EXACT_DEPENDENCIES": Trial(

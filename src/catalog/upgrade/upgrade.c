@@ -14,6 +14,7 @@
 #include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/shard/whole.h"
+#include "catalog/upgrade/defaults.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/datetime/datetime.h"
 
@@ -133,16 +134,20 @@ static STATUS run_step(Ctx *cx, CatView *v, const Step *step)
     return cat_insert(cx, v, CAT_rdb_upgrade, row);
 }
 
-static STATUS run_steps(Ctx *cx, Catalog *c, int format)
+/*
+ * All steps commit together, so after a crash the history still ends with the format that the upgrade came from. The root
+ * file of a replica may name an earlier one.
+ */
+static STATUS run_steps(Ctx *cx, CatView *v, int format)
 {
+    int newest = 0;
+    TRY(cat_scan(cx, v, CAT_rdb_upgrade, note_format, &newest));
     for (int from = format; from < CATALOG_FORMAT; from++) {
-        CatView v;
         const Step *step = &steps[from - CATALOG_FORMAT_OLDEST];
         ASSERT(step->format == from + 1);
-        TRY(begin(cx, c, 0, &v));
-        TRY(internal_end(cx, &v, run_step(cx, &v, step)));
+        TRY(run_step(cx, v, step));
     }
-    return ST_OK;
+    return keep_defaults_of_format(cx, v, newest != 0 ? newest : format);
 }
 
 /* ---- new catalog tables ---- */
@@ -274,7 +279,8 @@ Status upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete)
     TRY(begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, add_tables(cx, &v)));
     TRY(reconcile_all(cx, c, format, &complete));
-    TRY(run_steps(cx, c, format));
+    TRY(begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, run_steps(cx, &v, format)));
     TRY(wal_wait(cx, store, wal_end(store)));
     log_line(c->log, LOG_INFO, "upgrade: the catalog has format %d", CATALOG_FORMAT);
     *out_complete = complete;

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
+#include "session/engine/defaults.h"
 #include "storage/pool/damage.h"
 #include "storage/seal/encryption.h"
 
@@ -211,10 +212,29 @@ static Status change_members(void *arg, Ctx *cx, Engine *engine)
     return raft_change_members(cx, group, kind, order->replica, order->address, CHANGE_TIMEOUT_US);
 }
 
+static Status read_default_wait(void *io_limit_us, Ctx *cx, Engine *engine)
+{
+    return engine_read_default(cx, engine, SETTING_cluster_session_wait, io_limit_us);
+}
+
+/* While the directory's default cannot be read, there is no limit. */
+static int64_t session_wait_us(const ReplicaEntry *entry)
+{
+    ServerSettings *settings = cluster_node_settings(entry->groups->home);
+    int64_t limit_us = groups_setting(entry->groups, SETTING_cluster_session_wait);
+    Error err;
+    Ctx cx;
+    if (server_setting_source(settings, SETTING_cluster_session_wait) != SETTING_FROM_DEFAULT) {
+        return limit_us;
+    }
+    supervisor_context(entry->groups, &err, &cx);
+    return cluster_node_as_leader(&cx, entry->node, read_default_wait, &limit_us) == ST_OK ? limit_us : -1;
+}
+
 /* While no session can move, the limit would end them all. */
 static bool has_waited_enough(const ReplicaEntry *entry, int64_t waited_us)
 {
-    const int64_t limit_us = groups_setting(entry->groups, SETTING_cluster_session_wait);
+    const int64_t limit_us = session_wait_us(entry);
     return limit_us >= 0 && waited_us >= limit_us &&
            replica_entry_active_format(entry) >= feature_format(FEATURE_MOVING_SESSIONS);
 }

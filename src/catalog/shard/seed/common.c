@@ -22,6 +22,7 @@ static SeedTreatment of_shared_table(CatTableNo table)
     case CAT_pg_shseclabel:
     case CAT_pg_tablespace:
     case CAT_rdb_allowed:
+    case CAT_rdb_default:
     case CAT_rdb_group:
     case CAT_rdb_membership:
     case CAT_rdb_password:
@@ -51,6 +52,9 @@ SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
     }
     if (table == CAT_rdb_membership &&
         !feature_is_active(c, FEATURE_MEMBERSHIP_OPTIONS)) { /* The other group may run release 0.2. */
+        return SEED_LEFT;
+    }
+    if (table == CAT_rdb_default && !feature_is_active(c, FEATURE_STORED_DEFAULTS)) {
         return SEED_LEFT;
     }
     return database == 0 ? of_shared_table(table) : of_database_table(table);

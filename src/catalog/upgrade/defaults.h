@@ -1,0 +1,23 @@
+/*
+ * catalog/upgrade/defaults.h: the defaults of settings that a data directory has in place of the program's.
+ *
+ * They are the rows of rdb_default, so backups, followers and further groups have them too. An upgrade writes them, to keep
+ * the behaviour of the release that it came from. A cluster that keeps an earlier format has no such table, and gets the
+ * values that its upgrade will write.
+ */
+#ifndef RDB_CATALOG_UPGRADE_DEFAULTS_H
+#define RDB_CATALOG_UPGRADE_DEFAULTS_H
+
+#include "catalog/catalog.h"
+
+typedef Status DefaultVisitor(void *arg, Str name, Str value);
+/* Calls `visit` for each default that the view sees. The texts live in cx->arena. */
+STATUS catalog_each_default(Ctx *cx, CatView *v, DefaultVisitor *visit, void *arg);
+/* out_value->p is NULL if the directory has no default of this name. */
+STATUS catalog_default(Ctx *cx, CatView *v, const char *name, Str *out_value);
+/* Stores a default, unless the name has one. The table must exist, and the caller keeps other writers out. */
+STATUS catalog_add_default(Ctx *cx, CatView *v, const char *name, const char *value);
+/* In an upgrade: stores and logs the defaults of the release that wrote `format`. */
+STATUS keep_defaults_of_format(Ctx *cx, CatView *v, int format);
+
+#endif
