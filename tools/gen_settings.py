@@ -97,6 +97,8 @@ OWN = [
     ('token_lifetime', 'integer', 'sighup', 's', SECURITY, 'Sets how long the token of a login is valid.', '3600', 1, 2147483647, None),
     ('role_max_tokens', 'integer', 'sighup', '', SECURITY,
      'Sets how many valid tokens rustdb_create_token lets a role have; 0 is no limit.', '0', 0, 2147483647, None),
+    ('requested_search_path', 'string', 'suset', '', SECURITY,
+     'Shows the search_path that code has asked for, if code_privileges has ended it with the call.', '', 0, 0, None),
     ('restoring_table', 'string', 'superuser-backend', '', SECURITY,
      'Shows the OID of the table that a restore is loading. The server sets it for each statement.', '', 0, 0, None),
 

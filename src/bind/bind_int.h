@@ -249,6 +249,7 @@ typedef struct Author {
     Oid innermost;  /* the owner of the very object that has the text, if that is a lower role */
     Oid kept, heir; /* the author and the owner of that object, if they differ (catalog/rights/authorship.h) */
     bool is_stored; /* the text is an object's, so `role` depends on which roles are protected */
+    bool is_binding; /* `role` counts whatever code_privileges says, as it does within an object that has a label */
 } Author;
 
 typedef struct AuthoredRelation {

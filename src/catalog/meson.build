@@ -7,6 +7,7 @@ catalog_sources = files(
   'cache.c',
   'read_set.c',
   'objects/collation.c',
+  'rights/administrators.c',
   'rights/authorship.c',
   'rights/credentials.c',
   'rights/loan.c',

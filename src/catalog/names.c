@@ -64,7 +64,7 @@ static Status refuse_hiding(Ctx *cx, CatView *v, bool is_type, Str name, Oid own
     const Status st = err_set(cx->err, ST_AMBIGUOUS_ALIAS, "name \"%.*s\" is ambiguous", (int)name.len, name.p);
     err_detail(cx->err, "Code of another role has made a temporary object that hides a permanent one.");
     err_hint(cx->err, "Qualify the name with pg_temp or with its schema.");
-    return st;
+    return authorship_explain(cx->err, st);
 }
 
 STATUS catalog_relation_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid)
@@ -86,6 +86,7 @@ STATUS catalog_relation_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_
         catalog_release(rel);
         TRY(refuse_hiding(cx, v, false, name, owner));
     }
+    TRY(catalog_check_bare_name(cx, v, &(BareName){BARE_RELATION, name, *out_oid != 0 ? schema : 0}));
     return far_temp_refuse(cx, v, FAR_RELATION, name, *out_oid != 0 ? schema : 0);
 }
 

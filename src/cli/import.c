@@ -6,6 +6,7 @@
 #include "cli/cli_int.h"
 #include "cli/connect_options.h"
 #include "cli/import_int.h"
+#include "client/query.h"
 
 enum { SHELL_ARGUMENTS_MAX = 1024 };
 
@@ -166,8 +167,16 @@ static ImportFile program_file;
 
 static void run_program_job(Shell *s)
 {
+    Table answer;
     s->quiet = given.quiet != NULL;
-    import_run(s, &program_job, &program_file);
+    table_init(&answer, &s->budget);
+    /* Only a superuser sends it, so other roles need not have learnt it under the statement firewall. */
+    if (!s->link->superuser || ask(s, STR_LIT(SQL_RUN_CODE_AS_AUTHORS), false, &answer)) {
+        import_run(s, &program_job, &program_file);
+    } else {
+        s->failed = true;
+    }
+    table_done(&answer);
     s->stopped &= s->failed; /* Ctrl-C that came after the commit has stopped nothing */
 }
 

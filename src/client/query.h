@@ -44,6 +44,12 @@ STATUS client_copy_next(Client *c, int wait_ms, Error *err, Str *out_data);
 /* Ends the data of a COPY FROM, which client_send has sent as messages 'd', and waits for the outcome. */
 STATUS client_copy_end(Client *c, Error *err);
 
+/* Keeps a tool from running users' code as a superuser. It does nothing for other roles, or where the setting is unknown. */
+#define SQL_RUN_CODE_AS_AUTHORS                                                                                        \
+    "SELECT pg_catalog.set_config('code_privileges', 'author', false)"                                                 \
+    " WHERE pg_catalog.current_setting('code_privileges', true) IS NOT NULL"                                           \
+    " AND pg_catalog.current_setting('is_superuser')::boolean"
+
 /* Makes the session write values as text that any server reads back exactly, and frees it of search path and timeouts. */
 STATUS client_set_up_transfer(Client *c, Error *err);
 

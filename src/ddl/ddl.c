@@ -5,6 +5,7 @@
 
 #include "catalog/objects/role_lock.h"
 #include "catalog/partition/referencing.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
 #include "catalog/upgrade/features.h"
@@ -315,6 +316,7 @@ static Status schema_of_path(Ddl *d, int32_t location, Oid *out)
 {
     for (unsigned i = 0; i < d->v->n_path; i++) {
         if (d->v->path[i] != OID_PG_CATALOG && d->v->path[i] != d->v->temp) {
+            TRY(catalog_check_bare_name(d->cx, d->v, &(BareName){.kind = BARE_NEW_OBJECT, .schema = d->v->path[i]}));
             *out = d->v->path[i];
             return ST_OK;
         }

@@ -100,7 +100,7 @@ static Status sort_rows(Ddl *d, const CatRelation *table, const CatIndex *x)
 static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
 {
     SafePath path;
-    TRY(ddl_begin_maintenance(d, table, &path));
+    TRY(ddl_begin_maintenance(d, table, false, &path));
     return safe_path_end(d->s, &path, sort_rows(d, table, x));
 }
 

@@ -9,6 +9,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/proof.h"
 #include "ddl/shard/place.h"
+#include "session/access/code_privileges.h"
 
 /* ---- NOT NULL ---- */
 
@@ -55,7 +56,7 @@ static Status check_rows(Ddl *d, const CatRelation *rel, Str name, Str condition
     const char *sql = ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p);
     Oid author = 0;
     TRY(catalog_relation_author(d->cx, d->v, rel, &author));
-    TRY(ddl_any_row_by(d, author, sql, &any));
+    TRY(ddl_any_row_by(d, code_privileges_binding_author(d->s, author, rel->owner), sql, &any));
     if (!any) {
         return ST_OK;
     }

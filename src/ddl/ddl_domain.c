@@ -8,6 +8,7 @@
 #include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "session/access/code_privileges.h"
 
 static Status not_for_domains(Ddl *d, const AstConstraint *c)
 {
@@ -209,7 +210,7 @@ typedef struct Trial {
     const char *condition;
     const char *complaint; /* "contains null values" */
     Status status;
-    Oid owner; /* of the domain whose check it is; 0 = it is no check */
+    Oid owner; /* the author of the check, for ddl_any_row_by; 0 = none counts */
 } Trial;
 
 static Status in_a_container(Ddl *d, Oid domain, CatAddress column)
@@ -319,6 +320,7 @@ static Status try_check(Ddl *d, const CatObject *o, const char *text)
 {
     Trial trial = {text, "contains values that violate the new constraint", ST_CHECK_VIOLATION, 0};
     TRY(catalog_author(d->cx, d->v, CAT_pg_type, o->oid, o->owner, &trial.owner));
+    trial.owner = code_privileges_binding_author(d->s, trial.owner, o->owner);
     return try_users(d, &trial, o->oid, o->oid, false);
 }
 

@@ -325,6 +325,6 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
                         "WITH NO DATA");
     }
     TRY(ddl_not_in_use(d, rel, "REFRESH MATERIALIZED VIEW"));
-    TRY(ddl_begin_maintenance(d, rel, &path));
+    TRY(ddl_begin_maintenance(d, rel, true, &path));
     return safe_path_end(d->s, &path, q->concurrent ? refresh_concurrently(d, rel) : refill(d, rel, q->skip_data));
 }

@@ -107,7 +107,7 @@ static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *ind
     for (uint32_t i = 0; i < n; i++) {
         TRY(event_triggers_note_command(r->d->s, (CatAddress){CLASS_RELATION, indexes[i], 0}));
     }
-    TRY(ddl_begin_maintenance(r->d, table, &path));
+    TRY(ddl_begin_maintenance(r->d, table, false, &path));
     return safe_path_end(r->d->s, &path, rebuild_indexes(r, table, indexes, n));
 }
 

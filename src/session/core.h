@@ -65,6 +65,9 @@ struct Frame {
     bool is_lowered; /* it, or one below it, runs a lower role's code for a protected role */
     Oid author;      /* that code is restricted to what this role may do as well; 0 = it is not */
     Oid starter;     /* the current role before the code that this very frame has lowered; 0 = none */
+    /* access/caller.h */
+    Oid caller;        /* current_user as PostgreSQL would have it, if the rule has changed that; otherwise 0 */
+    bool filters_rows; /* a policy has called the code that runs */
     bool restores;   /* the client's statement is part of a superuser's restore (bind/routine/restore.h) */
     bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */
     bool read_only;  /* its statements read by outer_view */
@@ -98,6 +101,8 @@ STATUS frame_refuse_if_confined(Session *s, const char *action);
 void frames_abandon(Session *s);
 /* The portal of the innermost statement that is running; NULL = none. */
 const Portal *frames_portal(const Session *s);
+/* The plan of that statement, or of the cursor that it fetches from; NULL = it has none. */
+const Plan *frames_plan(const Frame *f);
 /* Sets p->params from the variables of the top frame. */
 STATUS frame_read_variables(Session *s, Portal *p);
 
@@ -130,6 +135,7 @@ struct Plan {
     /* It was made under these. */
     Oid role;
     Oid author;        /* of BindEnv */
+    uint64_t caller;   /* caller_hash */
     bool narrow_reads; /* of PlanSettings */
     bool reads_past;   /* of BindEnv */
     bool has_variables; /* its parameters are the variables of a routine */
@@ -707,6 +713,8 @@ typedef struct SessionPrivate {
     /* What facts, role and path were made from. */
     uint64_t settings_serial, definitions, generation;
     bool names_are_old;     /* role and path are to be looked up */
+    bool runs_as_authors;   /* code_privileges is `author` (access/code_privileges.h) */
+    uint16_t n_maintained;  /* tables whose maintenance has begun (access/safe_path.h) */
     uint16_t n_safe_paths;  /* that have begun (access/safe_path.h) */
     Oid loaded_table;       /* the setting restoring_table (access/restoring.h) */
     uint64_t rights_serial; /* rises whenever they are: since then the role may have lost or got privileges */

@@ -9,17 +9,17 @@
 #include "base/threshold.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/features.h"
+#include "session/access/code_privileges.h"
 #include "session/access/restoring.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/engine/defaults.h"
 #include "session/known_roles.h"
 #include "session/resources/sizing.h"
+#include "session/search_path.h"
 #include "settings/compatibility.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
-
-enum { PATH_NAME_BYTES = 256 };
 
 static bool has_older_nodes(const Session *s)
 {
@@ -156,6 +156,7 @@ void facts_from_settings(Session *s)
                                    .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
     restoring_follow_settings(s);
+    code_privileges_follow_settings(s);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);
     (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,
@@ -247,8 +248,7 @@ static Status find_role(Session *s)
 
 /* ---- the search path ---- */
 
-/* The next identifier of a list: folded unless quoted. false: the end. */
-static bool next_name(Str *io, char out[PATH_NAME_BYTES])
+bool facts_next_name(Str *io, char out[PATH_NAME_BYTES])
 {
     const char *p = io->p, *end = io->p + io->len;
     size_t n = 0;
@@ -278,8 +278,7 @@ static bool next_name(Str *io, char out[PATH_NAME_BYTES])
     return true;
 }
 
-/* Schemas that the role may not use are passed over. */
-static Status may_search(Session *s, Oid schema, bool *out)
+Status facts_may_search(Session *s, Oid schema, bool *out)
 {
     Status st = catalog_may_use_object(&s->cx, &s->view, CAT_SCHEMA, schema, ACL_USAGE);
     *out = st == ST_OK;
@@ -300,7 +299,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     CatView *v = &s->view;
     TRY(temp_find(s));
     v->temp_named = v->temp_default = false;
-    for (Str rest = setting_str(s->settings, SETTING_search_path); next_name(&rest, name) && n < max;) {
+    for (Str rest = setting_str(s->settings, SETTING_search_path); facts_next_name(&rest, name) && n < max;) {
         CatObject schema;
         const char *wanted = strcmp(name, "$user") == 0 ? s->own->role_name : name;
         if (strcmp(name, "pg_temp") == 0) {
@@ -313,7 +312,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
         for (uint32_t i = IMPLIED; i < n && !known; i++) {
             known = path[i] == schema.oid;
         }
-        TRY(known ? ST_OK : may_search(s, schema.oid, &usable));
+        TRY(known ? ST_OK : facts_may_search(s, schema.oid, &usable));
         if (!known && usable) {
             path[n++] = schema.oid;
             has_catalog |= schema.oid == OID_PG_CATALOG;

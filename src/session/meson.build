@@ -1,5 +1,7 @@
 session_sources = files(
   'access/authors.c',
+  'access/caller.c',
+  'access/code_privileges.c',
   'access/firewall.c',
   'access/restoring.c',
   'access/safe_path.c',

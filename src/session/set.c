@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalog/objects/search.h"
+#include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/access/setting_rights.h"
 #include "session/access/authors.h"
@@ -168,7 +169,8 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
                        setting_defs[id].name, "security-definer function");
     }
     if (!is_local && authors_confine_setting(s, id)) {
-        session_notice(s, "WARNING", ST_WARNING, "A protected role has started code that another role can write.",
+        session_notice(s, "WARNING", ST_WARNING,
+                       "A protected role has started code that another role can write (see code_privileges).",
                        "the change of parameter \"%s\" ends with the call", setting_defs[id].name);
         how = SETTING_LOCAL;
     }
@@ -189,6 +191,9 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
         TRY(setting_set(s->settings, STR_LIT("role"), STR_LIT("none"), how, true, &s->error));
     }
     TRY(setting_set(s->settings, name, value, how, privileged, &s->error));
+    if (id == SETTING_search_path) {
+        TRY(caller_note_path(s, is_local ? SETTING_LOCAL : SETTING_SET));
+    }
     facts_from_settings(s);
     if (id == SETTING_seed && value.p != NULL) {
         sysinfo_seed(&s->sys.random, setting_real(s->settings, SETTING_seed));
@@ -405,6 +410,9 @@ Status show_run(Session *s, const AstVariableShowStmt *stmt, Portal *p)
         return show_all(s, p);
     }
     TRY(session_may_see(s, stmt->name));
+    if (setting_find(stmt->name) == SETTING_code_privileges) { /* a definition may have changed what auto means */
+        TRY(session_prepare(s));
+    }
     strbuf_init(&value, &s->budget);
     Status st = session_show(s, stmt->name, &value)
                     ? ST_OK

@@ -3,6 +3,7 @@
  */
 #include "session/worker.h"
 
+#include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "session/engine/engine_int.h"
 
@@ -52,6 +53,17 @@ static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session
     return err_set(cx->err, ST_OBJECT_IN_USE, "database \"%s\" has been renamed or dropped", names.database);
 }
 
+/* It closes the session if it fails. */
+static Status impose_rule(Session *s, Error *err)
+{
+    const Status st = code_privileges_impose(s, SETTING_SET);
+    if (st != ST_OK) {
+        err_copy(err, &s->error);
+        session_close(s);
+    }
+    return st;
+}
+
 Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session)
 {
     const char *settings[2 * (ARRAY_LEN(COMMON) + OWN_SETTINGS_MAX)];
@@ -69,9 +81,13 @@ Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, E
     Ctx cx;
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);
-    const Status st = log_in(&cx, e, database, o, out_session);
+    Session *s = NULL;
+    const Status st = log_in(&cx, e, database, o, &s);
     arena_done(&arena);
-    return st;
+    TRY(st);
+    TRY(impose_rule(s, err));
+    *out_session = s;
+    return ST_OK;
 }
 
 Status session_worker_prefer_database(Session *s, const SessionOptions *own)

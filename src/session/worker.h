@@ -3,7 +3,7 @@
  *
  * ALTER SYSTEM, ALTER DATABASE and ALTER ROLE must not stop a worker, so its session overrides timeouts, the defaults
  * of transactions and the role. It keeps the settings that give users' code its meaning, such as search_path and
- * TimeZone; a worker that reads or writes text of its own overrides those too.
+ * TimeZone; a worker that reads or writes text of its own overrides those too. code_privileges is always `author`.
  */
 #ifndef RDB_SESSION_WORKER_H
 #define RDB_SESSION_WORKER_H

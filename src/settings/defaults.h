@@ -8,5 +8,7 @@
 
 /* Replaces the program's default, so every other source stands above it. 22023 for an invalid value. */
 STATUS setting_put_default(SessionSettings *s, SettingId id, Str value, Error *err);
+/* For an enum whose first word is auto: that word reads as the one numbered `word`, whichever source has given it. */
+STATUS setting_resolve_auto(SessionSettings *s, SettingId id, int64_t word, Error *err);
 
 #endif

@@ -321,6 +321,7 @@ typedef struct Cell {
     SettingValue now;
     SettingValue reset;
     SettingValue stored; /* setting_put_default */
+    SettingValue automatic; /* setting_resolve_auto */
 } Cell;
 
 typedef struct Undo {
@@ -460,9 +461,14 @@ static const SettingValue *reset_value(const SessionSettings *s, const Cell *c)
     return c->has_stored && s->base->source[c->id] == SETTING_FROM_DEFAULT ? &c->stored : &s->base->v[c->id];
 }
 
+static const SettingValue *resolved(const Cell *c, const SettingValue *v)
+{
+    return c->automatic.i != 0 && v->i == 0 ? &c->automatic : v;
+}
+
 static const SettingValue *cell_value(const SessionSettings *s, const Cell *c)
 {
-    return c->is_set ? &c->now : reset_value(s, c);
+    return resolved(c, c->is_set ? &c->now : reset_value(s, c));
 }
 
 static const SettingValue *value_of(const SessionSettings *s, SettingId id)
@@ -562,7 +568,7 @@ bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch)
 void setting_reset_text(const SessionSettings *s, SettingId id, StrBuf *out)
 {
     const Cell *c = s->slot[id] != 0 ? &s->cells.v[s->slot[id] - 1] : NULL;
-    write_for_sql(s, id, c != NULL ? reset_value(s, c) : &s->base->v[id], false, out);
+    write_for_sql(s, id, c != NULL ? resolved(c, reset_value(s, c)) : &s->base->v[id], false, out);
 }
 
 bool setting_touched_since(const SessionSettings *s, SettingId id, uint64_t serial)
@@ -827,6 +833,19 @@ Status setting_put_default(SessionSettings *s, SettingId id, Str value, Error *e
     string_free(s, &c->stored);
     c->stored = v;
     c->has_stored = true;
+    return ST_OK;
+}
+
+Status setting_resolve_auto(SessionSettings *s, SettingId id, int64_t word, Error *err)
+{
+    uint32_t at = NO_CELL;
+    ASSERT(setting_defs[id].type == SETTING_ENUM);
+    if (word == (s->slot[id] != 0 ? s->cells.v[s->slot[id] - 1].automatic.i : 0)) {
+        return ST_OK;
+    }
+    TRY(cell_for(s, id, (Str){0}, err, &at));
+    s->cells.v[at].automatic.i = word;
+    s->cells.v[at].touched = ++s->serial;
     return ST_OK;
 }
 

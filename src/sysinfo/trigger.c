@@ -5,6 +5,7 @@
 #include "catalog/define/template.h"
 #include "catalog/objects/user_trigger.h"
 #include "catalog/other_database.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -148,7 +149,8 @@ static Status is_secured(SysRow *r, Oid table)
     bool applies = false;
     Status st = catalog_relation(r->cx, r->view, table, &rel);
     if (st == ST_OK) {
-        st = catalog_row_security(r->cx, r->view, rel, r->session->role, &applies);
+        const Oid caller = catalog_code_context(r->cx, r->view).caller;
+        st = catalog_row_security_for(r->cx, r->view, rel, r->session->role, caller, &applies);
         catalog_release(rel);
     }
     r->value.b = applies;

@@ -48,6 +48,7 @@ typedef struct UserFn {
      */
     FnRow row;
     Oid schema, owner, language;
+    bool is_kept;               /* `owner` is the author that its label names (catalog/rights/authorship.h) */
     bool switches_context;      /* it is SECURITY DEFINER, or has SET clauses */
     const RoutineParam *params; /* all of them, in the order of the declaration */
     uint32_t n_params;
@@ -66,6 +67,8 @@ typedef struct UserFn {
     uint32_t n_positional;          /* the written arguments behind these are named */
     Oid author;                     /* who has chosen the call, if that bounds its rights (bind/routine/authors.h) */
     bool in_index;                  /* `author` is then set, and is the owner of the table unless a lower role's */
+    bool is_under_label;            /* it stands in the text of an object that has an author's label */
+    bool filters_rows;              /* it stands in a policy that hides rows; this implies in_policy */
     bool in_policy;                 /* it stands in a row-level security policy, so it ignores as_of */
     const UserAggregate *aggregate; /* of row.kind 'a' */
 } UserFn;

@@ -171,6 +171,17 @@ TRIALS = {
     "STORED_DEFAULTS": Trial(  # the old program lacks the settings
         "SELECT", """SELECT coalesce(current_setting('compatibility_level', true) < '0.5'
                                      AND current_setting('code_privileges', true) = 'author', true)""", "SELECT", None),
+    "CODE_PRIVILEGES": Trial(  # a trigger in another group knows that its caller is exempt
+        """CREATE ROLE app_{0}; GRANT ALL ON SCHEMA {0} TO app_{0}; SET LOCAL ROLE app_{0};
+           CREATE TABLE {0}.guarded (id int) {1}; CREATE TABLE {0}.counts (id int, n int) {1};
+           INSERT INTO {0}.guarded VALUES (1);
+           ALTER TABLE {0}.guarded ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+           CREATE FUNCTION {0}.note() RETURNS trigger LANGUAGE plpgsql
+               AS 'BEGIN new.n := count(*) FROM {0}.guarded; RETURN new; END';
+           CREATE TRIGGER g BEFORE INSERT ON {0}.counts FOR EACH ROW EXECUTE FUNCTION {0}.note();
+           CREATE FUNCTION {0}.least_seen() RETURNS int LANGUAGE sql AS
+               'WITH i AS (INSERT INTO {0}.counts SELECT generate_series(1, 8) RETURNING n) SELECT min(n) FROM i'""",
+        "SELECT {0}.least_seen() <= 1", "SELECT 1 / {0}.least_seen()", None),
     "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
     "GROUP_MEMORY_LIMITS": None,  # see an_old_coordinator_keeps_a_superuser_exempt
     "EXACT_DEPENDENCIES": Trial(

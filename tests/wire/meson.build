@@ -106,6 +106,7 @@ wire_scripts = [
   'test_roles',
   'test_borrowed_rights',
   'test_restored_rights',
+  'test_code_privileges',
   'test_role_bounds',
   'test_row_locks',
   'test_saved_files',
@@ -180,5 +181,7 @@ endforeach
 foreach name : ['test_connection_strings', 'test_hosted_schemas']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
+test('wire/test_role_setups', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('test_role_setups.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('test_logical_postgres.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

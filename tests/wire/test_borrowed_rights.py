@@ -387,7 +387,8 @@ def lowered_code_leaves_nothing_behind():
         assert sqlstate(c, f"select run('{sql}')") == "42501", sql
     assert rows(c, "select run('set search_path = bad_dev; set test.kept = 1'), current_user") == [["dev", "postgres"]]
     c.query("call work()")
-    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from steps") == [
+    assert sqlstate(c, "table steps") == "42501"  # PostgreSQL would look in pg_catalog only
+    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from public.steps") == [
         ["dev", "postgres", "public", "1"]] * 2
     root.query("drop routine run, work; drop table steps")
 
@@ -702,7 +703,8 @@ GUARDED = """create user app; grant create on schema public to app;
     set role app; create table t (id int check (guard(id) > 0), other int default guard(1));
     create index on t (guard(id)); insert into t values (1); grant select (id) on t to public;
     alter table t force row level security; reset role; create table kept (like t including all)"""
-LOAD = "-d postgres -c 'insert into {} values (2)'"
+# The shell runs the user's own statements, so it follows the setting. The other commands must not need it.
+LOAD = "-d postgres -c 'set code_privileges = author; insert into {} values (2)'"
 # For each command: its calls while the server runs, and those after it has stopped. A text says why none.
 COMMANDS: dict[str, tuple[list[str], list[str]] | str] = {
     "serve": "all other cases",
@@ -743,7 +745,7 @@ def no_command_of_the_program_lends_rights() -> None:
     with Cluster(sys.argv[1], "--set", f"archive_directory={server.folder}/archive", size=1) as cluster:
         node = cluster.leader()
         c = node.connect()
-        c.query(GUARDED)
+        c.query(f"set local code_privileges = author; {GUARDED}")
         assert sqlstate(c, "select guard(1)") == "P0001"
         assert re.findall("not restored.*", call_all(0)) == ["not restored: privileges {=r/app} on column id"]
         assert rows(c, "select relowner::regrole, relforcerowsecurity, relchecks from pg_class "

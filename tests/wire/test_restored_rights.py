@@ -301,7 +301,7 @@ def only_a_superusers_load_borrows() -> None:
         assert (sqlstate(root, load), sqlstate(root, sql)) == ("", "42501"), sql
 
 
-with Server(sys.argv[1], "--set", "debug_groups=2") as server:
+with Server(sys.argv[1], "--set", "debug_groups=2", "--set", "code_privileges=author") as server:
     server.connect().query("create user app")
     tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
             no_cursor_carries_it_to_the_next_table, a_table_that_stores_it_waits_for_the_grant,

@@ -40,6 +40,8 @@ BUILTINS = {table: f"SELECT t::text FROM {table} t WHERE {column} < 16384 ORDER 
 # An upgrade removes no comment, and this function is newer than the release from which the build takes the comments.
 BUILTINS["pg_description"] = BUILTINS["pg_description"].replace(
     "WHERE", "WHERE objoid <> 'binary_upgrade_set_next_attribute_versions'::regproc AND")
+KEPT = """SELECT current_setting('compatibility_level'), current_setting('code_privileges'),
+                 current_setting('cluster_move_sessions'), current_setting('cluster_session_wait')"""
 
 
 def rows(connection, query):
@@ -74,6 +76,7 @@ def has_what_a_new_directory_has(server, first_format):
         assert_same(NEW_BUILTINS, builtins(connection))
         history = rows(connection, "SELECT min(format), max(format) = rustdb_format_version() FROM rustdb_upgrades")
         assert history == [[str(first_format), "t"]], history
+        assert rows(connection, KEPT) == [["0.3", "auto", "off", "-1"]]
         ages = rows(connection, "SELECT DISTINCT age(relfrozenxid), mxid_age(relminmxid) "
                     "FROM pg_class WHERE relkind = 'r'")
         assert ages == [["0", "0"]], ages
@@ -140,9 +143,9 @@ def format_2(name):
 
 
 @contextlib.contextmanager
-def unpacked(*names):
+def unpacked(*names, release=FORMAT_3):
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
-        run("tar", "-I", "zstd --long=30", "--no-same-owner", "-xf", FORMAT_3 / "stored.tar.zst", "-C", folder, *names)
+        run("tar", "-I", "zstd --long=30", "--no-same-owner", "-xf", release / "stored.tar.zst", "-C", folder, *names)
         yield pathlib.Path(folder)
 
 
@@ -222,6 +225,23 @@ def format_3_cluster_is_dumped():
             its_dump_loads(nodes[0], target.leader())
 
 
+def an_upgrade_keeps_the_defaults_of_its_release():
+    for release, kept in (FORMAT_4, ["0.3", "author", "off", "-1"]), (FORMAT_5, ["0.4", "author", "on", "30s"]):
+        with unpacked("clean", release=release) as folder:
+            (folder / "clean").rename(folder / "data")
+            root_file = (folder / "data/catalog.root").read_bytes()
+            with Server(PROGRAM, "--set", "archive_directory=", data=folder, locale=None) as server:
+                assert "code_privileges = author" in server.log(), server.log()
+                server.kill()
+                (folder / "data/catalog.root").write_bytes(root_file)  # as if the upgrade had not ended
+                connection = server.start().connect()
+                assert rows(connection, KEPT) == [kept]
+                for change, level in ("SET compatibility_level = '0.5'", "0.5"), ("RESET compatibility_level", kept[0]):
+                    connection.query(f"ALTER SYSTEM {change}")
+                    connection.query("SELECT pg_reload_conf()")
+                    wait_until(lambda c=connection, level=level: rows(c, KEPT)[0][0] == level, change)
+
+
 def passes_its_own_check(release):
     with stored_ports(release):
         done = subprocess.run([sys.executable, release / "check.py", PROGRAM], capture_output=True, text=True,
@@ -251,4 +271,5 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
+        an_upgrade_keeps_the_defaults_of_its_release,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check)

@@ -7,6 +7,7 @@
 #include "bind/range/row_security.h"
 
 #include "bind/routine/authors.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
 #include "expr/require.h"
 
@@ -29,6 +30,7 @@ typedef struct RowSecurity {
     BIND_VEC(PendingFilter) filters;
     const PolicyChain *chain;
     const CatRelation *secured;
+    bool binds_filters;
 } RowSecurity;
 
 /* What a row must pass: the permissive policies together (name NULL), or one restrictive policy. */
@@ -63,6 +65,80 @@ bool row_security_in_policy(const Binder *b)
     return b->row_security != NULL && b->row_security->chain != NULL;
 }
 
+bool row_security_in_filter(const Binder *b)
+{
+    return row_security_in_policy(b) && b->row_security->binds_filters;
+}
+
+/* ---- code that runs as its author ---- */
+
+/* The role that PostgreSQL would read the table as; 0 = the same as here. */
+static Oid caller_of(const Binder *b, const RangeItem *item)
+{
+    return reader_of(b, item) == 0 ? catalog_code_context(b->cx, b->env->policy_view).caller : 0;
+}
+
+Status row_security_refuse(Binder *b, const CatRelation *rel)
+{
+    return authorship_explain(
+        b->cx->err,
+        bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE,
+                   "the rows that row-level security allows in table \"%s\" depend on code_privileges", rel->name));
+}
+
+/* A caller that policies restrict must be under the same ones as the author. */
+static Status compare_policies(Binder *b, const RangeItem *item, bool restricts_author)
+{
+    CatView *v = b->env->policy_view;
+    const Oid caller = caller_of(b, item);
+    bool restricts_caller = false, is_same = restricts_author;
+    if (caller != 0) {
+        TRY(catalog_row_security(b->cx, v, item->rel, caller, &restricts_caller));
+    }
+    for (uint16_t i = 0; restricts_caller && is_same && i < item->rel->n_policies; i++) {
+        bool to_caller = false, to_author = false;
+        TRY(catalog_policy_applies(b->cx, v, &item->rel->policies[i], caller, &to_caller));
+        TRY(catalog_policy_applies(b->cx, v, &item->rel->policies[i], role_of(b, item), &to_author));
+        is_same = to_caller == to_author;
+    }
+    return !restricts_caller || is_same ? ST_OK : row_security_refuse(b, item->rel);
+}
+
+/* Nothing may be hidden from an exempt caller. An error for just the hidden rows would tell the author about them. */
+static Status admit_hiding(Binder *b, const RangeItem *item)
+{
+    const Oid caller = caller_of(b, item);
+    bool restricts_caller = true;
+    if (caller != 0) {
+        TRY(catalog_row_security(b->cx, b->env->policy_view, item->rel, caller, &restricts_caller));
+    }
+    return restricts_caller ? ST_OK : row_security_refuse(b, item->rel);
+}
+
+/* current_user, and the forms of pg_has_role and has_..._privilege that name no role. */
+static bool answers_for_current_role(const FnRow *fn)
+{
+    if (strcmp(fn->name, "pg_has_role") == 0 || strncmp(fn->name, "has_", strlen("has_")) == 0) {
+        return fn->nargs == (strcmp(fn->name, "has_column_privilege") == 0 ? 3 : 2);
+    }
+    return strcmp(fn->name, "current_user") == 0 || strcmp(fn->name, "getpgusername") == 0;
+}
+
+Status row_security_admit_call(Binder *b, const FnRow *fn)
+{
+    const CodeContext code =
+        b->c.view != NULL && !b->in_index ? catalog_code_context(b->cx, b->c.view) : (CodeContext){0};
+    if (LIKELY(code.caller == 0) || !(code.filters_rows || row_security_in_filter(b)) ||
+        !answers_for_current_role(fn)) {
+        return ST_OK;
+    }
+    return authorship_explain(
+        b->cx->err, bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE,
+                               "the result of %s in a row-level security policy depends on code_privileges", fn->name));
+}
+
+/* ---- whether a table is secured ---- */
+
 Status row_security_applies(Binder *b, const RangeItem *item, bool *out_applies)
 {
     *out_applies = false;
@@ -73,7 +149,9 @@ Status row_security_applies(Binder *b, const RangeItem *item, bool *out_applies)
         b->row_security = ARENA_NEW(b->c.b.arena, RowSecurity);
         TRY(b->row_security != NULL ? ST_OK : ctx_nomem(b->cx, sizeof(RowSecurity)));
     }
-    TRY(catalog_row_security(b->cx, b->env->policy_view, item->rel, role_of(b, item), out_applies));
+    TRY(catalog_row_security_for(b->cx, b->env->policy_view, item->rel, role_of(b, item), caller_of(b, item),
+                                 out_applies));
+    TRY(compare_policies(b, item, *out_applies));
     if (*out_applies && b->row_security->secured == NULL) {
         b->row_security->secured = item->rel;
     }
@@ -208,8 +286,9 @@ static Status bind_filter(Binder *b, const PendingFilter *f)
                   : expr_const_bool(&b->c.b, true, &filter->u.filter.condition));
     if (expr_is_true(filter->u.filter.condition)) { /* no row is hidden, so no barrier is needed */
         *f->barrier = *filter;
+        return ST_OK;
     }
-    return ST_OK;
+    return admit_hiding(b, f->item);
 }
 
 Status row_security_finish(Binder *b, LogicalStatement *out)
@@ -218,6 +297,7 @@ Status row_security_finish(Binder *b, LogicalStatement *out)
     if (r == NULL) {
         return ST_OK;
     }
+    r->binds_filters = true;
     for (uint32_t i = 0; i < r->filters.n; i++) { /* the subqueries of policies add more */
         const PendingFilter f = r->filters.v[i];
         TRY(bind_deeper(b));

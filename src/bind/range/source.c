@@ -8,6 +8,7 @@
 
 #include "bind/bind_int.h"
 #include "bind/derive/collation.h"
+#include "catalog/rights/authorship.h"
 #include "expr/fold.h"
 #include "types/srf.h"
 
@@ -45,6 +46,7 @@ static Status check_privilege(Binder *b, const Expr *call)
                    "must be superuser or have privileges of the pg_read_server_files role to call %s", name_of(call));
     if (may) {
         err_detail(b->cx->err, "A role without that right can write the code that makes the call.");
+        return authorship_explain(b->cx->err, st);
     }
     return st;
 }

@@ -3,11 +3,13 @@
  */
 #include "bind/routine/authors.h"
 
+#include "bind/range/row_security.h"
 #include "bind/routine/caller_rights.h"
 #include "catalog/objects/routine.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
 #include "catalog/rights/role_rights.h"
+#include "catalog/upgrade/features.h"
 #include "types/srf.h"
 
 /* ---- whose text it is ---- */
@@ -37,7 +39,7 @@ static Status may_run_protected(Binder *b, bool *out)
 }
 
 /* The outermost lower role stays the author: it has chosen all that its text leads to. */
-Status author_enter(Binder *b, Oid owner, Writers writers)
+static Status author_enter(Binder *b, Oid owner, Writers writers)
 {
     Author *a = &b->author;
     bool guards = false, owner_is_protected = true;
@@ -46,7 +48,9 @@ Status author_enter(Binder *b, Oid owner, Writers writers)
     }
     a->is_stored = true;
     a->kept = a->heir = 0;
-    TRY(may_run_protected(b, &guards));
+    if (a->is_binding || b->in_index || catalog_code_context(b->cx, b->c.view).is_under_rule) {
+        TRY(may_run_protected(b, &guards));
+    }
     if (!guards) {
         return ST_OK;
     }
@@ -71,6 +75,7 @@ static Status enter_object(Binder *b, CatTableNo table, Oid object, Oid owner, W
         return ST_OK;
     }
     TRY(catalog_author(b->cx, b->c.view, table, object, owner, &author));
+    b->author.is_binding |= author != owner;
     TRY(author_enter(b, author, writers));
     if (author != owner) {
         b->author.kept = author;
@@ -80,10 +85,18 @@ static Status enter_object(Binder *b, CatTableNo table, Oid object, Oid owner, W
     return ST_OK;
 }
 
+Status author_enter_routine(Binder *b, const UserFn *routine)
+{
+    b->author.is_binding |= routine->is_kept;
+    return author_enter(b, routine->owner, WRITTEN_BY_OWNER);
+}
+
+/* The engine has written the query by which a sequence is read. */
 Status author_enter_relation(Binder *b, const CatRelation *rel, Writers writers)
 {
-    return rel != NULL && rel->oid >= OID_FIRST_NORMAL ? enter_object(b, CAT_pg_class, rel->oid, rel->owner, writers)
-                                                       : ST_OK;
+    return rel != NULL && rel->oid >= OID_FIRST_NORMAL && rel->kind != 'S'
+               ? enter_object(b, CAT_pg_class, rel->oid, rel->owner, writers)
+               : ST_OK;
 }
 
 Status author_enter_domain(Binder *b, Oid type)
@@ -132,6 +145,7 @@ Status author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn)
 
 Status author_enter_statement(Binder *b)
 {
+    b->author.is_binding |= b->env->author != 0;
     return author_enter(b, b->env->author, WRITTEN_BY_ADMINISTRATORS);
 }
 
@@ -140,7 +154,7 @@ Status author_enter_statement(Binder *b)
 Status author_lowers(Binder *b, const UserFn *routine, bool *out_lowers)
 {
     const Author outer = b->author;
-    const Status st = author_enter(b, routine->owner, WRITTEN_BY_OWNER);
+    const Status st = author_enter_routine(b, routine);
     *out_lowers = b->author.is_lower;
     b->author = outer;
     return st;
@@ -167,6 +181,7 @@ void author_mark(Binder *b, UserFn *io)
     b->depends_on_role |= a->is_stored && (counts || user_fn_has_body(io));
     io->author = counts && a->role != 0 ? a->role : io->author;
     io->in_index = b->in_index;
+    io->is_under_label = a->is_binding && feature_is_active(b->c.view->catalog, FEATURE_AUTHORS);
 }
 
 /* The value of an argument that is a constant, perhaps below implicit casts; otherwise NULL. */
@@ -242,6 +257,7 @@ Status author_mark_built_in(Binder *b, const Expr *const *args, const FnRow **io
 {
     const FnRow *fn = *io_fn;
     bool allowed = false;
+    TRY(row_security_admit_call(b, fn));
     if (!b->author.is_stored || b->notes != NULL ||
         !(fn_uses_caller_rights(b->c.b.registry, fn) || guards_statistics(b, fn))) {
         return ST_OK;
@@ -296,16 +312,17 @@ Status author_names_relation(Binder *b)
 /* The policies would be those of the author, but current_user in them would be the user. */
 static Status check_policies(Binder *b, const CatRelation *rel, Oid reader, Oid author)
 {
-    bool for_user = false, for_author = false;
+    bool for_user = false, for_author = false, controls = false;
     if (!rel->row_security || b->env->policy_view == NULL) {
         return ST_OK;
     }
     TRY(catalog_row_security(b->cx, b->env->policy_view, rel, reader != 0 ? reader : b->env->user, &for_user));
     TRY(catalog_row_security(b->cx, b->env->policy_view, rel, author, &for_author));
-    return for_user || !for_author
-               ? ST_OK
-               : err_set(b->cx->err, ST_INSUFFICIENT_PRIVILEGE,
-                         "permission denied to bypass row-level security of table \"%s\"", rel->name);
+    if (for_user || !for_author) {
+        return ST_OK;
+    }
+    TRY(catalog_controls_policies(b->cx, b->env->policy_view, rel, author, &controls));
+    return controls ? ST_OK : row_security_refuse(b, rel);
 }
 
 static Status may_use_in_place_of(Binder *b, const CatRelation *rel, AclMode wanted, Oid reader, Oid author)
@@ -337,6 +354,7 @@ static Status check_relation(Binder *b, const AuthoredRelation *named)
     if (st == ST_INSUFFICIENT_PRIVILEGE && catalog_object(b->cx, view, CAT_ROLE, author, &who) == ST_OK) {
         err_detail(b->cx->err, "Role \"%s\" can write the code that asks for it, and does not have that right.",
                    who.name);
+        return authorship_explain(b->cx->err, st);
     }
     return st;
 }

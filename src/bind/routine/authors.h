@@ -4,7 +4,8 @@
  * Code of a lower role never runs with a protected role's rights (session/access/authors.h enforces that, and has the
  * terms). Stored text becomes a part of the statement that uses it, so the binder keeps track of its author. It marks
  * the calls that the author has chosen (UserFn.author), and also checks the author's privileges on the relations that
- * the text reads in the user's name. For a statement of a role that is not protected it does neither.
+ * the text reads in the user's name. For a statement of a role that is not protected it does neither. Under
+ * code_privileges = caller it does both only for objects that have a label.
  */
 #ifndef RDB_BIND_ROUTINE_AUTHORS_H
 #define RDB_BIND_ROUTINE_AUTHORS_H
@@ -18,8 +19,8 @@ typedef enum Writers {
     WRITTEN_BY_ADMINISTRATORS /* the expressions of a table, a column or a domain */
 } Writers;
 
-/* Begins text of an object that `owner` owns; 0 is allowed. The caller puts b->author back when the text ends. */
-STATUS author_enter(Binder *b, Oid owner, Writers writers);
+/* Begins the body or the defaults of a routine. The caller puts b->author back when the text ends. */
+STATUS author_enter_routine(Binder *b, const UserFn *routine);
 /* The same for a relation, which may have kept its author (catalog/rights/authorship.h). NULL is allowed. */
 STATUS author_enter_relation(Binder *b, const CatRelation *rel, Writers writers);
 /* The same for the checks of a domain or of arrays of one, with those of the domains that it is over. */

@@ -5,6 +5,8 @@
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
+#include "catalog/rights/authorship.h"
+#include "catalog/upgrade/features.h"
 
 /* ---- actual types ---- */
 
@@ -100,6 +102,7 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     u->args = args;
     author_mark(b, u);
     u->in_policy = row_security_in_policy(b) || guards_a_change(b);
+    u->filters_rows = row_security_in_filter(b) && feature_is_active(b->c.view->catalog, FEATURE_CODE_PRIVILEGES);
     if (b->in_index) { /* whatever has been declared since: it must not write in the middle of a change */
         u->row.volatility = 'i';
     }
@@ -159,7 +162,7 @@ static Status fill_defaults(Binder *b, const UserFn *u, int32_t location, const 
         return ST_OUT_OF_MEMORY;
     }
     const Author author = b->author;
-    TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
+    TRY(author_enter_routine(b, u));
     const Oid reader = bind_stored_begin(b, b->reader);
     const Status st = bind_defaults(b, u, none, io_args);
     b->author = author;
@@ -212,6 +215,7 @@ Status routine_user_may_execute(Binder *b, const HeapValue *row)
     if (st == ST_OK && b->author.is_lower && b->env->user != 0) {
         view->role = b->author.role;
         st = catalog_may_execute(b->cx, view, row);
+        st = st == ST_INSUFFICIENT_PRIVILEGE ? authorship_explain(b->cx->err, st) : st;
     }
     view->role = binding;
     b->depends_on_role = true;
@@ -262,7 +266,7 @@ Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Exp
     TRY(may_execute(b, u));
     if (u->row.kind == 'a') {
         const Author author = b->author;
-        TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
+        TRY(author_enter_routine(b, u));
         TRY(routine_aggregate(b, u));
         b->author = author;
     }

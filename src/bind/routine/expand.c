@@ -384,7 +384,7 @@ static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool t
     }
     InlinedArgs inlined = {.v = stand_ins, .n = uses.n};
     const Author author = b->author;
-    TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
+    TRY(author_enter_routine(b, u));
     const bool is_lowered = b->author.is_lower;
     const Outside outside = enter_body(b, &body, &inlined);
     const bool is_limited = is_lowered && !to_judge;

@@ -12,6 +12,7 @@
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/upgrade/operators.h"
 #include "types/extensions/extension.h"
 
@@ -84,6 +85,20 @@ Oid routine_stored_function(const AstNames *name)
     return in_catalog ? stored_oid(name->items[name->count - 1]) : 0;
 }
 
+static Status check_bare_name(Binder *b, Str name, const CatCandidates *all)
+{
+    BareName bare = {BARE_ROUTINE, name, 0};
+    uint32_t first = PLACE_NOWHERE;
+    for (uint32_t i = 0; i < all->n; i++) {
+        const uint32_t place = place_of(b->c.view, all->v[i].schema);
+        if (place < first) {
+            first = place;
+            bare.schema = all->v[i].schema;
+        }
+    }
+    return bare.schema != 0 ? catalog_check_bare_name(b->cx, b->c.view, &bare) : ST_OK;
+}
+
 Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out)
 {
     const Coercer *c = &b->c;
@@ -104,6 +119,9 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
         return ST_OK;
     }
     TRY(catalog_routines_named(b->cx, c->view, last, &all));
+    if (schema.p == NULL) {
+        TRY(check_bare_name(b, last, &all));
+    }
     TRY(schema.p != NULL && !in_catalog ? restore_schema_of_call(b, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }

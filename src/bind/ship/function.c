@@ -114,10 +114,20 @@ static void user_aggregate(Ship *s, UserAggregate *a)
  */
 static void author(Ship *s, UserFn *u)
 {
-    const bool is_implied = user_fn_has_body(u) && u->author == u->owner && !u->in_index;
+    const bool is_implied = user_fn_has_body(u) && u->author == u->owner && !u->in_index && !u->is_under_label;
     const Oid role = (Oid)ship_number(s, is_implied ? 0 : u->author, UINT32_MAX);
     if (s->is_taking) {
         u->author = role;
+    }
+}
+
+/* The binder sets filters_rows only once all nodes read the number 2. */
+static void place_in_policy(Ship *s, UserFn *u)
+{
+    const uint64_t place = ship_number(s, u->filters_rows ? 2 : u->in_policy, 2);
+    if (s->is_taking) {
+        u->in_policy = place > 0;
+        u->filters_rows = place == 2;
     }
 }
 
@@ -142,7 +152,7 @@ static void user_function(Ship *s, UserFn *u)
                 "operator");
     ship_bool(s, &u->is_for_all);
     author(s, u);
-    ship_bool(s, &u->in_policy);
+    place_in_policy(s, u);
     UserAggregate *aggregate = SHIP_OPTIONAL(s, u->aggregate);
     if (aggregate != NULL) {
         user_aggregate(s, aggregate);

@@ -645,6 +645,7 @@ Status bind_index_texts(void *arg, Ctx *cx, CatView *v, const CatRelation *rel, 
     b.in_index = true;
     b.author = (Author){.is_stored = true};
     TRY(catalog_relation_author(cx, v, rel, &b.author.role));
+    b.author.is_binding = b.author.role != rel->owner;
     Oid reader = bind_stored_begin(&b, READER_ANY);
     return bind_stored_end(&b, reader, stored_parts(&b, rel, index, out_keys, out_predicate), -1);
 }

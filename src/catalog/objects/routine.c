@@ -160,7 +160,8 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
     u->language = catalog_routine_language(row);
     u->cost = row[pg_proc_procost].f32;
     u->switches_context = row[pg_proc_prosecdef].u8 != 0 || row[pg_proc_proconfig].state == HEAP_PRESENT;
-    u->switches_context |= u->owner != owner;
+    u->is_kept = u->owner != owner;
+    u->switches_context |= u->is_kept;
     TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_prorettype]), &u->result));
     if (cat_get_oid(&row[pg_proc_provariadic]) != 0) {
         TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_provariadic]), &element));

@@ -422,6 +422,9 @@ static Status may_use(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want,
     if (st != ST_OK || may) {
         return st; /* at once: that is every statement of most sessions */
     }
+    if (rel->row_security && (any ? (want & ACL_SELECT) == 0 : want != ACL_SELECT)) {
+        TRY(catalog_may_change_guarded(cx, v, rel));
+    }
     st = allowed_by_acl(cx, v, rel, want, &allowed);
     AclMode missing = want & ~allowed;
     if (st == ST_OK && missing != 0 && uses != NULL) {

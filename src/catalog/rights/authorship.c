@@ -113,3 +113,24 @@ bool catalog_suspects_temporaries(const Ctx *cx, const CatView *v)
 {
     return cx->session != NULL && v->catalog->lowering->suspects_temporaries(cx->session);
 }
+
+CodeContext catalog_code_context(const Ctx *cx, const CatView *v)
+{
+    return cx->session != NULL ? v->catalog->lowering->context(cx->session) : (CodeContext){.is_under_rule = true};
+}
+
+Status catalog_check_bare_name(const Ctx *cx, const CatView *v, const BareName *bare)
+{
+    return cx->session != NULL ? v->catalog->lowering->check_name(cx->session, v, bare) : ST_OK;
+}
+
+Status authorship_explain(Error *err, Status st)
+{
+    const char *own = err->hint != NULL ? err->hint : "";
+    if (err->status == st && !err->later_ignored && strstr(own, "code_privileges") == NULL) {
+        err->hint = NULL; /* its text stays where it is */
+        err_hint(err, "%s%sCode has only its author's privileges under code_privileges = author, or if it has a label.",
+                 own, own[0] != '\0' ? " " : "");
+    }
+    return st;
+}

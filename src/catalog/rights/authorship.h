@@ -42,10 +42,29 @@ STATUS catalog_uses_as_former_owner(Ctx *cx, CatView *v, CatTableNo table, Oid o
 STATUS catalog_set_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, Str role);
 STATUS catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object);
 
+/* Adds a hint that names code_privileges to an error which the rule on authors may have caused. Returns `st`. */
+Status authorship_explain(Error *err, Status st);
+
+/* A name without a schema, and where the search path has led. */
+typedef struct BareName {
+    enum { BARE_RELATION, BARE_ROUTINE, BARE_NEW_OBJECT } kind;
+    Str name;   /* empty for a new object */
+    Oid schema; /* 0 = nothing was found */
+} BareName;
+
+/* How the rule bears on the code that is running. */
+typedef struct CodeContext {
+    bool is_under_rule; /* also code without a label is (session/access/code_privileges.h) */
+    Oid caller;         /* current_user as PostgreSQL would have it; 0 = it is the same (session/access/caller.h) */
+    bool filters_rows;  /* a policy has called the code */
+} CodeContext;
+
 /* What a session knows of the code that it runs for a protected role (session/access/authors.h). */
 typedef struct Lowering {
     Oid (*author)(const struct Session *s);
     bool (*suspects_temporaries)(const struct Session *s);
+    CodeContext (*context)(const struct Session *s);
+    Status (*check_name)(struct Session *s, const CatView *v, const BareName *bare);
 } Lowering;
 /* Before there are sessions. */
 void catalog_set_lowering(Catalog *c, const Lowering *lowering);
@@ -53,5 +72,9 @@ void catalog_set_lowering(Catalog *c, const Lowering *lowering);
 Oid catalog_lowered_for(const Ctx *cx, const CatView *v);
 /* May such code have named a temporary object of the session? */
 bool catalog_suspects_temporaries(const Ctx *cx, const CatView *v);
+/* Without a session, all code is under the rule. */
+CodeContext catalog_code_context(const Ctx *cx, const CatView *v);
+/* 42501 if the name would lead elsewhere without the rule. */
+STATUS catalog_check_bare_name(const Ctx *cx, const CatView *v, const BareName *bare);
 
 #endif

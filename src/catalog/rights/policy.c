@@ -10,6 +10,12 @@
 #include "catalog/objects/user_trigger.h"
 #include "types/array/array.h"
 
+Status catalog_controls_policies(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, bool *out_controls)
+{
+    TRY(catalog_is_member(cx, v, role, rel->owner, CAT_PRIVILEGED, out_controls));
+    return *out_controls ? ST_OK : catalog_uses_as_former_owner(cx, v, CAT_pg_class, rel->oid, role, out_controls);
+}
+
 Status catalog_row_security(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, bool *out_applies)
 {
     CatObject who;
@@ -22,11 +28,21 @@ Status catalog_row_security(Ctx *cx, CatView *v, const CatRelation *rel, Oid rol
     if (who.oid != 0 && (who.superuser || who.bypass_rls)) {
         return ST_OK;
     }
-    TRY(rel->force_row_security ? ST_OK : catalog_is_member(cx, v, role, rel->owner, CAT_PRIVILEGED, &owns));
-    TRY(rel->force_row_security || owns ? ST_OK
-                                        : catalog_uses_as_former_owner(cx, v, CAT_pg_class, rel->oid, role, &owns));
+    if (!rel->force_row_security) {
+        TRY(catalog_controls_policies(cx, v, rel, role, &owns));
+    }
     *out_applies = !owns;
     return ST_OK;
+}
+
+Status catalog_row_security_for(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, Oid caller, bool *out_applies)
+{
+    bool controls = false;
+    TRY(catalog_row_security(cx, v, rel, role, out_applies));
+    if (*out_applies && caller != 0) {
+        TRY(catalog_controls_policies(cx, v, rel, role, &controls));
+    }
+    return controls ? catalog_row_security(cx, v, rel, caller, out_applies) : ST_OK;
 }
 
 Status catalog_policy_applies(Ctx *cx, CatView *v, const CatPolicy *policy, Oid role, bool *out_applies)

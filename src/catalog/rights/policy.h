@@ -20,6 +20,13 @@ typedef struct CatPolicy {
 
 /* Do the table's policies restrict the role? Not a superuser or a role with BYPASSRLS, and the owner only after FORCE. */
 STATUS catalog_row_security(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, bool *out_applies);
+/* Does the role count as the table's owner, who can turn FORCE off? */
+STATUS catalog_controls_policies(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, bool *out_controls);
+/*
+ * catalog_row_security for code that runs as `role` in place of `caller` (CodeContext); 0 = of nobody. The caller's exemption
+ * holds on the role's own tables.
+ */
+STATUS catalog_row_security_for(Ctx *cx, CatView *v, const CatRelation *rel, Oid role, Oid caller, bool *out_applies);
 /* Does the policy name PUBLIC, or a role whose privileges `role` has? */
 STATUS catalog_policy_applies(Ctx *cx, CatView *v, const CatPolicy *policy, Oid role, bool *out_applies);
 

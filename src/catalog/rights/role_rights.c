@@ -171,12 +171,11 @@ static Status is_user_routine(Ctx *cx, CatView *v, const CatRow *row, bool *out_
 }
 
 /* Users' objects of all kinds take their OIDs from one counter, so the OID alone tells which is meant. */
-static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_is)
+static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_is, bool *out_is_guarded)
 {
     const HeapValue key = cat_oid(object);
     CatObject schema;
     CatRow relation, routine = {0};
-    bool is_guarded = false;
     if (object < OID_FIRST_NORMAL) {
         *out_is = object == OID_PUBLIC || object == OID_POSTGRES_DB;
         return ST_OK;
@@ -186,11 +185,7 @@ static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *ou
     const CatTableNo table = relation.values != NULL  ? CAT_pg_class
                              : routine.values != NULL ? CAT_pg_proc
                                                       : CAT_pg_namespace;
-    TRY(catalog_is_guarded(cx, v, (CatAddress){cat_table_defs[table].oid, object, 0}, &is_guarded));
-    if (is_guarded) {
-        *out_is = false;
-        return ST_OK;
-    }
+    TRY(catalog_is_guarded(cx, v, (CatAddress){cat_table_defs[table].oid, object, 0}, out_is_guarded));
     if (table != CAT_pg_namespace) {
         return table == CAT_pg_class ? is_user_relation(cx, v, role, &relation, out_is)
                                      : is_user_routine(cx, v, &routine, out_is);
@@ -203,17 +198,18 @@ static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *ou
 /* The level that counts towards the object, and whether it makes the role an owner. */
 static Status level_towards(Ctx *cx, CatView *v, Oid role, Oid object, Oid owner, Oid *out_level, bool *out_owns)
 {
-    bool applies = false;
+    bool applies = false, is_guarded = false;
     TRY(level_in_force(cx, v, role, out_level));
     if (*out_level != 0) {
         const ArenaMark mark = arena_mark(cx->arena);
-        const Status st = is_user_object(cx, v, role, object, &applies);
+        const Status st = is_user_object(cx, v, role, object, &applies, &is_guarded);
         arena_rewind(cx->arena, mark);
         TRY(st);
     }
     if (!applies) {
         *out_level = 0;
-    } else if (v->database == OID_TEMPLATE1) { /* an object in it would make CREATE DATABASE fail for everybody */
+    } else if (is_guarded ||
+               v->database == OID_TEMPLATE1) { /* an object in template1 would make CREATE DATABASE fail */
         *out_level = ROLE_READONLY;
     }
     *out_owns = *out_level == ROLE_ADMINISTRATOR;
@@ -281,6 +277,30 @@ Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, A
         *out_grantable = want;
     }
     return add_former_rights(cx, v, object, role, want, out_allowed);
+}
+
+Status catalog_may_change_guarded(Ctx *cx, CatView *v, const CatRelation *rel)
+{
+    const HeapValue key = cat_oid(rel->schema);
+    AclMode granted = 0;
+    bool is_guarded = false;
+    Oid level = 0;
+    CatRow schema;
+    TRY(level_in_force(cx, v, v->role, &level));
+    if (level != 0) {
+        TRY(catalog_is_guarded(cx, v, (CatAddress){cat_table_defs[CAT_pg_class].oid, rel->oid, 0}, &is_guarded));
+    }
+    if (!is_guarded) {
+        return ST_OK;
+    }
+    TRY(cat_find_one(cx, v, pg_namespace_oid_index, &key, 1, &schema));
+    ASSERT(schema.values != NULL);
+    TRY(catalog_acl(cx, v, 'n', cat_get_oid(&schema.values[pg_namespace_nspowner]), &schema.values[pg_namespace_nspacl],
+                    v->role, ACL_USAGE, &granted, NULL));
+    const Str name = cat_get_str(&schema.values[pg_namespace_nspname]);
+    return granted != 0 ? ST_OK
+                        : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for schema %.*s",
+                                  (int)name.len, name.p);
 }
 
 AclMode acl_possible(char kind)

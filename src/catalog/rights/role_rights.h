@@ -45,6 +45,11 @@ typedef struct CatSecured {
 /* catalog_acl, together with what the four roles give. */
 STATUS catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
                       AclMode *out_grantable);
+/*
+ * Everybody may change their own rows of a guarded extension's table, so USAGE on its schema decides who can. The four roles
+ * have that only for reading: 42501 if the view's role has it from them alone.
+ */
+STATUS catalog_may_change_guarded(Ctx *cx, CatView *v, const CatRelation *rel);
 /* All privileges that an object of this kind has: acl_default_owner, which is as in PostgreSQL 15, and MAINTAIN. */
 AclMode acl_possible(char kind);
 /*

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/rights/administrators.h"
 #include "catalog/upgrade/features.h"
 
 typedef struct KeptDefault {
@@ -13,11 +14,9 @@ typedef struct KeptDefault {
 } KeptDefault;
 
 static const KeptDefault KEPT[] = {
-    {2, 4, "compatibility_level", "0.3"},
-    {5, 5, "compatibility_level", "0.4"},
+    {2, 4, "compatibility_level", "0.3"},   {5, 5, "compatibility_level", "0.4"},
     {4, 5, "code_privileges", "author"}, /* releases 0.1 and 0.2 ran code with its caller's privileges */
-    {2, 4, "cluster_move_sessions", "off"},
-    {2, 4, "cluster_session_wait", "-1"},
+    {2, 4, "cluster_move_sessions", "off"}, {2, 4, "cluster_session_wait", "-1"},
 };
 
 static Status each_kept(int format, DefaultVisitor *visit, void *arg)
@@ -87,12 +86,15 @@ typedef struct Keeping {
 static Status keep(void *arg, Str name, Str value)
 {
     const Keeping *k = arg;
-    log_line(k->view->catalog->log, LOG_NOTICE, "upgrade: keeping the behaviour of the earlier release: %s = %s", name.p,
-             value.p);
+    log_line(k->view->catalog->log, LOG_NOTICE, "upgrade: keeping the behaviour of the earlier release: %s = %s",
+             name.p, value.p);
     return catalog_add_default(k->cx, k->view, name.p, value.p);
 }
 
 Status keep_defaults_of_format(Ctx *cx, CatView *v, int format)
 {
+    if (format < feature_format(FEATURE_STORED_DEFAULTS)) {
+        TRY(note_present_administrators(cx, v));
+    }
     return each_kept(format, keep, &(Keeping){cx, v});
 }

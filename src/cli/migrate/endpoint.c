@@ -179,7 +179,8 @@ static Status set_up(Endpoint *c, EndpointKind kind)
     const int version = c->address->postgres_version;
     return RUN(c,
                "SET role = none; SET synchronous_commit = on; SET session_replication_role = replica;"
-               " SET event_triggers = off; %s",
+               " SET event_triggers = off; %s; %s",
+               SQL_RUN_CODE_AS_AUTHORS,
                version != 0 ? arena_printf(&c->arena, "SET postgres_version = %d", version) : "");
 }
 

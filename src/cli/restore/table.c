@@ -303,6 +303,7 @@ Status table_restore_prepare(Ctx *cx, TableRestore *t, const char *table, const 
         " WHERE greatest(cardinality(o), cardinality(n)) <= 2";
     ClientRows found = {0};
     TRY(client_set_up_transfer(t->server, cx->err));
+    TRY(client_query(t->server, SQL_RUN_CODE_AS_AUTHORS, NULL, cx->err, NULL));
     TRY(client_query(t->server,
                      "SET client_encoding = UTF8; SET standard_conforming_strings = on; SET xmloption = content", NULL,
                      cx->err, NULL));

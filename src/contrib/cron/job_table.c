@@ -31,19 +31,6 @@ static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, co
     return ST_OK;
 }
 
-/* The statement that has fired the trigger. */
-static const Plan *firing_plan(const Frame *f)
-{
-    while (f->plan == NULL && f->portal == NULL && f->computing == NULL && f->parent != NULL) {
-        f = f->parent;
-    }
-    const Portal *portal = f->computing != NULL ? f->computing : frames_portal(f->session);
-    if (f->plan != NULL || portal == NULL) {
-        return f->plan;
-    }
-    return portal->copy != NULL ? portal_copy_ops(portal)->plan(portal->copy) : portal->plan;
-}
-
 static Status refuse_lower(Session *s, Oid author)
 {
     CatObject role;
@@ -164,7 +151,7 @@ static Status pause_doubtful_copy(Session *s, TriggerCall *t)
 Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
 {
     TriggerCall *t = call->trigger;
-    TRY(check_authors(s, firing_plan(f)));
+    TRY(check_authors(s, frames_plan(f)));
     TRY(t->new_row != NULL ? keep_role(s, t) : ST_OK);
     TRY(t->old_row != NULL ? check_owner(s, t, t->old_row) : ST_OK);
     TRY(t->new_row != NULL ? check_owner(s, t, t->new_row) : ST_OK);

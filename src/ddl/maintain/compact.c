@@ -133,7 +133,7 @@ static Status compact_everywhere(Ddl *d, Oid table, bool skips_locked)
     if (!owns) {
         return ST_OK;
     }
-    TRY(ddl_begin_maintenance(d, rel, &path));
+    TRY(ddl_begin_maintenance(d, rel, false, &path));
     Status st = compact_locked(d, rel);
     st = st == ST_OK ? definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, ARRAY_LEN(args)) : st;
     return safe_path_end(d->s, &path, st);

@@ -237,7 +237,7 @@ static Status run_steps(const Maintenance *m, const CatRelation *rel, const AstN
 static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
     SafePath path;
-    TRY(ddl_begin_maintenance(m->d, rel, &path));
+    TRY(ddl_begin_maintenance(m->d, rel, false, &path));
     return safe_path_end(m->d->s, &path, run_steps(m, rel, columns));
 }
 

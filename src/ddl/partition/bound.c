@@ -6,6 +6,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/proof.h"
 #include "expr/fold.h"
+#include "session/access/code_privileges.h"
 
 /* ---- values ---- */
 
@@ -278,6 +279,7 @@ static Status find_rows(Ddl *d, const CatRelation *parent, const DdlTables *tabl
 {
     Oid author = 0;
     TRY(catalog_relation_author(d->cx, d->v, parent, &author));
+    author = code_privileges_binding_author(d->s, author, parent->owner);
     *out = NULL;
     for (uint32_t i = 0; i < tables->n && *out == NULL; i++) {
         bool any = false;

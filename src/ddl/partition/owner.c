@@ -12,6 +12,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/role/gains.h"
 #include "ddl/role/handover.h"
+#include "session/access/code_privileges.h"
 
 /* What a new table gets with its columns. One that is attached has its own. */
 static bool has_code_in_columns(const CatRelation *rel)
@@ -57,7 +58,7 @@ STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new
     TRY(ddl_again(d, table, &child));
     TRY(catalog_role_standing(d->cx, d->v, owner, &of_parent));
     TRY(catalog_role_standing(d->cx, d->v, child->owner, &of_child));
-    if (of_parent.is_protected || !of_child.is_protected) {
+    if (of_parent.is_protected || !of_child.is_protected || !code_privileges_bind_definitions(d->s)) {
         return handover_copy(d, parent, table, PARTS_ALL); /* the parent may have kept a lower author */
     }
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, owner, &role));

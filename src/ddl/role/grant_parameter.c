@@ -82,6 +82,11 @@ static Status grant_on(Ddl *d, const GrantTerms *terms, Str name)
     if (row.values == NULL && !terms->q->is_grant) {
         return ST_OK;
     }
+    if (setting_find(name) == SETTING_code_privileges) { /* an administrator could take the grantee over */
+        session_notice(d->s, "WARNING", ST_PRIVILEGE_NOT_GRANTED, "Only a superuser can change this parameter.",
+                       "no privileges were granted for \"%s\"", name.p);
+        return ST_OK;
+    }
     if (setting_find(name) == SETTING_COUNT && strchr(name.p, '.') == NULL) {
         return ddl_fail(d, -1, ST_INVALID_NAME, "invalid parameter name \"%s\"", name.p);
     }

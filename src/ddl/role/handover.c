@@ -10,6 +10,7 @@
 #include "ddl/role/role_int.h"
 #include "ddl/role/stand_in.h"
 #include "ddl/routine/routine_ddl.h"
+#include "session/access/code_privileges.h"
 
 /* ---- labels ---- */
 
@@ -74,7 +75,7 @@ static bool takes_labels(CatAddress object)
 
 static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gainer *who, Oid to)
 {
-    bool from_protected = false, to_protected = false, any_gains = false;
+    bool from_protected = false, to_protected = false, any_gains = false, keeps = false;
     bool *gains = ARENA_ARRAY(d->cx->arena, bool, n + 1);
     if (gains == NULL) {
         return ctx_nomem(d->cx, n);
@@ -84,10 +85,11 @@ static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gaine
     if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || (from_protected && to_protected)) {
         return ST_OK;
     }
+    TRY(code_privileges_keep_authors(d->s, &keeps));
     for (size_t i = 0; i < n; i++) {
         gains[i] = false;
         TRY(catalog_drop_labels(d->cx, d->v, objects[i]));
-        TRY(to_protected && takes_labels(objects[i]) ? code_gains(d, objects[i], who, &gains[i]) : ST_OK);
+        TRY(keeps && to_protected && takes_labels(objects[i]) ? code_gains(d, objects[i], who, &gains[i]) : ST_OK);
         any_gains |= gains[i];
     }
     for (size_t i = 0; any_gains && i < n; i++) {
@@ -111,13 +113,17 @@ Status handover_copy(Ddl *d, const CatRelation *from, Oid table, uint32_t like_o
 {
     const CatRelation *copy = NULL;
     Gainer who = {.parts = like_options};
-    bool from_protected = false, to_protected = false, gains = false;
+    bool from_protected = false, to_protected = false, gains = false, keeps = false;
     Oid earlier = 0;
     TRY(ddl_again(d, table, &copy));
     TRY(catalog_relation_author(d->cx, d->v, from, &who.author));
     TRY(is_protected(d, who.author, &from_protected));
     TRY(is_protected(d, copy->owner, &to_protected));
     if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || from_protected || !to_protected) {
+        return ST_OK;
+    }
+    TRY(code_privileges_keep_authors(d->s, &keeps));
+    if (!keeps && who.author == from->owner) { /* a label covers the copies of its code under any setting */
         return ST_OK;
     }
     TRY(code_gains(d, (CatAddress){CLASS_RELATION, from->oid, 0}, &who, &gains));

@@ -1,6 +1,8 @@
 /*
  * ddl/role/handover.h: code that passes from a lower role to a protected one keeps its author (catalog/rights/authorship.h).
  *
+ * That holds under code_privileges = author. Otherwise the new owner becomes the author of code that has no label yet.
+ *
  * Only code that would gain something gets a label (gains.h), so most changes of an owner leave none. A statement that names
  * the routine or operator itself, ALTER ... OWNER TO or CREATE OR REPLACE, makes the owner its author.
  */

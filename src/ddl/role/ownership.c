@@ -2,10 +2,12 @@
  * ddl/role/ownership.c: whether the current role counts as an object's owner (catalog/rights/role_rights.h has the rules).
  */
 #include "catalog/objects/routine.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/loan.h"
 #include "catalog/rights/role_rights.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
+#include "session/access/code_privileges.h"
 #include "session/access/safe_path.h"
 
 Status ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns)
@@ -25,7 +27,7 @@ Status ddl_must_own(Ddl *d, Oid object, Oid owner, const char *kind, const char 
 }
 
 /* The right to a partitioned table extends to its partitions. */
-Status ddl_begin_maintenance(Ddl *d, const CatRelation *table, SafePath *out)
+Status ddl_begin_maintenance(Ddl *d, const CatRelation *table, bool refreshes, SafePath *out)
 {
     bool acts_for_owner = false, maintains = false;
     *out = (SafePath){0};
@@ -38,7 +40,7 @@ Status ddl_begin_maintenance(Ddl *d, const CatRelation *table, SafePath *out)
         }
         TRY(ddl_again(d, table->parents[0], &table));
     }
-    return maintains ? safe_path_begin(d->s, out) : ST_OK;
+    return safe_path_begin(d->s, maintains, d->maintains && !refreshes, out);
 }
 
 Status ddl_may_run_as_owner(Ddl *d, const CatRelation *rel)
@@ -127,7 +129,8 @@ static Status owner_of_holder(Ddl *d, CatAddress object, Oid *out_owner)
 Status ddl_may_choose(Ddl *d, CatAddress object, CatAddress routine)
 {
     Oid function = routine.class_id == CLASS_FUNCTION ? routine.oid : 0, holder = 0;
-    bool is_trusted = d->s->superuser, of_protected = false, in_protected = false;
+    bool is_trusted = d->s->superuser || !code_privileges_bind_definitions(d->s);
+    bool of_protected = false, in_protected = false;
     CatRow row;
     TRY(is_trusted ? ST_OK : is_protected(d, d->s->role, &is_trusted));
     if (is_trusted) {
@@ -156,7 +159,7 @@ Status ddl_may_choose(Ddl *d, CatAddress object, CatAddress routine)
     err_detail(d->cx->err,
                "The function and the object both belong to protected roles, so it would run with their rights.");
     err_hint(d->cx->err, "Give one of them another owner first.");
-    return st;
+    return authorship_explain(d->cx->err, st);
 }
 
 Status ddl_grantor(Ddl *d, Oid object, Oid owner, const Acl *acl, AclMode want, Oid *out_grantor,

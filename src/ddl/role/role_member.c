@@ -4,6 +4,7 @@
 #include "catalog/rights/membership.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/role/role_int.h"
+#include "session/access/code_privileges.h"
 
 static Status role_name(Ddl *d, Oid oid, const char **out)
 {
@@ -60,6 +61,9 @@ static Status add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor, 
     TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
     HeapValue row[] = {key[0], key[1], cat_oid(grantor), cat_bool(admin)};
     if (old.values == NULL) {
+        if (role == ROLE_ADMINISTRATOR) {
+            TRY(code_privileges_note_administrator(d->s));
+        }
         return cat_insert(d->cx, d->v, CAT_pg_auth_members, row);
     }
     if (!admin || old.values[pg_auth_members_admin_option].u8) {

@@ -29,6 +29,7 @@ enum {
     CALLBACK_ROWS = 1u << 3,     /* relocated rows follow in place of a statement */
     CALLBACK_FRAGMENT = 1u << 4, /* they are of the coordinator's own statement */
     CALLBACK_COPIES = 1u << 5,   /* the rows are changes of reference tables, for shard_writes_pass_on */
+    CALLBACK_CALLER = 1u << 6,   /* Frame.caller follows the author */
 };
 
 /* ---- the participant (callback_send.c) ---- */

@@ -103,10 +103,14 @@ static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
 {
     const Frame *f = s->own->frame;
     const LogicalStatement *l = portal->plan->logical;
+    const Oid caller = session_state_caller(s);
     wire_put_u8(out, (f->read_only ? CALLBACK_READ_ONLY : 0u) | (f->confined ? CALLBACK_CONFINED : 0u) |
-                         (f->is_lowered ? CALLBACK_LOWERED : 0u));
+                         (f->is_lowered ? CALLBACK_LOWERED : 0u) | (caller != 0 ? CALLBACK_CALLER : 0u));
     wire_put_u32(out, s->role);
     wire_put_u32(out, f->author);
+    if (caller != 0) {
+        wire_put_u32(out, caller);
+    }
     wire_put_u32(out, f->read_only ? f->outer_view.view.command : 0);
     wire_put_u32(out, (uint32_t)s->sys.trigger_depth);
     wire_put_u32(out, f->rows_wanted == 0 || f->rows_wanted > UINT32_MAX ? UINT32_MAX : (uint32_t)f->rows_wanted);

@@ -23,7 +23,7 @@ typedef struct Serving {
 
 typedef struct Called {
     unsigned flags;
-    Oid role, author;
+    Oid role, author, caller;
     uint32_t command;
     int32_t trigger_depth;
     uint32_t rows_wanted; /* as for exec_want */
@@ -228,6 +228,7 @@ static Status run_called(Serving *v, WireReader *r)
     Called c = {.flags = wire_take_u8(r)};
     c.role = wire_take_u32(r);
     c.author = wire_take_u32(r);
+    c.caller = (c.flags & CALLBACK_CALLER) != 0 ? wire_take_u32(r) : 0;
     c.command = wire_take_u32(r);
     c.trigger_depth = (int32_t)wire_take_u32(r);
     c.rows_wanted = wire_take_u32(r);
@@ -235,6 +236,7 @@ static Status run_called(Serving *v, WireReader *r)
     TRY(wire_check(&s->cx, r, c.role != 0 && c.command <= txn_last_command(s->txn) && c.trigger_depth >= 0));
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .role = c.role, .becomes_user = true}, &frame));
     frame->author = c.author;
+    frame->caller = c.caller;
     frame->is_lowered |= (c.flags & CALLBACK_LOWERED) != 0;
     if ((c.flags & CALLBACK_CONFINED) != 0) {
         frame_confine(frame);

@@ -520,6 +520,7 @@ static Status serve_nested_request(Participant *p, WireReader *r)
     txn_raise_command(s->txn, p->applied.last_command);
     TRY(frame_push(s, &options, &frame));
     frame->events_from = frame->parent->events_from;
+    frame->caller = p->applied.caller;
     return frame_pop(frame, serve_work(p, request, r));
 }
 

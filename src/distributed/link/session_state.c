@@ -8,6 +8,8 @@
 #include "distributed/link/session_state.h"
 
 #include "base/rng.h"
+#include "catalog/upgrade/features.h"
+#include "session/access/code_privileges.h"
 #include "session/access/setting_rights.h"
 #include "session/constraint/generations.h"
 #include "settings/copies.h"
@@ -20,8 +22,9 @@ enum {
     CONTEXT_CATALOG_PATH = 1u << 2,
     CONTEXT_DEFINES = 1u << 3,
     CONTEXT_WITHOUT_TRIGGERS = 1u << 4,
-    CONTEXT_FORMER_OWNER = 1u << 5, /* an OID ends the step; no code is kept before all nodes have FEATURE_AUTHORS */
+    CONTEXT_FORMER_OWNER = 1u << 5, /* an OID follows; no code is kept before all nodes have FEATURE_AUTHORS */
     CONTEXT_EVENT_ORDER = 1u << 6,  /* references_keep_order; earlier releases ignore it */
+    CONTEXT_CALLER = 1u << 7,       /* an OID follows that of the former owner */
 };
 
 /* The coordinator enforces these, and a participant has these values. */
@@ -130,6 +133,12 @@ void session_state_put_settings(Session *s, SettingsHistory *history, uint64_t *
     *io_serial = history->serial;
 }
 
+Oid session_state_caller(const Session *s)
+{
+    const Oid caller = s->own->frame->caller;
+    return caller != 0 && feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ? caller : 0;
+}
+
 void session_state_put_context(const Session *s, StrBuf *out)
 {
     const Frame *f = s->own->frame;
@@ -138,6 +147,7 @@ void session_state_put_context(const Session *s, StrBuf *out)
                            (f->defines && f->options.refreshed == 0 ? CONTEXT_DEFINES : 0u) |
                            (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u) |
                            (s->view.former_owner != 0 ? CONTEXT_FORMER_OWNER : 0u) |
+                           (session_state_caller(s) != 0 ? CONTEXT_CALLER : 0u) |
                            (references_keep_order(s) ? CONTEXT_EVENT_ORDER : 0u);
     wire_put_u8(out, STEP_CONTEXT);
     wire_put_u8(out, flags);
@@ -151,6 +161,9 @@ void session_state_put_context(const Session *s, StrBuf *out)
     if ((flags & CONTEXT_FORMER_OWNER) != 0) {
         wire_put_u32(out, s->view.former_owner);
     }
+    if ((flags & CONTEXT_CALLER) != 0) {
+        wire_put_u32(out, f->caller);
+    }
 }
 
 /* ---- the participant's side ---- */
@@ -161,6 +174,7 @@ Status session_state_begin(Session *s)
     for (size_t i = 0; i < ARRAY_LEN(OWN_SETTINGS); i++) {
         TRY(setting_put(s->settings, OWN_SETTINGS[i].id, str_from(OWN_SETTINGS[i].value), &s->error));
     }
+    TRY(code_privileges_await_coordinator(s));
     TRY(setting_put(s->settings, SETTING_role, STR_LIT("none"), &s->error));
     TRY(setting_put(s->settings, SETTING_default_transaction_read_only, STR_LIT("off"), &s->error));
     TRY(setting_put(s->settings, SETTING_default_transaction_isolation, STR_LIT("read committed"), &s->error));
@@ -248,6 +262,7 @@ Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_a
     i.lock_timeout_us = (int64_t)wire_take_u32(r) * 1000;
     i.last_command = wire_take_u32(r);
     const Oid former_owner = (flags & CONTEXT_FORMER_OWNER) != 0 ? wire_take_u32(r) : 0;
+    i.caller = (flags & CONTEXT_CALLER) != 0 ? wire_take_u32(r) : 0;
     TRY(wire_check(&s->cx, r, i.session_role != 0 && i.role != 0 && i.transaction_us >= 0 && i.statement_us >= 0));
     TRY(take_login_role(s, i.session_role));
     take_former_owner(s, former_owner);
@@ -262,6 +277,7 @@ void session_state_apply(Session *s, const AppliedState *applied)
         own->root_frame.user = applied->role;
         own->names_are_old = true;
     }
+    own->root_frame.caller = applied->caller;
     s->facts.transaction_us = applied->transaction_us;
     s->facts.statement_us = applied->statement_us;
     own->lock_timeout_us = applied->lock_timeout_us;

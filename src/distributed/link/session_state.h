@@ -26,11 +26,15 @@ void session_state_put_context(const Session *s, StrBuf *out);
 /* What a participant knows of the statement that its coordinator runs. */
 typedef struct AppliedState {
     Oid session_role, role;
+    Oid caller; /* Frame.caller */
     int64_t transaction_us, statement_us, lock_timeout_us;
     uint32_t last_command;
     bool is_read_only, is_confined, keeps_event_order;
     FrameOptions frame; /* for its fragments */
 } AppliedState;
+
+/* Frame.caller, or 0 while another node may not be able to read it. */
+Oid session_state_caller(const Session *s);
 
 /* For a new participant: removes the limits that its coordinator enforces. */
 STATUS session_state_begin(Session *s);

@@ -15,6 +15,7 @@
 #include "distributed/link/aligned.h"
 #include "incremental/projection/projection_int.h"
 #include "os/thread.h"
+#include "session/access/code_privileges.h"
 #include "session/engine/paused_work.h"
 #include "session/statement/plan_tables.h"
 #include "types/search/config.h"
@@ -399,7 +400,7 @@ static Status fix_settings(Session *s)
                                               {"bytea_output", "hex"},
                                               {"xmlbinary", "base64"}};
     StrBuf now;
-    Status st = ST_OK;
+    Status st = code_privileges_impose(s, SETTING_LOCAL);
     strbuf_init(&now, &s->budget);
     for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(settings); i++) {
         const Str name = str_from(settings[i][0]), value = str_from(settings[i][1]);

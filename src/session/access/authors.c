@@ -10,6 +10,8 @@
 #include "bind/routine/caller_rights.h"
 #include "catalog/rights/policy.h"
 #include "catalog/rights/role_rights.h"
+#include "session/access/caller.h"
+#include "session/access/code_privileges.h"
 #include "session/access/restoring.h"
 #include "session/routine/routine_int.h"
 
@@ -73,12 +75,13 @@ static Status refuse(Session *s, Oid author, const char *what, const char *name)
 {
     CatObject role;
     TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, author, &role));
-    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s", what, name);
+    const Status st =
+        err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s under code_privileges", what, name);
     err_detail(&s->error, "Role \"%s\" can write the code that asks for it, and role \"%s\" is protected.", role.name,
                s->own->role_name);
     err_hint(&s->error, "Make \"%s\" a member of \"%s\", so that the code runs as its author.", s->own->role_name,
              role.name);
-    return st;
+    return authorship_explain(&s->error, st);
 }
 
 /*
@@ -144,7 +147,7 @@ static bool suspects_temporaries(const Session *s)
     return s->own->temp.is_suspect;
 }
 
-const Lowering AUTHORS_LOWERING = {authors_lowered_for, suspects_temporaries};
+const Lowering AUTHORS_LOWERING = {authors_lowered_for, suspects_temporaries, caller_context, caller_check_name};
 
 /* What a query can tell beyond the contents of its tables. */
 typedef struct Telling {
@@ -229,7 +232,7 @@ bool authors_run_for_restore(const Session *s)
 
 /* What lowering changes, and what tells how much there is to put back. */
 typedef struct Before {
-    Oid user, author, starter;
+    Oid user, author, starter, caller;
     bool is_lowered;
     Oid role;
     bool superuser, names_were_old, had_own_path;
@@ -263,6 +266,14 @@ static Status restore_names(Session *s, const Before *before, uint64_t settings,
     return st;
 }
 
+/* An unknown function or type may be in a schema that the author cannot search. */
+static Status explain(Session *s, Status st)
+{
+    return st == ST_INSUFFICIENT_PRIVILEGE || st == ST_UNDEFINED_FUNCTION || st == ST_UNDEFINED_OBJECT
+               ? authorship_explain(&s->error, st)
+               : st;
+}
+
 static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*work)(void *arg), void *arg)
 {
     SessionPrivate *own = s->own;
@@ -271,6 +282,7 @@ static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*
     const Before before = {.user = f->user,
                            .author = f->author,
                            .starter = f->starter,
+                           .caller = f->caller,
                            .is_lowered = f->is_lowered,
                            .role = s->role,
                            .superuser = s->superuser,
@@ -285,13 +297,15 @@ static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*
     f->starter = f->starter != 0 ? f->starter : s->role;
     f->is_lowered = true;
     if (becomes_author) {
+        f->caller = f->caller != 0 ? f->caller : s->view.role;
         s->view.role =
             s->view.role == s->role ? author : s->view.role; /* else the lower owner of a foreign key's table */
         s->role = s->sys.role = author;
         s->superuser = false;
         own->names_are_old = true;
     }
-    const Status st = work(arg);
+    const Status st = explain(s, work(arg));
+    f->caller = before.caller;
     f->user = before.user;
     f->author = before.author;
     f->starter = before.starter;
@@ -330,7 +344,8 @@ Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
 {
     const Oid lender = s->view.role; /* the action of a foreign key has the rights of the table's owner */
     bool is_protected = false;
-    if (LIKELY(code->author == 0 || (code->author == s->role && lender == s->role && code->built_in == NULL))) {
+    if (LIKELY(code->author == 0 || !(code->is_binding || code_privileges_are_authors(s)) ||
+               (code->author == s->role && lender == s->role && code->built_in == NULL))) {
         return work(arg);
     }
     Oid author = code->author;
@@ -343,7 +358,11 @@ Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
     bool lender_is_protected = false;
     TRY(lender != s->role ? authors_is_protected(s, lender, &lender_is_protected) : ST_OK);
     s->view.role = lender_is_protected ? s->role : lender;
+    Frame *f = s->own->frame;
+    const Oid caller = f->caller;
+    f->caller = lender_is_protected ? lender : caller;
     const Status st = run_for_lower(s, code, author, work, arg);
+    f->caller = caller;
     s->view.role = lender_is_protected ? lender : s->view.role;
-    return st;
+    return lender_is_protected ? explain(s, st) : st;
 }

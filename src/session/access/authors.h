@@ -1,5 +1,6 @@
 /*
- * session/access/authors.h: code that a lower role can write or choose never runs with a protected role's rights.
+ * session/access/authors.h: the rule on authors. Code that a lower role can write or choose never runs with a protected
+ * role's rights. code_privileges.h says when the rule applies, and caller.h what it must not change.
  *
  * Terms
  *   lower role  One that is not protected (catalog/rights/role_rights.h).
@@ -35,6 +36,7 @@ typedef struct AuthoredCode {
     Oid author;            /* 0 = nobody but the starter */
     const FnRow *built_in; /* the function, if it has no body */
     bool is_cursor;        /* a cursor that the author has opened; it is fetched with the author's rights */
+    bool is_binding;       /* the author counts whatever code_privileges says: by a label, or by the binder's mark */
 } AuthoredCode;
 
 /* Calls `work` with the rights that the code gets, and returns its status. The work may end the transaction. */

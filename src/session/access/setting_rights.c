@@ -3,7 +3,7 @@
  *
  * Superusers may change all, and everybody the parameters of context `user`. Administrators may change the others,
  * except those that lead to the server's files, to a superuser's rights or around the audit, and their own limits.
- * GRANT ... ON PARAMETER opens any parameter to any role.
+ * GRANT ... ON PARAMETER opens any parameter but code_privileges to any role.
  */
 #include "session/access/setting_rights.h"
 
@@ -50,6 +50,7 @@ static bool is_reserved(SettingId id)
     case SETTING_backup_full_interval:
     case SETTING_backup_retention:
     case SETTING_audit:
+    case SETTING_code_privileges:
     case SETTING_cron_enable_superuser_jobs:
     case SETTING_audit_retention:
     case SETTING_local_preload_libraries:

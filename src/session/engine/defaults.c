@@ -4,6 +4,7 @@
 #include "session/engine/defaults.h"
 
 #include "catalog/upgrade/defaults.h"
+#include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "session/engine/engine_int.h"
 #include "settings/defaults.h"
@@ -18,6 +19,12 @@ static Status put_default(void *session, Str name, Str value)
     return id != SETTING_COUNT ? setting_put_default(s->settings, id, value, &s->error) : ST_OK;
 }
 
+static Status put_defaults(Session *s)
+{
+    TRY(catalog_each_default(&s->cx, &s->view, put_default, s));
+    return code_privileges_resolve_auto(s);
+}
+
 Status session_read_defaults(Session *s)
 {
     const uint64_t serial = settings_serial(s->settings);
@@ -25,7 +32,7 @@ Status session_read_defaults(Session *s)
         return ST_OK;
     }
     const ArenaMark mark = arena_mark(s->cx.arena);
-    const Status st = catalog_each_default(&s->cx, &s->view, put_default, s);
+    const Status st = put_defaults(s);
     arena_rewind(s->cx.arena, mark);
     if (settings_serial(s->settings) != serial) {
         facts_from_settings(s);

@@ -2,6 +2,7 @@
  * session/routine/context.c: a routine's rights and SET clauses, for the time of a call.
  */
 #include "session/access/authors.h"
+#include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/routine/routine_int.h"
 
@@ -26,7 +27,7 @@ static Status apply_settings(Session *s, const CachedRoutine *r)
 static void restore_settings(Session *s, const CachedRoutine *r, size_t mark)
 {
     for (uint32_t i = 0; i < r->n_settings; i++) {
-        setting_end_local(s->settings, name_of(r->settings[i]), mark);
+        caller_end_local(s, name_of(r->settings[i]), mark);
     }
     if (r->n_settings > 0) {
         facts_from_settings(s);
@@ -102,7 +103,7 @@ static Status with_former_rights(void *arg)
 
 Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
 {
-    const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner};
+    const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner, .is_binding = r->is_kept};
     CatReadSet *outer = session_record_routine_reads(s);
     const Status st = authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
     catalog_record_reads(&s->view, outer);

@@ -7,6 +7,7 @@
 #include "expr/failure.h"
 #include "os/thread.h"
 #include "session/access/authors.h"
+#include "session/access/code_privileges.h"
 #include "session/cluster/distribution.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"
@@ -92,7 +93,9 @@ Status routine_may_call(Session *s, CachedRoutine *r)
 {
     const Oid outer = s->view.role, author = s->own->frame->author;
     bool lender_is_protected = false;
-    TRY(outer != s->role ? authors_is_protected(s, outer, &lender_is_protected) : ST_OK);
+    if (outer != s->role && code_privileges_are_authors(s)) {
+        TRY(authors_is_protected(s, outer, &lender_is_protected));
+    }
     s->view.role = lender_is_protected ? s->role : outer;
     Status st = routine_may_execute(s, r);
     if (st == ST_OK && author != 0) {
@@ -162,7 +165,10 @@ Status routine_call_trigger(Session *s, Oid function, const CatRelation *table, 
 {
     Firing firing = {s, function, table != NULL ? table->oid : 0, trigger};
     AuthoredCode code = {0};
-    TRY(table != NULL ? authors_of_table(s, table, &code.author) : ST_OK);
+    if (table != NULL) {
+        TRY(authors_of_table(s, table, &code.author));
+        code.is_binding = code.author != table->owner;
+    }
     return authors_run(s, &code, fire, &firing);
 }
 
@@ -170,9 +176,18 @@ static Status run_as_chosen(FnCtx *fx, Status (*work)(void *arg), void *arg)
 {
     const UserFn *u = user_fn(fx->call->fn);
     Session *s = fx->cx->session;
-    return s != NULL ? authors_run(s, &(AuthoredCode){.author = u->author}, work, arg)
-                     : err_set(fx->cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION,
-                               "function %s cannot run outside a session", u->row.name);
+    if (s == NULL) {
+        return err_set(fx->cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION,
+                       "function %s cannot run outside a session", u->row.name);
+    }
+    /* An index is bound once for all sessions, so its calls have an author under any value of code_privileges. */
+    const AuthoredCode code = {.author = u->author, .is_binding = !u->in_index || u->is_under_label};
+    Frame *f = s->own->frame;
+    const bool filtered_rows = f->filters_rows;
+    f->filters_rows |= u->filters_rows;
+    const Status st = authors_run(s, &code, work, arg);
+    f->filters_rows = filtered_rows;
+    return st;
 }
 
 /* The caller releases *out, also after a failure. */
@@ -238,12 +253,22 @@ static Status call_for_rows(void *arg)
     return st;
 }
 
-/* As in PostgreSQL, any member of a table's owner runs the functions of its indexes as the owner, and confined. */
+/* In PostgreSQL a statement that changes rows computes their keys with its own privileges. */
+static bool computes_keys_as_caller(const Session *s, const UserFn *u)
+{
+    if (u->is_under_label || code_privileges_are_authors(s) || s->own->frame->defines) {
+        return false;
+    }
+    const Plan *plan = frames_plan(s->own->frame);
+    return plan != NULL ? plan->logical->changes : s->own->participant != NULL;
+}
+
+/* Otherwise any member of a table's owner runs the functions of its indexes as the owner, and confined. */
 static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     const UserFn *u = user_fn(fx->call->fn);
-    Oid owner = u->in_index ? u->author : 0;
     Session *s = fx->cx->session;
+    Oid owner = u->in_index && s != NULL && !computes_keys_as_caller(s, u) ? u->author : 0;
     KernelCall call = {fx, args, sel, n, out};
     bool steps_down = false;
     if (n == 0) {
@@ -252,8 +277,8 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     if (!user_fn_has_body(u)) {
         return marked_call(&call);
     }
-    TRY(owner != 0 && s != NULL ? authors_refresh(s, &owner) : ST_OK);
-    TRY(owner != 0 && s != NULL && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
+    TRY(owner != 0 ? authors_refresh(s, &owner) : ST_OK);
+    TRY(owner != 0 && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
     if (LIKELY(!steps_down)) {
         return run_as_chosen(fx, call_for_rows, &call);
     }
@@ -262,8 +287,13 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     Frame *frame = NULL;
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY, .role = owner, .becomes_user = true}, &frame));
     frame_confine(frame);
-    const Status st = session_prepare(s);
-    TRY(frame_pop(frame, st == ST_OK ? call_for_rows(&call) : st));
+    frame->is_lowered |= u->is_under_label;
+    Status st = session_prepare(s);
+    st = frame_pop(frame, st == ST_OK ? call_for_rows(&call) : st);
+    if (st != ST_OK) {
+        return st == ST_INSUFFICIENT_PRIVILEGE && code_privileges_are_authors(s) ? authorship_explain(&s->error, st)
+                                                                                 : st;
+    }
     return routine_restore_names(s, &before, had_own_path);
 }
 

@@ -33,7 +33,8 @@ static Status run_marked(FnCtx *fx, const FnCall *call, Status (*work)(void *arg
     const KernelDef *def = call->def;
     const bool uses_rights = def == NULL || registry_kernel_is_added(call->registry, def);
     TRY(may_execute(s, u));
-    return authors_run(s, &(AuthoredCode){.author = uses_rights ? u->author : 0, .built_in = &u->row}, work, arg);
+    return authors_run(
+        s, &(AuthoredCode){.author = uses_rights ? u->author : 0, .built_in = &u->row, .is_binding = true}, work, arg);
 }
 
 /* ---- values ---- */

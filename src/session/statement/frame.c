@@ -66,6 +66,7 @@ static Status assume_identity(Session *s, Frame *f)
     }
     if (o->role != 0) {
         s->view.role = o->role;
+        f->caller = 0;
     }
     if (o->catalog_path) {
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
@@ -170,7 +171,9 @@ void frames_abandon(Session *s)
     }
     s->own->frame->computing = NULL;
     s->own->defined.n = 0;
-    s->own->n_safe_paths = 0;
+    s->own->n_safe_paths = s->own->n_maintained = 0;
+    s->own->frame->caller = 0;
+    s->own->frame->filters_rows = false;
     s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
     s->view.former_owner = 0;
@@ -189,12 +192,26 @@ const Portal *frames_portal(const Session *s)
     return f->portal != NULL ? f->portal : s->own->running;
 }
 
+const Plan *frames_plan(const Frame *f)
+{
+    while (f->plan == NULL && f->portal == NULL && f->computing == NULL && f->parent != NULL) {
+        f = f->parent;
+    }
+    const Portal *portal = f->computing != NULL ? f->computing : frames_portal(f->session);
+    if (f->plan != NULL || portal == NULL) {
+        return f->plan;
+    }
+    return portal->copy != NULL ? portal_copy_ops(portal)->plan(portal->copy) : portal->plan;
+}
+
 static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
     f->is_lowered = parent->is_lowered;
     f->author = parent->author;
+    f->caller = parent->caller;
+    f->filters_rows = parent->filters_rows;
     f->restores = parent->parent != NULL ? parent->restores : restoring_is_on(f->session);
     f->confined = parent->confined;
     f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "session/access/caller.h"
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"
 #include "session/statement/cursor_layout.h"
@@ -348,7 +349,8 @@ Status frame_names(Session *s, FrameNames *out_names)
 {
     const SessionPrivate *own = s->own;
     TRY(session_prepare(s));
-    *out_names = (FrameNames){own->generation, own->cache_clears, own->path_serial, s->role, own->frame->author};
+    *out_names = (FrameNames){own->generation, own->cache_clears, own->path_serial + caller_hash(s), s->role,
+                              own->frame->author};
     return ST_OK;
 }
 

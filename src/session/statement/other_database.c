@@ -4,8 +4,10 @@
 #include "session/statement/other_database.h"
 
 #include "catalog/other_database.h"
+#include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "session/routine/routine_int.h"
+#include "settings/undo.h"
 
 enum { PARAMS = 2 };
 
@@ -101,12 +103,18 @@ Status session_change_in_database(Session *s, Oid database, const char *sql, con
         c.params[i].value.str = strview_make(params[i], (uint32_t)strlen(params[i]));
     }
     TRY(frame_push(s, &options, &c.frame));
-    Status st = source_own(s, str_from(sql), &c.source);
+    const size_t mark = settings_mark(s->settings);
+    Status st = code_privileges_impose(s, SETTING_LOCAL);
+    if (st == ST_OK) {
+        st = source_own(s, str_from(sql), &c.source);
+    }
     if (st == ST_OK) {
         ASSERT(c.source->n == 1);
         st = c.is_elsewhere ? change_elsewhere(&c, database) : plan_and_execute(&c, &s->cx, &s->view);
         source_release(s, c.source);
     }
+    settings_undo_to(s->settings, mark);
+    facts_from_settings(s);
     TRY(frame_pop(c.frame, st));
     TRY(session_prepare(s));
     *out_rows = c.counts.changed > 0 ? c.counts.changed : c.counts.rows;

@@ -427,9 +427,11 @@ static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_an
 {
     Session *s = p->session;
     Step step = {p, out_chunk, out_answer};
-    return LIKELY(p->plan == NULL || p->plan->role == s->role)
-               ? make_step(&step)
-               : authors_run(s, &(AuthoredCode){.author = p->plan->role, .is_cursor = true}, make_step, &step);
+    if (LIKELY(p->plan == NULL || p->plan->role == s->role)) {
+        return make_step(&step);
+    }
+    const AuthoredCode code = {.author = p->plan->role, .is_cursor = true, .is_binding = p->opened_for != 0};
+    return authors_run(s, &code, make_step, &step);
 }
 
 /* exec_next, as the portal's statement saw the database. */

@@ -4,6 +4,7 @@
 #include "session/statement/script.h"
 
 #include "os/process.h"
+#include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "settings/undo.h"
 
@@ -72,6 +73,9 @@ static Status set_and_run(Frame *f, const Script *script)
     const bool is_quieter = str_eq(strbuf_str(&level), STR_LIT("error"));
     strbuf_done(&level);
     TRY(is_quieter ? ST_OK : session_set(s, STR_LIT("client_min_messages"), STR_LIT("warning"), true));
+    if (f->options.becomes_user) { /* a superuser runs it for another role */
+        TRY(code_privileges_impose(s, SETTING_LOCAL));
+    }
     TRY(session_set(s, STR_LIT("check_function_bodies"), STR_LIT("off"), true));
     TRY(session_set(s, STR_LIT("search_path"), script->search_path, true));
     TRY(session_prepare(s));

@@ -3,6 +3,7 @@
  */
 #include "catalog/many_tables.h"
 #include "catalog/rights/loan.h"
+#include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/access/authors.h"
@@ -686,6 +687,7 @@ static Plan *plan_for_now(Session *s)
     p->references = 1;
     p->role = s->role;
     p->author = author_of_statements(s->own->frame);
+    p->caller = caller_hash(s);
     p->path_serial = s->own->path_serial;
     cat_reads_init(&p->reads, s->engine->catalog, &s->budget, UINT32_MAX);
     /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
@@ -839,7 +841,7 @@ static bool names_are_same(const Session *s, const Plan *p)
 
 static bool role_is_same(const Session *s, const Plan *p)
 {
-    return p->role == s->role && p->author == author_of_statements(s->own->frame);
+    return p->role == s->role && p->author == author_of_statements(s->own->frame) && p->caller == caller_hash(s);
 }
 
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */

@@ -101,7 +101,7 @@ typedef struct Extension {
     bool is_trusted;                       /* CREATE on the database is enough to create it */
     bool is_resident;                      /* its objects are always there, in pg_catalog; its lists are empty */
     bool is_restricted;                    /* PUBLIC may not call its functions */
-    bool is_guarded;                       /* the four built-in roles have no rights on its objects */
+    bool is_guarded;                       /* the four built-in roles may only read its objects */
     bool has_routines;                     /* its library has functions that the language c runs (src/contrib) */
     uint8_t format;                        /* of the data directory, from which on it exists; 0 = any */
     const char *schema;                    /* its default one, from which it cannot be moved; NULL = relocatable */

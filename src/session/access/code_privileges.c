@@ -1,0 +1,107 @@
+/*
+ * session/access/code_privileges.c: see code_privileges.h.
+ */
+#include "session/access/code_privileges.h"
+
+#include "base/rng.h"
+#include "catalog/rights/administrators.h"
+#include "catalog/upgrade/defaults.h"
+#include "catalog/upgrade/features.h"
+#include "session/core.h"
+#include "settings/defaults.h"
+
+/* The places of the words of code_privileges and compatibility_level. */
+enum { WORD_AUTO, WORD_CALLER, WORD_AUTHOR };
+enum { WORD_RELEASE_0_3 };
+
+/* ---- what the value means ---- */
+
+bool code_privileges_are_authors(const Session *s)
+{
+    return s->own->runs_as_authors || s->own->frame->author != 0;
+}
+
+bool code_privileges_bind_definitions(const Session *s)
+{
+    return s->own->runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES);
+}
+
+/*
+ * In release 0.3 the new owner became the author. An administrator can set compatibility_level for a superuser's sessions,
+ * so beside administrators the level counts only in a directory that has come from that release.
+ */
+Status code_privileges_keep_authors(Session *s, bool *out_keep)
+{
+    Str stored = {0};
+    bool had_administrators = false;
+    if (!s->own->runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ||
+        setting_i64(s->settings, SETTING_compatibility_level) != WORD_RELEASE_0_3) {
+        *out_keep = code_privileges_bind_definitions(s);
+        return ST_OK;
+    }
+    TRY(catalog_default(&s->cx, &s->view, setting_defs[SETTING_compatibility_level].name, &stored));
+    TRY(catalog_had_administrators(&s->cx, &s->view, &had_administrators));
+    *out_keep = had_administrators && !str_eq(stored, STR_LIT("0.3"));
+    return ST_OK;
+}
+
+Oid code_privileges_binding_author(const Session *s, Oid author, Oid owner)
+{
+    return author != owner || code_privileges_are_authors(s) ? author : 0;
+}
+
+/* ---- changes of the value ---- */
+
+Status code_privileges_impose(Session *s, SettingHow how)
+{
+    if (how == SETTING_LOCAL && s->own->runs_as_authors) {
+        return ST_OK;
+    }
+    block_note_settings(s);
+    TRY(setting_set(s->settings, STR_LIT("code_privileges"), STR_LIT("author"), how, true, &s->error));
+    facts_from_settings(s);
+    ASSERT(s->own->runs_as_authors);
+    return ST_OK;
+}
+
+Status code_privileges_await_coordinator(Session *s)
+{
+    TRY(setting_resolve_auto(s->settings, SETTING_code_privileges, WORD_AUTO, &s->error));
+    return setting_put(s->settings, SETTING_code_privileges, STR_LIT("author"), &s->error);
+}
+
+Status code_privileges_resolve_auto(Session *s)
+{
+    bool had = false;
+    TRY(catalog_had_administrators(&s->cx, &s->view, &had));
+    return setting_resolve_auto(s->settings, SETTING_code_privileges, had ? WORD_AUTHOR : WORD_AUTO, &s->error);
+}
+
+Status code_privileges_note_administrator(Session *s)
+{
+    const int64_t word = setting_i64(s->settings, SETTING_code_privileges);
+    bool is_first = false;
+    TRY(catalog_note_administrator(&s->cx, &s->view, &is_first));
+    if (word == WORD_CALLER) {
+        session_notice(s, "WARNING", ST_WARNING, NULL,
+                       "a member of pg_administrator can become a superuser while code_privileges is \"caller\"");
+    } else if (word == WORD_AUTO && is_first) {
+        session_notice(s, "NOTICE", ST_OK,
+                       "Code of unprivileged roles no longer runs with the privileges of a superuser or another "
+                       "protected role that calls it.",
+                       "code_privileges is now \"author\", because pg_administrator has its first member");
+    }
+    return ST_OK;
+}
+
+/* Plans depend on the value as they do on the search path. */
+void code_privileges_follow_settings(Session *s)
+{
+    SessionPrivate *own = s->own;
+    const bool is_on = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
+    if (own->runs_as_authors != is_on) {
+        own->path_serial += mix64(is_on) - mix64(own->runs_as_authors);
+        own->runs_as_authors = is_on;
+        source_cache_clear(s);
+    }
+}
