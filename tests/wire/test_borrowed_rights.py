@@ -387,8 +387,7 @@ def lowered_code_leaves_nothing_behind():
         assert sqlstate(c, f"select run('{sql}')") == "42501", sql
     assert rows(c, "select run('set search_path = bad_dev; set test.kept = 1'), current_user") == [["dev", "postgres"]]
     c.query("call work()")
-    assert sqlstate(c, "table steps") == "42501"  # PostgreSQL would look in pg_catalog only
-    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from public.steps") == [
+    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from steps") == [
         ["dev", "postgres", "public", "1"]] * 2
     root.query("drop routine run, work; drop table steps")
 

@@ -126,7 +126,14 @@ static Status refuse_name(Session *s, const BareName *bare, const CatObject *sch
     return authorship_explain(&s->error, st);
 }
 
-/* Lowered code may still use what only its author finds, and creates objects where its author would. */
+/* A path that the session has set may be that of another tenant. Its default is not. */
+static bool keeps_abandoned_path(const Session *s)
+{
+    bool waits = false;
+    return has_requested_path(s) && strcmp(setting_source(s->settings, SETTING_search_path, &waits), "session") == 0;
+}
+
+/* A name that the caller would not find at all stays usable, and lowered code creates objects where its author would. */
 Status caller_check_name(Session *s, const CatView *v, const BareName *bare)
 {
     const bool is_requested = has_requested_path(s);
@@ -140,5 +147,6 @@ Status caller_check_name(Session *s, const CatView *v, const BareName *bare)
     const Status st = find_for_caller(s, bare, &schema);
     s->view.role = role;
     TRY(st);
-    return schema.oid == bare->schema || (schema.oid == 0 && !is_requested) ? ST_OK : refuse_name(s, bare, &schema);
+    return schema.oid == bare->schema || (schema.oid == 0 && !keeps_abandoned_path(s)) ? ST_OK
+                                                                                       : refuse_name(s, bare, &schema);
 }
