@@ -72,6 +72,18 @@ def labels_keep_their_meaning_under_caller():
     root.query("alter table t add check (checked(n) < 9); rollback")
 
 
+def what_is_cached_follows_the_setting():
+    root = server.connect()
+    root.query("""begin; create function state() returns name language plpgsql as 'begin return inlined(); end';
+        set role app; create table t (name name default who(), has_fired bool default false);
+        create function fire() returns trigger language plpgsql as 'begin new.has_fired := true; return new; end';
+        create trigger g before insert on t for each row when (who() = 'app') execute function fire(); reset role""")
+    for mode, row in [("caller", "postgres f postgres"), ("author", "app t app")] * 2:
+        root.query(f"set code_privileges = {mode}")
+        assert {text(root, "insert into t default values returning *, state()") for _ in range(3)} == {row}
+    root.query("rollback")
+
+
 def the_level_of_0_3_adopts_code():
     adopts = f"begin; set code_privileges = author; set compatibility_level = '0.3'; {{}};" \
              f"reassign owned by app to postgres; {STATE}"
@@ -177,5 +189,6 @@ def the_manual_is_right():
 with Server(PROGRAM) as server:
     server.connect().query(CODE)
     tap.run(maintenance_workers_and_tools_are_under_the_rule, labels_keep_their_meaning_under_caller,
-            the_level_of_0_3_adopts_code, pg_readonly_dumps_a_database_with_jobs, the_first_administrator_turns_it_on,
-            only_a_superuser_changes_it, other_groups_follow, followers_and_later_groups_follow, the_manual_is_right)
+            what_is_cached_follows_the_setting, the_level_of_0_3_adopts_code, pg_readonly_dumps_a_database_with_jobs,
+            the_first_administrator_turns_it_on, only_a_superuser_changes_it, other_groups_follow,
+            followers_and_later_groups_follow, the_manual_is_right)

@@ -57,7 +57,8 @@ def no_rule_or_view_of_a_lower_role_writes_for_a_superuser() -> None:
             fails(c, query, "42501", "permission denied to")
         sql(change, user="low")
     sql("create view handed as table cron.job", user="low")
-    fails(c, f"alter view handed owner to postgres; insert into handed {values}", "42501")
+    fails(c, "set local code_privileges = author;"
+             f"alter view handed owner to postgres; insert into handed {values}", "42501")
     sql("drop view handed")
     change = f"insert into plain {values} returning 1"
     for query in (f"explain analyze {change}", f"copy ({change}) to stdout", f"with w as ({change}) select",

@@ -242,7 +242,7 @@ def reading_takes_the_role_for_files():
         CREATE FUNCTION run(sql text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN EXECUTE sql; END $$""")
     for sql in ("TABLE hers", "SELECT * FROM inlined()", f"SELECT run($${count}$$)",
                 f"SELECT run($$CREATE VIEW v AS SELECT * FROM {numbers}$$)"):
-        fails("42501", sql)  # her code does not get the superuser's rights
+        fails("42501", f"SET LOCAL code_privileges = author; {sql}", "code_privileges")
     db.query("GRANT pg_read_server_files TO ann")
     assert rows(f"PREPARE p AS {count}; EXECUTE p", on=ann) == rows("TABLE hers") == ["20000"]
     db.query("REVOKE pg_read_server_files FROM ann")

@@ -99,9 +99,6 @@ void code_privileges_follow_settings(Session *s)
 {
     SessionPrivate *own = s->own;
     const bool is_on = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
-    if (own->runs_as_authors != is_on) {
-        own->path_serial += mix64(is_on) - mix64(own->runs_as_authors);
-        own->runs_as_authors = is_on;
-        source_cache_clear(s);
-    }
+    own->path_serial += mix64(is_on) - mix64(own->runs_as_authors);
+    own->runs_as_authors = is_on;
 }

@@ -5,6 +5,7 @@
  * An expression is out of the session's map while it runs. So a function in it may fire the same trigger, or empty the map.
  */
 #include "bind/stored/row_condition.h"
+#include "session/access/code_privileges.h"
 #include "session/core.h"
 
 enum { EXPRESSION_ARENA_BYTES = 2048, EXPRESSIONS_MAX = 1024 };
@@ -14,6 +15,7 @@ typedef struct TriggerExpr {
     /* It was bound under these. */
     uint64_t version; /* of the relation */
     uint64_t generation, cache_clears;
+    bool is_under_rule; /* code_privileges_are_authors */
     ExprEnv env;
     ExprState *state;
 } TriggerExpr;
@@ -88,7 +90,7 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     TriggerExpr *x =
         u64map_remove(&s->own->triggers.expressions, key_of(from), &value) ? (TriggerExpr *)(uintptr_t)value : NULL;
     if (x != NULL && x->version == from->rel->version && x->generation == session_generation(s) &&
-        x->cache_clears == own->cache_clears) {
+        x->cache_clears == own->cache_clears && x->is_under_rule == code_privileges_are_authors(s)) {
         *out = x;
         return ST_OK;
     }
@@ -100,6 +102,7 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     x->version = from->rel->version;
     x->generation = session_generation(s);
     x->cache_clears = own->cache_clears;
+    x->is_under_rule = code_privileges_are_authors(s);
     arena_init(&x->arena, &s->budget, EXPRESSION_ARENA_BYTES);
     Arena *outer = s->cx.arena;
     s->cx.arena = &x->arena;
