@@ -483,7 +483,7 @@ STATUS ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns);
 STATUS ddl_must_own(Ddl *d, Oid object, Oid owner, const char *kind, const char *name);
 /* For replacing or refreshing a view that the role counts as the owner of: 42501 if that would lend it more rights. */
 STATUS ddl_may_run_as_owner(Ddl *d, const CatRelation *rel);
-/* Begins the settings of session/access/safe_path.h; the path only if it is by MAINTAIN that the role may work on the table. */
+/* Begins the settings of session/access/safe_path.h. Only a role that relies on MAINTAIN gets the safe path. */
 struct SafePath;
 STATUS ddl_begin_maintenance(Ddl *d, const CatRelation *table, bool refreshes, struct SafePath *out);
 /* 42501 if the current role may not make `object`, such as a default or a trigger, call the function or operator. */

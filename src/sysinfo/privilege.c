@@ -431,20 +431,22 @@ static Status acl_explode(FnCtx *fx, SrfState *state, const void *const *values)
 enum { OF_ROLE = FN_READS_CATALOG | FN_ANY_ROLE, OF_OBJECT = OF_ROLE | FN_ASKS_PRIVILEGES };
 #define FORMS(name, ...)                                                                                               \
     SYS(name "_name_name", __VA_ARGS__), SYS(name "_name_id", __VA_ARGS__), SYS(name "_id_name", __VA_ARGS__),         \
-        SYS(name "_id_id", __VA_ARGS__), SYS(name "_name", __VA_ARGS__), SYS(name "_id", __VA_ARGS__)
+        SYS(name "_id_id", __VA_ARGS__), SYS(name "_name", __VA_ARGS__ | FN_OF_CURRENT_ROLE),                          \
+        SYS(name "_id", __VA_ARGS__ | FN_OF_CURRENT_ROLE)
 #define COLUMN_FORMS(suffix)                                                                                           \
     SYS("has_column_privilege_name_name" suffix, has_column_privilege, OF_OBJECT),                                     \
         SYS("has_column_privilege_name_id" suffix, has_column_privilege, OF_OBJECT),                                   \
         SYS("has_column_privilege_id_name" suffix, has_column_privilege, OF_OBJECT),                                   \
         SYS("has_column_privilege_id_id" suffix, has_column_privilege, OF_OBJECT),                                     \
-        SYS("has_column_privilege_name" suffix, has_column_privilege, OF_OBJECT),                                      \
-        SYS("has_column_privilege_id" suffix, has_column_privilege, OF_OBJECT)
+        SYS("has_column_privilege_name" suffix, has_column_privilege, OF_OBJECT | FN_OF_CURRENT_ROLE),                 \
+        SYS("has_column_privilege_id" suffix, has_column_privilege, OF_OBJECT | FN_OF_CURRENT_ROLE)
 static const KernelDef kernels[] = {
     SYS("rustdb_membership_option", membership_option, FN_READS_CATALOG | FN_ASKS_PRIVILEGES),
     FORMS("has_table_privilege", has_privilege, OF_OBJECT),
     FORMS("has_sequence_privilege", has_privilege, OF_OBJECT),
     FORMS("has_function_privilege", has_privilege, OF_OBJECT),
-    SYS("has_largeobject_privilege", has_privilege, FN_READS_SESSION | FN_ASKS_PRIVILEGES | FN_ANY_ROLE),
+    SYS("has_largeobject_privilege", has_privilege,
+        FN_READS_SESSION | FN_ASKS_PRIVILEGES | FN_ANY_ROLE | FN_OF_CURRENT_ROLE),
     FORMS("has_type_privilege", has_privilege, OF_OBJECT),
     FORMS("has_schema_privilege", has_privilege, OF_OBJECT),
     FORMS("has_database_privilege", has_privilege, OF_OBJECT),
@@ -457,7 +459,7 @@ static const KernelDef kernels[] = {
     FORMS("has_any_column_privilege", has_any_column_privilege, OF_OBJECT),
     SYS("has_parameter_privilege_name_name", has_parameter_privilege, OF_OBJECT),
     SYS("has_parameter_privilege_id_name", has_parameter_privilege, OF_OBJECT),
-    SYS("has_parameter_privilege_name", has_parameter_privilege, OF_OBJECT),
+    SYS("has_parameter_privilege_name", has_parameter_privilege, OF_OBJECT | FN_OF_CURRENT_ROLE),
     FORMS("pg_has_role", has_role, OF_ROLE),
     SYS("acldefault_sql", acl_default),
 };

@@ -330,7 +330,7 @@ SYS_FN(server_port)
 
 static const KernelDef kernels[] = {
     SYS("current_database", current_database, FN_READS_SETTINGS | FN_ANY_ROLE | FN_ANY_GROUP),
-    SYS("current_user", current_user, FN_READS_SETTINGS | FN_ANY_ROLE | FN_ANY_GROUP),
+    SYS("current_user", current_user, FN_READS_SETTINGS | FN_ANY_ROLE | FN_ANY_GROUP | FN_OF_CURRENT_ROLE),
     SYS("session_user", session_user, FN_READS_SETTINGS | FN_ANY_ROLE | FN_ANY_GROUP),
     SYS("system_user", system_user, FN_READS_SETTINGS),
     SYS("current_schema", current_schema, FN_READS_SETTINGS | FN_ANY_ROLE | FN_ANY_GROUP),

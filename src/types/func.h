@@ -155,6 +155,8 @@ enum {
     FN_COLLATES_INITCAP = 8 << 27,
     FN_COLLATES_MASK = 15 << 27,
 };
+/* It names the current role, or tells its privileges. An enum cannot hold this bit. */
+#define FN_OF_CURRENT_ROLE (UINT32_C(1) << 31)
 uint32_t fn_properties(const Registry *r, const FnRow *fn);
 uint32_t fn_call_properties(const FnCall *call); /* 0 for a conversion that is no function */
 

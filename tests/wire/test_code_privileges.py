@@ -49,8 +49,8 @@ def maintenance_workers_and_tools_are_under_the_rule():
         root.query(sql)
         assert text(root, STATE) == OFF, sql
     assert text(root, f"analyze t; {STATE}") == OFF
-    subprocess.run([PROGRAM, "import", "--host", server.host, "--port", str(server.port), "--user", "postgres", "-t", "t",
-                    "--format", "csv", "-"], input=b"id\n3\n", stdout=subprocess.DEVNULL, check=True)
+    subprocess.run([PROGRAM, "import", "--host", server.host, "--port", str(server.port), "--user", "postgres",
+                    "-t", "t", "--format", "csv", "-"], input=b"id\n3\n", stdout=subprocess.DEVNULL, check=True)
     wait_until(lambda: text(root, "select count(*) from m") == "2", "the worker")
     root.query("drop table t cascade")
 
@@ -159,7 +159,8 @@ def other_groups_follow():
             create trigger g before insert on t for each row execute function fire(); reset role""")
         fill = "delete from t; select run('insert into t select generate_series(1, 8)'); select distinct name, n from t"
         assert text(c, fill) == "postgres 8"
-        assert text(c, f"begin; reassign owned by app to postgres; drop owned by app; drop role app; {fill}") == "postgres 8"
+        c.query("begin; reassign owned by app to postgres; drop owned by app; drop role app")
+        assert text(c, fill) == "postgres 8"
         c.query("rollback")
         shards.connect().query("grant pg_administrator to ann; drop role ann")
         assert text(c, fill) == "app 8"

@@ -53,9 +53,10 @@ create table note as select unnest(array['owner', 'migrator', 'migrator', 'dba']
 create table memo as table note; create table draft as table note; create table unforced as table note;
 create policy own on invoice {TENANT}; create policy own on event {TENANT};
 create policy own on note using (who = current_user); create policy own on memo using (who = me());
+create table shared as table note; create policy own on shared using (pg_has_role(who, 'member'));
 create policy few on draft using (who = 'dba'); create policy more on draft to migrator using (true);
 alter table invoice {FORCED}; alter table event {FORCED}; alter table note {FORCED}; alter table memo {FORCED};
-alter table draft {FORCED}; alter table unforced enable row level security;
+alter table draft {FORCED}; alter table shared {FORCED}; alter table unforced enable row level security;
 create function add_up() returns trigger language plpgsql
     as 'begin update invoice set total = total + new.amount where id = new.invoice; return null; end';
 create constraint trigger add_up after insert on line deferrable for each row execute function add_up();
@@ -101,7 +102,8 @@ SAME = [
     "select opened(); fetch all c", "select count(*) from plain_view", "select count(*) from invoker_view",
     "update invoker_view set total = 0 where id = 2 returning id", "table calling_view",
     "select value_of('select count(*) from event')", "select value_of('select count(*) from plain_view')",
-    "select run($$insert into invoice values (3, 'b', 1)$$)", "select value_of('select row_security_active($$event$$)')",
+    "select run($$insert into invoice values (3, 'b', 1)$$)",
+    "select value_of('select row_security_active($$event$$)')",
     "select run('merge into invoice using (values (2)) v (n) on id = n when matched then delete'); table line",
     "set row_security = off; select revenue()", "select is_called from item_id_seq", "select gross(3)",
     IN_A + "select in_b(), * from doc", IN_A + "select use('b', false), use('a', false); table doc",
@@ -111,7 +113,7 @@ SAME = [
 ]
 MAY_BE_REFUSED = [
     *(f"select value_of('select count(*) from {table}')"
-      for table in ("ledger", "news", "note", "memo", "draft", "unforced", "memos")),
+      for table in ("ledger", "news", "note", "memo", "shared", "draft", "unforced", "memos")),
     "select count(*) from memo", "select count(*) from memos", "select count(*) from invoker_ledger",
     "select run('delete from ledger'); reset session authorization; table ledger",
     "select run($$insert into trail values ('a')$$)", "select peek()", "select 1::known",

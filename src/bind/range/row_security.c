@@ -115,21 +115,12 @@ static Status admit_hiding(Binder *b, const RangeItem *item)
     return restricts_caller ? ST_OK : row_security_refuse(b, item->rel);
 }
 
-/* current_user, and the forms of pg_has_role and has_..._privilege that name no role. */
-static bool answers_for_current_role(const FnRow *fn)
-{
-    if (strcmp(fn->name, "pg_has_role") == 0 || strncmp(fn->name, "has_", strlen("has_")) == 0) {
-        return fn->nargs == (strcmp(fn->name, "has_column_privilege") == 0 ? 3 : 2);
-    }
-    return strcmp(fn->name, "current_user") == 0 || strcmp(fn->name, "getpgusername") == 0;
-}
-
 Status row_security_admit_call(Binder *b, const FnRow *fn)
 {
     const CodeContext code =
         b->c.view != NULL && !b->in_index ? catalog_code_context(b->cx, b->c.view) : (CodeContext){0};
-    if (LIKELY(code.caller == 0) || !(code.filters_rows || row_security_in_filter(b)) ||
-        !answers_for_current_role(fn)) {
+    if (LIKELY(code.caller == 0) || !(code.filters_rows || row_security_in_filter(b)) || fn->kind != 'f' ||
+        !(fn_properties(b->c.b.registry, fn) & FN_OF_CURRENT_ROLE)) {
         return ST_OK;
     }
     return authorship_explain(
