@@ -4,6 +4,7 @@
 #include "bind/coerce.h"
 
 #include "base/try.h"
+#include "bind/parent_row.h"
 #include "catalog/objects/record_domain.h"
 #include "catalog/upgrade/upgrade.h"
 #include "expr/fold.h"
@@ -240,6 +241,9 @@ static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to,
     }
     if (e->type.oid == OID_RECORD && e->type.domain == 0 && to->oid == OID_RECORD) {
         return c->composite(c->param_arg, e, to, context, location, out);
+    }
+    if (type_is_composite(&e->type) && type_is_composite(to)) {
+        return parent_row_convert(c, e, to, out);
     }
     if (type_category(e->type.oid) != 'S' || context != COERCE_EXPLICIT) {
         return ST_NOT_FOUND;

@@ -34,6 +34,7 @@ bind_sources = files(
   'modify/updatable.c',
   'nullable.c',
   'overload.c',
+  'parent_row.c',
   'polymorphic.c',
   'range/given_row.c',
   'range/hierarchy.c',
