@@ -16,7 +16,6 @@
 #include "catalog/objects/collation.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/earlier_keys.h"
-#include "expr/deparse.h"
 #include "types/earlier_results.h"
 
 struct CatKeyMaker {

@@ -7,6 +7,13 @@
 
 _Thread_local bool wants_earlier_results;
 
+/* SIMILAR TO, whose patterns begin so, has misread some brackets. */
+bool regex_keeps_matches(Str pattern)
+{
+    const bool is_similar = pattern.len > strlen("^(?:") && memcmp(pattern.p, "^(?:", strlen("^(?:")) == 0;
+    return !regex_misleads_shortcuts(pattern) && !(is_similar && memchr(pattern.p, '[', pattern.len) != NULL);
+}
+
 bool regex_keeps_groups(Budget *budget, Str pattern)
 {
     RegexFlags flags = {0};

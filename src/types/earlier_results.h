@@ -1,7 +1,7 @@
 /*
  * types/earlier_results.h: computing as releases before format 6 did.
  *
- * Format 6 corrects three results: the groups of regular expressions, the collation of a routine's parameters, and
+ * Format 6 corrects three results: matches of regular expressions, the collation of a routine's parameters, and
  * subexpressions that differ only in COLLATE. The keys of an index or of partitions that were stored before must be
  * computed as they were until they are renewed (catalog/upgrade/earlier_keys.h). That reaches into every routine that a
  * key calls, so it is a state of the thread, which the key's program sets while it runs (expr/earlier_program.h).
@@ -24,7 +24,9 @@ extern _Thread_local bool wants_earlier_results;
         with_results_;                                                                                                 \
     })
 
-/* Is it certain that an advanced regular expression has the same groups either way? */
+/* Is it certain that an advanced regular expression matches the same texts either way? */
+bool regex_keeps_matches(Str pattern);
+/* That it has the same groups in each match? */
 bool regex_keeps_groups(Budget *budget, Str pattern);
 
 #endif

@@ -26,6 +26,8 @@ CORRECTED = [("direct", UNIT, "'mg'"), ("nested", "outer_unit(t)", "'mg'"), ("st
              ("stored_call", "own_unit(t)", "'mg'"), ("of_set", "first_unit(t)", "'mg'"),
              ("by_similar", """substring(t SIMILAR '5 #"(m|mg)#"%' ESCAPE '#')""", "'mg'"),
              ("stored_similar", "like_unit(t)", "'mg'"), ("no_group", "regexp_substr(t, 'mg', 1, 1, '', 1)", "'mg'"),
+             ("lookahead", "(t ~ '(?=g)x?g')", "true"),
+             ("brackets", "(t || '_' SIMILAR TO '%g[[:digit:]_]')", "true"),
              ("of_citext", "(regexp_match(t::citext, '(M|MG).*'::citext))[1]", "'mg'")]
 SCHEMA = f"""
     CREATE EXTENSION citext; CREATE USER app; GRANT ALL ON SCHEMA public TO app; SET ROLE app;
@@ -45,7 +47,7 @@ SCHEMA = f"""
     CREATE TABLE dose (t text, c text COLLATE ci); INSERT INTO dose VALUES ('5 mg', '5 mg'), (NULL, NULL);
     {' '.join(f'CREATE INDEX {name} ON dose (({key}));' for name, key, _ in CORRECTED)}
     CREATE INDEX partial ON dose (t) WHERE {UNIT} = 'mg';
-    CREATE INDEX unchanged ON dose (tidy(t), substring(t, '([0-9]+) '), substring(t, 1, 2));
+    CREATE INDEX unchanged ON dose (tidy(t), substring(t, '([0-9]+) '), substring(t, 1, 2), (t ~ 'm|mg'));
     CREATE TABLE twins (t text); INSERT INTO twins VALUES ('mg1'), ('m1');
     CREATE UNIQUE INDEX once ON twins (rest(t));
     CREATE TABLE held (t text); CREATE INDEX of_held ON held ({UNIT});

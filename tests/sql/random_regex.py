@@ -54,7 +54,11 @@ def call():
     if rng.random() < 0.05:
         parts = (some(["a", "b", "%", "_", "(a|ab)", "b*", "(ab)?"], 0, 3) for _ in range(3))
         return "substring(t similar '{}#\"{}#\"{}' escape '#')".format(*parts)
+    if rng.random() < 0.03:
+        return "similar_to_escape('" + some([*"[[]]^_%#a.", "[:alpha:]"], 1, 8) + "', '#')"
     pattern = sequence(rng.randint(1, 2), rng.choice([0, 0, 0.3, 1]), rng.random() < 0.5)
+    if rng.random() < 0.25:
+        return f"t {rng.choice(['~', '~*'])} {quoted(pattern)}"
     if rng.random() < 0.08:
         pattern = rf"({sequence(1, 0, False)}){quantifier(0)}{sequence(0, 0, True)}\1{quantifier(0)}"
     return rng.choice(CALLS).format(p=quoted(pattern), f=quoted(rng.choice(["", "", "", "i", "n"])))

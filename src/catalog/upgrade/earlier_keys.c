@@ -20,9 +20,9 @@ typedef struct Search {
     bool may_be_corrected;
 } Search;
 
-static bool gives_groups(const FnRow *fn, uint32_t properties)
+static bool takes_regex(uint32_t properties)
 {
-    return (properties & FN_COLLATES_MASK) == FN_COLLATES_REGEX && fn->rettype != OID_BOOL;
+    return (properties & FN_COLLATES_MASK) == FN_COLLATES_REGEX;
 }
 
 static bool is_own_collation(Oid collation)
@@ -35,7 +35,7 @@ static Status reach(Search *s, Oid routine)
     uint64_t unused = 0;
     if (routine < OID_FIRST_NORMAL) {
         const FnRow *fn = fn_by_oid(routine);
-        s->may_be_corrected |= fn != NULL && gives_groups(fn, fn_properties(s->registry, fn));
+        s->may_be_corrected |= fn != NULL && takes_regex(fn_properties(s->registry, fn));
         return ST_OK;
     }
     const bool is_listed = u64map_get(&s->listed, routine, &unused) ||
@@ -48,7 +48,8 @@ static Status judge_name(Search *s, Str name)
     const HeapValue key = cat_str(name);
     const ArenaMark mark = arena_mark(s->cx->arena);
     CatRowSet set;
-    s->may_be_corrected |= str_eq(name, STR_LIT("collate")) || str_eq(name, STR_LIT("execute"));
+    s->may_be_corrected |=
+        str_eq(name, STR_LIT("collate")) || str_eq(name, STR_LIT("execute")) || str_eq(name, STR_LIT("similar"));
     TRY(cat_find(s->cx, s->v, pg_proc_proname_args_nsp_index, &key, 1, &set));
     for (uint32_t i = 0; i < set.n; i++) {
         TRY(reach(s, cat_get_oid(&set.rows[i].values[pg_proc_oid])));
@@ -174,10 +175,11 @@ static Str constant_text(const Expr *e)
 }
 
 /* Behind the pattern, a text is the replacement or holds flags, most of which change the syntax. */
-static bool keeps_groups(Ctx *cx, const Expr *call)
+static bool keeps_result(Ctx *cx, const Expr *call)
 {
     const Str pattern = call->kind == EXPR_CALL || call->kind == EXPR_SET ? constant_text(call->args[1]) : (Str){0};
-    bool keeps = pattern.p != NULL && regex_keeps_groups(cx->budget, pattern);
+    bool keeps = pattern.p != NULL && regex_keeps_matches(pattern) &&
+                 (call->type.oid == OID_BOOL || regex_keeps_groups(cx->budget, pattern));
     for (uint32_t i = 2; keeps && i < call->nargs; i++) {
         const bool is_replacement = i == 2 && call->kind == EXPR_CALL && call->type.oid == OID_TEXT;
         keeps =
@@ -201,7 +203,7 @@ static const FnRow *function_of(const Expr *e)
 bool builtin_may_be_corrected(Ctx *cx, const Expr *node)
 {
     const FnRow *fn = function_of(node);
-    return fn != NULL && gives_groups(fn, expr_properties(node)) && !keeps_groups(cx, node);
+    return fn != NULL && takes_regex(expr_properties(node)) && !keeps_result(cx, node);
 }
 
 Status call_may_be_corrected(Ctx *cx, CatView *v, const Expr *node, bool *io_may)

@@ -262,6 +262,7 @@ static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
     code = regex_translate(pattern, &flags, &text, &shortest);
     uint32_t options = options_of(&flags);
     options |= shortest ? PCRE2_NO_AUTO_POSSESS : 0; /* a possessive item would hide the shorter matches from the DFA */
+    options |= regex_misleads_shortcuts(pattern) && !wants_earlier_results ? PCRE2_NO_START_OPTIMIZE : 0;
     Status st = text.failed ? ctx_nomem(fx->cx, pattern.len) : code != 0 ? compile_error(fx, code) : ST_OK;
     st = st != ST_OK ? st : keep_text(fx, re, &text, options);
     st = st != ST_OK ? st : compile_text(fx, re, (Str){re->text, re->text_len}, options, &re->code);
@@ -509,31 +510,8 @@ static Status find_with_groups(FnCtx *fx, Regex *re, Str s, size_t start, bool *
     return regex_find_groups(fx->cx, re, s, start, out);
 }
 
-/* The shortcuts of PCRE2 10.42 can miss a match behind a lookahead, or where a repetition follows a choice. */
-static Status avoid_shortcuts(FnCtx *fx, Regex *re)
-{
-    const char *end = re->text + re->text_len, *choice = memchr(re->text, '|', re->text_len);
-    const char *behind = choice != NULL ? memchr(choice, ')', (size_t)(end - choice)) : NULL;
-    const size_t left = behind != NULL ? (size_t)(end - behind) : 0;
-    const bool repeats = left > 0 && (memchr(behind, '*', left) != NULL || memchr(behind, '+', left) != NULL ||
-                                      memchr(behind, '{', left) != NULL);
-    pcre2_code *code = NULL;
-    if (re->is_plain || wants_earlier_results || !(repeats || looks_ahead(re))) {
-        return ST_OK;
-    }
-    re->options |= PCRE2_NO_START_OPTIMIZE;
-    TRY(compile_text(fx, re, (Str){re->text, re->text_len}, re->options, &code));
-    pcre2_code_free(re->code);
-    re->code = code;
-    return ST_OK;
-}
-
 Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
 {
-    if (!re->has_searched) {
-        TRY(avoid_shortcuts(fx, re));
-        re->has_searched = true;
-    }
     const bool needs_groups = !re->is_plain && (re->back_references || (!re->flags.whole && regex_groups(re) > 0));
     return needs_groups && !wants_earlier_results ? find_with_groups(fx, re, s, start, out) : find_extent(fx, re, s, start, out);
 }

@@ -34,6 +34,8 @@ int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_sh
 
 /* Is PCRE2's first match of this translation always PostgreSQL's, with all its groups? (regex_plain.c) */
 bool regex_is_plain(Str translated);
+/* The start optimizations of PCRE2 10.42 can miss a match with a lookahead, or with a repetition behind alternatives. */
+bool regex_misleads_shortcuts(Str pattern);
 
 /* A row of a KERNEL_LIST whose kernel keeps its pattern at the call site. */
 #define KS(src, kernel) K(src, kernel, KERNEL_SITE | FN_COLLATES_REGEX)
@@ -64,7 +66,6 @@ typedef struct Regex {
     bool non_greedy; /* PostgreSQL makes the whole expression prefer the shortest match */
     bool back_references;
     bool is_plain;
-    bool has_searched;   /* regex_find has been called */
     RegexGroups *groups; /* NULL = not needed yet */
     bool knows_subject;  /* `groups` has decoded it */
 } Regex;

@@ -145,3 +145,17 @@ bool regex_is_plain(Str translated)
     }
     return is_plain && !(r.has_greedy && r.has_non_greedy);
 }
+
+bool regex_misleads_shortcuts(Str pattern)
+{
+    bool has_choice = false, is_behind_choice = false;
+    for (size_t i = 0; i < pattern.len; i++) {
+        const char c = pattern.p[i];
+        if (is_behind_choice && (c == '*' || c == '+' || c == '{')) {
+            return true;
+        }
+        is_behind_choice |= has_choice && c == ')';
+        has_choice |= c == '|';
+    }
+    return memmem(pattern.p, pattern.len, "(?=", strlen("(?=")) != NULL;
+}

@@ -22,17 +22,31 @@ static Status put_separator(Ctx *cx, unsigned *io_quotes, StrBuf *out)
     return ST_OK;
 }
 
-static void put_plain(char c, bool *io_class, StrBuf *out)
+/* Brackets nest for classes such as [:alpha:]. One that closes before any member is a member. */
+typedef struct Brackets {
+    size_t depth;
+    bool is_negated, has_member;
+} Brackets;
+
+static void put_in_brackets(char c, Brackets *io, StrBuf *out)
 {
-    if (*io_class) {
-        strbuf_puts(out, c == '\\' ? "\\" : "");
-        strbuf_putc(out, c);
-        *io_class = c != ']';
+    strbuf_puts(out, c == '\\' ? "\\" : "");
+    strbuf_putc(out, c);
+    io->depth += c == '[';
+    io->depth -= c == ']' && io->has_member;
+    io->has_member |= c != '^' || io->is_negated;
+    io->is_negated |= c == '^';
+}
+
+static void put_plain(char c, Brackets *io_brackets, StrBuf *out)
+{
+    if (io_brackets->depth > 0) {
+        put_in_brackets(c, io_brackets, out);
         return;
     }
     switch (c) {
     case '[':
-        *io_class = true;
+        *io_brackets = (Brackets){.depth = 1};
         strbuf_putc(out, c);
         break;
     case '%': strbuf_puts(out, ".*"); break;
@@ -48,14 +62,16 @@ static void put_plain(char c, bool *io_class, StrBuf *out)
 
 static Status translate(Ctx *cx, Str pattern, Escape e, StrBuf *out)
 {
-    bool escaped = false, in_class = false;
+    Brackets brackets = {0};
+    bool escaped = false;
     unsigned quotes = 0;
     strbuf_puts(out, "^(?:");
     for (size_t i = 0; i < pattern.len;) {
         char c = pattern.p[i];
         if (escaped) {
             escaped = false;
-            if (c == '"' && !in_class) {
+            brackets.has_member = true;
+            if (c == '"' && brackets.depth == 0) {
                 Status st = put_separator(cx, &quotes, out);
                 if (st != ST_OK) {
                     return st;
@@ -69,7 +85,7 @@ static Status translate(Ctx *cx, Str pattern, Escape e, StrBuf *out)
             escaped = true;
             i += e.len;
         } else {
-            put_plain(c, &in_class, out);
+            put_plain(c, &brackets, out);
             i++;
         }
     }
