@@ -301,6 +301,15 @@ def only_a_superusers_load_borrows() -> None:
         assert (sqlstate(root, load), sqlstate(root, sql)) == ("", "42501"), sql
 
 
+def a_dump_restores_under_caller_too() -> None:
+    original, root = honest(), server.connect()
+    root.query("alter role postgres set code_privileges = caller")
+    try:
+        is_whole(restored(original)[0])
+    finally:
+        root.query("alter role postgres reset all")
+
+
 with Server(sys.argv[1], "--set", "debug_groups=2", "--set", "code_privileges=author") as server:
     server.connect().query("create user app")
     tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
@@ -308,4 +317,5 @@ with Server(sys.argv[1], "--set", "debug_groups=2", "--set", "code_privileges=au
             its_other_code_keeps_no_generated_value, only_a_superusers_load_borrows,
             checks_that_write_or_read_under_a_policy_restore, views_mean_the_same_after_a_dump,
             dropped_authors_keep_their_own_rights_only, a_label_lends_no_other_role,
-            kept_code_alters_its_tables_in_all_groups, a_stand_in_holds_no_grantor_back)
+            kept_code_alters_its_tables_in_all_groups, a_stand_in_holds_no_grantor_back,
+            a_dump_restores_under_caller_too)

@@ -10,7 +10,6 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
 #include "session/access/authors.h"
-#include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "session/reuse.h"
 #include "session/two_phase.h"
@@ -49,15 +48,9 @@ static void confine(Session *s, bool is_confined)
     s->sys.read_only = is_confined ? &always : own->as_of.is_set ? &own->as_of.is_set : &own->block.read_only;
 }
 
-/* L6 */
-static bool may_borrow(const Session *s)
-{
-    return s->own->frame->is_lowered || code_privileges_are_authors(s);
-}
-
 static bool runs_code_of_table(const Session *s)
 {
-    return may_borrow(s) && (s->own->frame->is_lowered || s->own->frame->confined) && s->sys.trigger_depth == 0 &&
+    return (s->own->frame->is_lowered || s->own->frame->confined) && s->sys.trigger_depth == 0 &&
            s->sys.ddl_event == NULL;
 }
 
@@ -271,7 +264,7 @@ static Status awaits_grants(Session *s, const Loan *loan, bool *out_awaits)
 static Status lend(Ctx *cx, const Loan *loan, bool *out_is_lent)
 {
     Session *s = cx->session;
-    if (s == NULL || s->own->loaded_table == 0 || !may_borrow(s) || !runs_code(cx) || s->sys.trigger_depth > 0 ||
+    if (s == NULL || s->own->loaded_table == 0 || !runs_code(cx) || s->sys.trigger_depth > 0 ||
         s->sys.ddl_event != NULL || is_within_write(s)) {
         return ST_OK;
     }

@@ -13,7 +13,6 @@
  *  L3  A loan is recorded before the code reads, if the table stores what a user's code computes.
  *  L4  No plan of a load that has borrowed is used after it.
  *  L5  A table's code sees the generated columns of a closed table only in a load, and then under L2.
- *  L6  Only code that is under the rule on authors borrows (code_privileges.h).
  */
 #ifndef RDB_SESSION_ACCESS_RESTORING_H
 #define RDB_SESSION_ACCESS_RESTORING_H
