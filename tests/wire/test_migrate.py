@@ -451,9 +451,9 @@ def event_triggers_may_rely_on_the_search_path():
 
 def level_0_3_minds_only_changes_of_the_source():
     x = Move("create table t (id int primary key, a int)")
-    x.run("start", "--offline")
+    x.target += "?options=-ccompatibility_level%3D0.3%20-ccode_privileges%3Dauthor"
+    assert "SETTING code_privileges" in findings(x.run("start", "--offline"), "warning")
     x.here().query("create index extra on t (a)")
-    x.target += "?options=-ccompatibility_level%3D0.3"
     x.run("verify", "--pg-dump", "false")
     assert "INDEX public.extra" in findings(x.run("status"), "warning")
     x.there.query("create view newer as table t")

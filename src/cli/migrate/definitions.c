@@ -389,7 +389,7 @@ Status definitions_compare(Migration *m, Severity of_globals)
     VEC_DONE(&in_order);
     definitions_done(&d);
     TRY(st);
-    TRY(locales_compare(m));
+    TRY(target_compare(m));
     return m->is_back ? ST_OK : rules_apply(m, AT_COMPARISON);
 }
 
@@ -422,7 +422,7 @@ Status definitions_check_kept(Migration *m, Script *io_script)
     return st;
 }
 
-Status locales_compare(Migration *m)
+Status target_compare(Migration *m)
 {
     static const char LOCALE[] =
         "SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate)"
@@ -442,6 +442,12 @@ Status locales_compare(Migration *m)
     if (here.n > 0) {
         report_finding(m->report, SEVERITY_WARNING, "DATABASE", "the target sorts its libc locale by ICU",
                        "Spaces and punctuation sort otherwise. A new database has the order of glibc.");
+    }
+    TRY(ASK(&m->target, &here, "SELECT 1 FROM pg_settings WHERE name = 'code_privileges' AND reset_val = 'author'"));
+    if (here.n > 0) {
+        report_finding(m->report, SEVERITY_WARNING, "SETTING code_privileges",
+                       "it is author in the target, so other roles' code does not get a superuser's privileges",
+                       "With caller, code runs as in PostgreSQL.");
     }
     return ST_OK;
 }

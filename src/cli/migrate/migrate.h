@@ -288,7 +288,8 @@ STATUS definitions_compare(Migration *m, Severity of_globals);
 STATUS definitions_check_kept(Migration *m, Script *io_script);
 /* Gives a finding if `reworded`, which is RustDB's dump of the entry, lacks one of its clauses. */
 STATUS wording_compare(Migration *m, const Entry *e, const char *reworded);
-STATUS locales_compare(Migration *m);
+/* Warns if the target sorts texts or runs code otherwise than the source. */
+STATUS target_compare(Migration *m);
 
 /* ---- load.c ---- */
 

@@ -30,7 +30,7 @@ static Status check_target(Migration *m)
         err_hint(&m->err, "Name a database that does not exist yet.");
         return ST_OBJECT_IN_USE;
     }
-    return locales_compare(m);
+    return target_compare(m);
 }
 
 /* Stores the entries of a new migration, or those that the target lacks by now. */
