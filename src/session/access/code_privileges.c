@@ -8,11 +8,11 @@
 #include "catalog/upgrade/defaults.h"
 #include "catalog/upgrade/features.h"
 #include "session/core.h"
+#include "settings/compatibility.h"
 #include "settings/defaults.h"
 
-/* The places of the words of code_privileges and compatibility_level. */
+/* The places of the words of code_privileges. */
 enum { WORD_AUTO, WORD_CALLER, WORD_AUTHOR };
-enum { WORD_RELEASE_0_3 };
 
 /* ---- what the value means ---- */
 
@@ -35,7 +35,7 @@ Status code_privileges_keep_authors(Session *s, bool *out_keep)
     Str stored = {0};
     bool had_administrators = false;
     if (!s->own->runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ||
-        setting_i64(s->settings, SETTING_compatibility_level) != WORD_RELEASE_0_3) {
+        setting_has_behavior(s->settings, BEHAVIOR_kept_authors)) {
         *out_keep = code_privileges_bind_definitions(s);
         return ST_OK;
     }
