@@ -1,12 +1,16 @@
 /*
  * ddl/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
  */
+#include "catalog/define/filled.h"
+#include "catalog/define/rewrite.h"
 #include "catalog/index_state.h"
 #include "catalog/index_text.h"
 #include "catalog/objects/projection.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
 #include "session/access/safe_path.h"
+#include "session/feed/capture.h"
+#include "txn/table_versions.h"
 
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
@@ -74,6 +78,21 @@ STATUS ddl_column_list(Ddl *d, const CatRelation *table, const char **out_list)
     return st;
 }
 
+/* Older snapshots see the copy if all snapshots saw the same rows. Otherwise they fail with 40001. */
+static Status copy_in_order(Ddl *d, const CatRelation *old, const char *columns, const char *order)
+{
+    const CatRelation *now = NULL;
+    bool has_versions = false;
+    TRY(txn_table_has_versions(d->cx, old->table, &has_versions));
+    TRY(capture_alter(d->s, old, FEED_REWRITTEN | CAPTURE_SILENT));
+    TRY(catalog_renew_storage(d->cx, d->v, old->oid));
+    TRY(ddl_again(d, old->oid, &now));
+    txn_insert_for_all(d->v->txn, has_versions ? NULL : now->table);
+    const Status st = ddl_copy_rows(d, old, now, columns, order);
+    txn_insert_for_all(d->v->txn, NULL);
+    return st == ST_OK && has_versions ? catalog_note_filled(d->cx, d->v, old->oid) : st;
+}
+
 static Status sort_rows(Ddl *d, const CatRelation *table, const CatIndex *x)
 {
     StrBuf order;
@@ -92,7 +111,7 @@ static Status sort_rows(Ddl *d, const CatRelation *table, const CatIndex *x)
     strbuf_init(&order, d->cx->budget);
     Status st = put_order(d, table, x, &order);
     st = st == ST_OK && order.failed ? ctx_nomem(d->cx, order.len) : st;
-    st = st == ST_OK ? ddl_rewrite_rows(d, table, columns, order.p) : st;
+    st = st == ST_OK ? copy_in_order(d, table, columns, order.p) : st;
     strbuf_done(&order);
     return st == ST_OK ? ddl_send_step(d, STEP_CLUSTER, table, &x->oid, 1) : st;
 }

@@ -11,6 +11,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from damage import Directory  # noqa: E402
+from protocols import sqlstate  # noqa: E402
 from streams import refusal, rows, value, wait_until  # noqa: E402
 
 PROGRAM = sys.argv[1]
@@ -177,8 +178,22 @@ def followers_keep_their_snapshots():
         assert digest(old, "t") == digest(fresh, "t") == expected
 
 
+def cluster_hides_no_row_from_an_older_snapshot():
+    c, old = server.connect(), server.connect()
+    c.query("create table sorted (k int primary key); insert into sorted values (2), (1)")
+    assert warnings(c, "vacuum full sorted") == ""
+    old.query("begin isolation level repeatable read; select 1")
+    c.query("cluster sorted using sorted_pkey")
+    assert value(old, "select array(table sorted)") == "{1,2}"
+    old.query("commit; begin isolation level repeatable read; select 1")
+    c.query("delete from sorted where k = 2; cluster sorted")
+    assert sqlstate(old, "table sorted") == "40001"
+    old.close()
+
+
 with Directory(PROGRAM, "--set", "freeze_after=-1") as server:
     server.start()
     tap.run(rows_indexes_and_long_values_are_copied, partitions_and_all_tables_of_the_owner,
             histories_slots_and_projections_go_on, older_snapshots_see_their_rows, writers_wait_and_lose_nothing,
-            the_directory_is_whole_after_a_crash, each_group_compacts_its_shards, followers_keep_their_snapshots)
+            the_directory_is_whole_after_a_crash, each_group_compacts_its_shards, followers_keep_their_snapshots,
+            cluster_hides_no_row_from_an_older_snapshot)
