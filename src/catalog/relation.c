@@ -10,6 +10,7 @@
 #include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 #include "catalog/method/method.h"
+#include "catalog/partition/partition.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/placement_int.h"
 #include "storage/pool/damage.h"
@@ -450,12 +451,11 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     return st == ST_OK ? keep_int2s(l, &r[pg_constraint_confdelsetcols], &c->n_reset_keys, &c->reset_keys) : st;
 }
 
-/* Is the foreign key a partition's copy of its parent's? Then only the parent's acts on referencing rows. */
-static STATUS is_partitions_copy(Load *l, const HeapValue *row, bool *out)
+STATUS catalog_is_partitions_copy(Ctx *cx, CatView *v, const HeapValue *row, bool *out)
 {
     CatRow whole = {0};
     Status st = cat_get_oid(&row[pg_constraint_conparentid]) != 0
-                    ? cat_find_one(l->cx, l->v, pg_constraint_oid_index, &row[pg_constraint_conparentid], 1, &whole)
+                    ? cat_find_one(cx, v, pg_constraint_oid_index, &row[pg_constraint_conparentid], 1, &whole)
                     : ST_OK;
     *out = st == ST_OK && whole.values != NULL &&
            cat_get_oid(&whole.values[pg_constraint_conrelid]) != cat_get_oid(&row[pg_constraint_conrelid]);
@@ -511,7 +511,7 @@ static STATUS load_references(Load *l)
             continue;
         }
         bool is_copy = false;
-        st = is_partitions_copy(l, row.values, &is_copy);
+        st = catalog_is_partitions_copy(l->cx, l->v, row.values, &is_copy);
         if (st != ST_OK || is_copy) {
             continue;
         }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalog/extension/members.h"
+#include "catalog/partition/partition.h"
 #include "os/thread.h"
 #include "ddl/object_class.h"
 #include "ddl/history.h"
@@ -462,7 +463,12 @@ static Status lock_referenced_table(Ddl *d, Oid constraint)
     HeapValue key = cat_oid(constraint);
     TRY(cat_find_one(d->cx, d->v, pg_constraint_oid_index, &key, 1, &row));
     Oid oid = row.values != NULL ? cat_get_oid(&row.values[pg_constraint_confrelid]) : 0;
-    return oid != 0 ? ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &parent) : ST_OK;
+    bool is_copy = false;
+    if (oid == 0) {
+        return ST_OK;
+    }
+    TRY(catalog_is_partitions_copy(d->cx, d->v, row.values, &is_copy));
+    return ddl_open_oid(d, oid, is_copy ? LOCK_ACCESS_SHARE : LOCK_ACCESS_EXCLUSIVE, &parent);
 }
 
 static Status drop_constraint(Ddl *d, Oid oid)

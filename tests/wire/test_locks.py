@@ -141,6 +141,18 @@ def below_level_0_5_the_writer_fails_in_place_of_a_reader():
         reader.query("table t; commit")
 
 
+def a_partition_is_dropped_beside_the_users_of_the_table_that_it_references():
+    with server.Server(PROGRAM, "--set", "lock_timeout=30s") as s:
+        a, b = s.connect(), s.connect()
+        a.query("create table u (id int primary key); create table e (u int references u on delete cascade)"
+                " partition by list (u); create table e1 partition of e for values in (1);"
+                "create table e2 partition of e default; insert into u values (1), (2); insert into e table u")
+        a.query("begin; insert into u values (3)")
+        b.query("drop table e1")
+        assert one(a, "insert into e values (3); delete from u where id < 3; commit; select sum(u) from e") == "3"
+
+
 tap.run(a_plan_that_is_used_again_locks_and_checks_its_partitions, a_failed_wait_names_its_row,
         the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database,
-        a_crowd_on_one_row_loses_nothing, below_level_0_5_the_writer_fails_in_place_of_a_reader)
+        a_crowd_on_one_row_loses_nothing, below_level_0_5_the_writer_fails_in_place_of_a_reader,
+        a_partition_is_dropped_beside_the_users_of_the_table_that_it_references)

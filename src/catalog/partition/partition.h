@@ -135,4 +135,7 @@ STATUS catalog_add_foreign_key(Ctx *cx, CatView *v, const CatRelation *table, co
 /* The tables or indexes that pg_inherits names as children, in cx->arena. */
 STATUS catalog_children(Ctx *cx, CatView *v, Oid parent, Oid **out, uint32_t *out_n);
 
+/* Is the foreign key a partition's copy of its parent's? Then only the parent's acts on referencing rows. */
+STATUS catalog_is_partitions_copy(Ctx *cx, CatView *v, const HeapValue *row, bool *out);
+
 #endif
