@@ -466,11 +466,16 @@ Status coerce_target(const Coercer *c, const Expr *const *exprs, uint32_t n, Oid
         const bool is_composite = type_is_composite_or_array(t), differs = out->domain != 0 && out->domain != t->domain;
         TRY(is_composite && differs ? coerce_find_user_cast(c, out, t, COERCE_IMPLICIT, &forth) : ST_OK);
         TRY(is_composite && differs ? coerce_find_user_cast(c, t, out, COERCE_IMPLICIT, &back) : ST_OK);
-        if (!is_composite || (differs && forth == NULL && back == NULL)) {
+        bool is_parent = false, is_child = false;
+        if (differs && type_is_composite(t)) {
+            TRY(parent_row_applies(c, out->domain, t->domain, &is_parent));
+            TRY(parent_row_applies(c, t->domain, out->domain, &is_child));
+        }
+        if (!is_composite || (differs && forth == NULL && back == NULL && !is_parent && !is_child)) {
             out->domain = 0;
             break;
         }
-        out->domain = back == NULL ? t->domain : out->domain;
+        out->domain = back == NULL && !is_child ? t->domain : out->domain;
     }
     return ST_OK;
 }
