@@ -10,6 +10,7 @@
  */
 #include "session/core.h"
 #include "session/cluster/distribution.h"
+#include "settings/compatibility.h"
 
 enum { ALL_CONSTRAINTS = 0, KEPT_STATES = 16 };
 #define NO_STATE UINT64_MAX
@@ -202,7 +203,7 @@ Status references_settle_deferred(Session *s)
         return ST_OK;
     }
     /* As in PostgreSQL, statement_timeout does not cover the checks of a client's COMMIT. It does cover waits for other groups. */
-    const bool is_timed = timer_is_armed(&own->timers, TIMER_STATEMENT) && own->frame->parent == NULL;
+    const bool is_timed = timer_is_armed(&own->timers, TIMER_STATEMENT) && own->frame->parent == NULL && setting_has_behavior(s->settings, BEHAVIOR_untimed_commits);
     if (is_timed) {
         timer_disarm(&own->timers, TIMER_STATEMENT);
     }

@@ -58,7 +58,7 @@ typedef struct Kind {
 static const Kind kinds[] = {
     {"", INTR_CANCEL, CANCELED},
     {"", INTR_TERMINATE, "ERROR 57P01: terminating connection due to administrator command\n"},
-    {"SET statement_timeout = 500", 0, STATEMENT_TIMEOUT},
+    {"SET compatibility_level = '0.4'; SET statement_timeout = 500", 0, STATEMENT_TIMEOUT}, /* also for COMMIT */
     {"SET transaction_timeout = 500", 0, TRANSACTION_TIMEOUT},
 };
 
