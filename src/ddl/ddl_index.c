@@ -151,7 +151,7 @@ static Status read_expression(IndexParts *p, const AstIndexElem *e, CatKeyColumn
         out->type.collation = def.collation;
         return ST_OK;
     }
-    if (e->expr->tag == AST_COLUMN_REF) {
+    if (e->expr->tag == AST_COLUMN_REF && type_holds_records(def.expr->type.oid)) {
         return ddl_unsupported(p->d, -1, "an index on whole rows");
     }
     const TypeRow *type = type_by_oid(type_declared(&def.expr->type));
