@@ -296,6 +296,7 @@ typedef struct Binder {
     uint32_t n_casts;
     bool knows_casts;
     bool in_index;
+    bool filters_view;     /* within a condition of a user's view */
     bool in_grouping_sets; /* the expression is matched against the keys of grouping sets */
     Author author;
     BIND_VEC(AuthoredRelation) authored;

@@ -75,8 +75,11 @@ Status bind_condition(Binder *b, Scope *s, AstNode *node, BindPlace place, const
     if (node == NULL) {
         return ST_OK;
     }
-    TRY(bind_expr_at(b, s, node, place, &e));
-    return coerce_boolean(&b->c, e, what, out);
+    const bool filtered = b->filters_view;
+    b->filters_view = b->views != NULL ? b->views->view >= OID_FIRST_NORMAL : filtered;
+    const Status st = bind_expr_at(b, s, node, place, &e);
+    b->filters_view = filtered;
+    return st == ST_OK ? coerce_boolean(&b->c, e, what, out) : st;
 }
 
 static Status bind_list(Binder *b, Scope *s, const AstList *list, const Expr ***out)

@@ -67,6 +67,7 @@ struct Frame {
     Oid starter;     /* the current role before the code that this very frame has lowered; 0 = none */
     /* access/caller.h */
     Oid caller;        /* current_user as PostgreSQL would have it, if the rule has changed that; otherwise 0 */
+    bool serves_key;   /* this frame or one around it has that option */
     bool filters_rows; /* a policy has called the code that runs */
     bool restores;   /* the client's statement is part of a superuser's restore (bind/routine/restore.h) */
     bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */

@@ -5,6 +5,7 @@
 #include "catalog/shard/far_temp.h"
 #include "sysinfo/sysinfo_int.h"
 
+#include "catalog/rights/authorship.h"
 #include "os/thread.h"
 
 /* ---- who and where ---- */
@@ -90,6 +91,7 @@ SYS_FN(current_schema)
         bool implied = (r->view->path[i] == r->view->temp && !r->view->temp_named) ||
                        (r->view->path[i] == OID_PG_CATALOG && !named);
         if (!implied) {
+            TRY(catalog_check_bare_name(r->cx, r->view, &(BareName){.kind = BARE_NEW_OBJECT, .schema = r->view->path[i]}));
             return put_object_name(r, CAT_SCHEMA, r->view->path[i]);
         }
     }

@@ -187,9 +187,21 @@ def the_manual_is_right():
         manual.run("CODE_PRIVILEGES.md", own)
 
 
+def views_and_the_current_schema_lead_to_no_other_rows():
+    code = """begin; create schema tenant authorization app; set role app; create table drafts (who name);
+        create view mine as select from drafts where who = current_user; create view me as select current_user;
+        reset role; set code_privileges = author;"""
+    for sql, state in (("select run('table me; table information_schema.schemata')", ""), ("table mine", ""),
+                       ("select run('table mine')", "42501"), ("select run('delete from mine')", "42501"),
+                       ("select run('set search_path = tenant'); select current_schema", "42501")):
+        root = server.connect()
+        assert sqlstate(root, code + sql) == state, sql
+        root.query("rollback")
+
+
 with Server(PROGRAM) as server:
     server.connect().query(CODE)
     tap.run(maintenance_workers_and_tools_are_under_the_rule, labels_keep_their_meaning_under_caller,
             what_is_cached_follows_the_setting, the_level_of_0_3_adopts_code, pg_readonly_dumps_a_database_with_jobs,
             the_first_administrator_turns_it_on, only_a_superuser_changes_it, other_groups_follow,
-            followers_and_later_groups_follow, the_manual_is_right)
+            followers_and_later_groups_follow, the_manual_is_right, views_and_the_current_schema_lead_to_no_other_rows)

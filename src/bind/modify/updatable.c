@@ -320,7 +320,9 @@ static Status lay_over(Modify *m, const ViewTarget *v, const RangeItem *below, R
     ScopeEntry e = {.item = inner, .table_visible = true, .columns_visible = true};
     TRY(PUSH(b, &s->names, e));
     TRY(bind_targets(b, s, &v->query->targets, PLACE_SELECT, &t));
+    b->filters_view = true;
     TRY(bind_condition(b, s, v->query->where, PLACE_WHERE, "WHERE", out_where));
+    b->filters_view = false;
     RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, t.n + 1u);
     if (columns == NULL) {
         return ctx_nomem(b->cx, t.n * sizeof *columns);

@@ -119,13 +119,14 @@ Status row_security_admit_call(Binder *b, const FnRow *fn)
 {
     const CodeContext code =
         b->c.view != NULL && !b->in_index ? catalog_code_context(b->cx, b->c.view) : (CodeContext){0};
-    if (LIKELY(code.caller == 0) || !(code.filters_rows || row_security_in_filter(b)) || fn->kind != 'f' ||
+    const bool filters = code.filters_rows || row_security_in_filter(b) || (b->filters_view && b->inlines);
+    if (LIKELY(code.caller == 0) || !filters || fn->kind != 'f' ||
         !(fn_properties(b->c.b.registry, fn) & FN_OF_CURRENT_ROLE)) {
         return ST_OK;
     }
-    return authorship_explain(
-        b->cx->err, bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE,
-                               "the result of %s in a row-level security policy depends on code_privileges", fn->name));
+    return authorship_explain(b->cx->err,
+                              bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE,
+                                         "the result of %s in a policy or view depends on code_privileges", fn->name));
 }
 
 /* ---- whether a table is secured ---- */

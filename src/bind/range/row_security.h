@@ -16,7 +16,7 @@ bool row_security_in_policy(const Binder *b);
 bool row_security_in_filter(const Binder *b);
 /* 42501 for a table whose policies treat the author of the code otherwise than its caller (session/access/caller.h). */
 STATUS row_security_refuse(Binder *b, const CatRelation *rel);
-/* 42501 if a policy would hide rows by a built-in function that answers for the author in place of the caller. */
+/* 42501 if a policy or view would hide rows by a built-in function that answers for the author in place of the caller. */
 STATUS row_security_admit_call(Binder *b, const FnRow *fn);
 /* Do policies restrict whoever reads the table by `item`? */
 STATUS row_security_applies(Binder *b, const RangeItem *item, bool *out_applies);

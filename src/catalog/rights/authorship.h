@@ -57,6 +57,7 @@ typedef struct CodeContext {
     bool is_under_rule; /* also code without a label is (session/access/code_privileges.h) */
     Oid caller;         /* current_user as PostgreSQL would have it; 0 = it is the same (session/access/caller.h) */
     bool filters_rows;  /* a policy has called the code */
+    bool serves_key;    /* within a foreign key's action, where FORCE ROW LEVEL SECURITY does not apply */
 } CodeContext;
 
 /* What a session knows of the code that it runs for a protected role (session/access/authors.h). */

@@ -28,7 +28,7 @@ Status catalog_row_security(Ctx *cx, CatView *v, const CatRelation *rel, Oid rol
     if (who.oid != 0 && (who.superuser || who.bypass_rls)) {
         return ST_OK;
     }
-    if (!rel->force_row_security) {
+    if (!rel->force_row_security || catalog_code_context(cx, v).serves_key) {
         TRY(catalog_controls_policies(cx, v, rel, role, &owns));
     }
     *out_applies = !owns;

@@ -55,6 +55,13 @@ static const struct Difference {
      "in its transition tables, a row that MERGE moves to another partition counts as updated"},
     {RELATIONS("relkind = 'p' AND oid IN (SELECT stxrelid FROM pg_statistic_ext)"),
      "it is partitioned, so ANALYZE gathers nothing for its statistics objects"},
+    {RELATIONS(
+         "relkind = 'm' AND relowner IN (SELECT oid FROM pg_roles WHERE rolsuper OR rolbypassrls OR rolcreaterole)"
+         " AND oid IN (SELECT ev_class FROM pg_rewrite w JOIN pg_depend d ON d.objid = w.oid"
+         " AND d.classid = 'pg_rewrite'::regclass AND d.refclassid = 'pg_proc'::regclass"
+         " JOIN pg_proc f ON f.oid = d.refobjid JOIN pg_roles o ON o.oid = proowner"
+         " WHERE NOT (prosecdef OR rolsuper OR rolbypassrls OR rolcreaterole))"),
+     "the migration runs its functions as their owners, which may fail or give other rows; refresh it afterwards"},
     {COLUMNS("attcompression = 'p' OR attstorage = 'm' AND typstorage <> 'm' OR attoptions::text ~ 'inherited'"),
      "its COMPRESSION pglz, STORAGE MAIN or n_distinct_inherited has no effect"},
     {COLUMNS("'c' IN (SELECT typtype FROM pg_type WHERE oid IN (t.oid, t.typelem, t.typbasetype))"),

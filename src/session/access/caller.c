@@ -20,7 +20,8 @@ static Oid other_caller(const Session *s)
 
 CodeContext caller_context(const Session *s)
 {
-    return (CodeContext){code_privileges_are_authors(s), other_caller(s), s->own->frame->filters_rows};
+    return (CodeContext){code_privileges_are_authors(s), other_caller(s), s->own->frame->filters_rows,
+                         s->own->frame->serves_key};
 }
 
 /* ---- the requested path ---- */
@@ -59,14 +60,14 @@ void caller_end_local(Session *s, Str name, size_t mark)
 uint64_t caller_hash(const Session *s)
 {
     if (LIKELY(other_caller(s) == 0 && !has_requested_path(s))) {
-        return 0;
+        return s->own->frame->serves_key ? mix64(UINT64_MAX) : 0;
     }
     const Str path = path_of_caller(s);
     uint64_t hash = mix64((uint64_t)other_caller(s) << 1 | s->own->frame->filters_rows);
     for (size_t i = 0; i < path.len; i++) {
         hash = mix64(hash + (uint8_t)path.p[i]);
     }
-    return hash;
+    return mix64(hash + s->own->frame->serves_key);
 }
 
 /* ---- names ---- */
@@ -112,7 +113,7 @@ static Status refuse_name(Session *s, const BareName *bare, const CatObject *sch
 {
     const Status st =
         bare->kind == BARE_NEW_OBJECT
-            ? err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "the schema to create in depends on code_privileges")
+            ? err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "the current schema depends on code_privileges")
             : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "the meaning of \"%.*s\" depends on code_privileges",
                       (int)bare->name.len, bare->name.p);
     if (has_requested_path(s)) {

@@ -287,6 +287,7 @@ Status references_query(const RefWork *w, RefQuery q, bool *out_any)
                                   .role = of_parent(q) ? w->parent->owner : w->child->owner,
                                   .catalog_path = true,
                                   .internal = true,
+                                  .serves_key = true,
                                   .leaves_events = true};
     *out_any = false;
     TRY(frame_push(s, &options, &frame));

@@ -212,6 +212,7 @@ static void inherit(Frame *f, const Frame *parent)
     f->author = parent->author;
     f->caller = parent->caller;
     f->filters_rows = parent->filters_rows;
+    f->serves_key = parent->serves_key || o->serves_key;
     f->restores = parent->parent != NULL ? parent->restores : restoring_is_on(f->session);
     f->confined = parent->confined;
     f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;

@@ -49,6 +49,7 @@ typedef struct FrameOptions {
     /* Its changes can be undone alone. As FRAME_AS_CLIENT it is a part of its parent, and read-only if that is. */
     bool savepoint;
     bool ends_transactions; /* FRAME_AS_CLIENT: it may run COMMIT and ROLLBACK, if all frames below it may */
+    bool serves_key;        /* a check or action of a foreign key */
     bool leaves_events;     /* the enclosing frame settles its constraint events, so a cascade needs no recursion */
     bool without_triggers;  /* frame_execute fires none, and the actions of foreign keys are all NO ACTION */
     bool stored_rows;       /* its statements are not cut: they mean the rows that this group has, strays included */
