@@ -102,7 +102,7 @@ def deep_statements_give_their_stack_back():
         deadline = time.monotonic() + 60  # the worker gives it back after it has sent the answer
         while not SANITIZED:
             maps = pathlib.Path(f"/proc/{s.process.pid}/smaps").read_text(encoding="ascii").split("\nSize:")[1:]
-            stacks = [int(m.split("\nRss:")[1].split()[0]) for m in maps if 8000 < int(m.split()[0]) <= 8192]
+            stacks = [int(m.split("\nAnonymous:")[1].split()[0]) for m in maps if 8000 < int(m.split()[0]) <= 8192]
             if max(stacks) < 2048:
                 break
             assert time.monotonic() < deadline, stacks
