@@ -274,10 +274,10 @@ STATUS ddl_set_expression(Ddl *d, Oid table, Str column, AstNode *expr);
 STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands);
 /*
  * Gives the table new storage and writes all rows of `old`, which is the table as it was, into it, then fills its indexes. `values`: the select
- * list, one value for each column that is there now; `order`: " ORDER BY ..." or "".
+ * list, one value for each column that is there now.
  */
-STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order);
-/* The same after the caller has given the table its new storage, `now`. */
+STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values);
+/* The same after the caller has given the table its new storage, `now`. `order`: " ORDER BY ..." or "". */
 STATUS ddl_copy_rows(Ddl *d, const CatRelation *old, const CatRelation *now, const char *values, const char *order);
 
 /* ddl_cluster.c */

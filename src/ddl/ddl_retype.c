@@ -382,13 +382,13 @@ STATUS ddl_copy_rows(Ddl *d, const CatRelation *old, const CatRelation *now, con
     return ST_OK;
 }
 
-STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order)
+STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values)
 {
     const CatRelation *now = NULL;
     TRY(capture_alter(d->s, old, FEED_REWRITTEN | CAPTURE_SILENT));
     TRY(catalog_renew_storage(d->cx, d->v, old->oid));
     TRY(ddl_again(d, old->oid, &now));
-    return ddl_copy_rows(d, old, now, values, order);
+    return ddl_copy_rows(d, old, now, values, "");
 }
 
 static Status rewrite(Retype *r)
@@ -411,7 +411,7 @@ static Status rewrite(Retype *r)
         }
         comma = ", ";
     }
-    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_rewrite_rows(d, &r->source, sb.p, "");
+    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_rewrite_rows(d, &r->source, sb.p);
     strbuf_done(&sb);
     return st;
 }

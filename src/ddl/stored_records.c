@@ -133,7 +133,7 @@ static Status rewrite_table(const Holders *h, Oid table)
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
     strbuf_init(&values, d->cx->budget);
     put_values(h, rel, &values);
-    const Status st = values.failed ? ctx_nomem(d->cx, values.len) : ddl_rewrite_rows(d, rel, values.p, "");
+    const Status st = values.failed ? ctx_nomem(d->cx, values.len) : ddl_rewrite_rows(d, rel, values.p);
     strbuf_done(&values);
     return st;
 }

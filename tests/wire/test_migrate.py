@@ -427,10 +427,12 @@ def check_warns_of_the_differences_that_the_schema_shows():
         create table plain (id serial primary key) with (autovacuum_analyze_threshold = 9); create sequence s cache 9;
         create view sampled as select * from plain tablesample system (1); create type pair as (a int);
         create view checked as table plain with check option; create table nested (p pair[]);
-        create function is_new() returns bool language sql as 'select xmax = 0 from public.plain'""")
+        create function is_new() returns bool language sql as 'select xmax = 0 from public.plain';
+        create role analyst; alter function is_new owner to analyst;
+        create materialized view report as select is_new()""")
     assert set(findings(x.run("check"), "warning")) == {
         "TABLE public.cache", "TABLE public.tuned", "SEQUENCE public.s", "VIEW public.sampled", "VIEW public.checked",
-        "COLUMN public.nested.p", "FUNCTION public.is_new()"}
+        "COLUMN public.nested.p", "FUNCTION public.is_new()", "MATERIALIZED VIEW public.report"}
 
 
 def event_triggers_may_rely_on_the_search_path():

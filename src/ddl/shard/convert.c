@@ -279,7 +279,7 @@ static Status gather_rows(Ddl *d, const CatRelation *was, const GroupList *other
         return ST_OK;
     }
     TRY(ddl_again(d, was->oid, &table));
-    TRY(ddl_rewrite_rows(d, table, "*", ""));
+    TRY(ddl_rewrite_rows(d, table, "*"));
     TRY(catalog_note_filled(d->cx, d->v, was->oid));
     return ddl_send_step(d, STEP_EMPTY, table, NULL, 0);
 }

@@ -18,7 +18,7 @@
 #include "session/services.h"
 
 CodeContext caller_context(const Session *s);
-/* Of all that C1 and C2 depend on. It is 0 where the rule has changed nothing. */
+/* Of all that C1, C2 and the choice of policies depend on. It is 0 outside the rule and the actions of foreign keys. */
 uint64_t caller_hash(const Session *s);
 /* C2: 42501. */
 STATUS caller_check_name(Session *s, const CatView *v, const BareName *bare);
