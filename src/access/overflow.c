@@ -23,8 +23,8 @@
 #include "access/heap_int.h"
 #include "access/overflow_int.h"
 #include "base/try.h"
-#include "storage/object/chain_tags.h"
 #include "storage/pool/page_stream.h"
+#include "storage/store_feature.h"
 
 enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = OVERFLOW_FREE_PAGES, RECORD_BODY = OVERFLOW_RECORD_BYTES };
 static const uint32_t distance[AHEAD] = {1, 2, 4, 8, 64, 512, 4096, 32768};
@@ -138,7 +138,7 @@ Status overflow_may_store(Ctx *cx, size_t len)
 /* The LSN tells equal values apart, and the bytes tell apart what two copies of a directory wrote at one LSN. */
 static uint32_t new_tag(Store *s, const char *value, size_t len)
 {
-    if (!store_allows_chain_tags(s)) {
+    if (!store_allows(s, STORE_CHAIN_TAGS)) {
         return CHAIN_TAG_NONE;
     }
     return 1 + (uint32_t)((XXH3_64bits(value, len) + wal_end(s).v) % (CHAIN_TAG_ANY - 1));

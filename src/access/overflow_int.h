@@ -24,7 +24,7 @@ typedef struct ChainRef {
     uint32_t tag; /* that each page bears */
     Lsn lsn_max;  /* no page has changed later */
 } ChainRef;
-#define CHAIN_TAG_NONE UINT32_C(0) /* of chains that were written before store_allow_chain_tags */
+#define CHAIN_TAG_NONE UINT32_C(0) /* of chains that were written before STORE_CHAIN_TAGS */
 #define CHAIN_TAG_ANY UINT32_MAX   /* no page bears it; as ChainRef.tag it accepts all */
 
 /* As overflow_read and overflow_check, which accept only chains without a tag. */

@@ -4,6 +4,7 @@
  */
 #include "base/try.h"
 #include "storage/object/slots_int.h"
+#include "storage/store_feature.h"
 
 /* ---- a page out of a shared extent ---- */
 
@@ -143,7 +144,7 @@ Status object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_ty
                          .frames = 2};
     STATIC_ASSERT((int)HEADER_DATA_MAX <= (int)SLOT_DATA_MAX, "the admission covers both forms");
     PageId page;
-    TRY(store_allows_slots(s) ? create_as_slot(cx, s, &need, &c)
+    TRY(store_allows(s, STORE_OBJECT_SLOTS) ? create_as_slot(cx, s, &need, &c)
                               : take_shared(cx, s, &need, create_as_header, &c, &page));
     *out_ref = (ObjectRef){id, c.address};
     *out_lsn = c.lsn;

@@ -269,7 +269,6 @@ typedef struct Space {
 } Space;
 
 typedef struct Slots {
-    _Atomic bool are_allowed;
     Mutex mutex; /* RANK_OBJECT_GROW: taking and freeing slots, and the list below */
     PageId with_room[256];
     uint32_t n_with_room;
@@ -459,8 +458,7 @@ struct Store {
     SpinLock error_lock;                               /* RANK_LEAF */
     Error error;                                       /* of the failure; guarded by error_lock */
     _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */
-    _Atomic bool allows_chain_tags;                    /* chain_tags.h */
-    _Atomic bool allows_patches;                       /* frozen/patch.h */
+    _Atomic uint32_t features;                         /* a bit for each StoreFeature that is allowed */
     BufPool pool;
     Wal *wal;
     Keyring *keyring;

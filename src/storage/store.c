@@ -9,7 +9,6 @@
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/object/blocks.h"
-#include "storage/object/chain_tags.h"
 #include "storage/wal/checkpointer.h"
 #include "storage/pool/damage.h"
 #include "storage/entries/entry_int.h"
@@ -19,6 +18,7 @@
 #include "storage/salvage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 #include "storage/object/slots_int.h"
+#include "storage/store_feature.h"
 
 void store_config_default(StoreConfig *c)
 {
@@ -560,12 +560,12 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     mem_free(s->budget, s, sizeof *s);
 }
 
-void store_allow_chain_tags(Store *s)
+void store_allow(Store *s, StoreFeature feature)
 {
-    atomic_store(&s->allows_chain_tags, true);
+    atomic_fetch_or(&s->features, 1U << feature);
 }
 
-bool store_allows_chain_tags(const Store *s)
+bool store_allows(const Store *s, StoreFeature feature)
 {
-    return atomic_load(&s->allows_chain_tags);
+    return (atomic_load(&s->features) >> feature & 1) != 0;
 }

@@ -9,7 +9,7 @@
 
 typedef enum ObjectLogging {
     TXN_LOGGED,
-    TXN_UNLOGGED /* see storage/object/unlogged.h; it needs store_allow_slots */
+    TXN_UNLOGGED /* see storage/object/unlogged.h; it needs STORE_OBJECT_SLOTS */
 } ObjectLogging;
 
 static inline ObjectLogging txn_logging_of(ObjectRef object)

@@ -14,6 +14,7 @@
 #include "storage/object/object_slot.h"
 #include "storage/seal/encryption.h"
 #include "base/str.h"
+#include "storage/store_feature.h"
 
 enum { REDO_MODEL = 60, WAL_CHANGE = 100, WAL_CREATE = 101, WAL_DROP = 102 };
 enum { OBJECTS_MAX = 4096, ALIVE_MAX = 6, PAGES_MAX = 288, CELLS = 1000, CELLS_AT = 96 };
@@ -801,7 +802,7 @@ static Status open_store(Ctx *cx, Model *m, Vfs *vfs, Budget *budget, const Work
     reg.redo[REDO_MODEL] = redo_model;
     const Status st = store_open(cx, vfs, budget, NULL, &c, &reg, true, out_store);
     if (st == ST_OK && config->seed % 5 < 3) { /* the others make objects as format 3 does */
-        store_allow_slots(*out_store);
+        store_allow(*out_store, STORE_OBJECT_SLOTS);
     }
     return st;
 }

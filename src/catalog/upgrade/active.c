@@ -5,9 +5,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
-#include "storage/frozen/patch.h"
-#include "storage/object/chain_tags.h"
-#include "storage/object/object_slot.h"
+#include "storage/store_feature.h"
 #include "txn/freeze/freeze.h"
 
 /* RustDB's own built-in objects get their OIDs from the ranges of their format. A later range is cut out of the
@@ -32,19 +30,22 @@ int catalog_active_format(const Catalog *c)
     return atomic_load(&c->active_format);
 }
 
+static const Feature store_features[STORE_FEATURE_COUNT] = {
+    [STORE_OBJECT_SLOTS] = FEATURE_OBJECT_SLOTS, [STORE_PATCHES] = FEATURE_FROZEN_DELETES,
+    [STORE_CHAIN_TAGS] = FEATURE_CHAIN_TAGS,     [STORE_COMPACT_PAGES] = FEATURE_COMPACT_PAGES,
+    [STORE_SHARED_KEYS] = FEATURE_SHARED_KEYS,   [STORE_SHARED_VALUES] = FEATURE_SHARED_VALUES,
+    [STORE_FREED_PAGES] = FEATURE_FREED_PAGES,
+};
+
 void storage_format_allow(TxnSystem *ts, int format)
 {
     if (format >= feature_format(FEATURE_SPARE_ROW_GROUPS)) {
         txn_allow_freezing_again(ts);
     }
-    if (format >= feature_format(FEATURE_OBJECT_SLOTS)) {
-        store_allow_slots(txn_store(ts));
-    }
-    if (format >= feature_format(FEATURE_FROZEN_DELETES)) {
-        store_allow_patches(txn_store(ts));
-    }
-    if (format >= feature_format(FEATURE_CHAIN_TAGS)) {
-        store_allow_chain_tags(txn_store(ts));
+    for (StoreFeature f = 0; f < STORE_FEATURE_COUNT; f++) {
+        if (format >= feature_format(store_features[f])) {
+            store_allow(txn_store(ts), f);
+        }
     }
 }
 

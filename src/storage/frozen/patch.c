@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/pool/damage.h"
+#include "storage/store_feature.h"
 
 typedef struct PatchPlace {
     uint32_t page; /* of the row group: 0 is the first, and i + 1 is part i */
@@ -24,11 +25,6 @@ static PatchPlace place_of(const GroupHead *h, uint32_t len, unsigned index)
     }
     index -= in_last;
     return (PatchPlace){last + 1 + index / per_page, PAGE_HEADER_BYTES + index % per_page * len};
-}
-
-void store_allow_patches(Store *s)
-{
-    atomic_store(&s->allows_patches, true);
 }
 
 /* The data are the page's flags 0/2, an offset in it 2/2, and the bytes that stand there afterwards. */
@@ -159,7 +155,7 @@ static Status provide_locked(Ctx *cx, StoreObject *o, uint32_t extent, PatchSize
 Status page_provide_patch(Ctx *cx, StoreObject *o, PageId id, PatchSizeFn *size)
 {
     Status st = ST_NOT_FOUND;
-    if (atomic_load(&o->store->allows_patches) && object_freezing_begin(o)) {
+    if (store_allows(o->store, STORE_PATCHES) && object_freezing_begin(o)) {
         st = provide_locked(cx, o, extent_of(id), size);
         object_freezing_end(o);
     }

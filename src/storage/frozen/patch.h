@@ -17,8 +17,6 @@ static inline uint32_t patch_wal_bytes(uint32_t changed)
     return wal_record_bytes(1, PATCH_CHANGE_BYTES + changed) - wal_record_bytes(0, 0);
 }
 
-void store_allow_patches(Store *s); /* once the active format has them */
-
 /* Tells how long each patch of a row group is to be: 1 to PATCH_BYTES_MAX. */
 typedef Status PatchSizeFn(Ctx *cx, const GroupReader *group, uint32_t *out_bytes);
 /* Gives patches to the row group of a frozen page, or thaws the page if that cannot be. Otherwise as page_thaw. */

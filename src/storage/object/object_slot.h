@@ -24,10 +24,6 @@ static inline PageId object_home(ObjectRef ref)
     return (PageId){ref.header.v & ((UINT64_C(1) << ADDRESS_PAGE_BITS) - 1)};
 }
 
-/* From now on object_create makes slots. Programs of format 3 can neither read nor replay them. Any thread. */
-void store_allow_slots(Store *s);
-bool store_allows_slots(const Store *s);
-
 /*
  * Calls `make` unless the page with ordinal 0 is in use. Only one caller of an object is in `make` at a time, and it gets
  * that ordinal from op_take_page if nobody else takes pages meanwhile. No latch may be held.

@@ -18,16 +18,6 @@
 #include "base/try.h"
 #include "storage/pool/damage.h"
 
-void store_allow_slots(Store *s)
-{
-    atomic_store(&s->slots.are_allowed, true);
-}
-
-bool store_allows_slots(const Store *s)
-{
-    return atomic_load(&s->slots.are_allowed);
-}
-
 /* ---- reading ---- */
 
 unsigned slots_in_use(const SlotsPage *page)

@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "storage/object/object_slot.h"
+#include "storage/store_feature.h"
 #include "txn/stress/stress_int.h"
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...)
@@ -463,7 +464,7 @@ void stress_tune(const Stress *s, TxnSystem *ts)
 {
     frozen_tune(s, ts);
     if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
-        store_allow_slots(ts->store);
+        store_allow(ts->store, STORE_OBJECT_SLOTS);
     }
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "storage/frozen/patch.h"
+#include "storage/store_feature.h"
 #include "txn/freeze/freeze.h"
 
 static bool freezes(const Stress *s)
@@ -20,7 +21,7 @@ void frozen_tune(const Stress *s, TxnSystem *ts)
 {
     txn_stop_freezing(ts);
     txn_allow_freezing_again(ts);
-    store_allow_patches(txn_store(ts));
+    store_allow(txn_store(ts), STORE_PATCHES);
     txn_set_freeze_delay(ts, freezes(s) ? FREEZE_EVERYTHING : FREEZE_NEVER);
 }
 

@@ -23,6 +23,7 @@
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
 #include "storage/object/object_slot.h"
+#include "storage/store_feature.h"
 
 enum { THREADS = 3, STEPS = 260, OPS_MAX = THREADS * STEPS * 2 };
 
@@ -147,7 +148,7 @@ static void scheduled_run(void *arg)
     OK(&run->cx, simdisk_vfs(run->disk, &run->err, &vfs));
     run->store = open_on(&run->cx, &run->root, vfs, true, true);
     if (run->seed % 2 == 1) { /* the threads then race to make the root */
-        store_allow_slots(run->store);
+        store_allow(run->store, STORE_OBJECT_SLOTS);
     }
     run->tree = bt_new_tree(&run->cx, run->store, &run->ref);
     OK(&run->cx, wal_wait(&run->cx, run->store, wal_end(run->store)));

@@ -18,6 +18,7 @@
 #include "btree_model.h"
 #include "os/thread.h"
 #include "storage/object/object_slot.h"
+#include "storage/store_feature.h"
 
 static BTreeBytes str(const char *s)
 {
@@ -609,7 +610,7 @@ static void a_tree_gets_its_root_with_its_first_entry(void **state)
     Model m = {0};
     EntryList list;
     size_t at = 0;
-    store_allow_slots(f->store);
+    store_allow(f->store, STORE_OBJECT_SLOTS);
     BTree *reader = bt_new_tree(&f->cx, f->store, &ref);
     OK(&f->cx, btree_open(&f->cx, f->store, ref, &writer));
     entry_list_init(&list, &f->root);

@@ -10,7 +10,7 @@
 #include "access/piece.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
-#include "storage/object/chain_tags.h"
+#include "storage/store_feature.h"
 
 enum { ROWS_MAX = 20000 };
 
@@ -560,7 +560,7 @@ static void long_values_share_pages_and_leave_none(void **state)
     for (uint32_t n = 0; n < 3 * VALUES; n++) {
         const uint32_t i = n < VALUES ? n : 40 + (uint32_t)(mix64(n) % (VALUES - 40));
         if (n == VALUES / 6) {
-            store_allow_chain_tags(w->store);
+            store_allow(w->store, STORE_CHAIN_TAGS);
         }
         if (n >= VALUES) {
             free_value(w, values[i].ref);

@@ -3,6 +3,7 @@
  */
 #include "fixture.h"
 #include "storage/object/object_slot.h"
+#include "storage/store_feature.h"
 
 static uint32_t count_rows(Fixture *f, CatView *v, CatIndexNo index)
 {
@@ -109,11 +110,11 @@ static void slots_wait_for_format_4(void **state)
     fixture_init(&older);
     OK(&older, try_open(&older, true));
     assert_int_equal(count_slots(&older), 0);
-    assert_false(store_allows_slots(txn_store(older.ts)));
+    assert_false(store_allows(txn_store(older.ts), STORE_OBJECT_SLOTS));
     close_engine(&older, true);
     older.kept_format = 0;
     OK(&older, try_open(&older, false));
-    assert_true(store_allows_slots(txn_store(older.ts)));
+    assert_true(store_allows(txn_store(older.ts), STORE_OBJECT_SLOTS));
     check_store(&older);
     close_engine(&older, true);
     fixture_done(&older);

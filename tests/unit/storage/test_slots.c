@@ -12,11 +12,12 @@
 
 #include "helper_store.h"
 #include "storage/object/slots_int.h"
+#include "storage/store_feature.h"
 
 static void open_with_slots(Fixture *f, bool create)
 {
     open_store(f, create);
-    store_allow_slots(f->store);
+    store_allow(f->store, STORE_OBJECT_SLOTS);
 }
 
 static unsigned shared_pages(Fixture *f)
@@ -66,7 +67,7 @@ static void empty_objects_share_pages(void **state)
     open_store(f, true);
     const ObjectRef older = make_object(f);
     assert_false(object_has_slot(older));
-    store_allow_slots(f->store);
+    store_allow(f->store, STORE_OBJECT_SLOTS);
     for (unsigned i = 0; i < N; i++) {
         refs[i] = make_object(f);
         set_number(f, refs[i], i);
@@ -117,7 +118,7 @@ static void nothing_is_logged_for_the_page_of_a_freed_object(void **state)
         FAILS(f, ST_CORRUPTED, write_number(&f->cx, o, 7));
         object_close(o);
         assert_int_equal(wal_end(f->store).v, end.v);
-        store_allow_slots(f->store);
+        store_allow(f->store, STORE_OBJECT_SLOTS);
     }
     (void)make_object(f);
     check_clean(f, 1);

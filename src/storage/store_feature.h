@@ -1,0 +1,26 @@
+/*
+ * storage/store_feature.h: the forms of pages and log records that an earlier release can neither read nor replay.
+ *
+ * A store writes such a form only once it is allowed. Reading and redo never ask. Any thread; no waiting.
+ */
+#ifndef RDB_STORAGE_STORE_FEATURE_H
+#define RDB_STORAGE_STORE_FEATURE_H
+
+#include "storage/storage.h"
+
+typedef enum StoreFeature {
+    STORE_OBJECT_SLOTS,  /* object_create makes slots (object/object_slot.h) */
+    STORE_PATCHES,       /* deletes of frozen rows thaw no page (frozen/patch.h) */
+    STORE_CHAIN_TAGS,    /* new chains of overflow pages get a tag (access/overflow_int.h) */
+    STORE_COMPACT_PAGES, /* NULLs take no room in table pages */
+    STORE_SHARED_KEYS,   /* a B+tree leaf stores a repeated key once */
+    STORE_SHARED_VALUES, /* a row that moves keeps its long values */
+    STORE_FREED_PAGES,   /* a table gives back pages that have no row */
+    STORE_FEATURE_COUNT
+} StoreFeature;
+
+/* Call it once no earlier release can read the store or its log. It lasts until the store is closed. */
+void store_allow(Store *s, StoreFeature feature);
+bool store_allows(const Store *s, StoreFeature feature);
+
+#endif
