@@ -4,7 +4,7 @@
  * Key idea: a page holds up to 2,048 rows, each column an array of its own at an offset that the page's column
  * directory gives. The page is self-describing: redo and undo need neither layout nor catalog. This module knows
  * physical columns only (widths and byte strings); visibility, locks and undo are the business of `txn`, which calls in
- * with the page latched. Formats, invariants H1..H9 and the reasons are in README.md.
+ * with the page latched. Formats, invariants H1..H10 and the reasons are in README.md.
  *
  * Terms
  *   slot        a row's place in the page; TID = page, slot, generation
@@ -12,6 +12,7 @@
  *   shape       all layouts of a table, newest last; what a caller passes to read and write
  *   fill        the value of a column in rows written before the column existed (NULL, or ADD COLUMN's default)
  *   array       a column's values in a page. A column without one is *absent*: every row has the fill (or NULL)
+ *   sparse      a column whose values stand in the *tuples* of their rows instead (sparse/tuple.h)
  *   image       a row's values encoded (log, undo); *list*: some columns' values encoded (new values, before image,
  *   key)
  *   reserved    string bytes that unfinished versions have freed; known to txn alone, passed in, never given away
@@ -345,7 +346,9 @@ typedef struct HeapInsert {
     PageId page_id;
     uint32_t stamp;
     uint32_t room; /* bytes left: free less reserved less what was added */
-    uint32_t arrays_end;
+    uint32_t headroom;      /* the caller may set it: bytes that stay free for each row, in a page of several rows */
+    uint32_t refused_bytes; /* what the row would take that was refused last; PAGE_BYTES if room was not the reason */
+    bool has_tuples;
     uint16_t capacity;
     uint16_t n_columns;
     uint16_t n_slots;
@@ -356,13 +359,16 @@ typedef struct HeapInsert {
     uint32_t new_bytes; /* encoded size of the new arrays' fills */
     uint16_t slots[HEAP_SLOTS_MAX];
     uint8_t generations[HEAP_SLOTS_MAX];
-    uint64_t present[HEAP_COLUMNS_MAX / 64 + 1]; /* columns that have, or will have, an array */
+    uint64_t present[HEAP_COLUMNS_MAX / 64 + 1]; /* columns that are sparse, or have or will have an array */
+    uint64_t sparse[HEAP_COLUMNS_MAX / 64 + 1];  /* only if has_tuples */
     uint16_t n_new;                              /* arrays that this insert makes */
     uint16_t new_columns[HEAP_COLUMNS_MAX];
 } HeapInsert;
 void heap_insert_begin(HeapInsert *b, const HeapPage *p, uint32_t reserved, uint32_t stamp, uint8_t *buf);
 void heap_insert_begin_new(HeapInsert *b, const HeapShape *s, PageId id, ObjId object, uint32_t ordinal,
                            unsigned capacity, uint32_t stamp, uint8_t *buf);
+/* Right after that: makes some columns sparse, at least one. The others get their arrays with the first row. */
+void heap_insert_use_tuples(HeapInsert *b, const uint64_t *sparse);
 /* HEAP_FITS: the row is part of the insert, its TID in *out_tid. Otherwise the builder is as before. */
 HeapFit heap_insert_add(HeapInsert *b, const HeapValue *row, Tid *out_tid);
 void heap_insert_end(HeapInsert *b); /* b->data is complete; at least one row, or a new page */
@@ -532,13 +538,12 @@ STATUS heap_copy(const HeapPage *p, const HeapSelection *sel, HeapColumnOut *col
  * Where a table's next rows go: in memory only, one per open object. Several insertion pages, chosen by the caller's
  * hint (thread or session number), keep writers apart. Atomics, no lock; a lost update of a hint is harmless.
  */
-enum { HEAP_INSERT_PAGES = 8 };
+enum { HEAP_INSERT_PAGES = 8, HEAP_GROWING_COLUMNS = 16 };
 typedef struct HeapTable {
     StoreObject *object;
     _Atomic uint32_t insert_ordinal[HEAP_INSERT_PAGES];
     _Atomic uint32_t piece_ordinal[HEAP_INSERT_PAGES]; /* the same for the shared pages of long values */
-    _Atomic uint32_t string_bytes; /* running mean of out-of-line string bytes per row, times 16; 0 = unknown */
-    _Atomic uint32_t fixed_bytes;  /* the same for array bytes per row (width of columns that have arrays) */
+    _Atomic uint32_t growth[HEAP_GROWING_COLUMNS];     /* NULLs that updates fill (sparse/page_plan.c) */
 } HeapTable;
 void heap_table_init(HeapTable *t, StoreObject *object);
 /*
@@ -546,8 +551,6 @@ void heap_table_init(HeapTable *t, StoreObject *object);
  * slots.)
  */
 uint32_t heap_row_bytes(const HeapLayout *l, const HeapValue *row);
-/* Capacity for a new page, from the row at hand and the running means. At least 1. */
-unsigned heap_choose_capacity(const HeapTable *t, const HeapLayout *l, const HeapValue *row);
 
 /*
  * Finds a page for rows, under an operation with new_pages >= 1, object = the table's:
@@ -561,6 +564,7 @@ unsigned heap_choose_capacity(const HeapTable *t, const HeapLayout *l, const Hea
  * (pl.is_new, pl.ordinal; use heap_insert_begin_new). heap_place_done leaves it latched. A new page that is not used
  * after all: op_abandon.
  */
+enum { HEAP_PLACE_TRIES = 3 }; /* pages tried before a new one is taken */
 typedef struct HeapPlace {
     HeapTable *table;
     uint32_t hint;

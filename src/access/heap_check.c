@@ -6,6 +6,7 @@
 #include "access/heap_packed.h"
 #include "access/long_value.h"
 #include "access/piece.h"
+#include "access/sparse/tuple.h"
 #include "base/map.h"
 #include "base/try.h"
 
@@ -45,6 +46,20 @@ static Status collect_chains(Walk *w, const HeapPage *p, const HeapDir *d)
             if (!VEC_PUSH(&w->chains, chain)) {
                 return ctx_nomem(w->cx, sizeof chain);
             }
+        }
+    }
+    return ST_OK;
+}
+
+static Status collect_tuple_chains(Walk *w, const HeapPage *p, unsigned slot)
+{
+    TupleCursor cursor;
+    HeapValue v;
+    const bool is_open = tuple_open(p->page, slot, &cursor);
+    ASSERT(is_open); /* the page has been checked */
+    while (tuple_next_long_value(p->page, &cursor, &v) && v.state == HEAP_OVERFLOW) {
+        if (!VEC_PUSH(&w->chains, ((Chain){{v.view.ref}, v.view.len}))) {
+            return ctx_nomem(w->cx, sizeof(Chain));
         }
     }
     return ST_OK;
@@ -94,6 +109,9 @@ static Status check_table_page(Walk *w, const uint8_t *page)
         if (st != ST_OK) {
             return st;
         }
+    }
+    for (unsigned slot = 0; heap_has_tuples(page) && slot < p.n_slots; slot++) {
+        TRY(collect_tuple_chains(w, &p, slot));
     }
     for (unsigned slot = 0; w->check->row != NULL && slot < p.n_slots; slot++) {
         if (heap_row(&p, slot).used) {

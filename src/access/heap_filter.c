@@ -6,6 +6,7 @@
 #include "access/heap_range.h"
 #include "access/heap_width.h"
 #include "access/key_filter.h"
+#include "access/sparse/tuple.h"
 #include "access/value_filter.h"
 
 typedef enum Answer { NO, YES, UNDECIDED } Answer;
@@ -178,11 +179,10 @@ static void filter_w16(const HeapPredicate *pred, const uint8_t *data, unsigned 
     }
 }
 
-static void filter_strings(const HeapPage *p, const HeapDir *d, const HeapPredicate *pred, uint64_t *words,
-                           HeapSelection *recheck)
+static void filter_strings(const HeapPage *p, const PageView *views, unsigned n, const HeapPredicate *pred, uint64_t *words,
+                           uint64_t *recheck)
 {
-    const PageView *views = heap_views_const(p->page, d);
-    for (unsigned w = 0; w < heap_words(p->n_slots); w++) {
+    for (unsigned w = 0; w < heap_words(n); w++) {
         for (uint64_t bits = words[w]; bits != 0; bits &= bits - 1) {
             unsigned i = (unsigned)__builtin_ctzll(bits);
             const HeapView *v = &views[w * 64 + i];
@@ -198,7 +198,7 @@ static void filter_strings(const HeapPage *p, const HeapDir *d, const HeapPredic
                 words[w] &= ~(UINT64_C(1) << i);
             } else if (a == UNDECIDED) {
                 ASSERT(recheck != NULL);
-                recheck->bits[w] |= UINT64_C(1) << i;
+                recheck[w] |= UINT64_C(1) << i;
             }
         }
     }
@@ -224,6 +224,69 @@ bool heap_value_may_pass(const HeapPredicate *pred, unsigned width, const HeapVa
     return word != 0;
 }
 
+/* Values of a column, as an array of the page has them. */
+typedef struct StoredValues {
+    const uint8_t *data;
+    const PageU64 *nulls; /* NULL: none */
+    unsigned n;
+    unsigned width;
+} StoredValues;
+
+static void filter_stored(const HeapPage *p, const HeapPredicate *pred, const StoredValues *s, uint64_t *bits,
+                          uint64_t *recheck)
+{
+    const unsigned words = heap_words(s->n);
+    uint64_t selected_nulls[HEAP_WORDS_MAX];
+    for (unsigned w = 0; w < words; w++) {
+        uint64_t null = s->nulls != NULL ? s->nulls[w] : 0;
+        selected_nulls[w] = bits[w] & null;
+        bits[w] &= pred->test == HEAP_IS_NULL ? null : ~null;
+    }
+    if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
+        return;
+    }
+    const unsigned width = p->layout->columns[pred->column].width;
+    if (!heap_predicate_fits(pred, width, s->width)) {
+        heap_filter_resized(pred, width, s->width, s->data, NULL, s->n, bits);
+    } else if (s->width == HEAP_STRING) {
+        filter_strings(p, (const PageView *)(const void *)s->data, s->n, pred, bits, recheck);
+    } else if (s->width == HEAP_W16) {
+        filter_w16(pred, s->data, s->n, bits);
+    } else {
+        filter_fixed(pred, s->width, s->data, s->n, bits);
+    }
+    for (unsigned w = 0; pred->nulls_pass && w < words; w++) {
+        bits[w] |= selected_nulls[w];
+    }
+}
+
+/* The selected rows of one word of the selection are made into an array, and filtered as one. */
+static __attribute__((noinline)) void filter_sparse(const HeapPage *p, const HeapPredicate *pred, const HeapDir *d,
+                                                    unsigned w, HeapSelection *sel, HeapSelection *recheck)
+{
+    _Alignas(16) uint8_t values[64 * sizeof(HeapView)];
+    uint16_t slots[64];
+    unsigned n = 0;
+    TupleScan tuples;
+    for (uint64_t bits = sel->bits[w]; bits != 0; bits &= bits - 1) {
+        slots[n++] = (uint16_t)(w * 64 + (unsigned)__builtin_ctzll(bits));
+    }
+    uint64_t nulls = 0, undecided = 0;
+    tuple_scan_begin(&tuples, slots, n);
+    if (n == 0 || !tuple_scan_column(p->page, &tuples, pred->column, values, &nulls)) {
+        return; /* the copy will report it */
+    }
+    uint64_t passed = UINT64_MAX >> (64 - n);
+    filter_stored(p, pred, &(StoredValues){values, &nulls, n, d->width}, &passed, &undecided);
+    for (sel->bits[w] = 0; passed != 0; passed &= passed - 1) {
+        heap_bit_set(sel->bits, slots[__builtin_ctzll(passed)]);
+    }
+    for (; undecided != 0; undecided &= undecided - 1) {
+        ASSERT(recheck != NULL);
+        heap_bit_set(recheck->bits, slots[__builtin_ctzll(undecided)]);
+    }
+}
+
 static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSelection *sel, HeapSelection *recheck)
 {
     const HeapDir *d;
@@ -233,35 +296,18 @@ static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSele
         return; /* the copy will report it */
     }
     if (d == NULL) {
-        /* A column without array: one answer for all rows. */
+        /* An absent column: one answer for all rows. */
         if (!heap_value_may_pass(pred, p->layout->columns[pred->column].width, &v)) {
             memset(sel->bits, 0, 8 * words);
         }
-        return;
-    }
-    const PageU64 *nulls = heap_nulls_const(p->page, d);
-    bool may_be_null = (d->flags & HEAP_DIR_NULLS) != 0;
-    uint64_t selected_nulls[HEAP_WORDS_MAX];
-    for (unsigned w = 0; w < words; w++) {
-        uint64_t null = may_be_null ? nulls[w] : 0;
-        selected_nulls[w] = sel->bits[w] & null;
-        sel->bits[w] &= pred->test == HEAP_IS_NULL ? null : ~null;
-    }
-    if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
-        return;
-    }
-    const unsigned width = p->layout->columns[pred->column].width;
-    if (!heap_predicate_fits(pred, width, d->width)) {
-        heap_filter_resized(pred, width, d->width, p->page + d->offset, NULL, p->n_slots, sel->bits);
-    } else if (d->width == HEAP_STRING) {
-        filter_strings(p, d, pred, sel->bits, recheck);
-    } else if (d->width == HEAP_W16) {
-        filter_w16(pred, p->page + d->offset, p->n_slots, sel->bits);
+    } else if (d->offset != 0) {
+        const PageU64 *nulls = (d->flags & HEAP_DIR_NULLS) != 0 ? heap_nulls_const(p->page, d) : NULL;
+        filter_stored(p, pred, &(StoredValues){p->page + d->offset, nulls, p->n_slots, d->width}, sel->bits,
+                      recheck != NULL ? recheck->bits : NULL);
     } else {
-        filter_fixed(pred, d->width, p->page + d->offset, p->n_slots, sel->bits);
-    }
-    for (unsigned w = 0; pred->nulls_pass && w < words; w++) {
-        sel->bits[w] |= selected_nulls[w];
+        for (unsigned w = 0; w < words; w++) {
+            filter_sparse(p, pred, d, w, sel, recheck);
+        }
     }
 }
 

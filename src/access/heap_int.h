@@ -1,7 +1,7 @@
 /*
  * access/heap_int.h: the format of a table page and how the files of this folder get at it.
  *
- * Offsets from the start of the page; H1..H9 are in README.md. cap = capacity, words = (cap + 63) / 64.
+ * Offsets from the start of the page; H1..H10 are in README.md. cap = capacity, words = (cap + 63) / 64.
  *
  *   offset  size          field
  *       48    32          HeapHead
@@ -10,10 +10,11 @@
  *        .    8 * words   deleted bitmap (subset of used)
  *        .    4 * cap     stamps (not looked at while HEAP_UNIFORM)
  *        .    cap         generations
+ *     16-aligned          only with HEAP_TUPLES: a TupleRef for each slot (sparse/tuple.h)
  *     16-aligned          arrays, each a multiple of 16 bytes:
  *                           cap * width bytes of data, to a multiple of 8; then words * 8 of null bits (set = NULL)
  *   arrays_end            free
- *   strings_start         string bytes, not aligned, in no order, up to PAGE_BODY_END
+ *   strings_start         string bytes and tuples, not aligned, in no order, up to PAGE_BODY_END
  *
  * A string view in a page: up to 12 bytes inline; longer: `ref` is the offset of its bytes, or HEAP_REF_SHARED | offset
  * of the column's one copy of its fill string (not freed with the row), or HEAP_REF_OVERFLOW | a reference of long_value.h.
@@ -23,7 +24,11 @@
 
 #include "access/heap.h"
 
-enum { HEAP_UNIFORM = 1 }; /* HeapHead.flags: all rows have the header's stamp */
+/* HeapHead.flags */
+enum {
+    HEAP_UNIFORM = 1, /* all rows have the header's stamp */
+    HEAP_TUPLES = 2,  /* columns may be sparse */
+};
 
 typedef struct HeapHead {
     uint32_t layout_id;
@@ -44,6 +49,8 @@ STATIC_ASSERT(sizeof(HeapHead) == 32 && offsetof(HeapHead, flags) == 24, "on-dis
 enum {
     HEAP_DIR_NULLS = 1, /* a NULL was stored since the array was made */
     HEAP_DIR_FILL = 2,  /* while absent, the column reads as the layout's fill (otherwise as NULL) */
+    HEAP_DIR_SPARSE = 4, /* it never gets an array: its values are in tuples, and it is NULL where they have none */
+    HEAP_DIR_VALUES = 8, /* of a sparse column: a value was stored since the page was made */
 };
 typedef struct HeapDir {
     uint16_t offset; /* of the array; 0 = absent */
@@ -84,6 +91,15 @@ static inline const HeapDir *heap_dir_const(const uint8_t *page)
     return (const HeapDir *)(const void *)(page + HEAP_DIR_AT);
 }
 
+static inline bool heap_has_tuples(const uint8_t *page)
+{
+    return (heap_head_const(page)->flags & HEAP_TUPLES) != 0;
+}
+static inline bool heap_is_sparse(const HeapDir *d)
+{
+    return d->offset == 0 && (d->flags & HEAP_DIR_SPARSE) != 0;
+}
+
 /* ---- geometry ---- */
 
 static inline uint32_t heap_words(uint32_t capacity)
@@ -109,6 +125,17 @@ static inline uint32_t heap_generations_at(uint32_t n_columns, uint32_t capacity
 static inline uint32_t heap_arrays_at(uint32_t n_columns, uint32_t capacity)
 {
     return (heap_generations_at(n_columns, capacity) + capacity + 15) & ~UINT32_C(15);
+}
+enum { HEAP_TUPLE_REF_BYTES = 4 };
+static inline uint32_t heap_refs_bytes(uint32_t capacity)
+{
+    return (HEAP_TUPLE_REF_BYTES * capacity + 15) & ~UINT32_C(15);
+}
+/* Where the arrays of the columns begin. */
+static inline uint32_t heap_columns_at(const HeapHead *h)
+{
+    const uint32_t at = heap_arrays_at(h->n_columns, h->capacity);
+    return (h->flags & HEAP_TUPLES) != 0 ? at + heap_refs_bytes(h->capacity) : at;
 }
 static inline uint32_t heap_data_bytes(unsigned width, uint32_t capacity)
 {
@@ -387,10 +414,14 @@ MUST_CHECK static inline bool heap_stored(const uint8_t *page, const HeapDir *d,
 }
 
 /*
- * How column c reads in this page: *out_dir the entry that has an array, or NULL when every row has *out_value (fill or
- * NULL). The array may have another width (heap_width.h). False: page and layout contradict each other.
+ * How column c reads in this page: *out_dir the entry that has an array or is sparse, or NULL when every row has
+ * *out_value (fill or NULL). It may have another width (heap_width.h). False: page and layout contradict each other.
  */
 MUST_CHECK bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapValue *out_value);
+
+/* A value at the layout's width, whose string may point into the page. The cursor is as for tuple_read. */
+struct TupleCursor;
+MUST_CHECK bool heap_peek(const HeapPage *p, unsigned slot, unsigned c, struct TupleCursor *cursor, HeapValue *out_value);
 
 /* Fills the output with n rows of one value. */
 void heap_constant_column(HeapColumnOut *c, unsigned width, const HeapValue *v, unsigned n);
@@ -439,8 +470,6 @@ static inline uint32_t heap_array_room(const HeapColumn *col, unsigned capacity)
 
 /* The row fits a new page of that capacity. */
 bool heap_first_row_fits(const HeapLayout *l, const HeapValue *row, unsigned capacity);
-/* Bytes of a row in arrays (columns that differ from their fill) and of its out-of-line strings. */
-void heap_row_parts(const HeapLayout *l, const HeapValue *row, uint32_t *out_fixed, uint32_t *out_strings);
 
 /* Bodies of two of them (heap_redo_insert.c), which heap_redo.c wraps in its checks. */
 Status heap_init_redo(const WalPage *ref, uint8_t *page, Error *err);
@@ -448,5 +477,7 @@ Status heap_insert_redo(const WalPage *ref, uint8_t *page, Error *err);
 
 /* Encodings of page changes (offsets in heap_redo.c). */
 enum { HEAP_INIT_BYTES = 20, HEAP_INSERT_BYTES = 12, HEAP_UPDATE_BYTES = 8, HEAP_RELAYOUT_BYTES = 12 };
+/* The byte that describes a new column has its width, and at most one of these. */
+enum { HEAP_COLUMN_SPARSE = 0x40, HEAP_COLUMN_FILL = 0x80 };
 
 #endif

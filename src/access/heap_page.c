@@ -2,6 +2,7 @@
  * access/heap_page.c: looking at a table page: opening, row states, its invariants, and moving its strings together.
  */
 #include "access/heap_int.h"
+#include "access/sparse/tuple.h"
 
 Status heap_corrupted(Error *err, const uint8_t *page, const char *what)
 {
@@ -17,16 +18,16 @@ bool heap_head_ok(const uint8_t *page)
     return ph->type == PAGE_TABLE && ph->format == HEAP_FORMAT && h->n_columns <= HEAP_COLUMNS_MAX &&
            h->capacity >= 1 && h->capacity <= HEAP_SLOTS_MAX && h->n_slots <= h->capacity && h->n_used <= h->n_slots &&
            h->n_deleted <= h->n_used && h->arrays_end % 16 == 0 &&
-           h->arrays_end >= heap_arrays_at(h->n_columns, h->capacity) && h->arrays_end <= h->strings_start &&
+           h->arrays_end >= heap_columns_at(h) && h->arrays_end <= h->strings_start &&
            h->strings_start <= PAGE_BODY_END && h->garbage <= PAGE_BODY_END - h->strings_start &&
-           (h->flags & ~HEAP_UNIFORM) == 0;
+           (h->flags & ~(HEAP_UNIFORM | HEAP_TUPLES)) == 0;
 }
 
 bool heap_dir_ok(const uint8_t *page, const HeapDir *d)
 {
     const HeapHead *h = heap_head_const(page);
     return d->width >= HEAP_W1 && d->width <= HEAP_STRING && d->offset % 16 == 0 &&
-           d->offset >= heap_arrays_at(h->n_columns, h->capacity) &&
+           d->offset >= heap_columns_at(h) &&
            d->offset + heap_array_bytes(d->width, h->capacity) <= h->arrays_end &&
            (d->shared_len == 0 || (d->width == HEAP_STRING && d->shared_len <= HEAP_INLINE_MAX &&
                                    d->shared >= h->strings_start && d->shared + d->shared_len <= PAGE_BODY_END));
@@ -134,7 +135,7 @@ bool heap_live_strings(const uint8_t *page, const uint64_t *skip, uint32_t *out_
         }
     }
     *out_bytes = bytes;
-    return true;
+    return !heap_has_tuples(page) || tuples_count_bytes(page, out_bytes);
 }
 
 /* Copies len bytes of `from` at offset to the low end of the page's strings; returns their new offset. */
@@ -154,6 +155,9 @@ void heap_gather_strings(uint8_t *page, const uint8_t *from)
     const PageU64 *used = heap_used(page);
     h->strings_start = PAGE_BODY_END;
     h->garbage = 0;
+    if (heap_has_tuples(page)) {
+        tuples_gather(page, from);
+    }
     for (unsigned c = 0; c < h->n_columns; c++) {
         if (dir[c].width != HEAP_STRING || dir[c].offset == 0) {
             continue;
@@ -231,7 +235,9 @@ static const char *check_bitmaps(const uint8_t *page)
 static const char *check_dir(const uint8_t *page, const HeapDir *d, uint64_t *taken)
 {
     const HeapHead *h = heap_head_const(page);
-    if (d->width < HEAP_W1 || d->width > HEAP_STRING || (d->flags & ~(HEAP_DIR_NULLS | HEAP_DIR_FILL)) != 0) {
+    const unsigned legal =
+        heap_has_tuples(page) && heap_is_sparse(d) ? HEAP_DIR_SPARSE | HEAP_DIR_VALUES : HEAP_DIR_NULLS | HEAP_DIR_FILL;
+    if (d->width < HEAP_W1 || d->width > HEAP_STRING || (d->flags & ~legal) != 0) {
         return "a directory entry is malformed";
     }
     if (d->offset == 0) {
@@ -309,6 +315,26 @@ static const char *check_array(const uint8_t *page, const HeapDir *d, uint64_t *
     return NULL;
 }
 
+/* H10: only rows in use have a tuple, and its bytes are theirs alone. */
+static const char *check_tuples(const uint8_t *page, uint64_t *taken, uint32_t *io_live)
+{
+    const TupleRef *refs = tuple_refs_const(page);
+    for (unsigned slot = 0; slot < heap_head_const(page)->capacity; slot++) {
+        if (refs[slot].offset == 0 && refs[slot].len == 0) {
+            continue;
+        }
+        const char *wrong = heap_bit(heap_used_const(page), slot) ? tuple_check(page, slot) : "a free slot has a tuple";
+        if (wrong != NULL) {
+            return wrong;
+        }
+        if (!claim(taken, refs[slot].offset, refs[slot].len)) {
+            return "a tuple overlaps other bytes";
+        }
+        *io_live += refs[slot].len;
+    }
+    return NULL;
+}
+
 Status heap_page_check(const uint8_t *page, Error *err)
 {
     if (!heap_head_ok(page)) {
@@ -317,7 +343,7 @@ Status heap_page_check(const uint8_t *page, Error *err)
     const HeapHead *h = heap_head_const(page);
     const HeapDir *dir = heap_dir_const(page);
     uint64_t taken[PAGE_BYTES / 64] = {0};
-    uint32_t arrays = heap_arrays_at(h->n_columns, h->capacity);
+    uint32_t arrays = heap_columns_at(h);
     uint32_t live = 0;
     const char *wrong = check_bitmaps(page);
     for (unsigned c = 0; c < h->n_columns && wrong == NULL; c++) {
@@ -329,6 +355,9 @@ Status heap_page_check(const uint8_t *page, Error *err)
     }
     for (unsigned c = 0; c < h->n_columns && wrong == NULL; c++) {
         wrong = dir[c].offset != 0 ? check_array(page, &dir[c], taken, &live) : NULL;
+    }
+    if (wrong == NULL && heap_has_tuples(page)) {
+        wrong = check_tuples(page, taken, &live);
     }
     if (wrong == NULL && arrays != h->arrays_end) {
         wrong = "its arrays leave a hole";

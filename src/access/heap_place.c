@@ -1,7 +1,7 @@
 /*
  * access/heap_place.c: where new rows go. A table has several insertion pages, one per value of the caller's hint
  * modulo HEAP_INSERT_PAGES; each is filled until a row does not fit. Then the free-space map is asked, then a new page
- * is taken, with as many slots as rows of the table's usual size fit. Purge and rollback tell the map of the slots that they free.
+ * is taken (sparse/page_plan.h). Purge and rollback tell the map of the slots that they free.
  */
 #include "access/encoded/row_group.h"
 #include "access/heap_int.h"
@@ -9,18 +9,17 @@
 #include "storage/frozen/patch.h"
 
 enum {
-    PLACE_TRIES = 3,  /* pages tried before a new one is taken */
     SHARE_PAGES = 16, /* a smaller table shares its insertion pages among writers rather than grow */
     REUSE_SHARE =
         8, /* a page is offered again when one in so many slots is free: else writers would change pages for every row */
-    MEAN_ROWS = 8, /* a page with fewer rows says nothing about their usual size */
 };
 
 void heap_table_init(HeapTable *t, StoreObject *object)
 {
     t->object = object;
-    atomic_init(&t->string_bytes, 0);
-    atomic_init(&t->fixed_bytes, 0);
+    for (unsigned i = 0; i < HEAP_GROWING_COLUMNS; i++) {
+        atomic_init(&t->growth[i], 0);
+    }
     for (unsigned i = 0; i < HEAP_INSERT_PAGES; i++) {
         atomic_init(&t->insert_ordinal[i], ORDINAL_NONE);
         atomic_init(&t->piece_ordinal[i], ORDINAL_NONE);
@@ -36,59 +35,6 @@ uint32_t heap_row_bytes(const HeapLayout *l, const HeapValue *row)
         strings += len > 0 && !heap_value_eq(col->width, &row[c], &col->fill) ? len : 0;
     }
     return strings;
-}
-
-/* ---- capacity ---- */
-
-unsigned heap_choose_capacity(const HeapTable *t, const HeapLayout *l, const HeapValue *row)
-{
-    uint32_t fixed;
-    uint32_t strings;
-    unsigned arrays = 0;
-    heap_row_parts(l, row, &fixed, &strings);
-    for (unsigned c = 0; c < l->n_columns; c++) {
-        arrays += !l->columns[c].dropped && !heap_value_eq(l->columns[c].width, &row[c], &l->columns[c].fill);
-    }
-    /* Relaxed: a running mean. Arrays that only the row at hand has are made all the same. */
-    uint32_t mean_fixed = atomic_load_explicit(&t->fixed_bytes, memory_order_relaxed) / 16;
-    uint32_t mean_strings = atomic_load_explicit(&t->string_bytes, memory_order_relaxed);
-    if (l->id == HEAP_LAYOUT_PACKED) { /* the means describe the table's other rows */
-        mean_fixed = mean_strings = 0;
-    }
-    fixed = mean_fixed > fixed ? mean_fixed : fixed;
-    /* In sixteenths of a byte, and a sixteenth more for updates that make strings longer. */
-    uint32_t strings16 = mean_strings != 0 ? mean_strings : strings * 16;
-    uint32_t row16 = (fixed + 5) * 16 + 2 * (arrays + 2) + strings16 + strings16 / 16;
-    uint32_t overhead = HEAP_DIR_AT + 8u * l->n_columns + 24 * arrays;
-    uint32_t capacity = overhead < PAGE_BODY_END ? (PAGE_BODY_END - overhead) * 16 / row16 : 1;
-    capacity = capacity > HEAP_SLOTS_MAX ? HEAP_SLOTS_MAX : capacity;
-    while (capacity > 1 && !heap_first_row_fits(l, row, capacity)) {
-        capacity = capacity * 3 / 4;
-    }
-    return capacity > 0 ? capacity : 1;
-}
-
-static void note_mean(_Atomic uint32_t *mean, uint32_t value16)
-{
-    uint32_t old = atomic_load_explicit(mean, memory_order_relaxed);
-    atomic_store_explicit(mean, old == 0 ? value16 : old - old / 4 + value16 / 4, memory_order_relaxed);
-}
-
-/* What a page that has filled up says about the table's rows. */
-static void note_sizes(HeapTable *t, const HeapPage *p)
-{
-    if (p->n_used < MEAN_ROWS || p->packed) {
-        return;
-    }
-    const HeapHead *h = heap_head_const(p->page);
-    const HeapDir *dir = heap_dir_const(p->page);
-    uint32_t fixed = 0;
-    for (unsigned c = 0; c < p->n_columns; c++) {
-        fixed += dir[c].offset != 0 ? heap_width_bytes(dir[c].width) : 0;
-    }
-    uint32_t strings = (uint32_t)PAGE_BODY_END - h->strings_start - h->garbage;
-    note_mean(&t->string_bytes, strings * 16 / p->n_used);
-    note_mean(&t->fixed_bytes, fixed * 16);
 }
 
 /* ---- pages ---- */
@@ -189,7 +135,7 @@ static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame *
 /* ST_RETRY: the page at pl->ordinal is frozen. The caller ends its operation, thaws the page, and begins again. */
 Status heap_place_next(Ctx *cx, StoreOp *op, HeapPlace *pl, BufFrame **out_frame)
 {
-    while (pl->tries < PLACE_TRIES) {
+    while (pl->tries < HEAP_PLACE_TRIES) {
         uint32_t ordinal = ORDINAL_NONE;
         Status st = candidate(cx, pl, &ordinal);
         if (st == ST_NOT_FOUND) {
@@ -206,7 +152,7 @@ Status heap_place_next(Ctx *cx, StoreOp *op, HeapPlace *pl, BufFrame **out_frame
             return st;
         }
     }
-    pl->tries = PLACE_TRIES;
+    pl->tries = HEAP_PLACE_TRIES;
     pl->is_new = true;
     return op_take_page(cx, op, out_frame, &pl->ordinal);
 }
@@ -218,7 +164,6 @@ void heap_place_reject(Ctx *cx, HeapPlace *pl, BufFrame *frame, uint32_t reserve
     ASSERT(!pl->is_new);
     if (heap_open(buf_page(frame), NULL, NULL, &p) == ST_OK) {
         unsigned space_class = heap_space_class(&p, reserved);
-        note_sizes(pl->table, &p);
         /* Below what was asked for, or the map would offer the page again at once. */
         object_note_space(cx, pl->table->object, ordinal,
                           space_class < pl->min_class ? space_class : pl->min_class - 1);

@@ -6,6 +6,16 @@
 #define RDB_ACCESS_HEAP_PUT_H
 
 #include "access/heap_int.h"
+#include "access/sparse/tuple.h"
+
+/* The entry of a new column, by its byte in a record. The width is 0 if the byte is malformed. */
+static inline HeapDir heap_new_entry(uint8_t byte)
+{
+    const bool has_fill = (byte & HEAP_COLUMN_FILL) != 0, is_sparse = (byte & HEAP_COLUMN_SPARSE) != 0;
+    const unsigned width = byte & (HEAP_COLUMN_SPARSE - 1);
+    return (HeapDir){.width = (uint8_t)(width <= HEAP_STRING && !(has_fill && is_sparse) ? width : 0),
+                     .flags = has_fill ? HEAP_DIR_FILL : is_sparse ? HEAP_DIR_SPARSE : 0};
+}
 
 /* H3: an array after the others, all rows below n_slots holding the fill. The room is there. */
 static inline void heap_make_array(uint8_t *page, HeapDir *d, const HeapField *fill)
@@ -107,6 +117,12 @@ static inline void heap_release(uint8_t *page, HeapDir *d, unsigned slot)
     }
 }
 
+/* The field goes into a tuple. */
+static inline void heap_announce(HeapDir *d, const HeapField *f)
+{
+    d->flags |= f->tag != HEAP_TAG_NULL ? HEAP_DIR_VALUES : 0;
+}
+
 static inline void heap_set_stamp(uint8_t *page, unsigned slot, uint32_t stamp)
 {
     HeapHead *h = heap_head(page);
@@ -147,8 +163,8 @@ static inline bool heap_new_array_ok(const uint8_t *page, unsigned column, const
         return false;
     }
     const HeapDir *d = &heap_dir_const(page)[column];
-    return d->offset == 0 && d->width >= HEAP_W1 && d->width <= HEAP_STRING && fill->tag != HEAP_TAG_OVERFLOW &&
-           heap_tag_fits(fill->tag, d->width) && (fill->tag != HEAP_TAG_NULL) == ((d->flags & HEAP_DIR_FILL) != 0);
+    return d->offset == 0 && !heap_is_sparse(d) && d->width >= HEAP_W1 && d->width <= HEAP_STRING &&
+           fill->tag != HEAP_TAG_OVERFLOW && heap_tag_fits(fill->tag, d->width) && (fill->tag != HEAP_TAG_NULL) == ((d->flags & HEAP_DIR_FILL) != 0);
 }
 
 static inline uint32_t heap_new_array_bytes(const uint8_t *page, unsigned column, const HeapField *fill)

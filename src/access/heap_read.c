@@ -3,6 +3,7 @@
  */
 #include "access/heap_int.h"
 #include "access/heap_width.h"
+#include "access/sparse/tuple.h"
 
 bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapValue *out_value)
 {
@@ -21,6 +22,7 @@ bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapVal
         return false;
     }
     if (d->offset == 0) {
+        *out_dir = (d->flags & HEAP_DIR_VALUES) != 0 ? d : NULL;
         *out_value = (d->flags & HEAP_DIR_FILL) != 0 ? col->fill : heap_null();
         return true;
     }
@@ -34,15 +36,22 @@ static Status contradiction(const HeapPage *p, Error *err)
 }
 
 /* At the layout's width. *out_dir as for heap_locate. */
-static inline bool read_value(const HeapPage *p, unsigned slot, unsigned c, const HeapDir **out_dir, HeapValue *out)
+static inline bool read_value(const HeapPage *p, unsigned slot, unsigned c, TupleCursor *cursor, const HeapDir **out_dir,
+                              HeapValue *out)
 {
     if (!heap_locate(p, c, out_dir, out)) {
         return false;
     }
     const HeapDir *d = *out_dir;
     const unsigned width = p->layout->columns[c].width;
-    return d == NULL || (heap_stored(p->page, d, slot, out) &&
+    return d == NULL || ((d->offset != 0 ? heap_stored(p->page, d, slot, out) : tuple_read(p->page, slot, c, cursor, out)) &&
                          (LIKELY(d->width == width) || heap_resize_value(d->width, width, out)));
+}
+
+bool heap_peek(const HeapPage *p, unsigned slot, unsigned c, TupleCursor *cursor, HeapValue *out_value)
+{
+    const HeapDir *d;
+    return read_value(p, slot, c, cursor, &d, out_value);
 }
 
 Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n, char *strings, Error *err,
@@ -50,10 +59,11 @@ Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsi
 {
     ASSERT(slot < p->n_slots && heap_bit(heap_used_const(p->page), slot));
     uint32_t used = 0;
+    TupleCursor cursor = TUPLE_NOT_OPENED;
     for (unsigned i = 0; i < n; i++) {
         const HeapDir *d;
         HeapValue *v = &out_values[i];
-        if (!read_value(p, slot, columns[i], &d, v)) {
+        if (!read_value(p, slot, columns[i], &cursor, &d, v)) {
             return contradiction(p, err);
         }
         if (d != NULL && d->width == HEAP_STRING && v->state == HEAP_PRESENT && v->view.len > HEAP_VIEW_INLINE) {
@@ -84,6 +94,18 @@ Status heap_row_chains(const HeapPage *p, unsigned slot, Error *err, PageId *out
             out_heads[n++].v = v.view.ref;
         }
     }
+    TupleCursor cursor;
+    HeapValue v;
+    bool ok = tuple_open(p->page, slot, &cursor);
+    while (ok && cursor.at < cursor.end) {
+        ok = n < p->n_columns && tuple_next_long_value(p->page, &cursor, &v);
+        if (ok && v.state == HEAP_OVERFLOW) {
+            out_heads[n++].v = v.view.ref;
+        }
+    }
+    if (!ok) {
+        return contradiction(p, err);
+    }
     *out_n = n;
     return ST_OK;
 }
@@ -94,12 +116,13 @@ Status heap_before_image(const HeapPage *p, unsigned slot, const uint16_t *colum
     ASSERT(slot < p->n_slots && heap_bit(heap_used_const(p->page), slot));
     uint8_t *at = out + 2;
     uint32_t strings = 0;
+    TupleCursor cursor = TUPLE_NOT_OPENED;
     store_u16(out, (uint16_t)n);
     for (unsigned i = 0; i < n; i++) {
         const HeapDir *d;
         HeapValue v;
         ASSERT(i == 0 || columns[i] > columns[i - 1]);
-        if (!read_value(p, slot, columns[i], &d, &v)) {
+        if (!read_value(p, slot, columns[i], &cursor, &d, &v)) {
             return contradiction(p, err);
         }
         unsigned width = p->layout->columns[columns[i]].width;

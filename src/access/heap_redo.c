@@ -8,14 +8,14 @@
  *   insert block  [stamp 4][n_rows 2][n_new 2][image_bytes 4][images][slots][new arrays]
  *                 slots: one word, first | 0x8000, when they are consecutive; otherwise n_rows words, ascending
  *                 new arrays: n_new list entries, the column and its fill, for columns that get an array now
- *   INIT          [object 8][ordinal 4][layout 4][n_columns 2][capacity 2][per column: width, 0x80 has a fill][insert
- *   block]
+ *   INIT          [object 8][ordinal 4][layout 4][n_columns 2][capacity 2][per column: width, 0x80 has a fill, 0x40 is
+ *                 sparse][insert block]
  *   INSERT        [insert block]
  *   UPDATE        [stamp 4][slot 2][n_new 2][new arrays][list]; new arrays are for columns of the list only
  *   MARK, UNMARK  [n 2] then n times [slot 2][stamp 4], slots ascending
  *   FREE          [n 2][slots]
  *   RELAYOUT      [layout 4][capacity 2][old n_columns 2][n_columns 2][n_dropped 2][per added column: width,
- *                 0x80][dropped columns, 2 each]
+ *                 0x80, 0x40][dropped columns, 2 each]
  */
 #include "access/encoded/row_group.h"
 #include "access/heap_put.h"
@@ -38,7 +38,7 @@ static bool in_use(const uint8_t *page, unsigned slot)
  * values. `at` is at the new arrays and comes back at the list's first entry.
  */
 static bool update_ok(const uint8_t *page, unsigned slot, unsigned n_new, const uint8_t **io_at, const uint8_t *end,
-                      uint32_t *out_need, uint32_t *out_freed)
+                      uint32_t *out_need, uint32_t *out_freed, bool *out_changes_tuple)
 {
     const uint8_t *news = *io_at;
     const uint8_t *at = news;
@@ -78,6 +78,11 @@ static bool update_ok(const uint8_t *page, unsigned slot, unsigned n_new, const 
             if (++met < n_new && !heap_entry_read(&news, limit, &new_column, &fill)) {
                 return false;
             }
+        } else if (heap_is_sparse(d)) {
+            if (f.tag == HEAP_TAG_FILL || !heap_tag_fits(f.tag, d->width)) {
+                return false;
+            }
+            *out_changes_tuple = true;
         } else {
             if (d->offset == 0 || !heap_dir_ok(page, d) || !heap_tag_fits(f.tag, d->width)) {
                 return false;
@@ -108,9 +113,24 @@ typedef struct Update {
     const uint8_t *list; /* its count, then the entries */
     const uint8_t *end;
     bool compact; /* strings have to be moved together */
+    bool changes_tuple;
+    bool moves_tuple; /* it becomes longer */
 } Update;
 
-static bool update_parse(const uint8_t *page, const uint8_t *data, uint32_t len, Update *out)
+/* Adds what the row's new tuple takes and frees. One that does not grow stays where it is. */
+static bool tuple_update_ok(const uint8_t *page, Update *u, TupleWriter *tuple, uint32_t *io_need, uint32_t *io_freed)
+{
+    if (!tuple_merge(page, u->slot, u->list, u->end, tuple)) {
+        return false;
+    }
+    const uint32_t old_len = tuple_refs_const(page)[u->slot].len;
+    u->moves_tuple = tuple->len > old_len;
+    *io_need += u->moves_tuple ? tuple->len : 0;
+    *io_freed += u->moves_tuple ? old_len : old_len - tuple->len;
+    return true;
+}
+
+static bool update_parse(const uint8_t *page, const uint8_t *data, uint32_t len, TupleWriter *tuple, Update *out)
 {
     uint32_t need;
     uint32_t freed;
@@ -125,7 +145,9 @@ static bool update_parse(const uint8_t *page, const uint8_t *data, uint32_t len,
                     .news = data + HEAP_UPDATE_BYTES,
                     .list = data + HEAP_UPDATE_BYTES,
                     .end = data + len};
-    if (!in_use(page, out->slot) || !update_ok(page, out->slot, out->n_new, &out->list, out->end, &need, &freed) ||
+    if (!in_use(page, out->slot) ||
+        !update_ok(page, out->slot, out->n_new, &out->list, out->end, &need, &freed, &out->changes_tuple) ||
+        (out->changes_tuple && !tuple_update_ok(page, out, tuple, &need, &freed)) ||
         need > heap_page_free(page) + freed || h->garbage + freed > (uint32_t)PAGE_BODY_END - h->strings_start) {
         return false;
     }
@@ -137,7 +159,7 @@ static bool update_parse(const uint8_t *page, const uint8_t *data, uint32_t len,
 bool heap_update_valid(const uint8_t *page, const uint8_t *data, uint32_t len)
 {
     Update u;
-    return update_parse(page, data, len, &u);
+    return update_parse(page, data, len, &(TupleWriter){0}, &u);
 }
 
 /*
@@ -147,7 +169,9 @@ bool heap_update_valid(const uint8_t *page, const uint8_t *data, uint32_t len)
 static Status redo_update(const WalPage *ref, uint8_t *page, Error *err)
 {
     Update u;
-    if (!update_parse(page, ref->data, ref->len, &u)) {
+    uint8_t tuple_bytes[PAGE_BYTES];
+    TupleWriter tuple = {.bytes = tuple_bytes, .room = sizeof tuple_bytes};
+    if (!update_parse(page, ref->data, ref->len, &tuple, &u)) {
         return bad(err, page, "a logged update does not fit it");
     }
     HeapDir *dir = heap_dir(page);
@@ -158,6 +182,9 @@ static Status redo_update(const WalPage *ref, uint8_t *page, Error *err)
         bool ok = heap_entry_read(&at, u.end, &c, &f);
         ASSERT(ok);
         heap_release(page, &dir[c], u.slot);
+    }
+    if (u.changes_tuple) {
+        tuple_shorten(page, u.slot, u.moves_tuple ? 0 : tuple.len);
     }
     if (u.compact) {
         bool ok = heap_compact(page);
@@ -171,7 +198,15 @@ static Status redo_update(const WalPage *ref, uint8_t *page, Error *err)
     for (at = u.list + 2; at != u.end;) {
         bool ok = heap_entry_read(&at, u.end, &c, &f);
         ASSERT(ok);
-        heap_put(page, &dir[c], u.slot, &f);
+        if (dir[c].offset != 0) {
+            heap_put(page, &dir[c], u.slot, &f);
+        } else {
+            heap_announce(&dir[c], &f);
+        }
+    }
+    if (u.changes_tuple) {
+        uint8_t *to = u.moves_tuple ? tuple_allocate(page, u.slot, tuple.len) : page + tuple_refs(page)[u.slot].offset;
+        memcpy(to, tuple_bytes, tuple.len);
     }
     heap_set_stamp(page, u.slot, u.stamp);
     return ST_OK;
@@ -229,6 +264,9 @@ static bool free_ok(const uint8_t *page, const uint8_t *slots, unsigned n)
             freed += heap_view_private(v);
         }
     }
+    for (unsigned i = 0; heap_has_tuples(page) && i < n; i++) {
+        freed += tuple_refs_const(page)[load_u16(slots + 2 * i)].len;
+    }
     return freed <= (uint32_t)PAGE_BODY_END - h->strings_start;
 }
 
@@ -255,12 +293,15 @@ static Status redo_free(const WalPage *ref, uint8_t *page, Error *err)
         return bad(err, page, "a logged free does not fit it");
     }
     for (unsigned c = 0; c < h->n_columns; c++) {
-        for (unsigned i = 0; i < n && dir[c].width == HEAP_STRING; i++) {
+        for (unsigned i = 0; i < n && dir[c].width == HEAP_STRING && dir[c].offset != 0; i++) {
             heap_release(page, &dir[c], load_u16(slots + 2 * i));
         }
     }
     for (unsigned i = 0; i < n; i++) {
         unsigned slot = load_u16(slots + 2 * i);
+        if (heap_has_tuples(page)) {
+            tuple_shorten(page, slot, 0);
+        }
         heap_bit_clear(heap_used(page), slot);
         heap_bit_clear(heap_deleted(page), slot);
         heap_generations(page)[slot]++;
@@ -302,14 +343,14 @@ static bool relayout_parse(const uint8_t *page, const uint8_t *p, uint32_t len, 
     out->added = p + HEAP_RELAYOUT_BYTES;
     out->dropped = out->added + out->n_columns - out->n_old;
     for (unsigned i = 0; i < out->n_columns - out->n_old; i++) {
-        unsigned width = out->added[i] & 0x7f;
-        if (width < HEAP_W1 || width > HEAP_STRING) {
+        const HeapDir d = heap_new_entry(out->added[i]);
+        if (d.width == 0 || (heap_is_sparse(&d) && !heap_has_tuples(page))) {
             return false;
         }
     }
     for (unsigned i = 0; i < out->n_dropped; i++) {
         unsigned c = load_u16(out->dropped + 2 * i);
-        if (c >= out->n_old) {
+        if (c >= out->n_old || heap_is_sparse(&heap_dir_const(page)[c])) {
             return false;
         }
         out->drop[c / 64] |= UINT64_C(1) << (c % 64);
@@ -328,7 +369,7 @@ static bool relayout_fits(const uint8_t *page, const Relayout *r, uint32_t *out_
     const HeapHead *h = heap_head_const(page);
     const HeapDir *dir = heap_dir_const(page);
     uint32_t live;
-    uint32_t total = heap_arrays_at(r->n_columns, r->capacity);
+    uint32_t total = heap_arrays_at(r->n_columns, r->capacity) + (heap_has_tuples(page) ? heap_refs_bytes(r->capacity) : 0);
     for (unsigned c = 0; c < r->n_old; c++) {
         if (dir[c].offset != 0 && !dropped(r, c)) {
             if (!heap_dir_ok(page, &dir[c])) {
@@ -381,12 +422,14 @@ static Status redo_relayout(const WalPage *ref, uint8_t *page, Error *err)
     h->layout_id = r.layout;
     h->n_columns = (uint16_t)r.n_columns;
     h->capacity = (uint16_t)r.capacity;
-    h->arrays_end = (uint16_t)heap_arrays_at(r.n_columns, r.capacity);
+    h->arrays_end = (uint16_t)heap_columns_at(h);
     HeapDir *dir = heap_dir(page);
     memcpy(dir, heap_dir_const(old), r.n_old * sizeof *dir);
     for (unsigned c = r.n_old; c < r.n_columns; c++) {
-        uint8_t byte = r.added[c - r.n_old];
-        dir[c] = (HeapDir){.width = byte & 0x7f, .flags = (byte & 0x80) != 0 ? HEAP_DIR_FILL : 0};
+        dir[c] = heap_new_entry(r.added[c - r.n_old]);
+    }
+    if (heap_has_tuples(page)) {
+        memcpy(tuple_refs(page), tuple_refs_const(old), h->n_slots * sizeof(TupleRef));
     }
     memcpy(heap_used(page), heap_used_const(old), 8 * heap_words(h->n_slots));
     memcpy(heap_deleted(page), heap_deleted_const(old), 8 * heap_words(h->n_slots));

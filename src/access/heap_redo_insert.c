@@ -15,6 +15,7 @@ typedef struct Target {
     uint16_t fill_len;
     uint8_t width;   /* 0 = no array */
     bool fill_legal; /* images may say FILL */
+    uint8_t sparse_width; /* 0 = not sparse */
 } Target;
 
 /* The string that the target's rows share. */
@@ -91,7 +92,13 @@ static bool insert_targets(const uint8_t *page, const InsertBlock *b, Target *ou
             return false;
         }
         out[c] = (Target){page + dir[c].shared, present ? dir[c].shared_len : 0, present ? dir[c].width : 0,
-                          !present && (dir[c].flags & HEAP_DIR_FILL) != 0};
+                          !present && (dir[c].flags & HEAP_DIR_FILL) != 0, 0};
+        if (heap_is_sparse(&dir[c])) {
+            if (!heap_has_tuples(page) || dir[c].width < HEAP_W1 || dir[c].width > HEAP_STRING) {
+                return false;
+            }
+            out[c].sparse_width = dir[c].width;
+        }
     }
     const uint8_t *at = b->new_arrays;
     int last = -1;
@@ -103,7 +110,7 @@ static bool insert_targets(const uint8_t *page, const InsertBlock *b, Target *ou
         }
         last = c;
         *io_need += heap_new_array_bytes(page, c, &f);
-        out[c] = (Target){f.p, (uint16_t)f.len, dir[c].width, f.tag != HEAP_TAG_NULL};
+        out[c] = (Target){f.p, (uint16_t)f.len, dir[c].width, f.tag != HEAP_TAG_NULL, 0};
     }
     return at == b->end;
 }
@@ -124,6 +131,7 @@ static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsign
         }
         const uint8_t *tags = at + 2;
         at = tags + (n_columns + 1) / 2;
+        TupleWriter tuple = {0};
         for (unsigned c = 0; c < n_columns; c++) {
             const Target *t = &targets[c];
             const unsigned tag = tags[c / 2] >> (c % 2 * 4) & 15;
@@ -135,6 +143,13 @@ static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsign
             if (!heap_field_read(&at, b->slots, tag, &f)) {
                 return false;
             }
+            if (t->sparse_width != 0) {
+                if (!heap_tag_fits(tag, t->sparse_width)) {
+                    return false;
+                }
+                tuple_add_field(&tuple, c, &f);
+                continue;
+            }
             if (f.tag == HEAP_TAG_FILL ? !t->fill_legal
                 : t->width == 0        ? f.tag != HEAP_TAG_NULL || t->fill_legal
                                        : !heap_tag_fits(f.tag, t->width)) {
@@ -142,6 +157,7 @@ static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsign
             }
             *io_need += heap_field_private(&f, t->fill, target_shared_len(t));
         }
+        *io_need += tuple.len;
     }
     return at == b->slots && *io_need <= PAGE_BODY_BYTES;
 }
@@ -176,9 +192,11 @@ static void insert_rows(uint8_t *page, const InsertBlock *b, const Target *targe
         unsigned slot = insert_slot(b, row);
         const uint8_t *tags = at + 2;
         at = tags + (n_columns + 1) / 2;
+        /* Its length is not known yet, so it is written at the start of the gap. */
+        TupleWriter tuple = {.bytes = page + h->arrays_end, .room = (uint32_t)h->strings_start - h->arrays_end};
         for (unsigned c = 0; c < n_columns; c++) {
             const unsigned tag = tags[c / 2] >> (c % 2 * 4) & 15;
-            if (is_fixed(tag) && (dir[c].flags & HEAP_DIR_NULLS) == 0) { /* it has an array: insert_images_ok */
+            if (is_fixed(tag) && (dir[c].flags & (HEAP_DIR_NULLS | HEAP_DIR_SPARSE)) == 0) { /* it has an array: insert_images_ok */
                 at = put_fixed(page + dir[c].offset, slot, tag, at);
                 continue;
             }
@@ -186,12 +204,19 @@ static void insert_rows(uint8_t *page, const InsertBlock *b, const Target *targe
             bool ok = heap_field_read(&at, b->slots, tag, &f);
             ASSERT(ok);
             if (dir[c].offset == 0) {
+                if (heap_is_sparse(&dir[c])) {
+                    heap_announce(&dir[c], &f);
+                    tuple_add_field(&tuple, c, &f);
+                }
                 continue;
             }
             if (UNLIKELY(f.tag == HEAP_TAG_FILL)) {
                 f = (HeapField){.tag = dir[c].width, .len = targets[c].fill_len, .p = targets[c].fill};
             }
             heap_put(page, &dir[c], slot, &f);
+        }
+        if (tuple.len > 0) {
+            memmove(tuple_allocate(page, slot, tuple.len), tuple.bytes, tuple.len);
         }
         h->n_slots = (uint16_t)(slot >= h->n_slots ? slot + 1 : h->n_slots);
         heap_bit_set(heap_used(page), slot);
@@ -236,27 +261,22 @@ Status heap_init_redo(const WalPage *ref, uint8_t *page, Error *err)
     const uint8_t *p = ref->data;
     unsigned n_columns = ref->len < HEAP_INIT_BYTES ? UINT16_MAX : load_u16(p + 16);
     unsigned capacity = n_columns > HEAP_COLUMNS_MAX ? 0 : load_u16(p + 18);
-    if (capacity == 0 || capacity > HEAP_SLOTS_MAX || ref->len < HEAP_INIT_BYTES + n_columns ||
-        heap_arrays_at(n_columns, capacity) > PAGE_BODY_END) {
+    HeapHead head = {.n_columns = (uint16_t)n_columns, .capacity = (uint16_t)capacity, .strings_start = PAGE_BODY_END};
+    bool ok = capacity > 0 && capacity <= HEAP_SLOTS_MAX && ref->len >= HEAP_INIT_BYTES + n_columns;
+    for (unsigned c = 0; ok && c < n_columns; c++) {
+        const HeapDir d = heap_new_entry(p[HEAP_INIT_BYTES + c]);
+        ok = d.width != 0;
+        head.flags |= heap_is_sparse(&d) ? HEAP_TUPLES : 0;
+    }
+    if (!ok || heap_columns_at(&head) > PAGE_BODY_END) {
         return bad(err, page, "a logged initialisation is malformed");
     }
-    for (unsigned c = 0; c < n_columns; c++) {
-        unsigned width = p[HEAP_INIT_BYTES + c] & 0x7f;
-        if (width < HEAP_W1 || width > HEAP_STRING) {
-            return bad(err, page, "a logged initialisation is malformed");
-        }
-    }
     page_init(page, ref->id, (ObjId){load_u64(p)}, load_u32(p + 8), PAGE_TABLE, HEAP_FORMAT);
-    HeapHead *h = heap_head(page);
-    h->layout_id = load_u32(p + 12);
-    h->n_columns = (uint16_t)n_columns;
-    h->capacity = (uint16_t)capacity;
-    h->arrays_end = (uint16_t)heap_arrays_at(n_columns, capacity);
-    h->strings_start = PAGE_BODY_END;
+    head.layout_id = load_u32(p + 12);
+    head.arrays_end = (uint16_t)heap_columns_at(&head);
+    *heap_head(page) = head;
     for (unsigned c = 0; c < n_columns; c++) {
-        uint8_t byte = p[HEAP_INIT_BYTES + c];
-        heap_dir(page)[c].width = byte & 0x7f;
-        heap_dir(page)[c].flags = (byte & 0x80) != 0 ? HEAP_DIR_FILL : 0;
+        heap_dir(page)[c] = heap_new_entry(p[HEAP_INIT_BYTES + c]);
     }
     Status st = insert_block(page, p + HEAP_INIT_BYTES + n_columns, ref->len - HEAP_INIT_BYTES - n_columns, err);
     if (st != ST_OK) { /* back to what it was: all zero but for the id */

@@ -8,6 +8,7 @@
  */
 #include "access/heap_int.h"
 #include "access/heap_width.h"
+#include "access/sparse/tuple.h"
 #include "base/cache.h"
 
 /* No bits at or beyond n_slots: on a sound page there are none, on a damaged one they would lead outside the arrays. */
@@ -245,7 +246,29 @@ void heap_constant_column(HeapColumnOut *c, unsigned width, const HeapValue *v, 
     }
 }
 
-static bool copy_column(const HeapPage *p, const Rows *rows, HeapColumnOut *c, StringCopy *strings)
+static __attribute__((noinline)) bool copy_sparse_resized(const HeapPage *p, TupleScan *tuples, const HeapDir *d,
+                                                          HeapColumnOut *c)
+{
+    Pair stored[HEAP_SLOTS_MAX];
+    if (!tuple_scan_column(p->page, tuples, c->column, stored, c->nulls)) {
+        return false;
+    }
+    heap_resize(d->width, stored, tuples->n, p->layout->columns[c->column].width, c->data);
+    return true;
+}
+
+static bool copy_sparse(const HeapPage *p, TupleScan *tuples, const HeapDir *d, HeapColumnOut *c)
+{
+    const bool ok = LIKELY(d->width == p->layout->columns[c->column].width)
+                        ? tuple_scan_column(p->page, tuples, c->column, c->data, c->nulls)
+                        : copy_sparse_resized(p, tuples, d, c);
+    for (unsigned w = 0; ok && w < heap_words(tuples->n); w++) {
+        c->any_null |= c->nulls[w] != 0;
+    }
+    return ok;
+}
+
+static bool copy_column(const HeapPage *p, const Rows *rows, TupleScan *tuples, HeapColumnOut *c, StringCopy *strings)
 {
     const HeapDir *d;
     HeapValue v;
@@ -261,6 +284,9 @@ static bool copy_column(const HeapPage *p, const Rows *rows, HeapColumnOut *c, S
     if (d == NULL) {
         heap_constant_column(c, p->layout->columns[c->column].width, &v, rows->n);
         return true;
+    }
+    if (d->offset == 0) {
+        return copy_sparse(p, tuples, d, c) && (d->width != HEAP_STRING || move_strings(strings, d, c, rows));
     }
     if (LIKELY(d->width == p->layout->columns[c->column].width)) {
         copy_data(p->page + d->offset, heap_width_bytes(d->width), rows, c->data);
@@ -307,7 +333,7 @@ static inline __attribute__((always_inline)) void prefetch_arrays(const HeapPage
         /* The entry is not checked yet; the width is the layout's, and a prefetch of any address is harmless. */
         unsigned offset = heap_dir_const(p->page)[columns[i].column].offset;
         unsigned bytes = rows->n * heap_width_bytes(p->layout->columns[columns[i].column].width);
-        for (unsigned at = 0; at < bytes && at < AHEAD_BYTES; at += CACHE_PREFETCH_BYTES) {
+        for (unsigned at = 0; offset != 0 && at < bytes && at < AHEAD_BYTES; at += CACHE_PREFETCH_BYTES) {
             cache_prefetch(p->page + offset + at);
         }
     }
@@ -317,14 +343,16 @@ Status heap_copy(const HeapPage *p, const HeapSelection *sel, HeapColumnOut *col
                  HeapBatch *out)
 {
     Rows rows;
+    TupleScan tuples;
     rows_of(p, sel, &rows);
+    tuple_scan_begin(&tuples, rows.slots, rows.n);
     StringCopy strings = {.page = p, .to = out->strings};
     if (rows.all) {
         prefetch_arrays(p, &rows, columns, n_columns);
     }
     copy_rows(p, &rows, out);
     for (unsigned i = 0; i < n_columns; i++) {
-        if (!copy_column(p, &rows, &columns[i], &strings)) {
+        if (!copy_column(p, &rows, &tuples, &columns[i], &strings)) {
             return heap_corrupted(err, p->page, "a column is not what its layout says, or a value lies outside it");
         }
     }

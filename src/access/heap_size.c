@@ -122,18 +122,3 @@ bool heap_first_row_fits(const HeapLayout *l, const HeapValue *row, unsigned cap
 {
     return first_row_room(l, row, NULL, capacity) <= PAGE_BODY_END;
 }
-
-void heap_row_parts(const HeapLayout *l, const HeapValue *row, uint32_t *out_fixed, uint32_t *out_strings)
-{
-    uint32_t fixed = 0;
-    uint32_t strings = 0;
-    for (unsigned c = 0; c < l->n_columns; c++) {
-        const HeapColumn *col = &l->columns[c];
-        if (!col->dropped && !heap_value_eq(col->width, &row[c], &col->fill)) {
-            fixed += heap_width_bytes(col->width);
-            strings += heap_out_of_line(col->width, &row[c]);
-        }
-    }
-    *out_fixed = fixed;
-    *out_strings = strings;
-}

@@ -8,10 +8,12 @@
  *   - an update that takes n bytes (new arrays, new strings) and frees f needs n <= free - reserved; then free becomes
  *     free - n + f, reserved becomes reserved + f.
  * Undoing an update gives its f back to its strings: it needs f <= free + (what the newer value frees), and has it,
- * since f was part of reserved. Arrays made stay.
+ * since f was part of reserved. Arrays made stay. A tuple takes or frees the difference of its lengths, and undo gives it
+ * its old length again (H10).
  */
 #include "access/heap_int.h"
 #include "access/heap_width.h"
+#include "access/sparse/tuple.h"
 
 /* Out-of-line bytes the value takes in a page whose column has, or will have, this fill as its shared string. */
 static uint32_t private_bytes(unsigned width, const HeapValue *v, const char *shared, uint32_t shared_len)
@@ -37,6 +39,8 @@ static void insert_start(HeapInsert *b, uint8_t *buf, uint32_t stamp)
     b->n_new = 0;
     b->new_bytes = 0;
     b->next_slot = 0;
+    b->headroom = 0;
+    b->refused_bytes = PAGE_BYTES;
 }
 
 void heap_insert_begin(HeapInsert *b, const HeapPage *p, uint32_t reserved, uint32_t stamp, uint8_t *buf)
@@ -59,11 +63,20 @@ void heap_insert_begin(HeapInsert *b, const HeapPage *p, uint32_t reserved, uint
     for (unsigned c = 0; c < b->n_columns; c++) {
         b->present[c / 64] |= (uint64_t)(dir[c].offset != 0) << (c % 64);
     }
+    b->has_tuples = heap_has_tuples(p->page);
+    for (unsigned w = 0; b->has_tuples && w < heap_words(b->n_columns); w++) {
+        uint64_t sparse = 0;
+        for (unsigned c = w * 64; c < b->n_columns && c < w * 64 + 64; c++) {
+            sparse |= (uint64_t)heap_is_sparse(&dir[c]) << (c % 64);
+        }
+        b->sparse[w] = sparse;
+        b->present[w] |= sparse;
+    }
 }
 
 static uint8_t column_byte(const HeapColumn *col)
 {
-    return (uint8_t)(col->width | (col->fill.state == HEAP_PRESENT && !col->dropped ? 0x80 : 0));
+    return (uint8_t)(col->width | (col->fill.state == HEAP_PRESENT && !col->dropped ? HEAP_COLUMN_FILL : 0));
 }
 
 void heap_insert_begin_new(HeapInsert *b, const HeapShape *s, PageId id, ObjId object, uint32_t ordinal,
@@ -78,6 +91,7 @@ void heap_insert_begin_new(HeapInsert *b, const HeapShape *s, PageId id, ObjId o
     b->data.flags = WAL_PAGE_INIT;
     b->layout = l;
     b->page = NULL;
+    b->has_tuples = false;
     b->page_id = id;
     b->room = PAGE_BODY_END - arrays_at;
     b->capacity = (uint16_t)capacity;
@@ -97,6 +111,21 @@ void heap_insert_begin_new(HeapInsert *b, const HeapShape *s, PageId id, ObjId o
     b->data.len = b->block_at + HEAP_INSERT_BYTES;
 }
 
+void heap_insert_use_tuples(HeapInsert *b, const uint64_t *sparse)
+{
+    ASSERT(b->page == NULL && b->n_rows == 0 && b->room >= heap_refs_bytes(b->capacity));
+    b->room -= heap_refs_bytes(b->capacity);
+    memcpy(b->sparse, sparse, heap_words(b->n_columns) * sizeof *sparse);
+    memcpy(b->present, sparse, heap_words(b->n_columns) * sizeof *sparse);
+    for (unsigned c = 0; c < b->n_columns; c++) {
+        if (heap_bit(sparse, c)) {
+            b->data.data[HEAP_INIT_BYTES + c] = b->layout->columns[c].width | HEAP_COLUMN_SPARSE;
+            b->has_tuples = true;
+        }
+    }
+    ASSERT(b->has_tuples);
+}
+
 static unsigned insert_width(const HeapInsert *b, unsigned c)
 {
     return b->page != NULL ? heap_dir_const(b->page)[c].width : b->layout->columns[c].width;
@@ -110,7 +139,7 @@ static bool insert_has_array(const HeapInsert *b, unsigned c)
 /* While absent the column reads as its fill in this page (and not as NULL). */
 static bool insert_reads_fill(const HeapInsert *b, unsigned c)
 {
-    return b->page == NULL ? (column_byte(&b->layout->columns[c]) & 0x80) != 0
+    return b->page == NULL ? (column_byte(&b->layout->columns[c]) & HEAP_COLUMN_FILL) != 0
                            : (heap_dir_const(b->page)[c].flags & HEAP_DIR_FILL) != 0;
 }
 
@@ -120,6 +149,9 @@ static bool insert_stays_absent(const HeapInsert *b, unsigned c, const HeapValue
     const HeapColumn *col = &b->layout->columns[c];
     if (col->dropped) {
         return true;
+    }
+    if (b->page == NULL && b->has_tuples && heap_out_of_line(col->width, &col->fill) == 0) {
+        return false; /* the page's plan has counted the array, and tuples would take its room */
     }
     return insert_reads_fill(b, c) ? heap_value_eq(col->width, v, &col->fill) : v->state == HEAP_NULL;
 }
@@ -175,6 +207,7 @@ static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
         return HEAP_FITS;
     }
     RowNeed need = {.image = 2 + (b->n_columns + 1u) / 2};
+    TupleWriter tuple = {0};
     for (unsigned c = 0; c < b->layout->n_columns; c++) {
         const HeapColumn *col = &b->layout->columns[c];
         const HeapValue *v = heap_effective(col, &row[c]);
@@ -187,6 +220,14 @@ static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
         if (b->page != NULL && !page_takes(&heap_dir_const(b->page)[c], col, v)) {
             return HEAP_NO_ROOM;
         }
+        if (b->has_tuples && heap_bit(b->sparse, c)) {
+            const uint32_t bytes = heap_payload_bytes(insert_width(b, c), v);
+            if (bytes > 0) {
+                need.image += bytes;
+                (void)tuple_add(&tuple, c, col->width, bytes);
+            }
+            continue;
+        }
         if (!insert_has_array(b, c)) {
             if (insert_stays_absent(b, c, v)) {
                 continue;
@@ -198,6 +239,7 @@ static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
         need.image += heap_payload_bytes(insert_width(b, c), v);
         need.room += insert_private(b, c, v);
     }
+    need.room += tuple.len;
     *out = need;
     return HEAP_FITS;
 }
@@ -279,7 +321,9 @@ HeapFit heap_insert_add(HeapInsert *b, const HeapValue *row, Tid *out_tid)
         return fit;
     }
     uint32_t tail = b->new_bytes + need.new_bytes + 2 * (b->n_rows + 1u);
-    if (b->free_slots == 0 || need.room > b->room || b->data.len + need.image + tail > HEAP_DATA_MAX) {
+    const uint32_t others = (uint32_t)b->capacity - b->free_slots, headroom = others > 0 ? (others + 1) * b->headroom : 0;
+    if (b->free_slots == 0 || need.room + headroom > b->room || b->data.len + need.image + tail > HEAP_DATA_MAX) {
+        b->refused_bytes = need.room;
         return HEAP_NO_ROOM;
     }
     for (unsigned i = 0; i < need.n_new; i++) {
@@ -355,7 +399,7 @@ static UpdateStep update_step(const HeapPage *p, unsigned c, const HeapValue *v)
         return heap_value_eq(col->width, v, &col->fill) ? STEP_NOTHING : STEP_NO_COLUMN;
     }
     const HeapDir *d = &heap_dir_const(p->page)[c];
-    if (d->offset != 0) {
+    if (d->offset != 0 || heap_is_sparse(d)) {
         return STEP_PUT;
     }
     bool same = (d->flags & HEAP_DIR_FILL) != 0 ? heap_value_eq(col->width, v, &col->fill) : v->state == HEAP_NULL;
@@ -369,6 +413,7 @@ typedef struct UpdateNeed {
     uint32_t list_bytes;
     unsigned n_new;
     unsigned n;
+    bool changes_tuple;
 } UpdateNeed;
 
 static HeapFit update_need(const HeapPage *p, unsigned slot, const uint16_t *columns, const HeapValue *values,
@@ -398,6 +443,8 @@ static HeapFit update_need(const HeapPage *p, unsigned slot, const uint16_t *col
             need.room += heap_array_room(col, p->capacity) + private_bytes(col->width, &values[i],
                                                                            heap_view_ptr(&col->fill.view),
                                                                            heap_out_of_line(col->width, &col->fill));
+        } else if (d->offset == 0) {
+            need.changes_tuple = true;
         } else if (col->width == HEAP_STRING) {
             need.room += private_bytes(HEAP_STRING, &values[i], (const char *)p->page + d->shared, d->shared_len);
             need.freed += heap_view_private(&heap_views_const(p->page, d)[slot]);
@@ -405,6 +452,19 @@ static HeapFit update_need(const HeapPage *p, unsigned slot, const uint16_t *col
     }
     *out = need;
     return HEAP_FITS;
+}
+
+/* Adds by how much the list lengthens or shortens the row's tuple. */
+static bool add_tuple_need(const HeapPage *p, unsigned slot, const uint8_t *list, UpdateNeed *io_need)
+{
+    TupleWriter tuple = {0};
+    if (!tuple_merge(p->page, slot, list, list + io_need->list_bytes, &tuple)) {
+        return false; /* whoever reads the row reports the damage */
+    }
+    const uint32_t old_len = tuple_refs_const(p->page)[slot].len;
+    io_need->room += tuple.len > old_len ? tuple.len - old_len : 0;
+    io_need->freed += tuple.len < old_len ? old_len - tuple.len : 0;
+    return true;
 }
 
 HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *columns, const HeapValue *values,
@@ -418,7 +478,7 @@ HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *colu
         return fit;
     }
     uint32_t len = HEAP_UPDATE_BYTES + need.new_bytes + need.list_bytes;
-    if (need.room + reserved > heap_free_bytes(p) || len > HEAP_DATA_MAX) {
+    if (len > HEAP_DATA_MAX) {
         return HEAP_NO_ROOM;
     }
     uint8_t *news = buf + HEAP_UPDATE_BYTES;
@@ -439,13 +499,16 @@ HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *colu
         }
     }
     ASSERT(list == buf + len);
+    if ((need.changes_tuple && !add_tuple_need(p, slot, news, &need)) || need.room + reserved > heap_free_bytes(p)) {
+        return HEAP_NO_ROOM;
+    }
     *out = (HeapData){.redo = HEAP_REDO_UPDATE, .data = buf, .len = len};
     *out_freed = need.freed;
     return HEAP_FITS;
 }
 
 /*
- * Columns of the before image that have no array now never had one since: the update changed nothing there, and
+ * Columns of the before image that are absent now have been so since: the update changed nothing there, and
  * neither does its undo. Nor has it changed an array that is wider than its before image (heap_width.h).
  */
 Status heap_restore_build(const HeapPage *p, unsigned slot, const uint8_t *list, uint32_t list_len, uint32_t stamp,
@@ -464,7 +527,7 @@ Status heap_restore_build(const HeapPage *p, unsigned slot, const uint8_t *list,
             return heap_corrupted(err, p->page, "a before image is malformed");
         }
         const HeapDir *d = c < p->n_columns ? &heap_dir_const(p->page)[c] : NULL;
-        if (d != NULL && d->offset != 0 && !(f.tag < d->width && heap_widths_convert(f.tag, d->width))) {
+        if (d != NULL && (d->offset != 0 || heap_is_sparse(d)) && !(f.tag < d->width && heap_widths_convert(f.tag, d->width))) {
             memcpy(to, entry, (size_t)(at - entry));
             to += at - entry;
             kept++;
@@ -533,11 +596,12 @@ bool heap_relayout_build(const HeapPage *p, unsigned capacity, uint32_t reserved
     }
     uint8_t *at = buf + HEAP_RELAYOUT_BYTES;
     for (unsigned c = p->n_columns; c < n_columns; c++) {
-        *at++ = column_byte(&l->columns[c]);
+        const bool is_sparse = heap_has_tuples(p->page) && l->columns[c].fill.state == HEAP_NULL && !l->columns[c].dropped;
+        *at++ = column_byte(&l->columns[c]) | (is_sparse ? HEAP_COLUMN_SPARSE : 0);
     }
     unsigned n_dropped = 0;
     for (unsigned c = 0; c < p->n_columns && c < l->n_columns; c++) {
-        if (l->columns[c].dropped && (dir[c].offset != 0 || dir[c].flags != 0) && !holds_chains(p, &dir[c])) {
+        if (l->columns[c].dropped && (dir[c].offset != 0 || dir[c].flags == HEAP_DIR_FILL) && !holds_chains(p, &dir[c])) {
             store_u16(at, (uint16_t)c);
             at += 2;
             n_dropped++;

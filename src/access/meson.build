@@ -48,6 +48,9 @@ access_sources = files(
   'overflow.c',
   'piece.c',
   'rows_ahead.c',
+  'sparse/page_plan.c',
+  'sparse/tuple.c',
+  'sparse/tuple_rebuild.c',
   'usage.c',
 )
 access_deps = [dependency('liblz4'), dependency('libzstd')]

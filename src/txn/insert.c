@@ -2,6 +2,7 @@
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
 #include "access/heap_packed.h"
+#include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"
 #include "storage/pool/damage.h"
@@ -211,6 +212,7 @@ typedef struct InsertJob {
 
 static void fill_builder(InsertJob *j, HeapInsert *b)
 {
+    b->headroom = b->has_tuples ? page_plan_headroom(&j->tb->heap, b->layout, j->rows[j->done]) : 0;
     while (j->done < j->n && b->data.len < HEAP_DATA_MAX / 2 &&
            heap_insert_add(b, j->rows[j->done], &j->tids[j->done]) == HEAP_FITS) {
         j->done++;
@@ -248,44 +250,72 @@ static Status log_rows(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, HeapInse
     return ST_OK;
 }
 
-/* ST_RETRY: not in this page. */
-static Status try_page(Ctx *cx, InsertJob *j, StoreOp *op, HeapPlace *pl, BufFrame *f)
+static void fill_new_page(InsertJob *j, const HeapPlace *pl, BufFrame *f, RowSample *sample)
 {
     Txn *t = j->t;
-    HeapInsert *b = t->insert;
-    uint32_t from = j->done;
-    const HeapLayout *l = heap_newest(j->shape);
-    uint32_t stamp = (uint32_t)t->id.v;
-    Status st = ST_OK;
-    if (pl->is_new) {
-        heap_insert_begin_new(b, j->shape, buf_page_id(f), j->tb->ref.id, pl->ordinal,
-                              heap_choose_capacity(&j->tb->heap, l, j->rows[from]), stamp, t->buf);
-    } else {
-        HeapPage p;
-        st = heap_open(buf_page(f), j->shape, cx->err, &p);
-        if (st == ST_OK && p.packed != (j->shape == &heap_packed_shape)) {
-            return ST_RETRY;
-        }
-        if (st == ST_OK && p.n_columns < l->n_columns) {
-            HeapData relayout;
-            if (heap_relayout_build(&p, 0, versions_reserved(f), t->buf, &relayout)) {
-                (void)heap_log(op, f, &relayout, 0, TXN_NONE, NULL, 0);
-                st = heap_open(buf_page(f), j->shape, cx->err, &p);
-            } else {
-                return ST_RETRY;
-            }
-        }
-        if (st != ST_OK) {
-            return st;
-        }
-        heap_insert_begin(b, &p, versions_reserved(f), stamp, t->buf);
+    PagePlan plan;
+    page_plan_new(&j->tb->heap, heap_newest(j->shape), j->rows + j->done, j->n - j->done, sample, &plan);
+    heap_insert_begin_new(t->insert, j->shape, buf_page_id(f), j->tb->ref.id, pl->ordinal, plan.capacity,
+                          (uint32_t)t->id.v, t->buf);
+    if (plan.has_tuples) {
+        heap_insert_use_tuples(t->insert, plan.sparse);
     }
-    fill_builder(j, b);
-    if (j->done == from) {
-        ASSERT(!pl->is_new); /* heap_row_plan saw to it that a row fits an empty page */
+    fill_builder(j, t->insert);
+    ASSERT(t->insert->n_rows > 0); /* the plan saw to that */
+}
+
+bool page_lay_out_again(Txn *t, StoreOp *op, BufFrame *f, const HeapShape *shape, unsigned capacity, HeapPage *io_page)
+{
+    HeapData relayout;
+    if (!heap_relayout_build(io_page, capacity, versions_reserved(f), t->buf, &relayout)) {
+        return false;
+    }
+    (void)heap_log(op, f, &relayout, 0, TXN_NONE, NULL, 0);
+    const Status st = heap_open(buf_page(f), shape, NULL, io_page);
+    ASSERT(st == ST_OK);
+    return true;
+}
+
+static bool takes_rows(InsertJob *j, const HeapPage *p, BufFrame *f)
+{
+    Txn *t = j->t;
+    heap_insert_begin(t->insert, p, versions_reserved(f), (uint32_t)t->id.v, t->buf);
+    fill_builder(j, t->insert);
+    return t->insert->n_rows > 0;
+}
+
+/* The page may be laid out again twice: for added columns, and with another number of slots. ST_RETRY: it takes no row. */
+static Status fill_old_page(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, RowSample *sample)
+{
+    HeapPage p;
+    TRY(heap_open(buf_page(f), j->shape, cx->err, &p));
+    if (p.packed != (j->shape == &heap_packed_shape) ||
+        (p.n_columns < p.layout->n_columns && !page_lay_out_again(j->t, op, f, j->shape, 0, &p))) {
         return ST_RETRY;
     }
-    st = log_rows(cx, j, op, f, b);
+    if (takes_rows(j, &p, f)) {
+        return ST_OK;
+    }
+    const unsigned capacity = page_plan_resize(&p, j->t->insert);
+    if (capacity > 0 && page_lay_out_again(j->t, op, f, j->shape, capacity, &p) && takes_rows(j, &p, f)) {
+        return ST_OK;
+    }
+    if (j->n - j->done < SAMPLE_ROWS) {
+        row_sample_add_page(sample, &p);
+    }
+    return ST_RETRY;
+}
+
+/* ST_RETRY: not in this page. */
+static Status try_page(Ctx *cx, InsertJob *j, StoreOp *op, HeapPlace *pl, BufFrame *f, RowSample *sample)
+{
+    const uint32_t from = j->done;
+    if (pl->is_new) {
+        fill_new_page(j, pl, f, sample);
+    } else {
+        TRY(fill_old_page(cx, j, op, f, sample));
+    }
+    const Status st = log_rows(cx, j, op, f, j->t->insert);
     if (st != ST_OK) {
         j->done = from;
     }
@@ -315,7 +345,7 @@ static Status try_insert(Ctx *cx, InsertJob *j, uint32_t *out_ordinal)
     /* One row needs little; many fill a page, so a page's worth bounds them. */
     uint32_t data = rows == 1 ? heap_insert_bytes_max(l, j->rows[j->done]) : HEAP_DATA_MAX;
     OpNeed need = {.wal_bytes = wal_record_bytes(2, data + OBJECT_BODY_BYTES + 64) +
-                                wal_record_bytes(1, heap_relayout_bytes_max(l)),
+                                2 * HEAP_PLACE_TRIES * wal_record_bytes(1, heap_relayout_bytes_max(l)),
                    .undo_wal_bytes = rollback_insert_bytes(rows),
                    .frames = 4,
                    .new_pages = 1,
@@ -332,9 +362,11 @@ static Status try_insert(Ctx *cx, InsertJob *j, uint32_t *out_ordinal)
     if (st == ST_OK) {
         HeapPlace pl;
         BufFrame *f;
+        RowSample sample;
+        sample.n_rows = 0;
         heap_place_begin(&pl, &j->tb->heap, t->slot, heap_row_bytes(l, j->rows[j->done]));
         while ((st = heap_place_next(cx, &op, &pl, &f)) == ST_OK) {
-            st = try_page(cx, j, &op, &pl, f);
+            st = try_page(cx, j, &op, &pl, f, &sample);
             if (st == ST_RETRY) {
                 leave_page(cx, j, &pl, f);
                 continue;

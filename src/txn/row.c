@@ -11,6 +11,7 @@
  * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
 #include "access/encoded/deletes.h"
+#include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/object/page_owner.h"
 #include "txn/carry.h"
@@ -444,7 +445,12 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     uint8_t *body = t->buf + HEAP_DATA_MAX;
     HeapFit fit = heap_update_build(&rc->page, rc->slot, u->columns, u->values, u->n, versions_reserved(rc->frame),
                                     (uint32_t)t->id.v, t->buf, &data, &freed);
+    if (UNLIKELY(fit == HEAP_NEEDS_LAYOUT) && page_lay_out_again(t, op, rc->frame, rc->shape, 0, &rc->page)) {
+        fit = heap_update_build(&rc->page, rc->slot, u->columns, u->values, u->n, versions_reserved(rc->frame),
+                                (uint32_t)t->id.v, t->buf, &data, &freed);
+    }
     if (fit != HEAP_FITS) {
+        page_plan_note_growth(&rc->tb->heap, &rc->page, rc->slot, u->columns, u->values, u->n);
         u->no_room = true;
         return lock_latched(cx, rc); /* the move that follows keeps this turn */
     }
@@ -537,7 +543,8 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     UpdateArg arg = {.columns = columns, .values = values, .n = n};
     ChangePlan plan = {
         .need = {.wal_bytes =
-                     wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + UPDATE_BODY_BYTES + before),
+                     wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + UPDATE_BODY_BYTES + before) +
+                     wal_record_bytes(1, heap_relayout_bytes_max(l)),
                  .undo_wal_bytes = rollback_update_bytes(before),
                  .frames = 2},
         .undo_payload = before,

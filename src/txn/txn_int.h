@@ -838,6 +838,8 @@ STATUS chain_unlink(Ctx *cx, TxnSystem *ts, UndoReader *rd, BufFrame *f, unsigne
 /* insert.c */
 /* txn_insert, but for the counting: also of a row that moves. */
 STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *row, Tid *out_tid);
+/* Logs heap_relayout_build's change of the latched page, if there is one, and opens the page again. It uses t->buf. */
+bool page_lay_out_again(Txn *t, StoreOp *op, BufFrame *f, const HeapShape *shape, unsigned capacity, HeapPage *io_page);
 /* Is the value a string that would fit its row, but is long and shrinks so well that it should be stored compressed? */
 bool overflow_pays(Ctx *cx, const TxnTable *tb, const HeapLayout *l, unsigned column, const HeapValue *value);
 /* Stores a long value of a physical column (HEAP_COLUMNS_MAX: of none) and makes it a reference. */

@@ -3,7 +3,7 @@
  * filters and copies.
  *
  * Input: [redo kind 1][slot 1, 0xff = none][patches 1], patches times [offset 2][byte 1], then data. The patches damage a
- * page made from a fixed insert. With a slot the record is one that the builders make for that slot, its beginning
+ * page made from a fixed insert, which has tuples if the kind is 128 or more. With a slot the record is one that the builders make for that slot, its beginning
  * overlaid with the data; otherwise the data are the record. It is applied to the page: refused with the page as it was, or taken; never read or written outside.
  *
  * Canary: built with -DFUZZ_CANARY it aborts as soon as a delete mark of slot 20 is accepted.
@@ -22,13 +22,16 @@ static const HeapLayout layout = {.id = 1, .n_columns = 6, .columns = columns};
 static const HeapLayout *const layouts[] = {&layout};
 static const HeapShape shape = {layouts, 1};
 
-static void make_page(const StoreRegistry *reg, uint8_t *page)
+static void make_page(const StoreRegistry *reg, uint64_t sparse, uint8_t *page)
 {
     static uint8_t buf[HEAP_DATA_MAX];
     HeapInsert ins;
     memset(page, 0, PAGE_BYTES);
     page_header(page)->id = 7;
     heap_insert_begin_new(&ins, &shape, (PageId){7}, (ObjId){5}, 0, 40, 1, buf);
+    if (sparse != 0) {
+        heap_insert_use_tuples(&ins, &sparse);
+    }
     for (int64_t i = 0; i < 30; i++) {
         HeapValue row[6] = {heap_i64(i),
                             heap_string("a string of the row that is long", 13 + (uint32_t)i / 2),
@@ -113,6 +116,7 @@ static void read_all(const uint8_t *page)
     static char strings[PAGE_BYTES];
     static uint8_t data[6][HEAP_SLOTS_MAX * 16] __attribute__((aligned(16)));
     static uint64_t nulls[6][HEAP_WORDS_MAX];
+    static PageId chains[HEAP_COLUMNS_MAX];
     static uint64_t overflow[HEAP_WORDS_MAX];
     static const uint16_t all[] = {0, 1, 2, 3, 4, 5};
     HeapPage p;
@@ -133,6 +137,7 @@ static void read_all(const uint8_t *page)
     for (unsigned slot = 0; slot < p.n_slots; slot++) {
         if (heap_row(&p, slot).used) {
             (void)!heap_read(&p, slot, all, 6, strings, NULL, values);
+            (void)!heap_row_chains(&p, slot, NULL, chains, &(unsigned){0});
         }
     }
     for (unsigned c = 0; c < 6; c++) {
@@ -149,17 +154,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
 {
     static uint8_t page[PAGE_BYTES] __attribute__((aligned(4096)));
     static uint8_t before[PAGE_BYTES] __attribute__((aligned(4096)));
-    static uint8_t made[PAGE_BYTES] __attribute__((aligned(4096)));
+    static uint8_t originals[2][PAGE_BYTES] __attribute__((aligned(4096)));
     static uint8_t record[HEAP_DATA_MAX];
     static StoreRegistry reg;
     if (reg.redo[HEAP_REDO_INIT] == NULL) {
         heap_register(&reg);
-        make_page(&reg, made);
+        make_page(&reg, 0, originals[0]);
+        make_page(&reg, 1 << 1 | 1 << 2 | 1 << 4, originals[1]);
     }
     if (size < 3 || size < 3 + 3 * (size_t)input[2]) {
         return 0;
     }
     WalPage ref = {.id = {7}, .redo = (uint8_t)(HEAP_REDO_INIT + input[0] % 7), .flags = 0};
+    const uint8_t *made = originals[input[0] / 128];
     size_t n = input[2];
     const uint8_t *patch = input + 3;
     memcpy(page, made, PAGE_BYTES);

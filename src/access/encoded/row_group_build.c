@@ -3,6 +3,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "access/sparse/tuple.h"
 #include "base/try.h"
 
 /* ---- which pages ---- */
@@ -19,6 +20,18 @@ static bool has_long_value(const uint8_t *page, const HeapDir *d)
     return false;
 }
 
+static bool tuples_are_short(const uint8_t *page)
+{
+    for (unsigned slot = 0; slot < heap_head_const(page)->n_slots; slot++) {
+        TupleCursor cursor;
+        HeapValue v;
+        if (!tuple_open(page, slot, &cursor) || !tuple_next_long_value(page, &cursor, &v) || v.state == HEAP_OVERFLOW) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool row_group_takes(const uint8_t *page)
 {
     const HeapHead *h = heap_head_const(page);
@@ -31,7 +44,7 @@ bool row_group_takes(const uint8_t *page)
             return false;
         }
     }
-    return true;
+    return !heap_has_tuples(page) || tuples_are_short(page);
 }
 
 bool row_group_page_is_uniform(const uint8_t *page)
@@ -91,6 +104,7 @@ typedef struct Building {
     uint8_t *values; /* of the column at hand, for all rows */
     uint64_t *nulls;
     uint8_t *decoded; /* room for HEAP_SLOTS_MAX values */
+    TupleCursor *cursors; /* of each row */
 } Building;
 
 static void copy_used(const uint8_t *page, const uint8_t *array, unsigned bytes, uint8_t *to)
@@ -114,6 +128,23 @@ static void gather_nulls(const Building *b, const uint8_t *page, const HeapDir *
         if (heap_bit(heap_used_const(page), slot)) {
             b->nulls[row / 64] |= (uint64_t)(d->offset == 0 || heap_bit(heap_nulls_const(page, d), slot)) << row % 64;
             row++;
+        }
+    }
+}
+
+static void gather_sparse(const Building *b, const uint8_t *page, unsigned column, uint32_t row)
+{
+    const size_t bytes = heap_width_bytes(heap_dir_const(page)[column].width);
+    for (unsigned slot = 0; slot < heap_head_const(page)->n_slots; slot++) {
+        if (heap_bit(heap_used_const(page), slot)) {
+            HeapValue v;
+            const bool is_read = tuple_read(page, slot, column, &b->cursors[row], &v);
+            ASSERT(is_read && v.state != HEAP_OVERFLOW); /* the page has been checked */
+            if (v.state == HEAP_NULL) {
+                heap_bit_set(b->nulls, row);
+                v.view = (HeapView){0};
+            }
+            memcpy(b->values + row++ * bytes, v.bytes, bytes);
         }
     }
 }
@@ -179,6 +210,8 @@ static Status gather_column(const Building *b, unsigned column)
             TRY(gather_skeleton(b, b->pages[i], skeleton_row(h, i)));
         } else if (column == stamps_column(h)) {
             gather_stamps(b, b->pages[i], h->first_row[i]);
+        } else if ((heap_dir_const(b->pages[i])[column].flags & HEAP_DIR_VALUES) != 0) {
+            gather_sparse(b, b->pages[i], column, h->first_row[i]);
         } else {
             gather_page(b, b->pages[i], column, h->first_row[i]);
         }
@@ -319,6 +352,19 @@ static Status put_together(const Building *b, Str *out_bytes)
     return ST_OK;
 }
 
+static Status make_cursors(Building *b)
+{
+    const uint32_t n_rows = b->head.first_row[GROUP_PAGES];
+    b->cursors = arena_alloc(b->arena, n_rows * sizeof *b->cursors);
+    if (b->cursors == NULL) {
+        return ctx_nomem(b->cx, n_rows * sizeof *b->cursors);
+    }
+    for (uint32_t row = 0; row < n_rows; row++) {
+        b->cursors[row] = TUPLE_NOT_OPENED;
+    }
+    return ST_OK;
+}
+
 Status row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], Str previous,
                         uint64_t *io_taken, Str *out_bytes)
 {
@@ -340,6 +386,7 @@ Status row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_
     if (b.columns == NULL || b.encoded == NULL || b.values == NULL || b.nulls == NULL || b.decoded == NULL) {
         return ctx_nomem(cx, n_rows * sizeof(HeapView));
     }
+    TRY(make_cursors(&b));
     TRY(encode_columns(&b));
     TRY(put_together(&b, out_bytes));
     *io_taken = b.head.pages;

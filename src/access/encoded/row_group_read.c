@@ -7,6 +7,7 @@
 
 #include "access/encoded/deletes.h"
 #include "access/heap_width.h"
+#include "access/sparse/tuple_rebuild.h"
 #include "base/try.h"
 
 enum { REBUILD_ARENA_BYTES = 48 * 1024 }; /* small enough for the allocator's cache of the thread */
@@ -252,6 +253,41 @@ static Status put_values(Rebuilding *r, unsigned column, unsigned width, uint8_t
     return ST_OK;
 }
 
+static Status put_sparse_columns(Rebuilding *r, TupleRebuild *tuples)
+{
+    const unsigned n_rows = heap_head(r->page)->n_used;
+    tuple_rebuild_begin(tuples, r->page);
+    for (unsigned c = 0; c < r->head.n_columns; c++) {
+        const HeapDir *d = &heap_dir(r->page)[c];
+        if ((d->flags & HEAP_DIR_VALUES) == 0) {
+            continue;
+        }
+        arena_reset(&r->arena);
+        ColumnReader *reader = NULL;
+        HeapColumnOut out = {.data = arena_alloc(&r->arena, n_rows * sizeof(HeapView)), .nulls = r->nulls};
+        if (out.data == NULL) {
+            return ctx_nomem(r->cx, n_rows * sizeof(HeapView));
+        }
+        TRY(open_column(r, c, d->width, &reader));
+        TRY(column_decode(r->cx, reader, r->head.first_row[r->index], n_rows, NULL, &r->arena, &out));
+        if (!tuple_rebuild_add(tuples, c, &out)) {
+            return row_group_contradiction(r->cx);
+        }
+    }
+    return tuple_rebuild_finish(tuples) ? ST_OK : row_group_contradiction(r->cx);
+}
+
+static Status put_tuples(Rebuilding *r)
+{
+    TupleRebuild *tuples = mem_alloc(r->arena.budget, sizeof *tuples);
+    if (tuples == NULL) {
+        return ctx_nomem(r->cx, sizeof *tuples);
+    }
+    const Status st = put_sparse_columns(r, tuples);
+    mem_free(r->arena.budget, tuples, sizeof *tuples);
+    return st;
+}
+
 static Status put_columns(Rebuilding *r)
 {
     for (unsigned c = 0; c < r->head.n_columns; c++) {
@@ -264,7 +300,7 @@ static Status put_columns(Rebuilding *r)
     if ((heap_head(r->page)->flags & HEAP_UNIFORM) == 0) {
         TRY(put_values(r, stamps_column(&r->head), HEAP_W4, (uint8_t *)heap_stamps(r->page), NULL));
     }
-    return ST_OK;
+    return heap_has_tuples(r->page) ? put_tuples(r) : ST_OK;
 }
 
 static Status rebuild(Rebuilding *r)

@@ -462,6 +462,9 @@ static Status sweep(Worker *w)
 
 void stress_tune(const Stress *s, TxnSystem *ts)
 {
+    if (s->config.seed % 7 != 0) { /* the others make table pages as format 5 does */
+        store_allow(ts->store, STORE_COMPACT_PAGES);
+    }
     frozen_tune(s, ts);
     if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
         store_allow(ts->store, STORE_OBJECT_SLOTS);

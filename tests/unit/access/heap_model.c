@@ -92,6 +92,7 @@ Model *page_model_new(uint64_t seed, unsigned n_columns, uint32_t string_max)
     for (unsigned c = 0; c < n_columns; c++) {
         cols[c] = random_column(m);
     }
+    m->sparse = seed % 2 == 0 ? (mix64(seed) | 1) & ((UINT64_C(1) << n_columns) - 1) : 0;
     assert_int_equal(heap_layout_check(heap_newest(&m->shape), &m->err), ST_OK);
     return m;
 }
@@ -144,7 +145,7 @@ void page_model_apply(Model *m, const HeapData *d)
 void page_model_init_page(Model *m, unsigned capacity)
 {
     const HeapLayout *l = heap_newest(&m->shape);
-    while (capacity == 0 || heap_arrays_at(l->n_columns, capacity) > PAGE_BODY_END - 4000) {
+    while (capacity == 0 || heap_arrays_at(l->n_columns, capacity) + (m->sparse != 0) * heap_refs_bytes(capacity) > PAGE_BODY_END - 4000) {
         capacity = 1 + (below(m, 2) == 0 ? below(m, 200) : below(m, HEAP_SLOTS_MAX));
     }
     memset(m->page, 0, PAGE_BYTES);
@@ -152,6 +153,9 @@ void page_model_init_page(Model *m, unsigned capacity)
     memcpy(m->replica, m->page, PAGE_BYTES);
     HeapInsert ins;
     heap_insert_begin_new(&ins, &m->shape, (PageId){7}, (ObjId){77}, 3, capacity, 1, m->buf);
+    if (m->sparse != 0) {
+        heap_insert_use_tuples(&ins, &m->sparse);
+    }
     heap_insert_end(&ins);
     page_model_apply(m, &ins.data);
     memset(m->rows, 0, HEAP_SLOTS_MAX * sizeof *m->rows);

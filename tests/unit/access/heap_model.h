@@ -56,6 +56,7 @@ typedef struct Model {
     ModelRow *rows; /* HEAP_SLOTS_MAX */
     ModelUndo *undo[MODEL_TXNS];
     unsigned n_undo[MODEL_TXNS];
+    uint64_t sparse; /* the columns that are so in a new page: some, if the seed is even */
     uint32_t reserved;
     uint32_t string_max;
     uint8_t *buf; /* HEAP_DATA_MAX */

@@ -8,6 +8,7 @@
 #include "access/long_value.h"
 #include "access/overflow_int.h"
 #include "access/piece.h"
+#include "access/sparse/page_plan.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
 #include "storage/store_feature.h"
@@ -176,6 +177,7 @@ static Status insert_key(World *w, Ctx *cx, uint8_t *buf, uint32_t hint, uint64_
                    .object = w->object};
     StoreOp op;
     HeapPlace pl;
+    RowSample sample = {0};
     BufFrame *frame;
     Status st = op_begin(cx, w->store, &need, &op);
     if (st != ST_OK) {
@@ -186,8 +188,9 @@ static Status insert_key(World *w, Ctx *cx, uint8_t *buf, uint32_t hint, uint64_
         HeapInsert ins;
         HeapPage p;
         if (pl.is_new) {
-            heap_insert_begin_new(&ins, &w->shape, buf_page_id(frame), w->ref.id, pl.ordinal,
-                                  heap_choose_capacity(&w->table, &w->layout, row), 5, buf);
+            PagePlan plan;
+            page_plan_new(&w->table, &w->layout, &(const HeapValue *){row}, 1, &sample, &plan);
+            heap_insert_begin_new(&ins, &w->shape, buf_page_id(frame), w->ref.id, pl.ordinal, plan.capacity, 5, buf);
         } else {
             st = heap_open(buf_page(frame), &w->shape, cx->err, &p);
             assert_int_equal(st, ST_OK);
@@ -201,6 +204,7 @@ static Status insert_key(World *w, Ctx *cx, uint8_t *buf, uint32_t hint, uint64_
             break;
         }
         assert_false(pl.is_new);
+        row_sample_add_page(&sample, &p);
         heap_place_reject(cx, &pl, frame, 0);
     }
     op_end(&op);
@@ -374,7 +378,7 @@ static void rows_are_found_after_recovery(void **state)
     world_free(w);
 }
 
-/* The first rows decide a page's slots; once pages have filled, their mean does, and pages are well used. */
+/* The first rows decide a page's slots; then those of the page before do, and pages are well used. */
 static void pages_fill_up(void **state)
 {
     (void)state;
