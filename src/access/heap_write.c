@@ -321,7 +321,7 @@ HeapFit heap_insert_add(HeapInsert *b, const HeapValue *row, Tid *out_tid)
         return fit;
     }
     uint32_t tail = b->new_bytes + need.new_bytes + 2 * (b->n_rows + 1u);
-    const uint32_t others = (uint32_t)b->capacity - b->free_slots, headroom = others > 0 ? (others + 1) * b->headroom : 0;
+    const uint32_t headroom = b->free_slots < b->capacity ? (b->n_rows + 1u) * b->headroom : 0;
     if (b->free_slots == 0 || need.room + headroom > b->room || b->data.len + need.image + tail > HEAP_DATA_MAX) {
         b->refused_bytes = need.room;
         return HEAP_NO_ROOM;

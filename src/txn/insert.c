@@ -279,7 +279,7 @@ bool page_lay_out_again(Txn *t, StoreOp *op, BufFrame *f, const HeapShape *shape
 static bool takes_rows(InsertJob *j, const HeapPage *p, BufFrame *f)
 {
     Txn *t = j->t;
-    heap_insert_begin(t->insert, p, versions_reserved(f), (uint32_t)t->id.v, t->buf);
+    heap_insert_begin(t->insert, p, versions_reserved(f) + page_plan_held(&j->tb->heap, p), (uint32_t)t->id.v, t->buf);
     fill_builder(j, t->insert);
     return t->insert->n_rows > 0;
 }

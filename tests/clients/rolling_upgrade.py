@@ -209,6 +209,11 @@ TRIALS = {
         "SELECT key = 'a' FROM {0}.json_keys",
         "CREATE OR REPLACE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key GROUP BY 1",
         "55000"),
+    "COMPACT_PAGES": Trial(
+        """CREATE TABLE {0}.optional (id int, note text, done date) {1};
+           INSERT INTO {0}.optional SELECT i, nullif(i % 3, 0) || 'n' FROM generate_series(1, 3000) i""",
+        "SELECT count(note) = 2000 FROM {0}.optional WHERE done IS NULL",
+        "INSERT INTO {0}.optional SELECT id, note, current_date FROM {0}.optional", None),
     "GLIBC_ORDER": Trial(
         """CREATE COLLATION {0}.english (locale = 'en_US.UTF-8');
            CREATE TABLE {0}.town (id int, name text COLLATE {0}.english) {1}; CREATE INDEX ON {0}.town (name);

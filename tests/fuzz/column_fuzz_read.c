@@ -89,6 +89,22 @@ static bool filter_and_decode(Ctx *cx, ColumnReader *reader, uint32_t first, uin
     return is_sound;
 }
 
+static Status read_bytes(void *arg, uint32_t offset, uint32_t len, uint8_t *out_bytes)
+{
+    const Str *bytes = arg;
+    check(offset + (size_t)len <= bytes->len);
+    memcpy(out_bytes, bytes->p + offset, len);
+    return ST_OK;
+}
+
+static bool read_one_back(Ctx *cx, Str bytes, const ColumnValues *values, uint32_t row)
+{
+    const ColumnSource source = {read_bytes, &bytes, (uint32_t)bytes.len, NULL};
+    HeapValue value;
+    return column_read_value(cx, cx->arena, &source, values->width, values->n, row, &value) == ST_OK &&
+           are_equal(values, row, 1, value.bytes);
+}
+
 /* Whether the bytes give the values. */
 static bool read_back(Ctx *cx, Str bytes, const ColumnValues *values, uint8_t pattern, bool *out_is_open)
 {
@@ -107,6 +123,8 @@ static bool read_back(Ctx *cx, Str bytes, const ColumnValues *values, uint8_t pa
         is_same &=
             column_decode(cx, reader, first, n, NULL, cx->arena, &out) == ST_OK && are_equal(values, first, n, decoded);
     }
+    err_clear(cx->err);
+    is_same &= read_one_back(cx, bytes, values, (values->n - 1) * pattern / UINT8_MAX);
     err_clear(cx->err);
     free(copy);
     return is_same;

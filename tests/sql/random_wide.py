@@ -73,7 +73,9 @@ class Table:
         if len(self.columns) > 400:  # PostgreSQL has 8 KB for the row
             size = rng.randint(0, 6000 // len(self.columns))
         size = rng.choice([size, f"({n} * 7919 % {size + 1})"])
-        return [VALUES[t].format(n=n, bytes=size if rng.random() < 0.998 else 5000) if rng.random() < 0.95 else "NULL" for t in types]
+        long_share, one_in = rng.choice([0.002, 1 / len(self.columns)]), rng.choice([1, 1, 3, 20])
+        values = [VALUES[t].format(n=n, bytes=5000 if rng.random() < long_share else size) for t in types]
+        return [f"CASE WHEN {n} % {one_in} = {rng.randrange(one_in)} THEN {v} END" if rng.random() < 0.95 else "NULL" for v in values]
 
     def create(self):
         return f"CREATE TABLE w (id int PRIMARY KEY, {', '.join(f'{c} {t}' for c, t in self.columns.items())})"

@@ -28,6 +28,7 @@ wire_scripts = [
   'test_cluster_storage',
   'test_copy_files',
   'test_notices',
+  'test_optional_columns',
   'test_parquet',
   'test_psql_commands',
   'test_read_ahead',

@@ -3,9 +3,11 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
@@ -459,12 +461,31 @@ def followers_freeze_and_thaw_with_the_leader():
         assert c.leader().rows(DIGEST) == expected
 
 
+def a_frozen_row_takes_one_round_of_reads():
+    def rounds():
+        metrics = opener.open(f"http://{s.host}:{s.port}/metrics").read().decode()
+        return int(re.search(r"(?m)^rustdb_buffer_reads_total (\d+)", metrics)[1])
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    values = "i, nullif(i % 4, 0) || repeat(md5(i::text), 1 + i % 5), repeat(md5((-i)::text), 3), md5(i || 'x')::uuid"
+    with server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=4MB") as s:
+        rows(s, f"create table t (id, a, b, c) as select {values} from generate_series(1, 30000) i; create index on t (id)")
+        rows(s, "vacuum (freeze, analyze) t")
+        rows(s, "create table other as select repeat('x', 1000) from generate_series(1, 6000)")  # fills the pool
+        counts = []
+        for key in range(4000, 24000, 4000):
+            rows(s, f"select id + 0 from t where id = {key} and c is null")  # the leaf, and the row group's first page
+            before = rounds()
+            assert rows(s, f"select * from t where id = {key + 1}") == rows(s, f"select {values} from int4({key + 1}) i")
+            counts.append(rounds() - before)
+        assert sorted(counts)[len(counts) // 2] == 1, counts
+
+
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         a_row_group_that_is_partly_written_costs_no_rows, deletes_take_no_disk_and_outlast_the_loss_of_the_log,
         freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log, freezing_again_notices_each_changed_column,
         scattered_rows_beyond_the_pool_need_no_rebuilt_pages, repeated_look_ups_beyond_the_pool_become_one_scan,
-        plain_rows_are_counted_from_the_index_alone,
-        frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
-        frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
-        repair_keeps_frozen_rows, a_frozen_table_beyond_the_pool_is_scanned_sooner,
-        followers_freeze_and_thaw_with_the_leader)
+        plain_rows_are_counted_from_the_index_alone, frozen_rows_change_as_others_do,
+        extremes_and_the_newest_rows_are_found_without_reading_all, frozen_rows_are_counted_with_changed_ones,
+        a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows, repair_keeps_frozen_rows,
+        a_frozen_table_beyond_the_pool_is_scanned_sooner, followers_freeze_and_thaw_with_the_leader,
+        a_frozen_row_takes_one_round_of_reads)

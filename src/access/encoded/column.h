@@ -62,6 +62,20 @@ typedef struct ColumnSource {
 STATUS column_open_rows(Ctx *cx, Arena *arena, const ColumnSource *source, unsigned width, uint32_t n_rows,
                         uint32_t first, uint32_t n, ColumnReader **out_reader);
 
+/* One row's value. It needs no source->room. A string is in `arena`. Statuses as above. */
+STATUS column_read_value(Ctx *cx, Arena *arena, const ColumnSource *source, unsigned width, uint32_t n_rows,
+                         uint32_t row, HeapValue *out_value);
+
+/*
+ * The bytes that column_read_value may read, but for the entry of a large dictionary. Returns the number of spans. None
+ * of them moves backwards as the row grows. The encoding comes from column_encode, and has a value that is not NULL.
+ */
+typedef struct ColumnSpan {
+    uint32_t from, to;
+} ColumnSpan;
+enum { COLUMN_SPANS_MAX = 5 };
+unsigned column_value_spans(Str encoding, uint32_t n_rows, uint32_t row, ColumnSpan out_spans[COLUMN_SPANS_MAX]);
+
 /* A predicate in terms of one reader's codes. Lives in the reader's arena, and keeps `pred` by pointer. */
 typedef struct ColumnTest ColumnTest;
 STATUS column_test_new(Ctx *cx, ColumnReader *reader, const HeapPredicate *pred, ColumnTest **out_test);

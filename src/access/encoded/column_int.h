@@ -101,6 +101,19 @@ void column_summarize(const ColumnValues *values, uint32_t n_rows, uint32_t n_nu
 
 /* ---- reading ---- */
 
+/* The offsets of an encoding's parts. A part that it lacks is empty. */
+typedef struct ColumnLayout {
+    uint32_t nulls;
+    uint32_t codes;
+    uint32_t list; /* a CodeScale or a StringsHead */
+    uint32_t packed;
+    uint32_t symbols;
+    uint32_t values; /* plain ones, or the bytes of strings */
+} ColumnLayout;
+/* False if the head is malformed, or its parts do not fill `bytes`. Strings may have any number of bytes. */
+MUST_CHECK bool column_layout(const ColumnHead *head, unsigned width, uint32_t n_rows, size_t bytes,
+                              ColumnLayout *out_layout);
+
 /* Everything up to `kernels` has been checked against the size of the encoding. */
 struct ColumnReader {
     ColumnHead head;

@@ -17,50 +17,6 @@ Status column_corrupted(Ctx *cx)
 
 /* ---- opening ---- */
 
-/* What is left of an encoding that is being taken apart. */
-typedef struct Rest {
-    Str bytes;
-    const ColumnSource *source; /* NULL: they are all there */
-    Status fetched;
-} Rest;
-
-/* Takes the next part, with its padding, off the front of *io_rest. NULL if that is too short. */
-static const uint8_t *take(Rest *io_rest, size_t len)
-{
-    const size_t padded = (len + 7) / 8 * 8;
-    if (padded > io_rest->bytes.len) {
-        return NULL;
-    }
-    const char *part = io_rest->bytes.p;
-    io_rest->bytes = (Str){part + padded, io_rest->bytes.len - padded};
-    return (const uint8_t *)part;
-}
-
-/* The same for a part that all rows need. */
-static const uint8_t *take_whole(Rest *io_rest, size_t len)
-{
-    const uint8_t *part = take(io_rest, len);
-    if (part != NULL && io_rest->source != NULL && io_rest->fetched == ST_OK) {
-        io_rest->fetched = column_fetch(io_rest->source, part, 0, len);
-    }
-    return io_rest->fetched == ST_OK ? part : NULL;
-}
-
-static bool take_copy(Rest *io_rest, void *out, size_t len)
-{
-    const uint8_t *part = take_whole(io_rest, len);
-    if (part != NULL) {
-        memcpy(out, part, len);
-    }
-    return part != NULL;
-}
-
-static bool take_packed(Rest *io_rest, size_t n, unsigned bits, Packed *out)
-{
-    *out = (Packed){take(io_rest, packed_bytes(n, bits)), bits};
-    return out->bytes != NULL;
-}
-
 static bool head_is_valid(const ColumnHead *head, unsigned width, uint32_t n_rows)
 {
     if (head->width != width || head->null_form > NULLS_ALL || head->list_form > LIST_SYMBOLS ||
@@ -76,59 +32,79 @@ static bool head_is_valid(const ColumnHead *head, unsigned width, uint32_t n_row
            !(head->has_dictionary && head->list_form == LIST_FRAME);
 }
 
-static bool take_strings(Rest *io_rest, ColumnReader *r)
+bool column_layout(const ColumnHead *head, unsigned width, uint32_t n_rows, size_t bytes, ColumnLayout *out_layout)
 {
-    if (r->head.list_bits > 32 || !take_copy(io_rest, &r->strings, sizeof r->strings) ||
-        !take_packed(io_rest, r->head.n_values + 1, r->head.list_bits, &r->packed)) {
-        return false;
-    }
-    if (r->head.list_form == LIST_SYMBOLS) {
-        r->symbols = (const SymbolTable *)take_whole(io_rest, sizeof(SymbolTable));
-        if (r->symbols == NULL || !symbol_table_is_valid(r->symbols)) {
-            return false;
-        }
-    }
-    r->bytes = take(io_rest, r->strings.n_bytes);
-    return r->bytes != NULL;
-}
-
-static bool take_list(Rest *io_rest, ColumnReader *r)
-{
-    switch (r->head.list_form) {
-    case LIST_PLAIN:
-        r->bytes = take(io_rest, (size_t)r->head.n_values * r->value_bytes);
-        r->entries = r->bytes;
-        return r->bytes != NULL;
-    case LIST_FRAME:
-        return r->head.list_bits <= PACKED_BITS_MAX && r->head.list_bits <= 8 * r->value_bytes &&
-               take_copy(io_rest, &r->scale, sizeof r->scale) && r->scale.step != 0 &&
-               take_packed(io_rest, r->head.n_values, r->head.list_bits, &r->packed);
-    default: return take_strings(io_rest, r);
-    }
-}
-
-static bool take_parts(Rest *rest, unsigned width, ColumnReader *r)
-{
-    const ColumnHead *head = &r->head;
-    if (!take_copy(rest, &r->head, sizeof r->head) || !head_is_valid(head, width, r->n_rows)) {
+    ASSERT(width >= HEAP_W1 && width <= HEAP_STRING);
+    ColumnLayout l = {.nulls = sizeof *head};
+    if (n_rows == 0 || n_rows > COLUMN_ROWS_MAX || !head_is_valid(head, width, n_rows)) {
         return false;
     }
     if (head->null_form == NULLS_ALL) {
-        return rest->bytes.len == 0;
+        return bytes == sizeof *head;
     }
-    if (head->null_form != NULLS_NONE) {
-        r->nulls = take(rest, packed_bytes(r->n_rows, 1));
-        if (r->nulls == NULL) {
-            return false;
-        }
+    const unsigned code_bits = head->has_dictionary ? packed_bits_for(head->n_values - 1) : 0;
+    const unsigned value_bits = 8 * heap_width_bytes(width);
+    l.codes = l.nulls + (uint32_t)packed_bytes(n_rows, head->null_form != NULLS_NONE);
+    l.values = l.symbols = l.packed = l.list = l.codes + (uint32_t)packed_bytes(head->n_stored, code_bits);
+    if (head->list_form != LIST_PLAIN) {
+        const bool is_frame = head->list_form == LIST_FRAME;
+        l.packed = l.list + (uint32_t)(is_frame ? sizeof(CodeScale) : sizeof(StringsHead));
+        l.symbols = l.packed + (uint32_t)packed_bytes(head->n_values + !is_frame, head->list_bits);
+        l.values = l.symbols + (head->list_form == LIST_SYMBOLS ? (uint32_t)sizeof(SymbolTable) : 0);
     }
-    if (head->has_dictionary && !take_packed(rest, head->n_stored, packed_bits_for(head->n_values - 1), &r->codes)) {
-        return false;
+    *out_layout = l;
+    switch (head->list_form) {
+    case LIST_PLAIN: return bytes == l.values + packed_bytes(head->n_values, value_bits);
+    case LIST_FRAME: return head->list_bits <= PACKED_BITS_MAX && head->list_bits <= value_bits && bytes == l.values;
+    default: return head->list_bits <= 32 && bytes >= l.values;
     }
-    return take_list(rest, r) && rest->bytes.len == 0;
 }
 
-static Status open_reader(Ctx *cx, Arena *arena, Rest *rest, unsigned width, uint32_t n_rows, ColumnReader **out_reader)
+/* A part that all rows need. `source` is NULL if all bytes are there. */
+static Status fetch_whole(const ColumnSource *source, uint32_t from, uint32_t to)
+{
+    return source != NULL && from < to ? column_fetch(source, source->room, from, to) : ST_OK;
+}
+
+static bool take_parts(Str encoding, const ColumnLayout *l, ColumnReader *r)
+{
+    const uint8_t *bytes = (const uint8_t *)encoding.p;
+    r->nulls = r->head.null_form != NULLS_NONE ? bytes + l->nulls : NULL;
+    r->codes = (Packed){bytes + l->codes, r->head.has_dictionary ? packed_bits_for(r->head.n_values - 1) : 0};
+    r->bytes = bytes + l->values;
+    if (r->head.list_form == LIST_PLAIN) {
+        r->entries = r->bytes;
+        return true;
+    }
+    r->packed = (Packed){bytes + l->packed, r->head.list_bits};
+    if (r->head.list_form == LIST_FRAME) {
+        memcpy(&r->scale, bytes + l->list, sizeof r->scale);
+        return r->scale.step != 0;
+    }
+    memcpy(&r->strings, bytes + l->list, sizeof r->strings);
+    r->symbols = r->head.list_form == LIST_SYMBOLS ? (const SymbolTable *)(bytes + l->symbols) : NULL;
+    return encoding.len == l->values + packed_bytes(r->strings.n_bytes, 8) &&
+           (r->symbols == NULL || symbol_table_is_valid(r->symbols));
+}
+
+static Status open_parts(Ctx *cx, Str encoding, const ColumnSource *source, unsigned width, ColumnReader *r)
+{
+    ColumnLayout layout = {0};
+    if (encoding.len < sizeof r->head) {
+        return column_corrupted(cx);
+    }
+    TRY(fetch_whole(source, 0, sizeof r->head));
+    memcpy(&r->head, encoding.p, sizeof r->head);
+    if (!column_layout(&r->head, width, r->n_rows, encoding.len, &layout)) {
+        return column_corrupted(cx);
+    }
+    TRY(fetch_whole(source, layout.list, layout.packed));
+    TRY(fetch_whole(source, layout.symbols, layout.values));
+    return r->head.null_form == NULLS_ALL || take_parts(encoding, &layout, r) ? ST_OK : column_corrupted(cx);
+}
+
+static Status open_reader(Ctx *cx, Arena *arena, Str encoding, const ColumnSource *source, unsigned width,
+                          uint32_t n_rows, ColumnReader **out_reader)
 {
     ASSERT(width >= HEAP_W1 && width <= HEAP_STRING);
     ColumnReader *reader = arena_alloc(arena, sizeof *reader);
@@ -137,24 +113,21 @@ static Status open_reader(Ctx *cx, Arena *arena, Rest *rest, unsigned width, uin
     }
     *reader = (ColumnReader){
         .n_rows = n_rows, .value_bytes = heap_width_bytes(width), .kernels = packed_kernels(), .arena = arena};
-    if (n_rows == 0 || n_rows > COLUMN_ROWS_MAX || !take_parts(rest, width, reader)) {
-        return rest->fetched != ST_OK ? rest->fetched : column_corrupted(cx);
-    }
+    TRY(open_parts(cx, encoding, source, width, reader));
     *out_reader = reader;
     return ST_OK;
 }
 
 Status column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_rows, ColumnReader **out_reader)
 {
-    return open_reader(cx, arena, &(Rest){.bytes = bytes, .fetched = ST_OK}, width, n_rows, out_reader);
+    return open_reader(cx, arena, bytes, NULL, width, n_rows, out_reader);
 }
 
 Status column_open_rows(Ctx *cx, Arena *arena, const ColumnSource *source, unsigned width, uint32_t n_rows,
                         uint32_t first, uint32_t n, ColumnReader **out_reader)
 {
-    Rest rest = {{(const char *)source->room, source->bytes}, source, ST_OK};
     memset(source->room + source->bytes, 0, COLUMN_SLACK);
-    TRY(open_reader(cx, arena, &rest, width, n_rows, out_reader));
+    TRY(open_reader(cx, arena, (Str){(const char *)source->room, source->bytes}, source, width, n_rows, out_reader));
     return column_fetch_rows(cx, source, *out_reader, first, n);
 }
 

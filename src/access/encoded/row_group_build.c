@@ -3,6 +3,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "access/encoded/read_map.h"
 #include "access/sparse/tuple.h"
 #include "base/try.h"
 
@@ -328,6 +329,12 @@ static Status put_together(const Building *b, Str *out_bytes)
 {
     const unsigned n = b->head.n_columns + (unsigned)GROUP_EXTRA_COLUMNS;
     size_t end = sizeof b->head + n * sizeof *b->columns;
+    for (unsigned c = 0; c < n; c++) {
+        b->columns[c].n_runs = read_map_runs(b->encoded[c].len);
+        b->columns[c].map = (uint32_t)end;
+        end += b->columns[c].n_runs * sizeof(ReadRun);
+    }
+    end = (end + 7) & ~(size_t)7;
     for (unsigned rank = 0; rank < RANKS; rank++) {
         for (unsigned c = 0; c < n; c++) {
             if (rank_of(b, c) == rank) {
@@ -337,7 +344,7 @@ static Status put_together(const Building *b, Str *out_bytes)
             }
         }
     }
-    char *bytes = arena_alloc0(b->arena, end);
+    char *bytes = arena_alloc0(b->arena, end + COLUMN_SLACK);
     if (bytes == NULL) {
         return ctx_nomem(b->cx, end);
     }
@@ -346,6 +353,7 @@ static Status put_together(const Building *b, Str *out_bytes)
     for (unsigned c = 0; c < n; c++) {
         if (b->encoded[c].len > 0) {
             memcpy(bytes + b->columns[c].offset, b->encoded[c].p, b->encoded[c].len);
+            read_map_write(&b->columns[c], column_rows(&b->head, c), bytes);
         }
     }
     *out_bytes = (Str){bytes, end};

@@ -3,6 +3,7 @@
  *
  *   RowGroupHead
  *   GroupColumn for each column of the pages, then for the stamps and for the skeletons
+ *   the maps of the long columns (read_map.h)
  *   the encoded columns (column.h), in any order, each at a multiple of 8
  *
  * Rows are in the order of pages and slots. A page's *skeleton* is what it has besides values and stamps: the bytes from its HeapHead to
@@ -33,7 +34,8 @@ typedef struct GroupColumn {
     uint32_t bytes;
     uint8_t width;   /* HeapWidth */
     uint8_t is_fill; /* no page has an array, and all rows have the layout's fill; it has no bytes */
-    uint8_t zero[6];
+    uint16_t n_runs; /* of its map; 0: it has none */
+    uint32_t map;    /* the offset of that */
     ColumnSummary summary;
 } GroupColumn;
 STATIC_ASSERT(sizeof(GroupColumn) == 56, "on-disk format");
@@ -75,6 +77,7 @@ STATUS row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColum
                              uint8_t *room, Arena *arena, ColumnReader **out_reader);
 STATUS row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skeletons, unsigned index, Arena *arena,
                           Skeleton *out_skeleton);
+STATUS row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view, Skeleton *out_skeleton);
 STATUS row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slots); /* of any of its pages */
 Status row_group_contradiction(Ctx *cx);
 

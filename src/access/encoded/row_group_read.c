@@ -1,5 +1,5 @@
 /*
- * access/encoded/row_group_read.c: the parts of a stored row group, and rebuilding a table page or one row from them.
+ * access/encoded/row_group_read.c: the parts of a stored row group, and rebuilding a table page from them.
  *
  * A rebuilt page has the rows, slots, generations, stamps and arrays that it had. Only its strings lie elsewhere, without garbage.
  */
@@ -91,8 +91,13 @@ Status row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skele
     HeapView view;
     uint64_t nulls[HEAP_WORDS_MAX];
     HeapColumnOut out = {.data = &view, .nulls = nulls};
-    Skeleton s;
     TRY(column_decode(cx, skeletons, skeleton_row(head, index), 1, NULL, arena, &out));
+    return row_group_parse_skeleton(cx, head, index, view, out_skeleton);
+}
+
+Status row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view, Skeleton *out_skeleton)
+{
+    Skeleton s;
     if (view.len < sizeof s.head) {
         return row_group_contradiction(cx);
     }
@@ -116,7 +121,7 @@ typedef struct Rebuilding {
     const GroupReader *group;
     RowGroupHead head;
     unsigned index;
-    uint8_t *page; /* NULL if one row is wanted */
+    uint8_t *page; /* NULL if only skeletons are wanted */
     Arena arena;
     uint32_t column_offset; /* of the one that is being read */
     uint64_t nulls[HEAP_WORDS_MAX];
@@ -367,124 +372,4 @@ Status row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slo
     const Status st = find_most_slots(&r, out_slots);
     arena_done(&r.arena);
     return st;
-}
-
-/* ---- one row ---- */
-
-/* Its number among the rows of its page. False if the slot is free, or has been used again. */
-static bool find_row(const Skeleton *s, Tid tid, uint32_t *out_row)
-{
-    const unsigned slot = tid_slot(tid);
-    if (slot >= s->head.n_slots || (s->used[slot / 8] >> slot % 8 & 1) == 0 ||
-        s->generations[slot] != tid_generation(tid)) {
-        return false;
-    }
-    *out_row = 0;
-    for (unsigned w = 0; w <= slot / 64; w++) {
-        const uint64_t before = w < slot / 64 ? UINT64_MAX : (UINT64_C(1) << slot % 64) - 1;
-        *out_row += (uint32_t)__builtin_popcountll(load_u64(s->used + (size_t)8 * w) & before);
-    }
-    return true;
-}
-
-static Status fetch_value(Rebuilding *r, const HeapLayout *layout, unsigned column, uint32_t row, HeapValue *out_value)
-{
-    GroupColumn stored = {0};
-    const HeapValue *constant = NULL;
-    ColumnReader *reader = NULL;
-    HeapColumnOut out = {.data = out_value->bytes, .nulls = r->nulls};
-    TRY(row_group_describe(r->cx, r->group, &r->head, layout, column, &stored, &constant));
-    *out_value = constant != NULL ? *constant : heap_null();
-    if (constant != NULL) {
-        return ST_OK;
-    }
-    arena_reset(&r->arena);
-    TRY(open_rows(r, &stored, column_rows(&r->head, column), row, 1, &reader));
-    TRY(column_decode(r->cx, reader, row, 1, NULL, &r->arena, &out));
-    out_value->state = out.any_null ? HEAP_NULL : HEAP_PRESENT;
-    TRY(heap_resize_value(stored.width, layout->columns[column].width, out_value) ? ST_OK
-                                                                                  : row_group_contradiction(r->cx));
-    HeapView *view = &out_value->view;
-    if (stored.width != HEAP_STRING || view->len <= HEAP_VIEW_INLINE) {
-        return ST_OK;
-    }
-    view->ptr = arena_copy(r->cx->arena, view->ptr, view->len);
-    return view->ptr != NULL ? ST_OK : ctx_nomem(r->cx, view->len);
-}
-
-typedef struct RowFetch {
-    const HeapLayout *layout;
-    Tid tid;
-    const uint16_t *columns; /* NULL: the first n */
-    unsigned n;
-    HeapValue *values; /* NULL: only their pages are wanted */
-    bool is_found;
-} RowFetch;
-
-static Status touch_value(Rebuilding *r, const HeapLayout *layout, unsigned column, uint32_t row)
-{
-    GroupColumn stored = {0};
-    const HeapValue *constant = NULL;
-    ColumnReader *reader = NULL;
-    TRY(row_group_describe(r->cx, r->group, &r->head, layout, column, &stored, &constant));
-    arena_reset(&r->arena);
-    return constant == NULL ? open_rows(r, &stored, column_rows(&r->head, column), row, 1, &reader) : ST_OK;
-}
-
-/* ST_WOULD_BLOCK comes only after each column has named the pages that it lacks, so that they are read together. */
-static Status fetch_row(Rebuilding *r, RowFetch *f)
-{
-    Skeleton s = {0};
-    uint32_t row = 0;
-    bool lacks_pages = false;
-    TRY(row_group_head(r->cx, r->group, &r->head));
-    TRY(read_skeleton(r, &s));
-    f->is_found = find_row(&s, f->tid, &row);
-    row += r->head.first_row[r->index];
-    for (unsigned i = 0; f->is_found && i < f->n; i++) {
-        const unsigned column = f->columns != NULL ? f->columns[i] : i;
-        const Status st = f->values != NULL ? fetch_value(r, f->layout, column, row, &f->values[i])
-                                            : touch_value(r, f->layout, column, row);
-        lacks_pages |= st == ST_WOULD_BLOCK;
-        TRY(st == ST_WOULD_BLOCK ? ST_OK : st);
-    }
-    return lacks_pages ? ST_WOULD_BLOCK : ST_OK;
-}
-
-/* `missing` is as in GroupReader. */
-static Status try_fetch(Ctx *cx, StoreObject *o, RowFetch *f, PageStream *missing)
-{
-    GroupReader group;
-    TRY(group_open_for_page(cx, o, tid_page(f->tid), &group));
-    group.missing = missing;
-    Rebuilding r = {.cx = cx, .group = &group, .index = (unsigned)(tid_page(f->tid).v - group.first_page.v)};
-    arena_init(&r.arena, store_budget(group.store), REBUILD_ARENA_BYTES);
-    const Status st = fetch_row(&r, f);
-    arena_done(&r.arena);
-    group_close(&group);
-    return st;
-}
-
-Status row_group_fetch(Ctx *cx, StoreObject *o, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
-                       HeapValue *out_values, bool *out_found)
-{
-    RowFetch f = {.layout = layout, .tid = tid, .columns = columns, .n = n, .values = out_values};
-    Status st = ST_WOULD_BLOCK;
-    for (unsigned round = 0; st == ST_WOULD_BLOCK && round < ROW_READ_ROUNDS && n > 1; round++) {
-        PageStream stream;
-        page_stream_init(&stream, cx, object_store(o), BUF_AHEAD);
-        st = try_fetch(cx, o, &f, &stream);
-        page_stream_finish(&stream);
-    }
-    TRY(st == ST_WOULD_BLOCK ? try_fetch(cx, o, &f, NULL) : st);
-    *out_found = f.is_found;
-    return ST_OK;
-}
-
-bool row_group_find_missing(PageStream *stream, StoreObject *o, const HeapLayout *layout, Tid tid,
-                            const uint16_t *columns, unsigned n)
-{
-    RowFetch f = {.layout = layout, .tid = tid, .columns = columns, .n = columns != NULL ? n : layout->n_columns};
-    QuietCtx quiet;
-    return try_fetch(quiet_ctx(&quiet, stream->cx), o, &f, stream) == ST_WOULD_BLOCK;
 }

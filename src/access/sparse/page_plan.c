@@ -94,6 +94,34 @@ uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapV
     return HEADROOM_BYTES + units / GROWTH_UNITS;
 }
 
+static unsigned count_nulls(const HeapPage *p, unsigned column)
+{
+    HeapSelection rows;
+    (void)heap_select_live(p, &rows);
+    return heap_filter(p, &(HeapPredicate){.column = (uint16_t)column, .test = HEAP_IS_NULL}, 1, &rows, NULL);
+}
+
+static uint32_t expected_growth(const HeapTable *t, const HeapPage *p, bool is_exact)
+{
+    uint32_t bytes = 0;
+    for (unsigned i = 0; i < HEAP_GROWING_COLUMNS && i < p->n_columns; i++) {
+        const uint32_t entry = growth_entry(t, i), column = entry >> GROWTH_BITS, units = entry & GROWTH_MASK;
+        if (units >= GROWTH_UNITS && column < p->layout->n_columns) {
+            bytes += units * (is_exact ? count_nulls(p, column) : p->n_used) / GROWTH_UNITS;
+        }
+    }
+    return bytes;
+}
+
+uint32_t page_plan_held(const HeapTable *t, const HeapPage *p)
+{
+    if (!heap_has_tuples(p->page)) {
+        return 0;
+    }
+    const uint32_t least = p->n_used * (uint32_t)HEADROOM_BYTES, most = least + expected_growth(t, p, false);
+    return most == least || most <= heap_free_bytes(p) / 2 ? most : least + expected_growth(t, p, true);
+}
+
 void page_plan_note_growth(HeapTable *t, const HeapPage *p, unsigned slot, const uint16_t *columns,
                            const HeapValue *values, unsigned n)
 {
@@ -265,7 +293,7 @@ unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
     const HeapHead *h = heap_head_const(p->page);
     const unsigned n_rows = p->n_used + 1U, least = p->n_slots > n_rows ? p->n_slots : n_rows;
     const uint32_t strings = (uint32_t)PAGE_BODY_END - h->strings_start - h->garbage + refused->refused_bytes;
-    const uint32_t headroom = refused->has_tuples ? n_rows * refused->headroom : strings / STRING_SLACK_SHARE;
+    const uint32_t headroom = refused->has_tuples ? refused->headroom : strings / STRING_SLACK_SHARE;
     const uint32_t slot_bytes = (h->arrays_end - heap_used_at(p->n_columns)) / p->capacity + 1;
     const uint32_t unused = refused->room + (uint32_t)(p->capacity - p->n_slots) * slot_bytes;
     if (least > HEAP_SLOTS_MAX || unused < headroom + RESIZE_BYTES_MIN) {
@@ -276,7 +304,8 @@ unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
     if (needed > available) {
         return 0;
     }
-    unsigned more = (available - needed) / (slot_bytes + (strings + headroom) / n_rows);
+    const uint32_t row_bytes = slot_bytes + strings / n_rows + (refused->has_tuples ? headroom : headroom / n_rows);
+    unsigned more = (available - needed) / row_bytes;
     more = least + more < HEAP_SLOTS_MAX ? more : HEAP_SLOTS_MAX - least;
     while (arrays_end_at(p, least + more) + refused->refused_bytes + headroom > available) {
         more = more * 7 / 8; /* arrays are padded */

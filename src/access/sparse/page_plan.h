@@ -33,6 +33,8 @@ void page_plan_new(HeapTable *t, const HeapLayout *l, const HeapValue *const *ro
 
 /* Bytes that a page with tuples keeps free for each row like this one: HeapInsert.headroom. */
 uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapValue *row);
+/* The same for all rows that the latched page has. It may be too high while half of the free bytes remain. */
+uint32_t page_plan_held(const HeapTable *t, const HeapPage *p);
 
 /* `refused` has taken no row. Returns a capacity at which the page takes it and enough others, or 0. */
 unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused);

@@ -96,6 +96,9 @@ STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
                   void *out_bytes); /* ST_CORRUPTED beyond its end */
 /* Adds the pages of the bytes from .. to - 1, and returns whether any is missing. The range may be empty, or beyond the end. */
 bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to);
+/* The pages that those bytes lie in, a bit for each from the first page on. An empty range counts as one byte. */
+uint64_t group_pages_of(uint32_t from, uint32_t to);
+void group_read_pages_ahead(PageStream *stream, const GroupReader *r, uint64_t pages); /* those that it has */
 /* The first bytes in place, as many as the first page has. Valid until group_close. */
 Str group_first_bytes(const GroupReader *r);
 void group_close(GroupReader *r);

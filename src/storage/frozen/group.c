@@ -501,6 +501,19 @@ bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, u
     return is_missing;
 }
 
+uint64_t group_pages_of(uint32_t from, uint32_t to)
+{
+    const uint32_t first = group_parts_for(from + 1), last = to > from ? group_parts_for(to) : first;
+    return last < GROUP_PAGES ? UINT64_MAX << first & UINT64_MAX >> (GROUP_PAGES - 1 - last) : 0;
+}
+
+void group_read_pages_ahead(PageStream *stream, const GroupReader *r, uint64_t pages)
+{
+    for (uint64_t parts = (pages & group_pages_of(0, r->bytes)) >> 1; parts != 0; parts &= parts - 1) {
+        page_stream_add(stream, (PageId){group_head(r->head->page)->parts[__builtin_ctzll(parts)]});
+    }
+}
+
 static Status bring_parts(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to)
 {
     PageStream stream;

@@ -47,6 +47,7 @@ def spread(dice: Dice, rows: int) -> str:
 def values(dice: Dice, rows: int) -> str:
     """A select list over i for all columns but id. Sums of the floats are exact in any order.
 
+    Some tables are sparse: many of their columns are mostly NULL. Some have long values in l and j.
     Where i%3 is 1, m and j->>'v' hold a number and j->>'s' is 'w1'. Elsewhere they mostly hold a word."""
     def x() -> str:
         return spread(dice, rows)
@@ -58,21 +59,32 @@ def values(dice: Dice, rows: int) -> str:
         cases = "".join(f" when {i + 2} then '{value}'" for i, value in enumerate(rare))
         return f"case i%{dice.choice([11, 211])}{cases} else {usual} end" if dice.chance(.5) else usual
 
+    def optional(value: str, name: str) -> str:
+        if not is_sparse or name in "jmpe" or dice.chance(.4):
+            return value
+        return f"case when (i*{dice.choice([1, 5, 13])}+{dice.randrange(6)})%{dice.choice([2, 6, 23])}=0 then {value} end"
+
+    is_sparse, has_documents = dice.chance(.3), dice.chance(.25)
+    is_long = f"i%{dice.choice([2, 7])}=0 and i<200"
+    document = (f"||case when {is_long} then jsonb_build_object('body', repeat(md5(i::text), 100)) else '{{}}' end"
+                if has_documents else "")
     mixed, place = "case when i%3=1 then (i%50)::text else 'n/a' end", "i*37%101, i*i%103"
     lists = [
         x(), f"{x()}%50", x() + dice.maybe(.3, "+i%7/6*5000000000"),
         f"case when i%5=0 then '{dice.choice(HUGE)}' when i%7=0 then '{dice.choice(HUGE)}' else {x()}::int8 end",
         special(f"{x()}*0.25", "NaN"), special(f"round({x()}*0.5, 1+i%2)", "NaN", "1e20", "0.000001"),
         special(f"{x()}*0.25::float8", "NaN", "-0", "Infinity", "-Infinity"), text(), text(),
+        f"repeat('w'||{x()}, case when {is_long} then 1100+i else 1 end)" if has_documents else
         dice.one(text, text, f"repeat('w'||{x()}, case when i%41=7 and i<500 then 1500 else 1+i%9 end)"),
         f"'c'||{x()}%300", special(f"date '2024-01-01'+{x()}", "infinity", "-infinity", "1999-12-31"),
         special(f"timestamp '2024-01-01'+{x()}*interval '6h'", "infinity", "-infinity", "1969-12-31 23:59:59.5"),
         f"timestamptz '2024-01-01Z'+{x()}*interval '3h'", f"{x()}%2=0",
-        f"jsonb_build_object('a', {x()}, 's', 'w'||i%3, 'v', {mixed})",
+        f"jsonb_build_object('a', {x()}, 's', 'w'||i%3, 'v', {mixed}){document}",
         special(f"array[i%7, {x()}]", "{}", "{-1,1}", "[0:1]={-1,1}", "[2:3]={-1,1}"),
         f"int4range(i%40, i%40+abs({x()})%9)", mixed, f"point({place})",
         sides(f"array[{place}]::vector", f"point({place})")]
-    return ", ".join(opt(f"{value} as {name}", "null") for value, name in zip(lists, list(COLUMNS)[1:], strict=True))
+    return ", ".join(opt(f"{optional(value, name)} as {name}", "null")
+                     for value, name in zip(lists, list(COLUMNS)[1:], strict=True))
 
 
 def digest(table: str) -> str:

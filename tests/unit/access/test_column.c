@@ -385,9 +385,21 @@ static Status read_bytes(void *arg, uint32_t offset, uint32_t len, uint8_t *out_
     return ST_OK;
 }
 
+static Status try_one_value(Fixture *f, uint32_t row, bool compares)
+{
+    const ColumnSource source = {read_bytes, f, (uint32_t)f->len, NULL};
+    const HeapValue expected = value_at(f, row);
+    HeapValue found;
+    TRY(column_read_value(&f->cx, &f->arena, &source, f->values.width, f->values.n, row, &found));
+    assert_true(!compares || (found.state == expected.state && is_same(f->values.width, &expected, found.bytes)));
+    return ST_OK;
+}
+
 /* The bytes that are not fetched are garbage. */
 static Status try_some_rows(Fixture *f, bool compares)
 {
+    TRY(try_one_value(f, below(f, f->values.n), compares));
+    TRY(try_one_value(f, f->values.n - 1, compares));
     const Range range = random_range(f);
     const ColumnSource source = {read_bytes, f, (uint32_t)f->len, malloc(f->len + COLUMN_SLACK)};
     ColumnReader *reader = NULL;
