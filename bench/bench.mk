@@ -49,6 +49,10 @@ bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a
 	$(CC) -O2 -Wall -D_GNU_SOURCE -o $(PRODUCTS)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)
 	bench/production.py $(PRODUCTS) --pg18 "$(PG18)" $(BENCH)
 
+.PHONY: bench-schemas
+bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 12 minutes: bench/SCHEMAS.md
+	bench/schemas/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
+
 bench-serving: optimized deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
