@@ -212,7 +212,7 @@ typedef struct InsertJob {
 
 static void fill_builder(InsertJob *j, HeapInsert *b)
 {
-    b->headroom = b->has_tuples ? page_plan_headroom(&j->tb->heap, b->layout, j->rows[j->done]) : 0;
+    b->headroom = page_plan_headroom(&j->tb->heap, b->layout, j->rows[j->done], b->has_tuples);
     while (j->done < j->n && b->data.len < HEAP_DATA_MAX / 2 &&
            heap_insert_add(b, j->rows[j->done], &j->tids[j->done]) == HEAP_FITS) {
         j->done++;

@@ -58,10 +58,9 @@ def any_mix_of_nulls_is_compact():
 
 
 def moved_by(run, update):
-    run(f"create table places as select id, ctid as place from job; {update}")
-    moved = int(run("select count(*) from job join places using (id) where job.ctid <> place"))
-    run("drop table places")
-    return moved
+    places = "select string_agg(id || ctid::text, ' ') from job"
+    before = set(run(places).split())
+    return len(before - set(run(f"{update}; {places}").split()))
 
 
 def filling_a_null_moves_no_row():
@@ -74,7 +73,7 @@ def filling_a_null_moves_no_row():
 
 def a_table_learns_how_much_its_rows_grow():
     with session() as run:
-        run("create table job (id int, name text, result text)")
+        run("create table job (id int, name text, result text) with (autovacuum_enabled = off)")
         moved = []
         for first in range(0, 3000, 300):
             run(f"insert into job select g, md5(g::text) from generate_series({first}, {first + 299}) g")

@@ -82,7 +82,7 @@ static uint32_t growth_entry(const HeapTable *t, unsigned i)
     return atomic_load_explicit(&t->growth[i], memory_order_relaxed); /* relaxed, as the stores: an estimate */
 }
 
-uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapValue *row)
+uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapValue *row, bool has_tuples)
 {
     uint32_t units = 0;
     for (unsigned i = 0; i < HEAP_GROWING_COLUMNS && i < l->n_columns; i++) {
@@ -91,7 +91,7 @@ uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapV
             units += entry & GROWTH_MASK;
         }
     }
-    return HEADROOM_BYTES + units / GROWTH_UNITS;
+    return (has_tuples ? HEADROOM_BYTES : 0) + units / GROWTH_UNITS;
 }
 
 static unsigned count_nulls(const HeapPage *p, unsigned column)
@@ -115,10 +115,8 @@ static uint32_t expected_growth(const HeapTable *t, const HeapPage *p, bool is_e
 
 uint32_t page_plan_held(const HeapTable *t, const HeapPage *p)
 {
-    if (!heap_has_tuples(p->page)) {
-        return 0;
-    }
-    const uint32_t least = p->n_used * (uint32_t)HEADROOM_BYTES, most = least + expected_growth(t, p, false);
+    const uint32_t least = heap_has_tuples(p->page) ? p->n_used * (uint32_t)HEADROOM_BYTES : 0;
+    const uint32_t most = least + expected_growth(t, p, false);
     return most == least || most <= heap_free_bytes(p) / 2 ? most : least + expected_growth(t, p, true);
 }
 
@@ -252,7 +250,7 @@ static bool plan_tuples(const HeapTable *t, const HeapLayout *l, const HeapValue
     bool has_optional = false;
     *out_plan = (PagePlan){0};
     Estimate e = estimate_tuples(l, s, array_capacity, out_plan, &has_optional);
-    e.bytes += s->n_rows * page_plan_headroom(t, l, row);
+    e.bytes += s->n_rows * page_plan_headroom(t, l, row, true);
     out_plan->capacity = capacity_for(l, s, e);
     const bool pays = has_optional || s->has_long_value || out_plan->capacity * 100 > array_capacity * VIEWS_PERCENT_MAX;
     return out_plan->has_tuples && pays && make_room(l, row, out_plan);
@@ -293,7 +291,7 @@ unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
     const HeapHead *h = heap_head_const(p->page);
     const unsigned n_rows = p->n_used + 1U, least = p->n_slots > n_rows ? p->n_slots : n_rows;
     const uint32_t strings = (uint32_t)PAGE_BODY_END - h->strings_start - h->garbage + refused->refused_bytes;
-    const uint32_t headroom = refused->has_tuples ? refused->headroom : strings / STRING_SLACK_SHARE;
+    const uint32_t slack = refused->has_tuples ? 0 : strings / STRING_SLACK_SHARE, headroom = refused->headroom + slack;
     const uint32_t slot_bytes = (h->arrays_end - heap_used_at(p->n_columns)) / p->capacity + 1;
     const uint32_t unused = refused->room + (uint32_t)(p->capacity - p->n_slots) * slot_bytes;
     if (least > HEAP_SLOTS_MAX || unused < headroom + RESIZE_BYTES_MIN) {
@@ -304,7 +302,7 @@ unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
     if (needed > available) {
         return 0;
     }
-    const uint32_t row_bytes = slot_bytes + strings / n_rows + (refused->has_tuples ? headroom : headroom / n_rows);
+    const uint32_t row_bytes = slot_bytes + (strings + slack) / n_rows + refused->headroom;
     unsigned more = (available - needed) / row_bytes;
     more = least + more < HEAP_SLOTS_MAX ? more : HEAP_SLOTS_MAX - least;
     while (arrays_end_at(p, least + more) + refused->refused_bytes + headroom > available) {

@@ -31,8 +31,8 @@ typedef struct PagePlan {
 void page_plan_new(HeapTable *t, const HeapLayout *l, const HeapValue *const *rows, uint32_t n, RowSample *sample,
                    PagePlan *out_plan);
 
-/* Bytes that a page with tuples keeps free for each row like this one: HeapInsert.headroom. */
-uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapValue *row);
+/* Bytes that a page keeps free for each row like this one: HeapInsert.headroom. */
+uint32_t page_plan_headroom(const HeapTable *t, const HeapLayout *l, const HeapValue *row, bool has_tuples);
 /* The same for all rows that the latched page has. It may be too high while half of the free bytes remain. */
 uint32_t page_plan_held(const HeapTable *t, const HeapPage *p);
 
