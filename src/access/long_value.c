@@ -7,6 +7,7 @@
 #include "access/long_value.h"
 
 #include "access/heap_int.h"
+#include "access/long_borrowed.h"
 #include "access/overflow_int.h"
 #include "access/piece.h"
 #include "base/try.h"
@@ -28,11 +29,6 @@ typedef struct LongValue {
 static uint32_t number_of(PageId ref)
 {
     return (uint32_t)(ref.v >> HEAP_REF_PAGE_BITS);
-}
-
-static PageId page_of(PageId ref)
-{
-    return (PageId){ref.v & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)};
 }
 
 static uint32_t head_bytes_of(uint8_t flags)
@@ -234,14 +230,14 @@ Status long_value_write_step(Ctx *cx, LongValueWriter *w, TxnId txn, const void 
 static Status broken(Ctx *cx, OverflowOwner o, PageId ref)
 {
     return err_set(cx->err, ST_CORRUPTED, "overflow page %llu of object %llu does not hold the value that it should",
-                   (unsigned long long)page_of(ref).v, (unsigned long long)o.id.v);
+                   (unsigned long long)long_ref_page(ref).v, (unsigned long long)o.id.v);
 }
 
 /* Latches the shared page that the reference names. */
 static Status fix_shared_page(Ctx *cx, OverflowOwner o, PageId ref, LatchMode mode, BufFrame **out_frame)
 {
     BufFrame *frame = NULL;
-    TRY(page_of(ref).v != PAGE_NONE.v ? buf_fix(cx, o.store, page_of(ref), o.id, mode, &frame) : broken(cx, o, ref));
+    TRY(long_ref_page(ref).v != PAGE_NONE.v ? buf_fix(cx, o.store, long_ref_page(ref), o.id, mode, &frame) : broken(cx, o, ref));
     if (!piece_page_ok(buf_page(frame))) {
         buf_unfix(frame);
         return broken(cx, o, ref);
@@ -329,7 +325,7 @@ static Status read_chained(Ctx *cx, Reader *r, BufFrame *frame, PageId ref, char
 Status long_value_read(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, char *out)
 {
     if (number_of(ref) == 0) {
-        return overflow_read_of(cx, o, ref, value_len, 0, value_len, out);
+        return overflow_read_of(cx, o, long_ref_page(ref), value_len, 0, value_len, out);
     }
     Reader r = {.owner = o};
     BufFrame *frame = NULL;
@@ -366,6 +362,9 @@ Status long_value_length(Ctx *cx, StoreObject *o, PageId ref, uint32_t *out_len)
 Status long_value_check(Ctx *cx, StoreObject *o, PageId ref, uint32_t value_len, uint64_t *io_parts)
 {
     LongValue v = {0};
+    if (long_ref_is_borrowed(ref)) { /* The value counts with its owner, or is gone. */
+        return ST_OK;
+    }
     if (number_of(ref) == 0) {
         return overflow_check(cx, o, ref, value_len, io_parts);
     }
@@ -407,6 +406,9 @@ static Status prepare_free(Ctx *cx, StoreObject *o, FreeStep *f, BufFrame *frame
 Status long_value_free_step(Ctx *cx, StoreObject *o, PageId ref, TxnId txn, uint8_t flags, bool is_undo,
                             const void *body, uint32_t body_len, bool *out_done)
 {
+    if (long_ref_is_borrowed(ref)) { /* Only a damaged row brings one here. */
+        return broken(cx, overflow_owner(o), ref);
+    }
     if (number_of(ref) == 0) {
         return overflow_free_step(cx, o, ref, txn, flags, is_undo, body, body_len, out_done);
     }

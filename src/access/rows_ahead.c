@@ -5,6 +5,7 @@
 
 #include "access/encoded/row_group.h"
 #include "access/heap_int.h"
+#include "access/long_borrowed.h"
 #include "storage/frozen/frozen.h"
 
 /* Each round finds the pages that those of the round before point to. Rows drop out once nothing of them is missing. */
@@ -37,7 +38,7 @@ static void add_long_values(PageStream *stream, const RowsWanted *rows, const ui
         if (heap_read(&p, slot, &rows->columns[i], 1, strings, err, &value) != ST_OK) {
             return;
         }
-        if (value.state == HEAP_OVERFLOW) {
+        if (value.state == HEAP_OVERFLOW && !long_value_is_borrowed(&value)) {
             page_stream_add(stream, (PageId){value.view.ref & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)});
         }
     }

@@ -5,8 +5,11 @@
  * truncated: nothing to purge. Purge passes come one at a time, so the relation that `shape` answered may be kept for
  * the `purge_keys` that follows.
  */
+#include "access/long_borrowed.h"
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
+#include "types/user_fn.h"
 
 typedef struct Owner {
     Oid database;
@@ -157,25 +160,47 @@ static STATUS purge_catalog_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *
     return st;
 }
 
-/* The row's values with all that its keys are made from. */
-static STATUS whole_row(Ctx *cx, const CatRelation *rel, Txn *t, const TxnPurgeRow *row, HeapValue **out)
+static ExprVisit find_routine(void *arg, const Expr *e)
 {
-    bool *reads = ARENA_ARRAY(cx->arena, bool, row->n_columns + 1u);
-    *out = ARENA_ARRAY(cx->arena, HeapValue, row->n_columns + 1u);
-    if (reads == NULL || *out == NULL) {
-        return ctx_nomem(cx, row->n_columns * sizeof **out);
-    }
-    memcpy(*out, row->values, row->n_columns * sizeof **out);
-    for (unsigned i = 0; i < rel->n_indexes; i++) {
-        if (!index_is_vector(&rel->indexes[i])) {
-            catalog_index_reads(rel, &rel->indexes[i], reads);
+    const UserFn *u = e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
+    bool *found = arg;
+    *found |= u != NULL && user_fn_needs_session(u);
+    return *found ? EXPR_STOP : EXPR_DESCEND;
+}
+
+static STATUS calls_routine(Ctx *cx, const CatIndex *x, bool *out_calls)
+{
+    *out_calls = false;
+    for (unsigned k = 0; x->computed != NULL && k <= x->n_keys; k++) {
+        const Expr *e = k < x->n_keys ? x->computed->keys[k] : x->computed->predicate;
+        if (e != NULL) {
+            TRY(expr_walk(e, find_routine, out_calls, cx->err));
         }
     }
-    Status st = ST_OK;
-    for (unsigned i = 0; st == ST_OK && i < row->n_columns; i++) {
-        st = reads[i] ? present(cx, t, rel->table, &(*out)[i]) : ST_OK;
+    return ST_OK;
+}
+
+/*
+ * Fetches the long values that an index reads. ST_NOT_FOUND: its keys cannot be made, because they call a routine or because
+ * a value that the row handed over in the last run may be gone.
+ */
+static STATUS fetch_inputs(Ctx *cx, const CatRelation *rel, const CatIndex *x, Txn *t, const TxnPurgeRow *row,
+                           HeapValue *io_values)
+{
+    bool reads[HEAP_COLUMNS_MAX] = {false};
+    catalog_index_reads(rel, x, reads);
+    for (unsigned i = 0; i < row->n_columns; i++) {
+        bool calls = false;
+        if (!reads[i] || io_values[i].state != HEAP_OVERFLOW) {
+            continue;
+        }
+        TRY(calls_routine(cx, x, &calls));
+        if (calls || (long_value_is_borrowed(&io_values[i]) && row->deleted_at.v == TS_NONE.v)) {
+            return ST_NOT_FOUND;
+        }
+        TRY(present(cx, t, rel->table, &io_values[i]));
     }
-    return st;
+    return ST_OK;
 }
 
 /* Does the error say that the expression has no value for such a row? (22: data exceptions; 54000) */
@@ -195,19 +220,21 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
                              void *entry_arg)
 {
     const CatRelation *rel = c->purge_rel;
-    HeapValue *whole = NULL;
-    Status st = t != NULL ? whole_row(cx, rel, t, row, &whole) : ST_OK; /* t is NULL without long values */
+    const size_t row_bytes = row->n_columns * sizeof *row->values;
+    HeapValue *whole = t != NULL ? arena_copy(cx->arena, row->values, row_bytes) : NULL; /* t is NULL without long values */
     const HeapValue *values = t != NULL ? whole : row->values;
-    if (st == ST_OUT_OF_MEMORY && rel->n_indexes > 0) {
-        err_clear(cx->err);
-        return entry(entry_arg, cx, rel->indexes[0].tree, (BTreeBytes){NULL, 0}, true);
-    }
+    Status st = values != NULL ? ST_OK : ctx_nomem(cx, row_bytes);
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
         const bool computed = x->computed != NULL || x->sections != NULL, optional = may_lack_row(x, row);
         /* Purge may have removed the entries of a row of the last run already. */
         const bool must_be_found = !optional && (computed || row->deleted_at.v != TS_NONE.v);
-        st = catalog_index_entries(cx, &c->purge_keys, i, values, keys);
+        st = t != NULL && !index_is_vector(x) ? fetch_inputs(cx, rel, x, t, row, whole) : ST_OK;
+        if (st == ST_OK) {
+            st = catalog_index_entries(cx, &c->purge_keys, i, values, keys);
+        } else if (st != ST_NOT_FOUND && st != ST_OUT_OF_MEMORY) {
+            return st;
+        }
         if (st == ST_OK) {
             for (size_t k = 0; st == ST_OK && k < keys->sorted.n; k++) {
                 st = entry(entry_arg, cx, x->tree, keys->sorted.v[k], must_be_found);

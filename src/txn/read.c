@@ -9,6 +9,7 @@
  * meets a marked transaction (shared/README.md) lets go of the page, waits, and begins again.
  */
 #include "access/heap_packed.h"
+#include "access/long_borrowed.h"
 #include "storage/frozen/frozen.h"
 #include "txn/fetch_run.h"
 #include "txn/rival.h"
@@ -323,6 +324,23 @@ static Status read_long_value(Ctx *cx, TxnTable *tb, HeapValue *io_value)
     return st;
 }
 
+/* G6. Purge latches the page between coming to the row's delete and freeing any value, so the answer holds under the latch. */
+static bool has_lost_values(TxnSystem *ts, const BufFrame *f, unsigned slot, const HeapValue *values, unsigned n)
+{
+    bool borrows = false;
+    for (unsigned i = 0; i < n; i++) {
+        borrows |= long_value_is_borrowed(&values[i]);
+    }
+    if (!borrows) {
+        return false;
+    }
+    epoch_enter(ts->epoch);
+    const UndoPtr head = versions_head(page_versions(f), slot);
+    const bool is_dead = head == 0 || undo_is_purged(&ts->undo, head);
+    epoch_leave(ts->epoch);
+    return is_dead;
+}
+
 static Status fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                           unsigned n, bool whole, HeapValue *out_values, bool *out_found)
 {
@@ -339,6 +357,7 @@ static Status fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape,
         st = p.packed ? heap_packed_read(cx, t->ts->store, &p, slot, columns, n, out_values)
                       : read_values(cx, &p, slot, &(Version){.exists = true}, columns, n, out_values);
     }
+    *out_found = *out_found && !(st == ST_OK && has_lost_values(t->ts, f, slot, out_values, n));
     for (unsigned i = 0; whole && st == ST_OK && *out_found && i < n; i++) {
         st = out_values[i].state == HEAP_OVERFLOW ? read_long_value(cx, tb, &out_values[i]) : ST_OK;
     }

@@ -17,7 +17,8 @@ typedef struct TxnRival {
 STATUS txn_judge_rival(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRival *out_rival);
 /*
  * Reads indexed columns (ascending), which all versions of a row have alike, as txn_fetch does. *out_found false: the slot
- * has been freed. Overflow values may be fetched only if the verdict was BTREE_CONFLICT, under a snapshot from before it.
+ * has been freed, or is about to be. Overflow values may be fetched only if the verdict was BTREE_CONFLICT, under a snapshot
+ * from before it.
  */
 STATUS txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                        unsigned n, HeapValue *out_values, bool *out_found);

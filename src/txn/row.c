@@ -11,9 +11,11 @@
  * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
 #include "access/encoded/deletes.h"
+#include "access/long_borrowed.h"
 #include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/object/page_owner.h"
+#include "storage/store_feature.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/undo/versions_spill.h"
@@ -29,6 +31,7 @@ typedef struct RowChange {
     uint64_t seen;
     const HeapShape *shape; /* NULL where columns are not read */
     bool deletes;           /* the request is a DELETE */
+    bool has_handed_over;   /* the move that this request ends has updated the row already */
     bool changed;           /* by a commit that the caller has not seen: the row is only locked */
     bool queued;            /* has its turn in the queue of the address `queue` */
     Tid queue;
@@ -205,6 +208,10 @@ typedef struct ChangePlan {
 
 static Status change_latched(Ctx *cx, RowChange *rc, const ChangePlan *plan, StoreOp *op)
 {
+    if (UNLIKELY(rc->has_handed_over)) {
+        ASSERT(rc->check.verdict == CHAIN_SELF && !rc->check.by_later);
+        rc->check.verdict = rc->check.wait_record != 0 ? CHAIN_WAIT : CHAIN_FREE;
+    }
     const bool writes = rc->check.verdict == CHAIN_FREE && plan->fn != NULL && !rc->changed;
     rc->is_frozen = writes && !plan->only_marks && buf_is_frozen(rc->frame);
     if (writes) {
@@ -416,6 +423,7 @@ typedef struct UpdateArg {
     const uint16_t *columns;
     const HeapValue *values;
     unsigned n;
+    bool hands_over; /* the old values get another owner, and are not freed */
     bool no_room;
 } UpdateArg;
 
@@ -458,7 +466,7 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     if (st == ST_OK) {
         st = versions_reserve(cx, t->ts, rc->frame, rc->tb->ref, 1);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && !u->hands_over) {
         st = note_old_chains(cx, t, rc->tb->ref, body + UPDATE_BODY_BYTES, list_len);
     }
     if (st != ST_OK) {
@@ -481,6 +489,16 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     page_versions(rc->frame)->reserved += freed;
     rc->undo_wal = rollback_update_bytes(list_len);
     return ST_OK;
+}
+
+/* `before`: the most bytes of the before image. */
+static inline OpNeed update_need(const HeapLayout *l, const UpdateArg *u, uint32_t before)
+{
+    const uint32_t redo = heap_update_bytes_max(l, u->columns, u->values, u->n);
+    return (OpNeed){.wal_bytes = wal_record_bytes(1, redo + UPDATE_BODY_BYTES + before) +
+                                 wal_record_bytes(1, heap_relayout_bytes_max(l)),
+                    .undo_wal_bytes = rollback_update_bytes(before),
+                    .frames = 2};
 }
 
 /* Values too long for the page go to chains first; *out_values is the array to use, in the arena if it had to change. */
@@ -541,16 +559,7 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
         TRY(spill_values(cx, t, tb, columns, values, push, n, &values));
     }
     UpdateArg arg = {.columns = columns, .values = values, .n = n};
-    ChangePlan plan = {
-        .need = {.wal_bytes =
-                     wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + UPDATE_BODY_BYTES + before) +
-                     wal_record_bytes(1, heap_relayout_bytes_max(l)),
-                 .undo_wal_bytes = rollback_update_bytes(before),
-                 .frames = 2},
-        .undo_payload = before,
-        .fn = do_update,
-        .arg = &arg,
-    };
+    ChangePlan plan = {.need = update_need(l, &arg, before), .undo_payload = before, .fn = do_update, .arg = &arg};
     RowChange rc = {
         .t = t, .tb = tb, .tid = tid, .strength = TXN_NO_KEY_UPDATE, .seen = effective(t, seen), .shape = shape};
     TRY(change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid));
@@ -558,6 +567,104 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     *out_no_room = arg.no_room;
     ctx_count(cx, COUNT_ROWS_UPDATED, *out_result == TXN_ROW_OK && !arg.no_room);
     return spills && arg.no_room ? rollback_to(cx, t, before_chains) : ST_OK;
+}
+
+/* ---- the long values of a row that moves ---- */
+
+/* The long values that the new version names, ascending by column. do_hand_over leaves those that it has got. */
+typedef struct HandOver {
+    uint16_t *columns;
+    HeapValue *values;
+    unsigned n;
+} HandOver;
+
+/* An update in place makes the old version's references borrowed ones, so its undo gives the values back (G5). */
+static Status do_hand_over(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
+{
+    HandOver *h = arg;
+    UpdateArg update = {.columns = h->columns, .values = h->values, .hands_over = true};
+    for (unsigned i = 0; i < h->n && !rc->page.packed; i++) {
+        HeapValue stored;
+        TRY(heap_read(&rc->page, rc->slot, &h->columns[i], 1, (char *)rc->t->buf, cx->err, &stored));
+        if (stored.state == HEAP_OVERFLOW && stored.view.ref == h->values[i].view.ref &&
+            !long_value_is_borrowed(&stored)) {
+            stored.view.ref |= LONG_REF_BORROWED;
+            h->columns[update.n] = h->columns[i];
+            h->values[update.n++] = stored;
+        }
+    }
+    if (update.n > 0) {
+        TRY(do_update(cx, rc, op, &update));
+    }
+    h->n = update.no_room ? 0 : update.n;
+    return ST_OK;
+}
+
+static bool is_reference(const HeapLayout *l, const HeapValue *row, unsigned column)
+{
+    return row[column].state == HEAP_OVERFLOW && l->columns[column].width == HEAP_STRING && !l->columns[column].dropped;
+}
+
+static Status hand_over(Ctx *cx, RowChange rc, const HeapValue *row, HandOver *h)
+{
+    const HeapLayout *l = heap_newest(rc.shape);
+    h->columns = ARENA_ARRAY(cx->arena, uint16_t, l->n_columns);
+    h->values = ARENA_ARRAY(cx->arena, HeapValue, l->n_columns);
+    if (h->columns == NULL || h->values == NULL) {
+        return ctx_nomem(cx, l->n_columns * sizeof *row);
+    }
+    for (uint16_t c = 0; c < l->n_columns; c++) {
+        if (is_reference(l, row, c)) {
+            h->columns[h->n] = c;
+            h->values[h->n++] = row[c];
+        }
+    }
+    const UpdateArg all = {.columns = h->columns, .values = h->values, .n = h->n};
+    const uint32_t before = heap_list_bytes_max(l, h->columns, h->values, h->n);
+    const ChangePlan plan = {.need = update_need(l, &all, before), .undo_payload = before, .fn = do_hand_over, .arg = h};
+    TxnRowResult result = TXN_ROW_OK;
+    ASSERT(UPDATE_BODY_BYTES + before <= HEAP_DATA_MAX);
+    TRY(change_row(cx, &rc, &plan, LOCK_WAIT, &result, &(Tid){0}));
+    ASSERT(result == TXN_ROW_OK); /* the row is locked */
+    return ST_OK;
+}
+
+/*
+ * Makes *io_row a row that owns all the long values that it names. The locked row of `rc` hands over those that it has in the same
+ * column; the others are read, to be stored again.
+ */
+static __attribute__((noinline)) Status own_long_values(Ctx *cx, RowChange *rc, const HeapValue **io_row)
+{
+    const HeapLayout *l = heap_newest(rc->shape);
+    HandOver handed = {.n = 0};
+    HeapValue *row = arena_copy(cx->arena, *io_row, l->n_columns * sizeof *row);
+    if (row == NULL) {
+        return ctx_nomem(cx, l->n_columns * sizeof *row);
+    }
+    if (store_allows(rc->t->ts->store, STORE_SHARED_VALUES)) {
+        TRY(hand_over(cx, *rc, row, &handed));
+        SYNC_POINT("txn.row.handed_over");
+    }
+    for (unsigned c = 0, next = 0; c < l->n_columns; c++) {
+        if (next < handed.n && handed.columns[next] == c) {
+            next++;
+        } else if (is_reference(l, row, c)) {
+            TRY(txn_fetch_overflow(cx, rc->t, rc->tb, &row[c], cx->arena));
+        }
+    }
+    rc->has_handed_over = handed.n > 0;
+    *io_row = row;
+    return ST_OK;
+}
+
+static bool has_references(const HeapLayout *l, const HeapValue *row)
+{
+    for (unsigned c = 0; c < l->n_columns; c++) {
+        if (is_reference(l, row, c)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- move ---- */
@@ -577,24 +684,13 @@ Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
     if (st != ST_OK || *out_result != TXN_ROW_OK) {
         return st;
     }
-    HeapValue *copy = arena_copy(cx->arena, row, l->n_columns * sizeof *row);
-    if (copy == NULL) {
-        return ctx_nomem(cx, l->n_columns * sizeof *row);
-    }
-    /* A chain has one owner: the new version gets copies, purge of the old one frees the originals. */
-    for (unsigned i = 0; st == ST_OK && i < l->n_columns; i++) {
-        if (l->columns[i].width == HEAP_STRING && copy[i].state == HEAP_OVERFLOW) {
-            st = txn_fetch_overflow(cx, t, tb, &copy[i], cx->arena);
-        }
+    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = strength, .seen = effective(t, seen)};
+    if (UNLIKELY(has_references(l, row))) {
+        rc.shape = shape;
+        TRY(own_long_values(cx, &rc, &row));
     }
     DeleteArg arg = {.followers = {.budget = t->ts->budget}};
-    if (st == ST_OK) {
-        st = insert_version(cx, t, tb, shape, copy, &arg.moved_to);
-    }
-    if (st != ST_OK) {
-        return st;
-    }
-    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = strength, .seen = effective(t, seen)};
+    TRY(insert_version(cx, t, tb, shape, row, &arg.moved_to));
     ChangePlan plan = delete_plan(&arg);
     st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
     if (st == ST_OK && arg.followers.n > 0) {

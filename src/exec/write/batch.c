@@ -475,15 +475,15 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
     Writer *w = b->writer;
     const CatRelation *r = w->rel;
     const PageMark pages = page_mark(&w->cx);
-    Status st = write_fill(w, true, &w->scratch, row);
-    if (st == ST_OK) {
-        st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
-    }
+    const Status st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
     write_count(w, RELATION_UPDATED, st == ST_OK && *out_result == TXN_ROW_OK, pages);
     if (st != ST_OK || *out_result != TXN_ROW_OK) {
         return st;
     }
     relation_count(w->counts, RELATION_MOVED, tid_page(*out_tid).v != tid_page(tid).v);
+    const PageMark moved = page_mark(&w->cx);
+    TRY(write_fill(w, true, &w->scratch, row)); /* only now: txn_move keeps the values that it gets as references */
+    relation_count_pages(w->counts, &w->cx, moved);
     return write_entries(w, row, *out_tid);
 }
 

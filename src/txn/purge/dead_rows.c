@@ -13,6 +13,7 @@
 
 #include "access/encoded/deletes.h"
 #include "access/heap_packed.h"
+#include "access/long_borrowed.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "txn/carry.h"
@@ -34,6 +35,20 @@ bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr)
 static bool is_still_dead(const BufFrame *f, const HeapPage *p, const DeadRow *row)
 {
     return is_dead(f, p, tid_slot(row->tid), row->ptr) && tid_eq(heap_tid(p, tid_slot(row->tid)), row->tid);
+}
+
+/* heap_row_chains without the values that the row has handed over (G5). */
+static Status owned_chains(Ctx *cx, const HeapPage *p, unsigned slot, PageId *out_chains, unsigned *out_n)
+{
+    unsigned n = 0;
+    TRY(heap_row_chains(p, slot, cx->err, out_chains, &n));
+    *out_n = 0;
+    for (unsigned i = 0; i < n; i++) {
+        if (!long_ref_is_borrowed(out_chains[i])) {
+            out_chains[(*out_n)++] = out_chains[i];
+        }
+    }
+    return ST_OK;
 }
 
 /* Reads all columns of a packed row, and adds the chains of its values to that of its tail. */
@@ -62,7 +77,7 @@ static Status read_latched(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot,
     for (uint16_t c = 0; c < v->n; c++) {
         columns[c] = c;
     }
-    TRY(heap_row_chains(p, slot, cx->err, v->chains, &v->n_chains));
+    TRY(owned_chains(cx, p, slot, v->chains, &v->n_chains));
     return p->packed ? read_packed(cx, pg, p, slot, columns, v)
                      : heap_read(p, slot, columns, v->n, strings, cx->err, v->values);
 }
@@ -151,7 +166,7 @@ static Status confirm_latched(Ctx *cx, Purge *pg, BufFrame *f, DeadRow *rows, si
         unsigned n_chains = 0;
         row->state = 0;
         if (slot != confirmed && is_dead(f, &p, slot, row->ptr)) {
-            TRY(heap_row_chains(&p, slot, cx->err, chains, &n_chains));
+            TRY(owned_chains(cx, &p, slot, chains, &n_chains));
             row->state = n_chains > 0 || p.packed ? DEAD_CONFIRMED | DEAD_HAS_CHAINS : DEAD_CONFIRMED;
             row->tid = heap_tid(&p, slot);
             confirmed = slot;

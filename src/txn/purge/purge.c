@@ -255,6 +255,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     bool done = false;
     Status st = ST_OK;
     StoreObject *o = NULL;
+    ASSERT(ts->dead.n == 0); /* G6 */
     TRY(horizon_announce(cx, ts, pg->census.horizon));
     if (f->chain.v != 0) {
         mutex_lock(&ts->pending_mutex);

@@ -468,6 +468,7 @@ void stress_tune(const Stress *s, TxnSystem *ts)
     frozen_tune(s, ts);
     if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
         store_allow(ts->store, STORE_OBJECT_SLOTS);
+        store_allow(ts->store, STORE_SHARED_VALUES);
     }
 }
 

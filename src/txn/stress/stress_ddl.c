@@ -4,6 +4,7 @@
  * What tables there are stands in a catalog, a table like the others, so that it is transactional and found after a crash. A row
  * of it: a = slot and part, b = layouts, c = object, d = header page, the seed of s = root page, unless the object has a slot.
  */
+#include "access/long_borrowed.h"
 #include "access/btree_root.h"
 #include "storage/object/object_slot.h"
 #include "txn/objects.h"
@@ -136,10 +137,31 @@ static Status hook_shape(void *arg, Ctx *cx, ObjectRef table, const HeapShape **
     return ST_OK;
 }
 
+/* G6: an index could need a value that the row has handed over. */
+static Status read_borrowed(Ctx *cx, Stress *s, const TxnPurgeRow *row)
+{
+    const HeapValue *v = &row->values[COL_S];
+    uint32_t seed;
+    if (!long_value_is_borrowed(v) || row->deleted_at.v == TS_NONE.v) {
+        return ST_OK;
+    }
+    char *bytes = mem_alloc(cx->budget, v->view.len);
+    if (bytes == NULL) {
+        return ctx_nomem(cx, v->view.len);
+    }
+    const OverflowOwner owner = overflow_owner(txn_table_object(s->purged->table));
+    const Status st = long_value_read(cx, owner, (PageId){v->view.ref}, v->view.len, bytes);
+    if (st == ST_CORRUPTED || (st == ST_OK && (!string_seed(bytes, v->view.len, &seed) || seed != load_u32(v->view.prefix)))) {
+        stress_fail(s, "a long value of row %llu was freed before its keys were made", (unsigned long long)row->values[COL_UID].u64);
+    }
+    mem_free(cx->budget, bytes, v->view.len);
+    return st;
+}
+
 static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntry *entry, void *entry_arg)
 {
     const StressTable *tb = ((Stress *)arg)->purged;
-    Status st = ST_OK;
+    Status st = read_borrowed(cx, arg, row);
     StressRow r = {.a = row->values[COL_A].u64, .c = row->values[COL_C].i64};
     if (row->values[COL_B].state == HEAP_NULL) {
         r.nulls = 1u << COL_B;

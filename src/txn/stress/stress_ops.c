@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "txn/stress/stress_int.h"
 
 /* ---- random content ---- */
@@ -321,6 +322,23 @@ static Status attempt_update(Change *c, TxnRowResult *out_result, Tid *out_tid)
     return st;
 }
 
+/* A long value that does not change is passed as its reference, as the executor does. */
+static Status keep_reference(Change *c, uint16_t column, HeapValue *io_row)
+{
+    Worker *w = c->w;
+    const HeapShape *shape = stress_shape(c->tb->n_layouts);
+    const TxnSeen seen = {c->seen.ts.v != TS_NONE.v ? c->seen.ts : txn_snapshot_ts(w->t)};
+    HeapValue stored;
+    bool found = false;
+    if ((c->fields >> column & 1) == 0 && column < heap_newest(shape)->n_columns) {
+        TRY(txn_fetch_seen(&w->cx, w->t, c->tb->table, shape, c->row.tid, &column, 1, seen, &stored, &found));
+    }
+    if (found && stored.state == HEAP_OVERFLOW) {
+        io_row[column] = stored;
+    }
+    return ST_OK;
+}
+
 static Status attempt_move(Change *c, TxnRowResult *out_result, Tid *out_tid)
 {
     Worker *w = c->w;
@@ -328,6 +346,8 @@ static Status attempt_move(Change *c, TxnRowResult *out_result, Tid *out_tid)
     if (!row_values(&c->next, &w->arena, all)) {
         return ctx_nomem(&w->cx, c->next.s_len);
     }
+    TRY(keep_reference(c, COL_S, all));
+    TRY(keep_reference(c, COL_T, all));
     return txn_move(&w->cx, w->t, c->tb->table, stress_shape(c->tb->n_layouts), c->row.tid, all, c->strength, c->seen,
                     out_result, out_tid);
 }
@@ -490,7 +510,8 @@ static void random_change(Worker *w, StressTable *tb, const FoundRow *row, Chang
     bool c_indexed = tb->index[INDEX_C].tree != NULL;
     unsigned in_place = 1u << COL_S | (c_indexed ? 0 : 1u << COL_C) | (tb->n_layouts > 1 ? 1u << COL_D : 0) |
                         (tb->n_layouts > 2 ? 1u << COL_T : 0);
-    switch (rng_below(&w->rng, 8)) {
+    const bool moves_long = (row->row.s_len > HEAP_INLINE_MAX || row->row.t_len > HEAP_INLINE_MAX) && rng_below(&w->rng, 2) == 0;
+    switch (moves_long ? 1 : rng_below(&w->rng, 8)) {
     case 0: c->kind = CHANGE_DELETE; break;
     case 1:
         c->kind = CHANGE_MOVE;
