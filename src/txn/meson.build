@@ -25,6 +25,7 @@ txn_sources = files(
   'purge/purge.c',
   'purge/purge_job.c',
   'purge/range_set.c',
+  'purge/waiting_rows.c',
   'read.c',
   'reader.c',
   'checkpoint.c',

@@ -110,6 +110,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->recovering = true;
     ts->pending.budget = ts->sweep.budget = ts->dead.budget = budget;
     u64map_init(&ts->sweep_index, budget);
+    waiting_rows_init(&ts->waiting, budget);
     u64map_init(&ts->replay, budget);
     u64map_init(&ts->unfinished, budget);
     u64map_init(&ts->losers.late, budget);
@@ -297,6 +298,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->pending);
     VEC_DONE(&ts->sweep);
     VEC_DONE(&ts->dead);
+    waiting_rows_done(&ts->waiting, ts->budget);
     u64map_done(&ts->sweep_index);
     u64map_done(&ts->replay);
     u64map_done(&ts->unfinished);

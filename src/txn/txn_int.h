@@ -17,6 +17,7 @@
 #include "txn/losers/losers_int.h"
 #include "txn/outcome.h"
 #include "txn/purge/pace.h"
+#include "txn/purge/waiting_rows.h"
 #include "txn/txn.h"
 #include "txn/undo/versioned_pages.h"
 
@@ -639,6 +640,7 @@ struct TxnSystem {
     U64Map sweep_index; /* hash of a SweepPage -> its place in sweep, not below sweep_end */
     Mutex purge_mutex;  /* RANK_PURGE: one pass at a time */
     PurgePace pace;
+    WaitingRows waiting;
     Pruning pruning;
     Cancelling cancelling;
     Mutex export_mutex; /* RANK_LEAF: the next two */

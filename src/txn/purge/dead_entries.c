@@ -4,7 +4,8 @@
  * Key idea: there are two ways, and both change each leaf once. When few rows are dead, their keys are made again and sorted. When many
  * are, every index is read through for their addresses, which needs neither rows nor keys.
  *
- * G3  Where a key that must be there is not found or cannot be made any more, the row is unsure, and is looked for by its address too.
+ * G3  Where a key that must be there is not found or cannot be made any more, the row is unsure, and that index is searched
+ *     for its address before its slot is freed.
  */
 #include "access/btree_remove.h"
 #include "base/try.h"
@@ -16,7 +17,7 @@
 /* For each page a bitmap of slots. The generation is left out: an entry with the slot of a row in use is that row's (N1). */
 typedef struct Addresses {
     TxnSystem *ts;
-    bool are_unsure;
+    const U64Map *only; /* the object ids of the indexes to read; NULL = all */
     U64Map pages; /* to the place of its bitmap << 8 | the number of its words */
     VEC(uint64_t) words;
 } Addresses;
@@ -48,26 +49,29 @@ static bool has_address(const void *arg, Tid tid)
 static Status sweep_index(void *arg, Ctx *cx, BTree *index)
 {
     Addresses *a = arg;
-    atomic_fetch_add_explicit(&a->ts->index_sweeps, a->are_unsure, memory_order_relaxed);
-    if (a->are_unsure) {
+    if (a->only != NULL) {
+        if (!u64map_get(a->only, btree_ref(index).object.id.v, &(uint64_t){0})) {
+            return ST_OK;
+        }
+        atomic_fetch_add_explicit(&a->ts->index_sweeps, 1, memory_order_relaxed);
         pace_batch_ignore(&a->ts->pace);
     }
     return btree_remove_by_tid(cx, index, has_address, a);
 }
 
-static bool is_in_state(const DeadRow *row, unsigned state)
+static bool is_confirmed(const DeadRow *row)
 {
-    return (row->state & state) == state;
+    return (row->state & DEAD_CONFIRMED) != 0;
 }
 
-static Status remove_by_addresses(Ctx *cx, const DeadTable *d, unsigned state)
+static Status remove_by_addresses(Ctx *cx, const DeadTable *d, const U64Map *only)
 {
     TxnSystem *ts = d->pg->ts;
-    Addresses a = {.ts = ts, .are_unsure = (state & DEAD_UNSURE) != 0, .words = {.budget = ts->budget}};
+    Addresses a = {.ts = ts, .only = only, .words = {.budget = ts->budget}};
     Status st = ST_OK;
     u64map_init(&a.pages, ts->budget);
     for (size_t i = 0; st == ST_OK && i < d->n; i++) {
-        if (is_in_state(&d->rows[i], state) && !add_address(&a, d->rows[i].tid)) {
+        if (is_confirmed(&d->rows[i]) && !add_address(&a, d->rows[i].tid)) {
             st = ctx_nomem(cx, sizeof(uint64_t));
         }
     }
@@ -79,11 +83,11 @@ static Status remove_by_addresses(Ctx *cx, const DeadTable *d, unsigned state)
     return st;
 }
 
-static Status remove_unsure(Ctx *cx, const DeadTable *d)
+Status dead_entries_of_unsure(Ctx *cx, const DeadTable *d)
 {
-    const Status st = remove_by_addresses(cx, d, DEAD_CONFIRMED | DEAD_UNSURE);
+    const Status st = remove_by_addresses(cx, d, d->unsure);
     for (size_t i = 0; status_is_damage(st) && i < d->n; i++) {
-        TRY(is_in_state(&d->rows[i], DEAD_CONFIRMED | DEAD_UNSURE) ? dead_row_survive(cx, d, &d->rows[i], st) : ST_OK);
+        TRY(is_confirmed(&d->rows[i]) ? dead_row_survive(cx, d, &d->rows[i], st) : ST_OK);
     }
     return status_is_damage(st) ? ST_OK : st;
 }
@@ -121,12 +125,14 @@ static DeadRow *row_at(const DeadTable *d, Tid tid)
     return &d->rows[low];
 }
 
-static void note_missing(const DeadTable *d, Tid tid, bool must_be_found)
+static Status note_missing(Ctx *cx, const DeadTable *d, BTree *index, Tid tid, bool must_be_found)
 {
     atomic_fetch_add_explicit(&d->pg->ts->missing_entries, 1, memory_order_relaxed);
-    if (must_be_found) {
-        row_at(d, tid)->state |= DEAD_UNSURE;
+    if (!must_be_found) {
+        return ST_OK;
     }
+    row_at(d, tid)->state |= DEAD_UNSURE;
+    return u64map_put(d->unsure, btree_ref(index).object.id.v, (uintptr_t)index) ? ST_OK : ctx_nomem(cx, sizeof(ObjId));
 }
 
 /* An entry whose leaf is damaged keeps its row. */
@@ -139,7 +145,7 @@ static Status remove_from(Ctx *cx, const DeadTable *d, IndexKeys *x)
         const Status st = btree_remove_listed(cx, x->tree, &x->list, &at);
         for (; from < at; from++) {
             if (!entries[from].found) {
-                note_missing(d, entries[from].tid, entries[from].marked);
+                TRY(note_missing(cx, d, x->tree, entries[from].tid, entries[from].marked));
             }
         }
         TRY(st != ST_OK ? dead_row_survive(cx, d, row_at(d, entries[at].tid), st) : ST_OK);
@@ -178,8 +184,7 @@ static Status list_key(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool mu
 {
     Keys *k = arg;
     if (key.p == NULL || key.len > BTREE_ENTRY_MAX) {
-        note_missing(k->d, k->row->tid, must_be_found);
-        return ST_OK;
+        return note_missing(cx, k->d, index, k->row->tid, must_be_found);
     }
     EntryList *list = list_for(k, index);
     if (list == NULL || !entry_list_add(list, key, k->row->tid, must_be_found)) {
@@ -216,13 +221,13 @@ static Status list_and_remove(Ctx *cx, Keys *k)
     for (k->row = d->rows; k->row < d->rows + d->n; k->row++) {
         dead_rows_read_ahead(cx, d, (size_t)(k->row - d->rows), &window);
         TRY(ctx_poll(cx));
-        TRY(is_in_state(k->row, DEAD_CONFIRMED) ? dead_row_survive(cx, d, k->row, list_row(cx, k)) : ST_OK);
+        TRY(is_confirmed(k->row) ? dead_row_survive(cx, d, k->row, list_row(cx, k)) : ST_OK);
         TRY(k->bytes >= txn_batch_bytes(d->pg->ts) ? remove_listed(cx, k) : ST_OK);
     }
     return remove_listed(cx, k);
 }
 
-static Status remove_by_keys(Ctx *cx, const DeadTable *d)
+Status dead_entries_by_keys(Ctx *cx, const DeadTable *d)
 {
     Keys k = {.d = d, .indexes = {.budget = d->pg->ts->budget}};
     const Status st = list_and_remove(cx, &k);
@@ -230,7 +235,7 @@ static Status remove_by_keys(Ctx *cx, const DeadTable *d)
         entry_list_done(&k.indexes.v[i].list);
     }
     VEC_DONE(&k.indexes);
-    return st == ST_OK ? remove_unsure(cx, d) : st;
+    return st;
 }
 
 /* ---- the choice ---- */
@@ -249,19 +254,20 @@ static Status measure_index(void *arg, Ctx *cx, BTree *index)
 }
 
 /* The hook names no index of a system catalog, so those always go by keys. */
-Status dead_entries_remove(Ctx *cx, const DeadTable *d)
+Status dead_entries_by_addresses(Ctx *cx, const DeadTable *d, uint64_t entries_a_page)
 {
     const TxnHooks *hooks = &d->pg->ts->hooks;
-    const uint64_t rows_a_page = d->pg->ts->sweep_rows;
     IndexSizes sizes = {0};
-    const bool are_many = d->n >= rows_a_page * rows_a_page; /* fewer are not worth asking */
-    TRY(hooks->indexes != NULL && are_many ? hooks->indexes(hooks->arg, cx, measure_index, &sizes) : ST_OK);
-    if (sizes.indexes > 0 && d->n * sizes.indexes >= sizes.pages * rows_a_page) {
-        const Status st = remove_by_addresses(cx, d, DEAD_CONFIRMED);
-        if (!status_is_damage(st) && st != ST_OUT_OF_MEMORY) {
-            return st;
-        }
-        err_clear(cx->err); /* by keys only the rows with an entry on the damaged page stay */
+    if (hooks->indexes != NULL && d->n >= entries_a_page * entries_a_page) { /* fewer are not worth asking */
+        TRY(hooks->indexes(hooks->arg, cx, measure_index, &sizes));
     }
-    return remove_by_keys(cx, d);
+    if (sizes.indexes == 0 || d->n * sizes.indexes < sizes.pages * entries_a_page) {
+        return ST_NOT_FOUND;
+    }
+    const Status st = remove_by_addresses(cx, d, NULL);
+    if (!status_is_damage(st) && st != ST_OUT_OF_MEMORY) {
+        return st;
+    }
+    err_clear(cx->err); /* by keys only the rows with an entry on the damaged page stay */
+    return ST_NOT_FOUND;
 }

@@ -82,15 +82,19 @@ static Status read_latched(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot,
                      : heap_read(p, slot, columns, v->n, strings, cx->err, v->values);
 }
 
-Status dead_row_read(Ctx *cx, const DeadTable *d, const DeadRow *row, DeadValues *out)
+Status dead_row_read(Ctx *cx, const DeadTable *d, DeadRow *row, DeadValues *out)
 {
     BufFrame *f;
     HeapPage p;
     arena_reset(&d->pg->arena);
     TRY(table_page_fix(cx, d->pg->ts, tid_page(row->tid), d->table.id, LATCH_SHARED, &f));
     Status st = heap_open(buf_page(f), d->shape, cx->err, &p);
-    *out = (DeadValues){.is_dead = st == ST_OK && is_still_dead(f, &p, row), .n = heap_newest(d->shape)->n_columns};
-    st = out->is_dead ? read_latched(cx, d->pg, &p, tid_slot(row->tid), out) : st;
+    const unsigned slot = tid_slot(row->tid);
+    *out = (DeadValues){.is_dead = st == ST_OK && is_dead(f, &p, slot, row->ptr), .n = heap_newest(d->shape)->n_columns};
+    if (out->is_dead) {
+        row->tid = heap_tid(&p, slot);
+        st = read_latched(cx, d->pg, &p, slot, out);
+    }
     buf_unfix(f);
     return st;
 }
@@ -133,13 +137,15 @@ void dead_rows_read_ahead(Ctx *cx, const DeadTable *d, size_t at, ReadWindow *io
     io_window->end = at;
 }
 
+typedef enum PageUse { ONLY_VERSIONS, READS_PAGES } PageUse;
+
 /* Damage leaves the rows of that page. */
-static Status each_page(Ctx *cx, const DeadTable *d, PageWork *work)
+static Status each_page(Ctx *cx, const DeadTable *d, PageUse use, PageWork *work)
 {
     ReadWindow window = {0};
     for (size_t from = 0, to = 0; from < d->n; from = to) {
         to = end_of_page(d, from);
-        if (d->shape != NULL) { /* the pages of a dropped table are not read */
+        if (use == READS_PAGES) {
             dead_rows_read_ahead(cx, d, from, &window);
         }
         TRY(ctx_poll(cx));
@@ -151,38 +157,75 @@ static Status each_page(Ctx *cx, const DeadTable *d, PageWork *work)
     return ST_OK;
 }
 
-static Status confirm_latched(Ctx *cx, Purge *pg, BufFrame *f, DeadRow *rows, size_t n)
+static Status examine_latched(Ctx *cx, BufFrame *f, DeadRow *rows, size_t n)
 {
     HeapPage p;
+    PageId chains[HEAP_COLUMNS_MAX];
     unsigned confirmed = HEAP_SLOTS_MAX; /* the last slot: a row may be listed twice */
     TRY(heap_open(buf_page(f), NULL, cx->err, &p));
-    arena_reset(&pg->arena);
-    PageId *chains = arena_alloc(&pg->arena, (p.n_columns + 1u) * sizeof *chains);
-    if (chains == NULL) {
-        return ctx_nomem(cx, p.n_columns * sizeof *chains);
-    }
+    ASSERT(p.n_columns <= ARRAY_LEN(chains));
     for (DeadRow *row = rows; row < rows + n; row++) {
         const unsigned slot = tid_slot(row->tid);
         unsigned n_chains = 0;
-        row->state = 0;
-        if (slot != confirmed && is_dead(f, &p, slot, row->ptr)) {
-            TRY(owned_chains(cx, &p, slot, chains, &n_chains));
-            row->state = n_chains > 0 || p.packed ? DEAD_CONFIRMED | DEAD_HAS_CHAINS : DEAD_CONFIRMED;
-            row->tid = heap_tid(&p, slot);
-            confirmed = slot;
+        if ((row->state & DEAD_CONFIRMED) == 0 || slot == confirmed || !is_dead(f, &p, slot, row->ptr)) {
+            row->state = 0;
+            continue;
         }
+        TRY(owned_chains(cx, &p, slot, chains, &n_chains));
+        row->state |= n_chains > 0 || p.packed ? DEAD_HAS_CHAINS : 0;
+        row->tid = heap_tid(&p, slot);
+        confirmed = slot;
     }
     return ST_OK;
 }
 
-/* After a pass that failed half way, a slot may be another row's. */
-static Status confirm_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+/* Asks the page: are the confirmed rows dead, what are their exact addresses, and do they own chains? */
+static Status examine_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
 {
     BufFrame *f;
     TRY(table_page_fix(cx, d->pg->ts, tid_page(rows->tid), d->table.id, LATCH_SHARED, &f));
-    const Status st = confirm_latched(cx, d->pg, f, rows, n);
+    const Status st = examine_latched(cx, f, rows, n);
     buf_unfix(f);
     return st;
+}
+
+/*
+ * After a pass that failed half way, a slot may be another row's. It is not if the version table still names the row's
+ * delete. The latch is exclusive, so it also waits for those who read the row's borrowed values (G6).
+ */
+static Status confirm_by_versions(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+{
+    BufFrame *f;
+    unsigned confirmed = HEAP_SLOTS_MAX;
+    TRY(table_page_fix_versions(cx, d->pg->ts, tid_page(rows->tid), &f));
+    for (DeadRow *row = rows; row < rows + n; row++) {
+        const unsigned slot = tid_slot(row->tid);
+        row->state = 0;
+        if (slot != confirmed && row->ptr != 0 && versions_head(page_versions(f), slot) == row->ptr) {
+            row->state = DEAD_CONFIRMED | DEAD_HAS_VERSION;
+            confirmed = slot;
+        }
+    }
+    buf_unfix_versions(f);
+    return ST_OK;
+}
+
+/* Reads the page only for rows without a version, such as those of the sweep. */
+static Status confirm_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+{
+    bool has_doubts = false;
+    TRY(confirm_by_versions(cx, d, rows, n));
+    for (DeadRow *row = rows; row < rows + n; row++) {
+        has_doubts |= row->state == 0;
+        row->state |= DEAD_CONFIRMED;
+    }
+    return has_doubts ? examine_rows(cx, d, rows, n) : ST_OK;
+}
+
+/* 0: the row stays. */
+static unsigned state_for_free(const DeadRow *row)
+{
+    return (row->state & DEAD_UNSURE) != 0 ? 0 : row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS);
 }
 
 /* What one record frees: the rows in this state, with these chains. */
@@ -206,7 +249,7 @@ static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, co
     HeapDelete freeing;
     TRY(heap_open(buf_page(f), NULL, cx->err, &p));
     for (const DeadRow *row = what->rows; row < what->rows + what->n; row++) {
-        if ((row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS)) == what->state && is_still_dead(f, &p, row)) {
+        if (state_for_free(row) == what->state && is_still_dead(f, &p, row)) {
             slots[n++] = (uint16_t)tid_slot(row->tid);
         }
     }
@@ -273,7 +316,7 @@ static Status free_slots(Ctx *cx, const DeadTable *d, const Freeing *what)
     return st;
 }
 
-static Status free_with_chains(Ctx *cx, const DeadTable *d, const DeadRow *row)
+static Status free_with_chains(Ctx *cx, const DeadTable *d, DeadRow *row)
 {
     DeadValues v;
     TRY(dead_row_read(cx, d, row, &v));
@@ -283,9 +326,15 @@ static Status free_with_chains(Ctx *cx, const DeadTable *d, const DeadRow *row)
 
 static Status free_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
 {
-    bool any_plain = false;
+    bool any = false, any_plain = false;
+    for (const DeadRow *row = rows; row < rows + n && !any; row++) {
+        any = state_for_free(row) != 0;
+    }
+    if (any) {
+        TRY(examine_rows(cx, d, rows, n));
+    }
     for (DeadRow *row = rows; row < rows + n; row++) {
-        const unsigned state = row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS);
+        const unsigned state = state_for_free(row);
         any_plain |= state == DEAD_CONFIRMED;
         TRY(state > DEAD_CONFIRMED ? dead_row_survive(cx, d, row, free_with_chains(cx, d, row)) : ST_OK);
     }
@@ -303,13 +352,63 @@ static Status forget_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
     return ST_OK;
 }
 
-static Status free_table(Ctx *cx, DeadTable *d)
+static Status free_unsure(Ctx *cx, const DeadTable *d)
+{
+    TRY(dead_entries_of_unsure(cx, d));
+    for (size_t i = 0; i < d->n; i++) {
+        d->rows[i].state &= (uint8_t)~DEAD_UNSURE;
+    }
+    return each_page(cx, d, READS_PAGES, free_rows);
+}
+
+/* Moves them to the front, over rows that are done with. */
+static DeadTable unsure_rows(const DeadTable *d)
+{
+    DeadTable unsure = *d;
+    unsure.n = 0;
+    for (size_t i = 0; i < d->n; i++) {
+        if ((d->rows[i].state & DEAD_CONFIRMED) != 0 && (d->rows[i].state & DEAD_UNSURE) != 0) {
+            unsure.rows[unsure.n++] = d->rows[i];
+        }
+    }
+    return unsure;
+}
+
+static Status free_by_keys(Ctx *cx, const DeadTable *d)
+{
+    TRY(dead_entries_by_keys(cx, d));
+    TRY(each_page(cx, d, READS_PAGES, free_rows));
+    const DeadTable unsure = unsure_rows(d);
+    return unsure.n == 0 || waiting_rows_add(&unsure) ? ST_OK : free_unsure(cx, &unsure);
+}
+
+static Status free_new_rows(Ctx *cx, const DeadTable *d)
+{
+    TxnSystem *ts = d->pg->ts;
+    TRY(each_page(cx, d, d->rows->ptr != 0 ? ONLY_VERSIONS : READS_PAGES, confirm_rows));
+    const Status st = dead_entries_by_addresses(cx, d, ts->sweep_rows);
+    if (st == ST_NOT_FOUND) {
+        return free_by_keys(cx, d);
+    }
+    TRY(st);
+    waiting_rows_make_due(ts, d->table.id);
+    return each_page(cx, d, READS_PAGES, free_rows);
+}
+
+static Status free_waiting_rows(Ctx *cx, const DeadTable *d)
+{
+    TRY(each_page(cx, d, ONLY_VERSIONS, confirm_by_versions));
+    return free_unsure(cx, d);
+}
+
+/* Calls `work`, unless the table is dropped or its definition is damaged. */
+static Status free_table(Ctx *cx, DeadTable *d, Status (*work)(Ctx *cx, const DeadTable *d))
 {
     TxnSystem *ts = d->pg->ts;
     const Status st = ts->hooks.shape(ts->hooks.arg, cx, d->table, &d->shape);
     if (st == ST_NOT_FOUND) {
         err_clear(cx->err);
-        return each_page(cx, d, forget_rows);
+        return each_page(cx, d, ONLY_VERSIONS, forget_rows);
     }
     if (st != ST_OK) {
         for (size_t i = 0; i < d->n; i++) {
@@ -317,9 +416,7 @@ static Status free_table(Ctx *cx, DeadTable *d)
         }
         return ST_OK;
     }
-    TRY(each_page(cx, d, confirm_rows));
-    TRY(dead_entries_remove(cx, d));
-    return each_page(cx, d, free_rows);
+    return work(cx, d);
 }
 
 /* ---- the list ---- */
@@ -354,6 +451,15 @@ static Status sort_rows(Ctx *cx, DeadRow *rows, size_t n)
     return st;
 }
 
+Status dead_rows_free_waiting(Ctx *cx, DeadTable *d)
+{
+    if (d->n == 0) {
+        return ST_OK;
+    }
+    TRY(sort_rows(cx, d->rows, d->n));
+    return free_table(cx, d, free_waiting_rows);
+}
+
 static Status free_listed(Ctx *cx, Purge *pg)
 {
     TxnSystem *ts = pg->ts;
@@ -364,7 +470,12 @@ static Status free_listed(Ctx *cx, Purge *pg)
         for (; d.rows > ts->dead.v && d.rows[-1].table.id.v == d.table.id.v; d.rows--) {
             d.n++;
         }
-        TRY(free_table(cx, &d));
+        U64Map unsure;
+        u64map_init(&unsure, ts->budget);
+        d.unsure = &unsure;
+        const Status st = free_table(cx, &d, free_new_rows);
+        u64map_done(&unsure);
+        TRY(st);
         ts->dead.n -= d.n;
     }
     if (ts->dead.cap > KEPT_ROWS) {

@@ -267,8 +267,9 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
             pending_pop(ts);
             return ST_OK;
         }
-    } else if (!pg->carried_purged) { /* no version table may outlive its object */
-        st = carried_purge(cx, ts, true);
+    } else { /* no version table may outlive its object */
+        TRY(waiting_rows_forget(cx, ts, f->object.id));
+        st = pg->carried_purged ? ST_OK : carried_purge(cx, ts, true);
         pg->carried_purged = true;
     }
     while (st == ST_OK && !done) {
@@ -294,6 +295,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
 static Status free_object_early(Ctx *cx, TxnSystem *ts, const PendingFree *f)
 {
     TRY(horizon_announce(cx, ts, f->ts));
+    TRY(waiting_rows_forget(cx, ts, f->object.id));
     TRY(versions_discard(cx, ts, f->object));
     for (bool done = false; !done;) {
         TRY(ctx_poll(cx));
@@ -339,6 +341,7 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
         TRY(free_pending(cx, pg, &f));
     }
     TRY(prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo));
+    TRY(waiting_rows_free(cx, pg, sweep));
     if (ts->replayer != NULL && pg->census.horizon < ts->replayer->forgotten_to) {
         return ST_OK; /* a follower may still see rows of the sweep list */
     }

@@ -217,6 +217,12 @@ static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntr
     return f->hooks.purge_keys(f->hooks.arg, cx, row, entry, entry_arg);
 }
 
+static Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg)
+{
+    const StressFollower *f = arg;
+    return f->hooks.indexes(f->hooks.arg, cx, index, index_arg);
+}
+
 static void hook_closing(void *arg)
 {
     StressFollower *f = arg;
@@ -232,7 +238,7 @@ static Status open_follower(Ctx *cx, StressFollower *f)
 {
     Stress *s = f->s;
     const StressFollowerConfig *c = &f->config;
-    const TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .closing = hook_closing};
+    const TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes, .closing = hook_closing};
     const ReplayHooks replay = {.arg = f, .note = hook_note, .ended = hook_ended, .failed = hook_failed};
     StoreConfig store = s->config.store;
     store.entry_log = c->entry_log;

@@ -171,7 +171,8 @@ static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntr
     for (unsigned i = 0; i < STRESS_INDEXES && st == ST_OK; i++) {
         uint8_t buf[STRESS_KEY_MAX];
         if (tb->index[i].tree != NULL) {
-            st = entry(entry_arg, cx, tb->index[i].tree, row_key(&r, i, buf), false);
+            const bool is_unknown = ((Stress *)arg)->config.seed % 3 == 1 && row->values[COL_UID].u64 % 4 == i;
+            st = entry(entry_arg, cx, tb->index[i].tree, is_unknown ? (BTreeBytes){NULL, 0} : row_key(&r, i, buf), is_unknown);
         }
     }
     return st;
