@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from production_loads import CLIENTS, DATA_SETS, DataSet, Work
-from production_report import Interval, Result, plot, speed_row, tables
+from production_report import Interval, Result, Total, plot, speed_row, tables
 from production_servers import READ_US, SYNC_US, Gauges, Own, Peer, Server, Sizes
 from transactions import BUSY_SHARE, BUSY_WARNING, seconds_of_others
 
@@ -41,7 +41,7 @@ def latencies_by_interval(folder: str, begin: float, step: float, count: int) ->
     return found
 
 
-def run(db: Server, work: Work, options: argparse.Namespace) -> list[Interval]:
+def run(db: Server, work: Work, options: argparse.Namespace) -> tuple[list[Interval], Total]:
     seconds = options.seconds if work.writes else min(options.seconds, READ_SECONDS_MOST)
     count = min(INTERVALS_MOST, seconds // INTERVAL_SECONDS_LEAST)
     step = seconds / count
@@ -55,13 +55,15 @@ def run(db: Server, work: Work, options: argparse.Namespace) -> list[Interval]:
         gauges = watch(db, client, [begin + step * (i + 0.5) for i in range(count)])
     if client.returncode != 0:
         raise RuntimeError(f"pgbench on {db.name}: {output.read_text(encoding='utf-8')[-1000:]}")
+    cleanup_seconds = db.clean_up() if work.cleans_up else 0.0
+    latencies = latencies_by_interval(db.folder, begin, step, count)
     intervals = []
-    for i, taken in enumerate(latencies_by_interval(db.folder, begin, step, count)):
+    for i, taken in enumerate(latencies):
         # One client ends too few transactions in an interval to count them.
         rate = 1e6 * len(taken) / sum(taken) if taken and work.clients == 1 else len(taken) / step
         p99_ms = sorted(taken)[len(taken) * 99 // 100] / 1e3 if taken else step * 1e3
         intervals.append(Interval(step * (i + 0.5), rate, p99_ms, gauges[i]))
-    return intervals
+    return intervals, Total(sum(map(len, latencies)), seconds, cleanup_seconds)
 
 
 def measure(data: DataSet, works: list[Work], options: argparse.Namespace) -> list[Result]:
@@ -79,7 +81,8 @@ def measure(data: DataSet, works: list[Work], options: argparse.Namespace) -> li
         for db in (own, peer):
             with db.on_slow_disk(options.build / "bench/slow_disk", sizes):
                 sides.append([run(db, work, options) for work in works])
-    return [Result(work, sizes, *runs) for work, *runs in zip(works, *sides)]
+    return [Result(work, sizes, ours, theirs, (our_total, their_total))
+            for work, (ours, our_total), (theirs, their_total) in zip(works, *sides)]
 
 
 def parse_options() -> argparse.Namespace:

@@ -16,6 +16,7 @@ class Work:
     arguments: Callable[[str, float], list[str]]  # pgbench's, for a folder of scripts and a scale
     clients: int = CLIENTS
     writes: bool = False
+    cleans_up: bool = False  # is also measured until its dead rows are gone
     rate_least: float | None = None  # the targets, as ratios to PostgreSQL
     p99_most: float | None = None
 
@@ -75,7 +76,7 @@ UPDATE = script("update account set token = hashint8extended(token, 1) where id 
 DATA_SETS = [
     DataSet(load_plain_accounts, [Work("point reads", POINT, rate_least=1.2, p99_most=1),
                                   Work(f"{LISTED_KEYS} keys, one client", KEYS, clients=1, rate_least=4),
-                                  Work("updates of an indexed column", UPDATE, writes=True)]),
+                                  Work("updates of an indexed column", UPDATE, writes=True, cleans_up=True)]),
     DataSet(load_frozen_accounts, [Work("frozen: point reads", POINT, rate_least=1.2, p99_most=1),
                                    Work(f"frozen: {LISTED_KEYS} keys, one client", KEYS, clients=1, rate_least=4)]),
     DataSet(load_tpcc, [Work("TPC-C mix", lambda folder, scale: list(tpcc.arguments(folder, warehouses(scale))),

@@ -20,11 +20,18 @@ class Interval(NamedTuple):
     gauges: Gauges
 
 
+class Total(NamedTuple):
+    transactions: int
+    load_seconds: float
+    cleanup_seconds: float
+
+
 class Result(NamedTuple):
     work: Work
     sizes: Sizes
     own: list[Interval]
     peer: list[Interval]
+    totals: tuple[Total, Total]
 
 
 def warm(intervals: list[Interval]) -> list[Interval]:
@@ -43,6 +50,14 @@ def speed_row(result: Result) -> str:
                f"≤ {work.p99_most}: {verdict(p99_ratio <= work.p99_most)}" if work.p99_most else "")
 
 
+def cleanup_row(result: Result) -> str:
+    rates = [total.transactions / (total.load_seconds + total.cleanup_seconds) for total in result.totals]
+    return row(result.work.name, " / ".join(f"{total.transactions:,}" for total in result.totals),
+               " / ".join(f"{total.cleanup_seconds:.1f}" for total in result.totals),
+               " / ".join(f"{rate:,.1f}" for rate in rates), f"{rates[0] / rates[1]:.2f}",
+               f"≥ 1: {verdict(rates[0] >= rates[1])}")
+
+
 def background_row(result: Result) -> str:
     wal = max(i.gauges.wal_mb for i in warm(result.own)) / result.sizes.max_wal_mb
     lags = [i.gauges.purge_lag_seconds for i in result.own if i.gauges.purge_lag_seconds is not None]
@@ -57,7 +72,10 @@ def tables(results: list[Result]) -> str:
     return "\n".join([
         "## Throughput and latency", "", f"Pairs are {' / '.join(NAMES)}.", "",
         row("work", "pool, MB", "data, MB", "per second", "ratio", "target", "99th percentile, ms", "ratio", "target"),
-        row("---", *["---:"] * 8), *map(speed_row, results), "", "## RustDB's background work", "",
+        row("---", *["---:"] * 8), *map(speed_row, results), "", "## With purge and vacuum", "",
+        row("work", "transactions", "cleanup after the load, s", "per second of both", "ratio", "target"),
+        row("---", *["---:"] * 5), *(cleanup_row(r) for r in results if r.work.cleans_up), "",
+        "## RustDB's background work", "",
         row("work", f"largest WAL over `max_wal_size` (≤ {WAL_RATIO_MOST})",
             f"largest purge lag, s (≤ {PURGE_LAG_SECONDS_MOST})",
             f"peak memory, second half over first (≤ {MEMORY_GROWTH_MOST})"),

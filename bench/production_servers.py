@@ -66,6 +66,16 @@ class Server(System):
     def purge_lag_seconds(self) -> float | None:
         return None
 
+    def remove_dead_rows(self) -> None:
+        raise NotImplementedError
+
+    def clean_up(self) -> float:
+        """Does the work that a load has left behind, and returns the seconds that it took."""
+        begin = time.monotonic()
+        self.remove_dead_rows()
+        self.do("checkpoint")
+        return time.monotonic() - begin
+
     def gauges(self, dead_rows: float) -> Gauges:
         while True:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError, AttributeError):  # a process has ended
@@ -129,6 +139,10 @@ class Own(Server, RustDB):
             found = re.search(r"^rustdb_purge_lag_seconds (\S+)", response.read().decode(), re.M)
         return float(found[1]) if found else None
 
+    def remove_dead_rows(self) -> None:
+        """Any VACUUM purges all tables. One of `account` would also scan it for space that a crash has lost."""
+        self.do("vacuum pg_am")
+
 
 class Peer(Server, PostgreSQL18):
     wal_folder, probe_file = "pg_wal", "PG_VERSION"
@@ -138,5 +152,8 @@ class Peer(Server, PostgreSQL18):
             return dict(super().settings())
         pool = f"{self.sizes.pool_mb}MB"
         return {"shared_buffers": pool, "effective_cache_size": pool, "jit": "off", "io_workers": "16",
-                "effective_io_concurrency": "64", "wal_buffers": "16MB", "wal_init_zero": "off",
-                **shared_settings(self.sizes)}
+                "effective_io_concurrency": "64", "maintenance_io_concurrency": "64", "wal_buffers": "16MB",
+                "wal_init_zero": "off", **shared_settings(self.sizes)}
+
+    def remove_dead_rows(self) -> None:
+        self.do("vacuum (index_cleanup on, truncate off, buffer_usage_limit 0) account")

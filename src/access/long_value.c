@@ -237,7 +237,8 @@ static Status broken(Ctx *cx, OverflowOwner o, PageId ref)
 static Status fix_shared_page(Ctx *cx, OverflowOwner o, PageId ref, LatchMode mode, BufFrame **out_frame)
 {
     BufFrame *frame = NULL;
-    TRY(long_ref_page(ref).v != PAGE_NONE.v ? buf_fix(cx, o.store, long_ref_page(ref), o.id, mode, &frame) : broken(cx, o, ref));
+    TRY(long_ref_page(ref).v != PAGE_NONE.v ? buf_fix(cx, o.store, long_ref_page(ref), o.id, mode, &frame)
+                                            : broken(cx, o, ref));
     if (!piece_page_ok(buf_page(frame))) {
         buf_unfix(frame);
         return broken(cx, o, ref);

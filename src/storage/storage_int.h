@@ -13,6 +13,7 @@
 #include "os/sim/sched.h"
 #include "os/vmem.h"
 #include "storage/pool/page_stream.h"
+#include "storage/pool/resident.h"
 #include "storage/storage.h"
 #include "storage/wal/wal.h"
 
@@ -557,7 +558,6 @@ void pool_give_back(BufFrame *f);
 MUST_CHECK bool pool_claim(BufFrame *f, PageId id); /* also false for a frozen page, which is not to be read */
 void pool_unclaim(BufFrame *f);
 void pool_filled(BufFrame *f, BufUse use);
-bool buf_resident(Store *s, PageId id); /* as far as can be seen without a lock */
 /* Lets go of a clean page's frame, exclusively latched, so that whoever wants the page next reads it. */
 void buf_drop(BufFrame *f);
 /* As buf_fix, for recovery: a page that is not valid is given as it is, with *out_valid false: initialise or drop it. */

@@ -4,6 +4,7 @@ txn_sources = files(
   'commit_queue.c',
   'commit_record.c',
   'repair/damaged.c',
+  'purge/cold_rows.c',
   'purge/dead_entries.c',
   'purge/dead_ranges.c',
   'purge/dead_rows.c',

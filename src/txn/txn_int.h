@@ -501,6 +501,15 @@ typedef struct DeadRow {
     Ts deleted_at; /* TS_NONE: not known */
     uint8_t state; /* while it is being freed */
 } DeadRow;
+typedef VEC(DeadRow) DeadRows;
+
+/* cold_rows.c; guarded by purge_mutex. */
+enum { COLD_WAIT_US = 5000000 };
+typedef struct ColdRows {
+    DeadRows rows;
+    int64_t wait_us;   /* the lag of purge up to which they wait; tests change it */
+    bool ignores_pool; /* for tests: no page counts as resident */
+} ColdRows;
 
 typedef struct SweepPage {
     ObjectRef object;
@@ -633,13 +642,14 @@ struct TxnSystem {
     U64Map pending_objects;  /* those that wait to be freed as a whole -> FreeRule */
     U64Map pending_chains;   /* during replay: place in `pending` */
     VEC(PendingFree) stated; /* during replay: what the records of a checkpoint's state have brought so far */
-    VEC(DeadRow) dead;       /* purge_mutex */
+    DeadRows dead;           /* purge_mutex */
     VEC(SweepPage) sweep;    /* pages with delete marks that no version table knows of (sweep.c) */
     size_t sweep_done,
         sweep_end;      /* those before the first are swept, those from the second on wait for the next start */
     U64Map sweep_index; /* hash of a SweepPage -> its place in sweep, not below sweep_end */
     Mutex purge_mutex;  /* RANK_PURGE: one pass at a time */
     PurgePace pace;
+    ColdRows cold;
     WaitingRows waiting;
     Pruning pruning;
     Cancelling cancelling;

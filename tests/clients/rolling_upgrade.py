@@ -74,6 +74,11 @@ TRIALS = {
            INSERT INTO {0}.long SELECT i, repeat(i::text, 40000) FROM generate_series(1, 4) i""",
         "SELECT count(*) = 4 FROM {0}.long WHERE body = repeat(id::text, length(body))",
         "UPDATE {0}.long SET body = body || id WHERE id > 2", None),
+    "SHARED_VALUES": Trial(
+        """CREATE TABLE {0}.letter (id int, state int, body text) {1}; CREATE INDEX ON {0}.letter (state);
+           INSERT INTO {0}.letter SELECT i, 0, repeat(i::text, 40000) FROM generate_series(1, 4) i""",
+        "SELECT count(*) = 4 FROM {0}.letter WHERE body = repeat(id::text, 40000)",
+        "UPDATE {0}.letter SET state = state + 1", None),
     "FROZEN_DELETES": Trial(
         "CREATE TABLE {0}.cold AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 6000) i",
         "SELECT count(*) = 3000 FROM {0}.cold WHERE id % 2 = 1",

@@ -90,6 +90,7 @@ wire_scripts = [
   'test_program',
   'test_projections',
   'test_prometheus',
+  'test_moved_rows',
   'test_purge',
   'test_shard_writes',
   'test_shard_callbacks',

@@ -18,7 +18,7 @@
 typedef struct Addresses {
     TxnSystem *ts;
     const U64Map *only; /* the object ids of the indexes to read; NULL = all */
-    U64Map pages; /* to the place of its bitmap << 8 | the number of its words */
+    U64Map pages;       /* to the place of its bitmap << 8 | the number of its words */
     VEC(uint64_t) words;
 } Addresses;
 

@@ -4,6 +4,7 @@
  * Key idea: purge and the sweep only list such rows. The list is sorted by table and address, and each table's rows go together: their
  * index entries (dead_entries.c), then their slots, with one record for a page. While a row is listed its version table keeps the entry
  * of its delete, so checkpoints know its page (Y2), and a crash or a failure loses nothing.
+ * Some rows are put off on the way (cold_rows.c, waiting_rows.h).
  *
  * G1  A deleted row goes in this order: index entries, then in one record its slot and the promise to free its chains.
  */
@@ -16,12 +17,14 @@
 #include "access/long_borrowed.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "storage/pool/resident.h"
 #include "txn/carry.h"
 #include "txn/repair/damaged.h"
 #include "txn/replay/replay_int.h"
 #include "txn/undo/versions_spill.h"
 
 enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, KEPT_ROWS = 1024 /* the list keeps so much room between passes */ };
+enum { SCATTERED_ROWS = 4 }; /* on a page, on average, at most */
 
 /* ---- one row ---- */
 
@@ -90,7 +93,8 @@ Status dead_row_read(Ctx *cx, const DeadTable *d, DeadRow *row, DeadValues *out)
     TRY(table_page_fix(cx, d->pg->ts, tid_page(row->tid), d->table.id, LATCH_SHARED, &f));
     Status st = heap_open(buf_page(f), d->shape, cx->err, &p);
     const unsigned slot = tid_slot(row->tid);
-    *out = (DeadValues){.is_dead = st == ST_OK && is_dead(f, &p, slot, row->ptr), .n = heap_newest(d->shape)->n_columns};
+    *out =
+        (DeadValues){.is_dead = st == ST_OK && is_dead(f, &p, slot, row->ptr), .n = heap_newest(d->shape)->n_columns};
     if (out->is_dead) {
         row->tid = heap_tid(&p, slot);
         st = read_latched(cx, d->pg, &p, slot, out);
@@ -374,21 +378,59 @@ static DeadTable unsure_rows(const DeadTable *d)
     return unsure;
 }
 
-static Status free_by_keys(Ctx *cx, const DeadTable *d)
+/* The rows from `from` on, of at most so many pages. */
+static DeadTable slice_at(const DeadTable *d, size_t from, size_t pages)
 {
-    TRY(dead_entries_by_keys(cx, d));
-    TRY(each_page(cx, d, READS_PAGES, free_rows));
+    DeadTable slice = *d;
+    size_t to = from;
+    for (; to < d->n && pages > 0; pages--) {
+        to = end_of_page(d, to);
+    }
+    slice.rows += from;
+    slice.n = to - from;
+    return slice;
+}
+
+typedef struct PageCounts {
+    size_t all, missing; /* from the pool */
+} PageCounts;
+
+static PageCounts count_pages(const DeadTable *d)
+{
+    PageCounts pages = {0};
+    for (size_t at = 0; at < d->n; at = end_of_page(d, at)) {
+        pages.all++;
+        pages.missing += !buf_resident(d->pg->ts->store, tid_page(d->rows[at].tid));
+    }
+    return pages;
+}
+
+static Status free_by_keys(Ctx *cx, const DeadTable *d, size_t slice_pages)
+{
+    for (size_t from = 0; from < d->n;) {
+        const DeadTable slice = slice_at(d, from, slice_pages);
+        TRY(dead_entries_by_keys(cx, &slice));
+        TRY(each_page(cx, &slice, READS_PAGES, free_rows));
+        from += slice.n;
+    }
     const DeadTable unsure = unsure_rows(d);
     return unsure.n == 0 || waiting_rows_add(&unsure) ? ST_OK : free_unsure(cx, &unsure);
 }
 
+/*
+ * The pages of scattered rows are fetched once. Going by addresses needs them only at the end. Going by keys takes
+ * slices whose pages stay in the pool; that costs little more, since so few entries hardly share leaves.
+ */
 static Status free_new_rows(Ctx *cx, const DeadTable *d)
 {
     TxnSystem *ts = d->pg->ts;
     TRY(each_page(cx, d, d->rows->ptr != 0 ? ONLY_VERSIONS : READS_PAGES, confirm_rows));
-    const Status st = dead_entries_by_addresses(cx, d, ts->sweep_rows);
+    const size_t slice_pages = (size_t)page_stream_limit(ts->store) + 1;
+    const PageCounts pages = count_pages(d);
+    const bool is_scattered = d->n <= SCATTERED_ROWS * pages.all, is_cold = pages.missing > slice_pages;
+    const Status st = dead_entries_by_addresses(cx, d, is_scattered && is_cold ? 1 : ts->sweep_rows);
     if (st == ST_NOT_FOUND) {
-        return free_by_keys(cx, d);
+        return free_by_keys(cx, d, is_scattered ? slice_pages : SIZE_MAX);
     }
     TRY(st);
     waiting_rows_make_due(ts, d->table.id);

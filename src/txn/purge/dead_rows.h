@@ -12,7 +12,7 @@
 enum {
     DEAD_CONFIRMED = 1, /* it is dead, and still has its slot. A row without it is left alone */
     DEAD_HAS_CHAINS = 2,
-    DEAD_UNSURE = 4, /* an index may have an entry of it under a key that is not known */
+    DEAD_UNSURE = 4,      /* an index may have an entry of it under a key that is not known */
     DEAD_HAS_VERSION = 8, /* its version table names its delete */
 };
 
@@ -36,7 +36,7 @@ typedef struct DeadValues {
 
 /* dead_rows.c */
 void dead_rows_read_ahead(Ctx *cx, const DeadTable *d, size_t at,
-                          ReadWindow *io_window); /* before row `at` of a loop */
+                          ReadWindow *io_window);                                 /* before row `at` of a loop */
 STATUS dead_row_read(Ctx *cx, const DeadTable *d, DeadRow *row, DeadValues *out); /* makes row->tid exact */
 /*
  * Returns `st`, unless it reports damage. A damaged row is left for the next start to purge, and loses DEAD_CONFIRMED.

@@ -22,13 +22,18 @@ static void set(_Atomic int64_t *to, int64_t value)
 
 void pace_pass_begin(PurgePace *p, int64_t now_us)
 {
-    set(&p->lag_since_us, now_us - p->last_pass_us);
+    p->pass_began_us = now_us;
+    if (get(&p->lag_since_us) == 0) {
+        set(&p->lag_since_us, now_us - p->last_pass_us);
+    }
 }
 
-void pace_pass_end(PurgePace *p, int64_t now_us)
+void pace_pass_end(PurgePace *p, int64_t now_us, bool leaves_rows)
 {
-    p->last_pass_us = now_us - p->last_pass_us - get(&p->lag_since_us);
-    set(&p->lag_since_us, 0);
+    p->last_pass_us = now_us - p->pass_began_us;
+    if (!leaves_rows) {
+        set(&p->lag_since_us, 0);
+    }
 }
 
 int64_t pace_lag_us(const PurgePace *p, int64_t now_us)

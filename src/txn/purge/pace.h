@@ -17,15 +17,16 @@ typedef struct PurgePace {
     _Atomic int64_t row_ns;       /* what a row adds to the debt; 0: none is kept */
     _Atomic int64_t until_us;     /* row_ns holds no longer, unless purge renews it */
     _Atomic int64_t next_turn_ns; /* when the debt will be gone */
-    _Atomic int64_t lag_since_us; /* what was committed later may be unpurged; 0 between passes */
+    _Atomic int64_t lag_since_us; /* what was committed later may be unpurged; 0 after a pass that left no rows */
     _Atomic int64_t batch_began_us;
     _Atomic int64_t batch_rows; /* 0: no batch is being measured */
-    int64_t last_pass_us;       /* its duration; guarded by purge_mutex */
+    int64_t last_pass_us;       /* its duration; guarded by purge_mutex, as the next */
+    int64_t pass_began_us;
 } PurgePace;
 
 /* For purge. Its thread calls pace_batch_check often, also while it waits for the pass of a VACUUM. */
 void pace_pass_begin(PurgePace *p, int64_t now_us);
-void pace_pass_end(PurgePace *p, int64_t now_us);
+void pace_pass_end(PurgePace *p, int64_t now_us, bool leaves_rows);
 void pace_batch_begin(PurgePace *p, size_t rows, int64_t now_us);
 void pace_batch_check(PurgePace *p, int64_t now_us);
 void pace_batch_end(PurgePace *p, int64_t now_us);

@@ -255,7 +255,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     bool done = false;
     Status st = ST_OK;
     StoreObject *o = NULL;
-    ASSERT(ts->dead.n == 0); /* G6 */
+    ASSERT(ts->dead.n == 0 && ts->cold.rows.n == 0); /* G6 */
     TRY(horizon_announce(cx, ts, pg->census.horizon));
     if (f->chain.v != 0) {
         mutex_lock(&ts->pending_mutex);
@@ -331,10 +331,12 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
     for (UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
         TRY(purge_lane(cx, pg, lane));
     }
+    TRY(cold_rows_exchange(cx, pg, sweep));
     TRY(dead_rows_free(cx, pg));
     dead_ranges_expire(ts, pg->census.horizon);
     TRY(carried_purge(cx, ts, false));
-    for (PendingFree f; !pg->only_forgets && pending_due(ts, pg->census.horizon, pg->durable, &f);) {
+    const bool frees = !pg->only_forgets && ts->cold.rows.n == 0;
+    for (PendingFree f; frees && pending_due(ts, pg->census.horizon, pg->durable, &f);) {
         if (f.chain.v == 0 && undoers_are_busy(ts)) { /* A1 of give_up.c */
             break;
         }
@@ -386,7 +388,7 @@ Status purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left)
     pace_pass_begin(&ts->pace, os_monotonic_us());
     Status st = purge_begin(cx, ts, &pg);
     st = st == ST_OK ? run_pass(cx, &pg, sweep) : st;
-    pace_pass_end(&ts->pace, os_monotonic_us());
+    pace_pass_end(&ts->pace, os_monotonic_us(), ts->cold.rows.n > 0);
     const size_t pages_left = sweep_pages_left(ts);
     horizon_enforce_limits(ts, &pg.census, st == ST_DISK_FULL);
     purge_end(&pg);

@@ -6,7 +6,7 @@
 
 #include "txn/txn_int.h"
 
-/* How much of the sweep list, and of the waiting rows, a pass works off. */
+/* How much of the sweep list, and of the cold and waiting rows, a pass works off. */
 typedef enum SweepExtent { SWEEP_SLICE, SWEEP_ALL } SweepExtent;
 
 /* The timestamps that anybody may still read at: those in `old`, and all from `young` on. */
@@ -64,6 +64,9 @@ bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr);
 STATUS purge_deleted(Ctx *cx, Purge *pg, DeadRow row);
 /* Frees the rows on ts->dead with their index entries. After a failure those of some tables are still listed. */
 STATUS dead_rows_free(Ctx *cx, Purge *pg);
+
+/* cold_rows.c: moves the cold rows from ts->dead to ts->cold, or all back if they are due. */
+STATUS cold_rows_exchange(Ctx *cx, Purge *pg, SweepExtent extent);
 
 /* waiting_rows.c */
 /* Frees the rows that are due, or with SWEEP_ALL all. After a failure some still wait. */

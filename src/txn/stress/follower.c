@@ -238,7 +238,8 @@ static Status open_follower(Ctx *cx, StressFollower *f)
 {
     Stress *s = f->s;
     const StressFollowerConfig *c = &f->config;
-    const TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes, .closing = hook_closing};
+    const TxnHooks hooks = {
+        .arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes, .closing = hook_closing};
     const ReplayHooks replay = {.arg = f, .note = hook_note, .ended = hook_ended, .failed = hook_failed};
     StoreConfig store = s->config.store;
     store.entry_log = c->entry_log;

@@ -476,6 +476,8 @@ void stress_set_limits(const void *stress, TxnSystem *ts)
 {
     const Stress *s = stress;
     ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
+    ts->cold.ignores_pool = s->config.seed % 2 == 1;
+    ts->cold.wait_us = 10 * s->config.txn.purge_every_us;
     ts->waiting.pages_per_row = s->config.seed % 9 == 1; /* rows wait even for small indexes */
     if (s->config.small_chunks) { /* version tables go to their file too, all the time */
         ts->spill.limit_bytes = 64;

@@ -4,6 +4,7 @@ txn_tests = files(
   'test_losers.c',
   'test_pace.c',
   'test_prepared.c',
+  'test_purge.c',
   'test_replay.c',
   'test_shared.c',
   'test_snapshots.c',

@@ -35,7 +35,7 @@ static void run_pass(Model *m)
     const int64_t lag_us = pace_lag_us(&m->pace, m->now_us);
     m->lag_us_max = lag_us > m->lag_us_max ? lag_us : m->lag_us_max;
     pace_batch_end(&m->pace, m->now_us);
-    pace_pass_end(&m->pace, m->now_us);
+    pace_pass_end(&m->pace, m->now_us, false);
 }
 
 static void the_lag_stays_bounded_under_faster_writers(void **state)
