@@ -46,7 +46,7 @@ STATUS long_value_length(Ctx *cx, StoreObject *o, PageId ref, uint32_t *out_len)
 STATUS long_value_free_step(Ctx *cx, StoreObject *o, PageId ref, TxnId txn, uint8_t flags, bool is_undo,
                             const void *body, uint32_t body_len, bool *out_done);
 
-/* Walks the value's pages; adds those of its chain, and one for its piece, to *io_parts. ST_CORRUPTED. */
+/* Walks the value's pages; adds those of its chain, and one for its piece, to *io_parts, unless it is borrowed. ST_CORRUPTED. */
 STATUS long_value_check(Ctx *cx, StoreObject *o, PageId ref, uint32_t value_len, uint64_t *io_parts);
 
 #endif

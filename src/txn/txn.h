@@ -62,7 +62,7 @@ typedef struct TxnPurgeRow {
     Tid tid;
     const HeapValue *values;
     uint16_t n_columns;
-    Ts deleted_at; /* TS_NONE: not known, after a crash */
+    Ts deleted_at; /* TS_NONE: not known, after a restart; borrowed values (access/long_borrowed.h) may then be gone */
 } TxnPurgeRow;
 /*
  * `computed`: the row must have an entry; if none has this key, it was computed otherwise or is damaged. key.p NULL: it cannot be
@@ -278,6 +278,8 @@ STATUS txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
 /*
  * Deletes the row and inserts its new version elsewhere; *out_tid is the new place on TXN_ROW_OK. `strength` is TXN_UPDATE if a key changes
  * that foreign keys can reference, otherwise TXN_NO_KEY_UPDATE: then the KEY SHARE locks of others follow the row.
+ * A long value that `row` names by the reference which the old version has in that column is handed over; any other is copied. The
+ * references in `row` stay readable. After a failure the caller rolls the statement back.
  */
 STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row,
                 TxnRowLock strength, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);

@@ -25,8 +25,8 @@ def value(c, sql):
 
 
 def create(c, *indexes, kind="", more=""):
-    c.query(f"create {kind} table t (id int primary key, state int, body text, other text {more}); create index on t (state)")
-    for index in indexes:
+    c.query(f"create {kind} table t (id int primary key, state int, body text, other text {more})")
+    for index in ("(state)", *indexes):
         c.query(f"create index on t {index}")
     c.query(f"insert into t select i, 0, {NOISE}, 'x' || {NOISE} from generate_series(1, 12) i")
     return value(c, DIGEST)
@@ -70,7 +70,8 @@ def each_value_has_one_owner():
         c = s.connect()
         for number, (kind, more) in enumerate([("", ""), ("unlogged", ""), ("", wide)]):
             digest = create(c, "(md5(body))", kind=kind, more=more)
-            c.query(f"begin; {MOVE}; savepoint s; {MOVE}, body = ''; {MOVE}; delete from t; rollback to s; {MOVE}; commit")
+            c.query(f"begin; {MOVE}; savepoint s; {MOVE}, body = ''; {MOVE}; delete from t")
+            c.query(f"rollback to s; {MOVE}; commit")
             c.query(f"begin; {MOVE}; update t set other = null; rollback")
             c.query(f"{MOVE}, body = other, other = body;" * 2)
             purge(c)
@@ -85,7 +86,7 @@ def values_outlast_old_snapshots_prepared_moves_and_a_crash():
         c, old = s.connect(), s.connect()
         first = create(c, "(md5(body))", "(id) where other like '%a%'")
         old.query("begin isolation level repeatable read; select")
-        for statement in (MOVE, MOVE, "update t set other = 'y' || other where id % 2 = 0", "delete from t where id > 9"):
+        for statement in (MOVE, MOVE, "update t set other = 'y' || other where id < 6", "delete from t where id > 9"):
             c.query(statement)
         purge(c)
         assert value(old, DIGEST) == first
@@ -107,7 +108,8 @@ def rows_wait_for_an_index_on_a_function():
     dead = "select n_dead_tup from pg_stat_user_tables"
     with server.Server(PROGRAM) as s:
         c = s.connect()
-        c.query(f"""{HEAD}; create table t as select i as id, 0 as state, repeat(md5(i::text), 16) as body from generate_series(1, 4000) i;
+        c.query(f"""{HEAD}; create table t as select i as id, 0 as state, repeat(md5(i::text), 16) as body
+                    from generate_series(1, 4000) i;
                     create unique index on t (head(body)); create index on t (state)""")
         c.query(f"{MOVE} where id = 1; delete from t where id = 2")
         time.sleep(0.3)
