@@ -8,6 +8,7 @@
  */
 #include "access/btree_int.h"
 #include "base/try.h"
+#include "storage/object/shrink.h"
 #include "storage/pool/damage.h"
 #include "storage/object/object_slot.h"
 
@@ -395,6 +396,7 @@ Status btree_open(Ctx *cx, Store *s, BTreeRef ref, BTree **out_tree)
         btree_close(t);
         return st;
     }
+    object_allow_shrinking(t->object, false);
     *out_tree = t;
     return ST_OK;
 }

@@ -7,6 +7,7 @@
 #include "access/heap_int.h"
 #include "access/piece.h"
 #include "storage/frozen/patch.h"
+#include "storage/object/shrink.h"
 
 enum {
     SHARE_PAGES = 16, /* a smaller table shares its insertion pages among writers rather than grow */
@@ -88,7 +89,7 @@ Status heap_fix_ordinal(Ctx *cx, StoreObject *o, uint32_t ordinal, BufFrame **ou
 {
     PageId id;
     BufFrame *frame;
-    if (!object_page_at(o, ordinal, &id)) {
+    if (!object_page_to_fill(o, ordinal, &id)) {
         return ST_NOT_FOUND;
     }
     Status st = buf_fix(cx, object_store(o), id, OBJ_NONE, LATCH_EXCLUSIVE, &frame);
@@ -188,6 +189,9 @@ void heap_place_done(Ctx *cx, HeapPlace *pl, BufFrame *frame, uint32_t reserved)
 
 HeapSpace heap_free_space(const HeapPage *p, uint32_t reserved)
 {
+    if (p->n_used == 0) {
+        return (HeapSpace){page_header_const(p->page)->ordinal, SPACE_CLASS_EMPTY};
+    }
     const bool worth_it = (uint32_t)(p->capacity - p->n_used) * REUSE_SHARE >= p->capacity;
     return (HeapSpace){page_header_const(p->page)->ordinal, worth_it ? heap_space_class(p, reserved) : 0};
 }
@@ -206,8 +210,12 @@ static Status offer_page(Ctx *cx, StoreObject *o, PageId id)
     HeapPage p;
     HeapSpace space = {0};
     Status st = buf_fix(cx, object_store(o), id, OBJ_NONE, LATCH_SHARED, &f);
+    if (st == ST_CORRUPTED) { /* it may just have been freed */
+        err_clear(cx->err);
+        st = object_fix_page(cx, o, id, LATCH_SHARED, &f);
+    }
     if (st != ST_OK) {
-        return st;
+        return st == ST_NOT_FOUND ? ST_OK : st;
     }
     const PageHeader *h = page_header_const(buf_page(f));
     if (h->type == PAGE_TABLE && h->object == object_ref(o).id.v) {

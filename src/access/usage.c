@@ -6,6 +6,7 @@
 #include "access/btree_node.h"
 #include "access/heap_int.h"
 #include "base/try.h"
+#include "storage/object/shrink.h"
 
 static Status add_table_page(Ctx *cx, const uint8_t *page, PageUsage *u)
 {
@@ -54,12 +55,12 @@ static Status add_page(Ctx *cx, StoreObject *o, uint32_t ordinal, PageUsage *u)
     PageId id;
     BufFrame *frame = NULL;
     Node node;
-    Status st = ST_OK;
-    if (!object_page_at(o, ordinal, &id)) {
+    Status st = object_page_at(o, ordinal, &id) ? object_fix_page(cx, o, id, LATCH_SHARED, &frame) : ST_NOT_FOUND;
+    if (st == ST_NOT_FOUND) {
         add_free_page(u);
         return ST_OK;
     }
-    TRY(buf_fix(cx, object_store(o), id, object_ref(o).id, LATCH_SHARED, &frame));
+    TRY(st);
     const uint8_t *page = buf_page(frame);
     const unsigned type = page_header_const(page)->type;
     if (type == PAGE_TABLE) {

@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/vectors.h"
 #include "catalog/objects/collation.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
@@ -13,6 +14,7 @@
 #include "catalog/partition/partition.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/placement_int.h"
+#include "storage/object/shrink.h"
 #include "storage/pool/damage.h"
 #include "txn/freeze/freeze.h"
 #include "types/array/array.h"
@@ -587,6 +589,9 @@ static STATUS load_parts(Load *l, uint16_t n_columns)
         st = load_storage(l);
         if (st == ST_OK) {
             st = load_indexes(l);
+        }
+        if (st == ST_OK && rel->table != NULL) {
+            object_allow_shrinking(txn_table_object(rel->table), rel->oid >= OID_FIRST_NORMAL && !vector_is_indexed(rel));
         }
         return st == ST_OK ? load_constraints(l) : st;
     }

@@ -494,12 +494,13 @@ static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 static Status load_verified(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     for (;;) { /* again only while a conversion rewrites this very extent (X2) */
-        const uint64_t mark = rewrite_mark(s);
+        const uint64_t mark = rewrite_mark(s), erasures = atomic_load(&s->space.erasures);
         Status st = read_page(cx, s, f, id, object);
         const bool was_read = st == ST_OK;
         st = was_read ? buf_verify(cx, s, f, id, object) : st;
         if (LIKELY(st != ST_CORRUPTED) || !rewrite_overlapped(s, mark, id)) {
-            if (st == ST_CORRUPTED && was_read && !page_all_zero(f->page)) {
+            const bool may_be_torn = erasures % 2 != 0 || erasures != atomic_load(&s->space.erasures);
+            if (st == ST_CORRUPTED && was_read && !may_be_torn && !page_all_zero(f->page)) {
                 atomic_fetch_add(&s->damaged_reads, 1);
             }
             return st;

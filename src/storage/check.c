@@ -158,7 +158,9 @@ static Status check_object(Ctx *cx, Claims *c, ObjectRef ref)
         claim_shared(c, o->maps.v[i], ref.id);
     }
     for (uint32_t i = 0; i < o->n_extents; i++) {
-        claim_extent(c, o->extents[i].extent, ref.id);
+        if (o->extents[i].extent != EXTENT_GAP) {
+            claim_extent(c, o->extents[i].extent, ref.id);
+        }
     }
     st = object_header(o).v != 0 ? claim_header_and_dirs(cx, c, o) : ST_OK;
     if (st == ST_OK && known) {

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "storage/object/shrink_int.h"
 #include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
 #include "storage/object/object_cache.h"
@@ -187,6 +188,7 @@ static StoreObject *object_new(Store *s, ObjectRef ref)
         o->store = s;
         o->ref = ref;
         o->refs = 1;
+        o->fill_end = ORDINAL_NONE;
         mutex_init(&o->load_mutex, RANK_OBJECT_LOAD);
         mutex_init(&o->grow_mutex, RANK_OBJECT_GROW);
         mutex_init(&o->freeze_mutex, RANK_OBJECT_LOAD);
@@ -236,7 +238,7 @@ void object_close(StoreObject *o)
     }
     Store *s = o->store;
     mutex_lock(&s->objects_mutex);
-    bool last = --o->refs == 0;
+    bool last = --o->refs == 0 && !object_awaits_shrinking(o);
     if (last) {
         StoreObject **at = bucket_of(s, o->ref.id);
         while (*at != o) {
@@ -287,6 +289,14 @@ bool object_name(Store *s, ObjId id, char out[OBJECT_NAME_BYTES])
 
 void objects_done(Store *s)
 {
+    for (StoreObject *o = object_next_locked(s, NULL), *next; o != NULL; o = next) {
+        next = object_next_locked(s, o);
+        if (o->refs == 0) { /* it has awaited shrinking */
+            o->refs = 1;
+            o->is_due = false;
+            object_close(o);
+        }
+    }
     ASSERT(s->objects.count == 0 || budget_leaks_expected(s->budget)); /* a handle was not closed */
     mem_free(s->budget, s->objects.buckets, s->objects.buckets != NULL ? bucket_count(s) * sizeof(StoreObject *) : 0);
 }
@@ -304,13 +314,22 @@ static struct ObjectExtent *append_extent(StoreObject *o, uint32_t extent)
     ASSERT(o->n_extents < o->cap_extents);
     struct ObjectExtent *e = &o->extents[o->n_extents];
     *e = (struct ObjectExtent){.extent = extent};
-    *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = ++o->n_extents;
+    if (extent == EXTENT_GAP) {
+        e->busy = UINT64_MAX;
+        o->n_gaps++;
+    } else {
+        *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = o->extents_end = o->n_extents + 1;
+    }
+    o->n_extents++;
     return e;
 }
 
 static void load_extent(StoreObject *o, uint32_t extent, const uint8_t *classes, UnitMax *io_max)
 {
     struct ObjectExtent *e = append_extent(o, extent);
+    if (extent == EXTENT_GAP) {
+        return;
+    }
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
         if (classes[i] != CLASS_FREE) {
             e->used |= UINT64_C(1) << i;
@@ -336,7 +355,9 @@ Status object_note_extent_room(Ctx *cx, StoreObject *o)
     }
     uint32_t *table = (void *)(v + cap);
     for (uint32_t i = 0; i < o->n_extents; i++) {
-        *extent_table_slot(o, table, cap, o->extents[i].extent) = i + 1;
+        if (o->extents[i].extent != EXTENT_GAP) {
+            *extent_table_slot(o, table, cap, o->extents[i].extent) = i + 1;
+        }
     }
     struct ObjectExtent *old = o->extents;
     size_t old_bytes = (size_t)o->cap_extents * EXTENT_ROOM_BYTES;
@@ -516,7 +537,7 @@ static void unload(StoreObject *o)
         memset(o->extent_table, 0, 2 * sizeof *o->extent_table * o->cap_extents);
     }
     o->n_singles = 0;
-    o->n_extents = 0;
+    o->n_extents = o->extents_end = o->n_gaps = 0;
     o->n_free = 0;
     o->singles_used = o->singles_busy = 0;
     o->maps.n = o->unit_max.n = 0;
@@ -575,8 +596,7 @@ Store *object_store(const StoreObject *o)
 
 uint32_t object_page_count(const StoreObject *o)
 {
-    const uint32_t n_extents = o->n_extents;
-    return n_extents > 0 ? SINGLES_MAX + n_extents * EXTENT_PAGES : o->n_singles;
+    return o->n_extents > 0 ? extent_start(o->extents_end) : o->n_singles;
 }
 
 static bool page_at_locked(const StoreObject *o, uint32_t ordinal, bool busy, PageId *out_id)
@@ -606,6 +626,11 @@ bool object_page_at(StoreObject *o, uint32_t ordinal, PageId *out_id)
     return ok;
 }
 
+bool object_page_to_fill(StoreObject *o, uint32_t ordinal, PageId *out_id)
+{
+    return ordinal < o->fill_end && object_page_at(o, ordinal, out_id);
+}
+
 void object_reserved_page(StoreObject *o, uint32_t ordinal, PageId *out_id)
 {
     spin_lock(&o->lock);
@@ -629,6 +654,7 @@ static void set_bits(StoreObject *o, uint32_t ordinal, bool used, bool busy)
     x->used = used ? x->used | b : x->used & ~b;
     x->busy = busy ? x->busy | b : x->busy & ~b;
     x->in_groups &= x->used;
+    x->is_idle = x->is_idle && !busy;
     if (!busy && e < o->extent_hint) {
         o->extent_hint = e;
     }
@@ -639,7 +665,6 @@ static bool take_free_page(StoreObject *o, uint32_t *out_ordinal)
     if (o->n_free == 0) {
         return false;
     }
-    o->n_free--;
     uint32_t singles = ~o->singles_busy & (o->n_singles == 32 ? ~0u : (1u << o->n_singles) - 1);
     if (singles != 0) {
         *out_ordinal = (uint32_t)__builtin_ctz(singles);
@@ -650,8 +675,12 @@ static bool take_free_page(StoreObject *o, uint32_t *out_ordinal)
             ASSERT(e < o->n_extents);
         }
         o->extent_hint = e;
+        if (UNLIKELY(extent_start(e) >= o->fill_end) && object_first_gap_locked(o) < e) {
+            return false;
+        }
         *out_ordinal = SINGLES_MAX + e * EXTENT_PAGES + (uint32_t)__builtin_ctzll(~o->extents[e].busy);
     }
+    o->n_free--;
     set_bits(o, *out_ordinal, false, true);
     return true;
 }
@@ -671,11 +700,14 @@ Status object_reserve(Ctx *cx, StoreObject *o, unsigned n, uint32_t *out_ordinal
         }
         mutex_lock(&o->grow_mutex);
         spin_lock(&o->lock);
-        bool grown = o->n_free > 0;
+        const bool grown = take_free_page(o, &out_ordinals[got]);
         spin_unlock(&o->lock);
         Status st = grown ? ST_OK : object_grow(cx, o);
         mutex_unlock(&o->grow_mutex);
-        if (st != ST_OK) {
+        got += grown;
+        if (st == ST_DISK_FULL && atomic_exchange(&o->fill_end, ORDINAL_NONE) != ORDINAL_NONE) {
+            err_clear(cx->err); /* now any free page will do */
+        } else if (st != ST_OK) {
             if (got > 0) {
                 object_unreserve(o, out_ordinals, got);
             }
@@ -709,6 +741,10 @@ void object_apply_change(StoreObject *o, uint32_t ordinal, bool given)
     set_bits(o, ordinal, !given, !given);
     if (given) {
         o->n_free++;
+        o->pages_freed++;
+        o->is_due = true;
+    } else if (ordinal >= o->fill_end) {
+        o->fill_end = ORDINAL_NONE;
     }
     spin_unlock(&o->lock);
 }
@@ -835,7 +871,8 @@ static uint32_t search_wanted(const uint8_t *classes, uint32_t first, uint32_t f
 }
 
 /* Looks for a class on one unit's page, from a place chosen by the hint; learns the unit's highest class on a miss. */
-static bool search_unit(uint8_t *page, uint32_t unit, const SpaceWanted *want, uint32_t *out_index, uint8_t *out_max)
+static bool search_unit(uint8_t *page, uint32_t unit, uint32_t fill_end, const SpaceWanted *want, uint32_t *out_index,
+                        uint8_t *out_max)
 {
     uint32_t n;
     uint32_t skip;
@@ -849,8 +886,12 @@ static bool search_unit(uint8_t *page, uint32_t unit, const SpaceWanted *want, u
             return true;
         }
     }
-    uint32_t start = n > 0 ? want->hint % n : 0;
     const uint32_t first = object_unit_first(unit) + skip;
+    if (first + n > fill_end) {
+        n = fill_end > first ? fill_end - first : 0;
+        max = top_class(want->min_class); /* the rest is not looked at */
+    }
+    uint32_t start = n > 0 ? want->hint % n : 0;
     uint32_t i = search_wanted(classes, first, start, n, want, &max);
     bool found = i < n;
     if (!found) {
@@ -869,7 +910,7 @@ static uint32_t promising_unit(StoreObject *o, uint32_t from, unsigned min_class
     while (u < o->unit_max.n && o->unit_max.v[u].of_kind[min_class >= SPACE_SECOND_MIN] < min_class) {
         u++;
     }
-    bool found = u < o->unit_max.n;
+    bool found = u < o->unit_max.n && object_unit_first(u) < o->fill_end;
     spin_unlock(&o->lock);
     return found ? u : UINT32_MAX;
 }
@@ -890,7 +931,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
         if (st != ST_OK) {
             return st;
         }
-        bool found = search_unit(buf_page(f), u, want, &index, &max);
+        bool found = search_unit(buf_page(f), u, o->fill_end, want, &index, &max);
         if (!found) {
             spin_lock(&o->lock);
             o->unit_max.v[u].of_kind[min_class >= SPACE_SECOND_MIN] = max;
@@ -903,6 +944,29 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
         }
     }
     return ST_NOT_FOUND;
+}
+
+Status object_find_empty(Ctx *cx, StoreObject *o, uint32_t start, uint64_t *out_pages)
+{
+    BufFrame *f = NULL;
+    uint16_t index = 0;
+    uint32_t n = 0, skip = 0;
+    uint64_t pages = 0;
+    spin_lock(&o->lock);
+    const bool may_have = o->unit_max.v[unit_of(start)].of_kind[0] == SPACE_CLASS_EMPTY;
+    spin_unlock(&o->lock);
+    if (may_have) {
+        TRY(buf_fix(cx, o->store, object_map_of(o, start, &index), o->ref.id, LATCH_SHARED, &f));
+        const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(f);
+        const uint8_t *classes = class_array(buf_page(f), unit_of(start), &n, &skip);
+        classes = start == 0 ? h->single_class : classes + (index - skip);
+        for (unsigned i = 0; i < (start == 0 ? SINGLES_MAX : EXTENT_PAGES); i++) {
+            pages |= (uint64_t)(classes[i] == SPACE_CLASS_EMPTY) << i;
+        }
+        buf_unfix(f);
+    }
+    *out_pages = pages;
+    return ST_OK;
 }
 
 static void note_class(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class, bool waits)
@@ -934,6 +998,9 @@ static void note_class(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space
         spin_lock(&o->lock);
         raise_max(&o->unit_max.v[unit], space_class);
         spin_unlock(&o->lock);
+    }
+    if (space_class == SPACE_CLASS_EMPTY && ordinal > 0) {
+        o->is_due = true;
     }
     buf_unfix(f);
 }

@@ -62,20 +62,29 @@ static Status free_extents(Ctx *cx, StoreOp *op, BufFrame *map, const uint32_t *
     BufFrame *em;
     uint32_t freed[STEP_EXTENTS];
     uint32_t k = 0;
+    while (n > 1 && extents[n - 1] == EXTENT_GAP) {
+        n--;
+    }
     uint32_t last = extents[n - 1];
     Status st = buf_fix(cx, s, extent_map_page(last), OBJ_NONE, LATCH_EXCLUSIVE, &em);
     if (st != ST_OK) {
         return st;
     }
-    while (k < STEP_EXTENTS && k < n && page_eq(extent_map_page(extents[n - 1 - k]), extent_map_page(last))) {
-        freed[k] = extents[n - 1 - k];
+    for (; k < STEP_EXTENTS && n > 0; n--) {
+        if (extents[n - 1] == EXTENT_GAP) {
+            continue;
+        }
+        if (!page_eq(extent_map_page(extents[n - 1]), extent_map_page(last))) {
+            break;
+        }
+        freed[k] = extents[n - 1];
         extent_change(changes + k * EXTENT_CHANGE_BYTES, freed[k], EXTENT_FREE, 0, 0);
         k++;
     }
-    uint16_t len = map_op(cut, MAP_CUT_EXTENTS, 0, (uint16_t)(n - k), 0, 0);
+    uint16_t len = map_op(cut, MAP_CUT_EXTENTS, 0, (uint16_t)n, 0, 0);
     LogPage pages[2] = {{.frame = map, .redo = REDO_OBJECT_MAP, .data = cut, .len = len},
                         {.frame = em, .redo = REDO_EXTENT_MAP, .data = changes, .len = k * EXTENT_CHANGE_BYTES}};
-    Lsn lsn = store_log(op, WAL_SPACE, 0, TXN_NONE, pages, 2, NULL, 0);
+    Lsn lsn = store_log(op, WAL_SPACE, 0, TXN_NONE, pages, k > 0 ? 2 : 1, NULL, 0);
     buf_unfix(em);
     SYNC_POINT("object.extents_freed");
     for (uint32_t i = 0; i < k; i++) {

@@ -3,6 +3,7 @@
  * Each step is one record that changes the extent map and the object's map together: nothing leaks at any cut.
  */
 #include "base/try.h"
+#include "storage/object/shrink_int.h"
 #include "storage/object/slots_int.h"
 #include "storage/store_feature.h"
 
@@ -339,7 +340,7 @@ static Status ensure_map(Ctx *cx, StoreObject *o)
 
 /* ---- one more extent ---- */
 
-static Status log_extent(Ctx *cx, StoreOp *op, StoreObject *o, uint32_t extent)
+static Status log_extent(Ctx *cx, StoreOp *op, StoreObject *o, uint32_t index, uint32_t extent)
 {
     Store *s = op->store;
     uint8_t change[EXTENT_CHANGE_BYTES];
@@ -347,8 +348,8 @@ static Status log_extent(Ctx *cx, StoreOp *op, StoreObject *o, uint32_t extent)
     uint16_t ignored;
     BufFrame *map;
     BufFrame *extents;
-    PageId map_page = object_map_of(o, SINGLES_MAX + o->n_extents * EXTENT_PAGES, &ignored);
-    uint32_t index = o->n_extents < HEADER_EXTENTS ? o->n_extents : (o->n_extents - HEADER_EXTENTS) % UNIT_EXTENTS;
+    PageId map_page = object_map_of(o, extent_start(index), &ignored);
+    const MapOp how = index < o->n_extents ? MAP_SET_EXTENT : MAP_ADD_EXTENT;
     Status st = buf_fix(cx, s, map_page, o->ref.id, LATCH_EXCLUSIVE, &map);
     if (st != ST_OK) {
         return st;
@@ -357,7 +358,7 @@ static Status log_extent(Ctx *cx, StoreOp *op, StoreObject *o, uint32_t extent)
     if (st == ST_OK) {
         ASSERT(extent_entry(buf_page(extents), extent).state == EXTENT_FREE);
         extent_change(change, extent, EXTENT_OWNED, o->ref.id.v, 0);
-        uint16_t len = map_op(data, MAP_ADD_EXTENT, 0, (uint16_t)index, 0, extent);
+        uint16_t len = map_op(data, how, 0, extent_in_unit(index), 0, extent);
         LogPage pages[2] = {{.frame = map, .redo = REDO_OBJECT_MAP, .data = data, .len = len},
                             {.frame = extents, .redo = REDO_EXTENT_MAP, .data = change, .len = sizeof change}};
         (void)store_log(op, WAL_SPACE, 0, TXN_NONE, pages, 2, NULL, 0);
@@ -373,8 +374,12 @@ static Status add_extent(Ctx *cx, StoreObject *o)
     OpNeed need = {.wal_bytes = wal_record_bytes(2, EXTENT_CHANGE_BYTES + 8), .frames = 2};
     StoreOp op;
     uint32_t extent;
-    Status st = ensure_map(cx, o);
-    if (st == ST_OK) {
+    spin_lock(&o->lock);
+    const uint32_t index = object_first_gap_locked(o);
+    spin_unlock(&o->lock);
+    const bool appends = index == o->n_extents;
+    Status st = appends ? ensure_map(cx, o) : ST_OK;
+    if (st == ST_OK && appends) {
         st = object_note_extent_room(cx, o);
     }
     if (st == ST_OK) {
@@ -385,11 +390,13 @@ static Status add_extent(Ctx *cx, StoreObject *o)
     }
     st = op_begin(cx, s, &need, &op);
     if (st == ST_OK) {
-        st = log_extent(cx, &op, o, extent);
+        st = log_extent(cx, &op, o, index, extent);
         op_end(&op);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && appends) {
         object_note_extent(o, extent);
+    } else if (st == ST_OK) {
+        object_set_extent(o, index, extent);
     } else {
         space_untake_extent(s, extent);
     }

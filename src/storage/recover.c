@@ -13,6 +13,7 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/object/shrink_int.h"
 #include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
 #include "storage/frozen/frozen_int.h"
@@ -44,7 +45,10 @@ typedef struct Redo {
     U64Map free_extents; /* extent -> LSN of the last record that freed it whole */
     U64Map free_pages;   /* page number -> LSN of the last record that freed it from a shared extent, or froze it */
     U64Map shared;       /* shared extent -> its pages in use as of the last record about it */
+    U64Map released;     /* extent -> LSN of its last WAL_RELEASE, with USED_AGAIN */
 } Redo;
+
+enum { USED_AGAIN = 1 }; /* an LSN is a multiple of 8 */
 
 /* ---- analysis ---- */
 
@@ -110,6 +114,21 @@ static bool note_change(Redo *r, PageId map_page, const uint8_t *change, Lsn lsn
     }
 }
 
+static bool note_released(Redo *r, const WalRecord *rec, const WalPage *p)
+{
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < extent_change_count(p); i++) {
+        const uint32_t extent = extent_change_at(p, i).extent;
+        uint64_t lsn = 0;
+        if (rec->type == WAL_RELEASE) {
+            ok = u64map_put(&r->released, extent, rec->lsn.v);
+        } else if (u64map_get(&r->released, extent, &lsn)) {
+            ok = u64map_put(&r->released, extent, lsn | USED_AGAIN);
+        }
+    }
+    return ok;
+}
+
 /* A frozen page is thrown away unwritten, as a freed one is. */
 static bool note_frozen(Redo *r, const WalPage *p, Lsn lsn)
 {
@@ -135,7 +154,7 @@ static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
         if ((p->flags & WAL_PAGE_INIT) != 0 && r->s->config.background) {
             TRY(prefault_one_more(cx, &r->prefault));
         }
-        if (!note_frozen(r, p, rec->lsn)) {
+        if (!note_frozen(r, p, rec->lsn) || !note_released(r, rec, p)) {
             return ctx_nomem(cx, r->free_pages.capacity * 2 * sizeof(struct U64Slot));
         }
         if (p->redo != REDO_EXTENT_MAP) {
@@ -205,6 +224,17 @@ static Status redo_record(void *arg, Ctx *cx, const WalRecord *rec)
     return ST_OK;
 }
 
+/* Q3 of object/SHRINKING.md, since R2 skips the records that emptied the pages. A salvage may lack the log's end. */
+static Status erase_released(Ctx *cx, const Redo *r)
+{
+    uint64_t extent = 0, lsn = 0;
+    for (size_t cursor = 0; u64map_next(&r->released, &cursor, &extent, &lsn);) {
+        const bool stays_free = (lsn & USED_AGAIN) == 0 && !store_is_salvaged(r->s);
+        TRY(extent_erase_again(cx, r->s, (uint32_t)extent, (Lsn){lsn}, stays_free));
+    }
+    return r->released.count > 0 ? file_sync(r->s->data, cx->err) : ST_OK;
+}
+
 static Status redo_all(Ctx *cx, Redo *r)
 {
     Store *s = r->s;
@@ -214,6 +244,7 @@ static Status redo_all(Ctx *cx, Redo *r)
         log_line(s->log, LOG_INFO, "recovery: the store was not stopped cleanly; redo from %llu to %llu",
                  (unsigned long long)r->from.v, (unsigned long long)r->end.v);
     }
+    TRY(erase_released(cx, r));
     Status st = redo_open(cx, s, &r->queue);
     if (st == ST_OK) {
         st = wal_scan(cx, s->wal, r->from, redo_record, r, false, &end);
@@ -291,9 +322,11 @@ Status store_recover(Ctx *cx, Store *s)
     u64map_init(&r.free_extents, s->budget);
     u64map_init(&r.free_pages, s->budget);
     u64map_init(&r.shared, s->budget);
+    u64map_init(&r.released, s->budget);
     Status st = recover(cx, &r);
     u64map_done(&r.free_extents);
     u64map_done(&r.free_pages);
     u64map_done(&r.shared);
+    u64map_done(&r.released);
     return st == ST_OK && store_is_salvaged(s) ? salvage_after_redo(cx, s) : st;
 }

@@ -90,6 +90,7 @@ static const uint8_t op_bytes[] = {
     [MAP_CLASS] = 4,    [MAP_ADD_SINGLE] = 16, [MAP_ADD_EXTENT] = 8,  [MAP_ADD_DIR] = 16,
     [MAP_ADD_MAP] = 16, [MAP_SET_MAPS] = 8,    [MAP_CUT_EXTENTS] = 4, [MAP_CUT_SINGLES] = 4,
     [MAP_CUT_MAPS] = 4, [MAP_INIT_MAP] = 16,   [MAP_INIT_DIR] = 16,   [MAP_INIT_BLANK] = 16,
+    [MAP_SET_EXTENT] = 8,
 };
 
 uint16_t map_op(uint8_t *at, MapOp op, uint8_t arg8, uint16_t arg16, uint64_t value, uint32_t value32)
@@ -121,6 +122,17 @@ static bool class_ok(const uint8_t *page, uint16_t index)
     return index < SINGLES_MAX ? index < h->n_singles : (uint32_t)index - SINGLES_MAX < h->n_extents * EXTENT_PAGES;
 }
 
+/* Q2: a gap is filled, or takes the place of an extent whose pages are all free. */
+static bool may_set_extent(const uint32_t *extents, const uint8_t *classes, size_t index, uint32_t extent)
+{
+    for (size_t i = 0; i < EXTENT_PAGES; i++) {
+        if (classes[index * EXTENT_PAGES + i] != CLASS_FREE) {
+            return false;
+        }
+    }
+    return (extents[index] == EXTENT_GAP) != (extent == EXTENT_GAP);
+}
+
 /* Would the operation be right on the page as it stands? */
 static bool map_op_ok(const uint8_t *page, const uint8_t *op, bool init)
 {
@@ -135,6 +147,12 @@ static bool map_op_ok(const uint8_t *page, const uint8_t *op, bool init)
     case MAP_ADD_EXTENT:
         return (type == PAGE_OBJECT_HEADER && n < HEADER_EXTENTS && n == h->n_extents) ||
                (type == PAGE_OBJECT_MAP && n < UNIT_EXTENTS && n == m->n_extents);
+    case MAP_SET_EXTENT:
+        if (type == PAGE_OBJECT_HEADER) {
+            return n < HEADER_EXTENTS && n < h->n_extents && may_set_extent(h->extents, h->classes, n, load_u32(op + 4));
+        }
+        return type == PAGE_OBJECT_MAP && n < UNIT_EXTENTS && n < m->n_extents &&
+               may_set_extent(m->extents, m->classes, n, load_u32(op + 4));
     case MAP_ADD_DIR: return type == PAGE_OBJECT_HEADER && n < DIRS_MAX;
     case MAP_ADD_MAP: return type == PAGE_OBJECT_DIRECTORY && n < DIR_MAPS && n == d->n_maps;
     case MAP_SET_MAPS: return type == PAGE_OBJECT_HEADER;
@@ -178,6 +196,7 @@ static void map_op_apply(const WalPage *ref, uint8_t *page, const uint8_t *op)
             m->n_extents = n + 1u;
         }
         break;
+    case MAP_SET_EXTENT: *(header ? &h->extents[n] : &m->extents[n]) = load_u32(op + 4); break;
     case MAP_ADD_DIR: h->dirs[n] = load_u64(op + 8); break;
     case MAP_ADD_MAP:
         d->maps[n] = load_u64(op + 8);

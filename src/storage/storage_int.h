@@ -28,6 +28,7 @@ enum {
     WAL_PAGE_LOST = 6, /* a damaged page is set aside */
     WAL_KEY = 7,       /* a new key of a cluster (seal/logged_keys.c) */
     WAL_ARCHIVED = 8,  /* how far a cluster's log is archived (archive/logged_state.c) */
+    WAL_RELEASE = 9,   /* extents leave an object that stays (object/release.c) */
     WAL_STORAGE_LAST = 15,
 };
 enum {
@@ -177,6 +178,12 @@ enum {
     DIRS_MAX = 64,
     DIR_MAPS = 2000
 };
+enum { EXTENT_GAP = 0 }; /* in an object's list of extents (object/shrink.h); no object can own that extent */
+/* The position of an object's extent in its header or map page. */
+static inline uint16_t extent_in_unit(uint32_t index)
+{
+    return (uint16_t)(index < HEADER_EXTENTS ? index : (index - HEADER_EXTENTS) % UNIT_EXTENTS);
+}
 typedef enum ExtentState { EXTENT_FREE = 0, EXTENT_OWNED = 1, EXTENT_SHARED = 2, EXTENT_SYSTEM = 3 } ExtentState;
 
 typedef struct ExtentEntry {
@@ -267,6 +274,8 @@ typedef struct Space {
     uint32_t shared_hint;       /* no listed shared extent below */
     VEC(PendingExtent) pending; /* room for all extents is reserved: a push never fails */
     Frozen frozen;
+    _Atomic uint64_t erasures; /* odd while released extents are erased; changes under writer.mutex */
+    _Atomic uint64_t shrunk_to; /* ShrinkRule.cold of the last store_shrink */
 } Space;
 
 typedef struct Slots {
@@ -292,10 +301,11 @@ struct StoreObject {
     bool mapless;                 /* salvage: its map could not be loaded; guarded by load_mutex */
     Mutex load_mutex;             /* RANK_OBJECT_LOAD */
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
-    Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups */
+    Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups, or shrinks it */
     Mutex first_mutex;            /* RANK_OBJECT_LOAD: object_make_first_page */
     _Atomic uint64_t header;      /* its page; 0 while the object is only a slot. Set before any page is noted. */
     _Atomic bool is_dropped;
+    _Atomic bool is_due, frees_pages;  /* object/shrink.h */
     struct ObjectCache *_Atomic cache; /* object_cache.h; set once */
     _Atomic uint32_t group_pages, frozen_pages; /* recent counts (frozen/objects.c) */
     _Atomic uint64_t group_pages_as_of;         /* Frozen.group_changes + 1 when they were counted */
@@ -305,12 +315,18 @@ struct StoreObject {
     _Atomic uint32_t n_singles;
     PageId singles[SINGLES_MAX];
     uint32_t singles_used, singles_busy; /* bitmaps; busy = used or reserved by an operation */
-    _Atomic uint32_t n_extents;
+    _Atomic uint32_t n_extents;   /* with the gaps */
+    _Atomic uint32_t extents_end; /* only gaps follow */
+    _Atomic uint32_t fill_end;    /* new rows avoid the pages from this ordinal on, until one of those is taken */
+    _Atomic uint64_t pages_freed; /* since the handle was loaded */
+    uint32_t n_gaps;
+    uint32_t gap_hint; /* no gap is below */
     uint32_t cap_extents;
     struct ObjectExtent {
         uint64_t used, busy;
         uint64_t in_groups; /* a hint for scans: some of the pages that hold row groups */
         uint32_t extent;
+        bool is_idle; /* no page has been reserved since the last visit of object/shrink.c */
     } * extents;
     uint32_t *extent_table; /* [2 * cap_extents] hashes an extent to its index in `extents` plus one; 0 = empty */
     _Atomic uint32_t n_free; /* pages neither used nor busy */
@@ -708,6 +724,7 @@ typedef enum MapOp {
     MAP_INIT_MAP = 10,   /* u32 index, u64 object */
     MAP_INIT_DIR = 11,   /* u32 index, u64 object */
     MAP_INIT_BLANK = 12, /* u64 object: a page that was given to the object and is not used yet */
+    MAP_SET_EXTENT = 13, /* arg16 = index, u32 extent: fills a gap, or with EXTENT_GAP makes one */
 } MapOp;
 /* Writes one entry at `at`, returns its length. */
 uint16_t map_op(uint8_t *at, MapOp op, uint8_t arg8, uint16_t arg16, uint64_t value, uint32_t value32);
@@ -729,6 +746,8 @@ void object_reserved_page(StoreObject *o, uint32_t ordinal, PageId *out_id);
 void object_apply_change(StoreObject *o, uint32_t ordinal, bool given);
 /* Where an ordinal's class byte lives. */
 PageId object_map_of(StoreObject *o, uint32_t ordinal, uint16_t *out_index);
+/* A bit for each page of the class SPACE_CLASS_EMPTY, in the extent that begins at `start`, or with 0 among the singles. */
+STATUS object_find_empty(Ctx *cx, StoreObject *o, uint32_t start, uint64_t *out_pages);
 /* Adds a page or extent to the handle after it was logged. */
 void object_note_single(StoreObject *o, PageId page);
 STATUS object_note_extent_room(Ctx *cx, StoreObject *o);

@@ -134,7 +134,8 @@ static void register_own(Store *s)
                                         [WAL_SPACE] = "SPACE",
                                         [WAL_PAGE_LOST] = "PAGE_LOST",
                                         [WAL_KEY] = "KEY",
-                                        [WAL_ARCHIVED] = "ARCHIVED"};
+                                        [WAL_ARCHIVED] = "ARCHIVED",
+                                        [WAL_RELEASE] = "RELEASE"};
     r->replay[WAL_KEY] = encryption_replay_key;
     r->replay[WAL_ARCHIVED] = archive_state_replay;
     r->replay_arg[WAL_KEY] = r->replay_arg[WAL_ARCHIVED] = s;

@@ -6,6 +6,7 @@
 
 #include "access/usage.h"
 #include "catalog/shard/whole.h"
+#include "storage/object/shrink.h"
 #include "storage/page.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/extensions/extension.h"
@@ -144,8 +145,10 @@ static Status load_pages(SysRow *r, const CatRelation *table, StoreObject *o)
         PageId id;
         TRY(ctx_poll(r->cx));
         object_read_ahead(r->cx, o, &ahead, ordinal);
-        if (object_page_at(o, ordinal, &id)) {
-            TRY(buf_fix(r->cx, object_store(o), id, object_ref(o).id, LATCH_SHARED, &frame));
+        const bool is_used = object_page_at(o, ordinal, &id);
+        const Status st = is_used ? object_fix_page(r->cx, o, id, LATCH_SHARED, &frame) : ST_NOT_FOUND;
+        if (st != ST_NOT_FOUND) {
+            TRY(st);
             buf_unfix(frame);
         }
     }

@@ -4,6 +4,7 @@
 
 #include "settings/compatibility.h"
 #include "storage/frozen/frozen.h"
+#include "storage/object/shrink.h"
 #include "storage/page.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
@@ -11,14 +12,17 @@
 
 static int64_t bytes_of(StoreObject *o, SizeMeasure measure)
 {
-    const int64_t frozen = measure == MEASURE_DISK ? object_frozen_counts(o).frozen_pages : 0;
-    return (object_page_count(o) - frozen) * PAGE_BYTES;
+    if (measure == MEASURE_LENGTH) {
+        return (int64_t)object_page_count(o) * PAGE_BYTES;
+    }
+    const int64_t owned = object_owned_pages(o);
+    return (owned - object_frozen_counts(o).frozen_pages) * PAGE_BYTES;
 }
 
 /* An empty index counts the root that it will get. Programs divide by its size, which is never 0 in PostgreSQL. */
 static int64_t index_bytes(StoreObject *tree)
 {
-    const int64_t bytes = bytes_of(tree, MEASURE_LENGTH);
+    const int64_t bytes = (int64_t)object_owned_pages(tree) * PAGE_BYTES;
     return bytes > 0 ? bytes : PAGE_BYTES;
 }
 

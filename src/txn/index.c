@@ -11,6 +11,7 @@
 #include "txn/index_merge.h"
 #include "txn/rival.h"
 #include "txn/serial/read_set.h"
+#include "txn/shrink/row_page.h"
 #include "txn/snapshot.h"
 #include "txn/undo/versions_spill.h"
 
@@ -78,9 +79,10 @@ static Status check_tid(void *arg, Ctx *cx, Tid tid, BTreeVerdict *out_verdict)
     HeapPage p;
     unsigned slot;
     *out_verdict = BTREE_IGNORE;
-    Status st = buf_fix(cx, u->t->ts->store, tid_page(tid), u->tb->ref.id, LATCH_SHARED, &f);
+    Status st = u->unlatched ? row_page_fix(cx, u->tb, tid_page(tid), LATCH_SHARED, &f)
+                             : buf_fix(cx, u->t->ts->store, tid_page(tid), u->tb->ref.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
-        return st;
+        return st == ST_NOT_FOUND ? ST_OK : st;
     }
     st = versions_load(cx, u->t->ts, page_versions(f)); /* not table_page_fix: index pages may be latched */
     st = st == ST_OK ? heap_open(buf_page(f), NULL, cx->err, &p) : st;

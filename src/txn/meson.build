@@ -12,6 +12,8 @@ txn_sources = files(
   'give_up.c',
   'freeze/freeze.c',
   'freeze/freeze_extent.c',
+  'shrink/row_page.c',
+  'shrink/shrink.c',
   'horizon.c',
   'index.c',
   'insert.c',

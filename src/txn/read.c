@@ -11,8 +11,10 @@
 #include "access/heap_packed.h"
 #include "access/long_borrowed.h"
 #include "storage/frozen/frozen.h"
+#include "storage/object/shrink.h"
 #include "txn/fetch_run.h"
 #include "txn/rival.h"
+#include "txn/shrink/row_page.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
 
@@ -191,9 +193,9 @@ static Status try_fetch(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, T
     HeapPage p;
     unsigned slot;
     *out_found = false;
-    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    Status st = row_page_fix(cx, tb, tid_page(tid), LATCH_SHARED, &f);
     if (st != ST_OK) {
-        return st;
+        return row_page_missed(cx, t, snapshot, st);
     }
     st = heap_open(buf_page(f), shape, cx->err, &p);
     epoch_enter(t->ts->epoch);
@@ -239,9 +241,9 @@ static Status try_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shap
     HeapPage p;
     ASSERT(t->snapshot != 0 && n_tids > 0 && n_tids <= FETCH_RUN_ROWS && n_tids * n <= FETCH_RUN_VALUES);
     out->n = 0;
-    Status st = table_page_fix(cx, t->ts, tid_page(tids[0]), tb->ref.id, LATCH_SHARED, &f);
+    Status st = row_page_fix(cx, tb, tid_page(tids[0]), LATCH_SHARED, &f);
     if (st != ST_OK) {
-        return st;
+        return row_page_missed(cx, t, t->snapshot, st);
     }
     st = heap_open(buf_page(f), shape, cx->err, &p);
     epoch_enter(t->ts->epoch);
@@ -347,9 +349,10 @@ static Status fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape,
     BufFrame *f;
     HeapPage p;
     unsigned slot = 0;
-    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    *out_found = false;
+    Status st = row_page_fix(cx, tb, tid_page(tid), LATCH_SHARED, &f);
     if (st != ST_OK) {
-        return st;
+        return st == ST_NOT_FOUND ? ST_OK : st;
     }
     st = heap_open(buf_page(f), shape, cx->err, &p);
     *out_found = st == ST_OK && heap_find(&p, tid, &slot);
@@ -383,9 +386,9 @@ static Status check_place(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, ChainCheck *ou
     HeapPage p;
     unsigned slot;
     *out = (ChainCheck){.verdict = CHAIN_GONE};
-    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    Status st = row_page_fix(cx, tb, tid_page(tid), LATCH_SHARED, &f);
     if (st != ST_OK) {
-        return st;
+        return row_page_missed(cx, t, atomic_load(&t->ts->slots[t->slot].ts), st);
     }
     st = heap_open(buf_page(f), NULL, cx->err, &p);
     epoch_enter(t->ts->epoch);
@@ -673,11 +676,15 @@ static Status try_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shap
     out_batch->strings_used = 0;
     *out_more = ordinal < object_page_count(tb->object);
     if (!*out_more || !object_page_at(tb->object, ordinal, &id)) {
-        return ST_OK;
+        return row_page_missed(cx, t, t->snapshot, ST_NOT_FOUND);
     }
     Status st = table_page_fix(cx, t->ts, id, tb->ref.id, LATCH_SHARED, &f);
+    if (UNLIKELY(st == ST_CORRUPTED)) {
+        err_clear(cx->err);
+        st = row_page_find(cx, t->ts, tb->object, id, LATCH_SHARED, &f);
+    }
     if (st != ST_OK) {
-        return st;
+        return row_page_missed(cx, t, t->snapshot, st);
     }
     if (page_header_const(buf_page(f))->type == PAGE_TABLE) {
         st = heap_open(buf_page(f), shape, cx->err, &p);
@@ -697,6 +704,12 @@ static Status try_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shap
             st = st == ST_OK ? scan_latched(cx, &s) : st;
             epoch_leave(t->ts->epoch);
         }
+        /* A crash loses space classes, and an earlier release did not note this one. */
+        if (st == ST_OK && p.n_used == 0) {
+            object_note_empty(cx, tb->object, f);
+        }
+    } else {
+        st = row_page_missed(cx, t, t->snapshot, ST_NOT_FOUND);
     }
     if (buf_is_frozen(f) && page_versions(f) == NULL) {
         buf_note_unversioned(f);

@@ -18,6 +18,7 @@
 #include "storage/store_feature.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/shrink/row_page.h"
 #include "txn/undo/versions_spill.h"
 #include "txn/wait_context.h"
 
@@ -63,7 +64,7 @@ static bool holds(const RowChange *rc, TxnRowLock strength)
 
 static Status latch_row(Ctx *cx, RowChange *rc)
 {
-    Status st = table_page_fix(cx, rc->t->ts, tid_page(rc->tid), rc->tb->ref.id, LATCH_EXCLUSIVE, &rc->frame);
+    Status st = row_page_fix(cx, rc->tb, tid_page(rc->tid), LATCH_EXCLUSIVE, &rc->frame);
     if (st != ST_OK) {
         return st;
     }
@@ -242,6 +243,10 @@ static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan)
             st = change_latched(cx, rc, plan, &op);
             versions_trim(t->ts, rc->frame); /* made for a change that then was not */
             buf_unfix(rc->frame);
+        } else if (st == ST_NOT_FOUND) {
+            rc->check = (ChainCheck){.verdict = CHAIN_GONE};
+            rc->is_frozen = false;
+            st = row_page_missed(cx, t, effective(t, (TxnSeen){TS_NONE}), st);
         }
     }
     mutex_unlock(&t->undo_mutex);

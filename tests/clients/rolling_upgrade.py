@@ -83,6 +83,11 @@ TRIALS = {
         "CREATE TABLE {0}.cold AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 6000) i",
         "SELECT count(*) = 3000 FROM {0}.cold WHERE id % 2 = 1",
         "DELETE FROM {0}.cold WHERE id % 20 = 0", None),
+    "FREED_PAGES": Trial(
+        """CREATE TABLE {0}.drained AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 3000) i;
+           DELETE FROM {0}.drained WHERE id BETWEEN 2 AND 2999""",
+        "SELECT count(*) = 2 FROM {0}.drained",
+        "VACUUM {0}.drained", None),
     "UNLOGGED_TEMPORARIES": Trial(
         "CREATE TABLE {0}.staged AS SELECT 1 AS id",
         "SELECT count(*) > 0 FROM {0}.staged",

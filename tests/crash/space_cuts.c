@@ -7,6 +7,9 @@
 #include "base/rng.h"
 #include "boot/boot.h"
 #include "session/replica/replica.h"
+#include "storage/follow/follow_int.h"
+#include "storage/object/page_owner.h"
+#include "storage/storage_int.h"
 #include "unit/session/sql_fixture.h"
 
 enum { MB = 1 << 20, DIGEST_BYTES = 128, PURGE_PASSES = 3, FULL_CUTS = 12 };
@@ -107,6 +110,20 @@ static void take_digest(Sql *q, char out[DIGEST_BYTES])
     session_close(reader);
 }
 
+/* Recovery must not leave the rows of a released extent in the file, where a repair would find them. */
+static void assert_no_stray_rows(Sql *q)
+{
+    static _Alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
+    Store *store = engine_store(q->engine);
+    const PageHeader *h = page_header_const(page);
+    for (uint64_t i = 0; i < (uint64_t)store->space.n_extents * EXTENT_PAGES; i++) {
+        assert_int_equal(file_read(store->data, page, FILE_ALIGN_MAX, i * PAGE_BYTES, &q->err), ST_OK);
+        StoreObject *o = h->type == PAGE_TABLE ? object_if_open(store, (ObjId){h->object}) : NULL;
+        assert_true(o == NULL || object_page_ordinal(o, (PageId){i}) != ORDINAL_NONE);
+        object_close(o);
+    }
+}
+
 static void cut(Story *s, uint64_t io, const char *before, const char *after)
 {
     char found[DIGEST_BYTES];
@@ -116,6 +133,7 @@ static void cut(Story *s, uint64_t io, const char *before, const char *after)
     start(&q, survivor);
     take_digest(&q, found);
     assert_string_equal(found, strcmp(found, before) == 0 ? before : after);
+    assert_no_stray_rows(&q);
     verify_and_stop(&q);
 }
 
@@ -242,6 +260,49 @@ static void patches_of_narrow_rows_get_pages_of_their_own(void **state)
     end_story(&s);
 }
 
+/* ---- empty pages ---- */
+
+static void empty_pages_go_to_other_tables(void **state)
+{
+    Story s;
+    (void)state;
+    begin_story(&s, "CREATE TABLE t AS " ROWS "; CREATE INDEX by_note ON t (note)");
+    run(&s.q, s.q.session, "DELETE FROM t WHERE id < 2800");
+    step(&s, "VACUUM t");
+    assert_true(number(&s, "SELECT rustdb_disk_size('t')") < 2 * MB);
+    assert_true(number(&s, "SELECT pg_relation_size('by_note')") < MB);
+
+    const uint32_t extents = engine_store(s.q.engine)->space.n_extents;
+    run(&s.q, s.q.session, "CREATE TABLE u AS " ROWS);
+    assert_int_equal(engine_store(s.q.engine)->space.n_extents, extents);
+    step(&s, "INSERT INTO t " ROWS " LIMIT 900");
+    run(&s.q, s.q.session, "DROP TABLE t; ALTER TABLE u RENAME TO t");
+    run(&s.q, s.q.session, "VACUUM FREEZE t");
+    run(&s.q, s.q.session, "DELETE FROM t");
+    step(&s, "VACUUM t");
+    assert_true(number(&s, "SELECT pg_table_size('t')") < MB);
+    end_story(&s);
+}
+
+static void a_lock_outlives_the_page_where_it_was_taken(void **state)
+{
+    Story s;
+    (void)state;
+    begin_story(&s, "CREATE TABLE t AS " ROWS " LIMIT 1800; CREATE INDEX ON t (length(note))");
+    run(&s.q, s.q.session, "BEGIN; SELECT FROM t WHERE id = 1800 FOR KEY SHARE; PREPARE TRANSACTION 'p'");
+    run(&s.q, s.other, "BEGIN; SAVEPOINT a; SELECT FROM t WHERE id = 1800 FOR KEY SHARE");
+    run(&s.q, s.q.session, "DELETE FROM t WHERE id < 1800");
+    settle(&s.q);
+    run(&s.q, s.q.session, "VACUUM t");
+    run(&s.q, s.q.session, "UPDATE t SET note = ''");
+    step(&s, "VACUUM t");
+    assert_true(number(&s, "SELECT pg_table_size('t')") < MB);
+    run(&s.q, s.other, "ROLLBACK TO a; COMMIT");
+    assert_int_equal(sql_run(s.other, "SELECT FROM t FOR UPDATE NOWAIT", &s.q.answer), ST_LOCK_NOT_AVAILABLE);
+    run(&s.q, s.q.session, "ROLLBACK PREPARED 'p'");
+    end_story(&s);
+}
+
 /* ---- long keys ---- */
 
 static void cut_keys_are_undone_and_purged(void **state)
@@ -305,6 +366,8 @@ int main(void)
         cmocka_unit_test(frozen_rows_are_deleted_in_place),
         cmocka_unit_test(a_new_row_group_misses_no_delete),
         cmocka_unit_test(patches_of_narrow_rows_get_pages_of_their_own),
+        cmocka_unit_test(empty_pages_go_to_other_tables),
+        cmocka_unit_test(a_lock_outlives_the_page_where_it_was_taken),
         cmocka_unit_test(cut_keys_are_undone_and_purged),
         cmocka_unit_test(temporary_rows_are_not_logged),
         cmocka_unit_test(checkpoints_write_no_temporary_rows),

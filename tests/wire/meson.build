@@ -60,6 +60,7 @@ wire_scripts = [
   'test_ledger',
   'test_ctids',
   'test_frozen',
+  'test_shrinking',
   'test_long_keys',
   'test_limits',
   'test_large_objects',

@@ -142,7 +142,7 @@ static void read_ahead(Ctx *cx, GroupScan *g, const GroupQuery *q, uint32_t star
     }
     const uint32_t wanted = read_window_next(cx, object_store(q->object), &g->window, at, at + GROUPS_MAX);
     if (wanted > 0) {
-        const uint32_t left = (object_page_count(q->object) - start) / GROUP_PAGES;
+        const uint32_t end = object_page_count(q->object), left = end > start ? (end - start) / GROUP_PAGES : 0;
         g->window.end = at + read_groups(cx, g, q, start, wanted < left ? wanted : left);
     }
 }

@@ -287,3 +287,13 @@ Status vector_copy(Ctx *cx, const CatIndex *source, const U64Map *moved, BTree *
     TRY(vector_index_open(cx, source, target, &to));
     return ivf_copy(cx, &from, moved, &to);
 }
+
+bool vector_is_indexed(const CatRelation *rel)
+{
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        if (index_is_vector(&rel->indexes[i])) {
+            return true;
+        }
+    }
+    return false;
+}

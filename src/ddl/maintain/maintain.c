@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/method/vectors.h"
 #include "ddl/ddl_int.h"
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
@@ -15,6 +16,7 @@
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 #include "txn/freeze/freeze.h"
+#include "txn/shrink/shrink.h"
 
 /* ---- options ---- */
 
@@ -221,12 +223,29 @@ static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, c
     return definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, columns->count + 2);
 }
 
+/* Vector indexes lose their old codes first. Then the pages go that were empty before that. */
+static Status give_back_space(const Maintenance *m, const CatRelation *rel)
+{
+    const Lsn since = wal_end(txn_store(catalog_txns(m->d->v->catalog)));
+    TRY(maintain_vectors(m->d, rel, m->vacuum));
+    if (!cat_is_table(rel) || rel->oid < OID_FIRST_NORMAL || !(m->vacuum || vector_is_indexed(rel))) {
+        return ST_OK;
+    }
+    TRY(txn_shrink_object(m->d->cx, txn_table_object(rel->table), since));
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        if (rel->indexes[i].tree != NULL) {
+            TRY(txn_shrink_object(m->d->cx, btree_object(rel->indexes[i].tree), since));
+        }
+    }
+    return ST_OK;
+}
+
 static Status run_steps(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(maintain_elsewhere(m, rel, columns));
     TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
-    TRY(maintain_vectors(m->d, rel, m->vacuum));
+    TRY(give_back_space(m, rel));
     if (m->vacuum) {
         table_counts_vacuumed(m->d->s, rel->oid);
     }

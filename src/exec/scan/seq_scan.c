@@ -26,6 +26,7 @@
 #include "exec/scan/scan.h"
 #include "os/thread.h"
 #include "storage/prefetch.h"
+#include "txn/snapshot.h"
 
 enum {
     PAGE_ROWS = HEAP_SLOTS_MAX,
@@ -626,7 +627,8 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         return ST_OK;
     }
     *out_answer = s->n_rows == 0 ? EXEC_DONE : EXEC_OUTPUT;
-    return s->n_rows == 0 ? ST_OK : slice(op, s);
+    /* A snapshot that has been cancelled may have needed pages that are free by now. */
+    return s->n_rows == 0 ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : slice(op, s);
 }
 
 static Status seq_restart(Op *op)

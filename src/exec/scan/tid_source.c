@@ -11,6 +11,7 @@
 #include "os/thread.h"
 #include "storage/object/page_owner.h"
 #include "txn/purge/page_tids.h"
+#include "txn/snapshot.h"
 #include "types/array/array.h"
 #include "plan/ctid/forms.h"
 
@@ -76,6 +77,8 @@ static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *
     TRY(ctx_poll(e->cx));
     if (offset > 0 && has_page) {
         TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, offset - 1, 1, &tid, &n));
+    } else {
+        TRY(txn_snapshot_check(e->cx, e->env->txn)); /* a cancelled snapshot may have seen a row there */
     }
     TRY(exec_records_reads(e->env, rel) ? record_absence(op, rel, tid) : ST_OK);
     return tid_set_add(io_set, &tid, n);

@@ -5,6 +5,7 @@
  * meets only states of pages that a reader of the leader could meet (F1).
  */
 #include "base/try.h"
+#include "storage/object/shrink_int.h"
 #include "storage/pool/damage.h"
 #include "storage/entries/entry_log.h"
 #include "storage/follow/follow_int.h"
@@ -226,6 +227,9 @@ Status store_replay_settle(Ctx *cx, const StoreReplay *replay, ReplayFreeing *fr
     for (unsigned i = 0; replay->changes_space && i < replay->record->n_pages; i++) {
         const WalPage *change = &replay->record->pages[i];
         if (change->redo == REDO_EXTENT_MAP) {
+            if (replay->record->type == WAL_RELEASE) {
+                TRY(extents_erase(cx, replay->store, change, replay->record->end));
+            }
             TRY(settle_extents(cx, &(Freeing){replay->store, freeing, arg}, &replay->pages[i], change));
         } else if (change->redo == REDO_EXTENT_GROUP) {
             TRY(settle_frozen(cx, replay, change));

@@ -7,6 +7,7 @@
  */
 #include "base/try.h"
 #include "storage/follow/follow_int.h"
+#include "storage/object/shrink_int.h"
 
 /* 0 for the header. */
 static uint32_t unit_of_page(const ReplayedPage *page)
@@ -34,6 +35,8 @@ static Status follow_extent(Ctx *cx, StoreObject *o, uint32_t unit, uint32_t ind
     if (before + index == o->n_extents) {
         TRY(object_note_extent_room(cx, o));
         object_note_extent(o, extent);
+    } else if (before + index < o->n_extents && o->extents[before + index].extent != extent) {
+        object_set_extent(o, before + index, extent);
     }
     return ST_OK;
 }
@@ -61,10 +64,12 @@ static Status follow_op(Ctx *cx, StoreObject *o, const ReplayedPage *page, const
             object_note_single(o, (PageId){load_u64(op + 8)});
         }
         return ST_OK;
+    case MAP_SET_EXTENT:
     case MAP_ADD_EXTENT: return follow_extent(cx, o, unit_of_page(page), index, load_u32(op + 4));
     case MAP_ADD_DIR: o->dirs_made += index == o->dirs_made && load_u64(op + 8) != 0; return ST_OK;
     case MAP_ADD_MAP: return follow_map(cx, o, (size_t)page->index * DIR_MAPS + index, (PageId){load_u64(op + 8)});
-    case MAP_CUT_EXTENTS: atomic_store(&o->is_dropped, true); return ST_OK; /* or a promotion would freeze it */
+    case MAP_CUT_SINGLES:
+    case MAP_CUT_EXTENTS: atomic_store(&o->is_dropped, true); return ST_OK; /* or a promotion would change it */
     default: return ST_OK;
     }
 }

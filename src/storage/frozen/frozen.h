@@ -49,7 +49,7 @@ typedef struct FrozenCounts {
     uint32_t group_pages;  /* they hold row groups */
 } FrozenCounts;
 FrozenCounts object_frozen_counts(StoreObject *o); /* takes time in proportion to the object's size */
-/* object_page_count without the pages of row groups: a figure that freezing does not change. Mostly takes constant time. */
+/* The highest object_page_count so far, without row groups: freezing and shrinking leave it. Mostly takes constant time. */
 uint32_t object_plain_pages(StoreObject *o);
 /* The share of its plain size that is beyond the pool, if it has the pool to itself: 0 to 1. As cheap. */
 double object_cold_share(StoreObject *o);

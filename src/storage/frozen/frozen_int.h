@@ -152,7 +152,16 @@ STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 /* Finds out which of the extent's unsurveyed pages are patched. */
 STATUS group_survey_patches(Ctx *cx, const GroupReader *r);
 
+/* ---- pages.c ---- */
+
+enum { BLANK_IMAGE_MAX = 128 };
+/* Thaws a page of op->object as a blank one, and frees it. It is latched exclusively, and page_allocate came first. */
+STATUS page_free_frozen(Ctx *cx, StoreOp *op, BufFrame *f);
+
 /* ---- holes.c ---- */
+
+/* A hole is a change of the file, as a written page is: no recovery may end before the record that caused it. */
+STATUS holes_raise_page_mark_locked(Ctx *cx, Store *s, Lsn lasting);
 
 /* Gives the blocks of some frozen pages back. No latch is held. */
 STATUS frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more);

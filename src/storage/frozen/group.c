@@ -10,6 +10,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "storage/frozen/patch.h"
+#include "storage/object/shrink.h"
 #include "storage/pool/damage.h"
 #include "storage/prefetch.h"
 
@@ -403,7 +404,12 @@ Status group_open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdent
     if (id.v == 0 || (is_known && !page_eq(id, io_identity->head))) {
         return ST_NOT_FOUND;
     }
-    TRY(buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &head));
+    Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &head);
+    if (st == ST_CORRUPTED) { /* the extent or its row group may have left the object */
+        err_clear(cx->err);
+        st = object_fix_page(cx, o, id, LATCH_SHARED, &head);
+    }
+    TRY(st);
     prefetch_directory(head->page);
     FrozenExtent now = frozen_get(o->store, extent); /* the page may have been freed since the first look */
     if (!page_eq(now.group, id) || now.frozen == 0 || (is_known && buf_page_lsn(head).v != io_identity->lsn.v)) {

@@ -81,8 +81,7 @@ static Lsn lasting_end(Store *s)
     return wal_durable(s);
 }
 
-/* A hole is a change of the file, as a written page is: no recovery may end before the record that caused it. */
-static Status raise_page_mark_locked(Ctx *cx, Store *s, Lsn lasting)
+Status holes_raise_page_mark_locked(Ctx *cx, Store *s, Lsn lasting)
 {
     if (lsn_le(lasting, s->marks.pages)) {
         return ST_OK;
@@ -107,7 +106,7 @@ Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
     const Lsn lasting = lasting_end(s);
     TRY(writer_write_chosen(cx, s, lasting, &(PageChoice){.wants = holds_group})); /* N7 */
     writer_lock(s);
-    const Status st = raise_page_mark_locked(cx, s, lasting);
+    const Status st = holes_raise_page_mark_locked(cx, s, lasting);
     for (; st == ST_OK && done < EXTENTS_PER_STEP && take_due(s, lasting, &extent, &pages); done++) {
         SYNC_POINT("frozen.before_punch");
         punch_pages_locked(s, extent, pages);

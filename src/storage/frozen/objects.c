@@ -81,7 +81,7 @@ static FrozenCounts recent_counts(StoreObject *o)
 
 uint32_t object_plain_pages(StoreObject *o)
 {
-    const uint32_t pages = object_page_count(o);
+    const uint32_t pages = o->n_extents > 0 ? SINGLES_MAX + o->n_extents * EXTENT_PAGES : o->n_singles;
     if (pages <= SINGLES_MAX) {
         return pages;
     }
@@ -181,7 +181,8 @@ void object_stop_freezing(Store *s, ObjId id)
 
 ExtentAge object_extent_age(StoreObject *o, uint32_t start)
 {
-    const FrozenExtent e = frozen_get(o->store, object_extent_at(o, start));
+    const uint32_t extent = object_extent_at(o, start);
+    const FrozenExtent e = extent != EXTENT_GAP ? frozen_get(o->store, extent) : (FrozenExtent){.is_settled = true};
     return (ExtentAge){.changed = e.changed,
                        .is_settled = e.is_settled,
                        .is_mixed = e.is_mixed,

@@ -6,6 +6,7 @@
 #include <lz4.h>
 
 #include "base/try.h"
+#include "storage/object/shrink.h"
 
 /* The data of REDO_PAGE_IMAGE are the page from its owner to the end of its body, as one block of LZ4. */
 enum {
@@ -30,12 +31,11 @@ Status redo_page_image(const WalPage *ref, uint8_t *page, Error *err)
     return err_set(err, ST_CORRUPTED, "log record for page %llu: bad image", (unsigned long long)ref->id.v);
 }
 
-static Status thaw_latched(Ctx *cx, StoreOp *op, StoreObject *o, BufFrame *f, char *packed)
+static Status thaw_as(Ctx *cx, StoreOp *op, StoreObject *o, BufFrame *f, const uint8_t *page, char *packed, int room)
 {
     const PageId id = buf_page_id(f);
     EntryEdit edit;
-    const int len =
-        LZ4_compress_fast((const char *)f->page + IMAGE_AT, packed, IMAGE_BYTES, PACKED_BYTES_MAX, LZ4_ACCELERATION);
+    const int len = LZ4_compress_fast((const char *)page + IMAGE_AT, packed, IMAGE_BYTES, room, LZ4_ACCELERATION);
     ASSERT(len > 0);
     TRY(entry_edit_begin(cx, o, extent_of(id), &edit));
     edit.change.entry.used &= ~page_bit(id);
@@ -52,13 +52,13 @@ static Status thaw_with(Ctx *cx, StoreObject *o, PageId id, char *packed)
     StoreOp op;
     BufFrame *f = NULL;
     TRY(op_begin(cx, o->store, &need, &op));
-    Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_EXCLUSIVE, &f);
+    Status st = object_fix_page(cx, o, id, LATCH_EXCLUSIVE, &f);
     if (st == ST_OK) {
-        st = f->frozen ? thaw_latched(cx, &op, o, f, packed) : ST_OK;
+        st = f->frozen ? thaw_as(cx, &op, o, f, f->page, packed, PACKED_BYTES_MAX) : ST_OK;
         buf_unfix(f);
     }
     op_end(&op);
-    return st;
+    return st == ST_NOT_FOUND ? ST_OK : st;
 }
 
 Status page_thaw(Ctx *cx, StoreObject *o, PageId id)
@@ -74,6 +74,19 @@ Status page_thaw(Ctx *cx, StoreObject *o, PageId id)
     SYNC_POINT("frozen.before_thaw");
     const Status st = thaw_with(cx, o, id, packed);
     mem_free(cx->budget, packed, PACKED_BYTES_MAX);
+    return st;
+}
+
+Status page_free_frozen(Ctx *cx, StoreOp *op, BufFrame *f)
+{
+    _Alignas(PageHeader) uint8_t blank[PAGE_BYTES];
+    char packed[BLANK_IMAGE_MAX];
+    page_init(blank, buf_page_id(f), op->object->ref.id, ORDINAL_NONE, PAGE_BLANK, 1);
+    TRY(op_give_page(cx, op, f));
+    const Status st = thaw_as(cx, op, op->object, f, blank, packed, sizeof packed);
+    if (st != ST_OK) {
+        op_abandon(op, NULL, 0);
+    }
     return st;
 }
 

@@ -49,7 +49,7 @@ static bool reaches_beyond_file(const StoreObject *o, uint32_t n_extents)
     return beyond;
 }
 
-/* A table never gives a page of rows back, so its map has all that the survey has found. */
+/* A page that a table has freed is blank or erased (Q3), so its map has all that the survey has found. */
 static bool contradicts_survey(const StoreObject *o, const PageCounts *counts)
 {
     const Survey *v = o->store->survey;
@@ -99,7 +99,9 @@ static Status claim_space(Ctx *cx, const StoreObject *o, bool *out_has_conflict)
         claim_page(&c, o->maps.v[i], id);
     }
     for (uint32_t i = 0; i < o->n_extents; i++) {
-        claim(&c, &c.survey->extent_claims, o->extents[i].extent, id);
+        if (o->extents[i].extent != EXTENT_GAP) {
+            claim(&c, &c.survey->extent_claims, o->extents[i].extent, id);
+        }
     }
     *out_has_conflict = c.has_conflict;
     return c.lacks_memory ? ctx_nomem(cx, sizeof id) : ST_OK;

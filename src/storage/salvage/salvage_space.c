@@ -125,7 +125,9 @@ static Status claim_all_of(Ctx *cx, Claims *c, StoreObject *o)
         claim_page(c, o->maps.v[i]);
     }
     for (uint32_t i = 0; i < o->n_extents; i++) {
-        claim_extent(c, o->extents[i].extent, o->ref.id);
+        if (o->extents[i].extent != EXTENT_GAP) {
+            claim_extent(c, o->extents[i].extent, o->ref.id);
+        }
     }
     return c->conflict || o->mapless ? err_set(cx->err, ST_CORRUPTED, "object %llu claims pages that are not its own",
                                                (unsigned long long)o->ref.id.v)

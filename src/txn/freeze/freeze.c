@@ -1,5 +1,5 @@
 /*
- * txn/freeze/freeze.c: the thread that freezes cold pages (freeze.h).
+ * txn/freeze/freeze.c: the thread that freezes cold pages (freeze.h), and gives back empty ones (shrink/shrink.h).
  *
  * Pages have LSNs, not times. So the thread notes the end of the log at each tick, and a page is as old as the oldest note that
  * covers its LSN.
@@ -10,6 +10,7 @@
 #include "txn/freeze/freeze_extent.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay.h"
+#include "txn/shrink/shrink.h"
 
 enum {
     TICKS_PER_DELAY = 2,
@@ -31,19 +32,28 @@ typedef struct Freezer {
     Lsn notes[NOTES]; /* a ring */
     uint64_t ticks;
     int64_t said_us;
+    Shrinker shrinker;
 } Freezer;
+
+typedef struct Pass {
+    FreezeRule rule;
+    Shrinker *shrinker; /* has its ticks during a long pass too; NULL outside the thread */
+} Pass;
 
 /* ---- tables ---- */
 
 static Status freeze_object(void *arg, Ctx *cx, StoreObject *o)
 {
-    const FreezeRule *rule = arg;
+    const Pass *pass = arg;
     if (object_is_unlogged(object_ref(o).id)) { /* row groups are logged */
         return ST_OK;
     }
     for (uint32_t start = GROUP_FIRST_ORDINAL; start < object_page_count(o); start += GROUP_PAGES) {
         bool has_worked = false;
-        TRY(freeze_extent(cx, o, start, rule, &has_worked));
+        TRY(freeze_extent(cx, o, start, &pass->rule, &has_worked));
+        if (has_worked && pass->shrinker != NULL) {
+            TRY(shrinker_tick(cx, object_store(o), pass->shrinker));
+        }
         TRY(has_worked ? ctx_poll(cx) : ST_OK);
     }
     return ST_OK;
@@ -77,7 +87,7 @@ Status txn_freeze_table(Ctx *cx, TxnTable *tb)
 {
     FreezeRule rule = rule_of_now(tb->ts);
     rule.looks_again = true;
-    return freeze_object(&rule, cx, tb->object);
+    return freeze_object(&(Pass){.rule = rule}, cx, tb->object);
 }
 
 Status txn_enter_group(Ctx *cx, Txn *t, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages)
@@ -113,9 +123,10 @@ static bool may_freeze(TxnSystem *ts)
            (watch == NULL || !crash_watch_is_paused(watch, ts->freezer->key));
 }
 
-static Status run_pass(Ctx *cx, TxnSystem *ts, FreezeRule rule)
+static Status run_pass(Ctx *cx, TxnSystem *ts, FreezeRule rule, Shrinker *shrinker)
 {
-    return store_each_freezable(cx, ts->store, rule.everything ? 1 : TABLE_EXTENTS_MIN, freeze_object, &rule);
+    return store_each_freezable(cx, ts->store, rule.everything ? 1 : TABLE_EXTENTS_MIN, freeze_object,
+                                &(Pass){rule, shrinker});
 }
 
 void txn_freeze_for_tests(TxnSystem *ts)
@@ -130,7 +141,7 @@ void txn_freeze_for_tests(TxnSystem *ts)
     ctx_init(&cx, &err, ts->budget, NULL);
     Status st = wal_wait(&cx, ts->store, wal_end(ts->store));
     st = st == ST_OK ? txn_purge(&cx, ts, &left) : st;
-    st = st == ST_OK ? run_pass(&cx, ts, rule_of_now(ts)) : st;
+    st = st == ST_OK ? run_pass(&cx, ts, rule_of_now(ts), NULL) : st;
     if (st != ST_OK) {
         log_error(ts->log, LOG_DEBUG, &err, "encoding all rows");
     }
@@ -141,35 +152,68 @@ static Lsn note_before(const Freezer *fr, uint64_t ticks)
     return fr->ticks > ticks ? fr->notes[(fr->ticks - 1 - ticks) % NOTES] : LSN_NONE;
 }
 
-static void tick(TxnSystem *ts, Freezer *fr)
+static Status freeze_cold(Ctx *cx, TxnSystem *ts, Freezer *fr)
+{
+    fr->notes[fr->ticks++ % NOTES] = wal_end(ts->store);
+    const FreezeRule aged = {.cold = note_before(fr, TICKS_PER_DELAY),
+                             .long_cold = note_before(fr, NOTES - 1),
+                             .replaces = atomic_load(&fr->replaces)};
+    return run_pass(cx, ts, delay_of(ts) == FREEZE_EVERYTHING ? rule_of_now(ts) : aged, &fr->shrinker);
+}
+
+static void tick(TxnSystem *ts, Freezer *fr, bool freezes)
 {
     Error err;
     Ctx cx;
     err_clear(&err);
     ctx_init(&cx, &err, ts->budget, NULL);
     cx.intr = &fr->intr;
-    fr->notes[fr->ticks++ % NOTES] = wal_end(ts->store);
-    const FreezeRule aged = {.cold = note_before(fr, TICKS_PER_DELAY),
-                             .long_cold = note_before(fr, NOTES - 1),
-                             .replaces = atomic_load(&fr->replaces)};
-    const Status st = run_pass(&cx, ts, delay_of(ts) == FREEZE_EVERYTHING ? rule_of_now(ts) : aged);
+    const Status st = freezes ? freeze_cold(&cx, ts, fr) : shrinker_tick(&cx, ts->store, &fr->shrinker);
     if (st != ST_OK && st != ST_CRASH_SHUTDOWN && st != ST_ADMIN_SHUTDOWN &&
         (fr->said_us == 0 || os_monotonic_us() - fr->said_us >= SAY_EVERY_US)) {
         fr->said_us = os_monotonic_us();
-        log_error(ts->log, LOG_WARNING, &err, "encoding cold rows");
+        log_error(ts->log, LOG_WARNING, &err, freezes ? "encoding cold rows" : "giving back empty pages");
     }
 }
 
-static void watched_tick(TxnSystem *ts, Freezer *fr)
+static void watched_tick(TxnSystem *ts, Freezer *fr, bool freezes)
 {
     CrashWatch *watch = atomic_load(&fr->watch);
     WatchedWork work;
     if (watch != NULL) {
         watched_work_begin(&work, watch, fr->key);
     }
-    tick(ts, fr);
+    tick(ts, fr, freezes);
     if (watch != NULL) {
         watched_work_end(&work);
+    }
+}
+
+static int64_t next_freeze_us(TxnSystem *ts)
+{
+    const int64_t delay_us = delay_of(ts), tick_us = delay_us / TICKS_PER_DELAY;
+    return delay_us < 0 ? INT64_MAX : os_monotonic_us() + (tick_us > TICK_US_MIN ? tick_us : TICK_US_MIN);
+}
+
+/* Until the delay changes, or the stop. */
+static void run_ticks(TxnSystem *ts, Freezer *fr, uint32_t wakes)
+{
+    int64_t freeze_us = next_freeze_us(ts), shrink_us = os_monotonic_us() + SHRINK_TICK_US;
+    while (atomic_load(&fr->wakes) == wakes) {
+        const bool freezes = freeze_us < shrink_us;
+        const int64_t wait_us = (freezes ? freeze_us : shrink_us) - os_monotonic_us();
+        if (wait_us > 0) {
+            os_park(&fr->wakes, wakes, wait_us);
+            continue;
+        }
+        if (may_freeze(ts)) {
+            watched_tick(ts, fr, freezes);
+        }
+        if (freezes) {
+            freeze_us = next_freeze_us(ts);
+        } else {
+            shrink_us = os_monotonic_us() + SHRINK_TICK_US;
+        }
     }
 }
 
@@ -178,11 +222,7 @@ static void freezer_main(void *arg)
     TxnSystem *ts = arg;
     Freezer *fr = ts->freezer;
     for (uint32_t wakes = atomic_load(&fr->wakes); atomic_load(&fr->intr) == 0; wakes = atomic_load(&fr->wakes)) {
-        const int64_t tick_us = delay_of(ts) / TICKS_PER_DELAY;
-        os_park(&fr->wakes, wakes, delay_of(ts) < 0 ? -1 : tick_us > TICK_US_MIN ? tick_us : TICK_US_MIN);
-        if (atomic_load(&fr->wakes) == wakes && delay_of(ts) >= 0 && may_freeze(ts)) {
-            watched_tick(ts, fr);
-        }
+        run_ticks(ts, fr, wakes);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/shrink/row_page.h"
 #include "txn/undo/versions_spill.h"
 
 enum { PLACES_PER_RECORD = 128 };
@@ -279,6 +280,9 @@ static Status carry(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, Tid tid, boo
 {
     const ObjectRef table = {{r->object}, {r->object_header}};
     BufFrame *f;
+    if (row_page_is_gone(cx, t->ts, table, tid_page(tid))) {
+        return ST_OK;
+    }
     Status st = table_page_fix(cx, t->ts, tid_page(tid), table.id, LATCH_EXCLUSIVE, &f);
     if (st != ST_OK) {
         return status_is_damage(st) ? damaged_give_up_page(cx, t->ts, tid_page(tid), table.id) : st;

@@ -13,6 +13,7 @@
 #include "base/try.h"
 #include "txn/purge/range_set.h"
 #include "txn/replay/replay.h"
+#include "txn/shrink/row_page.h"
 #include "txn/snapshot.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
@@ -173,8 +174,12 @@ static Status is_dead_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, bool *out_dead
     BufFrame *f;
     HeapPage p;
     unsigned slot;
-    TRY(table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f));
-    Status st = heap_open(buf_page(f), NULL, cx->err, &p);
+    Status st = row_page_fix(cx, tb, tid_page(tid), LATCH_SHARED, &f);
+    *out_dead = st == ST_NOT_FOUND;
+    if (st != ST_OK) {
+        return *out_dead ? ST_OK : st;
+    }
+    st = heap_open(buf_page(f), NULL, cx->err, &p);
     *out_dead = st == ST_OK && !heap_find(&p, tid, &slot); /* and its entry has gone since it was read */
     if (st == ST_OK && !*out_dead && heap_row(&p, slot).deleted) {
         epoch_enter(t->ts->epoch);

@@ -4,6 +4,7 @@
 #include "txn/purge/page_tids.h"
 
 #include "base/try.h"
+#include "txn/shrink/row_page.h"
 #include "txn/snapshot.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
@@ -28,10 +29,14 @@ Status txn_page_tids(Ctx *cx, Txn *t, TxnTable *tb, PageId page, unsigned first_
 {
     BufFrame *f;
     uint32_t n = 0;
-    TRY(table_page_fix(cx, t->ts, page, tb->ref.id, LATCH_SHARED, &f));
-    const Status st = list_latched(cx, f, first_slot, first_slot + n_slots, out_tids, &n);
-    buf_unfix(f);
-    TRY(st);
+    Status st = row_page_fix(cx, tb, page, LATCH_SHARED, &f);
+    if (st == ST_OK) {
+        st = list_latched(cx, f, first_slot, first_slot + n_slots, out_tids, &n);
+        buf_unfix(f);
+    }
+    if (st != ST_OK && st != ST_NOT_FOUND) {
+        return st;
+    }
     TRY(txn_snapshot_check(cx, t)); /* rows that a cancelled snapshot would see may have been purged */
     *out_n = n;
     return ST_OK;

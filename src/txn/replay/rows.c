@@ -5,6 +5,8 @@
  * A record's undo is pushed, or popped, before the page is latched. Nobody finds it before it is linked under the latch (X2).
  */
 #include "access/piece.h"
+#include "storage/object/shrink.h"
+#include "txn/purge/purge.h"
 #include "txn/repair/damaged.h"
 #include "txn/replay/replay_int.h"
 #include "txn/undo/versions_spill.h"
@@ -58,7 +60,7 @@ static void note_space(Ctx *cx, Replayer *r, ObjectRef table, HeapSpace space)
 
 static unsigned step_of(HeapSpace space)
 {
-    return (space.space_class + CLASS_STEP - 1) / CLASS_STEP;
+    return (space.space_class + CLASS_STEP - 1) / CLASS_STEP + (space.space_class == SPACE_CLASS_EMPTY);
 }
 
 /* ---- pages without rows ---- */
@@ -70,6 +72,25 @@ static Status forget_page(void *arg, Ctx *cx, PageId page)
     /* Relaxed: only this thread makes tables. */
     return atomic_load_explicit(&ts->version_tables, memory_order_relaxed) > 0 ? damaged_drop_versions(cx, ts, page)
                                                                                : ST_OK;
+}
+
+/*
+ * Q1: updates of a freed page's rows may still reserve bytes in its version table. They committed before the last HORIZON,
+ * so no snapshot keeps purge from forgetting them.
+ */
+static Status await_purge(Ctx *cx, TxnSystem *ts, PageId page)
+{
+    for (uint64_t left = 0;; os_yield()) {
+        BufFrame *f = NULL;
+        TRY(buf_fix_versions(cx, ts->store, page, &f));
+        const bool has_versions = page_versions(f) != NULL;
+        buf_unfix_versions(f);
+        if (!has_versions) {
+            return ST_OK;
+        }
+        TRY(ctx_poll(cx));
+        TRY(purge_pass(cx, ts, SWEEP_SLICE, &left));
+    }
 }
 
 /* Does the record change a page that long values share? Its pages are latched. */
@@ -100,10 +121,14 @@ Status replay_pages(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
     TRY(store_replay_latch(cx, ts->store, rec, &replay));
     const Status st = store_replay_apply(cx, &replay);
     const bool has_pieces = st == ST_OK && find_pieces(&replay, &space);
-    const bool is_lost = page_header_const(buf_page(replay.frames[0]))->type == PAGE_LOST;
+    const unsigned type = page_header_const(buf_page(replay.frames[0]))->type;
     store_replay_unlatch(&replay);
     TRY(st);
-    TRY(is_lost ? forget_page(ts, cx, rec->pages[0].id) : ST_OK);
+    if (type == PAGE_LOST) {
+        TRY(forget_page(ts, cx, rec->pages[0].id));
+    } else if (type == PAGE_BLANK) {
+        PERSIST(cx, ts->replayer, await_purge(cx, ts, rec->pages[0].id));
+    }
     PERSIST(cx, ts->replayer, store_replay_settle(cx, &replay, forget_page, ts));
     if (has_pieces) {
         TRY(overflow_record(rec, cx->err, &overflow));

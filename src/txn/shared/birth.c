@@ -4,6 +4,7 @@
 #include "txn/shared/birth.h"
 
 #include "base/try.h"
+#include "txn/shrink/row_page.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
 
@@ -33,8 +34,13 @@ Status txn_row_birth(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Ts *out_birth)
     HeapPage page;
     unsigned slot = 0;
     Ts birth = TS_NONE;
-    TRY(table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &frame));
-    Status st = heap_open(buf_page(frame), NULL, cx->err, &page);
+    Status st = row_page_fix(cx, tb, tid_page(tid), LATCH_SHARED, &frame);
+    if (st == ST_NOT_FOUND) {
+        *out_birth = birth;
+        return ST_OK;
+    }
+    TRY(st);
+    st = heap_open(buf_page(frame), NULL, cx->err, &page);
     epoch_enter(t->ts->epoch);
     if (st == ST_OK && heap_find(&page, tid, &slot)) {
         st = find_insert(cx, t, versions_head(page_versions(frame), slot), &birth);

@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "storage/object/object_slot.h"
 #include "storage/store_feature.h"
+#include "txn/shrink/shrink.h"
 #include "txn/stress/stress_int.h"
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...)
@@ -311,6 +312,9 @@ static void housekeeping(Worker *w)
     if (!s->config.txn.background && rng_below(&w->rng, 6) == 0) {
         st = txn_purge(&w->cx, s->ts, &left);
     }
+    if (st == ST_OK) {
+        st = txn_shrink_all(&w->cx, s->ts);
+    }
     if (st == ST_OK && !s->config.store.background) {
         st = store_tick(&w->cx, s->ts->store);
     }
@@ -469,6 +473,7 @@ void stress_tune(const Stress *s, TxnSystem *ts)
     if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
         store_allow(ts->store, STORE_OBJECT_SLOTS);
         store_allow(ts->store, STORE_SHARED_VALUES);
+        store_allow(ts->store, STORE_FREED_PAGES);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "access/long_borrowed.h"
 #include "access/btree_root.h"
 #include "storage/object/object_slot.h"
+#include "storage/object/shrink.h"
 #include "txn/objects.h"
 #include "txn/stress/stress_int.h"
 
@@ -74,6 +75,7 @@ static Status open_handles(Ctx *cx, StressTable *tb)
     Status st = txn_table_open(cx, tb->stress->ts, tb->ref, &tb->table);
     if (st == ST_OK) {
         txn_table_allow_freezing(tb->table);
+        object_allow_shrinking(txn_table_object(tb->table), true);
     }
     for (unsigned i = 0; i < STRESS_INDEXES && st == ST_OK; i++) {
         if (tb->index[i].ref.object.id.v != 0) {

@@ -239,11 +239,11 @@ static Status undo_lock(Ctx *cx, Undoing *u)
 {
     BufFrame *f;
     Tid tid = {u->rec.tid};
-    Status st = table_page_fix(cx, u->ts, tid_page(tid), object_of(u).id, LATCH_EXCLUSIVE, &f);
+    Status st = table_page_fix_versions(cx, u->ts, tid_page(tid), &f); /* the row may have moved, and its page gone */
     if (st == ST_OK) {
         st = unlink_row(cx, u, f, tid_slot(tid));
         versions_trim(u->ts, f);
-        buf_unfix(f);
+        buf_unfix_versions(f);
     }
     return st;
 }
