@@ -236,10 +236,10 @@ Status btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out)
 /* ---- handles ---- */
 
 /* The root as a record's page: an empty leaf for everything. */
-static void format_empty(uint8_t *page, ObjectRef object)
+static void format_empty(uint8_t *page, ObjectRef object, NodeForm form)
 {
     memset(page, 0, PAGE_BYTES);
-    node_format(page, &(NodeSpec){.object_header = object.header.v, .high_inf = true});
+    node_format(page, &(NodeSpec){.object_header = object.header.v, .high_inf = true, .form = form});
 }
 
 static Status log_root(Ctx *cx, StoreOp *op, ObjectRef object, TxnId txn)
@@ -251,7 +251,7 @@ static Status log_root(Ctx *cx, StoreOp *op, ObjectRef object, TxnId txn)
     uint32_t ordinal;
     TRY(op_take_page(cx, op, &frame, &ordinal));
     ASSERT(ordinal == 0);
-    format_empty(page, object);
+    format_empty(page, object, btree_plain_form(op->store, 0));
     store_u64(body, buf_page_id(frame).v);
     LogPage lp = {.frame = frame,
                   .redo = REDO_NODE_INIT,

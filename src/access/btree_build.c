@@ -27,10 +27,14 @@ typedef struct Gathered {
     uint32_t payload_len;
     uint64_t tid;
     PageId child;
+    bool shares; /* a node that ends with it is a shared leaf */
 } Gathered;
 
 typedef struct Level {
     uint8_t level;
+    NodeForm plain;
+    bool may_share;  /* the store allows it, and no entry that was gathered has a payload */
+    SharedSize size; /* of those entries, with whole keys, while may_share */
     uint64_t nodes;  /* written */
     PageId last;     /* the one written last */
     uint32_t n;      /* entries gathered */
@@ -84,8 +88,10 @@ static uint32_t shared(const KeyBuf *a, const KeyBuf *b)
 /* Bytes of a node of all gathered entries with that high fence; NULL = infinite. */
 static uint32_t size_with(const Level *l, const KeyBuf *high)
 {
-    uint32_t keys = l->level > 0 ? l->n - 1 : l->n;
-    return high == NULL ? l->sum + l->low.len : l->sum + l->low.len + high->len - keys * shared(&l->low, high);
+    const bool shares = l->entries[l->n - 1].shares;
+    const uint32_t keys = shares ? l->size.keys : l->level > 0 ? l->n - 1 : l->n;
+    const uint32_t sum = shares ? shared_size_bytes(&l->size) : l->sum;
+    return high == NULL ? sum + l->low.len : sum + l->low.len + high->len - keys * shared(&l->low, high);
 }
 
 static void keybuf_set(KeyBuf *to, NodeKey k)
@@ -116,6 +122,7 @@ static bool build_page(const Level *l, uint32_t keep, const KeyBuf *high, Object
     NodeSpec spec = {.left = l->level == 0 ? l->last.v : 0,
                      .object_header = object.header.v,
                      .level = l->level,
+                     .form = l->entries[keep - 1].shares ? FORM_SHARED : l->plain,
                      .low = keybuf_key(&l->low),
                      .high_inf = high == NULL};
     if (high != NULL) {
@@ -234,6 +241,7 @@ static Status level_at(Ctx *cx, Builder *b, unsigned level, Level **out)
             return ctx_nomem(cx, sizeof *l);
         }
         l->level = (uint8_t)level;
+        l->plain = btree_plain_form(b->tree->store, level);
         b->levels[level] = l;
     }
     *out = b->levels[level];
@@ -249,8 +257,28 @@ static void level_free(Budget *budget, Level *l)
     }
 }
 
+/* Counts the newest entry. A leaf stays shared once it has too many entries for the plain form. */
+static void count_newest(Level *l, bool repeats)
+{
+    Gathered *g = &l->entries[l->n - 1];
+    const NodeEntry e = entry_at(l, l->n - 1, 0);
+    if (l->n == 1) {
+        l->may_share = l->plain == FORM_SHORT_TIDS;
+        l->size = (SharedSize){0};
+    }
+    l->sum += node_entry_bytes(l->level, l->plain, &e);
+    l->may_share = l->may_share && g->payload_len == 0;
+    if (l->may_share) {
+        shared_size_add(&l->size, g->tid, !repeats, g->key_len);
+    }
+    g->shares = l->may_share && l->n > 1 && (shared_pays(l->n, l->size.keys) || (g[-1].shares && l->sum >= BUILD_FILL));
+}
+
 static Status gather(Ctx *cx, Builder *b, Level *l, NodeKey key, BTreeBytes payload, PageId child)
 {
+    const bool repeats = l->n > 0 && l->may_share && l->entries[l->n - 1].key_len == key.len &&
+                         bytes_cmp(key_bytes(l, l->n - 1).p, key.p, key.len) == 0;
+    l->bytes_used -= repeats ? key.len : 0; /* the entries of a run have one copy of their key */
     size_t need = l->bytes_used + key.len + payload.len;
     if (need > l->bytes_cap && !vec_grow(b->budget, (void **)&l->bytes, &l->bytes_cap, need, 1)) {
         return ctx_nomem(cx, need);
@@ -265,8 +293,7 @@ static Status gather(Ctx *cx, Builder *b, Level *l, NodeKey key, BTreeBytes payl
     bytes_copy(l->bytes + l->bytes_used + key.len, payload.p, payload.len);
     l->bytes_used = need;
     l->n++;
-    NodeEntry e = entry_at(l, l->n - 1, 0);
-    l->sum += node_entry_bytes(l->level, &e);
+    count_newest(l, repeats);
     return ST_OK;
 }
 
@@ -286,8 +313,7 @@ static void keep_newest(Level *l, bool keep, const KeyBuf *low)
     e.at = 0;
     l->entries[0] = e;
     l->n = 1;
-    NodeEntry first = entry_at(l, 0, 0);
-    l->sum = node_entry_bytes(l->level, &first);
+    count_newest(l, false);
 }
 
 static Status level_add(Ctx *cx, Builder *b, unsigned level, NodeKey key, BTreeBytes payload, PageId child);

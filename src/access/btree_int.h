@@ -9,7 +9,9 @@
 #include "access/btree_node.h"
 #include "access/btree_redo.h"
 #include "access/btree_root.h"
+#include "access/btree_shared.h"
 #include "storage/pool/page_stream.h"
+#include "storage/store_feature.h"
 
 /* Immutable after opening, but for the atomics. */
 struct BTree {
@@ -26,6 +28,12 @@ struct BTree {
 static inline PageId btree_root(const BTree *t)
 {
     return (PageId){atomic_load(&t->root)};
+}
+
+/* The form of a new plain node. */
+static inline NodeForm btree_plain_form(const Store *s, unsigned level)
+{
+    return level == 0 && store_allows(s, STORE_SHARED_KEYS) ? FORM_SHORT_TIDS : FORM_WHOLE_TIDS;
 }
 
 /* Looks whether somebody has made the root, through this handle or another. */

@@ -2,6 +2,9 @@
  * access/btree_node.c: reading and building one node; see btree_node.h for the format.
  */
 #include "access/btree_node.h"
+
+#include "access/btree_shared.h"
+#include "access/btree_tid.h"
 #include "storage/object/object_slot.h"
 
 /* ---- keys ---- */
@@ -68,15 +71,19 @@ bool node_load(const uint8_t *page, Node *out)
         return false;
     }
     out->cells_end = (uint32_t)PAGE_BODY_END - h->low_len - h->high_len;
-    uint32_t slots_end = NODE_SLOTS_AT + (uint32_t)h->count * NODE_SLOT_BYTES;
-    return slots_end <= h->heap_at && h->heap_at <= out->cells_end && h->dead_bytes <= out->cells_end - h->heap_at &&
+    out->front_end = node_front_end(h);
+    if (node_is_shared(out) &&
+        (h->level > 0 || h->dead_bytes > 0 || node_tid_width(h) < SHARED_WIDTH_MIN || node_tid_width(h) > NODE_TID_BYTES)) {
+        return false;
+    }
+    return out->front_end <= h->heap_at && h->heap_at <= out->cells_end && h->dead_bytes <= out->cells_end - h->heap_at &&
            (h->level == 0 || h->count > 0);
 }
 
 typedef struct Slot {
     uint32_t head;
     uint16_t at;
-    uint16_t len; /* with SLOT_EXTRA */
+    uint16_t len; /* with the saved bytes and SLOT_EXTRA */
 } Slot;
 STATIC_ASSERT(sizeof(Slot) == NODE_SLOT_BYTES, "on-disk format");
 
@@ -106,19 +113,32 @@ static PageId child_read(const uint8_t *p)
     return (PageId){load_u32(p) | (uint64_t)p[4] << 32};
 }
 
+static inline uint32_t slot_tid_bytes(Slot s)
+{
+    return NODE_TID_BYTES - (s.len >> SLOT_SAVED_SHIFT & 7u);
+}
+
+static inline uint64_t cell_tid(const uint8_t *cell, uint32_t bytes)
+{
+    return bytes == NODE_TID_BYTES ? load_be64(cell) : short_tid_read(cell, bytes);
+}
+
 bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out)
 {
     const uint8_t *page = n->page;
     const uint32_t first = n->h.heap_at, end = n->cells_end;
+    if (node_is_shared(n)) {
+        return shared_tids(n, from, to, out);
+    }
     if (to > n->h.count || n->h.level != 0) {
         return false;
     }
     for (uint32_t slot = from; slot < to; slot++) {
-        const uint32_t at = slot_read(page, slot).at;
-        if (at < first || at + NODE_TID_BYTES > end) {
+        const Slot s = slot_read(page, slot);
+        if (s.at < first || s.at + slot_tid_bytes(s) > end) {
             return false;
         }
-        out++->v = load_be64(page + at);
+        out++->v = cell_tid(page + s.at, slot_tid_bytes(s));
     }
     return true;
 }
@@ -126,14 +146,26 @@ bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out)
 uint32_t node_count_shorter(const Node *n, uint32_t from, uint32_t count, uint32_t len)
 {
     uint32_t i = 0;
+    if (node_is_shared(n)) {
+        return shared_count_shorter(n, from, count, len);
+    }
     while (i < count && n->h.prefix_len + (uint32_t)(slot_read(n->page, from + i).len & SLOT_LEN_MASK) < len) {
         i++;
     }
     return i;
 }
 
+static __attribute__((noinline)) bool any_shared_cell(const Node *n, uint32_t slot, NodeCell *out)
+{
+    uint32_t run = 0;
+    return shared_cell(n, slot, &run, out);
+}
+
 bool node_cell(const Node *n, uint32_t slot, NodeCell *out)
 {
+    if (node_is_shared(n)) {
+        return any_shared_cell(n, slot, out);
+    }
     if (slot >= n->h.count) {
         return false;
     }
@@ -141,7 +173,7 @@ bool node_cell(const Node *n, uint32_t slot, NodeCell *out)
     uint32_t len = s.len & SLOT_LEN_MASK;
     bool extra = (s.len & SLOT_EXTRA) != 0;
     bool leaf = n->h.level == 0;
-    uint32_t lead = leaf ? NODE_TID_BYTES : NODE_CHILD_BYTES;
+    uint32_t lead = leaf ? slot_tid_bytes(s) : NODE_CHILD_BYTES;
     uint32_t trail = !extra ? 0 : leaf ? 2 : NODE_TID_BYTES;
     uint32_t bytes = lead + len + trail;
     if (s.at < n->h.heap_at || s.at + bytes > n->cells_end) {
@@ -154,7 +186,7 @@ bool node_cell(const Node *n, uint32_t slot, NodeCell *out)
         out->child = child_read(p);
         out->tid = extra ? load_be64(end) : 0;
     } else {
-        out->tid = load_be64(p);
+        out->tid = cell_tid(p, lead);
         if (extra) {
             uint16_t payload_len = __atomic_load_n(end, __ATOMIC_RELAXED);
             payload_len = (uint16_t)(payload_len | __atomic_load_n(end + 1, __ATOMIC_RELAXED) << 8);
@@ -191,7 +223,7 @@ static bool slot_cmp(const Node *n, uint32_t slot, const Probe *pr, int *out)
     }
     bool leaf = n->h.level == 0;
     uint32_t len = s.len & SLOT_LEN_MASK;
-    uint32_t suffix_at = s.at + (uint32_t)(leaf ? NODE_TID_BYTES : NODE_CHILD_BYTES);
+    uint32_t suffix_at = s.at + (leaf ? slot_tid_bytes(s) : NODE_CHILD_BYTES);
     bool tid_behind = !leaf && (s.len & SLOT_EXTRA) != 0;
     if (s.at < n->h.heap_at || suffix_at + len + (tid_behind ? 8u : 0) > n->cells_end) {
         return false;
@@ -208,8 +240,10 @@ static bool slot_cmp(const Node *n, uint32_t slot, const Probe *pr, int *out)
     if (c == 0) {
         c = (len > pr->len) - (len < pr->len);
     }
-    if (c == 0) {
-        uint64_t tid = leaf ? load_be64(n->page + s.at) : tid_behind ? load_be64(n->page + suffix_at + len) : 0;
+    if (c == 0 && leaf && (pr->tid == 0 || pr->tid == UINT64_MAX)) { /* the ends of a look-up, which no entry has */
+        c = pr->tid == 0 ? 1 : -1;
+    } else if (c == 0) {
+        uint64_t tid = leaf ? cell_tid(n->page + s.at, slot_tid_bytes(s)) : tid_behind ? load_be64(n->page + suffix_at + len) : 0;
         c = (tid > pr->tid) - (tid < pr->tid);
     }
     *out = c;
@@ -220,6 +254,9 @@ bool node_cmp_entry(const Node *n, uint32_t slot, NodeKey key, int *out)
 {
     if (slot >= n->h.count || key.len < n->h.prefix_len) {
         return false;
+    }
+    if (node_is_shared(n)) {
+        return shared_cmp_entry(n, slot, key, out);
     }
     Probe pr = probe_for(n, key);
     return slot_cmp(n, slot, &pr, out);
@@ -265,6 +302,9 @@ bool node_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot, b
     uint32_t count = n->h.count;
     if (key.len < n->h.prefix_len || first > count) {
         return false;
+    }
+    if (node_is_shared(n)) {
+        return shared_find(n, first, key, out_slot, out_exact);
     }
     Probe pr = probe_for(n, key);
     uint32_t lo = heads_lower_bound(n->page, first, count, pr.head);
@@ -315,6 +355,19 @@ bool node_covers(const Node *n, NodeKey key, bool before)
     return before ? low < 0 && high >= 0 : low <= 0 && high > 0;
 }
 
+/* A sample keeps this cheap for unique keys. Its step is a prime, so that it does not fall in with the lengths of runs. */
+bool node_mostly_repeats(const Node *n)
+{
+    enum { STEP = 11, FEW = 256 };
+    uint32_t seen = 0, repeats = 0;
+    for (uint32_t slot = 1; slot < n->h.count; slot += n->h.count < FEW ? 1 : STEP, seen++) {
+        NodeCell a, b;
+        repeats += slot_head(n->page, slot - 1) == slot_head(n->page, slot) && node_cell(n, slot - 1, &a) &&
+                   node_cell(n, slot, &b) && node_key_cmp(node_key(a.suffix, TID_NONE), node_key(b.suffix, TID_NONE)) == 0;
+    }
+    return repeats > seen / 2 + seen / 16 + 1;
+}
+
 void node_full_key(const Node *n, const NodeCell *c, KeyBuf *out)
 {
     BTreeBytes prefix = node_prefix(n);
@@ -339,9 +392,10 @@ void node_format(uint8_t *page, const NodeSpec *spec)
                     .object_header = spec->object_header,
                     .low_tid = spec->low.tid,
                     .level = spec->level,
+                    .flags = (uint8_t)(spec->form + (spec->form == FORM_SHARED ? SHARED_WIDTH_MIN * NODE_WIDTH_ONE : 0)),
                     .low_len = (uint16_t)spec->low.len};
     if (spec->high_inf) {
-        h.flags = NODE_HIGH_INF;
+        h.flags |= NODE_HIGH_INF;
     } else {
         h.high_tid = spec->high.tid;
         h.high_len = (uint16_t)spec->high.len;
@@ -360,6 +414,7 @@ NodeSpec node_spec(const Node *n)
                   .right = n->h.right,
                   .object_header = n->h.object_header,
                   .level = n->h.level,
+                  .form = node_form(&n->h),
                   .low = node_low(n),
                   .high_inf = node_high_inf(n)};
     if (!s.high_inf) {
@@ -368,16 +423,21 @@ NodeSpec node_spec(const Node *n)
     return s;
 }
 
-static uint32_t cell_bytes(uint8_t level, const NodeEntry *e)
+static inline uint32_t tid_bytes(NodeForm form, uint64_t tid)
+{
+    return form == FORM_WHOLE_TIDS ? NODE_TID_BYTES : short_tid_bytes(tid);
+}
+
+static inline uint32_t cell_bytes(uint8_t level, NodeForm form, const NodeEntry *e)
 {
     uint32_t suffix = e->a.len + e->b.len;
-    return level == 0 ? NODE_TID_BYTES + suffix + (e->payload.len > 0 ? 2 + e->payload.len : 0)
+    return level == 0 ? tid_bytes(form, e->tid) + suffix + (e->payload.len > 0 ? 2 + e->payload.len : 0)
                       : NODE_CHILD_BYTES + suffix + (e->tid != 0 ? NODE_TID_BYTES : 0);
 }
 
-uint32_t node_entry_bytes(uint8_t level, const NodeEntry *e)
+uint32_t node_entry_bytes(uint8_t level, NodeForm form, const NodeEntry *e)
 {
-    return NODE_SLOT_BYTES + cell_bytes(level, e);
+    return NODE_SLOT_BYTES + cell_bytes(level, form, e);
 }
 
 static uint8_t *put(uint8_t *at, BTreeBytes b)
@@ -386,11 +446,15 @@ static uint8_t *put(uint8_t *at, BTreeBytes b)
     return at + b.len;
 }
 
-static void cell_write(uint8_t level, uint8_t *at, const NodeEntry *e)
+static void cell_write(uint8_t level, uint32_t tid_len, uint8_t *at, const NodeEntry *e)
 {
     if (level == 0) {
-        store_be64(at, e->tid);
-        at = put(put(at + NODE_TID_BYTES, e->a), e->b);
+        if (tid_len == NODE_TID_BYTES) {
+            store_be64(at, e->tid);
+        } else {
+            short_tid_write(at, tid_len, e->tid);
+        }
+        at = put(put(at + tid_len, e->a), e->b);
         if (e->payload.len > 0) {
             store_u16(at, (uint16_t)e->payload.len);
             (void)put(at + 2, e->payload);
@@ -448,12 +512,13 @@ static bool make_gap(uint8_t *page, uint32_t bytes)
 static Slot add_cell(uint8_t *page, const NodeEntry *e)
 {
     NodeHeader *h = header(page);
-    h->heap_at = (uint16_t)(h->heap_at - cell_bytes(h->level, e));
-    cell_write(h->level, page + h->heap_at, e);
+    const uint32_t tid_len = tid_bytes(node_form(h), e->tid), saved = (NODE_TID_BYTES - tid_len) << SLOT_SAVED_SHIFT;
+    h->heap_at = (uint16_t)(h->heap_at - cell_bytes(h->level, node_form(h), e));
+    cell_write(h->level, tid_len, page + h->heap_at, e);
     bool extra = h->level == 0 ? e->payload.len > 0 : e->tid != 0;
     return (Slot){.head = entry_head(e),
                   .at = h->heap_at,
-                  .len = (uint16_t)((e->a.len + e->b.len) | (extra ? (uint32_t)SLOT_EXTRA : 0))};
+                  .len = (uint16_t)((e->a.len + e->b.len) | saved | (extra ? (uint32_t)SLOT_EXTRA : 0))};
 }
 
 /* Moves slots [from, to) up by n. */
@@ -466,7 +531,10 @@ static void shift_slots(uint8_t *page, uint32_t from, uint32_t to, uint32_t n)
 bool node_insert(uint8_t *page, uint32_t slot, const NodeEntry *e)
 {
     NodeHeader *h = header(page);
-    if (!make_gap(page, node_entry_bytes(h->level, e))) {
+    if (node_form(h) == FORM_SHARED) {
+        return shared_insert(page, slot, e);
+    }
+    if (!make_gap(page, node_entry_bytes(h->level, node_form(h), e))) {
         return false;
     }
     Slot s = add_cell(page, e);
@@ -510,6 +578,9 @@ bool node_remove(uint8_t *page, uint32_t slot)
 {
     Node n;
     NodeCell c;
+    if ((header(page)->flags & NODE_SHARED) != 0) {
+        return shared_remove(page, slot);
+    }
     if (!node_load(page, &n) || !node_cell(&n, slot, &c)) {
         return false;
     }
@@ -535,6 +606,9 @@ bool node_remove_many(uint8_t *page, const uint8_t *slots, uint32_t n)
     uint32_t bytes = 0;
     if (!node_load(page, &node)) {
         return false;
+    }
+    if (node_is_shared(&node)) {
+        return shared_remove_many(&node, page, slots, n);
     }
     for (size_t i = 0; i < n; i++) {
         NodeCell c;
@@ -577,12 +651,13 @@ static NodeEntry carry_over(const Node *src, const NodeCell *c, uint32_t dst_pre
 
 bool node_append_range(uint8_t *dst, const Node *src, uint32_t from, uint32_t to, const NodeKey *first_key)
 {
-    for (uint32_t i = from; i < to; i++) {
+    const NodeForm form = node_form(header(dst));
+    for (uint32_t i = from, run = 0; i < to; i++) {
         uint32_t prefix_len = header(dst)->prefix_len;
         uint32_t slot = header(dst)->count;
         bool leftmost = src->h.level > 0 && slot == 0; /* takes no key: it is the low fence */
         NodeCell c;
-        if (!node_cell(src, i, &c)) {
+        if (!node_cell_near(src, i, &run, &c)) {
             return false;
         }
         NodeEntry e;
@@ -601,7 +676,13 @@ bool node_append_range(uint8_t *dst, const Node *src, uint32_t from, uint32_t to
         } else {
             e = carry_over(src, &c, prefix_len);
         }
-        if (NODE_SLOTS_AT + (slot + 1) * NODE_SLOT_BYTES + cell_bytes(src->h.level, &e) > header(dst)->heap_at) {
+        if (form == FORM_SHARED) {
+            if (!shared_insert(dst, slot, &e)) {
+                return false;
+            }
+            continue;
+        }
+        if (NODE_SLOTS_AT + (slot + 1) * NODE_SLOT_BYTES + cell_bytes(src->h.level, form, &e) > header(dst)->heap_at) {
             return false;
         }
         slot_write(dst, slot, add_cell(dst, &e));
@@ -616,6 +697,7 @@ bool node_merge(const Node *left, const Node *right, uint8_t *page)
     spec.high_inf = node_high_inf(right);
     spec.high = spec.high_inf ? (NodeKey){0} : node_high(right);
     spec.right = right->h.right;
+    spec.form = node_form(right->h.count > left->h.count ? &right->h : &left->h);
     node_format(page, &spec);
     /* The first child of a right inner node gets back the separator that its fence stood for. */
     NodeKey fence = node_low(right);
@@ -628,7 +710,7 @@ bool node_merge(const Node *left, const Node *right, uint8_t *page)
 uint32_t node_pack(const uint8_t *page, uint8_t out[NODE_IMAGE_MAX])
 {
     const NodeHeader *h = (const NodeHeader *)(const void *)(page + PAGE_HEADER_BYTES);
-    uint32_t front = NODE_SLOTS_AT - PAGE_HEADER_BYTES + (uint32_t)h->count * NODE_SLOT_BYTES;
+    uint32_t front = node_front_end(h) - PAGE_HEADER_BYTES;
     uint32_t back = PAGE_BODY_END - (uint32_t)h->heap_at;
     memcpy(out, page + PAGE_HEADER_BYTES, front);
     memcpy(out + front, page + h->heap_at, back);
@@ -643,7 +725,7 @@ bool node_unpack(const uint8_t *data, uint32_t len, uint8_t *page)
         return false;
     }
     memcpy(&h, data, sizeof h);
-    uint32_t front = (uint32_t)sizeof h + (uint32_t)h.count * NODE_SLOT_BYTES;
+    uint32_t front = node_front_end(&h) - PAGE_HEADER_BYTES;
     if (h.heap_at > PAGE_BODY_END || front > len || PAGE_BODY_END - (uint32_t)h.heap_at != len - front ||
         front + PAGE_HEADER_BYTES > h.heap_at) {
         return false;
@@ -665,7 +747,10 @@ bool node_unpack(const uint8_t *data, uint32_t len, uint8_t *page)
 static const char *fences_problem(const Node *n)
 {
     NodeKey low = node_low(n);
-    if (n->h.reserved != 0 || (n->h.flags & ~NODE_HIGH_INF) != 0 || n->h.object_header >> ADDRESS_BITS != 0) {
+    const uint32_t form = n->h.flags & ~(uint32_t)NODE_HIGH_INF;
+    const bool has_form = node_is_shared(n) ? form % NODE_WIDTH_ONE == FORM_SHARED
+                                            : n->h.n_keys == 0 && (form == 0 || (form == FORM_SHORT_TIDS && n->h.level == 0));
+    if (!has_form || n->h.object_header >> ADDRESS_BITS != 0) {
         return "reserved bytes are not zero";
     }
     if (n->h.level > 0 && (n->h.left != 0 || n->h.right != 0)) {
@@ -691,18 +776,21 @@ static int cmp_with_fence(const Node *n, const NodeCell *c, NodeKey fence)
                         (NodeKey){fence.p + skip, fence.len - skip, fence.tid});
 }
 
-static const char *cell_problem(const Node *n, uint32_t slot, const NodeCell *before, NodeCell *out)
+static const char *cell_problem(const Node *n, uint32_t slot, uint32_t *io_run, const NodeCell *before, NodeCell *out)
 {
-    if (!node_cell(n, slot, out)) {
+    if (!node_cell_near(n, slot, io_run, out)) {
         return "a cell lies outside the node";
     }
-    if (slot_head(n->page, slot) != head_of(out->suffix.p, out->suffix.len)) {
+    if (!node_is_shared(n) && slot_head(n->page, slot) != head_of(out->suffix.p, out->suffix.len)) {
         return "a slot's head is not its key's";
+    }
+    if (!node_is_shared(n) && slot_tid_bytes(slot_read(n->page, slot)) != tid_bytes(node_form(&n->h), out->tid)) {
+        return "a TID is not in the node's form";
     }
     if (n->h.level > 0 && slot == 0) {
         return out->suffix.len != 0 || out->tid != 0 ? "the first separator is not empty" : NULL;
     }
-    if (n->h.level == 0 && out->tid == 0) {
+    if (n->h.level == 0 && (out->tid == 0 || out->tid == UINT64_MAX)) {
         return "an entry has no TID";
     }
     bool first = slot == (n->h.level > 0 ? 1 : 0);
@@ -724,16 +812,19 @@ const char *node_problem(const uint8_t *page)
     const char *problem = fences_problem(&n);
     uint32_t bytes = 0;
     NodeCell before = {0};
-    for (uint32_t i = 0; problem == NULL && i < n.h.count; i++) {
+    if (problem == NULL && node_is_shared(&n)) {
+        problem = shared_problem(&n);
+    }
+    for (uint32_t i = 0, run = 0; problem == NULL && i < n.h.count; i++) {
         NodeCell c;
-        problem = cell_problem(&n, i, &before, &c);
+        problem = cell_problem(&n, i, &run, &before, &c);
         bytes += problem == NULL ? c.bytes : 0;
         before = c;
     }
     if (problem != NULL) {
         return problem;
     }
-    if (bytes + n.h.dead_bytes != n.cells_end - n.h.heap_at) {
+    if (!node_is_shared(&n) && bytes + n.h.dead_bytes != n.cells_end - n.h.heap_at) {
         return "cells overlap or leave bytes unaccounted";
     }
     if (n.h.count > (n.h.level > 0 ? 1 : 0) && !node_high_inf(&n) && cmp_with_fence(&n, &before, node_high(&n)) >= 0) {

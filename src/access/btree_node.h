@@ -13,19 +13,19 @@
  *       80    8  high_tid       TID of the high fence, 0 = none
  *       88    2  count          entries
  *       90    1  level          0 = leaf; NODE_LEVEL_DEAD: given back, nothing may be read or written
- *       91    1  flags          NODE_HIGH_INF
+ *       91    1  flags          NODE_HIGH_INF; of a leaf also its NodeForm
  *       92    2  heap_at        offset of the lowest cell; cells lie in [heap_at, cells end)
  *       94    2  dead_bytes     bytes between heap_at and cells end that belong to no cell
  *       96    2  prefix_len     bytes that all keys share: the first of the low fence
  *       98    2  low_len        key bytes of the low fence; "" without TID is the lower end of everything
  *      100    2  high_len       key bytes of the high fence; 0 with NODE_HIGH_INF
- *      102    2  reserved       0
+ *      102    2  n_keys         0, but in a shared leaf, whose body btree_shared.h describes
  *      104       slots, 8 bytes an entry, in order
  *                cells end = 16352 - low_len - high_len: the cells before it, in no order; then high fence, low fence
  *
  *   slot: 4 head (first 4 bytes of the suffix, zero-padded, as a number), 2 offset of the cell, 2 length of the suffix
- *         in the low 12 bits and SLOT_EXTRA
- *   cell of a leaf:        8 TID (big-endian), suffix, and with SLOT_EXTRA 2 payload length, payload
+ *         in the low 12 bits, then 3 bits with the bytes that a short TID saves, and SLOT_EXTRA
+ *   cell of a leaf:        8 TID (big-endian) or its short form (btree_tid.h), suffix, and with SLOT_EXTRA 2 payload length, payload
  *   cell of an inner node: 5 child page id, suffix, and with SLOT_EXTRA 8 TID (big-endian)
  *
  * Child i of an inner node holds what lies from separator i up to separator i + 1. Separator 0 is the node's low
@@ -62,11 +62,21 @@ enum {
     NODE_LEVEL_MAX = 40,
     NODE_LEVEL_DEAD = 255,
     NODE_HIGH_INF = 1,
+    NODE_SHORT_TIDS = 2,
+    NODE_SHARED = 4,
+    NODE_WIDTH_ONE = 16, /* the high four bits of the flags are a shared leaf's width */
+    SHARED_RUNS_AT = 128,
+    SHARED_RUN_BYTES = 4,
+    SHARED_WIDTH_MIN = 2,
+    SLOT_SAVED_SHIFT = 12,
     SLOT_LEN_MASK = 0x0fff,
     SLOT_EXTRA = 0x8000,
     NODE_CELL_MAX = BTREE_ENTRY_MAX + NODE_TID_BYTES + NODE_CHILD_BYTES, /* either kind */
-    NODE_COUNT_MAX = NODE_SPACE / (NODE_SLOT_BYTES + NODE_CHILD_BYTES),
+    NODE_COUNT_MAX = NODE_SPACE / SHARED_WIDTH_MIN,
 };
+
+/* The last two are for leaves, and need STORE_SHARED_KEYS. A node of the first two is *plain*. */
+typedef enum NodeForm { FORM_WHOLE_TIDS = 0, FORM_SHORT_TIDS = NODE_SHORT_TIDS, FORM_SHARED = NODE_SHORT_TIDS | NODE_SHARED } NodeForm;
 
 typedef struct NodeHeader {
     uint64_t left;
@@ -82,7 +92,7 @@ typedef struct NodeHeader {
     uint16_t prefix_len;
     uint16_t low_len;
     uint16_t high_len;
-    uint16_t reserved;
+    uint16_t n_keys;
 } NodeHeader;
 STATIC_ASSERT(sizeof(NodeHeader) == NODE_SLOTS_AT - PAGE_HEADER_BYTES, "on-disk format");
 STATIC_ASSERT(offsetof(NodeHeader, count) == 40 && offsetof(NodeHeader, prefix_len) == 48, "on-disk format");
@@ -138,8 +148,27 @@ uint32_t node_common_prefix(const uint8_t *a, uint32_t a_len, const uint8_t *b, 
 typedef struct Node {
     const uint8_t *page;
     NodeHeader h;
+    uint32_t front_end; /* of the slots, or of a shared leaf's TIDs */
     uint32_t cells_end;
 } Node;
+
+static inline NodeForm node_form(const NodeHeader *h)
+{
+    return (NodeForm)(h->flags & FORM_SHARED);
+}
+static inline bool node_is_shared(const Node *n)
+{
+    return (n->h.flags & NODE_SHARED) != 0;
+}
+static inline uint32_t node_tid_width(const NodeHeader *h)
+{
+    return h->flags / NODE_WIDTH_ONE;
+}
+static inline uint32_t node_front_end(const NodeHeader *h)
+{
+    return (h->flags & NODE_SHARED) != 0 ? SHARED_RUNS_AT + (uint32_t)h->n_keys * SHARED_RUN_BYTES + h->count * node_tid_width(h)
+                                         : NODE_SLOTS_AT + (uint32_t)h->count * NODE_SLOT_BYTES;
+}
 
 typedef struct NodeCell {
     BTreeBytes suffix; /* the key after the prefix */
@@ -188,13 +217,16 @@ bool node_covers(const Node *n, NodeKey key, bool before);
 /* Bytes that slots and cells may still take, counting dead ones. */
 static inline uint32_t node_room(const Node *n)
 {
-    return n->h.heap_at - (NODE_SLOTS_AT + (uint32_t)n->h.count * NODE_SLOT_BYTES) + n->h.dead_bytes;
+    return n->h.heap_at - n->front_end + n->h.dead_bytes;
 }
 /* Bytes of slots and live cells. */
 static inline uint32_t node_used(const Node *n)
 {
     return n->cells_end - NODE_SLOTS_AT - node_room(n);
 }
+/* Do more than half of a plain leaf's entries repeat a key? The two versions of rows that have just moved do not. */
+bool node_mostly_repeats(const Node *n);
+
 /* Prefix and suffix together. */
 void node_full_key(const Node *n, const NodeCell *c, KeyBuf *out);
 /* Everything about the page: NULL, or what is wrong with it (a static string). */
@@ -208,6 +240,7 @@ typedef struct NodeSpec {
     NodeKey low;
     NodeKey high;
     bool high_inf;
+    NodeForm form;
 } NodeSpec;
 
 /* An entry to be put into a node: its key after the node's prefix is a followed by b. */
@@ -224,13 +257,13 @@ typedef struct NodeEntry {
  */
 void node_format(uint8_t *page, const NodeSpec *spec);
 NodeSpec node_spec(const Node *n);
-/* Bytes of slot and cell. */
-uint32_t node_entry_bytes(uint8_t level, const NodeEntry *e);
+/* Bytes of slot and cell in a plain node. */
+uint32_t node_entry_bytes(uint8_t level, NodeForm form, const NodeEntry *e);
 /* False when there is no room, nothing changed then. The caller vouches for the order. */
 MUST_CHECK bool node_insert(uint8_t *page, uint32_t slot, const NodeEntry *e);
 
 /*
- * Several entries at once: room for all first, then each in order, with the number of those before it that were there already; the slots move
+ * Several entries at once into a plain leaf: room for all first, then each in order, with the number of those before it that were there already; the slots move
  * once, at the end.
  */
 enum { NODE_RUN_MAX = 512 };

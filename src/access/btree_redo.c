@@ -4,6 +4,7 @@
 #include "access/btree_redo.h"
 
 #include "access/btree_remove.h"
+#include "access/btree_shared.h"
 
 /* ---- encoding ---- */
 
@@ -80,7 +81,8 @@ static bool next_leaf_data(BTreeBytes *io_data, LeafData *out)
     uint32_t key_len = load_u16(d + 2);
     uint32_t payload_len = load_u16(d + 4);
     uint32_t len = LEAF_DATA_BYTES + key_len + payload_len;
-    if (key_len + payload_len > BTREE_ENTRY_MAX || io_data->len < len || load_u64(d + 8) == 0) {
+    if (key_len + payload_len > BTREE_ENTRY_MAX || io_data->len < len || load_u64(d + 8) == 0 ||
+        load_u64(d + 8) == UINT64_MAX) {
         return false;
     }
     out->slot = load_u16(d);
@@ -139,7 +141,8 @@ static Status fits(uint8_t *page)
 static Status leaf_fits(uint8_t *page, const Node *before)
 {
     enum { CHECK_INTERVAL = 32 };
-    return before->h.count < CHECK_INTERVAL || before->h.count % CHECK_INTERVAL == 0 ? fits(page) : ST_OK;
+    const uint32_t interval = node_is_shared(before) ? 8 * CHECK_INTERVAL : CHECK_INTERVAL;
+    return before->h.count < CHECK_INTERVAL || before->h.count % interval == 0 ? fits(page) : ST_OK;
 }
 
 /* ---- whole nodes ---- */
@@ -241,7 +244,7 @@ static NodeEntry leaf_entry(const Node *n, const LeafData *d)
     return (NodeEntry){.b = {d->key.p + skip, d->key.len - skip}, .tid = d->key.tid, .payload = d->payload};
 }
 
-/* Do all entries belong where the record puts them? How many bytes do they take in the node? */
+/* Do all entries belong where the record puts them? How many bytes do they take in a plain node? */
 static bool run_fits(const Node *n, BTreeBytes data, uint32_t *out_bytes)
 {
     LeafData before = {0}, d;
@@ -252,10 +255,28 @@ static bool run_fits(const Node *n, BTreeBytes data, uint32_t *out_bytes)
             return false;
         }
         NodeEntry e = leaf_entry(n, &d);
-        *out_bytes += node_entry_bytes(0, &e);
+        *out_bytes += node_entry_bytes(0, node_form(&n->h), &e);
         before = d;
     }
     return *out_bytes > 0;
+}
+
+/* Room for all comes first, since a record that does not fit must change nothing. */
+static bool insert_shared(const Node *n, uint8_t *page, BTreeBytes data)
+{
+    SharedRoom room;
+    LeafData d;
+    bool ok = true;
+    shared_room_begin(n, &room);
+    for (BTreeBytes rest = data; ok && next_leaf_data(&rest, &d);) {
+        const NodeEntry e = leaf_entry(n, &d);
+        ok = shared_room_take(&room, n, d.slot, &e);
+    }
+    for (uint32_t done = 0; ok && next_leaf_data(&data, &d); done++) {
+        const NodeEntry e = leaf_entry(n, &d);
+        ok = shared_insert(page, d.slot + done, &e);
+    }
+    return ok;
 }
 
 static Status redo_leaf_insert(const WalPage *ref, uint8_t *page, Error *err)
@@ -267,6 +288,9 @@ static Status redo_leaf_insert(const WalPage *ref, uint8_t *page, Error *err)
     uint32_t bytes;
     if (ref->len > BTREE_RUN_BYTES || !node_load(page, &n) || n.h.level != 0 || !run_fits(&n, data, &bytes)) {
         return unfit(ref, "insert of entries", err);
+    }
+    if (node_is_shared(&n)) {
+        return insert_shared(&n, page, data) ? leaf_fits(page, &n) : unfit(ref, "no room for entries", err);
     }
     if (!node_run_begin(page, bytes, &run)) {
         return unfit(ref, "no room for entries", err);

@@ -79,6 +79,9 @@ static bool batch_add(BTreeBatch *b, const Node *n, const NodeCell *c, bool with
 static bool find_end(const Node *n, uint32_t from, NodeKey end, uint32_t *out_to)
 {
     bool exact;
+    if (node_is_shared(n)) {
+        return node_find(n, from, end, out_to, &exact);
+    }
     for (uint32_t i = from; i < from + 2; i++) {
         int c = 0;
         if (i < n->h.count && !node_cmp_entry(n, i, end, &c)) {
@@ -146,10 +149,10 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
         b->n += run;
         from += run;
     }
-    for (uint32_t i = from; i < to; i++) {
+    for (uint32_t i = from, near = 0; i < to; i++) {
         NodeCell c;
         uint32_t slot = s->backward ? to - 1 - (i - from) : i;
-        if (!node_cell(n, slot, &c)) {
+        if (!node_cell_near(n, slot, &near, &c)) {
             return LEAF_DAMAGED;
         }
         if (s->only_tid.v != 0 && c.tid != s->only_tid.v) {

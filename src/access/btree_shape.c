@@ -68,26 +68,69 @@ typedef struct Want {
     bool bulk; /* as in BTreeRun */
 } Want;
 
+static NodeEntry want_entry(const Node *n, const Want *w)
+{
+    const uint32_t skip = n->h.prefix_len;
+    return (NodeEntry){.b = {w->key.p + skip, w->key.len - skip}, .tid = w->key.tid, .payload = {NULL, w->payload_len}};
+}
+
+/* An entry may widen all TIDs of a shared leaf. So it is not counted there, and may take several splits (B8). */
 static uint32_t want_bytes(const Node *n, const Want *w)
 {
-    NodeEntry e = {.b = {NULL, w->key.len - n->h.prefix_len}, .tid = w->key.tid, .payload = {NULL, w->payload_len}};
-    return node_entry_bytes(n->h.level, &e);
+    const NodeEntry e = want_entry(n, w);
+    return node_is_shared(n) ? 0 : node_entry_bytes(n->h.level, node_form(&n->h), &e);
 }
 
 static bool has_room(const Node *n, const Want *w)
 {
-    return node_room(n) >= want_bytes(n, w);
+    const NodeEntry e = want_entry(n, w);
+    SharedRoom room;
+    uint32_t slot;
+    bool exact;
+    if (!node_is_shared(n)) {
+        return node_room(n) >= want_bytes(n, w);
+    }
+    shared_room_begin(n, &room);
+    return node_find(n, 0, w->key, &slot, &exact) && (exact || shared_room_take(&room, n, slot, &e));
+}
+
+/* A node with the entries of `n` from slot `from` on. */
+static bool build_as(const Node *n, NodeSpec spec, NodeForm form, uint32_t from, uint8_t *page)
+{
+    spec.form = form;
+    scratch_page(page);
+    node_format(page, &spec);
+    return node_append_range(page, n, from, n->h.count, NULL);
+}
+
+/* Gives a leaf without room the other form, if that spares its split: shared for repeated keys, plain for a payload. */
+static bool change_form(BTree *t, StoreOp *op, const LatchedNode *leaf, const Want *want, Scratch *s)
+{
+    const Node *n = &leaf->node;
+    const bool shares = want->payload_len == 0;
+    Node changed;
+    if (n->h.level > 0 || shares == node_is_shared(n) ||
+        (shares && !(store_allows(t->store, STORE_SHARED_KEYS) && node_mostly_repeats(n)))) {
+        return false;
+    }
+    if (!build_as(n, node_spec(n), shares ? FORM_SHARED : FORM_SHORT_TIDS, 0, s->page) || !node_load(s->page, &changed) ||
+        !has_room(&changed, want)) {
+        return false;
+    }
+    const LogPage page = {.frame = leaf->frame, .redo = REDO_NODE_REPLACE, .data = s->data, .len = node_pack(s->page, s->data)};
+    log_shape(t, op, WAL_BTREE_SPLIT, &page, 1);
+    return true;
 }
 
 /* The right half, from entry `keep` on, and the left half's new end. */
-static bool build_right(const Node *n, const NodeSplit *split, PageId left, uint8_t *page)
+static bool build_right(const BTree *t, const Node *n, const NodeSplit *split, PageId left, uint8_t *page)
 {
     NodeSpec spec = node_spec(n);
     spec.low = keybuf_key(&split->separator);
     spec.left = n->h.level == 0 ? left.v : 0;
-    scratch_page(page);
-    node_format(page, &spec);
-    return node_append_range(page, n, split->keep, n->h.count, NULL);
+    const bool stays_shared = node_is_shared(n) && shared_pays(n->h.count, n->h.n_keys);
+    return (!stays_shared && build_as(n, spec, btree_plain_form(t->store, n->h.level), split->keep, page)) ||
+           build_as(n, spec, spec.form, split->keep, page);
 }
 
 static bool build_left(const Node *n, const NodeSplit *split, PageId right, uint8_t *page)
@@ -124,7 +167,7 @@ static Status log_split(Ctx *cx, BTree *t, StoreOp *op, SplitLatches *l, uint32_
     uint32_t ordinal;
     const Node *node = &l->node.node;
     NodeKey separator = keybuf_key(&s->split.separator);
-    if (!build_right(node, &s->split, latched_id(&l->node), s->page)) {
+    if (!build_right(t, node, &s->split, latched_id(&l->node), s->page)) {
         return btree_damaged(cx, t, latched_id(&l->node), "it cannot be split");
     }
     Status st = op_take_page(cx, op, &right, &ordinal);
@@ -180,6 +223,9 @@ static Status split_child(Ctx *cx, BTree *t, StoreOp *op, SplitLatches *l, const
     if (has_room(node, want)) {
         return ST_OK; /* somebody else has split it */
     }
+    if (change_form(t, op, &l->node, want, s)) {
+        return ST_OK;
+    }
     if (!node_choose_split(node, want->key, want_bytes(node, want), want->bulk, &s->split)) {
         return btree_damaged(cx, t, id, "it cannot be split");
     }
@@ -229,7 +275,7 @@ static Status log_grow(Ctx *cx, BTree *t, StoreOp *op, LatchedNode *root, Scratc
     }
     PageId left = buf_page_id(frames[0]);
     PageId right = buf_page_id(frames[1]);
-    if (!build_left(n, &s->split, right, s->page) || !build_right(n, &s->split, left, s->other)) {
+    if (!build_left(n, &s->split, right, s->page) || !build_right(t, n, &s->split, left, s->other)) {
         op_abandon(op, frames, 2);
         return btree_damaged(cx, t, btree_root(t), "it cannot be split");
     }
@@ -258,7 +304,7 @@ static Status grow_root(Ctx *cx, BTree *t, StoreOp *op, unsigned level, const Wa
     if (st != ST_OK) {
         return st == ST_NOT_FOUND ? ST_OK : st; /* it shrank: the insert starts over anyway */
     }
-    if (page_eq(latched_id(&root), btree_root(t)) && !has_room(&root.node, want)) {
+    if (page_eq(latched_id(&root), btree_root(t)) && !has_room(&root.node, want) && !change_form(t, op, &root, want, s)) {
         if (level + 1 > NODE_LEVEL_MAX) {
             st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "index is too deep");
         } else if (!node_choose_split(&root.node, want->key, want_bytes(&root.node, want), want->bulk, &s->split)) {

@@ -6,6 +6,7 @@
  * Unterauer, "Prefix B-trees", 1977). btree_node.h proves that there is a boundary at which both halves fit.
  */
 #include "access/btree_node.h"
+#include "access/btree_shared.h"
 
 /* Where to cut, as a walk over the entries with the new one among them (leaf) or without (inner node). */
 typedef struct Cut {
@@ -34,6 +35,7 @@ typedef struct Walk {
     uint32_t items;
     uint32_t total; /* bytes of all items */
     bool leaf;
+    uint32_t *run; /* for node_cell_near */
 } Walk;
 
 /* Key (after the prefix) and bytes of item i. */
@@ -45,11 +47,11 @@ static bool walk_item(const Walk *w, uint32_t i, NodeKey *out_key, uint32_t *out
         *out_bytes = w->bytes;
         return true;
     }
-    if (!node_cell(w->n, w->leaf && i > w->place ? i - 1 : i, &c)) {
+    if (!node_cell_near(w->n, w->leaf && i > w->place ? i - 1 : i, w->run, &c)) {
         return false;
     }
     *out_key = (NodeKey){c.suffix.p, c.suffix.len, c.tid};
-    *out_bytes = c.bytes + NODE_SLOT_BYTES;
+    *out_bytes = c.bytes + (node_is_shared(w->n) ? 0 : NODE_SLOT_BYTES);
     return true;
 }
 
@@ -67,15 +69,20 @@ static NodeKey separator_between(const Walk *w, NodeKey left, NodeKey right)
 static bool cut_fits(const Walk *w, uint32_t left_bytes, uint32_t separator_len)
 {
     uint32_t separator = w->n->h.prefix_len + separator_len;
+    if (node_is_shared(w->n)) { /* both halves have bounds, and a run that is cut, whose key is then the separator */
+        const uint32_t right_bytes = w->total - left_bytes + SHARED_RUN_BYTES + separator_len;
+        return sizeof(TidBounds) + left_bytes + w->n->h.low_len + separator <= NODE_SPACE &&
+               right_bytes + w->n->h.high_len + separator <= NODE_SPACE;
+    }
     return left_bytes + w->n->h.low_len + separator <= NODE_SPACE &&
            w->total - left_bytes + w->n->h.high_len + separator <= NODE_SPACE;
 }
 
-static bool walk_start(const Node *n, NodeKey key, uint32_t bytes, Walk *w)
+static bool walk_start(const Node *n, NodeKey key, uint32_t bytes, uint32_t *run, Walk *w)
 {
     bool exact;
     bool leaf = n->h.level == 0;
-    *w = (Walk){.n = n, .bytes = bytes, .leaf = leaf, .items = n->h.count + (leaf ? 1u : 0u)};
+    *w = (Walk){.n = n, .bytes = bytes, .leaf = leaf, .run = run, .items = n->h.count + (leaf ? 1u : 0u)};
     if (!node_find(n, leaf ? 0 : 1, key, &w->place, &exact)) {
         return false;
     }
@@ -89,6 +96,21 @@ static uint32_t bulk_target(const Walk *w)
 {
     uint32_t before = w->total * w->place / w->items, least = w->total / 2, most = w->total / 10 * 9;
     return before < least ? least : before > most ? most : before;
+}
+
+static bool has_new_key(const Walk *w, uint32_t i)
+{
+    NodeKey key;
+    uint32_t bytes;
+    return walk_item(w, i, &key, &bytes) && key.len == w->key.len && bytes_cmp(key.p, w->key.p, key.len) == 0;
+}
+
+/* New rows mostly have higher TIDs, so such a run grows as in a bulk insert. Several writers come only near its end. */
+static bool extends_long_run(const Walk *w)
+{
+    const uint32_t beyond = w->place + w->items / 8 + 1;
+    return node_is_shared(w->n) && w->place > w->items / 2 && has_new_key(w, w->items / 2) &&
+           (beyond < w->items ? !has_new_key(w, beyond) : w->n->h.high_tid == 0 || !has_new_key(w, w->items - 1));
 }
 
 static bool walk_cuts(const Walk *w, bool bulk, Cut *out)
@@ -138,8 +160,9 @@ bool node_choose_split(const Node *n, NodeKey key, uint32_t bytes, bool bulk, No
     Walk w;
     Cut cut;
     NodeKey left, right;
-    uint32_t unused;
-    if (!walk_start(n, key, bytes, &w) || !walk_cuts(&w, bulk, &cut) || !walk_item(&w, cut.at - 1, &left, &unused) ||
+    uint32_t unused, run = 0;
+    if (!walk_start(n, key, bytes, &run, &w) || !walk_cuts(&w, bulk || extends_long_run(&w), &cut) ||
+        !walk_item(&w, cut.at - 1, &left, &unused) ||
         !walk_item(&w, cut.at, &right, &unused)) {
         return false;
     }

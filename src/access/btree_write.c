@@ -50,7 +50,8 @@ typedef struct Adding {
     uint32_t len;        /* of data */
     uint32_t taken;      /* entries of the run that are dealt with */
     uint32_t slot;       /* where the last one belongs: the next ones are not before it */
-    uint32_t room;       /* bytes left in the leaf */
+    uint32_t room;       /* bytes left in a plain leaf */
+    SharedRoom *shared;  /* NULL for a plain one */
     uint32_t undo_bytes; /* of log */
 } Adding;
 
@@ -83,8 +84,9 @@ static Status add_entry(Ctx *cx, BTree *t, const LatchedNode *leaf, const BTreeE
     }
     if (!exact) {
         NodeEntry entry = {.b = {key.p + skip, key.len - skip}, .tid = key.tid, .payload = e->payload};
-        uint32_t bytes = node_entry_bytes(0, &entry);
-        if (bytes > a->room || a->len + LEAF_DATA_BYTES + key.len + e->payload.len > BTREE_RUN_BYTES) {
+        uint32_t bytes = a->shared == NULL ? node_entry_bytes(0, node_form(&leaf->node.h), &entry) : 0;
+        const bool fits = a->shared == NULL ? bytes <= a->room : shared_room_take(a->shared, &leaf->node, slot, &entry);
+        if (!fits || a->len + LEAF_DATA_BYTES + key.len + e->payload.len > BTREE_RUN_BYTES) {
             return ST_END;
         }
         a->room -= bytes;
@@ -226,6 +228,11 @@ static void note_edge(BTree *t, const LatchedNode *leaf)
 /* The first entry has been checked. ST_END: there is no room for it. */
 static Status add_run(Ctx *cx, BTree *t, const LatchedNode *leaf, const BTreeRun *run, BTreeUnique *unique, Adding *a)
 {
+    SharedRoom shared;
+    if (node_is_shared(&leaf->node)) {
+        shared_room_begin(&leaf->node, &shared);
+        a->shared = &shared;
+    }
     Status st = add_entry(cx, t, leaf, run->entries, a);
     while (st == ST_OK && a->taken < run->n && belongs_too(&leaf->node, &run->entries[a->taken], unique != NULL)) {
         const BTreeEntry *e = &run->entries[a->taken];
@@ -235,6 +242,7 @@ static Status add_run(Ctx *cx, BTree *t, const LatchedNode *leaf, const BTreeRun
         }
         st = st == ST_OK ? add_entry(cx, t, leaf, e, a) : st;
     }
+    a->shared = NULL;
     return st == ST_END && a->taken > 0 ? ST_OK : st;
 }
 

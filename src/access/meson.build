@@ -8,6 +8,7 @@ access_sources = files(
   'btree_remove.c',
   'btree_scan.c',
   'btree_shape.c',
+  'btree_shared.c',
   'btree_split.c',
   'btree_write.c',
   'encoded/column_bitmap.c',

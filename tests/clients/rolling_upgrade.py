@@ -83,6 +83,11 @@ TRIALS = {
         "CREATE TABLE {0}.cold AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 6000) i",
         "SELECT count(*) = 3000 FROM {0}.cold WHERE id % 2 = 1",
         "DELETE FROM {0}.cold WHERE id % 20 = 0", None),
+    "SHARED_KEYS": Trial(
+        """CREATE TABLE {0}.states AS SELECT i % 3 AS state FROM generate_series(1, 3000) i;
+           CREATE INDEX ON {0}.states (state); INSERT INTO {0}.states TABLE {0}.states""",
+        "SET LOCAL enable_seqscan = off; SELECT count(*) = 2000 FROM {0}.states WHERE state = 1",
+        "INSERT INTO {0}.states SELECT * FROM {0}.states WHERE state <> 1", None),
     "FREED_PAGES": Trial(
         """CREATE TABLE {0}.drained AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 3000) i;
            DELETE FROM {0}.drained WHERE id BETWEEN 2 AND 2999""",

@@ -303,6 +303,20 @@ static void a_lock_outlives_the_page_where_it_was_taken(void **state)
     end_story(&s);
 }
 
+/* ---- repeated keys ---- */
+
+static void repeated_keys_are_stored_once(void **state)
+{
+    Story s;
+    (void)state;
+    begin_story(&s, "CREATE TABLE t (id int, note text); CREATE INDEX grown ON t (note)");
+    step(&s, "INSERT INTO t SELECT i, 'state ' || nullif(i % 3, 0) FROM generate_series(1, 16000) i");
+    run(&s.q, s.q.session, "CREATE INDEX built ON t USING gin ((ARRAY[id / 8]))");
+    assert_true(number(&s, "SELECT greatest(pg_relation_size('grown'), pg_relation_size('built'))") < 16000L * 8);
+    step(&s, "DELETE FROM t WHERE id % 7 > 1; COMMIT; BEGIN; UPDATE t SET note = NULL; CHECKPOINT; ROLLBACK");
+    end_story(&s);
+}
+
 /* ---- long keys ---- */
 
 static void cut_keys_are_undone_and_purged(void **state)
@@ -368,6 +382,7 @@ int main(void)
         cmocka_unit_test(patches_of_narrow_rows_get_pages_of_their_own),
         cmocka_unit_test(empty_pages_go_to_other_tables),
         cmocka_unit_test(a_lock_outlives_the_page_where_it_was_taken),
+        cmocka_unit_test(repeated_keys_are_stored_once),
         cmocka_unit_test(cut_keys_are_undone_and_purged),
         cmocka_unit_test(temporary_rows_are_not_logged),
         cmocka_unit_test(checkpoints_write_no_temporary_rows),

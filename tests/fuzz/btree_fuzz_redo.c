@@ -14,12 +14,14 @@
 
 #include "access/btree_redo.h"
 
-static void start_page(uint8_t *page)
+static void start_page(uint8_t *page, size_t choice)
 {
+    static const NodeForm forms[] = {FORM_WHOLE_TIDS, FORM_SHORT_TIDS, FORM_SHARED};
     page_init(page, (PageId){5}, (ObjId){2}, 1, PAGE_INDEX, NODE_FORMAT);
-    node_format(
-        page,
-        &(NodeSpec){.object_header = 3, .low = {(const uint8_t *)"a", 1, 0}, .high = {(const uint8_t *)"x", 1, 0}});
+    node_format(page, &(NodeSpec){.object_header = 3,
+                                  .form = forms[choice % ARRAY_LEN(forms)],
+                                  .low = {(const uint8_t *)"a", 1, 0},
+                                  .high = {(const uint8_t *)"x", 1, 0}});
 }
 
 static void apply(const StoreRegistry *registry, uint8_t *page, uint8_t kind, const uint8_t *data, uint32_t len)
@@ -53,7 +55,7 @@ static uint32_t make_record(uint8_t kind, const uint8_t *input, uint32_t len, co
 {
     uint32_t slot = len > 0 ? input[0] : 0;
     uint32_t key_len = len > 17 ? 16 : len > 0 ? len - 1 : 0;
-    NodeKey key = {input + 1, key_len, 1 + slot % 3};
+    NodeKey key = {input + 1, key_len, (uint64_t)(1 + slot % 3) << slot * 7 % 62};
     switch (kind) {
     case REDO_LEAF_INSERT:
     case REDO_LEAF_DELETE: return data_leaf(out, slot, key, (BTreeBytes){0});
@@ -80,7 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
     static uint8_t page[PAGE_BYTES];
     StoreRegistry registry = {0};
     btree_register(&registry);
-    start_page(page);
+    start_page(page, size);
     while (size >= 3) {
         static uint8_t made[INIT_DATA_MAX];
         bool make = (input[0] & 0x80) != 0;
@@ -98,7 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
         input += len;
         size -= len;
         if (kind == REDO_NODE_DEAD) {
-            start_page(page);
+            start_page(page, size);
         }
     }
     return 0;

@@ -474,6 +474,7 @@ void stress_tune(const Stress *s, TxnSystem *ts)
         store_allow(ts->store, STORE_OBJECT_SLOTS);
         store_allow(ts->store, STORE_SHARED_VALUES);
         store_allow(ts->store, STORE_FREED_PAGES);
+        store_allow(ts->store, STORE_SHARED_KEYS);
     }
 }
 

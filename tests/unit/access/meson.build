@@ -3,6 +3,7 @@ access_tests = files(
   'test_btree_crash.c',
   'test_btree_node.c',
   'test_btree_ops.c',
+  'test_btree_shared.c',
   'test_btree_threads.c',
   'test_column.c',
   'test_column_format.c',

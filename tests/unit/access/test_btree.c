@@ -14,6 +14,7 @@
 
 #include "access/btree_node.h"
 #include "btree_model.h"
+#include "storage/store_feature.h"
 
 static uint64_t test_seed(void)
 {
@@ -161,6 +162,9 @@ static void run_plan(const Plan *p, uint64_t seed)
     bt_open(&f, 512);
     btree_cross_check(f.tree, true);
     for (uint32_t i = 0; i < p->steps; i++) {
+        if (i == p->steps / 5) { /* as in an upgrade: the leaves so far have the old form */
+            store_allow(f.store, STORE_SHARED_KEYS);
+        }
         uint32_t percent = i < p->steps / 3 * 2 ? p->insert_percent : 100 - p->insert_percent;
         bt_random_entry(&r, p->kind, p->kind == KEYS_ASCENDING && percent > 50 ? i + 1 : p->space, p->payload, &e);
         if (i % 128 == 0) {

@@ -149,6 +149,7 @@ static void scheduled_run(void *arg)
     run->store = open_on(&run->cx, &run->root, vfs, true, true);
     if (run->seed % 2 == 1) { /* the threads then race to make the root */
         store_allow(run->store, STORE_OBJECT_SLOTS);
+        store_allow(run->store, STORE_SHARED_KEYS);
     }
     run->tree = bt_new_tree(&run->cx, run->store, &run->ref);
     OK(&run->cx, wal_wait(&run->cx, run->store, wal_end(run->store)));

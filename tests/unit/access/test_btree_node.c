@@ -61,7 +61,7 @@ static bool add(uint8_t *page, NodeKey key, BTreeBytes payload)
         return true;
     }
     NodeEntry e = {.b = {NULL, key.len - n.h.prefix_len}, .tid = key.tid, .payload = payload};
-    if (node_room(&n) < node_entry_bytes(n.h.level, &e)) {
+    if (node_room(&n) < node_entry_bytes(n.h.level, FORM_WHOLE_TIDS, &e)) {
         return false;
     }
     if (n.h.level == 0) {
@@ -198,7 +198,7 @@ static void every_full_node_can_be_split(void **state)
                 continue;
             }
             NodeEntry e = {.b = {NULL, k.len - n.h.prefix_len}, .tid = k.tid};
-            uint32_t bytes = node_entry_bytes(level, &e);
+            uint32_t bytes = node_entry_bytes(level, FORM_WHOLE_TIDS, &e);
             if (level > 0 && n.h.count < 2) {
                 fail_msg("an inner node of one child has no room");
             }
