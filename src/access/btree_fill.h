@@ -12,4 +12,10 @@
  */
 void btree_expect_ascending(BTree *t);
 
+/*
+ * The index is not unique, so a full leaf takes the shared form as soon as that pays. Otherwise most of its keys must
+ * repeat, and the two versions of rows that have just moved leave it plain. To be called as the function above.
+ */
+void btree_expect_repeats(BTree *t);
+
 #endif

@@ -20,6 +20,7 @@ struct BTree {
     ObjectRef owner;
     _Atomic uint64_t root; /* BTREE_ROOT_LATER until this handle has met it; then it never changes */
     bool ascends;          /* btree_expect_ascending */
+    bool repeats;          /* btree_expect_repeats */
     _Atomic bool cross_check;
     _Atomic uint64_t edge;       /* a hint: the tree's last leaf while entries are appended to it, otherwise 0 */
     _Atomic uint64_t unreadable; /* the page that a descent failed to read last; for btree_undo_insert */

@@ -236,7 +236,8 @@ static bool slot_cmp(const Node *n, uint32_t slot, const Probe *pr, int *out)
             return true;
         }
     }
-    int c = bytes_cmp(n->page + suffix_at, pr->p, len < pr->len ? len : pr->len);
+    const uint32_t both = len < pr->len ? len : pr->len;
+    int c = both <= sizeof s.head ? 0 : memcmp(n->page + suffix_at, pr->p, both);
     if (c == 0) {
         c = (len > pr->len) - (len < pr->len);
     }
@@ -356,7 +357,7 @@ bool node_covers(const Node *n, NodeKey key, bool before)
 }
 
 /* A sample keeps this cheap for unique keys. Its step is a prime, so that it does not fall in with the lengths of runs. */
-bool node_mostly_repeats(const Node *n)
+uint32_t node_repeats_percent(const Node *n)
 {
     enum { STEP = 11, FEW = 256 };
     uint32_t seen = 0, repeats = 0;
@@ -365,7 +366,7 @@ bool node_mostly_repeats(const Node *n)
         repeats += slot_head(n->page, slot - 1) == slot_head(n->page, slot) && node_cell(n, slot - 1, &a) &&
                    node_cell(n, slot, &b) && node_key_cmp(node_key(a.suffix, TID_NONE), node_key(b.suffix, TID_NONE)) == 0;
     }
-    return repeats > seen / 2 + seen / 16 + 1;
+    return repeats * 100 / (seen + 1);
 }
 
 void node_full_key(const Node *n, const NodeCell *c, KeyBuf *out)
@@ -649,9 +650,35 @@ static NodeEntry carry_over(const Node *src, const NodeCell *c, uint32_t dst_pre
     return e;
 }
 
+/* Between plain leaves of one form, cells only lose what the prefix gains. Returns the first slot that is left to do. */
+static uint32_t copy_cells(uint8_t *dst, const Node *src, uint32_t from, uint32_t to)
+{
+    NodeHeader *h = header(dst);
+    const uint32_t drop = (uint32_t)h->prefix_len - src->h.prefix_len;
+    for (; from < to && from < src->h.count; from++) {
+        const Slot s = slot_read(src->page, from);
+        const uint32_t lead = slot_tid_bytes(s), len = s.len & SLOT_LEN_MASK, bytes = lead + len - drop;
+        if ((s.len & SLOT_EXTRA) != 0 || len < drop || s.at < src->h.heap_at || s.at + lead + len > src->cells_end ||
+            NODE_SLOTS_AT + (h->count + 1u) * NODE_SLOT_BYTES + bytes > h->heap_at) {
+            break;
+        }
+        h->heap_at = (uint16_t)(h->heap_at - bytes);
+        uint8_t *cell = memcpy(dst + h->heap_at, src->page + s.at + drop, bytes);
+        if (drop > 0) {
+            memcpy(cell, src->page + s.at, lead);
+        }
+        slot_write(dst, h->count++, (Slot){drop > 0 ? head_of(cell + lead, len - drop) : s.head, h->heap_at, (uint16_t)(s.len - drop)});
+    }
+    return from;
+}
+
 bool node_append_range(uint8_t *dst, const Node *src, uint32_t from, uint32_t to, const NodeKey *first_key)
 {
     const NodeForm form = node_form(header(dst));
+    if (src->h.level == 0 && form == node_form(&src->h) && form != FORM_SHARED && first_key == NULL &&
+        header(dst)->prefix_len >= src->h.prefix_len) {
+        from = copy_cells(dst, src, from, to);
+    }
     for (uint32_t i = from, run = 0; i < to; i++) {
         uint32_t prefix_len = header(dst)->prefix_len;
         uint32_t slot = header(dst)->count;

@@ -224,8 +224,8 @@ static inline uint32_t node_used(const Node *n)
 {
     return n->cells_end - NODE_SLOTS_AT - node_room(n);
 }
-/* Do more than half of a plain leaf's entries repeat a key? The two versions of rows that have just moved do not. */
-bool node_mostly_repeats(const Node *n);
+/* About how many in a hundred of a plain leaf's entries have the key of the entry before them. */
+uint32_t node_repeats_percent(const Node *n);
 
 /* Prefix and suffix together. */
 void node_full_key(const Node *n, const NodeCell *c, KeyBuf *out);

@@ -140,7 +140,7 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
     if (!span_slots(n, s, &from, &to, &starts, &ends)) {
         return LEAF_DAMAGED;
     }
-    if (b->items == NULL && !s->backward && s->only_tid.v == 0 && from + 1 < to) { /* a run of TIDs needs no decoding */
+    if (b->items == NULL && !s->backward && s->only_tid.v == 0 && from < to) { /* a run of TIDs needs no decoding */
         const uint32_t most = to - from < b->max - b->n ? to - from : b->max - b->n;
         const uint32_t run = s->stop_len > 0 ? node_count_shorter(n, from, most, s->stop_len) : most;
         if (!node_tids(n, from, from + run, b->tids + b->n)) {

@@ -108,9 +108,10 @@ static bool change_form(BTree *t, StoreOp *op, const LatchedNode *leaf, const Wa
 {
     const Node *n = &leaf->node;
     const bool shares = want->payload_len == 0;
+    const uint32_t least_percent = t->repeats ? 25 : 60;
     Node changed;
     if (n->h.level > 0 || shares == node_is_shared(n) ||
-        (shares && !(store_allows(t->store, STORE_SHARED_KEYS) && node_mostly_repeats(n)))) {
+        (shares && !(store_allows(t->store, STORE_SHARED_KEYS) && node_repeats_percent(n) >= least_percent))) {
         return false;
     }
     if (!build_as(n, node_spec(n), shares ? FORM_SHARED : FORM_SHORT_TIDS, 0, s->page) || !node_load(s->page, &changed) ||

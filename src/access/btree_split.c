@@ -66,16 +66,14 @@ static NodeKey separator_between(const Walk *w, NodeKey left, NodeKey right)
 }
 
 /* Do both halves fit? Counted with the old prefix: the new ones are at least as long. */
-static bool cut_fits(const Walk *w, uint32_t left_bytes, uint32_t separator_len)
+static inline bool cut_fits(const Walk *w, uint32_t left_bytes, uint32_t separator_len)
 {
     uint32_t separator = w->n->h.prefix_len + separator_len;
-    if (node_is_shared(w->n)) { /* both halves have bounds, and a run that is cut, whose key is then the separator */
-        const uint32_t right_bytes = w->total - left_bytes + SHARED_RUN_BYTES + separator_len;
-        return sizeof(TidBounds) + left_bytes + w->n->h.low_len + separator <= NODE_SPACE &&
-               right_bytes + w->n->h.high_len + separator <= NODE_SPACE;
-    }
-    return left_bytes + w->n->h.low_len + separator <= NODE_SPACE &&
-           w->total - left_bytes + w->n->h.high_len + separator <= NODE_SPACE;
+    /* Both halves of a shared leaf have bounds, and the key of a run that is cut, which is then the separator. */
+    const uint32_t space = NODE_SPACE - (node_is_shared(w->n) ? (uint32_t)sizeof(TidBounds) : 0);
+    const uint32_t repeated = node_is_shared(w->n) ? SHARED_RUN_BYTES + separator_len : 0;
+    return left_bytes + w->n->h.low_len + separator <= space &&
+           w->total - left_bytes + repeated + w->n->h.high_len + separator <= space;
 }
 
 static bool walk_start(const Node *n, NodeKey key, uint32_t bytes, uint32_t *run, Walk *w)
@@ -87,7 +85,7 @@ static bool walk_start(const Node *n, NodeKey key, uint32_t bytes, uint32_t *run
         return false;
     }
     w->key = (NodeKey){key.p + n->h.prefix_len, key.len - n->h.prefix_len, key.tid};
-    w->total = node_used(n) + (leaf ? bytes : 0);
+    w->total = node_used(n) + (leaf ? bytes : 0) - (node_is_shared(n) ? (uint32_t)sizeof(TidBounds) : 0);
     return w->items >= 2;
 }
 
@@ -123,14 +121,15 @@ static bool walk_cuts(const Walk *w, bool bulk, Cut *out)
     NodeKey left;
     uint32_t bytes;
     uint32_t left_bytes = 0;
-    if (append) { /* then nothing is nearer than the last boundary, if it will do */
+    /* Then nothing is nearer than the last boundary that leaves room for the fence. */
+    for (uint32_t at = w->items - 1, right_bytes = 0; append && at > 0; at--) {
         NodeKey last;
-        uint32_t at = w->items - 1;
         if (!walk_item(w, at - 1, &left, &bytes) || !walk_item(w, at, &last, &bytes)) {
             return false;
         }
-        *out = (Cut){.at = at, .separator_len = separator_between(w, left, last).len, .distance = bytes};
-        if (cut_fits(w, w->total - bytes, out->separator_len)) {
+        right_bytes += bytes;
+        *out = (Cut){.at = at, .separator_len = separator_between(w, left, last).len, .distance = right_bytes};
+        if (cut_fits(w, w->total - right_bytes, out->separator_len)) {
             return true;
         }
     }
@@ -146,6 +145,9 @@ static bool walk_cuts(const Walk *w, bool bulk, Cut *out)
         Cut c = {.at = at, .separator_len = separator_between(w, left, right).len};
         c.distance = left_bytes > target ? left_bytes - target : target - left_bytes;
         c.near = c.distance <= window;
+        if (best.near && !c.near) {
+            break;
+        }
         if (cut_fits(w, left_bytes, c.separator_len) && (best.at == 0 || cut_better(&c, &best))) {
             best = c;
         }

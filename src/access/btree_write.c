@@ -59,7 +59,7 @@ typedef struct Adding {
 static bool find_from(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot, bool *out_exact)
 {
     int c;
-    if (node_high_inf(n) && first < n->h.count && node_cmp_entry(n, n->h.count - 1u, key, &c) && c < 0) {
+    if (first == n->h.count || (node_high_inf(n) && node_cmp_entry(n, n->h.count - 1u, key, &c) && c < 0)) {
         *out_slot = n->h.count;
         *out_exact = false;
         return true;
@@ -106,6 +106,7 @@ typedef struct UniqueWalk {
     LatchedNode first;
     LatchedNode target;
     LatchedNode current;
+    uint32_t slot; /* of the target: the key is not before it */
 } UniqueWalk;
 
 static void walk_let_go(UniqueWalk *w, BufFrame *frame)
@@ -131,11 +132,12 @@ static bool same_key(const Node *n, const NodeCell *c, NodeKey key)
 }
 
 /*
- * Asks about the entries with the key in the leaf, which are not before slot `first`. *out_on: they may go on in the next leaf.
+ * Asks about the entries with the key in the leaf, which are not before *io_first; that moves up to them.
+ * *out_on: they may go on in the next leaf.
  */
-static Status check_leaf(Ctx *cx, BTree *t, const LatchedNode *leaf, uint32_t first, NodeKey key, BTreeUnique *unique,
-                         bool *out_on)
+static Status check_leaf(Ctx *cx, BTree *t, const LatchedNode *leaf, uint32_t *io_first, NodeKey key, BTreeUnique *unique, bool *out_on)
 {
+    const uint32_t first = *io_first;
     uint32_t slot;
     bool exact;
     const Node *n = &leaf->node;
@@ -147,7 +149,7 @@ static Status check_leaf(Ctx *cx, BTree *t, const LatchedNode *leaf, uint32_t fi
     if (!find_from(n, first, from, &slot, &exact)) {
         return btree_damaged(cx, t, latched_id(leaf), "an entry lies outside the node");
     }
-    for (; slot < n->h.count; slot++) {
+    for (*io_first = slot; slot < n->h.count; slot++) {
         NodeCell c;
         BTreeVerdict verdict = BTREE_IGNORE;
         if (!node_cell(n, slot, &c)) {
@@ -181,7 +183,9 @@ static Status unique_walk(Ctx *cx, BTree *t, NodeKey key, BTreeUnique *unique, U
             w->target = w->current;
         }
         SYNC_POINT("btree.unique.before_check");
-        st = check_leaf(cx, t, &w->current, 0, key, unique, &on);
+        uint32_t slot = 0;
+        st = check_leaf(cx, t, &w->current, &slot, key, unique, &on);
+        w->slot = w->current.frame == w->target.frame ? slot : w->slot;
         if (st != ST_OK || !on) {
             break;
         }
@@ -238,7 +242,7 @@ static Status add_run(Ctx *cx, BTree *t, const LatchedNode *leaf, const BTreeRun
         const BTreeEntry *e = &run->entries[a->taken];
         bool on;
         if (unique != NULL) {
-            st = check_leaf(cx, t, leaf, a->slot, node_key(e->key, e->tid), unique, &on);
+            st = check_leaf(cx, t, leaf, &a->slot, node_key(e->key, e->tid), unique, &on);
         }
         st = st == ST_OK ? add_entry(cx, t, leaf, e, a) : st;
     }
@@ -294,6 +298,7 @@ static Status insert_once(Ctx *cx, BTree *t, TxnId txn, const BTreeRun *run, BTr
     if (st == ST_OK) {
         note_edge(t, &w.target);
         a->room = node_room(&w.target.node);
+        a->slot = w.slot;
         st = add_run(cx, t, &w.target, run, unique, a);
     }
     if (st == ST_OK) {
@@ -309,6 +314,11 @@ static Status insert_once(Ctx *cx, BTree *t, TxnId txn, const BTreeRun *run, BTr
 void btree_expect_ascending(BTree *t)
 {
     t->ascends = true;
+}
+
+void btree_expect_repeats(BTree *t)
+{
+    t->repeats = true;
 }
 
 Status btree_insert(Ctx *cx, BTree *t, TxnId txn, BTreeRun *io_run, uint8_t data[BTREE_RUN_BYTES], BTreeUnique *unique,

@@ -1,6 +1,7 @@
 /*
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
+#include "access/btree_fill.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/vectors.h"
@@ -356,6 +357,9 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         st = btree_open(l->cx, txn_store(l->v->catalog->ts), x->ref, &x->tree);
         if (st == ST_OK) {
             object_set_name(btree_object(x->tree), "index", x->name);
+            if (!x->unique) {
+                btree_expect_repeats(x->tree);
+            }
         } else if (status_is_damage(st)) {
             err_context(l->cx->err, "opening index \"%s\" of table \"%s\"", x->name, l->rel->name);
         }

@@ -18,6 +18,7 @@
 #include "base/str.h"
 #include "os/sim/sched.h"
 #include "os/thread.h"
+#include "storage/store_feature.h"
 
 enum { THREADS = 4, KEYS_EACH = 4000 };
 
@@ -145,6 +146,7 @@ static void run_threads(void (*opener)(BtFix *f, size_t frames), size_t frames, 
     _Atomic bool stop = false;
     uint64_t expected = 0;
     opener(&f, frames);
+    store_allow(f.store, STORE_SHARED_KEYS);
     btree_cross_check(f.tree, cross_check);
     for (unsigned i = 0; i <= THREADS; i++) {
         memset(&w[i], 0, sizeof w[i]);
