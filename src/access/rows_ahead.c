@@ -25,42 +25,9 @@ static void read_frozen(Ctx *cx, const RowsWanted *rows, Tid *tids, uint32_t n)
     }
 }
 
-static void add_long_values(PageStream *stream, const RowsWanted *rows, const uint8_t *page, Tid tid, Error *err)
+void long_value_read_ahead(PageStream *stream, PageId ref)
 {
-    char strings[PAGE_BYTES];
-    HeapPage p;
-    unsigned slot = 0;
-    if (heap_open(page, rows->long_values, err, &p) != ST_OK || p.packed || !heap_find(&p, tid, &slot)) {
-        return;
-    }
-    for (unsigned i = 0; i < rows->n_columns; i++) {
-        HeapValue value;
-        if (heap_read(&p, slot, &rows->columns[i], 1, strings, err, &value) != ST_OK) {
-            return;
-        }
-        if (value.state == HEAP_OVERFLOW && !long_value_is_borrowed(&value)) {
-            page_stream_add(stream, (PageId){value.view.ref & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)});
-        }
-    }
-}
-
-/* The page that each reference names. It holds the whole value, unless that is longer than a page. */
-static __attribute__((noinline)) void read_long_values(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n)
-{
-    Store *s = object_store(rows->table);
-    PageStream stream;
-    page_stream_init(&stream, cx, s, BUF_AHEAD);
-    for (uint32_t i = 0; i < n && stream.room > 0; i++) {
-        const PageId id = tid_page(tids[i]);
-        QuietCtx quiet;
-        BufFrame *f = NULL;
-        if (!page_is_frozen(s, id) &&
-            buf_fix(quiet_ctx(&quiet, cx), s, id, object_ref(rows->table).id, LATCH_SHARED, &f) == ST_OK) {
-            add_long_values(&stream, rows, buf_page(f), tids[i], &quiet.err);
-            buf_unfix(f);
-        }
-    }
-    page_stream_finish(&stream);
+    page_stream_add(stream, long_ref_page(ref));
 }
 
 static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n, BufUse use)
@@ -80,9 +47,6 @@ static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t
     }
     page_stream_finish(&stream);
     read_frozen(cx, rows, frozen, n_frozen);
-    if (rows->long_values != NULL && rows->columns != NULL) {
-        read_long_values(cx, rows, tids, n);
-    }
     relation_count_pages(rows->counts, cx, mark);
 }
 
@@ -105,8 +69,7 @@ void rows_read_listed_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, si
     }
     if (end > at) {
         const BufUse use = page_stream_scan_use(s, pages * n / (end - at), pages * at / (end - at));
-        read_rows(cx, rows, tids + at, (uint32_t)(end - at),
-                  rows->will_change || rows->long_values != NULL ? BUF_AHEAD : use);
+        read_rows(cx, rows, tids + at, (uint32_t)(end - at), rows->will_change ? BUF_AHEAD : use);
         io_window->end = end;
     }
 }

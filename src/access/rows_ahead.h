@@ -18,7 +18,6 @@ typedef struct RowsWanted {
     unsigned n_columns;
     RelationCounts *counts;       /* is charged with the table's pages; may be NULL */
     bool will_change;             /* so their pages are needed once more */
-    const HeapShape *long_values; /* not NULL: the long values of the columns are wanted too */
 } RowsWanted;
 
 void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n);
@@ -28,6 +27,9 @@ void rows_read_listed_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, si
 /* The leaves of the keys, and the rows that they lead to unless `rows` is NULL. Sorts the list. */
 void rows_read_ahead_by_keys(Ctx *cx, BTree *index, RelationCounts *index_counts, EntryList *keys,
                              const RowsWanted *rows);
+
+/* The page that a long value's reference names. It holds the whole value, unless that is longer than a page. */
+void long_value_read_ahead(PageStream *stream, PageId ref);
 
 /* For a list that is only read ahead: a key that is too long or finds no memory is left out. */
 void ahead_list_add(EntryList *keys, BTreeBytes key);

@@ -23,6 +23,7 @@
 #include "exec/parallel/final_groups.h"
 #include "exec/parallel/partial_groups.h"
 #include "types/agg/agg_batch.h"
+#include "types/json/sql_json.h"
 
 enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
 
@@ -171,6 +172,20 @@ static STATUS plan_rows(Op *op)
     return spread_open(&s->spread, op, types, n, NULL, 0);
 }
 
+/* Is this input the argument of an aggregate that only counts values, or keeps one of them as it is? */
+static bool takes_references(const void *arg, uint32_t input)
+{
+    enum { PROC_COUNT_VALUES = 2147 };
+    const PhysicalAggregate *a = arg;
+    for (const PhysicalAggregateCall *c = a->calls; c < a->calls + a->n_calls; c++) {
+        if (c->call.nargs == 1 && c->first_arg == input) {
+            const Oid fn = c->call.fn->oid;
+            return !c->distinct && c->n_order == 0 && (fn == PROC_COUNT_VALUES || fn == PROC_FIRST_OF_GROUP);
+        }
+    }
+    return false;
+}
+
 static Status aggregate_open(Op *op)
 {
     AggregateState *s = op->state;
@@ -184,6 +199,7 @@ static Status aggregate_open(Op *op)
     s->n_keys = node->n_keys + (s->n_sets > 0);
     size_t state_bytes = 0;
     Status st = op_exprs_open(op, &node->inputs, op->child[0]->capacity, &s->inputs);
+    expr_pass_references(s->inputs.state, takes_references, node);
     st = st != ST_OK ? st : open_calls(op, &state_bytes);
     st = st != ST_OK ? st : open_batch(op);
     if (st != ST_OK || s->plain) {

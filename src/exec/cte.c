@@ -89,7 +89,11 @@ static Status get_cte(Exec *e, uint32_t number, ExecCte **out)
 
 static Status get_root(Exec *e, uint32_t number, ExecCte *c)
 {
-    return c->root == NULL ? op_tree(e, e->plan->ctes[number].root, &c->root) : ST_OK;
+    if (c->root == NULL) {
+        TRY(op_tree(e, e->plan->ctes[number].root, &c->root));
+        c->root->n_unread = c->root->node->n_columns;
+    }
+    return ST_OK;
 }
 
 /* Last to first, as in PostgreSQL; so none is drained before a later one has read its rows. */

@@ -10,6 +10,7 @@
 #include "base/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/order_check.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
@@ -184,6 +185,10 @@ static Status step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         return ST_OK;
     }
     Status st = ctx_poll(op->exec->cx);
+    if (UNLIKELY(op->n_sliced > 0)) {
+        *out_answer = EXEC_OUTPUT;
+        return st;
+    }
     return st == ST_OK ? op->class->step(op, in, out_answer) : st;
 }
 
@@ -224,19 +229,24 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
         if (answer == EXEC_OUTPUT && chunk_rows(op->out) == 0) {
             continue;
         }
-        ASSERT_SLOW(answer != EXEC_OUTPUT || op->last_keys == NULL || order_check_output(op));
+        Chunk *out = answer == EXEC_OUTPUT ? op->out : NULL;
+        if (out != NULL && exec_met_long_values(op->exec)) {
+            TRY(outlet_next(op, &out));
+        } else { /* references have no order */
+            ASSERT_SLOW(out == NULL || op->last_keys == NULL || order_check_output(op));
+        }
         if (answer != EXEC_BLOCKED) {
-            note_answer(op, answer == EXEC_OUTPUT ? chunk_rows(op->out) : 0);
+            note_answer(op, out != NULL ? chunk_rows(out) : 0);
             op->done = answer == EXEC_DONE;
         } else {
             note_block(op, top);
         }
         if (op == top || answer == EXEC_BLOCKED) {
-            *out_chunk = answer == EXEC_OUTPUT ? op->out : NULL;
+            *out_chunk = out;
             *out_answer = answer;
             return ST_OK;
         }
-        in = answer == EXEC_OUTPUT ? op->out : NULL;
+        in = out;
         op = go_up(op, answer == EXEC_DONE);
     }
 }
@@ -268,6 +278,7 @@ Status op_next_of_query(Op *root, Chunk **out_chunk, ExecAnswer *out_answer)
 static void to_start(Op *op)
 {
     op->ended[0] = op->ended[1] = false;
+    op->n_sliced = 0;
     op->waiting = op->started = op->answered = op->done = op->has_range = false;
 }
 
@@ -495,6 +506,8 @@ static void take_env(Exec *e, const ExecEnv *env)
     e->own_env = *env;
     e->env = &e->own_env;
     e->cx = env->cx;
+    e->long_values.cx = env->cx;
+    e->long_values.txn = env->txn;
     e->expr.facts = env->facts;
     e->expr.params = env->params;
     e->expr.nparams = env->n_params;
@@ -513,6 +526,10 @@ static Status start(Exec *e, const ExecEnv *env, const Physical *root)
         return ctx_nomem(e->cx, p->n_nodes * sizeof *e->ops);
     }
     e->expr = (ExprEnv){.exec = e->exec, .nexec = p->n_exec_params, .subplan = exec_subplan, .subplan_arg = e};
+    e->expr.met_long_values = &p->met_long_values;
+    e->expr.long_values = &e->long_values;
+    e->long_values.tally = e->tally;
+    e->long_values.budget = &e->budget;
     take_env(e, env);
     return op_tree(e, root, &e->root);
 }
@@ -585,6 +602,9 @@ Status exec_start(const ExecEnv *env, PhysicalPlan *plan, Exec **out_exec)
     }
     TRY(exec_start_at(env, plan, plan->root, NULL, out_exec));
     (*out_exec)->filled_at = latest;
+    if (plan->statement != NULL) { /* the columns behind the client's were for filters and sorts */
+        (*out_exec)->root->n_unread = plan->root->n_columns - plan->output.n;
+    }
     return ST_OK;
 }
 
@@ -628,6 +648,7 @@ static Status end_operators(Exec *e, volatile uint32_t *io_left)
 {
     while (*io_left > 0) {
         Op *op = e->order[--*io_left];
+        outlet_free(op);
         if (op->class->end != NULL) {
             op->class->end(op);
         }
@@ -650,6 +671,7 @@ void exec_free(Exec *e)
     if (e->tally != NULL) {
         e->tally->users--;
     }
+    long_cache_clear(&e->long_values);
     arena_done(&e->arena);
     budget_done(&e->budget);
     plan_release(e->plan);
@@ -671,6 +693,7 @@ bool exec_rest(Exec *e)
     if ((e->subplans != NULL && !exec_subplans_renew(e)) || (e->ctes != NULL && !exec_ctes_renew(e))) {
         return false;
     }
+    long_cache_clear(&e->long_values); /* L3 */
     budget_trim(&e->budget);
     return budget_used(&e->budget) <= REST_BYTES;
 }

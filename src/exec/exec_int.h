@@ -20,6 +20,7 @@
 #include "base/relation_tally.h"
 #include "base/threshold.h"
 #include "exec/exec.h"
+#include "expr/long_ref.h"
 #include "txn/serial/serial.h"
 
 typedef struct Op Op;
@@ -70,12 +71,15 @@ struct Op {
     struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
     bool skips_filter; /* a SEQ_SCAN that is to give the rows for any values of parameters (repeat/keyed_scan.h) */
     const struct RuntimeLink *runtime_links; /* of a scan: the filters of operators above it (runtime/filter.h) */
+    uint32_t n_unread; /* without a parent: so many last columns of its chunks may keep references to long values */
     /* Of a parallel pipeline: */
     bool pauses;     /* a source that answers EXEC_BLOCKED when it has started */
     bool has_range;  /* a source that is to go on with `range` */
     ScanRange range;
     /* The driver's own: */
     Op *parent;
+    struct Outlet *outlet;      /* long_values/outlet.h; NULL: not needed so far */
+    uint32_t n_sliced;          /* rows of `out` that the outlet has given, if others are left; otherwise 0 */
     Op *remains;                /* of a root that op_tree_in has made again: what kept its statistics meanwhile */
     Error *failure;             /* of the root of a subplan or WITH query that can run no more; NULL = none */
     struct OrderKey *last_keys; /* order_check.h; NULL: the order is not checked */
@@ -120,6 +124,7 @@ struct Exec {
     uint32_t n_ops;
     ExprParam *exec; /* exec parameters, by number */
     ExprEnv expr;    /* facts, params, exec, subplans: for all expression states */
+    LongCache long_values;
     struct ExecSubplan *subplans;
     struct ExecCte *ctes;
     ExecPinned *pinned; /* NULL = none */
@@ -139,6 +144,12 @@ struct Exec {
 
 /* An execution of a part of the plan on its own; pins NULL = none. */
 STATUS exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *root, ExecPinned *pins, Exec **out_exec);
+
+/* May its chunks hold references, or very long strings? Relaxed: see note_long_values in long_values/outlet.c. */
+static inline bool exec_met_long_values(const Exec *e)
+{
+    return UNLIKELY(atomic_load_explicit(&e->plan->met_long_values, memory_order_relaxed));
+}
 
 /* A size from which the operator works in another way. */
 static inline uint32_t op_threshold(const Op *op, uint32_t size)

@@ -8,6 +8,7 @@
  * A select list does this for each input row. Its rows are gathered beside the input's columns until a chunk is full, and the list's
  * expressions are evaluated over that.
  */
+#include "base/try.h"
 #include "exec/collect.h"
 
 enum { SCRATCH_BYTES = 4096 };
@@ -316,6 +317,7 @@ typedef struct SetProject {
     Chunk rest;
     uint16_t *rest_sel;
     bool running; /* the functions, for input row `row` */
+    uint32_t given; /* of `rows`, if others are left; otherwise 0 */
 } SetProject;
 
 static Status set_open(Op *op)
@@ -341,7 +343,10 @@ static Status set_open(Op *op)
     if (st == ST_OK) {
         st = op_new_view(op, p->types, p->n_columns, &op->out);
     }
-    return st == ST_OK ? op_exprs_open(op, &p->u.functions.output, op->capacity, &s->output) : st;
+    TRY(st);
+    TRY(op_exprs_open(op, &p->u.functions.output, op->capacity, &s->output));
+    expr_pass_references(s->output.state, NULL, NULL);
+    return ST_OK;
 }
 
 /* Gathers rows until the chunk is full, it has the rows that are wanted, or the computed arguments are used up. */
@@ -371,10 +376,32 @@ static Status gather(Op *op, SetProject *s)
     return ST_OK;
 }
 
+/* Computes the output of the gathered rows, or of the next slice of them if it reads long values. */
+static Status give_rows(Op *op, SetProject *s)
+{
+    Chunk rest = *s->rows;
+    if (exec_met_long_values(op->exec)) {
+        chunk_rest(s->rows, s->given, s->rows->sel_words, &rest);
+        rest.sel_count = expr_slice_rows(s->output.state, &rest, rest.sel, rest.sel_count, UINT32_MAX);
+        s->given = (s->given + rest.sel_count) % rest.count;
+    }
+    TRY(op_exprs_eval(&s->output, s->rows, rest.sel, chunk_rows(&rest)));
+    for (uint32_t i = 0; i < op->out->ncolumns; i++) {
+        vec_ref(&op->out->columns[i], s->output.values[i]);
+    }
+    op->out->sel = rest.sel;
+    op->out->sel_count = rest.sel_count;
+    return ST_OK;
+}
+
 static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     SetProject *s = op->state;
     Status st = ST_OK;
+    if (s->given > 0) {
+        *out_answer = EXEC_OUTPUT;
+        return give_rows(op, s);
+    }
     if (in == NULL && s->in != NULL && s->row == s->ready && s->ready < chunk_rows(s->in)) {
         chunk_rest(s->in, s->ready, s->rest_sel, &s->rest);
         in = &s->rest;
@@ -394,23 +421,21 @@ static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     chunk_reset(s->rows);
     st = st == ST_OK ? gather(op, s) : st;
+    op->out->sel = NULL;
     op->out->count = s->rows->count; /* without rows it is asked again */
     *out_answer = s->rows->count > 0 || s->row < chunk_rows(s->in) ? EXEC_OUTPUT : EXEC_INPUT;
     s->in = *out_answer == EXEC_OUTPUT ? s->in : NULL; /* Z1 */
     if (st != ST_OK || s->rows->count == 0) {
         return st;
     }
-    st = op_exprs_eval(&s->output, s->rows, NULL, s->rows->count);
-    for (uint32_t i = 0; st == ST_OK && i < op->out->ncolumns; i++) {
-        vec_ref(&op->out->columns[i], s->output.values[i]);
-    }
-    return st;
+    return give_rows(op, s);
 }
 
 static Status set_restart(Op *op)
 {
     SetProject *s = op->state;
     s->in = NULL;
+    s->given = 0;
     op_exprs_restart(&s->lockstep.args);
     op_exprs_restart(&s->output);
     return ST_OK;

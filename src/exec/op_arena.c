@@ -5,6 +5,7 @@
  * takes its place meanwhile. What they allocate later stays in the execution's arena.
  */
 #include "exec/exec_int.h"
+#include "exec/long_values/outlet.h"
 
 void exec_swap_arena(Exec *e, Arena *other)
 {
@@ -42,6 +43,7 @@ Status op_tree_free(Op *root, uint32_t n_nodes)
     }
     for (uint32_t i = first + n; i-- > first;) {
         Op *op = e->order[i];
+        outlet_free(op);
         if (op->class->end != NULL) {
             op->class->end(op);
         }

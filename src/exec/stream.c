@@ -5,6 +5,7 @@
  * allowed because an input stays valid until the next one is asked for.
  */
 #include "base/code_paths.h"
+#include "base/try.h"
 #include "exec/collect.h"
 
 /* ---- input that is worked off in parts ---- */
@@ -44,7 +45,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, const OpExprs *x, 
         }
         *out_sel = p->rest;
     }
-    return n;
+    return exec_met_long_values(op->exec) ? expr_slice_rows(x->state, p->in, *out_sel, n, op->wanted) : n;
 }
 
 /* ---- filter ---- */
@@ -202,7 +203,10 @@ static Status project_open(Op *op)
         st = e->facts & EXPR_HAS_STABLE ? expr_walk(e, find_setting, &s->reads_setting, op->exec->cx->err) : ST_OK;
     }
     st = st == ST_OK ? op_new_view(op, p->types, p->n_columns, &op->out) : st;
-    return st == ST_OK ? op_exprs_open(op, &p->u.project, op->capacity, &s->values) : st;
+    TRY(st);
+    TRY(op_exprs_open(op, &p->u.project, op->capacity, &s->values));
+    expr_pass_references(s->values.state, NULL, NULL);
+    return ST_OK;
 }
 
 static Status project_step(Op *op, const Chunk *in, ExecAnswer *out_answer)

@@ -187,13 +187,24 @@ static Status element_program(Compiler *c, const Expr *e, Step *t)
     return compile_all(c->cx, c->arena, e->args + 1, e->nargs - 1, &layout, true, &t->elements);
 }
 
+static bool calls(const Expr *e, const char *source)
+{
+    const KernelDef *def = e->kind == EXPR_CALL ? e->u.call->call.def : NULL;
+    return def != NULL && def->src != NULL && strcmp(def->src, source) == 0;
+}
+
+static bool is_octet_length(const Expr *e)
+{
+    return e->nargs == 1 && e->type.oid == OID_INT4 && e->args[0]->type.phys == P_STR &&
+           (calls(e, "textoctetlen") || calls(e, "byteaoctetlen") || calls(e, "bpcharoctetlen"));
+}
+
 static Status step_kind(Compiler *c, const Expr *e, Step *t)
 {
     static const uint8_t simple[EXPR_KIND_COUNT] = {
         [EXPR_CONST] = STEP_CONST,
         [EXPR_COLUMN] = STEP_COLUMN,
         [EXPR_PARAM] = STEP_PARAM,
-        [EXPR_CALL] = STEP_CALL,
         [EXPR_AND] = STEP_AND,
         [EXPR_OR] = STEP_OR,
         [EXPR_NOT] = STEP_NOT,
@@ -226,6 +237,7 @@ static Status step_kind(Compiler *c, const Expr *e, Step *t)
         return st;
     }
     switch (e->kind) {
+    case EXPR_CALL: t->kind = is_octet_length(e) ? STEP_OCTET_LENGTH : STEP_CALL; return ST_OK;
     case EXPR_DOMAIN: return element_program(c, e, t);
     case EXPR_ANY_ALL: t->kind = in_set_serves(e) ? STEP_IN : STEP_CALL; return ST_OK;
     case EXPR_DOMAIN_VALUE: return planner_only(c, "the value of a domain outside of one");
@@ -259,12 +271,6 @@ static const Expr *worker(const Expr *e)
             return e;
         }
     }
-}
-
-static bool calls(const Expr *e, const char *source)
-{
-    const KernelDef *def = e->kind == EXPR_CALL ? e->u.call->call.def : NULL;
-    return def != NULL && def->src != NULL && strcmp(def->src, source) == 0;
 }
 
 static bool is_epoch(const Expr *e)

@@ -63,6 +63,7 @@ void expr_state_free(ExprState *s)
         in_set_free(s->steps[i].in);
         element_check_free(s->steps[i].elements);
     }
+    long_pins_release(&s->refs.pins);
     arena_done(&s->scratch);
 }
 
@@ -357,7 +358,8 @@ static Status dispatch(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t 
     const Step *t = &s->program->steps[id];
     switch ((StepKind)t->kind) {
     case STEP_CONST: return s->steps[id].v != NULL ? ST_OK : set_constant(s, id, t->expr->u.value); /* once for all runs */
-    case STEP_COLUMN: break; /* step_eval has it */
+    case STEP_COLUMN: return eval_long_column(s, id, sel, n);
+    case STEP_OCTET_LENGTH: return eval_octet_length(s, id, sel, n);
     case STEP_PARAM: return eval_param(s, id);
     case STEP_CALL: return eval_call(s, id, sel, n);
     case STEP_ROW: return eval_row(s, id, sel, n);
@@ -403,7 +405,7 @@ Status step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, con
     const Step *t = &s->program->steps[id];
     StepState *state = &s->steps[id];
     ASSERT_SLOW(n > 0);
-    if (t->kind == STEP_COLUMN) {
+    if (t->kind == STEP_COLUMN && (LIKELY(!s->refs.are_met) || t->type.phys != P_STR)) {
         state->v = &s->chunk->columns[t->column];
     } else if (!step_is_fresh(s, t, state)) {
         if (UNLIKELY(t->nargs > 0 && !os_stack_ok(OS_STACK_RESERVE))) {
@@ -432,6 +434,12 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
         s->settings_serial = s->env->settings_serial;
         expr_params_changed(s);
     }
+    /* Relaxed: the flag was set before the first reference was made. */
+    if (s->env->met_long_values != NULL && UNLIKELY(atomic_load_explicit(s->env->met_long_values, memory_order_relaxed))) {
+        s->refs.are_met = true;
+        references_analyze(s);
+        long_pins_release(&s->refs.pins);
+    }
     arena_reset(&s->scratch);
     s->chunk = chunk;
     s->batch++;
@@ -450,6 +458,9 @@ static __attribute__((noinline)) Status eval_earlier(ExprState *s, uint32_t id, 
 static inline Status eval_root(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
 {
     const uint32_t id = s->program->roots[i];
+    if (UNLIKELY(s->refs.are_met) && s->program->steps[id].kind == STEP_COLUMN && root_passes_references(s, i)) {
+        return step_eval_unread(s, id, sel, n, out);
+    }
     return UNLIKELY(s->program->is_earlier) ? eval_earlier(s, id, sel, n, out) : step_eval(s, id, sel, n, out);
 }
 
@@ -484,6 +495,33 @@ Status expr_eval_next(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n,
     return n > 0 ? step_eval(s, s->program->roots[i], sel, n, out) : ST_OK;
 }
 
+/* Each slice is a batch, so its long values and what was made of them are let go before the next. */
+static Status filter_slices(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
+                            uint32_t *out_n)
+{
+    const uint64_t n_effects = expr_count_effects(s->cx);
+    uint32_t n_passed = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        out_sel[i] = (uint16_t)sel_row(sel, i);
+    }
+    for (uint32_t at = 0; at < n;) {
+        uint16_t *rows = out_sel + at;
+        const uint32_t n_rows = expr_slice_rows(s, chunk, rows, n - at, UINT32_MAX);
+        uint32_t passed = 0;
+        TRY(begin(s, chunk, rows, n_rows));
+        const Status st = step_filter(s, s->program->roots[0], rows, n_rows, rows, &passed);
+        if (st != ST_OK) {
+            s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
+            return st;
+        }
+        memmove(out_sel + n_passed, rows, passed * sizeof *rows);
+        n_passed += passed;
+        at += n_rows;
+    }
+    *out_n = n_passed;
+    return ST_OK;
+}
+
 Status expr_filter(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
                    uint32_t *out_n)
 {
@@ -491,6 +529,9 @@ Status expr_filter(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32
     if (st == ST_OK && n == 0) {
         *out_n = 0;
         return ST_OK;
+    }
+    if (UNLIKELY(s->refs.are_met) && st == ST_OK && expr_slice_rows(s, chunk, sel, n, UINT32_MAX) < n) {
+        return filter_slices(s, chunk, sel, n, out_sel, out_n);
     }
     return st == ST_OK ? step_filter(s, s->program->roots[0], sel, n, out_sel, out_n) : st;
 }

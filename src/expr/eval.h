@@ -64,6 +64,9 @@ typedef struct ExprEnv {
                       Vector *out, uint32_t *out_row);
     void *subplan_arg;
     uint64_t settings_serial; /* when it changes between batches, what is the same for all rows is computed again */
+    /* While *met_long_values, columns may hold references (long_ref.h), which are read by `long_values`. NULL: never. */
+    const _Atomic bool *met_long_values;
+    struct LongCache *long_values;
 } ExprEnv;
 
 /*

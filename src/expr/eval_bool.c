@@ -80,7 +80,8 @@ Status eval_and_or(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 static Status unary(ExprState *s, uint32_t id, const uint16_t **io_sel, uint32_t *io_n, const Vector **v, Vector **out)
 {
     const Step *t = &s->program->steps[id];
-    Status st = step_eval(s, t->args[0], *io_sel, *io_n, v);
+    Status st = t->kind == STEP_NULL_TEST ? step_eval_unread(s, t->args[0], *io_sel, *io_n, v)
+                                          : step_eval(s, t->args[0], *io_sel, *io_n, v);
     if (st == ST_OK) {
         st = step_output(s, id, out);
     }

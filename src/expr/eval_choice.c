@@ -27,6 +27,12 @@ static Status gather(ExprState *s, uint32_t id, Gather *g, const Vector *v, cons
     return st;
 }
 
+/* Evaluates a part whose values step `id` hands on as they are. */
+static Status eval_part(ExprState *s, uint32_t id, uint32_t part, const uint16_t *sel, uint32_t n, const Vector **out)
+{
+    return s->steps[id].is_read ? step_eval(s, part, sel, n, out) : step_eval_unread(s, part, sel, n, out);
+}
+
 /* Evaluates a result for the rows that took its branch. */
 static Status branch(ExprState *s, uint32_t id, uint32_t result, Gather *g, const uint16_t *sel, uint32_t n,
                      uint32_t total)
@@ -39,7 +45,7 @@ static Status branch(ExprState *s, uint32_t id, uint32_t result, Gather *g, cons
     if (narrowed) {
         scope_open(s);
     }
-    Status st = step_eval(s, result, sel, n, &v);
+    Status st = eval_part(s, id, result, sel, n, &v);
     if (st == ST_OK) {
         st = gather(s, id, g, v, sel, n, total);
     }
@@ -122,7 +128,7 @@ Status eval_coalesce(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
             scope_open(s);
             opened = true;
         }
-        st = step_eval(s, t->args[i], sel, n, &v);
+        st = eval_part(s, id, t->args[i], sel, n, &v);
         if (st != ST_OK) {
             break;
         }

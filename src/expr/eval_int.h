@@ -8,6 +8,7 @@
 #include "expr/eval.h"
 #include "expr/expr_int.h"
 #include "expr/failure.h"
+#include "expr/long_ref.h"
 #include "os/thread.h"
 
 typedef enum StepKind {
@@ -33,6 +34,7 @@ typedef enum StepKind {
     STEP_FIELD,
     STEP_LIKE,   /* with a constant pattern; op: negated; args: the text */
     STEP_DOMAIN, /* args: the value, then what must not be false */
+    STEP_OCTET_LENGTH,
 } StepKind;
 
 /* One operation; its arguments are steps before it. */
@@ -85,12 +87,26 @@ typedef struct StepState {
     Vector *equal;   /* NULLIF: the answers of "=" */
     uint64_t serial; /* scope the result was made in; 0 = none */
     uint32_t depth;
+    uint32_t next_read; /* in the list of ExprReferences.first_read */
+    bool is_read;       /* some user of the result needs its bytes */
     uint64_t batch; /* when own was last reset */
     uint64_t env;   /* row-free: env_serial it was made for */
     void *site;
     InSet *in;
     ElementCheck *elements;
 } StepState;
+
+/* eval_long.c */
+typedef struct ExprReferences {
+    bool are_met; /* the chunk may hold some */
+    bool may_pass;
+    bool is_analyzed;    /* StepState.is_read and the next two are set */
+    bool combines;       /* a string is made of several values of a row */
+    uint32_t first_read; /* 1 + the first step of a list: the columns and parameters whose bytes are needed; 0 = none */
+    ExprPasses *passes;
+    const void *passes_arg;
+    LongPins pins; /* of this batch */
+} ExprReferences;
 
 struct ExprState {
     Ctx *cx;
@@ -115,10 +131,21 @@ struct ExprState {
     uint64_t *hashes;
     uint32_t error_row;
     bool error_has_effects; /* failure.h */
+    ExprReferences refs;
 };
 
 /* Makes the step's result for these rows; n > 0. */
 STATUS step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, const Vector **out);
+/* The same for a caller that does not look into strings: the result may hold references. */
+MUST_CHECK static inline Status step_eval_unread(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n,
+                                                 const Vector **out)
+{
+    if (UNLIKELY(s->refs.are_met) && s->program->steps[id].kind == STEP_COLUMN) {
+        *out = &s->chunk->columns[s->program->steps[id].column];
+        return ST_OK;
+    }
+    return step_eval(s, id, sel, n, out);
+}
 /* The rows for which the boolean step is true; out_sel may be sel. */
 STATUS step_filter(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, uint16_t *out_sel, uint32_t *out_n);
 /* The step's own vector, FLAT and without nulls. What it held for this batch may still be looked at by others. */
@@ -159,6 +186,10 @@ STATUS eval_in(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void in_set_free(InSet *set);
 STATUS eval_domain(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void element_check_free(ElementCheck *c);
+STATUS eval_long_column(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
+STATUS eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
+void references_analyze(ExprState *s);
+bool root_passes_references(const ExprState *s, uint32_t i);
 
 /* fn_invoke for step `id` into `out`, its site given, an error's row recorded. */
 STATUS step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *const *args, uint32_t nargs,

@@ -8,6 +8,8 @@ expr_sources = files(
   'eval_domain.c',
   'eval_in.c',
   'eval_like.c',
+  'eval_long.c',
+  'long_ref.c',
   'fold.c',
   'imply.c',
   'node.c',

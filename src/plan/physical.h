@@ -512,6 +512,7 @@ typedef struct PhysicalCte {
 typedef struct PhysicalPlan {
     Arena arena; /* everything below */
     _Atomic uint32_t references;
+    _Atomic bool met_long_values;      /* set by its executions, and never cleared (exec/long_values/README.md) */
     const LogicalStatement *statement; /* kept by the plan's owner as long as the plan */
     Physical *root;
     const PhysicalSubplan *subplans;

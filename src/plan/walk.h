@@ -1,5 +1,5 @@
 /*
- * plan/walk.h: the children and the expressions of a physical node of any kind. Private.
+ * plan/walk.h: the children and the expressions of a physical node of any kind.
  */
 #ifndef RDB_PLAN_WALK_H
 #define RDB_PLAN_WALK_H

@@ -166,6 +166,9 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
         const PlInput *input = &site->inputs.v[i];
         const ExprParam *v = input->whole_uses > 0 ? pl_input_value(input) : &pl_input_cell(input)->v;
         Vector *column = &site->chunk.columns[i];
+        if (param_is_long_ref(input->type, v) && expr_reads_column(site->state, i)) {
+            TRY(pl_read_reference(run, pl_input_cell(input), input->type));
+        }
         column->data = (void *)(uintptr_t)&v->value;
         column->nulls = v->is_null ? column->null_words : NULL;
     }

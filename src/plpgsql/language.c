@@ -212,7 +212,9 @@ static Status call_routine(Session *s, RoutineCall *call)
     }
     TRY(take_instance(s, call, &run));
     run->call = call;
+    arena_init(&run->long_values, &s->budget, HEAP_INLINE_MAX);
     const Status st = run_in_frame(run, options);
+    arena_done(&run->long_values);
     give_back(r->compiled, run);
     return st;
 }

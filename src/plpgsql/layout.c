@@ -70,6 +70,7 @@ static Status update_cell(PlRun *run, const PlLayouts *old, const ValueType *typ
         return ST_OK;
     }
     pl_cell_pack(cell);
+    TRY(pl_cell_read(run, cell, type));
     TRY(record_reshape(cx, change, type->oid, &cell->v.value.str, cx->arena, &value.value.str));
     return pl_cell_set(run, cell, type, &value);
 }
@@ -91,6 +92,7 @@ static Status move_fields(PlRun *run, const PlVar *var, LayoutChange change)
         const uint32_t from = layout_field(change.was, change.now->attnums[i]);
         values[i].is_null = true;
         if (from != RESHAPE_NO_FIELD && !record->fields[from].v.is_null) {
+            TRY(pl_cell_read(run, &record->fields[from], &was->types[from]));
             TRY(pl_convert(run, &(PlValue){record->fields[from].v, &was->types[from]}, &now->types[i], &values[i]));
             TRY(pl_keep(run, &now->types[i], &values[i]));
         }

@@ -164,6 +164,7 @@ static Status list_parameters(PlRun *run, const PlStmt *st, const PlPrepared *pr
         const PlInput *input = &site->inputs.v[i];
         if (!input->is_record) {
             strbuf_printf(out, "%s%s", out->len > 0 ? ", " : "", input->name);
+            TRY(pl_cell_read(run, pl_input_cell(input), input->type));
             TRY(append_parameter(run, &(PlValue){*pl_input_value(input), input->type}, out));
         }
     }

@@ -103,11 +103,16 @@ static Status return_from_trigger(PlRun *run, const PlExpr *expr)
     const bool is_new = var == run->program->trigger[PL_NEW];
     PlValue value = {0};
     PlRow row = {0};
-    if ((is_new || var == run->program->trigger[PL_OLD]) && !pl_variable(run, var)->is_changed) {
+    const bool is_given = is_new || var == run->program->trigger[PL_OLD];
+    if (is_given && !pl_variable(run, var)->is_changed) {
         trigger->result = is_new ? trigger->new_row : trigger->old_row;
         return ST_OK;
     }
-    TRY(pl_eval_row(run, expr, &value, &row));
+    if (is_given && pl_variable(run, var)->shape == var->shape) { /* no field is converted */
+        TRY(pl_row_of_variable(run, var, &value, &row));
+    } else {
+        TRY(pl_eval_row(run, expr, &value, &row));
+    }
     trigger->result = NULL;
     if (value.v.is_null) {
         return ST_OK;

@@ -176,7 +176,7 @@ Status pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row)
     return shape == NULL ? pl_shape(run, &(PlShape){.n = n, .names = names, .types = types}, &out_row->shape) : ST_OK;
 }
 
-static Status row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row)
+Status pl_row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row)
 {
     const PlVariable *record = pl_variable(run, var);
     const PlShape *shape = record->shape;
@@ -197,7 +197,11 @@ static Status row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, 
 Status pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row)
 {
     if (expr->variable != NULL && pl_is_record(expr->variable)) {
-        return row_of_variable(run, expr->variable, out_value, out_row);
+        const PlVariable *record = pl_variable(run, expr->variable);
+        for (uint32_t i = 0; !record->cell.v.is_null && i < record->shape->n; i++) {
+            TRY(pl_cell_read(run, &record->fields[i], &record->shape->types[i]));
+        }
+        return pl_row_of_variable(run, expr->variable, out_value, out_row);
     }
     TRY(pl_eval(run, expr, NULL, out_value));
     *out_row = (PlRow){0};

@@ -16,6 +16,7 @@
 
 #include "base/map.h"
 #include "bind/coerce.h"
+#include "expr/long_ref.h"
 #include "plpgsql/program.h"
 #include "types/array/array_list.h"
 #include "types/array/reshape.h"
@@ -139,6 +140,7 @@ struct PlRun {
     /* Of the call: */
     RoutineCall *call; /* NULL: a DO block */
     Frame *frame;
+    Arena long_values; /* of a trigger: the fields of OLD and NEW that were read */
     PlFlow flow;
     const PlStmt *flow_target;
     uint64_t row_count;
@@ -206,6 +208,12 @@ static inline Status pl_cell_set(PlRun *run, PlCell *cell, const ValueType *type
     cell->v = *v;
     return ST_OK;
 }
+/* A field of OLD or NEW may hold a reference to a long value (I6). This replaces it by the bytes. */
+STATUS pl_read_reference(PlRun *run, PlCell *cell, const ValueType *type);
+static inline Status pl_cell_read(PlRun *run, PlCell *cell, const ValueType *type)
+{
+    return param_is_long_ref(type, &cell->v) ? pl_read_reference(run, cell, type) : ST_OK;
+}
 void pl_variable_done(PlRun *run, PlVariable *variable);
 /* Makes it a NULL of this shape. The bytes of its fields stay where they are. */
 STATUS pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape);
@@ -239,6 +247,8 @@ void pl_row_clear(PlRow *row);
 STATUS pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row);
 /* Evaluates what should be a record. *out_value says whether it is NULL, and its type; if it is a record, *out_row is set. */
 STATUS pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row);
+/* The same for a record variable, with its references to long values as they are. */
+STATUS pl_row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row);
 
 /* site.c */
 STATUS pl_site_new(PlRun *run, const PlExpr *expr, PlSite **out_site);

@@ -111,6 +111,7 @@ static Status values(void *arg, ExprParam *out_values, uint32_t n)
     const PlSite *site = arg;
     ASSERT(n <= site->inputs.n);
     for (uint32_t i = 0; i < n; i++) {
+        TRY(pl_cell_read(site->run, pl_input_cell(&site->inputs.v[i]), site->inputs.v[i].type));
         out_values[i] = *pl_input_value(&site->inputs.v[i]);
     }
     return ST_OK;

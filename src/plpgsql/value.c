@@ -2,6 +2,7 @@
  * plpgsql/value.c: variables, and assignment to them.
  */
 #include "plpgsql/run.h"
+#include "session/trigger/trigger_call.h"
 
 /* ---- cells ---- */
 
@@ -27,6 +28,11 @@ Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
     }
     cell->v = (ExprParam){.value.str = strview_make(cell->bytes, len)};
     return ST_OK;
+}
+
+Status pl_read_reference(PlRun *run, PlCell *cell, const ValueType *type)
+{
+    return trigger_read_value(run->s, type, &run->long_values, &cell->v);
 }
 
 static void free_fields(PlRun *run, PlVariable *variable)

@@ -27,7 +27,12 @@ static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, co
 {
     size_t at = 0;
     TRY(place_of(s, t, column, OID_TEXT, &at));
-    *out = row[at].is_null ? STR_LIT("") : strview_str(&row[at].value.str);
+    ExprParam *value = arena_copy(t->arena, &row[at], sizeof *value);
+    if (value == NULL) {
+        return ctx_nomem(&s->cx, sizeof *value);
+    }
+    TRY(trigger_read_value(s, &t->relation->columns[at].value_type, t->arena, value));
+    *out = value->is_null ? STR_LIT("") : strview_str(&value->value.str);
     return ST_OK;
 }
 

@@ -23,6 +23,7 @@
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
 #include "exec/join/merge.h"
+#include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/scan/lookup_ahead.h"
 #include "plan/cost_model.h"
@@ -461,7 +462,7 @@ static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
         if (st != ST_OK || ready) {
             return st;
         }
-        if (s->out->count > 0 && s->out->count >= most) {
+        if (s->out->count > 0 && (s->out->count >= most || op_chunk_is_heavy(op, s->out))) {
             finish_gathered(op, s);
             return ST_OK;
         }

@@ -8,6 +8,7 @@
 #include "base/code_paths.h"
 #include "base/rng.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/repeat/row_hash.h"
 #include "exec/scan/scan_reads.h"
 #include "plan/cost_model.h"
@@ -127,7 +128,8 @@ static Status read_table(KeptTable *k, Op *scan)
                      .class = &op_seq_scan,
                      .state = state,
                      .capacity = e->env->vector_size,
-                     .wanted = UINT32_MAX};
+                     .wanted = UINT32_MAX,
+                     .n_unread = r->node.n_columns};
     return keep_rows(r, &k->is_complete);
 }
 
@@ -223,6 +225,7 @@ void kept_table_end(KeptTable *k)
         if (k->rows->source.class != NULL) {
             k->rows->source.class->end(&k->rows->source);
         }
+        outlet_free(&k->rows->source);
         row_hash_end(&k->rows->table);
     }
     *k = (KeptTable){0};

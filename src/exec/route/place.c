@@ -59,7 +59,7 @@ Status target_place_updated(Batch *b)
     TRY(belongs(b->writer->placed, named_rows(b), (uint16_t)batch_number(b, 0), &stays));
     b->leaves = !stays;
     b->skipped = false;
-    return ST_OK;
+    return stays ? ST_OK : batch_read_whole_row(b); /* another table gets copies of the long values */
 }
 
 Status target_place_inserted(Batch *b)

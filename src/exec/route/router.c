@@ -13,6 +13,7 @@ struct RouteLevel {
     Chunk *view;                          /* of those */
     ExprState *state;
     BoundValue key[PARTITION_KEYS_MAX]; /* of the last row */
+    LongPins pins;                      /* of its long values */
 };
 
 Status router_open(Op *op, const Hierarchy *h, Router *out)
@@ -35,9 +36,12 @@ Status router_open(Op *op, const Hierarchy *h, Router *out)
     return ST_OK;
 }
 
-static void end_level(const RouteLevel *level)
+static void end_level(RouteLevel *level)
 {
-    expr_state_free(level != NULL ? level->state : NULL);
+    if (level != NULL) {
+        expr_state_free(level->state);
+        long_pins_release(&level->pins);
+    }
 }
 
 void router_end(Router *r)
@@ -96,10 +100,13 @@ static Status open_level(Router *r, const Member *m, RouteLevel **out)
     return key->computed != NULL ? open_computed(r, m, level) : ST_OK;
 }
 
-static Status read_key(RouteLevel *level, const Chunk *rows, uint16_t row)
+static Status read_key(Exec *e, RouteLevel *level, const Chunk *rows, uint16_t row)
 {
     const CatIndex *key = partition_routing_key(level->rel->partitioning);
     const Vector *computed[PARTITION_KEYS_MAX];
+    if (exec_met_long_values(e)) {
+        long_pins_release(&level->pins);
+    }
     if (level->state != NULL) {
         for (uint32_t i = 0; i < level->view->ncolumns; i++) {
             vec_ref(&level->view->columns[i], &rows->columns[level->inputs[i]]);
@@ -111,6 +118,9 @@ static Status read_key(RouteLevel *level, const Chunk *rows, uint16_t row)
         const bool is_plain = key->columns[k].attnum > 0;
         ASSERT(is_plain || level->state != NULL);
         const Vector *v = is_plain ? &rows->columns[level->columns[k]] : computed[n++];
+        if (vec_is_long_ref(v, row)) {
+            TRY(long_cache_read(&e->long_values, &level->pins, v, row + 1U, &row, 1, &v));
+        }
         level->key[k].kind = vec_is_null(v, row) ? BOUND_NULL : BOUND_VALUE;
         memcpy(&level->key[k].value, vec_at(v, row), phys_bytes((PhysType)v->phys));
     }
@@ -123,7 +133,7 @@ static Status partition_at(Router *r, RouteLevel **io_level, const Member *m, co
     if (*io_level == NULL) {
         TRY(open_level(r, m, io_level));
     }
-    TRY(read_key(*io_level, rows, row));
+    TRY(read_key(r->op->exec, *io_level, rows, row));
     return partition_find(r->op->exec->cx, m->rel->partitioning, (*io_level)->key, &r->key, out);
 }
 

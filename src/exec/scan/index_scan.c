@@ -36,7 +36,6 @@ typedef struct IndexScan {
     ScanMap map;
     RelationCounts *counts; /* of the index */
     ReadTogether reads;
-    bool has_long_values; /* those of `tids` have been read ahead */
     KeptTable kept;
     ScanFilter filter;
     IndexRanges ranges;
@@ -134,7 +133,6 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     PageId pages[TIDS];
     Tid tids[TIDS];
     uint32_t n = 0;
-    s->has_long_values = false;
     for (uint32_t i = 0; i < s->n_tids; i++) {
         tids[n] = s->tids[i];
         pages[n] = tid_page(s->tids[i]);
@@ -324,11 +322,6 @@ static Status fetch_some(Op *op, IndexScan *s, uint32_t *io_rows)
     uint32_t taken = 1;
     const PageMark pages = page_mark(op->exec->cx);
     TRY(scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
-    if (UNLIKELY(s->map.met_long_value) && !s->has_long_values && page_mark(op->exec->cx).read > pages.read) {
-        const RowsWanted rows = scan_rows_wanted(&op->node->u.scan, &s->map);
-        rows_read_ahead(op->exec->cx, &rows, tids + taken, left - taken);
-        s->has_long_values = true;
-    }
     kept_table_count(&s->kept, op->exec->cx, pages, taken);
     s->at += taken;
     s->misses = *io_rows > before ? 0 : s->misses + taken;

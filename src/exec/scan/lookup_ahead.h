@@ -15,8 +15,7 @@ static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMa
                         map->needs_page ? NULL : map->physical,
                         map->n,
                         map->counts,
-                        map->needs_page,
-                        map->met_long_value ? &r->shape : NULL};
+                        map->needs_page};
 }
 
 /*

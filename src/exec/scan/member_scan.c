@@ -6,6 +6,7 @@
  */
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"
 #include "plan/scan/member_scan.h"
 
@@ -121,7 +122,9 @@ static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pas
     ASSERT(st != ST_OK || s->plan->n_keys > 0 || (*out)->capacity <= op->capacity); /* only a merge copies rows */
     COUNT_PATH_IF(member_scan_not_kept, passes);
     s->passing = passes && st == ST_OK ? *out : NULL;
-    return st != ST_OK ? st : runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
+    TRY(st);
+    (*out)->n_unread = scan->node->n_columns;
+    return runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
 }
 
 static Status free_passing(Members *s)
@@ -257,7 +260,7 @@ static Status merge_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     TRY(s->next < s->n_chosen ? begin_merge(op, s) : ST_OK);
     chunk_reset(s->merged);
-    while (s->n_heap > 0 && s->merged->count < op->capacity &&
+    while (s->n_heap > 0 && s->merged->count < op->capacity && !op_chunk_is_heavy(op, s->merged) &&
            (s->merged->count == 0 || s->merged->count < op->wanted)) {
         TRY(take_least(op, s));
     }

@@ -4,6 +4,7 @@
 #include "access/ctid.h"
 #include "base/try.h"
 #include "catalog/shard/placement.h"
+#include "exec/long_values/outlet.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "plan/shard/row_identity.h"
@@ -169,7 +170,17 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
     return ST_OK;
 }
 
-/* A row that was found goes into the chunk. Long values are read into cx->arena. */
+/* A search by distance fetches only the columns that it is about to use. */
+static Status take_long_value(Op *op, const PhysicalScan *scan, HeapValue *io_value)
+{
+    Exec *e = op->exec;
+    if (scan->nearest == NULL) {
+        return exec_refer(e, scan->relation, e->cx->arena, io_value);
+    }
+    return txn_fetch_overflow(e->cx, e->env->txn, scan->relation->table, io_value, e->cx->arena);
+}
+
+/* A row that was found goes into the chunk. What stands for its long values lies in cx->arena. */
 static inline Status put_row(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint32_t stamp, HeapValue *values,
                              Chunk *out, uint32_t row)
 {
@@ -179,8 +190,7 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, ScanMap *m, Tid t
     }
     for (uint32_t i = 0; i < m->n; i++) {
         if (values[i].state == HEAP_OVERFLOW) {
-            m->met_long_value = true;
-            TRY(txn_fetch_overflow(e->cx, e->env->txn, scan->relation->table, &values[i], e->cx->arena));
+            TRY(take_long_value(op, scan, &values[i]));
         }
         put(&out->columns[m->column[i]], row, &values[i]);
     }
@@ -252,14 +262,7 @@ static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid 
         return ST_OK;
     }
     TRY(st);
-    bool has_read_ahead = false;
     for (uint32_t i = 0; i < run.n; i++) {
-        if (UNLIKELY(m->met_long_value) && !has_read_ahead && page_mark(e->cx).read > pages.read) {
-            RowsWanted rows = scan_rows_wanted(scan, m);
-            rows.counts = NULL;
-            rows_read_ahead(e->cx, &rows, run.tids + i, run.n - i);
-            has_read_ahead = true;
-        }
         TRY(put_row(op, scan, m, run.tids[i], run.stamps[i], &run.values[(size_t)i * m->n], out, *io_rows));
         ++*io_rows;
     }
@@ -369,8 +372,22 @@ void scan_select_rest(Chunk *c, uint32_t given, uint32_t n)
     }
 }
 
+/* The values that a filter has read are still at hand for the operators above, and a LIMIT there ends the reading. */
+static void end_with_slice(const Op *op, ExprState *condition, Chunk *c)
+{
+    const uint32_t n = expr_slice_rows(condition, c, c->sel, chunk_rows(c), op->wanted);
+    if (n < chunk_rows(c)) {
+        c->count = sel_row(c->sel, n);
+        c->sel_count = n;
+    }
+}
+
 Status scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *c)
 {
+    if (exec_met_long_values(op->exec) && op->node->u.scan.nearest == NULL) {
+        end_with_slice(op, marks != NULL ? f->recheck.state : NULL, c);
+        end_with_slice(op, f->filter.state, c);
+    }
     if (marks != NULL && f->recheck.state != NULL) {
         const uint32_t before = chunk_rows(c);
         TRY(recheck(f, marks, first, c));

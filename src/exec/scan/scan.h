@@ -14,7 +14,6 @@ typedef struct ScanMap {
     uint16_t *physical; /* their numbers on pages, ascending: what txn wants */
     uint16_t *column;   /* and in the chunk */
     HeapValue *values;  /* room for one row of them */
-    bool met_long_value;
     bool system;        /* there are system columns, too; */
     bool stamps;        /* xmin is among them */
     bool needs_page;    /* for xmin, or since the row will be changed or locked */
@@ -38,7 +37,7 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
 
 /*
  * The version of a row that the snapshot sees, or, when the scan is pinned, its newest one, into row `row` of a chunk with memory of
- * its own. Strings go to `strings`, overflow values too. *out_found false: there is none.
+ * its own. Strings go to `strings`, references to long values too. *out_found false: there is none.
  */
 STATUS scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *map, Tid tid, Arena *strings, Chunk *out, uint32_t row,
                   bool *out_found);
@@ -76,7 +75,7 @@ void scan_filter_restart(ScanFilter *f);
 void scan_filter_end(ScanFilter *f);
 /*
  * Narrows the chunk's selection (chunk->sel_words). `marks` NULL: no row; otherwise bit `first` is row 0's. When the filter fails for a row
- * but the first, the chunk ends before it (io_chunk->count): that row and those behind it are to be given next.
+ * but the first, or has read enough long values, the chunk ends before it (io_chunk->count): that row and those behind it are to be given next.
  */
 STATUS scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *io_chunk);
 

@@ -9,11 +9,11 @@
  *      slices    |---- vector_size ----|-----------|
  *
  * Null and recheck bits of a page begin at bit 0, so they are put behind those that are there. Strings of the pages stay in one area that
- * a fill uses once; what a page cannot hold (overflow values, versions rebuilt from undo) is in an arena beside it.
+ * a fill uses once; what a page cannot hold (references to long values, versions rebuilt from undo) is in an arena beside it.
  *
  * Invariants
  *  Q1  Between two steps nothing is latched: the buffers are all there is.
- *  Q2  A page that has overflow values is the last one of its fill, so their bits need no place but the page's own.
+ *  Q2  A page's overflow values become references (expr/long_ref.h) as it is read, so their bits need no place but the page's own.
  *  Q3  Pages added after the scan began are not read: they hold nothing that the snapshot sees.
  *  Q4  A fill with strings takes rows from one row group at most: the strings lie in the scan's copy of it.
  *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
@@ -21,6 +21,7 @@
 #include "access/ctid.h"
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"
 #include "exec/scan/frozen_scan.h"
 #include "exec/scan/scan.h"
@@ -32,7 +33,7 @@ enum {
     PAGE_ROWS = HEAP_SLOTS_MAX,
     ROOM = 2 * PAGE_ROWS,     /* another page always fits behind a full chunk */
     STRING_PAGES = 8,         /* string areas of a fill */
-    OVERFLOW_BYTES = 4 << 20, /* of one slice, beyond its first value */
+    HEAP_BYTES_MAX = 4 << 20, /* of one fill, beyond its last page */
     ARENA_CHUNK_BYTES = 64 * 1024,
     COUNTED_MAX = 1 << 30,
     STRETCH_PAGES_MAX = 32 * GROUP_PAGES,
@@ -55,11 +56,8 @@ typedef struct SeqScan {
     char *strings;
     uint32_t strings_room;
     Arena heap;           /* of this fill */
-    Arena slice_heap;     /* of this slice: overflow values */
     uint32_t n_rows;      /* in the buffers */
     uint32_t at;          /* of them given out */
-    uint32_t fetched;     /* up to this row overflow values have been read */
-    uint32_t overflow_at; /* first row of the page whose overflow words stand in `columns` */
     uint32_t page, n_pages;
     /* Once it has turned round, the pages first_left..end_left-1 are read after page..n_pages-1, in stretches from their end. */
     uint32_t first_left, end_left, stretch_pages;
@@ -68,7 +66,6 @@ typedef struct SeqScan {
     ReadAhead ahead;
     FrozenScan frozen;
     uint32_t fill_pages; /* most pages of the next fill: few at first, somebody may want one row only */
-    bool overflow;       /* it has some */
     bool started;
     bool is_counted; /* in seq_scan, or known not to count */
     Chunk *view; /* looks at the buffers */
@@ -158,7 +155,6 @@ static Status seq_open(Op *op)
     SeqScan *s = op->state;
     const PhysicalScan *scan = &op->node->u.scan;
     arena_init(&s->heap, &op->exec->budget, ARENA_CHUNK_BYTES);
-    arena_init(&s->slice_heap, &op->exec->budget, ARENA_CHUNK_BYTES);
     Status st = scan_map(op, scan, &s->map);
     if (st == ST_OK) {
         st = scan_filter_open(op, scan, &s->filter);
@@ -229,6 +225,20 @@ static void count_rows(Op *op, const SeqScan *s, uint32_t covered, uint32_t reje
     op->stats.rows_rejected += rejected;
 }
 
+static Status make_references(Op *op, SeqScan *s, const HeapColumnOut *c, uint32_t n_rows)
+{
+    COUNT_PATH(scan_overflow_values);
+    HeapView *views = c->data;
+    for (uint32_t row = 0; row < n_rows; row++) {
+        if (bit_at(c->overflow, row)) {
+            HeapValue v = {.view = views[row], .state = HEAP_OVERFLOW};
+            TRY(exec_refer(op->exec, op->node->u.scan.relation, &s->heap, &v));
+            views[row] = v.view;
+        }
+    }
+    return ST_OK;
+}
+
 static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_rows)
 {
     Exec *e = op->exec;
@@ -254,7 +264,9 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
     *out_rows = batch.n_rows;
     *io_strings += batch.strings_used;
     for (uint32_t i = 0; i < s->map.n; i++) {
-        s->overflow |= s->columns[i].any_overflow;
+        if (UNLIKELY(s->columns[i].any_overflow)) {
+            TRY(make_references(op, s, &s->columns[i], batch.n_rows));
+        }
     }
     return ST_OK;
 }
@@ -298,8 +310,7 @@ static Status fill(Op *op, SeqScan *s)
 {
     uint32_t strings = 0;
     uint32_t most = 0; /* rows of a page so far */
-    s->overflow = false;
-    s->at = s->n_rows = s->fetched = 0;
+    s->at = s->n_rows = 0;
     s->any_mark = false;
     memset(s->any_null, 0, s->map.n * sizeof *s->any_null);
     arena_reset(&s->heap);
@@ -309,8 +320,7 @@ static Status fill(Op *op, SeqScan *s)
     /* Rows that will be changed must be given out before the scan reuses their frames. */
     const bool is_bounded = s->map.needs_page && s->ahead.n_read > 0;
     const uint32_t end = is_bounded ? s->page + page_stream_limit(object_store(o)) / 2 : UINT32_MAX;
-    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && !s->overflow && s->counted < COUNTED_MAX;
-         s->page += step) {
+    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && s->counted < COUNTED_MAX; s->page += step) {
         const PageSource source = s->stamps == NULL ? frozen_scan_source(&s->frozen, o, s->page) : SOURCE_PAGE;
         uint32_t n = 0;
         step = 1;
@@ -319,7 +329,7 @@ static Status fill(Op *op, SeqScan *s)
             continue;
         }
         if (s->n_rows > 0 && (pages >= s->fill_pages || s->page >= end || s->n_rows + most > VECTOR_SIZE ||
-                              s->heap.total_bytes > op_threshold(op, OVERFLOW_BYTES) ||
+                              s->heap.total_bytes > op_threshold(op, HEAP_BYTES_MAX) ||
                               (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
                               (holds_group && source == SOURCE_NEW_GROUP))) {
             break;
@@ -339,7 +349,6 @@ static Status fill(Op *op, SeqScan *s)
         }
         pages += n > 0;
         most = n > most ? n : most;
-        s->overflow_at = s->n_rows;
         if (n > 0) {
             append_page(s, n);
         }
@@ -380,51 +389,6 @@ static Status refill(Op *op, SeqScan *s)
 
 /* ---- giving out ---- */
 
-/* Reads the overflow values of rows at..at+n-1; *io_n becomes less when they are long. */
-static Status fetch_overflow(Op *op, SeqScan *s, uint32_t *io_n)
-{
-    Exec *e = op->exec;
-    uint64_t bytes = 0;
-    if (s->at < s->fetched) { /* the slice before ended early */
-        *io_n = *io_n < s->fetched - s->at ? *io_n : s->fetched - s->at;
-        return ST_OK;
-    }
-    arena_reset(&s->slice_heap);
-    if (!s->overflow) {
-        return ST_OK;
-    }
-    for (uint32_t row = s->at; row < s->at + *io_n; row++) {
-        if (row < s->overflow_at) {
-            continue;
-        }
-        if (bytes > op_threshold(op, OVERFLOW_BYTES)) {
-            COUNT_PATH(scan_overflow_ends_slice);
-            *io_n = row - s->at;
-            break;
-        }
-        for (uint32_t i = 0; i < s->map.n; i++) {
-            const HeapColumnOut *c = &s->columns[i];
-            if (!c->any_overflow || !bit_at(c->overflow, row - s->overflow_at)) {
-                continue;
-            }
-            StrView *view = (StrView *)s->data[i] + row;
-            HeapValue v = {.state = HEAP_OVERFLOW};
-            memcpy(&v.view, view, sizeof v.view);
-            const PageMark pages = page_mark(e->cx);
-            Status st = txn_fetch_overflow(e->cx, e->env->txn, op->node->u.scan.relation->table, &v, &s->slice_heap);
-            relation_count_pages(s->map.counts, e->cx, pages);
-            if (st != ST_OK) {
-                return st;
-            }
-            memcpy(view, &v.view, sizeof v.view);
-            COUNT_PATH(scan_overflow_values);
-            bytes += v.view.len;
-        }
-    }
-    s->fetched = s->at + *io_n;
-    return ST_OK;
-}
-
 static void slice_nulls(const SeqScan *s, uint32_t i, Vector *v, uint32_t n)
 {
     v->nulls = NULL;
@@ -448,10 +412,7 @@ static Status slice(Op *op, SeqScan *s)
     Chunk *out = op->out = s->view;
     uint32_t n = s->n_rows - s->at < op->capacity ? s->n_rows - s->at : op->capacity;
     n = scan_filter_rows(op, &s->filter, n);
-    Status st = fetch_overflow(op, s, &n);
-    if (st != ST_OK) {
-        return st;
-    }
+    Status st = ST_OK;
     for (uint32_t i = 0; i < s->map.n; i++) {
         Vector *v = &out->columns[s->map.column[i]];
         v->data = s->data[i] + s->at * phys_bytes((PhysType)v->phys);
@@ -650,7 +611,6 @@ static void seq_end(Op *op)
     }
     frozen_scan_end(&s->frozen);
     arena_done(&s->heap);
-    arena_done(&s->slice_heap);
 }
 
 const OpClass op_seq_scan = {

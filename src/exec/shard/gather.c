@@ -8,6 +8,7 @@
 
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/shard/call.h"
 #include "exec/shard/change.h"
 #include "exec/shard/late_errors.h"
@@ -179,6 +180,7 @@ static Status fill(Op *op, Gather *s, uint32_t i)
             end_stream(op, s, i);
         } else {
             count_rows(&s->counts, s->groups.v[i], chunk_rows(rows));
+            exec_look_for_long_values(op->exec, rows);
         }
     }
     return ST_OK;

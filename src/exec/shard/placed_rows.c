@@ -110,7 +110,7 @@ STATUS placed_check_updated(Batch *b, const HeapValue *old_row, StrBuf **out_row
     const uint16_t physical = placed_key(b->writer->rel)->physical;
     *out_rows = NULL;
     for (uint32_t k = 0; k < b->set->n; k++) {
-        if (b->set->physical[k] == physical) {
+        if (b->set->physical[k] == physical && b->new_values[k].state != HEAP_OVERFLOW) {
             ASSERT(old_row != NULL);
             return check_new_key(b, old_row[physical], &b->new_values[k], out_rows);
         }
@@ -161,7 +161,9 @@ STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnR
     TRY(write_fill(w, false, &w->scratch, old_row));
     memcpy(b->new_row, old_row, w->n_physical * sizeof *old_row);
     for (uint32_t k = 0; k < b->set->n; k++) {
-        b->new_row[b->set->physical[k]] = b->new_values[k];
+        if (b->new_values[k].state != HEAP_OVERFLOW) {
+            b->new_row[b->set->physical[k]] = b->new_values[k];
+        }
     }
     TRY(copies_add_relocated(w, shard_of(w, &b->new_row[placed_key(w->rel)->physical]), b->new_row, rows));
     return tell_relocated(b, old_row);

@@ -117,6 +117,7 @@ static STATUS start(Op *op, ExecPinned *pins)
             return st;
         }
         a->exec->first = e;
+        a->exec->root->n_unread = op->node->left->n_columns;
     }
     /* The outer values that the plan depends on are those of now. */
     memcpy(a->exec->exec, e->exec, e->plan->n_exec_params * sizeof *e->exec);

@@ -125,7 +125,8 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     const bool fires_before = (w->before_events & trigger_event_of(kind)) != 0;
     shows_old |= kind != LOGICAL_INSERT && (fires_before || (w->after_events & trigger_event_of(kind)) != 0);
     shows_old |= kind == LOGICAL_UPDATE && w->placed != NULL; /* the whole row says where it belongs */
-    *out = (Batch){.writer = w,
+    *out = (Batch){.exec = op->exec,
+                   .writer = w,
                    .plan = plan,
                    .kind = kind,
                    .n_values = values->n,
@@ -156,6 +157,8 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     if (st == ST_OK) {
         st = op_exprs_open(op, &plan->returning, rows, &out->returning);
     }
+    expr_pass_references(kind == LOGICAL_UPDATE ? out->values.state : NULL, NULL, NULL);
+    expr_pass_references(out->returning.state, NULL, NULL);
     if (st == ST_OK) {
         st = open_columns(op, out, rows);
     }
@@ -191,6 +194,7 @@ void batch_end(Batch *b)
         vec_done(&b->system[i]);
     }
     batch_before_end(b);
+    long_pins_release(&b->pins);
     arena_done(&b->arena);
 }
 
@@ -203,12 +207,16 @@ void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
     b->child = child;
     b->sel = sel;
     b->n = b->limit = n;
-    b->next = 0;
+    b->next = b->n_put_off = 0;
     b->window.end = 0;
     b->old = NULL;
     if (UNLIKELY(b->fires_before)) {
         ASSERT(n == 1);
         batch_before_reset(b);
+    }
+    if (exec_met_long_values(b->exec)) {
+        b->reads_old |= b->kind == LOGICAL_UPDATE; /* a new value may be a reference to the old one */
+        long_pins_release(&b->pins);
     }
     arena_reset(&b->arena);
     b->row->count = child->count;
@@ -217,14 +225,19 @@ void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
     }
 }
 
-static void show_old(Batch *b, uint32_t number, const HeapValue *old)
+static STATUS show_old(Batch *b, uint32_t number, const HeapValue *old, uint64_t *io_bytes)
 {
     const CatRelation *rel = b->writer->rel;
+    const HeapValue none = heap_null();
     for (uint32_t i = 0; i < rel->n_columns; i++) {
-        Vector *v = &b->old_columns[i];
-        const HeapValue none = heap_null();
-        heap_value_show(v, number, rel->columns[i].dropped ? &none : &old[rel->columns[i].physical]);
+        const HeapValue *value = rel->columns[i].dropped ? &none : &old[rel->columns[i].physical];
+        if (UNLIKELY(value->state == HEAP_OVERFLOW)) {
+            TRY(batch_show_long_value(b, i, number, *value, io_bytes));
+        } else {
+            heap_value_show(&b->old_columns[i], number, value);
+        }
     }
+    return ST_OK;
 }
 
 static TxnSeen *seen_of(Batch *b)
@@ -240,18 +253,20 @@ STATUS batch_fetch(Batch *b, const Tid *tids)
     }
     Status st = write_rows(w, &b->arena, b->n, &b->old);
     uint32_t n = 0;
+    uint64_t bytes = 0;
     for (uint32_t i = 0; i < b->n && st == ST_OK; i++) {
+        if (UNLIKELY(bytes >= LONG_CHUNK_BYTES)) {
+            b->n_put_off = b->n - i;
+            break;
+        }
         HeapValue *old = write_row(w, b->old, n);
         bool found;
         st = write_fetch(w, tids[i], seen_of(b), &b->arena, old, &found);
-        if (st == ST_OK && found && b->shows_old) {
-            st = write_fill(w, false, &b->arena, old);
-        }
         if (st == ST_OK && found) {
             uint32_t number = batch_number(b, i);
             b->found[n++] = (uint16_t)number;
             if (b->shows_old) {
-                show_old(b, number, old);
+                st = show_old(b, number, old, &bytes);
             }
         }
     }
@@ -386,6 +401,9 @@ STATUS batch_compute(Batch *b, const Chunk *in)
     if (st != ST_OK) {
         return st;
     }
+    if (exec_met_long_values(b->exec) && b->kind == LOGICAL_UPDATE) {
+        TRY(batch_read_new_values(b));
+    }
     for (uint32_t a = 0; a < rel->n_columns; a++) {
         int32_t value = b->kind == LOGICAL_DELETE ? -1 : b->set->value_of[a];
         bool computed = value >= 0 && (uint32_t)value < b->n_values;
@@ -400,7 +418,6 @@ STATUS batch_compute(Batch *b, const Chunk *in)
 void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
 {
     const BatchSet *s = b->set;
-    const uint16_t number = (uint16_t)batch_number(b, i);
     if (b->old != NULL) {
         memcpy(out_row, write_row(b->writer, b->old, i), b->writer->n_physical * sizeof *out_row);
     } else {
@@ -409,7 +426,7 @@ void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
         }
     }
     for (uint32_t k = 0; k < s->n && b->kind != LOGICAL_DELETE; k++) {
-        write_put(b->writer, s->attributes[k], batch_value(b, s->values[k]), &number, 1, out_row);
+        out_row[s->physical[k]] = batch_heap_value(b, batch_value(b, s->values[k]), i, s->attributes[k]);
     }
 }
 
@@ -450,23 +467,46 @@ STATUS batch_violation(Batch *b, Tid tid)
 
 /* ---- changing rows ---- */
 
-/*
- * The indexed columns of a row never change in place. A value that went to overflow pages is not compared but taken for another
- * one: then the row moves, which is always right.
- */
-static bool key_changes(const Batch *b, const bool *in_key, const HeapValue *old)
+/* The indexed columns of a row never change in place. */
+static STATUS key_changes(Batch *b, const bool *in_key, const HeapValue *old, bool *out_changes)
 {
     const BatchSet *s = b->set;
     const HeapLayout *l = heap_newest(&b->writer->rel->shape);
-    for (uint32_t k = 0; k < s->n; k++) {
+    bool is_same = true;
+    for (uint32_t k = 0; k < s->n && is_same; k++) {
         const HeapValue *was = &old[s->physical[k]], *is = &b->new_values[k];
-        if (in_key[s->physical[k]] &&
-            (was->state != is->state ||
-             (is->state == HEAP_PRESENT && !heap_value_eq(l->columns[s->physical[k]].width, was, is)))) {
-            return true;
+        if (in_key[s->physical[k]] && was->state == HEAP_OVERFLOW) {
+            TRY(batch_is_same_value(b, was, is, &is_same));
+        } else if (in_key[s->physical[k]]) {
+            is_same = heap_value_eq(l->columns[s->physical[k]].width, was, is);
         }
     }
-    return false;
+    *out_changes = !is_same;
+    return ST_OK;
+}
+
+/* Long values that stay as they are are left out: txn_update frees the old value of each column that it gets. */
+static STATUS update_in_place(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid, bool *out_no_room)
+{
+    Writer *w = b->writer;
+    uint16_t *columns = b->set->physical;
+    HeapValue *values = b->new_values;
+    uint32_t n = b->set->n;
+    if (exec_met_long_values(b->exec)) {
+        columns = ARENA_ARRAY(&w->scratch, uint16_t, n + 1);
+        values = ARENA_ARRAY(&w->scratch, HeapValue, n + 1);
+        if (columns == NULL || values == NULL) {
+            return ctx_nomem(&w->cx, n * sizeof *values);
+        }
+        n = 0;
+        for (uint32_t k = 0; k < b->set->n; k++) {
+            columns[n] = b->set->physical[k];
+            values[n] = b->new_values[k];
+            n += values[n].state != HEAP_OVERFLOW;
+        }
+    }
+    return txn_update(&w->cx, w->env->txn, w->rel->table, &w->rel->shape, tid, columns, values, n, b->seen, out_result,
+                      out_tid, out_no_room);
 }
 
 /* To a new place, with new entries in all indexes. */
@@ -491,13 +531,12 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
 static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid, bool *out_is_told)
 {
     Writer *w = b->writer;
-    const CatRelation *r = w->rel;
     const BatchSet *s = b->set;
+    bool moves = false, changes_unique_key = false;
     StrBuf *relocations = NULL;
     HeapValue *old = b->old != NULL ? write_row(w, b->old, i) : NULL;
     for (uint32_t k = 0; k < s->n; k++) {
-        b->new_values[k] =
-            heap_value_of(batch_value(b, s->values[k]), batch_number(b, i), &r->columns[s->attributes[k]].value_type);
+        b->new_values[k] = batch_heap_value(b, batch_value(b, s->values[k]), i, s->attributes[k]);
     }
     ASSERT(!s->keyed || old != NULL);
     TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old, &relocations) : ST_OK);
@@ -505,11 +544,13 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
         *out_is_told = true;
         return placed_relocate(b, old, tid, relocations, out_result, out_tid);
     }
-    if (!s->keyed || !key_changes(b, w->keyed, old)) {
-        bool no_room;
+    if (s->keyed) {
+        TRY(key_changes(b, w->keyed, old, &moves));
+    }
+    if (!moves) {
+        bool no_room = false;
         const PageMark pages = page_mark(&w->cx);
-        Status st = txn_update(&w->cx, w->env->txn, r->table, &r->shape, tid, s->physical, b->new_values, s->n, b->seen,
-                               out_result, out_tid, &no_room);
+        Status st = update_in_place(b, tid, out_result, out_tid, &no_room);
         if (st != ST_OK || !no_room) {
             write_count(w, RELATION_UPDATED_IN_PLACE, st == ST_OK && *out_result == TXN_ROW_OK, pages);
             return st;
@@ -528,8 +569,10 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     for (uint32_t k = 0; k < s->n; k++) {
         b->new_row[s->physical[k]] = b->new_values[k];
     }
-    TxnRowLock strength = s->unique && key_changes(b, w->unique, old) ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
-    return move(b, tid, b->new_row, strength, out_result, out_tid);
+    if (s->unique) {
+        TRY(key_changes(b, w->unique, old, &changes_unique_key));
+    }
+    return move(b, tid, b->new_row, changes_unique_key ? TXN_UPDATE : TXN_NO_KEY_UPDATE, out_result, out_tid);
 }
 
 static STATUS delete_row(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
@@ -642,9 +685,9 @@ static void show_system(Batch *b, uint32_t i, Tid tid)
             *(StrView *)vec_at(&b->system[k], number) =
                 strview_make(actions[b->writer->adopts ? LOGICAL_UPDATE : b->kind], sizeof *actions - 1);
         } else if (attribute > 0) { /* of the row that ON CONFLICT has met */
-            const HeapValue none = heap_null();
-            const uint16_t physical = b->writer->rel->columns[attribute - 1].physical;
-            heap_value_show(&b->system[k], number, b->old != NULL ? &write_row(b->writer, b->old, i)[physical] : &none);
+            const ValueType *type = &b->writer->rel->columns[attribute - 1].value_type;
+            const HeapValue old = b->old != NULL ? heap_value_of(&b->old_columns[attribute - 1], number, type) : heap_null();
+            heap_value_show(&b->system[k], number, &old);
         } else if (attribute == ATTRIBUTE_XMAX && held) {
             *(uint32_t *)vec_at(&b->system[k], number) = own;
         } else {

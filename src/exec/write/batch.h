@@ -36,6 +36,7 @@ typedef struct BatchSet {
 #define BATCH_CHECK_PARTITION UINT32_MAX /* Batch.check: the partition constraint */
 
 typedef struct Batch {
+    Exec *exec;
     Writer *writer;
     const PhysicalModify *plan;
     LogicalModifyKind kind;
@@ -56,6 +57,7 @@ typedef struct Batch {
     const Chunk *child; /* whose columns RETURNING sees behind the row's */
     const uint16_t *sel;
     uint32_t n;
+    uint32_t n_put_off;     /* rows that batch_fetch has cut off its end, for the bytes of their long values */
     uint32_t next;          /* the first that is not written yet; by position in sel, as all below */
     uint32_t limit;         /* the first that violates a constraint; n = none */
     const OpExprs *failed;  /* what batch_compute could not evaluate; NULL = nothing */
@@ -75,6 +77,7 @@ typedef struct Batch {
     HeapValue *new_values; /* [set->n] */
     HeapValue *new_row;    /* [n_physical] */
     Arena arena;           /* of one run of the batch */
+    LongPins pins;         /* likewise */
 } Batch;
 
 STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, uint32_t n, BatchSet *out);
@@ -115,6 +118,25 @@ STATUS batch_return(Batch *b, Chunk *out);
 
 /* Called before the row at position `at` is written. Once the statement has read from disk, it reads for the next rows too. */
 void batch_read_ahead(Batch *b, uint32_t at, bool only_arbiters);
+
+/* ---- batch_long.c ---- */
+
+/* Shows a HEAP_OVERFLOW value in old_columns. *io_bytes grows by its length if the batch's expressions may read it. */
+STATUS batch_show_long_value(Batch *b, uint32_t attribute, uint32_t number, HeapValue old, uint64_t *io_bytes);
+/* Reads the references among the new values of an UPDATE, but for those that leave a column as it is. */
+STATUS batch_read_new_values(Batch *b);
+/* Is `value` the HEAP_OVERFLOW value `stored`, or has it the same bytes? */
+STATUS batch_is_same_value(Batch *b, const HeapValue *stored, const HeapValue *value, bool *out_is_same);
+/* Leaves no reference in the one row of the batch, old or new. */
+STATUS batch_read_whole_row(Batch *b);
+HeapValue batch_unchanged_value(const Batch *b, uint32_t i, uint32_t attribute, const StrView *ref);
+/* What `v`, a column of the new rows, has at position i. A long value that stays as it is comes as HEAP_OVERFLOW. */
+static inline HeapValue batch_heap_value(const Batch *b, const Vector *v, uint32_t i, uint32_t attribute)
+{
+    const uint32_t number = batch_number(b, i);
+    return vec_is_long_ref(v, number) ? batch_unchanged_value(b, i, attribute, vec_at(v, number))
+                                      : heap_value_of(v, number, &b->writer->rel->columns[attribute].value_type);
+}
 
 /* ---- batch_before.c ---- */
 

@@ -63,12 +63,10 @@ const Vector *batch_before_value(const Batch *b, uint32_t attribute)
 static void propose(const Batch *b, HeapValue *out_row)
 {
     const CatRelation *rel = b->writer->rel;
-    const uint32_t number = batch_number(b, 0);
     for (uint32_t a = 0; a < rel->n_columns; a++) {
         const CatColumn *c = &rel->columns[a];
         if (!c->dropped) {
-            out_row[c->physical] =
-                c->generated != '\0' ? heap_null() : heap_value_of(&b->row->columns[a], number, &c->value_type);
+            out_row[c->physical] = c->generated != '\0' ? heap_null() : batch_heap_value(b, &b->row->columns[a], 0, a);
         }
     }
 }
@@ -88,7 +86,7 @@ static void use_own_set(Batch *b)
     b->set = to;
 }
 
-static void take_changes(Batch *b, const HeapValue *row)
+static STATUS take_changes(Batch *b, const HeapValue *row)
 {
     const CatRelation *rel = b->writer->rel;
     const HeapLayout *layout = heap_newest(&rel->shape);
@@ -99,17 +97,23 @@ static void take_changes(Batch *b, const HeapValue *row)
             continue;
         }
         const HeapValue *was = &t->proposed[c->physical], *is = &row[c->physical];
-        if (was->state == is->state &&
-            (is->state == HEAP_NULL || heap_value_eq(layout->columns[c->physical].width, was, is))) {
+        bool is_same = heap_value_eq(layout->columns[c->physical].width, was, is);
+        if (UNLIKELY(was->state == HEAP_OVERFLOW)) { /* a trigger that has read the value returns its bytes */
+            TRY(batch_is_same_value(b, was, is, &is_same));
+        }
+        if (is_same) {
             continue;
         }
         if (b->set != &t->set) {
             use_own_set(b);
         }
         batch_set_put(b->writer, &t->set, a, b->n_values + b->plan->generated.n + a);
-        heap_value_show(&t->columns[a], batch_number(b, 0), is);
+        const uint32_t number = batch_number(b, 0);
+        const HeapValue shown = is->state == HEAP_OVERFLOW ? heap_value_of(&b->old_columns[a], number, &c->value_type) : *is;
+        heap_value_show(&t->columns[a], number, &shown);
         vec_ref(&b->row->columns[a], &t->columns[a]);
     }
+    return ST_OK;
 }
 
 STATUS batch_before_fire(Batch *b, bool *out_skip)
@@ -130,7 +134,7 @@ STATUS batch_before_fire(Batch *b, bool *out_skip)
                               .new_row = row};
     TRY(hooks->before_row(hooks->arg, &change, &b->arena, row, out_skip));
     if (row != NULL && !*out_skip) {
-        take_changes(b, row);
+        TRY(take_changes(b, row));
     }
     if (UNLIKELY(w->here != 0) && b->kind == LOGICAL_INSERT && !*out_skip) {
         const uint16_t key = placed_key(w->rel)->physical;

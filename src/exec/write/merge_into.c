@@ -13,6 +13,7 @@
  */
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "exec/route/route.h"
 #include "exec/scan/scan.h"
 #include "exec/write/merge_when.h"
@@ -60,7 +61,8 @@ static bool goes_row_by_row(const PhysicalMergeInto *plan)
 {
     uint32_t effects = 0;
     for (const PhysicalWhen *w = plan->whens; w < plan->whens + plan->n_whens; w++) {
-        effects += count_effects(&w->condition) + (w->action != NULL ? count_effects(&w->action->values) : 0);
+        effects += 2 * count_effects(&w->condition); /* the rows that a round puts off meet it again */
+        effects += w->action != NULL ? count_effects(&w->action->values) : 0;
         effects += w->action != NULL ? count_effects(&w->action->returning) : 0;
     }
     return effects > 1 || plan->relation->fires.before_row != 0;
@@ -153,7 +155,12 @@ static STATUS read_newest(MergeInto *m, Tid tid)
     TRY(write_fetch(w, tid, &r->whens.seen, &r->strings, r->values, &found));
     ASSERT(found);
     TRY(txn_stamp_seen(&w->cx, w->env->txn, w->rel->table, tid, r->whens.seen, &r->stamp));
-    return write_fill(w, false, &r->strings, r->values);
+    for (uint16_t i = 0; i < w->n_physical; i++) {
+        if (r->values[i].state == HEAP_OVERFLOW) {
+            TRY(exec_refer(m->op->exec, w->rel, &r->strings, &r->values[i]));
+        }
+    }
+    return ST_OK;
 }
 
 /* Row `number` of recheck->row becomes that of `in`, with the newest version of the target's, which is locked. */
@@ -226,10 +233,11 @@ static STATUS begin_round(MergeInto *m)
         w->has_source[i] =
             m->has_source.state == NULL || *(const uint8_t *)vec_at(m->has_source.values[0], w->numbers[i]) != 0;
     }
-    m->in_at += w->n;
     m->at = 0;
     TRY(ctx_poll(m->op->exec->cx));
-    return whens_deal(w, m->in);
+    TRY(whens_deal(w, m->in));
+    m->in_at += w->n; /* long values may have shortened the round */
+    return ST_OK;
 }
 
 static STATUS write_next(MergeInto *m)

@@ -81,7 +81,7 @@ static STATUS choose(const Whens *w, WhenClause *c, const Chunk *in, uint32_t *o
     return ST_OK;
 }
 
-static STATUS prepare(Whens *w, WhenClause *c, const Chunk *in, const Tid *tids, uint32_t n)
+static STATUS fetch(Whens *w, WhenClause *c, const Chunk *in, const Tid *tids, uint32_t n)
 {
     Batch *b = &c->batch;
     TRY(b->writer == NULL ? open_batch(w, c) : ST_OK);
@@ -89,8 +89,11 @@ static STATUS prepare(Whens *w, WhenClause *c, const Chunk *in, const Tid *tids,
     b->newest = w->seen.ts.v != TS_NONE.v;
     b->seen = w->seen;
     TRY(batch_fetch(b, tids));
-    ASSERT(b->n == n); /* the snapshot still sees what the join has found, and a newer version is locked */
-    return batch_compute(b, in);
+    ASSERT(b->n + b->n_put_off == n); /* the snapshot still sees what the join has found, and a newer version is locked */
+    while (b->n_put_off > 0 && w->numbers[w->n - 1] >= c->numbers[b->n]) {
+        w->n--;
+    }
+    return ST_OK;
 }
 
 static STATUS take(Whens *w, WhenClause *c, const Chunk *in)
@@ -105,7 +108,16 @@ static STATUS take(Whens *w, WhenClause *c, const Chunk *in)
             tids[k++] = w->tids[i];
         }
     }
-    return n > 0 && c->plan->action != NULL ? prepare(w, c, in, tids, n) : ST_OK;
+    return n > 0 && c->plan->action != NULL ? fetch(w, c, in, tids, n) : ST_OK;
+}
+
+/* A later clause may have ended the round before some of the batch's rows. */
+static STATUS compute(const Whens *w, Batch *b, const Chunk *in)
+{
+    while (b->next < b->n && batch_number(b, b->n - 1) > w->numbers[w->n - 1]) {
+        b->limit = --b->n;
+    }
+    return b->next < b->n ? batch_compute(b, in) : ST_OK;
 }
 
 STATUS whens_deal(Whens *w, const Chunk *in)
@@ -113,6 +125,9 @@ STATUS whens_deal(Whens *w, const Chunk *in)
     memset(w->taken, 0, w->n * sizeof *w->taken);
     for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
         TRY(take(w, &w->clauses[i], in));
+    }
+    for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
+        TRY(compute(w, &w->clauses[i].batch, in));
     }
     return ST_OK;
 }

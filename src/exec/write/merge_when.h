@@ -30,7 +30,10 @@ typedef struct Whens {
 STATUS whens_open(Op *op, Writer *writer, uint32_t rows_max, Whens *out);
 void whens_end(Whens *w); /* also of a zeroed one */
 
-/* Begins the round that the caller has put into n, numbers, tids and has_source. `in` has the child's columns, and stays valid until all is written. */
+/*
+ * Begins the round that the caller has put into n, numbers, tids and has_source. `in` has the child's columns, and stays valid until all is written.
+ * It lowers n if the actions read many bytes of long values.
+ */
 STATUS whens_deal(Whens *w, const Chunk *in);
 /*
  * Does to the row at position *io_at what its clause says, counts it, and steps behind it; rows that are inserted go several at a time.

@@ -262,7 +262,9 @@ static STATUS next_batch(Modify *m)
     if (m->changed + n > op_threshold(m->op, DEFER_AFTER) && m->writer.deferred == NULL && may_defer(m)) {
         TRY(write_defer(&m->writer, &m->op->exec->arena, m->set.physical, m->set.n));
     }
-    return prepare(m, b, in, sel, n);
+    TRY(prepare(m, b, in, sel, n));
+    m->at -= b->n_put_off;
+    return ST_OK;
 }
 
 static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)

@@ -17,7 +17,10 @@ typedef struct RowChange {
     const CatRelation *target; /* that the statement names: `rel`, or an ancestor whose transition tables get the row */
     uint8_t event;             /* TRIGGER_INSERT, ... */
     const bool *updated;       /* UPDATE: by attnum - 1 of `rel`, whether the statement sets the column */
-    /* Physical rows (CatColumn.physical) without overflow references; NULL where the event has none. */
+    /*
+     * Physical rows (CatColumn.physical); NULL where the event has none. A HEAP_OVERFLOW value of the new row is that of
+     * the old row in the same column, also after before_row.
+     */
     const HeapValue *old_row, *new_row;
     bool
         moves; /* a DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables */

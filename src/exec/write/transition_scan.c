@@ -6,6 +6,7 @@
  */
 #include "base/try.h"
 #include "exec/exec_int.h"
+#include "exec/long_values/outlet.h"
 #include "exec/shard/remote.h"
 #include "exec/write/row_hooks.h"
 
@@ -41,6 +42,7 @@ static STATUS copy_rows(Op *op, TransitionScan *s, ExecKept *rows)
         }
     }
     op->out->count = n;
+    exec_look_for_long_values(op->exec, op->out);
     s->at += n;
     return ST_OK;
 }

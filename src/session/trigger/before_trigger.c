@@ -1,6 +1,7 @@
 /*
  * session/trigger/before_trigger.c: which triggers fire and how they are called; BEFORE and INSTEAD OF triggers, which fire at once.
  */
+#include "expr/long_ref.h"
 #include "session/core.h"
 #include "session/routine.h"
 #include "session/trigger/truncate.h"
@@ -24,27 +25,36 @@ Status trigger_rows_new(Session *s, const CatRelation *rel, bool has_old, bool h
     return ST_OK;
 }
 
-static void read_row(const CatRelation *rel, const HeapValue *row, ExprParam *out)
+static Status read_row(Session *s, const CatRelation *rel, const HeapValue *row, ExprParam *out)
 {
     for (uint32_t i = 0; row != NULL && i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
-        if (!c->dropped && row[c->physical].state != HEAP_NULL) {
-            ASSERT(row[c->physical].state == HEAP_PRESENT);
-            memcpy(&out[i].value, row[c->physical].bytes, sizeof out[i].value);
-            out[i].is_null = false;
+        if (c->dropped || row[c->physical].state == HEAP_NULL) {
+            continue;
         }
+        HeapValue value = row[c->physical];
+        if (value.state == HEAP_OVERFLOW) {
+            TRY(long_ref_make(&s->cx, rel->oid, rel->table, s->cx.arena, &value));
+        }
+        memcpy(&out[i].value, value.bytes, sizeof out[i].value);
+        out[i].is_null = false;
     }
+    return ST_OK;
+}
+
+Status trigger_read_value(Session *s, const ValueType *type, Arena *arena, ExprParam *io_value)
+{
+    return param_is_long_ref(type, io_value) ? long_ref_read(&s->cx, s->txn, arena, &io_value->value.str) : ST_OK;
 }
 
 Status trigger_rows_of(Session *s, const RowChange *change, TriggerRows *out)
 {
     TRY(trigger_rows_new(s, change->rel, change->old_row != NULL, change->new_row != NULL, out));
-    read_row(change->rel, change->old_row, out->values);
-    read_row(change->rel, change->new_row, out->values + change->rel->n_columns);
-    return ST_OK;
+    TRY(read_row(s, change->rel, change->old_row, out->values));
+    return read_row(s, change->rel, change->new_row, out->values + change->rel->n_columns);
 }
 
-static void write_row(const CatRelation *rel, const ExprParam *values, HeapValue *out_row)
+static void write_row(const CatRelation *rel, const ExprParam *values, const HeapValue *old_row, HeapValue *out_row)
 {
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
@@ -53,7 +63,10 @@ static void write_row(const CatRelation *rel, const ExprParam *values, HeapValue
         }
         HeapValue *to = &out_row[c->physical];
         *to = (HeapValue){.view = {.len = 0}, .state = values[i].is_null ? HEAP_NULL : HEAP_PRESENT};
-        if (!values[i].is_null) {
+        if (param_is_long_ref(&c->value_type, &values[i])) {
+            ASSERT(old_row != NULL && long_ref_names(&values[i].value.str, &old_row[c->physical]));
+            *to = old_row[c->physical];
+        } else if (!values[i].is_null) {
             memcpy(to->bytes, &values[i].value, phys_bytes((PhysType)c->value_type.phys));
         }
     }
@@ -147,7 +160,7 @@ static Status fire_row(Session *s, const RowChange *change, HeapValue *io_new_ro
         }
     }
     if (changed && !*out_skip) {
-        write_row(rel, rows.new_row, io_new_row);
+        write_row(rel, rows.new_row, change->old_row, io_new_row);
     }
     return ST_OK;
 }

@@ -1,6 +1,7 @@
 /*
  * session/trigger/builtin.c: the trigger functions of pg_catalog that users name in CREATE TRIGGER.
  */
+#include "expr/long_ref.h"
 #include "session/core.h"
 #include "types/search/search.h"
 
@@ -17,6 +18,17 @@ static bool same_bytes(const CatColumn *c, const ExprParam *a, const ExprParam *
                                        : memcmp(&a->value, &b->value, phys_bytes((PhysType)c->value_type.phys)) == 0;
 }
 
+/* Long values are read only if neither their references nor their lengths decide. */
+static Status is_unchanged(Session *s, const CatColumn *c, ExprParam was, ExprParam is, bool *out_is_same)
+{
+    if (param_is_long_ref(&c->value_type, &was) && !is.is_null && !is_long_ref(&is.value.str) &&
+        long_ref_length(&was.value.str) == is.value.str.len) {
+        TRY(trigger_read_value(s, &c->value_type, s->cx.arena, &was));
+    }
+    *out_is_same = same_bytes(c, &was, &is);
+    return ST_OK;
+}
+
 static Status suppress_redundant_updates(Session *s, const TriggerRows *rows, TriggerCall *call)
 {
     const char *misuse = call->operation != TRIGGER_OP_UPDATE    ? "on update"
@@ -29,8 +41,9 @@ static Status suppress_redundant_updates(Session *s, const TriggerRows *rows, Tr
     }
     call->result = NULL;
     for (uint32_t i = 0; i < call->relation->n_columns && call->result == NULL; i++) {
-        call->result =
-            same_bytes(&call->relation->columns[i], &rows->old_row[i], &rows->new_row[i]) ? NULL : rows->new_row;
+        bool is_same = false;
+        TRY(is_unchanged(s, &call->relation->columns[i], rows->old_row[i], rows->new_row[i], &is_same));
+        call->result = is_same ? NULL : rows->new_row;
     }
     return ST_OK;
 }

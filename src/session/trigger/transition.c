@@ -4,6 +4,7 @@
  * Key idea: a statement and the foreign keys' actions that it causes count as one statement for each table and operation.
  * They share a TriggerTarget, so its statement triggers fire once and its transition tables have all their rows.
  */
+#include "expr/long_ref.h"
 #include "session/core.h"
 
 enum { TARGET_ARENA_BYTES = 1024 };
@@ -132,9 +133,16 @@ static Status add_row(Session *s, TriggerTarget *target, TransitionRows *rows, c
     }
     TRY(rows->kept == NULL ? open_rows(s, target, rows) : ST_OK);
     for (uint32_t i = 0, n = 0; i < rel->n_columns; i++) {
-        if (!rel->columns[i].dropped) {
-            heap_value_show(&target->row.columns[n++], 0, &row[column_in(from, rel, &rel->columns[i])->physical]);
+        if (rel->columns[i].dropped) {
+            continue;
         }
+        HeapValue value = row[column_in(from, rel, &rel->columns[i])->physical];
+        Vector *column = &target->row.columns[n++];
+        if (value.state == HEAP_OVERFLOW) {
+            vec_reset(column);
+            TRY(long_ref_make(&s->cx, from->oid, from->table, &column->heap, &value));
+        }
+        heap_value_show(column, 0, &value);
     }
     target->row.count = 1;
     return exec_kept_add(rows->kept, &target->row, 0, 1);

@@ -4,6 +4,9 @@
  * A row is an array with one value for each of relation->columns (attnum - 1; a dropped column is NULL), each in the
  * representation of that column's value_type. So a row goes from the executor to the function and back without being
  * packed into a record.
+ *
+ * A long value that is in the table comes as a reference (expr/long_ref.h). The function must call trigger_read_value
+ * before it looks at a string. It may return a reference only in the column in which it got it.
  */
 #ifndef RDB_SESSION_TRIGGER_CALL_H
 #define RDB_SESSION_TRIGGER_CALL_H
@@ -50,5 +53,8 @@ typedef struct TriggerCall {
     const ExprParam *result;
     Arena *arena;
 } TriggerCall;
+
+/* If the value is a reference, replaces it by its bytes, which go to `arena`. */
+STATUS trigger_read_value(Session *s, const ValueType *type, Arena *arena, ExprParam *io_value);
 
 #endif

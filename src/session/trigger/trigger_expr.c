@@ -5,6 +5,7 @@
  * An expression is out of the session's map while it runs. So a function in it may fire the same trigger, or empty the map.
  */
 #include "bind/stored/row_condition.h"
+#include "expr/long_ref.h"
 #include "session/access/code_privileges.h"
 #include "session/core.h"
 
@@ -127,11 +128,30 @@ static void put_back(Session *s, const ExprSource *from, TriggerExpr *x)
 
 /* ---- evaluating ---- */
 
-static Status run(Session *s, TriggerExpr *x, const TriggerRows *rows, Arena *arena, ExprParam *out)
+/* The long values that the expression needs are read into a copy, so the rows keep their references. */
+static Status set_params(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows)
+{
+    ExprParam *copy = NULL;
+    for (uint32_t i = 0; rows->values != NULL && i < x->env.nparams; i++) {
+        const ValueType *type = &rel->columns[i < rel->n_columns ? i : i - rel->n_columns].value_type;
+        if (!param_is_long_ref(type, &rows->values[i]) || !expr_reads_param(x->state, i + 1)) {
+            continue;
+        }
+        copy = copy != NULL ? copy : arena_copy(s->cx.arena, rows->values, x->env.nparams * sizeof *copy);
+        if (copy == NULL) {
+            return ctx_nomem(&s->cx, x->env.nparams * sizeof *copy);
+        }
+        TRY(trigger_read_value(s, type, s->cx.arena, &copy[i]));
+    }
+    x->env.params = copy != NULL ? copy : rows->values;
+    return ST_OK;
+}
+
+static Status run(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows, Arena *arena, ExprParam *out)
 {
     const Chunk nothing = {.count = 1};
     const Vector *v = NULL;
-    x->env.params = rows->values;
+    TRY(set_params(s, x, rel, rows));
     expr_params_changed(x->state);
     TRY(expr_eval(x->state, &nothing, NULL, 1, &v));
     *out = (ExprParam){.is_null = vec_is_null(v, 0)};
@@ -150,7 +170,7 @@ static Status evaluate(Session *s, const ExprSource *from, const TriggerRows *ro
 {
     TriggerExpr *x = NULL;
     Status st = take(s, from, &x);
-    st = st == ST_OK ? run(s, x, rows, arena, out) : st;
+    st = st == ST_OK ? run(s, x, from->rel, rows, arena, out) : st;
     if (st == ST_OK) {
         put_back(s, from, x);
     } else {

@@ -1,0 +1,154 @@
+/*
+ * expr/eval_long.c: evaluation over chunks that may hold references to long values (long_ref.h).
+ *
+ * Key idea: the step of a column reads the values of the rows that it is asked for, so every other step gets bytes
+ * (V6). The few that can do without ask by step_eval_unread; `needs_bytes` lists them.
+ */
+#include "base/try.h"
+#include "expr/eval_int.h"
+
+/* ---- which steps must give bytes ---- */
+
+void expr_pass_references(ExprState *s, ExprPasses *passes, const void *arg)
+{
+    if (s != NULL) {
+        ASSERT(!s->refs.is_analyzed);
+        s->refs.may_pass = true;
+        s->refs.passes = passes;
+        s->refs.passes_arg = arg;
+    }
+}
+
+bool root_passes_references(const ExprState *s, uint32_t i)
+{
+    return s->refs.may_pass && (s->refs.passes == NULL || s->refs.passes(s->refs.passes_arg, i));
+}
+
+/* Of its argument number `arg`. */
+static bool needs_bytes(const Step *t, bool is_read, uint32_t arg)
+{
+    switch (t->kind) {
+    case STEP_NULL_TEST:
+    case STEP_OCTET_LENGTH: return false;
+    case STEP_COALESCE: return is_read;
+    case STEP_CASE: return is_read || arg < t->op; /* conditions are no strings */
+    default: return true;
+    }
+}
+
+void references_analyze(ExprState *s)
+{
+    const ExprProgram *p = s->program;
+    if (s->refs.is_analyzed) {
+        return;
+    }
+    s->refs.is_analyzed = true;
+    for (uint32_t i = 0; i < p->nroots; i++) {
+        s->steps[p->roots[i]].is_read |= !root_passes_references(s, i);
+    }
+    for (uint32_t id = p->nsteps; id-- > 0;) {
+        const Step *t = &p->steps[id];
+        uint32_t n_varying = 0;
+        for (uint32_t k = 0; k < t->nargs; k++) {
+            ASSERT(t->args[k] < id);
+            s->steps[t->args[k]].is_read |= needs_bytes(t, s->steps[id].is_read, k);
+            n_varying += !p->steps[t->args[k]].row_free;
+        }
+        s->refs.combines |= t->type.phys == P_STR && n_varying > 1;
+        if (s->steps[id].is_read && t->type.phys == P_STR && (t->kind == STEP_COLUMN || t->kind == STEP_PARAM)) {
+            s->steps[id].next_read = s->refs.first_read;
+            s->refs.first_read = id + 1;
+        }
+    }
+}
+
+static bool reads_input(ExprState *s, StepKind kind, uint32_t number)
+{
+    if (s == NULL) {
+        return false;
+    }
+    references_analyze(s);
+    for (uint32_t at = s->refs.first_read; at != 0; at = s->steps[at - 1].next_read) {
+        const Step *t = &s->program->steps[at - 1];
+        if (t->kind == kind && (kind == STEP_COLUMN ? t->column : t->expr->u.number) == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool expr_reads_column(ExprState *s, uint32_t column)
+{
+    return reads_input(s, STEP_COLUMN, column);
+}
+
+bool expr_reads_param(ExprState *s, uint32_t number)
+{
+    return reads_input(s, STEP_PARAM, number);
+}
+
+/* ---- slices ---- */
+
+/* What is computed of a constant column alone is computed once, so that column does not count. */
+static uint64_t bytes_read(const ExprState *s, const Chunk *chunk, uint32_t row, bool *io_has_reference)
+{
+    uint64_t bytes = 0;
+    for (uint32_t at = s->refs.first_read; at != 0; at = s->steps[at - 1].next_read) {
+        const Step *t = &s->program->steps[at - 1];
+        const Vector *v = t->kind == STEP_COLUMN ? &chunk->columns[t->column] : NULL;
+        if (v != NULL && !vec_is_null(v, row) && (v->kind == VEC_FLAT || s->refs.combines)) {
+            bytes += long_ref_length(vec_at(v, row));
+            *io_has_reference |= is_long_ref(vec_at(v, row));
+        }
+    }
+    return bytes;
+}
+
+uint32_t expr_slice_rows(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint32_t wanted)
+{
+    if (s == NULL || n <= 1) {
+        return n;
+    }
+    references_analyze(s);
+    uint64_t bytes = 0;
+    for (uint32_t i = 0, n_long = 0; i < n && s->refs.first_read != 0; i++) {
+        bool has_reference = false;
+        bytes += bytes_read(s, chunk, sel_row(sel, i), &has_reference);
+        if (bytes >= LONG_CHUNK_BYTES || (has_reference && ++n_long >= wanted)) {
+            return i + 1;
+        }
+    }
+    return n;
+}
+
+/* ---- steps ---- */
+
+Status eval_long_column(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    const Vector *column = &s->chunk->columns[s->program->steps[id].column];
+    return long_cache_read(s->env->long_values, &s->refs.pins, column, s->capacity, sel, n, &s->steps[id].v);
+}
+
+Status eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    const Vector *strings = NULL;
+    Vector *out = NULL;
+    TRY(step_eval_unread(s, s->program->steps[id].args[0], sel, n, &strings));
+    TRY(step_output(s, id, &out));
+    if (strings->kind == VEC_CONSTANT) {
+        out->kind = VEC_CONSTANT;
+        sel = NULL;
+        n = 1;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const StrView *v = (const StrView *)strings->data + row;
+        if (vec_is_null(strings, row)) {
+            vec_set_null(out, row);
+        } else {
+            ((int32_t *)out->data)[row] = (int32_t)(is_long_ref(v) ? long_ref_length(v) : v->len);
+        }
+    }
+    s->steps[id].v = out;
+    return ST_OK;
+}

@@ -1,0 +1,20 @@
+/*
+ * txn/long_read.h: reading a long value apart from its row, without a handle of its table.
+ */
+#ifndef RDB_TXN_LONG_READ_H
+#define RDB_TXN_LONG_READ_H
+
+#include "storage/pool/page_stream.h"
+#include "txn/txn.h"
+
+/*
+ * Reads the `len` bytes that a HEAP_OVERFLOW value of the table refers to. The value is there while the transaction
+ * holds the snapshot under which it fetched the row; if it has changed the row, until it ends or undoes that change.
+ * Fails with 72000 if its present snapshot was cancelled, and with ST_CORRUPTED if the table has no such value.
+ */
+STATUS txn_read_long_value(Ctx *cx, Txn *t, ObjId table, PageId ref, uint32_t len, char *out_bytes);
+
+/* Begins a stream for long_value_read_ahead. The caller ends it with page_stream_finish. */
+void txn_long_values_stream(Ctx *cx, const Txn *t, PageStream *out_stream);
+
+#endif
