@@ -23,6 +23,7 @@
 #include "access/heap_int.h"
 #include "access/overflow_int.h"
 #include "base/try.h"
+#include "storage/object/rowless.h"
 #include "storage/pool/page_stream.h"
 #include "storage/store_feature.h"
 
@@ -209,6 +210,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
                     .data = data,
                     .len = INIT_BYTES + bytes + (tag != CHAIN_TAG_NONE ? TAG_BYTES : 0)};
     store_log(op, HEAP_WAL_OVERFLOW_WRITE, 0, txn, &page, 1, body, body_len);
+    object_note_overflow_page(w->object, frame);
     buf_unfix(frame);
     return ST_OK;
 }

@@ -90,8 +90,9 @@ static Status open_subplan(Exec *e, ExecSubplan *s, uint32_t number)
     Status st = op_tree(e, p->root, &root);
     if (st == ST_OK) {
         s->root = root;
-        if (p->n_operands == 0 && !p->hashed) { /* only the first column is a value, and of EXISTS none */
-            root->n_unread = p->root->n_columns - (p->kind != EXPR_SUBLINK_EXISTS);
+        if (p->n_operands == 0 && !p->hashed) { /* the evaluator reads the value of a correlated scalar one */
+            const bool is_unread = p->kind == EXPR_SUBLINK_EXISTS || (p->kind == EXPR_SUBLINK_SCALAR && p->n_params > 0);
+            root->n_unread = p->root->n_columns - !is_unread;
         }
         if (p->n_params > 0 && p->n_operands == 0 && !p->varies) {
             answers_init(&s->earlier, root);

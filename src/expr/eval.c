@@ -250,6 +250,13 @@ static Status call_begin(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
     return step_output(s, id, out);
 }
 
+/* Relaxed: the flag was set before the first reference was made. */
+static inline bool may_meet_references(const ExprState *s)
+{
+    const _Atomic bool *flag = s->env->met_long_values;
+    return flag != NULL && UNLIKELY(atomic_load_explicit(flag, memory_order_relaxed));
+}
+
 static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 {
     Vector *out = NULL;
@@ -262,7 +269,7 @@ static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint3
         s->error_has_effects |= st != ST_OK && expr_count_effects(s->cx) != n_effects;
     }
     s->steps[id].v = out;
-    return st;
+    return st == ST_OK && may_meet_references(s) ? eval_long_answers(s, id, sel, n) : st;
 }
 
 static Status eval_call(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
@@ -434,8 +441,7 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
         s->settings_serial = s->env->settings_serial;
         expr_params_changed(s);
     }
-    /* Relaxed: the flag was set before the first reference was made. */
-    if (s->env->met_long_values != NULL && UNLIKELY(atomic_load_explicit(s->env->met_long_values, memory_order_relaxed))) {
+    if (may_meet_references(s)) {
         s->refs.are_met = true;
         references_analyze(s);
         long_pins_release(&s->refs.pins);

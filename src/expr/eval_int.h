@@ -187,6 +187,7 @@ void in_set_free(InSet *set);
 STATUS eval_domain(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void element_check_free(ElementCheck *c);
 STATUS eval_long_column(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
+STATUS eval_long_answers(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n); /* of a subplan that has run */
 STATUS eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void references_analyze(ExprState *s);
 bool root_passes_references(const ExprState *s, uint32_t i);

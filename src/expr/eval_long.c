@@ -1,8 +1,8 @@
 /*
  * expr/eval_long.c: evaluation over chunks that may hold references to long values (long_ref.h).
  *
- * Key idea: the step of a column reads the values of the rows that it is asked for, so every other step gets bytes
- * (V6). The few that can do without ask by step_eval_unread; `needs_bytes` lists them.
+ * Key idea: the step of a column or a subplan reads the values of the rows that it is asked for, so every other step
+ * gets bytes (V6). The few that can do without ask by step_eval_unread; `needs_bytes` lists them.
  */
 #include "base/try.h"
 #include "expr/eval_int.h"
@@ -127,6 +127,22 @@ Status eval_long_column(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t
 {
     const Vector *column = &s->chunk->columns[s->program->steps[id].column];
     return long_cache_read(s->env->long_values, &s->refs.pins, column, s->capacity, sel, n, &s->steps[id].v);
+}
+
+Status eval_long_answers(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    StepState *state = &s->steps[id];
+    references_analyze(s); /* the subplan may have made the plan's first reference */
+    if (!state->is_read) {
+        return ST_OK;
+    }
+    TRY(long_cache_read(s->env->long_values, &s->refs.pins, state->own, s->capacity, sel, n, &state->v));
+    if (state->v == state->own || !s->program->steps[id].row_free) {
+        return ST_OK;
+    }
+    const StrView *value = state->v->data; /* it must outlive the batch's pins */
+    state->v = state->own;
+    return vec_set_constant(state->own, value) ? ST_OK : ctx_nomem(s->cx, value->len);
 }
 
 Status eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)

@@ -6,6 +6,7 @@
 
 #include "base/code_paths.h"
 #include "plan/build.h"
+#include "plan/carried_keys.h"
 #include "plan/order.h"
 
 static const Rel *table_of(const Rel *r)
@@ -151,7 +152,9 @@ static Status key_order(Planner *p, const Logical *l, const PlanOrder *wanted, P
     }
     *out_matched = n;
     for (uint32_t i = 0; i < a->keys.n; i++) {
-        if (!taken[i]) {
+        bool is_carried = false;
+        TRY(group_key_is_carried(p, a, i, &is_carried));
+        if (!taken[i] && !is_carried) {
             order[n] = n > 0 ? order[n - 1] : order[n]; /* an index is read in one direction */
             keys[n++] = a->keys.v[i];
         }

@@ -5,6 +5,7 @@
 
 #include "base/code_paths.h"
 #include "plan/build.h"
+#include "plan/carried_keys.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
@@ -286,7 +287,7 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *
 {
     const Logical *l = r->l;
     const LogicalAggregate *a = &l->u.aggregate;
-    PhysicalAggregateCall *calls = ARENA_ARRAY(p->b.arena, PhysicalAggregateCall, a->aggregates.n);
+    PhysicalAggregateCall *calls = ARENA_ARRAY(p->b.arena, PhysicalAggregateCall, a->keys.n + a->aggregates.n);
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, l->columns.n);
     Exprs below = {0};
     Exprs inputs = {0};
@@ -299,6 +300,8 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *
     }
     TRY(build_node(p, PHYSICAL_AGGREGATE, NULL, NULL, out));
     TRY(build_groups_input(p, r, below, order, *out));
+    TRY(group_keys_carry(p, l, &l));
+    a = &l->u.aggregate;
     const bool sorted = (*out)->u.aggregate.sorted;
     p->calls = (*out)->left->cost.rows;
     for (uint32_t i = 0; i < a->keys.n; i++) {

@@ -1,6 +1,7 @@
 plan_sources = files(
   'build.c',
   'build_groups.c',
+  'carried_keys.c',
   'build_modify.c',
   'build_nearest.c',
   'build_select.c',

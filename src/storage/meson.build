@@ -71,6 +71,7 @@ storage_sources = files(
   'pool/readers.c',
   'pool/warm.c',
   'read_ahead.c',
+  'object/rowless.c',
   'recover.c',
   'redo.c',
   'salvage/salvage.c',

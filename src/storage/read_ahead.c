@@ -5,6 +5,7 @@
  * runs under way ahead of itself. The first steps are small: somebody may want one row only.
  */
 #include "storage/frozen/frozen_int.h"
+#include "storage/object/rowless.h"
 
 enum {
     STEP_FIRST = 2,
@@ -13,14 +14,16 @@ enum {
     POOL_SHARE = 64, /* a step is at most this part of the pool */
 };
 
-static void read_step(Ctx *cx, StoreObject *o, ReadAhead *ra, bool is_needed_now)
+typedef bool PageAt(StoreObject *o, uint32_t ordinal, PageId *out_id);
+
+static void read_step(Ctx *cx, StoreObject *o, PageAt *page_at, ReadAhead *ra, bool is_needed_now)
 {
     Store *s = o->store;
     PageStream stream;
     page_stream_init(&stream, cx, s, page_stream_scan_use(s, object_page_count(o), ra->n_read));
     for (uint32_t i = 0; i < ra->pages; i++) {
         PageId id;
-        if (object_page_at(o, ra->end + i, &id)) {
+        if (page_at(o, ra->end + i, &id)) {
             page_stream_add(&stream, id);
         }
     }
@@ -33,7 +36,7 @@ static void read_step(Ctx *cx, StoreObject *o, ReadAhead *ra, bool is_needed_now
     }
 }
 
-void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
+static void read_ahead(Ctx *cx, StoreObject *o, PageAt *page_at, ReadAhead *ra, uint32_t ordinal)
 {
     if (ordinal + ra->lead < ra->end) {
         return;
@@ -45,9 +48,19 @@ void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
     const bool is_needed_now = ra->end <= ordinal;
     ra->pages = ra->pages == 0 ? STEP_FIRST : ra->pages * 2 < step_max ? ra->pages * 2 : step_max;
     ra->end = is_needed_now ? ordinal : ra->end;
-    read_step(cx, o, ra, is_needed_now);
+    read_step(cx, o, page_at, ra, is_needed_now);
     /* The lead is half of what came from disk so far, so little is read in vain. */
     const uint32_t limit = page_stream_limit(o->store) / 2;
     const uint32_t lead_max = limit < STEPS_AHEAD * step_max ? limit : STEPS_AHEAD * step_max;
     ra->lead = ra->n_read < step_max ? 0 : ra->n_read / 2 < lead_max ? ra->n_read / 2 : lead_max;
+}
+
+void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
+{
+    read_ahead(cx, o, object_page_at, ra, ordinal);
+}
+
+void object_read_rows_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
+{
+    read_ahead(cx, o, object_row_page_at, ra, ordinal);
 }

@@ -40,6 +40,10 @@ test('sql/random_wide', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_wide.py'), rustdb_program, '--rounds', '3'],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
+test('sql/random_long', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('random_long.py'), rustdb_program],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
 test('sql/random_ranges', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_ranges.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)

@@ -23,10 +23,10 @@ drop schema if exists long cascade; create schema long; set search_path = long;
 create function made(i int) returns text immutable language sql as $$
   select repeat(md5((i % 11)::text), case when i = 3 then {longest} else (array[null, 1, 70, 90, 130])[1 + i % 5] end) $$;
 create table t (id int primary key, k int, a text, b text, j jsonb {extra});
-create table p (id int, k int, a text, b text, j jsonb) partition by hash ({key});
+create table p (id int, k int, a text, gone int, b text, j jsonb) partition by hash ({key});
 create table p0 partition of p for values with (modulus 2, remainder 0);
-create table p1 (j jsonb, b text, a text, k int, id int);
-alter table p attach partition p1 for values with (modulus 2, remainder 1);
+alter table p drop gone;
+create table p1 partition of p for values with (modulus 2, remainder 1);
 create table log (v text);
 insert into t select i, i % 4, made(i), made(i * 2), to_jsonb(array[made(i + 30)]) from generate_series(1, 20) i;
 insert into p select id, k, b, a, j from t;
@@ -57,7 +57,8 @@ GRAMMAR = {
     "c": ["a", "b"],
     "n": list("012357"),
     "value": ["x.{c}", "x.{c}", "x.{c}", "x.{c}::varchar", "coalesce(x.{c}, {value})", "case when {test} then x.{c} else {value} end",
-              "case x.a when x.b then x.a else x.b end", "substr({value}, 2)", "greatest(x.a, {value})", "nullif(x.a, x.b)", "long.made(x.k + 5)"],
+              "case x.a when x.b then x.a else x.b end", "substr({value}, 2)", "greatest(x.a, {value})", "nullif(x.a, x.b)", "long.made(x.k + 5)",
+              "(select {c} from t z where z.id = x.id)", "(select max(z.a || (select b from t u where u.id = x.k)) from t z where id < 5)"],
     "test": ["x.k > {n}", "x.id % 3 = 1", "x.id > {n}", "{value} is null", "x.{c} is not null", "octet_length({value}) > 2500",
              "x.{c} like '%c4%'", "x.{c} > '8'", "x.a = x.b", "x.{c} = long.made({n})", "({test} or {test})", "({test} and {test})"],
     "join": ["join", "left join", "full join"],
@@ -78,6 +79,8 @@ GRAMMAR = {
         "select distinct on (k) id, k, a, b from {t} order by k, id",
         "select count({c})::int as id, count(distinct {c})::int as k, min({value}) as a, b from {rows} x group by b",
         "select x.id, count(y.a)::int as k, x.a, x.b from t x left join {rows} y on {on} group by x.id",
+        "select x.id, max(y.k) as k, x.a, y.b from {rows} x {join} t y on {on} group by y.b, x.a, x.id, y.id",
+        "select id, k, a, b from t x group by b, id having {test} order by {c}, id limit 9",
         "select id, rank() over (order by {c})::int as k, a, max(b) over (partition by k) as b from {rows} x",
         "select id, k, lag({c}) over (order by id) as a, b from {t}",
         "select id, generate_series(1, k % 3) as k, a, {value} as b from {rows} x",
@@ -131,10 +134,13 @@ def run_round(rng, postgres, rustdb, is_distributed):
     for definition in rng.sample(OBJECTS, 5):
         on_both("create " + definition.format_map(words))
     for step in range(STEPS):
+        if step == STEPS // 3:
+            rustdb.query("analyze t, p")
         settings = rng.sample(SETTINGS, rng.randrange(4))
         rustdb.query("; set ".join(["reset all", "search_path = long", *settings]))
         on_both(words["query" if step % 3 else "change"])
-    on_both(CONTENTS)
+        if step % 3 == 0:
+            on_both(CONTENTS)
     rustdb.query("vacuum t, p")
     on_both(CONTENTS)
 

@@ -59,10 +59,6 @@ def value(c, sql):
     return c.query(sql)[-1].rows[0][0].decode()
 
 
-def pages_so_far(c):
-    return int(value(c, "select blks_hit + blks_read from pg_stat_database where datname = current_database()"))
-
-
 def cost(schema, setup, sql):
     """Pages used and WAL bytes, with those of the triggers that fire when the statement ends."""
     c = connect(schema)
@@ -81,12 +77,7 @@ def assert_reads(n_values, *statements, setup=""):
     for sql in statements:
         (short_pages, short_wal), (pages, wal) = cost("short", setup, sql), cost("long", setup, sql)
         read = (pages - short_pages) / VALUE_PAGES
-        check(abs(read - n_values) < 1 + n_values / 10 and wal - short_wal < VALUE_BYTES / 2, (setup, sql, read, wal))
-
-
-def check(ok, what):
-    if not ok:
-        print("#", what)
+        assert abs(read - n_values) < 1.5 and wal - short_wal < VALUE_BYTES / 2, (setup, sql, read, wal)
 
 
 def a_page_reads_its_own_values():
@@ -96,7 +87,7 @@ def a_page_reads_its_own_values():
                      "select *, count(*) over () from doc order by n limit 2",
                      "select * from part order by n limit 2", setup=setup)
     assert_reads(2, "select * from doc limit 2", "select * from doc order by id desc limit 2 offset 20",
-                 "select * from (select *, rank() over (order by n) r from doc) x where r in (5, 9)",
+                 "select * from (select *, rank() over (order by n) k from doc) x where k in (5, 9)",
                  "select * from doc order by n limit 2 for update skip locked",
                  "with d as materialized (select * from doc) select * from d order by n limit 2",
                  "select n, body from doc union all select n, body from part order by n limit 2",
@@ -115,8 +106,8 @@ def joins_carry_references():
 def rejected_rows_and_tests_for_null_read_nothing():
     assert_reads(0, "select count(body), sum(octet_length(body)) from doc where body is not null",
                  "select id, body is null from doc where octet_length(body) > 5", "select * from doc where id % 99 = 0",
-                 "select count(*) from (select body, generate_series(1, 99) from doc) x where body is not null",
-                 "analyze doc")
+                 "select count(*) from (select body, generate_series(1, 99) from doc) x where body is not null")
+    assert cost("long", "", "analyze doc")[0] - cost("short", "", "analyze doc")[0] < ROWS * VALUE_PAGES / 5
     assert_reads(2, "select body, ascii(body) from doc where id % 24 = 0 and ascii(body) > 0",
                  "select case when id < 3 then ascii(body) end from doc")
 
@@ -156,14 +147,13 @@ def memory_is_bounded_where_all_values_are_read():
                 f"select sum({size}) from (select body from (select body || '' as body from doc where id = 1 offset 0) d, "
                 f"generate_series(1, {ROWS}) g order by -g offset 0) x",
                 *(f"{join}; select sum({size}) from doc d join note on note.id = d.id and body || note.at <> ''" for join in JOINS),
+                f"select sum({size}) from (select (select body from doc where id = note.id) from note offset 0) x",
+                f"select count(distinct body) * {VALUE_BYTES + 1} from doc",
                 f"with d as (update doc set n = 1 returning {size} s) select sum(s) from d",
                 f"alter table doc add check ({size} > 0); merge into doc using note on note.id = doc.id "
                 "when matched and n > 40 then update set n = 1 when matched then update set n = 1; "
                 f"select sum(n) * {VALUE_BYTES + 1} from doc"):
-        try:
-            assert value(c, f"begin; {sql}") == total, sql
-        except Exception as e:
-            print("#", sql, e)
+        assert value(c, f"begin; {sql}") == total, sql
         c.query("rollback")
 
 
@@ -209,6 +199,25 @@ def a_second_look_keeps_the_newer_value():
         assert value(c, f"select right(body, 1) from few where id = 2 and n = -{mark}") == str(mark)
 
 
+def scans_learn_the_pages_of_long_values_again_after_a_restart():
+    db.stop()
+    db.start()
+    connect().query("select sum(n) from doc")
+    assert_reads(0, "select sum(n) from doc")
+
+
+def scans_find_rows_in_pages_that_held_long_values():
+    c = connect()
+    c.query("create table reused (body text); alter table reused alter body set storage external")
+    c.query("insert into reused select body from doc where id <= 3; select count(*) from reused; delete from reused")
+    size = int(value(c, "select pg_relation_size('reused')"))
+    for sql in ("vacuum reused", "checkpoint", "vacuum reused"):  # The first purges the rows, the last frees the values.
+        c.query(sql)
+    c.query("insert into reused select repeat('x', 1000) from generate_series(1, 2000)")
+    assert value(c, "select count(*) from reused") == "2000"
+    assert int(value(c, "select pg_relation_size('reused')")) <= size
+
+
 def a_value_that_resembles_a_reference_stays_a_value():
     fake = "\\xff004c00" + "01" * 40
     sql = f"select v from (select '{fake}'::bytea v, body from doc order by n limit 1) x where ascii(body) > 0"
@@ -219,7 +228,10 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limi
     db.connect().query(FUNCTIONS)
     db.connect().query(SCHEMA.format(name="short", rows=ROWS, k=1, m=1))
     db.connect(timeout=120).query(SCHEMA.format(name="long", rows=ROWS, k=100, m=VALUE_BYTES // 1000))
+    for name in ("short", "long"):  # This fills the catalog's cache, and the scans learn which pages have no rows.
+        connect(name).query("select count(*) from doc, part")
     tap.run(a_page_reads_its_own_values, joins_carry_references, rejected_rows_and_tests_for_null_read_nothing,
             changes_leave_other_columns_alone, triggers_read_what_they_name, memory_is_bounded_where_all_values_are_read,
             a_cursor_reads_values_that_were_replaced_since, a_deferred_trigger_reads_values_that_were_replaced_since,
-            a_second_look_keeps_the_newer_value, a_value_that_resembles_a_reference_stays_a_value)
+            a_second_look_keeps_the_newer_value, a_value_that_resembles_a_reference_stays_a_value,
+            scans_find_rows_in_pages_that_held_long_values, scans_learn_the_pages_of_long_values_again_after_a_restart)

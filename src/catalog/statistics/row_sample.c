@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "storage/object/rowless.h"
 #include "storage/pool/page_stream.h"
 
 /* Keeps each of the rows seen so far with the same chance (Vitter's algorithm R). */
@@ -39,6 +40,10 @@ static Status read_page(const RowSampling *how, uint32_t page, Rng *rng, Tid *ti
     HeapBatch batch = {0};
     bool more;
     Arena *outer = cx->arena;
+    StoreObject *table = txn_table_object(how->rel->table);
+    if (!object_row_page_at(table, page, &(PageId){0})) {
+        return ST_OK;
+    }
     TRY(how->poll(how->arg));
     arena_reset(io->scratch);
     cx->arena = io->scratch;
@@ -48,6 +53,9 @@ static Status read_page(const RowSampling *how, uint32_t page, Rng *rng, Tid *ti
     txn_fresh_end(how->txn, fresh);
     cx->arena = outer;
     TRY(st);
+    if (batch.n_rows == 0) {
+        object_learn_rowless(cx, table, page);
+    }
     for (uint32_t i = 0; i < batch.n_rows; i++) {
         offer(io, rng, tids[i]);
     }
@@ -61,7 +69,7 @@ static void read_ahead(const RowSampling *how, const uint32_t *ordinals, uint32_
     PageStream stream;
     page_stream_init(&stream, how->cx, object_store(table), page_stream_scan_use(object_store(table), n, at));
     for (PageId id; at < end; at++) {
-        if (object_page_at(table, ordinals[at], &id)) {
+        if (object_row_page_at(table, ordinals[at], &id)) {
             page_stream_add(&stream, id);
         }
     }

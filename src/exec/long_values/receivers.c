@@ -19,25 +19,16 @@ typedef struct Receiver {
 
 /* Joins and keyed scans evaluate their keys over rows that they have kept, too, which no outlet has sliced. */
 static const Receiver receivers[] = {
-    {&op_filter, COLUMN_IGNORED, COLUMN_IGNORED},
-    {&op_project, COLUMN_IGNORED, COLUMN_IGNORED},
-    {&op_append, COLUMN_IGNORED, COLUMN_IGNORED},
-    {&op_lock_rows, COLUMN_IGNORED, COLUMN_IGNORED},
-    {&op_limit, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_aggregate, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_set_project, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_modify, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_merge_into, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_route, COLUMN_EVALUATED, COLUMN_IGNORED},
-    {&op_sort, COLUMN_EVALUATED, COLUMN_CARRIED},
-    {&op_distinct, COLUMN_EVALUATED, COLUMN_CARRIED},
-    {&op_window, COLUMN_EVALUATED, COLUMN_CARRIED},
-    {&op_hashed_window, COLUMN_EVALUATED, COLUMN_CARRIED},
+    {&op_filter, COLUMN_IGNORED, COLUMN_IGNORED},           {&op_project, COLUMN_IGNORED, COLUMN_IGNORED},
+    {&op_append, COLUMN_IGNORED, COLUMN_IGNORED},           {&op_lock_rows, COLUMN_IGNORED, COLUMN_IGNORED},
+    {&op_limit, COLUMN_EVALUATED, COLUMN_IGNORED},          {&op_aggregate, COLUMN_EVALUATED, COLUMN_IGNORED},
+    {&op_set_project, COLUMN_EVALUATED, COLUMN_IGNORED},    {&op_modify, COLUMN_EVALUATED, COLUMN_IGNORED},
+    {&op_merge_into, COLUMN_EVALUATED, COLUMN_IGNORED},     {&op_route, COLUMN_EVALUATED, COLUMN_IGNORED},
+    {&op_sort, COLUMN_EVALUATED, COLUMN_CARRIED},           {&op_distinct, COLUMN_EVALUATED, COLUMN_CARRIED},
+    {&op_window, COLUMN_EVALUATED, COLUMN_CARRIED},         {&op_hashed_window, COLUMN_EVALUATED, COLUMN_CARRIED},
     {&op_merge_append, COLUMN_EVALUATED, COLUMN_EVALUATED}, /* its keys do not name the columns of its children */
-    {&op_recursive, COLUMN_CARRIED, COLUMN_CARRIED},
-    {&op_hash_join, COLUMN_READ, COLUMN_CARRIED},
-    {&op_nested_loop, COLUMN_READ, COLUMN_CARRIED},
-    {&op_keyed_scan, COLUMN_READ, COLUMN_CARRIED},
+    {&op_recursive, COLUMN_CARRIED, COLUMN_CARRIED},        {&op_hash_join, COLUMN_READ, COLUMN_CARRIED},
+    {&op_nested_loop, COLUMN_READ, COLUMN_CARRIED},         {&op_keyed_scan, COLUMN_READ, COLUMN_CARRIED},
 };
 
 /* NULL: it must get bytes. */

@@ -26,6 +26,7 @@
 #include "exec/scan/frozen_scan.h"
 #include "exec/scan/scan.h"
 #include "os/thread.h"
+#include "storage/object/rowless.h"
 #include "storage/prefetch.h"
 #include "txn/snapshot.h"
 
@@ -260,6 +261,9 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
         *out_rows = 0;
         return scan_pass_damage(op, st);
     }
+    if (batch.n_rows + batch.n_rejected == 0) {
+        object_learn_rowless(cx, txn_table_object(r->table), s->page);
+    }
     count_rows(op, s, batch.n_rows + batch.n_rejected, batch.n_rejected);
     *out_rows = batch.n_rows;
     *io_strings += batch.strings_used;
@@ -340,7 +344,7 @@ static Status fill(Op *op, SeqScan *s)
             st = read_frozen(op, s, &step, &n);
             holds_group |= n > 0 && s->strings != NULL;
         } else if (st == ST_OK) {
-            object_read_ahead(op->exec->cx, o, &s->ahead, s->page);
+            object_read_rows_ahead(op->exec->cx, o, &s->ahead, s->page);
             prefetch_pages(o, s->page);
             st = read_page(op, s, &strings, &n);
         }

@@ -252,10 +252,15 @@ static STATUS merge_some(Sorter *s, uint32_t n)
     return st;
 }
 
-/* How many runs are read at a time. */
+/* How many runs are read at a time. A page has at least one row, however long that is. */
 static uint32_t merge_width(const Sorter *s)
 {
-    size_t pages = collect_allowance(s->op, 0, s->memory_bytes) / (2 * RUN_PAGE_BYTES);
+    uint64_t page_bytes = RUN_PAGE_BYTES;
+    for (const SorterRun *run = s->runs; run < s->runs + s->n_runs; run++) {
+        const uint64_t row_bytes = rows_bytes(run->rows) / (rows_count(run->rows) + 1);
+        page_bytes = row_bytes > page_bytes ? row_bytes : page_bytes;
+    }
+    size_t pages = collect_allowance(s->op, 0, s->memory_bytes) / (2 * page_bytes);
     uint32_t max = pages < MERGE_MIN ? MERGE_MIN : pages > MERGE_MAX ? MERGE_MAX : (uint32_t)pages;
     return s->op->exec->env->spill_always ? HOSTILE_MERGE : max;
 }

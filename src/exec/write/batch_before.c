@@ -109,7 +109,8 @@ static STATUS take_changes(Batch *b, const HeapValue *row)
         }
         batch_set_put(b->writer, &t->set, a, b->n_values + b->plan->generated.n + a);
         const uint32_t number = batch_number(b, 0);
-        const HeapValue shown = is->state == HEAP_OVERFLOW ? heap_value_of(&b->old_columns[a], number, &c->value_type) : *is;
+        const HeapValue shown =
+            is->state == HEAP_OVERFLOW ? heap_value_of(&b->old_columns[a], number, &c->value_type) : *is;
         heap_value_show(&t->columns[a], number, &shown);
         vec_ref(&b->row->columns[a], &t->columns[a]);
     }

@@ -28,10 +28,12 @@ STATUS batch_show_long_value(Batch *b, uint32_t attribute, uint32_t number, Heap
     return ST_OK;
 }
 
+/* The old rows may be missing if a subquery among the new values has made the plan's first reference. */
 static bool is_foreign(const Batch *b, const Vector *v, uint32_t i, uint32_t attribute)
 {
     const uint32_t number = batch_number(b, i);
-    return vec_is_long_ref(v, number) && !long_ref_names(vec_at(v, number), old_value(b, i, attribute));
+    return vec_is_long_ref(v, number) &&
+           (b->old == NULL || !long_ref_names(vec_at(v, number), old_value(b, i, attribute)));
 }
 
 /* The rows that keep their own value keep their reference, also where other rows of the batch get another value. */

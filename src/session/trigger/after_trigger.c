@@ -1,7 +1,7 @@
 /*
  * session/trigger/after_trigger.c: AFTER triggers, as events in the queue that foreign keys use (check_queue.h).
  *
- * Key idea: an event carries copies of OLD and NEW, so firing it reads no table, and the queue's file bounds its memory.
+ * Key idea: an event carries copies of OLD and NEW, so firing it fetches no row, and the queue's file bounds its memory.
  * Whether a trigger fires (its state, UPDATE OF, WHEN) is decided when the event is queued.
  *
  * RefEvent.entry is an EventHead and then the rows: for each column a byte that is 0 for NULL, and otherwise the value, a

@@ -147,7 +147,8 @@ static Status set_params(Session *s, TriggerExpr *x, const CatRelation *rel, con
     return ST_OK;
 }
 
-static Status run(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows, Arena *arena, ExprParam *out)
+static Status run(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows, Arena *arena,
+                  ExprParam *out)
 {
     const Chunk nothing = {.count = 1};
     const Vector *v = NULL;
