@@ -77,6 +77,7 @@ def assert_reads(n_values, *statements, setup=""):
     for sql in statements:
         (short_pages, short_wal), (pages, wal) = cost("short", setup, sql), cost("long", setup, sql)
         read = (pages - short_pages) / VALUE_PAGES
+        # A scan always visits the first 32 pages of a table.
         assert abs(read - n_values) < 1.5 and wal - short_wal < VALUE_BYTES / 2, (setup, sql, read, wal)
 
 
@@ -90,10 +91,10 @@ def a_page_reads_its_own_values():
                  "select * from (select *, rank() over (order by n) k from doc) x where k in (5, 9)",
                  "select * from doc order by n limit 2 for update skip locked",
                  "with d as materialized (select * from doc) select * from d order by n limit 2",
-                 "select n, body from doc union all select n, body from part order by n limit 2",
+                 "select n, body from doc union all select -n, body from doc order by n limit 2",
                  "select coalesce(body, '') from doc order by n limit 2",
                  "select right(body, 5) from doc order by n limit 2",
-                 "select d.*, count(*) from doc d join note on doc = d.id group by d.id order by n limit 2",
+                 "select d.*, count(*) from doc d join owner o on o.id <= owner group by d.id order by n limit 2",
                  "select (select body from doc where owner = o.id order by n limit 1) from owner o where id > 0")
 
 
@@ -117,7 +118,7 @@ def changes_leave_other_columns_alone():
                  "update doc set body = body", "update doc set body = case when n < 0 then '' else body end, n = 1",
                  "update part set n = 1, body = body returning id",
                  "insert into doc (id, body) select id, '' from doc on conflict (id) do update set n = doc.n + 1",
-                 "merge into doc using note on note.id = doc.id when matched and n > 9 then update set n = 1, body = body "
+                 "merge into doc using owner o on o.id = owner when matched and n > 9 then update set n = 1, body = body "
                  "when matched then delete")
     assert_reads(2, "with d as (delete from doc returning *) select * from d order by n limit 2")
     assert_reads(0, "update doc set n = 1", setup="""grant all on schema long, short to reader; grant all on doc to reader;
@@ -147,7 +148,7 @@ def memory_is_bounded_where_all_values_are_read():
                 f"select sum({size}) from (select body from (select body || '' as body from doc where id = 1 offset 0) d, "
                 f"generate_series(1, {ROWS}) g order by -g offset 0) x",
                 *(f"{join}; select sum({size}) from doc d join note on note.id = d.id and body || note.at <> ''" for join in JOINS),
-                f"select sum({size}) from (select (select body from doc where id = note.id) from note offset 0) x",
+                f"with x as materialized (select (select body from doc where id = note.id) from note) select sum({size}) from x",
                 f"select count(distinct body) * {VALUE_BYTES + 1} from doc",
                 f"with d as (update doc set n = 1 returning {size} s) select sum(s) from d",
                 f"alter table doc add check ({size} > 0); merge into doc using note on note.id = doc.id "
