@@ -50,7 +50,7 @@ bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a
 	bench/production.py $(PRODUCTS) --pg18 "$(PG18)" $(BENCH)
 
 .PHONY: bench-schemas
-bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 12 minutes: bench/SCHEMAS.md
+bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 10 minutes: bench/SCHEMAS.md
 	bench/schemas/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
 bench-serving: optimized deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md

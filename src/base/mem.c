@@ -42,6 +42,7 @@ void budget_init(Budget *b, const char *name, Budget *parent, size_t limit, size
     b->group = NULL;
     b->group_limit = 0;
     atomic_init(&b->group_refused, false);
+    atomic_init(&b->relief, NULL);
 }
 
 void budget_expect_leaks(Budget *b)
@@ -147,20 +148,37 @@ static size_t left_to_others(const Budget *b, size_t bytes)
     return is_modest(b, bytes) ? reserve / 4 : reserve;
 }
 
+/* After b has refused a charge for the n-th time: is another attempt worth while? Others may take the room first. */
+static bool is_relieved(const Budget *b, unsigned n, size_t bytes, size_t leave)
+{
+    enum { ATTEMPTS_MAX = 8 };
+    BudgetRelief *relief = atomic_load(&b->relief);
+    return relief != NULL && n < ATTEMPTS_MAX && relief->make_room(relief, bytes, leave);
+}
+
+static bool charge_leaving(Budget *b, size_t bytes, size_t leave)
+{
+    if (less(room(b), leave) < bytes || !budget_charge(b, bytes)) {
+        return false;
+    }
+    if (room(b) < leave) { /* another thread has charged between the look and the charge */
+        budget_release(b, bytes);
+        return false;
+    }
+    return true;
+}
+
 /* Charges the parent for `bytes` that b->drawn includes already, and leaves it what b may not take of its reserve. */
 static bool charge_parent(Budget *b, size_t bytes)
 {
-    Budget *parent = b->parent;
     if (b->share == BUDGET_ESSENTIAL) {
-        return budget_charge(parent, bytes);
+        return budget_charge(b->parent, bytes);
     }
     const size_t leave = left_to_others(b, bytes);
-    if (less(room(parent), leave) < bytes || !budget_charge(parent, bytes)) {
-        return false;
-    }
-    if (room(parent) < leave) { /* another thread has charged between the look and the charge */
-        budget_release(parent, bytes);
-        return false;
+    for (unsigned n = 1; !charge_leaving(b->parent, bytes, leave); n++) {
+        if (!is_relieved(b->parent, n, bytes, leave)) {
+            return false;
+        }
     }
     return true;
 }
@@ -186,8 +204,10 @@ static void limit_retained(Budget *b)
 /* Adds exactly `bytes` to the balance, taken from the parent. */
 static bool draw(Budget *b, size_t bytes)
 {
-    if (!raise_drawn(b, bytes)) {
-        return false;
+    for (unsigned n = 1; !raise_drawn(b, bytes); n++) {
+        if (!is_relieved(b, n, bytes, 0)) {
+            return false;
+        }
     }
     if (b->parent != NULL && !charge_parent(b, bytes)) {
         lower_drawn(b, bytes);
@@ -244,7 +264,7 @@ static bool charge_slow(Budget *b, size_t bytes)
     for (;;) {
         if (over_limit(b)) {
             budget_trim(b);
-            if (over_limit(b)) {
+            if (over_limit(b) && (!is_relieved(b, 1, bytes, 0) || over_limit(b))) {
                 return false;
             }
         }
@@ -308,6 +328,11 @@ void budget_set_reserve(Budget *b, size_t bytes)
     atomic_store_explicit(&b->reserve, bytes, memory_order_relaxed);
 }
 
+void budget_set_relief(Budget *b, BudgetRelief *relief)
+{
+    atomic_store(&b->relief, relief);
+}
+
 bool budget_keep_cushion(Budget *b, size_t bytes)
 {
     ASSERT(b->cushion == 0);
@@ -357,6 +382,11 @@ static size_t least_room(const Budget *b, size_t reserves)
         }
     }
     return least;
+}
+
+size_t budget_free(const Budget *b)
+{
+    return room(b);
 }
 
 size_t budget_room(const Budget *b)

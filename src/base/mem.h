@@ -21,6 +21,8 @@
  * adds what it draws to the group's counter, and compares the sum with the limit that it was given. The top sixteenth of
  * that limit is a reserve for modest members.
  *
+ * Relief: a budget may have an owner who can make room in it. A charge that its limit refuses asks that owner, and tries again.
+ *
  * Invariants
  *  M1  used(budget) >= sum of bytes of live allocations charged to it (leaf budgets take from their parent in quanta).
  *  M2  used <= drawn <= limit at every level, also under concurrent charges (while a limit lowered below `used` is being
@@ -61,6 +63,14 @@ typedef enum BudgetShare {
     BUDGET_OF_CLIENTS, /* for charges of at most BUDGET_MODEST_BYTES each */
 } BudgetShare;
 
+typedef struct BudgetRelief {
+    /*
+     * Tries to get `bytes` and `leave_bytes` free in the budget. It is called with whatever locks the charging thread holds,
+     * and may wait for a bounded time. False: another attempt to charge is useless.
+     */
+    bool (*make_room)(struct BudgetRelief *relief, size_t bytes, size_t leave_bytes);
+} BudgetRelief;
+
 typedef struct Budget {
     const char *name;       /* static string, for messages and metrics */
     struct Budget *parent;  /* NULL for a root */
@@ -81,6 +91,7 @@ typedef struct Budget {
     _Atomic size_t *group; /* bytes that all members of its group have drawn; NULL = it is in none */
     size_t group_limit;
     _Atomic bool group_refused; /* the last attempt to draw failed for group_limit */
+    BudgetRelief *_Atomic relief; /* may be NULL */
 } Budget;
 
 /* `limit` 0 is taken as SIZE_MAX (no limit of its own). The parent must outlive the child. */
@@ -95,6 +106,8 @@ void budget_release(Budget *b, size_t bytes);
 void budget_trim(Budget *b);
 void budget_set_limit(Budget *b, size_t limit); /* may be below used: charges fail until it shrinks */
 void budget_set_reserve(Budget *b, size_t bytes);
+/* `relief` must live as long as `b` is charged. */
+void budget_set_relief(Budget *b, BudgetRelief *relief);
 /* Charges a cushion for charges of at most BUDGET_SMALL_BYTES, until budget_done. Once, while nobody charges. */
 MUST_CHECK bool budget_keep_cushion(Budget *b, size_t bytes);
 /*
@@ -109,6 +122,8 @@ bool budget_group_refused(const Budget *b);
  * could pass it, the allocator is made to release its pages. That affects the whole process.
  */
 void budget_bound_resident(Budget *b);
+/* What is left below this budget's own limit, with its reserve. */
+size_t budget_free(const Budget *b);
 /* How much more can be charged without drawing on a reserve, at this budget or above it. */
 size_t budget_room(const Budget *b);
 /*

@@ -154,6 +154,7 @@ void server_reload(Server *s)
 
 typedef struct Look {
     int64_t now, next; /* next: when to look again */
+    bool lacks_memory;
 } Look;
 
 static void wake_if_due(Look *look, Connection *c)
@@ -187,7 +188,9 @@ static void look_at(void *arg, Connection *c)
     if (turns != c->turns_seen) {
         c->turns_seen = turns;
         c->turns_us = now;
-    } else if (now - c->turns_us >= REST_US && !atomic_exchange_explicit(&c->resting, true, memory_order_relaxed)) {
+    }
+    if (look->lacks_memory ||
+        (now - c->turns_us >= REST_US && !atomic_exchange_explicit(&c->resting, true, memory_order_relaxed))) {
         connection_poke(c, SIGNAL_REST);
     }
 }
@@ -220,13 +223,24 @@ void clock_look(Server *s, int64_t at_us)
     }
 }
 
+static void rest_idle(void *arg)
+{
+    Server *s = arg;
+    atomic_store(&s->lacks_memory, true);
+    atomic_fetch_add(&s->clock_word, 1);
+    os_unpark(&s->clock_word, 1);
+}
+
+static const ServerHooks engine_hooks = {.usage = limits_usage, .rest_idle = rest_idle};
+
 static void clock_main(void *arg)
 {
     Server *s = arg;
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire)) {
         uint32_t word = atomic_load_explicit(&s->clock_word, memory_order_acquire);
         int64_t now = os_monotonic_us();
-        Look look = {now, now + (s->cluster.ops != NULL ? LOOK_IN_CLUSTER_US : LOOK_EVERY_US)};
+        Look look = {now, now + (s->cluster.ops != NULL ? LOOK_IN_CLUSTER_US : LOOK_EVERY_US),
+                     atomic_exchange(&s->lacks_memory, false)};
         atomic_store(&s->clock_next_us, look.next); /* before the look: who sets a deadline behind its back wakes us */
         connections_each(s, look_at, &look);
         if (s->cluster.ops != NULL) {
@@ -313,7 +327,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     member_init(s, o->cluster);
     batch_io_init(s);
     Status st = size_up(s, err);
-    engine_set_server_usage(s->engine, limits_usage, s);
+    engine_set_server_hooks(s->engine, &engine_hooks, s);
     next_start_offer(s);
     if (st == ST_OK) {
         st = secure_load(s, err);
@@ -489,7 +503,7 @@ void server_free(Server *s)
     if (s->service_state != NULL) {
         s->service->close(s->service_state);
     }
-    engine_set_server_usage(s->engine, NULL, NULL);
+    engine_set_server_hooks(s->engine, NULL, NULL);
     engine_set_start_check(s->engine, NULL);
     if (atomic_load(&s->next_listeners) != NULL) {
         *atomic_load(&s->next_listeners) = s->listen;

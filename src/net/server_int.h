@@ -186,6 +186,7 @@ struct Server {
     OsThread *clock;
     _Atomic uint32_t clock_word; /* parked on */
     _Atomic int64_t clock_next_us;
+    _Atomic bool lacks_memory; /* At the clock's next look all idle connections rest. */
 
     OsThread *watch;
     _Atomic uint32_t watch_word; /* parked on */

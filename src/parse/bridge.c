@@ -45,6 +45,8 @@ static void make_end_key(void)
     end_key_made = pthread_key_create(&end_key, thread_end) == 0;
 }
 
+enum { BLOCK_BYTES_MAX = 1024 * 1024 }; /* The unused end of the last block is charged too. */
+
 /* NULL: out of memory; the library's error is dropped. */
 static MemoryContext new_context(void)
 {
@@ -52,7 +54,8 @@ static MemoryContext new_context(void)
     MemoryContext context = NULL;
     if (sigsetjmp(jump, 0) == 0) {
         PG_exception_stack = &jump;
-        context = AllocSetContextCreateInternal(TopMemoryContext, "parse", ALLOCSET_DEFAULT_SIZES);
+        context = AllocSetContextCreateInternal(TopMemoryContext, "parse", ALLOCSET_DEFAULT_MINSIZE,
+                                                ALLOCSET_DEFAULT_INITSIZE, BLOCK_BYTES_MAX);
         PG_exception_stack = NULL;
         return context;
     }
@@ -124,6 +127,9 @@ typedef struct ParserCall {
     const ShortText *shortened; /* NULL: that is the original text */
     TokenFilter filter;
     MemoryContext context;
+    Budget *budget;
+    size_t charged_bytes;
+    size_t refused_bytes; /* the charge that has ended the parser; 0 = none */
     sigjmp_buf jump;
 } ParserCall;
 
@@ -235,6 +241,40 @@ static Status fetch_error(ParserCall *call, Error *err)
     return st;
 }
 
+/*
+ * P3. The charge follows the most that the context has held, so freed blocks need no hook. A refusal jumps, because on
+ * NULL the library would print its contexts to stderr. No block is half linked when it asks for memory.
+ */
+static void charge_block(size_t bytes)
+{
+    const ErrorContextCallback *reports = error_context_stack;
+    while (reports != NULL && reports->callback != on_report) {
+        reports = reports->previous;
+    }
+    ParserCall *call = reports != NULL ? reports->arg : NULL;
+    if (call == NULL || call->context->mem_allocated + bytes <= call->charged_bytes) {
+        return;
+    }
+    const size_t further = call->context->mem_allocated + bytes - call->charged_bytes;
+    if (!budget_charge(call->budget, further)) {
+        call->refused_bytes = further;
+        siglongjmp(call->jump, 1);
+    }
+    call->charged_bytes += further;
+}
+
+void *bridge_malloc(size_t bytes)
+{
+    charge_block(bytes);
+    return malloc(bytes);
+}
+
+void *bridge_realloc(void *block, size_t bytes)
+{
+    charge_block(bytes);
+    return realloc(block, bytes);
+}
+
 static RawParseMode raw_mode(BridgeMode mode)
 {
     switch (mode) {
@@ -259,6 +299,10 @@ static Status run_parser(ParserCall *call, BridgeMode mode, Error *err, List **o
     if (sigsetjmp(call->jump, 0) == 0) {
         PG_exception_stack = &call->jump;
         *out_tree = raw_parser(call->text, raw_mode(mode));
+    } else if (call->refused_bytes > 0) {
+        CurrentMemoryContext = call->context;
+        FlushErrorState(); /* It may have been writing a report. */
+        st = ST_OUT_OF_MEMORY;
     } else {
         error_context_stack = NULL;
         st = fetch_error(call, err);
@@ -302,6 +346,7 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
     }
     call.filter.text = read.p;
+    call.budget = cx->budget;
     List *tree = NULL;
     guard_hold(); /* the library's frames lie below on_report */
     st = run_parser(&call, mode, cx->err, &tree);
@@ -309,6 +354,10 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
         st = run_with_names(&call, mode, cx->err, &tree);
     }
     guard_release();
+    if (UNLIKELY(call.refused_bytes > 0)) {
+        err_clear(cx->err);
+        st = ctx_nomem(cx, call.refused_bytes);
+    }
     if (st == ST_OK) {
         st = GUARDED(cx, convert_statements(cx, tree, text, len, shortened, env != NULL && env->stored, out_stmts));
     }
@@ -316,5 +365,8 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
         *out_parser_bytes = call.context->mem_allocated;
     }
     delete_context(call.context);
+    if (call.charged_bytes > 0) {
+        budget_release(cx->budget, call.charged_bytes);
+    }
     return st;
 }

@@ -1,5 +1,5 @@
 /*
- * parse/parse.c: the entries of the module around the bridge: what is checked, charged and reported per text.
+ * parse/parse.c: the entries of the module around the bridge: what is checked and reported per text.
  */
 #include <stdio.h>
 #include <string.h>
@@ -57,42 +57,24 @@ enum { COUNTED_FROM_BYTES = 1024 };
 enum { SIGN_RUN_MAX = 1000, COMMENT_DEPTH_MAX = 200 };
 
 typedef struct TextMeasure {
-    size_t tokens;
     bool too_complex;
     bool has_long_token;
 } TextMeasure;
 
-/* A text below a kilobyte is not looked at: each byte is taken for a token, and its square is small. */
+/* A text below a kilobyte is not looked at: its square is small. */
 static TextMeasure measure(const char *text, size_t len)
 {
-    TextMeasure m = {.tokens = 0};
+    TextMeasure m = {0};
     if (len < COUNTED_FROM_BYTES) {
-        return (TextMeasure){.tokens = len};
+        return m;
     }
     Scanner s = scan_begin(text, len);
     for (ScanToken t = scan_next(&s); t.kind != SCAN_END; t = scan_next(&s)) {
-        m.tokens++;
         m.has_long_token = m.has_long_token || t.len >= LONG_LITERAL_BYTES;
         m.too_complex = m.too_complex || (s.signs_until > s.pos && s.signs_until - s.pos > SIGN_RUN_MAX);
     }
     m.too_complex = m.too_complex || s.comment_depth_max > COMMENT_DEPTH_MAX;
     return m;
-}
-
-/*
- * Measured (test_deep): the densest texts, a+a+a+..., cost the parser 256 bytes a token at most; its blocks double, so
- * twice that may be had. A literal is held four times.
- */
-static size_t charge_of(const TextMeasure *m, size_t len)
-{
-    enum { FIXED = 8 * 1024, PER_BYTE = 5, PER_TOKEN = 512 };
-    return FIXED + PER_BYTE * len + PER_TOKEN * m->tokens;
-}
-
-size_t parse_charge_bytes(const char *text, size_t len)
-{
-    TextMeasure m = measure(text, len);
-    return charge_of(&m, len);
 }
 
 /* Identifiers that the scanner cut. PostgreSQL tells when it meets one, so not of those behind an error. */
@@ -194,27 +176,15 @@ static size_t notices_until(const Ctx *cx, Status st, const char *text, size_t l
 
 const ParseEnv parse_stored = {.stored = true};
 
-static Status run_charged(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str text, const TextMeasure *m,
-                          const ShortText *shortened, AstStmtList **out)
-{
-    size_t charge = charge_of(m, shortened != NULL ? shortened->text.len : text.len);
-    if (!budget_charge(cx->budget, charge)) {
-        return ctx_nomem(cx, charge);
-    }
-    Status st = bridge_parse(env, cx, mode, text.p, text.len, shortened, out, NULL);
-    budget_release(cx->budget, charge);
-    return st;
-}
-
 static Status run_measured(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str text, const TextMeasure *m,
                            AstStmtList **out)
 {
     if (LIKELY(!m->has_long_token)) {
-        return run_charged(env, cx, mode, text, m, NULL, out);
+        return bridge_parse(env, cx, mode, text.p, text.len, NULL, out, NULL);
     }
     ShortText shortened;
     Status st = short_text_make(cx, text, &shortened);
-    st = st == ST_OK ? run_charged(env, cx, mode, text, m, &shortened, out) : st;
+    st = st == ST_OK ? bridge_parse(env, cx, mode, text.p, text.len, &shortened, out, NULL) : st;
     short_text_done(&shortened);
     return st;
 }

@@ -7,7 +7,7 @@
  * Invariants
  *  P1  No PostgreSQL node, error or memory context outlives a call; no longjmp leaves the bridge.
  *  P2  The parser sees only valid UTF-8 without zero bytes.
- *  P3  What the parser may allocate is charged to cx->budget for the duration of the call (parse_charge_bytes).
+ *  P3  What the parser allocates is charged to cx->budget, block by block, until the call ends.
  *
  * Threads: any number may parse at once. A thread's parser memory (about 30 KiB, not charged: it outlives statements)
  * is made at its first parse and given back when it ends, or by parse_thread_done.
@@ -57,12 +57,6 @@ STATUS parse_type_name(const ParseEnv *env, Ctx *cx, const char *text, size_t le
 
 /* The 1-based character position that errors carry for a node's location; 0 for a location of -1. */
 int32_t parse_position(const char *text, size_t len, int32_t location);
-
-/*
- * The bytes charged to the budget while a text is parsed: an upper bound of what the parser allocates, from the
- * length and, beyond a page of text, the number of tokens (a long literal costs little more than its length).
- */
-size_t parse_charge_bytes(const char *text, size_t len);
 
 /*
  * Sets up and gives back the calling thread's parser. Both are optional: the first parse sets up, the thread's end

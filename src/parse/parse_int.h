@@ -16,6 +16,9 @@ typedef enum BridgeMode { BRIDGE_STATEMENTS, BRIDGE_EXPR, BRIDGE_TYPE_NAME } Bri
  */
 STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
                     const ShortText *shortened, AstStmtList **out_stmts, size_t *out_parser_bytes);
+/* The library calls these for malloc and realloc. If the budget refuses, they end the parser as one of its errors does. */
+void *bridge_malloc(size_t bytes);
+void *bridge_realloc(void *block, size_t bytes);
 
 /* The feature of PostgreSQL 18 that a syntax error at this byte (at most `len`) is due to, or NULL. */
 const char *later_syntax_at(const char *text, size_t len, size_t offset);

@@ -163,9 +163,19 @@ struct Plan {
     Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->rested */
     size_t resting_bytes;
     Plan *rested_before, *rested_after;
+    /* statement/kept_plans.h */
+    Statement *keeper; /* NULL = none */
+    Plan *kept_before, *kept_after;
+    size_t kept_bytes;
+    bool was_used;
     uint64_t
         rights_serial; /* SessionPrivate's when the role was last found to be allowed what it does; 0 = not asked yet */
 };
+
+typedef struct KeptPlans {
+    Plan *front, *back;
+    size_t count, bytes;
+} KeptPlans;
 
 struct Statement {
     Named named; /* of a prepared one */
@@ -174,7 +184,7 @@ struct Statement {
     Str text;         /* its part of the source's text */
     const Oid *given; /* types of $1.. as the client gave them, 0 = to be inferred */
     uint32_t n_given;
-    Plan *plan; /* the last one made; NULL = none, or a statement that is not planned */
+    Plan *plan; /* the last one made; NULL = none is kept, or a statement that is not planned */
     /* Of prepared ones, what the first analysis found: it must not change. */
     bool analysed;
     const Oid *params;
@@ -277,6 +287,7 @@ typedef struct RoutineCache {
     uint64_t generation;  /* session_generation when it was last emptied */
     bool is_stale;        /* it is to be emptied whatever the generation */
 } RoutineCache;
+void routines_forget(Session *s);
 void routines_done(Session *s);
 /* Runs CALL; the portal has the plan of its arguments. */
 STATUS call_run(Session *s, Portal *p, AstNode *tree);
@@ -765,6 +776,7 @@ typedef struct SessionPrivate {
         Plan *oldest, *newest;
         size_t bytes;
     } rested; /* the plans with an execution that rests */
+    KeptPlans kept_plans;
     struct CachedText {
         uint64_t hash;
         Source *source;     /* NULL: it has come once, */

@@ -8,6 +8,8 @@
 #include "session/replica/replica_int.h"
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
+#include "session/resources/governor.h"
+#include "session/statement/kept_plans.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -513,6 +515,10 @@ void session_rest(Session *s)
         distribution(s)->rest(s);
     }
     plans_forget_rested(s);
+    if (budget_surplus(&s->budget) == 0 || governor_is_short(s->engine->governor)) {
+        routines_forget(s);
+        kept_plans_drop_unused(s);
+    }
     stats_session_rest(s);
     table_changes_rest(s);
     txn_rest_home(&own->last_txn);
@@ -578,9 +584,7 @@ static Status next_statement(Session *s, Portal **out_portal)
     Statement *st = &own->text->statements[own->text_at++];
     if (own->text_at > 1) {
         /* A text of several statements runs only once, and their plans together may be more than there is memory. */
-        Statement *previous = st - 1;
-        plan_drop(s, previous->plan);
-        previous->plan = NULL;
+        statement_forget_plan(s, st - 1);
         int64_t begun_us = s->facts.statement_us;
         session_running(s, st->text);
         s->facts.statement_us = begun_us; /* one time for the whole text */

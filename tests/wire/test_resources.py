@@ -319,6 +319,61 @@ def one_query_gets_much_memory_and_many_spill():
         assert counter(c, "temp_bytes") > 0 and usage(c, "memory_limit")[0] < 192 * MB
 
 
+# ---- small containers ----
+
+def length_of(megabytes):
+    return f"select length(repeat('x', {megabytes * MB} + (random() * 0)::int))"
+
+
+def statements_borrow_from_a_full_pool():
+    with in_cgroup(256, "freeze_after=-1") as (s, _):
+        c = s.connect()
+        fill(c, "t", 130)
+        fails("53200", c.query, length_of(300))
+        assert usage(c, "buffer_pool_size")[1] > 100 * MB
+        assert one(c, length_of(120)) == str(120 * MB)
+        c.query("insert into t values " + ", ".join(f"(-{i}, 'name {i}')" for i in range(60000)))
+        status = pathlib.Path(f"/proc/{s.process.pid}/status").read_text(encoding="ascii")
+        assert SANITIZED or int(re.search(r"VmHWM:\s*(\d+)", status)[1]) * 1024 < 256 * MB, status
+        await_limit(c, "memory_limit", 64 * MB)
+        wait_for(lambda: one(c, "select count(pad) from t") == "190000" and usage(c, "buffer_pool_size")[1] == 128 * MB)
+        alter(c, "buffer_pool_size", "128MB")
+        fails("53200", c.query, length_of(120))
+        assert not s.has_warned(), s.log()
+
+
+def create_large_plans(c, count):
+    """A plan of the view takes over 200 kB, and the function has `count` of them."""
+    c.query(f"""create view v as select '{'x' * 200_000}' || i as pad from generate_series(1, 1) i;
+        create procedure add(inout n int) language plpgsql as
+            $$ begin {'select n + sign(length(pad)) into n from v;' * count} end $$;
+        create function f(n int) returns int language plpgsql as $$ begin call add(n); return n; end $$""")
+
+
+def busy_sessions_drop_plans():
+    with serve("memory_limit=64MB") as s:
+        c = s.connect()
+        create_large_plans(c, 250)
+        c.query("begin; declare held cursor for select f(i) from generate_series(1, 1) i")
+        for i in range(250):
+            c.query(f"prepare p{i} as select length(pad) + {i} from v")
+        assert one(c, "fetch held") == "251"
+        assert [one(c, f"execute p{i}") for i in (0, 249)] == ["200001", "200250"]
+        c.query("drop view v; create view v as select 'y' as pad")
+        assert one(c, "execute p1") == "2"
+
+
+def idle_sessions_give_their_plans_to_a_statement():
+    with serve("memory_limit=128MB") as s:
+        c, idle = s.connect(), s.connect()
+        create_large_plans(c, 70)
+        size = 110 - usage(c, "memory_limit")[0] // MB
+        idle.query("begin; select f(0);" + "".join(f"prepare p{i} as select length(pad) from v;" for i in range(70)))
+        assert usage(c, "memory_limit")[0] // MB + size > 128, usage(c, "memory_limit")
+        assert one(c, length_of(size)) == str(size * MB)
+        assert (one(idle, "execute p0"), one(idle, "select f(1)")) == ("200001", "71")
+
+
 # ---- the limits of a role ----
 
 def limited(s, *settings):
@@ -410,5 +465,6 @@ CASES = (alter_system_stands_above_the_file, alter_system_checks_what_it_writes,
          a_smaller_pool_gives_memory_back, requests_queue_for_a_connection, more_connections_can_all_have_a_transaction,
          it_starts_with_few_addresses, the_pool_follows_its_cgroup, memory_doubles_before_it_refuses,
          one_query_gets_much_memory_and_many_spill, sessions_of_a_role_share_its_memory, statements_of_a_role_queue,
+         statements_borrow_from_a_full_pool, busy_sessions_drop_plans, idle_sessions_give_their_plans_to_a_statement,
          other_groups_limit_a_roles_memory, the_manual_is_right)
 tap.run(*(case for case in CASES if case.__name__ in sys.argv[2:] or len(sys.argv) == 2))

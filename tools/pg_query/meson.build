@@ -50,10 +50,12 @@ keep_symbols = []
 foreach symbol : pg_query_symbols
   keep_symbols += '--keep-global-symbol=' + symbol
 endforeach
+# The library's blocks are charged in src/parse/bridge.c.
+charged_symbols = ['--redefine-sym=malloc=bridge_malloc', '--redefine-sym=realloc=bridge_realloc']
 pg_query_object = custom_target('pg_query',
   input: pg_query_all,
   output: 'pg_query.o',
-  command: [find_program('objcopy'), keep_symbols, '@INPUT@', '@OUTPUT@'],
+  command: [find_program('objcopy'), keep_symbols, charged_symbols, '@INPUT@', '@OUTPUT@'],
 )
 
 pg_query_dep = declare_dependency(sources: pg_query_object, include_directories: postgres_headers)

@@ -78,9 +78,12 @@ unsigned engine_processors(Engine *e);
 typedef struct ServerUsage {
     uint32_t tokens_used, tokens, sessions, sessions_max;
 } ServerUsage;
-typedef ServerUsage ServerUsageFn(void *arg);
-/* Sessions call `fn`, holding no lock. NULL takes it back, while no statement runs. */
-void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg);
+typedef struct ServerHooks {
+    ServerUsage (*usage)(void *arg); /* Sessions call it, holding no lock. */
+    void (*rest_idle)(void *arg);    /* Makes idle connections call session_rest soon. It must not lock or wait. */
+} ServerHooks;
+/* NULL takes them back, while no statement runs. */
+void engine_set_server_hooks(Engine *e, const ServerHooks *hooks, void *arg);
 
 /*
  * The verifier over everything (catalog_check); nobody else may be at work. Problems are counted and reported there; other statuses than

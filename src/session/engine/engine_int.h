@@ -24,6 +24,7 @@
 #include "session/engine/engine.h"
 #include "session/engine/last_login.h"
 #include "session/resources/governor.h"
+#include "session/resources/shortage.h"
 #include "session/session.h"
 #include "session/stats/stats_int.h"
 #include "settings/settings.h"
@@ -61,6 +62,7 @@ struct Engine {
     File *lock;
     ServerSettings *settings;
     Governor *governor;
+    Shortage shortage; /* of `budget`, which is still charged when the governor has gone */
     const CommandDef *commands[AST_TAG_COUNT]; /* by tag; NULL = not known */
     const SessionModules *modules;
     const CopyOps *copy;

@@ -8,9 +8,11 @@
  *
  * R1  The budget's limit covers the pool: it rises before the pool grows, and falls after it has shrunk (set_budget).
  * R2  Only one thread resizes the pool: the governor's, or without threads the one that reloads.
+ * R3  Frames count as lent only once the pool has given them up (resize_pool), so a loan never raises the sum of the ceilings.
  */
 #include "session/resources/governor.h"
 
+#include "base/allocator.h"
 #include "base/try.h"
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
@@ -25,6 +27,10 @@ enum {
     REST_AFTER_US = 5 * 1000 * 1000,
     NOTABLE_BYTES = 1 << 20,
     AFTER_PRESSURE_US = 5 * 1000 * 1000, /* the pool does not grow for so long */
+    LOAN_US = 2 * 1000 * 1000,           /* a loan is kept for so long after it was needed */
+    SHORT_US = 1000 * 1000,              /* between requests to idle sessions, while no charge waits */
+    REST_PAUSE_US = 50 * 1000,
+    REST_PAUSES_MAX = 20,
     AFTER_FAILURE_US = 60 * 1000 * 1000,
 };
 
@@ -48,11 +54,14 @@ struct Governor {
     int64_t active_us;   /* when a page was last missed, or the use changed notably */
     int64_t no_growth_until_us;
     MemorySize memory;
-    ServerUsageFn *server_usage;
+    size_t loan;           /* of the pool to other memory, on top of `memory` */
+    size_t frames_to_lend; /* bytes of the resize that is under way (R3) */
+    int64_t loan_needed_us;
+    const ServerHooks *server;
     void *server_arg;
 
     OsThread *thread;           /* changes only while the engine opens, reloads or closes */
-    _Atomic uint32_t word;      /* parked on */
+    _Atomic int64_t short_until_us;
     _Atomic uint32_t interrupt; /* ends the thread, and a resize under way */
 };
 
@@ -82,6 +91,17 @@ static size_t memory_ceiling(const Governor *g)
     return g->memory_is_auto ? sizing_memory_ceiling(&share, g->address_limit) : g->memory.limit_bytes;
 }
 
+static size_t loan_most(const Governor *g)
+{
+    const bool lends = g->pool_is_auto && g->memory_is_auto && g->address_limit == UINT64_MAX; /* It keeps its addresses. */
+    return lends ? sizing_loan_most(pool_ceiling(g), memory_ceiling(g)) : 0;
+}
+
+static size_t memory_limit(const Governor *g)
+{
+    return g->memory.limit_bytes + g->loan;
+}
+
 /* ---- use ---- */
 
 typedef struct Use {
@@ -109,10 +129,10 @@ static void set_budget(Governor *g)
     ServerSettings *settings = g->engine->settings;
     const size_t pool = g->pool_covered + g->pool_covered / 32;
     ASSERT(pool >= store_pool_charge(g->pool_covered)); /* R1 */
-    budget_set_limit(&g->engine->budget, g->memory.reach_bytes + pool);
+    budget_set_limit(&g->engine->budget, g->memory.reach_bytes + g->loan + pool);
     budget_set_reserve(&g->engine->budget, g->memory.reach_bytes / 16);
     server_setting_note_auto(settings, SETTING_buffer_pool_size, (int64_t)(g->pool_covered / 1024));
-    server_setting_note_auto(settings, SETTING_memory_limit, (int64_t)(g->memory.limit_bytes / 1024));
+    server_setting_note_auto(settings, SETTING_memory_limit, (int64_t)(memory_limit(g) / 1024));
     server_setting_note_auto(settings, SETTING_work_mem, (int64_t)(sizing_work_mem(memory_ceiling(g)) / 1024));
 }
 
@@ -144,7 +164,8 @@ static void step_memory(Governor *g, const Use *use, bool pressure)
 {
     const size_t from = g->memory.limit_bytes;
     if (g->memory_is_auto) {
-        g->memory = sizing_memory_step(&g->state, memory_ceiling(g), g->memory, use->memory_bytes, pressure);
+        const size_t own_bytes = use->memory_bytes > g->loan ? use->memory_bytes - g->loan : 0;
+        g->memory = sizing_memory_step(&g->state, memory_ceiling(g), g->memory, own_bytes, pressure);
         log_step(g, SETTING_memory_limit, from, g->memory.limit_bytes,
                  g->memory.limit_bytes > from ? "over 80% was in use" : reason_to_shrink(pressure));
     }
@@ -161,9 +182,35 @@ static void step_pool(Governor *g, const Use *use, bool pressure)
         g->no_growth_until_us = now_us + AFTER_PRESSURE_US;
     }
     if (g->pool_is_auto) {
-        g->pool_wanted = sizing_pool_step(&g->state, pool_ceiling(g), pool, pressure);
+        const size_t ceiling = pool_ceiling(g), lendable = sizing_loan_most(ceiling, 0);
+        g->pool_wanted = sizing_pool_step(&g->state, ceiling - (g->loan < lendable ? g->loan : lendable), pool, pressure);
         g->pool_reason =
             g->pool_wanted > pool.bytes ? "over 80% was in use, and pages were missed" : reason_to_shrink(pressure);
+    }
+}
+
+/* After step_pool, whose growth it overrules. */
+static void step_loan(Governor *g, const Use *use, size_t wanted_bytes, bool pressure)
+{
+    const int64_t now_us = os_monotonic_us();
+    const size_t from = memory_limit(g);
+    const size_t loan = sizing_loan_step(g->loan, loan_most(g), g->memory.reach_bytes, use->memory_bytes + wanted_bytes);
+    g->frames_to_lend = 0;
+    g->loan_needed_us = loan >= g->loan ? now_us : g->loan_needed_us;
+    if (loan > g->loan) {
+        const size_t pool = g->pool_wanted < use->pool_bytes ? g->pool_wanted : use->pool_bytes;
+        const LoanParts parts = sizing_loan_parts(&g->state, pool_ceiling(g), use->pool_bytes, g->loan, loan - g->loan);
+        g->loan += parts.of_growth;
+        g->frames_to_lend = parts.of_frames;
+        g->pool_wanted = pool;
+        if (use->pool_bytes - parts.of_frames < pool) {
+            g->pool_wanted = use->pool_bytes - parts.of_frames;
+            g->pool_reason = "it lends to memory_limit";
+        }
+        log_step(g, SETTING_memory_limit, from, memory_limit(g), "it borrows from the buffer pool");
+    } else if (pressure || now_us - g->loan_needed_us >= LOAN_US) {
+        g->loan = loan;
+        log_step(g, SETTING_memory_limit, from, memory_limit(g), "it returns memory to the buffer pool");
     }
 }
 
@@ -186,6 +233,7 @@ static void follow_settings(Governor *g)
     g->memory_is_auto = memory == SETTING_AUTO;
     if (!g->memory_is_auto) {
         g->memory = (MemorySize){(size_t)memory, (size_t)memory};
+        g->loan = g->frames_to_lend = 0;
     }
     if (!g->pool_is_auto) {
         g->pool_wanted = (size_t)pool / PAGE_BYTES * PAGE_BYTES;
@@ -206,6 +254,7 @@ static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
     const Status st = store_resize_pool(&cx, engine_store(g->engine), to);
     mutex_lock(&g->mutex);
     g->pool_covered = use_now(g).pool_bytes;
+    g->loan += st == ST_OK ? g->frames_to_lend : 0; /* R3 */
     set_budget(g);
     log_step(g, SETTING_buffer_pool_size, from, g->pool_covered, reason);
     if (st != ST_OK) {
@@ -218,19 +267,22 @@ static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
     }
 }
 
-/* Returns how long nothing needs another look. */
-static int64_t look(Governor *g)
+/* Charges wait for `wanted_bytes`. Returns how long nothing needs another look. */
+static int64_t look(Governor *g, size_t wanted_bytes)
 {
     mutex_lock(&g->mutex);
     const bool reads = os_monotonic_us() - g->read_us >= READ_MACHINE_US;
     if (reads) {
         read_machine(g);
+    } else if (wanted_bytes > 0) {
+        g->state = machine_read(&g->machine);
     }
     const bool pressure = reads && sizing_under_pressure(&g->state);
     const Use use = use_now(g);
     const int64_t look_us = is_at_rest(g, &use) ? REST_US : LOOK_US;
     step_memory(g, &use, pressure);
     step_pool(g, &use, pressure);
+    step_loan(g, &use, wanted_bytes, pressure);
     const size_t wanted = g->pool_wanted;
     const char *reason = g->pool_reason;
     const int64_t pause_us = g->pool_is_auto || g->memory_is_auto ? look_us : READ_MACHINE_US;
@@ -243,19 +295,73 @@ static int64_t look(Governor *g)
     return pause_us;
 }
 
+static void ask_idle_sessions(Governor *g)
+{
+    mutex_lock(&g->mutex);
+    if (g->server != NULL) {
+        atomic_store(&g->short_until_us, os_monotonic_us() + SHORT_US);
+        g->server->rest_idle(g->server_arg);
+    }
+    mutex_unlock(&g->mutex);
+}
+
+/* They give no answer, so this waits as long as the use falls. */
+static void await_idle_sessions(Engine *e)
+{
+    size_t before = SIZE_MAX;
+    for (unsigned i = 0; i < REST_PAUSES_MAX && shortage_lasts(&e->shortage) && budget_used(&e->budget) < before; i++) {
+        before = budget_used(&e->budget);
+        os_sleep_us(REST_PAUSE_US);
+    }
+}
+
+/* The limit that other memory is charged against, now or at most. */
+static size_t reach(Governor *g, bool at_most)
+{
+    mutex_lock(&g->mutex);
+    const size_t bytes = at_most ? memory_ceiling(g) + loan_most(g) : g->memory.reach_bytes + g->loan;
+    mutex_unlock(&g->mutex);
+    return bytes;
+}
+
+/* A look, and what else helps the charges that wait. Returns as `look` does. */
+static int64_t run_round(Governor *g)
+{
+    Engine *e = g->engine;
+    const size_t wanted_bytes = shortage_begin_round(&e->shortage);
+    if (wanted_bytes > 0) {
+        allocator_release_pages(); /* The machine counts them as used. */
+    }
+    if (wanted_bytes > 0 || (budget_spare(&e->budget) == 0 && !governor_is_short(g))) {
+        ask_idle_sessions(g);
+    }
+    const size_t reach_before = reach(g, false);
+    const int64_t pause_us = look(g, wanted_bytes);
+    const bool has_gained = reach(g, false) > reach_before;
+    if (wanted_bytes > 0 && !has_gained) {
+        await_idle_sessions(e);
+    }
+    shortage_end_round(&e->shortage, wanted_bytes > 0 && !has_gained && shortage_lasts(&e->shortage), reach(g, true));
+    return pause_us;
+}
+
 static void governor_main(void *arg)
 {
     Governor *g = arg;
-    /* The word is read before each look, so a reload or a stop during the look ends the pause. */
-    for (uint32_t word = atomic_load(&g->word); atomic_load(&g->interrupt) == 0; word = atomic_load(&g->word)) {
-        os_park(&g->word, word, look(g));
+    Shortage *shortage = &g->engine->shortage;
+    _Atomic uint32_t *word = &shortage->governor_word;
+    shortage_serve(shortage, &g->engine->budget);
+    /* The word is read before each round, so a reload, a stop or a charge during the round ends the pause. */
+    for (uint32_t seen = atomic_load(word); atomic_load(&g->interrupt) == 0; seen = atomic_load(word)) {
+        os_park(word, seen, run_round(g));
     }
+    shortage_stop(shortage);
 }
 
 static void wake(Governor *g)
 {
-    atomic_fetch_add(&g->word, 1);
-    os_unpark(&g->word, 1);
+    atomic_fetch_add(&g->engine->shortage.governor_word, 1);
+    os_unpark(&g->engine->shortage.governor_word, 1);
 }
 
 static Status start_thread(Governor *g, Error *err)
@@ -348,7 +454,7 @@ void governor_reload(Governor *g)
     if (g->thread != NULL) {
         wake(g);
     } else if (changes && !g->engine->has_threads) {
-        (void)look(g);
+        (void)look(g, 0);
     } else if (changes && start_thread(g, &err) != ST_OK) {
         log_error(g->engine->log, LOG_WARNING, &err, "starting the thread that resizes the buffer pool");
     }
@@ -383,6 +489,11 @@ Status governor_check_pool(Governor *g, int64_t bytes, Error *err)
                          (unsigned long long)(limit >> 20));
 }
 
+bool governor_is_short(const Governor *g)
+{
+    return os_monotonic_us() < atomic_load(&g->short_until_us);
+}
+
 Crew *governor_crew(Governor *g)
 {
     return g->crew;
@@ -400,11 +511,11 @@ void engine_set_busy_processors(Engine *e, unsigned busy)
     crew_set_room(e->governor->crew, !gives_way ? UINT32_MAX : spare > busy ? spare - busy : 0);
 }
 
-void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg)
+void engine_set_server_hooks(Engine *e, const ServerHooks *hooks, void *arg)
 {
     Governor *g = e->governor;
     mutex_lock(&g->mutex);
-    g->server_usage = fn;
+    g->server = hooks;
     g->server_arg = arg;
     mutex_unlock(&g->mutex);
 }
@@ -420,7 +531,7 @@ SysResource governor_memory(Governor *g)
     mutex_lock(&g->mutex);
     const Use use = use_now(g);
     step_memory(g, &use, false); /* The limit that is shown covers the use that is shown. */
-    const SysResource memory = row(SETTING_memory_limit, use.memory_bytes, g->memory.limit_bytes, memory_ceiling(g));
+    const SysResource memory = row(SETTING_memory_limit, use.memory_bytes, memory_limit(g), memory_ceiling(g));
     mutex_unlock(&g->mutex);
     return memory;
 }
@@ -432,12 +543,12 @@ unsigned governor_rows(Governor *g, SysResource out[GOVERNOR_ROWS_MAX])
     const Use use = use_now(g);
     out[n++] =
         row(SETTING_buffer_pool_size, use.pool_used_bytes, use.pool_bytes, g->pool_is_auto ? pool_ceiling(g) : 0);
-    ServerUsageFn *server_usage = g->server_usage;
+    const ServerHooks *hooks = g->server;
     void *arg = g->server_arg;
     mutex_unlock(&g->mutex);
     out[n++] = governor_memory(g);
-    if (server_usage != NULL) {
-        const ServerUsage server = server_usage(arg);
+    if (hooks != NULL) {
+        const ServerUsage server = hooks->usage(arg);
         out[n++] = row(SETTING_run_tokens, server.tokens_used, server.tokens, 0);
         out[n++] = row(SETTING_max_connections, server.sessions, server.sessions_max, 0);
     }

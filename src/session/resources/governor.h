@@ -22,6 +22,8 @@ FirstSizes governor_first_sizes(const Governor *g);
 
 /* The store is open. `follows`: the machine is watched even if no size is auto. */
 STATUS governor_start(Governor *g, bool follows, Error *err);
+/* Has memory run short within the last second? */
+bool governor_is_short(const Governor *g);
 /* The settings have changed. The memory limit follows at once, the pool in the background. One caller at a time. */
 void governor_reload(Governor *g);
 

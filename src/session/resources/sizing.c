@@ -10,6 +10,7 @@ enum {
     POOL_START = 256 * MB,
     MEMORY_START = 1024 * MB,
     PRESSURE_PART = 16,
+    KEPT_PART = 8,   /* The pool does not lend this part of its ceiling. */
     MARGIN_PART = 8, /* Growth leaves this part of the memory available. */
 };
 
@@ -21,6 +22,11 @@ static size_t least(uint64_t a, uint64_t b)
 static size_t most(size_t a, size_t b)
 {
     return a > b ? a : b;
+}
+
+static size_t less(size_t a, size_t b)
+{
+    return a > b ? a - b : 0;
 }
 
 static size_t whole(size_t bytes)
@@ -107,4 +113,31 @@ MemorySize sizing_memory_step(const MachineState *m, size_t ceiling, MemorySize 
 size_t sizing_work_mem(size_t memory_ceiling)
 {
     return least(WORK_MEM_MOST_BYTES, most(WORK_MEM_SURE_BYTES, whole(memory_ceiling / 4)));
+}
+
+/* ---- loans ---- */
+
+static size_t pool_kept(size_t ceiling)
+{
+    return most(POOL_LEAST, whole(ceiling / KEPT_PART));
+}
+
+size_t sizing_loan_most(size_t pool_ceiling, size_t memory_ceiling)
+{
+    return least(less(pool_ceiling, pool_kept(pool_ceiling)), less(MEMORY_START, memory_ceiling));
+}
+
+size_t sizing_loan_step(size_t loan_bytes, size_t most_bytes, size_t own_bytes, size_t needed_bytes)
+{
+    const size_t free_bytes = less(own_bytes + loan_bytes, needed_bytes);
+    const bool stays = free_bytes >= own_bytes / 4 && free_bytes <= own_bytes / 2;
+    return least(most_bytes, stays ? loan_bytes : whole(less(needed_bytes + own_bytes / 8 * 3, own_bytes)));
+}
+
+LoanParts sizing_loan_parts(const MachineState *m, size_t pool_ceiling, size_t pool_bytes, size_t loan_bytes,
+                            size_t further_bytes)
+{
+    const size_t growth = least(less(pool_ceiling, loan_bytes + pool_bytes), affordable(m));
+    const size_t of_growth = whole(least(further_bytes, growth));
+    return (LoanParts){of_growth, whole(least(further_bytes - of_growth, less(pool_bytes, pool_kept(pool_ceiling))))};
 }

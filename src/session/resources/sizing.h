@@ -42,6 +42,23 @@ MemorySize sizing_memory_start(size_t ceiling);
 /* The limit never falls so low that what is in use would leave no room. */
 MemorySize sizing_memory_step(const MachineState *m, size_t ceiling, MemorySize now, size_t used_bytes, bool halve);
 
+/*
+ * Other memory borrows from the pool: its limit rises by the loan, and the pool's ceiling falls. The pool keeps an eighth of
+ * its ceiling, and no loan takes the limit beyond 1 GB.
+ */
+size_t sizing_loan_most(size_t pool_ceiling, size_t memory_ceiling);
+/*
+ * The next loan, for a limit of `own_bytes` without it. It keeps between a quarter and a half of `own_bytes` free: in that
+ * band no work spills early, and none takes memory only to be faster (budget_spare, budget_surplus).
+ */
+size_t sizing_loan_step(size_t loan_bytes, size_t most_bytes, size_t own_bytes, size_t needed_bytes);
+/* Where a further loan comes from: first from what the pool could still grow by, and then from its frames. */
+typedef struct LoanParts {
+    size_t of_growth, of_frames;
+} LoanParts;
+LoanParts sizing_loan_parts(const MachineState *m, size_t pool_ceiling, size_t pool_bytes, size_t loan_bytes,
+                            size_t further_bytes);
+
 /* What one operator can get when it is alone. */
 size_t sizing_work_mem(size_t memory_ceiling);
 

@@ -26,7 +26,7 @@ void routine_release(Session *s, CachedRoutine *r)
     mem_free(&s->budget, r, sizeof *r);
 }
 
-static void forget_all(Session *s)
+void routines_forget(Session *s)
 {
     U64Map *cached = &s->own->routines.cached;
     size_t cursor = 0;
@@ -41,7 +41,7 @@ static void forget_all(Session *s)
 
 void routines_done(Session *s)
 {
-    forget_all(s);
+    routines_forget(s);
     u64map_done(&s->own->routines.cached);
     u64map_done(&s->own->routines.is_protected);
     u64map_done(&s->own->routines.authors);
@@ -52,7 +52,7 @@ void routines_forget_if_stale(Session *s)
     RoutineCache *cache = &s->own->routines;
     const uint64_t generation = session_generation(s);
     if (UNLIKELY(cache->is_stale || cache->generation != generation)) {
-        forget_all(s);
+        routines_forget(s);
         cache->is_stale = false;
         cache->generation = generation;
     }

@@ -12,8 +12,7 @@ void cursor_wants_places(Session *s, Statement *st)
 {
     if (st->tree != NULL && st->tree->tag == AST_SELECT_STMT && !st->is_cursor) {
         st->is_cursor = true;
-        plan_drop(s, st->plan); /* it was made without */
-        st->plan = NULL;
+        statement_forget_plan(s, st); /* it was made without */
     }
 }
 

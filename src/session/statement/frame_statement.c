@@ -91,12 +91,6 @@ const struct UserFn *statement_procedure(const Statement *st)
     return st->plan->logical->call->procedure;
 }
 
-void statement_forget_plan(Session *s, Statement *st)
-{
-    plan_drop(s, st->plan);
-    st->plan = NULL;
-}
-
 /* ---- starting ---- */
 
 static Status admit_if_confined(Session *s, const AstNode *tree)

@@ -22,6 +22,7 @@
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
 #include "session/statement/direct.h"
+#include "session/statement/kept_plans.h"
 #include "session/statement/plan_tables.h"
 #include "session/statement/rewritten.h"
 #include "storage/frozen/frozen.h"
@@ -221,7 +222,7 @@ void source_release(Session *s, Source *source)
         return;
     }
     for (uint32_t i = 0; i < source->n; i++) {
-        plan_drop(s, source->statements[i].plan);
+        statement_forget_plan(s, &source->statements[i]);
         source_release(s, source->statements[i].for_rows);
     }
     Source *shared = source->text.p != NULL ? text_of(source)->shared : NULL;
@@ -971,6 +972,7 @@ static Status refresh_plan(Session *s, Statement *st)
     if (st->plan != NULL) {
         /* As in PostgreSQL, a prepared statement stays with the tables that it has found. */
         st->plan->reads.keeps_names = st->analysed && !st->plan->names_relations && !st->plan->logical->depends_on_role;
+        st->plan->was_used = true;
         TRY(plan_lock(s, st->plan, &good));
     }
     if (!good) {
@@ -980,6 +982,7 @@ static Status refresh_plan(Session *s, Statement *st)
                              .literals = st->source->n_params > 0,
                              .rows = st->takes_rows,
                              .prepared = st->from_sql || st->analysed};
+        kept_plans_make_room(s);
         const bool is_timed = s->own->stats.tracks_planning;
         const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
         TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
@@ -992,8 +995,7 @@ static Status refresh_plan(Session *s, Statement *st)
             err_routine(&s->error, "RevalidateCachedQuery");
             return failed;
         }
-        plan_drop(s, st->plan);
-        st->plan = p;
+        statement_keep_plan(s, st, p);
     }
     return ST_OK;
 }
@@ -1044,13 +1046,18 @@ Status plan_refresh_bound_whole(Session *s, PlanBinder *bind, void *arg, Plan **
 
 Status plan_get(Session *s, Statement *st, Plan **out_plan)
 {
-    for (bool is_current = false; !is_current;) {
-        TRY(refresh_plan(s, st));
-        TRY(plan_may_run(s, st->plan));
-        TRY(plan_lock_members(s, st->plan, NULL, LOCK_WAIT, &is_current));
+    for (;;) { /* as in new_current_plan */
+        Plan *p = NULL;
+        bool is_current = false;
+        TRY(plan_get_unlocked(s, st, &p));
+        const Status status = plan_lock_members(s, p, NULL, LOCK_WAIT, &is_current);
+        if (status == ST_OK && is_current) {
+            *out_plan = p;
+            return ST_OK;
+        }
+        plan_drop(s, p);
+        TRY(status);
     }
-    *out_plan = plan_keep(st->plan);
-    return ST_OK;
 }
 
 Status plan_get_unlocked(Session *s, Statement *st, Plan **out_plan)

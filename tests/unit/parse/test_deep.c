@@ -168,12 +168,17 @@ static void the_charge_covers_the_parser(void **state)
             size_t used;
             arena_reset(&f->arena);
             err_clear(&f->err);
-            Status st = bridge_parse(NULL, &f->cx, BRIDGE_STATEMENTS, text, len, NULL, &list, &used);
+            Budget parser;
+            Ctx cx = f->cx;
+            budget_init(&parser, "parser", NULL, 0, 0);
+            cx.budget = &parser;
+            Status st = bridge_parse(NULL, &cx, BRIDGE_STATEMENTS, text, len, NULL, &list, &used);
             assert_true(st == ST_OK || st == ST_SYNTAX_ERROR || st == ST_STATEMENT_TOO_COMPLEX);
-            if (used > parse_charge_bytes(text, len)) {
-                fail_msg("%s%s... (%zu bytes): used %zu, charged %zu", parts[i][0], parts[i][1], len, used,
-                         parse_charge_bytes(text, len));
+            const size_t charged = budget_peak(&parser), first_block = 8192;
+            if (st == ST_OK && (used > charged + first_block || charged > 2 * used)) {
+                fail_msg("%s%s... (%zu bytes): used %zu, charged %zu", parts[i][0], parts[i][1], len, used, charged);
             }
+            budget_done(&parser);
             free(text);
         }
     }
@@ -189,13 +194,24 @@ static void the_charge_is_taken_and_given_back(void **state)
     assert_int_equal(budget_used(&f->budget), before);
 }
 
+static void the_parser_can_be_refused_any_block(void **state)
+{
+    Fixture *f = *state;
+    Status st = ST_OUT_OF_MEMORY;
+    for (size_t limit = 1024; st == ST_OUT_OF_MEMORY; limit += limit / 8) {
+        budget_set_limit(&f->budget, limit);
+        st = parse_repeated(f, "select 1", ",(1,'a')", 2000, " from json_table 'no name'");
+    }
+    assert_int_equal(st, ST_SYNTAX_ERROR);
+}
+
 static void a_long_literal_costs_little_more_than_its_length(void **state)
 {
     enum { MIB = 1024 * 1024 };
     Fixture *f = *state;
     size_t len;
     char *text = repeat("select '", "x", 8 * MIB, "'", &len);
-    assert_true(parse_charge_bytes(text, len) < 6 * len);
+    budget_set_limit(&f->budget, budget_used(&f->budget) + 2 * len);
     AstStmtList *list;
     assert_int_equal(parse_sql(NULL, &f->cx, text, len, &list), ST_OK);
     const AstSelectStmt *s = (const AstSelectStmt *)list->items[0].stmt;
@@ -214,6 +230,7 @@ int main(void)
         TEST(small_stacks_are_respected),
         TEST(the_charge_covers_the_parser),
         TEST(the_charge_is_taken_and_given_back),
+        TEST(the_parser_can_be_refused_any_block),
         TEST(a_long_literal_costs_little_more_than_its_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

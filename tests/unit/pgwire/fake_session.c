@@ -188,9 +188,11 @@ void engine_set_start_check(Engine *e, const StartCheck *check)
     (void)check;
 }
 
-void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg)
+void engine_set_server_hooks(Engine *e, const ServerHooks *hooks, void *arg)
 {
-    (void)e, (void)fn, (void)arg;
+    (void)e;
+    (void)hooks;
+    (void)arg;
 }
 
 void engine_set_busy_processors(Engine *e, unsigned n)

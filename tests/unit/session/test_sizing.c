@@ -81,12 +81,40 @@ static void ceilings_fit_small_machines(void **state)
     assert_int_equal(sizing_memory_ceiling(&large, bytes(2000)), bytes(500));
 }
 
+static size_t loan_step(size_t loan, size_t needed)
+{
+    return sizing_loan_step(bytes(loan), sizing_loan_most(bytes(256), bytes(128)), bytes(128), bytes(needed)) / MB;
+}
+
+static void a_loan_follows_the_need(void **state)
+{
+    (void)state;
+    assert_int_equal(loan_step(0, 96), 0);
+    assert_int_equal(loan_step(0, 100), 20);
+    assert_int_equal(loan_step(20, 90), 20);
+    assert_int_equal(loan_step(20, 1000), 224);
+    assert_int_equal(loan_step(224, 30), 0);
+    assert_int_equal(sizing_loan_most(bytes(POOL_CEILING), bytes(MEMORY_CEILING)), 0);
+}
+
+static void a_loan_takes_frames_last(void **state)
+{
+    const MachineState roomy = machine(ALL), full = machine(ALL / 8);
+    (void)state;
+    LoanParts parts = sizing_loan_parts(&roomy, bytes(512), bytes(256), bytes(56), bytes(300));
+    assert_true(parts.of_growth == bytes(200) && parts.of_frames == bytes(100));
+    parts = sizing_loan_parts(&full, bytes(512), bytes(256), bytes(56), bytes(300));
+    assert_true(parts.of_growth == 0 && parts.of_frames == bytes(192));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_pool_doubles_while_it_misses),
         cmocka_unit_test(the_pool_halves_under_pressure),
         cmocka_unit_test(memory_follows_its_use),
+        cmocka_unit_test(a_loan_follows_the_need),
+        cmocka_unit_test(a_loan_takes_frames_last),
         cmocka_unit_test(ceilings_fit_small_machines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,91 @@
+/*
+ * session/statement/kept_plans.c: see kept_plans.h.
+ */
+#include "session/statement/kept_plans.h"
+
+enum { STEPS_FOR_PLAN = 16 };
+
+static void enqueue(KeptPlans *q, Plan *p)
+{
+    p->kept_before = q->back;
+    p->kept_after = NULL;
+    p->was_used = false;
+    *(q->back != NULL ? &q->back->kept_after : &q->front) = p;
+    q->back = p;
+    q->bytes += p->kept_bytes;
+    q->count++;
+}
+
+static void dequeue(KeptPlans *q, Plan *p)
+{
+    *(p->kept_before != NULL ? &p->kept_before->kept_after : &q->front) = p->kept_after;
+    *(p->kept_after != NULL ? &p->kept_after->kept_before : &q->back) = p->kept_before;
+    q->bytes -= p->kept_bytes;
+    q->count--;
+}
+
+void statement_forget_plan(Session *s, Statement *st)
+{
+    Plan *p = st->plan;
+    if (p != NULL) {
+        ASSERT(p->keeper == st); /* K1 */
+        dequeue(&s->own->kept_plans, p);
+        p->keeper = NULL;
+        st->plan = NULL;
+        plan_drop(s, p);
+    }
+}
+
+void statement_keep_plan(Session *s, Statement *st, Plan *p)
+{
+    ASSERT(p->keeper == NULL);
+    statement_forget_plan(s, st);
+    st->plan = p;
+    p->keeper = st;
+    p->kept_bytes = p->arena.total_bytes + (p->physical != NULL ? p->physical->arena.total_bytes : 0);
+    enqueue(&s->own->kept_plans, p);
+}
+
+/* A routine asks a CALL for its procedure without holding its plan (statement_procedure). */
+static bool is_in_use(const Session *s, const Plan *p)
+{
+    return p->references > 1 || (p->logical->call != NULL && s->own->frame->in_routine);
+}
+
+static void visit_front(Session *s, bool spares_used)
+{
+    KeptPlans *q = &s->own->kept_plans;
+    Plan *p = q->front;
+    if (is_in_use(s, p) || (spares_used && p->was_used)) {
+        dequeue(q, p);
+        enqueue(q, p);
+    } else {
+        statement_forget_plan(s, p->keeper);
+    }
+}
+
+/* All sessions together are sure of a quarter of the limit that applies to this one. */
+static size_t share_bytes(Session *s)
+{
+    const size_t of_engine = atomic_load(&s->engine->budget.reserve) * 4, of_role = s->budget.group_limit / 4;
+    return (of_role != 0 && of_role < of_engine ? of_role : of_engine) / (engine_session_count(s->engine) + 1);
+}
+
+void kept_plans_make_room(Session *s)
+{
+    const KeptPlans *q = &s->own->kept_plans;
+    for (unsigned i = 0; i < STEPS_FOR_PLAN && q->count > 0; i++) {
+        if (budget_surplus(&s->budget) > 0 || q->bytes <= share_bytes(s)) {
+            return;
+        }
+        visit_front(s, true);
+    }
+}
+
+void kept_plans_drop_unused(Session *s)
+{
+    const KeptPlans *q = &s->own->kept_plans;
+    for (size_t left = q->count; left > 0 && q->count > 0; left--) {
+        visit_front(s, false);
+    }
+}
