@@ -78,7 +78,7 @@ static Status add_page(Ctx *cx, StoreObject *o, uint32_t ordinal, PageUsage *u)
 
 Status page_usage(Ctx *cx, StoreObject *o, PageUsage *out_usage)
 {
-    PageUsage u = {.pages = object_page_count(o)};
+    PageUsage u = {.pages = object_length(o, true)};
     for (uint32_t ordinal = 0; ordinal < u.pages; ordinal++) {
         TRY(ctx_poll(cx));
         TRY(add_page(cx, o, ordinal, &u));

@@ -108,7 +108,7 @@ SYS_FN(relation_pages)
     CatRelation *table = NULL;
     StoreObject *object = NULL;
     const Status st = open_storage(r, r->args[0], false, &table, &object);
-    r->value.i64 = st == ST_OK ? object_page_count(object) : 0;
+    r->value.i64 = st == ST_OK ? object_length(object, true) : 0;
     catalog_release(table);
     return st;
 }
@@ -133,7 +133,7 @@ static Status read_block_number(SysRow *r, unsigned i, int64_t n_blocks, int64_t
 
 static Status load_pages(SysRow *r, const CatRelation *table, StoreObject *o)
 {
-    const int64_t n_blocks = argument_is(r, ARG_FORK, "main") ? object_page_count(o) : 0;
+    const int64_t n_blocks = argument_is(r, ARG_FORK, "main") ? object_length(o, true) : 0;
     int64_t first = 0, last = n_blocks - 1;
     ReadAhead ahead = {0};
     TRY(catalog_may_use(r->cx, r->view, table, ACL_SELECT));

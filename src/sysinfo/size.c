@@ -13,16 +13,16 @@
 static int64_t bytes_of(StoreObject *o, SizeMeasure measure)
 {
     if (measure == MEASURE_LENGTH) {
-        return (int64_t)object_page_count(o) * PAGE_BYTES;
+        return (int64_t)object_length(o, true) * PAGE_BYTES;
     }
     const int64_t owned = object_owned_pages(o);
     return (owned - object_frozen_counts(o).frozen_pages) * PAGE_BYTES;
 }
 
 /* An empty index counts the root that it will get. Programs divide by its size, which is never 0 in PostgreSQL. */
-static int64_t index_bytes(StoreObject *tree)
+static int64_t index_bytes(StoreObject *tree, SizeMeasure measure)
 {
-    const int64_t bytes = (int64_t)object_owned_pages(tree) * PAGE_BYTES;
+    const int64_t bytes = (int64_t)(measure == MEASURE_LENGTH ? object_length(tree, false) : object_owned_pages(tree)) * PAGE_BYTES;
     return bytes > 0 ? bytes : PAGE_BYTES;
 }
 
@@ -53,7 +53,7 @@ static SysSizes sizes_here(const CatRelation *table, Oid oid, SizeMeasure measur
     }
     sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table), measure) : 0;
     for (unsigned i = 0; i < table->n_indexes; i++) {
-        int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(btree_object(table->indexes[i].tree)) : 0;
+        int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(btree_object(table->indexes[i].tree), measure) : 0;
         if (table->oid == oid) {
             sizes.indexes += bytes;
         } else if (table->indexes[i].oid == oid) {
@@ -208,7 +208,7 @@ static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SizeMeasu
     if (row[rdb_storage_root].u64 == PAGE_NONE.v) {
         io_sizes->table += bytes_of(object, measure);
     } else {
-        io_sizes->indexes += index_bytes(object);
+        io_sizes->indexes += index_bytes(object, measure);
     }
     object_close(object);
     return ST_OK;

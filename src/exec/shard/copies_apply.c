@@ -248,10 +248,10 @@ static STATUS update(Series *s, Tid tid)
                         : ST_OK);
     if (moves) {
         const PageId page = tid_page(tid);
-        TRY(write_fill(w, true, &s->row, s->new_row));
         TRY(txn_move(&w->cx, s->env->txn, rel->table, &rel->shape, tid, s->new_row,
                      changes_key ? TXN_UPDATE : TXN_NO_KEY_UPDATE, ANY_VERSION, &result, &tid));
         relation_count(w->counts, RELATION_MOVED, result == TXN_ROW_OK && tid_page(tid).v != page.v);
+        TRY(write_fill(w, true, &s->row, s->new_row));
         TRY(result == TXN_ROW_OK ? write_entries(w, s->new_row, tid) : ST_OK);
     }
     TRY(result == TXN_ROW_OK ? ST_OK : missing(s));

@@ -80,6 +80,19 @@ uint32_t object_owned_pages(StoreObject *o)
     return pages;
 }
 
+uint32_t object_length(StoreObject *o, bool counts_gaps)
+{
+    spin_lock(&o->lock);
+    uint32_t pages = o->n_singles;
+    if (o->extents_end > 0) {
+        const uint64_t used = o->extents[o->extents_end - 1].used;
+        pages = extent_start(counts_gaps ? o->extents_end : o->n_extents - o->n_gaps);
+        pages -= used != 0 ? (uint32_t)__builtin_clzll(used) : EXTENT_PAGES;
+    }
+    spin_unlock(&o->lock);
+    return pages;
+}
+
 /* What is found counts only if the page was in use all the time. Each further round needs another freed page. */
 Status object_fix_page(Ctx *cx, StoreObject *o, PageId id, LatchMode mode, BufFrame **out_frame)
 {

@@ -24,6 +24,8 @@ void object_allow_shrinking(StoreObject *o, bool frees_pages);
 void object_note_empty(Ctx *cx, StoreObject *o, const BufFrame *f);
 /* object_page_count without the gaps. */
 uint32_t object_owned_pages(StoreObject *o);
+/* Either count, without the free pages at the end of the last extent. */
+uint32_t object_length(StoreObject *o, bool counts_gaps);
 /* As object_page_at, but false for the last pages of a mostly empty table, which are to become empty too. */
 bool object_page_to_fill(StoreObject *o, uint32_t ordinal, PageId *out_id);
 /* As buf_fix, for an id of any age. ST_NOT_FOUND, without an error: the page is not one that the object uses. */

@@ -21,6 +21,7 @@
 #include "txn/carry.h"
 #include "txn/repair/damaged.h"
 #include "txn/replay/replay_int.h"
+#include "txn/shrink/row_page.h"
 #include "txn/undo/versions_spill.h"
 
 enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, KEPT_ROWS = 1024 /* the list keeps so much room between passes */ };
@@ -223,7 +224,15 @@ static Status confirm_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
         has_doubts |= row->state == 0;
         row->state |= DEAD_CONFIRMED;
     }
-    return has_doubts ? examine_rows(cx, d, rows, n) : ST_OK;
+    const Status st = has_doubts ? examine_rows(cx, d, rows, n) : ST_OK;
+    if (st != ST_CORRUPTED || !row_page_is_gone(cx, d->pg->ts, d->table, tid_page(rows->tid))) {
+        return st;
+    }
+    err_clear(cx->err); /* an earlier pass has removed the rows, and their page was freed */
+    for (DeadRow *row = rows; row < rows + n; row++) {
+        row->state = 0;
+    }
+    return ST_OK;
 }
 
 /* 0: the row stays. */
