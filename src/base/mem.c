@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/allocator.h"
+#include "base/guard.h"
 
 enum { MAPPED_ALIGN = 4096 };
 enum { GROUP_RESERVE_PART = 16 }; /* This part of a group's limit is left to its modest members. */
@@ -101,10 +102,17 @@ static bool raise_within(_Atomic size_t *counter, size_t bytes, size_t limit)
     return true;
 }
 
+/* The limit for a charge of the calling thread. */
+static size_t limit_with_credit(const Budget *b)
+{
+    const BudgetRelief *relief = atomic_load(&b->relief);
+    return load(&b->limit) + (relief != NULL && guard_thread.holds > 0 ? load(&relief->credit_bytes) : 0);
+}
+
 /* Raises drawn by `bytes` unless that passes the limit (M2). */
 static bool raise_drawn(Budget *b, size_t bytes)
 {
-    if (!raise_within(&b->drawn, bytes, load(&b->limit))) {
+    if (!raise_within(&b->drawn, bytes, limit_with_credit(b))) {
         return false;
     }
     if (LIKELY(b->group == NULL)) {
@@ -153,15 +161,15 @@ static bool is_relieved(const Budget *b, unsigned n, size_t bytes, size_t leave)
 {
     enum { ATTEMPTS_MAX = 8 };
     BudgetRelief *relief = atomic_load(&b->relief);
-    return relief != NULL && n < ATTEMPTS_MAX && relief->make_room(relief, bytes, leave);
+    return relief != NULL && n < ATTEMPTS_MAX && relief->make_room(relief, b, bytes, leave);
 }
 
 static bool charge_leaving(Budget *b, size_t bytes, size_t leave)
 {
-    if (less(room(b), leave) < bytes || !budget_charge(b, bytes)) {
+    if (less(budget_free(b), leave) < bytes || !budget_charge(b, bytes)) {
         return false;
     }
-    if (room(b) < leave) { /* another thread has charged between the look and the charge */
+    if (budget_free(b) < leave) { /* another thread has charged between the look and the charge */
         budget_release(b, bytes);
         return false;
     }
@@ -262,9 +270,9 @@ static bool over_limit(const Budget *b)
 static bool charge_slow(Budget *b, size_t bytes)
 {
     for (;;) {
-        if (over_limit(b)) {
+        if (load(&b->drawn) > limit_with_credit(b)) {
             budget_trim(b);
-            if (over_limit(b) && (!is_relieved(b, 1, bytes, 0) || over_limit(b))) {
+            if (over_limit(b) && atomic_load(&b->relief) == NULL) { /* Otherwise `draw` decides. */
                 return false;
             }
         }
@@ -386,7 +394,7 @@ static size_t least_room(const Budget *b, size_t reserves)
 
 size_t budget_free(const Budget *b)
 {
-    return room(b);
+    return less(limit_with_credit(b), load(&b->drawn));
 }
 
 size_t budget_room(const Budget *b)

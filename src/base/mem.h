@@ -26,7 +26,7 @@
  * Invariants
  *  M1  used(budget) >= sum of bytes of live allocations charged to it (leaf budgets take from their parent in quanta).
  *  M2  used <= drawn <= limit at every level, also under concurrent charges (while a limit lowered below `used` is being
- *      worked off: charges fail).
+ *      worked off: charges fail). The credit of a BudgetRelief counts as part of the limit.
  *  M3  budget_done asserts that nothing is charged any more: a leak is an abort in tests, not a slow death.
  *  M4  drawn(child), summed over children, <= used(parent).
  *
@@ -63,12 +63,15 @@ typedef enum BudgetShare {
     BUDGET_OF_CLIENTS, /* for charges of at most BUDGET_MODEST_BYTES each */
 } BudgetShare;
 
+struct Budget;
 typedef struct BudgetRelief {
     /*
      * Tries to get `bytes` and `leave_bytes` free in the budget. It is called with whatever locks the charging thread holds,
      * and may wait for a bounded time. False: another attempt to charge is useless.
      */
-    bool (*make_room)(struct BudgetRelief *relief, size_t bytes, size_t leave_bytes);
+    bool (*make_room)(struct BudgetRelief *relief, const struct Budget *b, size_t bytes, size_t leave_bytes);
+    /* A thread that holds a lock or a latch (guard_hold) may pass the limit by so much: the owner may be waiting for it. */
+    _Atomic size_t credit_bytes;
 } BudgetRelief;
 
 typedef struct Budget {
@@ -122,7 +125,7 @@ bool budget_group_refused(const Budget *b);
  * could pass it, the allocator is made to release its pages. That affects the whole process.
  */
 void budget_bound_resident(Budget *b);
-/* What is left below this budget's own limit, with its reserve. */
+/* What is left below this budget's own limit for the calling thread, with reserve and credit. */
 size_t budget_free(const Budget *b);
 /* How much more can be charged without drawing on a reserve, at this budget or above it. */
 size_t budget_room(const Budget *b);

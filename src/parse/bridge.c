@@ -256,7 +256,10 @@ static void charge_block(size_t bytes)
         return;
     }
     const size_t further = call->context->mem_allocated + bytes - call->charged_bytes;
-    if (!budget_charge(call->budget, further)) {
+    guard_release(); /* Nobody waits for the parser, so it needs no credit (BudgetRelief). */
+    const bool is_charged = budget_charge(call->budget, further);
+    guard_hold();
+    if (!is_charged) {
         call->refused_bytes = further;
         siglongjmp(call->jump, 1);
     }

@@ -366,12 +366,14 @@ def busy_sessions_drop_plans():
 def idle_sessions_give_their_plans_to_a_statement():
     with serve("memory_limit=128MB") as s:
         c, idle = s.connect(), s.connect()
-        create_large_plans(c, 70)
-        size = 110 - usage(c, "memory_limit")[0] // MB
-        idle.query("begin; select f(0);" + "".join(f"prepare p{i} as select length(pad) from v;" for i in range(70)))
-        assert usage(c, "memory_limit")[0] // MB + size > 128, usage(c, "memory_limit")
+        create_large_plans(c, 10)
+        size, count = 110 - usage(c, "memory_limit")[0] // MB, 0
+        idle.query("begin; select f(0)")
+        while usage(c, "memory_limit")[0] // MB + size <= 128:
+            idle.query(f"prepare p{count} as select length(pad) from v")
+            count += 1
         assert one(c, length_of(size)) == str(size * MB)
-        assert (one(idle, "execute p0"), one(idle, "select f(1)")) == ("200001", "71")
+        assert (one(idle, "execute p0"), one(idle, "select f(1)")) == ("200001", "11")
 
 
 # ---- the limits of a role ----

@@ -60,7 +60,7 @@ struct Governor {
     const ServerHooks *server;
     void *server_arg;
 
-    OsThread *thread;           /* changes only while the engine opens, reloads or closes */
+    OsThread *thread; /* changes only while the engine opens, reloads or closes */
     _Atomic int64_t short_until_us;
     _Atomic uint32_t interrupt; /* ends the thread, and a resize under way */
 };
@@ -93,7 +93,8 @@ static size_t memory_ceiling(const Governor *g)
 
 static size_t loan_most(const Governor *g)
 {
-    const bool lends = g->pool_is_auto && g->memory_is_auto && g->address_limit == UINT64_MAX; /* It keeps its addresses. */
+    const bool lends =
+        g->pool_is_auto && g->memory_is_auto && g->address_limit == UINT64_MAX; /* It keeps its addresses. */
     return lends ? sizing_loan_most(pool_ceiling(g), memory_ceiling(g)) : 0;
 }
 
@@ -183,7 +184,8 @@ static void step_pool(Governor *g, const Use *use, bool pressure)
     }
     if (g->pool_is_auto) {
         const size_t ceiling = pool_ceiling(g), lendable = sizing_loan_most(ceiling, 0);
-        g->pool_wanted = sizing_pool_step(&g->state, ceiling - (g->loan < lendable ? g->loan : lendable), pool, pressure);
+        g->pool_wanted =
+            sizing_pool_step(&g->state, ceiling - (g->loan < lendable ? g->loan : lendable), pool, pressure);
         g->pool_reason =
             g->pool_wanted > pool.bytes ? "over 80% was in use, and pages were missed" : reason_to_shrink(pressure);
     }
@@ -194,7 +196,8 @@ static void step_loan(Governor *g, const Use *use, size_t wanted_bytes, bool pre
 {
     const int64_t now_us = os_monotonic_us();
     const size_t from = memory_limit(g);
-    const size_t loan = sizing_loan_step(g->loan, loan_most(g), g->memory.reach_bytes, use->memory_bytes + wanted_bytes);
+    const size_t loan =
+        sizing_loan_step(g->loan, loan_most(g), g->memory.reach_bytes, use->memory_bytes + wanted_bytes);
     g->frames_to_lend = 0;
     g->loan_needed_us = loan >= g->loan ? now_us : g->loan_needed_us;
     if (loan > g->loan) {
@@ -254,7 +257,10 @@ static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
     const Status st = store_resize_pool(&cx, engine_store(g->engine), to);
     mutex_lock(&g->mutex);
     g->pool_covered = use_now(g).pool_bytes;
-    g->loan += st == ST_OK ? g->frames_to_lend : 0; /* R3 */
+    if (st == ST_OK && g->frames_to_lend > 0) { /* R3 */
+        g->loan += g->frames_to_lend;
+        g->loan_needed_us = os_monotonic_us();
+    }
     set_budget(g);
     log_step(g, SETTING_buffer_pool_size, from, g->pool_covered, reason);
     if (st != ST_OK) {
@@ -288,9 +294,12 @@ static int64_t look(Governor *g, size_t wanted_bytes)
     const int64_t pause_us = g->pool_is_auto || g->memory_is_auto ? look_us : READ_MACHINE_US;
     g->pool_covered = wanted > use.pool_bytes ? wanted : use.pool_bytes;
     set_budget(g);
+    const size_t credit = loan_most(g) > g->loan ? sizing_credit(&g->state, loan_most(g) - g->loan) : 0;
     mutex_unlock(&g->mutex);
     if (wanted != use.pool_bytes) {
+        atomic_store(&g->engine->shortage.relief.credit_bytes, wanted < use.pool_bytes ? credit : 0); /* W1 */
         resize_pool(g, use.pool_bytes, wanted, reason);
+        atomic_store(&g->engine->shortage.relief.credit_bytes, 0);
     }
     return pause_us;
 }
@@ -309,7 +318,8 @@ static void ask_idle_sessions(Governor *g)
 static void await_idle_sessions(Engine *e)
 {
     size_t before = SIZE_MAX;
-    for (unsigned i = 0; i < REST_PAUSES_MAX && shortage_lasts(&e->shortage) && budget_used(&e->budget) < before; i++) {
+    for (unsigned i = 0;
+         i < REST_PAUSES_MAX && shortage_lasts(&e->shortage, &e->budget) && budget_used(&e->budget) < before; i++) {
         before = budget_used(&e->budget);
         os_sleep_us(REST_PAUSE_US);
     }
@@ -341,7 +351,8 @@ static int64_t run_round(Governor *g)
     if (wanted_bytes > 0 && !has_gained) {
         await_idle_sessions(e);
     }
-    shortage_end_round(&e->shortage, wanted_bytes > 0 && !has_gained && shortage_lasts(&e->shortage), reach(g, true));
+    shortage_end_round(&e->shortage, wanted_bytes > 0 && !has_gained && shortage_lasts(&e->shortage, &e->budget),
+                       reach(g, true));
     return pause_us;
 }
 

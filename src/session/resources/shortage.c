@@ -18,14 +18,14 @@ static bool has_ended(const Shortage *s, uint32_t round)
     return (int32_t)(atomic_load(&s->rounds_ended) - round) >= 0;
 }
 
-static void await_room(Shortage *s, size_t bytes)
+static void await_room(Shortage *s, const Budget *budget, size_t bytes)
 {
     const int64_t deadline_us = os_monotonic_us() + WAIT_US_MAX;
     const uint32_t round = atomic_load(&s->rounds_begun) + 1;
     atomic_fetch_add(&s->governor_word, 1);
     os_unpark(&s->governor_word, 1);
-    while (budget_free(s->budget) < bytes && !has_ended(s, round) && atomic_load(&s->most_bytes) > 0) {
-        if (os_monotonic_us() >= deadline_us) { /* W1 */
+    while (budget_free(budget) < bytes && !has_ended(s, round) && atomic_load(&s->most_bytes) > 0) {
+        if (os_monotonic_us() >= deadline_us) {            /* W1 */
             atomic_store(&s->refuses_until_us, INT64_MAX); /* until the round ends */
             return;
         }
@@ -33,14 +33,14 @@ static void await_room(Shortage *s, size_t bytes)
     }
 }
 
-static bool make_room(BudgetRelief *relief, size_t bytes, size_t leave_bytes)
+static bool make_room(BudgetRelief *relief, const Budget *budget, size_t bytes, size_t leave_bytes)
 {
     Shortage *s = (Shortage *)relief;
     if (is_governor || bytes > atomic_load(&s->most_bytes) || os_monotonic_us() < atomic_load(&s->refuses_until_us)) {
         return false;
     }
     atomic_fetch_add(&s->wanted_bytes, bytes);
-    await_room(s, bytes + leave_bytes);
+    await_room(s, budget, bytes + leave_bytes);
     atomic_fetch_sub(&s->wanted_bytes, bytes);
     return true;
 }
@@ -49,7 +49,6 @@ void shortage_serve(Shortage *s, Budget *budget)
 {
     is_governor = true;
     s->relief.make_room = make_room;
-    s->budget = budget;
     budget_set_relief(budget, &s->relief);
 }
 
@@ -64,9 +63,9 @@ size_t shortage_begin_round(Shortage *s)
     return atomic_load(&s->wanted_bytes);
 }
 
-bool shortage_lasts(const Shortage *s)
+bool shortage_lasts(const Shortage *s, const Budget *budget)
 {
-    return atomic_load(&s->wanted_bytes) > budget_room(s->budget);
+    return atomic_load(&s->wanted_bytes) > budget_room(budget);
 }
 
 void shortage_end_round(Shortage *s, bool was_in_vain, size_t most_bytes)

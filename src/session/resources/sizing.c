@@ -141,3 +141,8 @@ LoanParts sizing_loan_parts(const MachineState *m, size_t pool_ceiling, size_t p
     const size_t of_growth = whole(least(further_bytes, growth));
     return (LoanParts){of_growth, whole(least(further_bytes - of_growth, less(pool_bytes, pool_kept(pool_ceiling))))};
 }
+
+size_t sizing_credit(const MachineState *m, size_t lendable_bytes)
+{
+    return least(lendable_bytes, least(m->limit_bytes / MARGIN_PART, m->available_bytes / 2));
+}

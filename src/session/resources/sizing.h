@@ -58,6 +58,8 @@ typedef struct LoanParts {
 } LoanParts;
 LoanParts sizing_loan_parts(const MachineState *m, size_t pool_ceiling, size_t pool_bytes, size_t loan_bytes,
                             size_t further_bytes);
+/* How much of what the pool can still lend may be used before it has shrunk. */
+size_t sizing_credit(const MachineState *m, size_t lendable_bytes);
 
 /* What one operator can get when it is alone. */
 size_t sizing_work_mem(size_t memory_ceiling);

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "base/guard.h"
 #include "base/mem.h"
 #include "base/rng.h"
 
@@ -431,9 +432,38 @@ static void marking_and_rewinding_for_each_row_costs_one_chunk(void **state)
     budget_done(&b);
 }
 
+static bool make_no_room(BudgetRelief *relief, const Budget *b, size_t bytes, size_t leave_bytes)
+{
+    (void)relief;
+    assert_true(budget_free(b) < bytes + leave_bytes);
+    return true;
+}
+
+static void only_a_holder_of_locks_gets_credit(void **state)
+{
+    BudgetRelief relief = {.make_room = make_no_room, .credit_bytes = 500};
+    Budget root, client;
+    (void)state;
+    budget_init(&root, "root", NULL, 1000, 0);
+    budget_init(&client, "client", &root, 0, 0);
+    client.share = BUDGET_OF_CLIENT;
+    budget_set_relief(&root, &relief);
+    assert_false(budget_charge(&client, 1200));
+    guard_hold();
+    assert_true(budget_charge(&client, 1200) && budget_charge(&root, 200));
+    assert_false(budget_charge(&client, 200));
+    guard_release();
+    assert_false(budget_charge(&root, 1));
+    budget_release(&client, 1200);
+    budget_release(&root, 200);
+    budget_done(&client);
+    budget_done(&root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_holder_of_locks_gets_credit),
         cmocka_unit_test(a_charge_within_the_limit_is_granted_to_the_byte),
         cmocka_unit_test(every_ancestor_limits),
         cmocka_unit_test(the_reserve_is_kept_from_greedy_clients),

@@ -110,12 +110,9 @@ static void a_loan_takes_frames_last(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_pool_doubles_while_it_misses),
-        cmocka_unit_test(the_pool_halves_under_pressure),
-        cmocka_unit_test(memory_follows_its_use),
-        cmocka_unit_test(a_loan_follows_the_need),
-        cmocka_unit_test(a_loan_takes_frames_last),
-        cmocka_unit_test(ceilings_fit_small_machines),
+        cmocka_unit_test(the_pool_doubles_while_it_misses), cmocka_unit_test(the_pool_halves_under_pressure),
+        cmocka_unit_test(memory_follows_its_use),           cmocka_unit_test(a_loan_follows_the_need),
+        cmocka_unit_test(a_loan_takes_frames_last),         cmocka_unit_test(ceilings_fit_small_machines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
