@@ -175,7 +175,7 @@ static void the_charge_covers_the_parser(void **state)
             Status st = bridge_parse(NULL, &cx, BRIDGE_STATEMENTS, text, len, NULL, &list, &used);
             assert_true(st == ST_OK || st == ST_SYNTAX_ERROR || st == ST_STATEMENT_TOO_COMPLEX);
             const size_t charged = budget_peak(&parser), first_block = 8192;
-            if (st == ST_OK && (used > charged + first_block || charged > 2 * used)) {
+            if (st == ST_OK && (used > charged + first_block || charged > 2 * used + 5 * len)) { /* The scanner has freed its buffers. */
                 fail_msg("%s%s... (%zu bytes): used %zu, charged %zu", parts[i][0], parts[i][1], len, used, charged);
             }
             budget_done(&parser);
