@@ -167,6 +167,7 @@ typedef struct HeapColumn {
      * once the transaction that dropped the column has committed (its undo could need the array).
      */
     bool dropped;
+    uint8_t fixed_scale; /* 1 + the scale of a numeric that had a fixed width, and is a string now (heap_width.h); otherwise 0 */
     HeapValue fill; /* HEAP_PRESENT (strings up to HEAP_INLINE_MAX) or HEAP_NULL */
 } HeapColumn;
 

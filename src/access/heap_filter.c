@@ -247,7 +247,7 @@ static void filter_stored(const HeapPage *p, const HeapPredicate *pred, const St
     }
     const unsigned width = p->layout->columns[pred->column].width;
     if (!heap_predicate_fits(pred, width, s->width)) {
-        heap_filter_resized(pred, width, s->width, s->data, NULL, s->n, bits);
+        heap_filter_resized(pred, &p->layout->columns[pred->column], s->width, s->data, NULL, s->n, bits);
     } else if (s->width == HEAP_STRING) {
         filter_strings(p, (const PageView *)(const void *)s->data, s->n, pred, bits, recheck);
     } else if (s->width == HEAP_W16) {

@@ -370,7 +370,7 @@ static inline uint8_t *heap_payload_write(uint8_t *at, unsigned width, const Hea
 /* The value of a field; strings point into it. FILL is the caller's business. */
 void heap_field_value(const HeapField *f, HeapValue *out);
 /* The same for a column of that width; false: it cannot have the field. */
-MUST_CHECK bool heap_field_as(const HeapField *f, unsigned width, HeapValue *out);
+MUST_CHECK bool heap_field_as(const HeapField *f, const HeapColumn *column, HeapValue *out);
 
 /* An entry of a list: column (12 bits) and tag (4 bits), payload. Same statuses by bool. */
 static inline bool heap_entry_read(const uint8_t **io_at, const uint8_t *end, uint16_t *out_column, HeapField *out)

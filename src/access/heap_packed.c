@@ -202,7 +202,7 @@ static Status read_column(Ctx *cx, const HeapPage *p, const Image *image, unsign
             return ctx_nomem(cx, field.len);
         }
     }
-    return heap_field_as(&field, column->width, out_value) ? ST_OK : malformed(cx, p);
+    return heap_field_as(&field, column, out_value) ? ST_OK : malformed(cx, p);
 }
 
 Status heap_packed_read(Ctx *cx, Store *store, const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n,

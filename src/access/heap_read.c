@@ -18,7 +18,7 @@ bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapVal
         return true;
     }
     const HeapDir *d = &heap_dir_const(p->page)[c];
-    if (!heap_widths_convert(d->width, col->width)) {
+    if (!heap_column_reads(col, d->width)) {
         return false;
     }
     if (d->offset == 0) {
@@ -45,7 +45,7 @@ static inline bool read_value(const HeapPage *p, unsigned slot, unsigned c, Tupl
     const HeapDir *d = *out_dir;
     const unsigned width = p->layout->columns[c].width;
     return d == NULL || ((d->offset != 0 ? heap_stored(p->page, d, slot, out) : tuple_read(p->page, slot, c, cursor, out)) &&
-                         (LIKELY(d->width == width) || heap_resize_value(d->width, width, out)));
+                         (LIKELY(d->width == width) || heap_resize_value(d->width, &p->layout->columns[c], out)));
 }
 
 bool heap_peek(const HeapPage *p, unsigned slot, unsigned c, TupleCursor *cursor, HeapValue *out_value)
@@ -66,7 +66,8 @@ Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsi
         if (!read_value(p, slot, columns[i], &cursor, &d, v)) {
             return contradiction(p, err);
         }
-        if (d != NULL && d->width == HEAP_STRING && v->state == HEAP_PRESENT && v->view.len > HEAP_VIEW_INLINE) {
+        if (d != NULL && d->width == HEAP_STRING && v->state == HEAP_PRESENT && v->view.len > HEAP_VIEW_INLINE &&
+            p->layout->columns[columns[i]].width == HEAP_STRING) {
             if (v->view.len > PAGE_BYTES - used) { /* overlapping strings: more bytes than a page has */
                 return contradiction(p, err);
             }
@@ -128,7 +129,7 @@ Status heap_before_image(const HeapPage *p, unsigned slot, const uint16_t *colum
         unsigned width = p->layout->columns[columns[i]].width;
         const unsigned stored = columns[i] < p->n_columns ? heap_dir_const(p->page)[columns[i]].width : width;
         if (UNLIKELY(stored < width)) { /* undo has no layout */
-            if (!heap_resize_value(width, stored, &v)) {
+            if (!heap_resize_value(width, &(HeapColumn){.width = (uint8_t)stored}, &v)) {
                 return contradiction(p, err);
             }
             width = stored;

@@ -110,12 +110,12 @@ static void copy_data(const uint8_t *data, unsigned bytes, const Rows *rows, voi
     }
 }
 
-static void copy_resized(const uint8_t *data, unsigned stored, const Rows *rows, unsigned width, uint8_t *out)
+static void copy_resized(const uint8_t *data, unsigned stored, const Rows *rows, const HeapColumn *to, uint8_t *out)
 {
     const unsigned run = rows->all ? rows->n : 1;
     for (size_t i = 0; i < rows->n; i += run) {
-        heap_resize(stored, data + (size_t)rows->slots[i] * heap_width_bytes(stored), run, width,
-                    out + i * heap_width_bytes(width));
+        heap_resize(stored, data + (size_t)rows->slots[i] * heap_width_bytes(stored), run, to,
+                    out + i * heap_width_bytes(to->width));
     }
 }
 
@@ -253,7 +253,7 @@ static __attribute__((noinline)) bool copy_sparse_resized(const HeapPage *p, Tup
     if (!tuple_scan_column(p->page, tuples, c->column, stored, c->nulls)) {
         return false;
     }
-    heap_resize(d->width, stored, tuples->n, p->layout->columns[c->column].width, c->data);
+    heap_resize(d->width, stored, tuples->n, &p->layout->columns[c->column], c->data);
     return true;
 }
 
@@ -285,20 +285,21 @@ static bool copy_column(const HeapPage *p, const Rows *rows, TupleScan *tuples, 
         heap_constant_column(c, p->layout->columns[c->column].width, &v, rows->n);
         return true;
     }
+    const bool has_strings = d->width == HEAP_STRING && p->layout->columns[c->column].width == HEAP_STRING;
     if (d->offset == 0) {
-        return copy_sparse(p, tuples, d, c) && (d->width != HEAP_STRING || move_strings(strings, d, c, rows));
+        return copy_sparse(p, tuples, d, c) && (!has_strings || move_strings(strings, d, c, rows));
     }
     if (LIKELY(d->width == p->layout->columns[c->column].width)) {
         copy_data(p->page + d->offset, heap_width_bytes(d->width), rows, c->data);
     } else {
-        copy_resized(p->page + d->offset, d->width, rows, p->layout->columns[c->column].width, c->data);
+        copy_resized(p->page + d->offset, d->width, rows, &p->layout->columns[c->column], c->data);
     }
     if ((d->flags & HEAP_DIR_NULLS) != 0) {
         c->any_null = copy_nulls(heap_nulls_const(p->page, d), rows, c->nulls);
     } else {
         memset(c->nulls, 0, 8 * heap_words(rows->n));
     }
-    return d->width != HEAP_STRING || move_strings(strings, d, c, rows);
+    return !has_strings || move_strings(strings, d, c, rows);
 }
 
 /* Slots, generations, stamps of the rows. */

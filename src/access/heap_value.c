@@ -67,13 +67,13 @@ void heap_field_value(const HeapField *f, HeapValue *out)
     }
 }
 
-bool heap_field_as(const HeapField *f, unsigned width, HeapValue *out)
+bool heap_field_as(const HeapField *f, const HeapColumn *column, HeapValue *out)
 {
     if (f->tag == HEAP_TAG_FILL) {
         return false;
     }
     heap_field_value(f, out);
-    return heap_tag_fits(f->tag, width) || heap_resize_value(f->tag, width, out);
+    return heap_tag_fits(f->tag, column->width) || heap_resize_value(f->tag, column, out);
 }
 
 /* ---- lists ---- */
@@ -144,7 +144,7 @@ Status heap_list_apply(const HeapLayout *l, const uint8_t *p, size_t len, const 
             }
             if (i < n && columns[i] == column) {
                 const HeapColumn *c = &l->columns[column];
-                st = c->dropped || heap_resize_value(width, c->width, &v) ? ST_OK : malformed(err, "before image");
+                st = c->dropped || heap_resize_value(width, c, &v) ? ST_OK : malformed(err, "before image");
                 io_values[i] = v;
             }
         }
@@ -189,7 +189,7 @@ Status heap_image_decode(const HeapLayout *layout, const uint8_t *image, size_t 
         }
         if (f.tag == HEAP_TAG_FILL) {
             out_values[c] = layout->columns[c].fill;
-        } else if (!heap_field_as(&f, layout->columns[c].width, &out_values[c])) {
+        } else if (!heap_field_as(&f, &layout->columns[c], &out_values[c])) {
             return malformed(err, "row image");
         }
     }

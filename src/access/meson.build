@@ -49,6 +49,7 @@ access_sources = files(
   'key_filter.c',
   'long_compress.c',
   'long_value.c',
+  'numeric_view.c',
   'overflow.c',
   'piece.c',
   'rows_ahead.c',

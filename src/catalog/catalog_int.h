@@ -262,6 +262,7 @@ STATUS internal_end(Ctx *cx, CatView *v, Status so_far);
 typedef struct ShapeColumn {
     int16_t attnum; /* 0 = a number that an aborted ADD COLUMN used up */
     uint8_t width;
+    uint8_t fixed_scale; /* as of HeapColumn */
     HeapValue fill;
 } ShapeColumn;
 typedef struct Shape {

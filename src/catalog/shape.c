@@ -5,12 +5,13 @@
  *     offset 0   u8   format, 1
  *     offset 1   u16  columns
  *     then, for each column: i16 attnum (0: a number that a rolled back ADD COLUMN used), u8 HeapWidth,
- *                u8 fill state (HeapState), u16 fill length, fill bytes
+ *                u8 fixed_scale << 1 | fill state (HeapState), u16 fill length, fill bytes
  *     then       u16  layouts, for each: u32 id, u16 columns
  *
  * A physical number is never used for two columns: pages written before a rolled back ADD COLUMN may still have its array.
  * So numbers come from the table's header page (ddl_table.c), which no rollback touches.
  */
+#include "access/numeric_view.h"
 #include "catalog/catalog_int.h"
 
 enum { SHAPE_FORMAT = 1 };
@@ -25,7 +26,7 @@ static void put_fill(StrBuf *sb, const ShapeColumn *c)
     ASSERT(len <= HEAP_INLINE_MAX);
     store_u16(head, (uint16_t)c->attnum);
     head[2] = c->width;
-    head[3] = c->fill.state;
+    head[3] = (uint8_t)(c->fixed_scale << 1 | c->fill.state);
     store_u16(head + 4, (uint16_t)len);
     strbuf_append(sb, head, sizeof head);
     strbuf_append(sb, p, len);
@@ -85,11 +86,13 @@ static bool get_fill(Arena *a, Reader *r, ShapeColumn *c)
     unsigned len = load_u16(head + 4);
     c->attnum = (int16_t)load_u16(head);
     c->width = head[2];
+    c->fixed_scale = head[3] >> 1;
     c->fill = heap_null();
-    r->bad = r->bad || c->width < HEAP_W1 || c->width > HEAP_STRING || head[3] > HEAP_NULL || len > HEAP_INLINE_MAX ||
+    r->bad = r->bad || c->width < HEAP_W1 || c->width > HEAP_STRING || len > HEAP_INLINE_MAX ||
+             c->fixed_scale > (c->width == HEAP_STRING ? 1 + DENSE_SCALE_MAX : 0) ||
              (c->width != HEAP_STRING && len > heap_width_bytes(c->width));
     const uint8_t *p = r->bad ? NULL : take(r, len);
-    if (p == NULL || head[3] == HEAP_NULL) {
+    if (p == NULL || (head[3] & 1) == HEAP_NULL) {
         return true;
     }
     c->fill.state = HEAP_PRESENT;
@@ -148,6 +151,7 @@ STATUS shape_build(Ctx *cx, Arena *a, const Shape *s, const bool *dropped, HeapS
         int attnum = s->columns[i].attnum;
         columns[i] = (HeapColumn){
             .width = s->columns[i].width, .fill = s->columns[i].fill, .dropped = attnum <= 0 || dropped[attnum]};
+        columns[i].fixed_scale = s->columns[i].fixed_scale;
     }
     for (unsigned i = 0; i < s->n_layouts; i++) {
         layouts[i] = (HeapLayout){.id = s->layout_ids[i], .n_columns = s->layout_columns[i], .columns = columns};

@@ -121,6 +121,10 @@ static bool keeps_entries(const Retype *r, const CatIndex *x)
         keeps = c != NULL ? c->how <= most && c->now.collation == c->was->collation
                           : keeps_meaning(r, x->computed != NULL ? x->computed->keys[k] : NULL);
     }
+    for (uint16_t k = 0; keeps && x->has_payloads && k < x->n_columns; k++) { /* A payload does not tell a number from a string. */
+        const Change *c = change_of(r, x->columns[k].attnum);
+        keeps = c == NULL || c->how != RELABEL_WIDER || c->now.value_type.phys != P_STR;
+    }
     return keeps;
 }
 
@@ -641,7 +645,7 @@ static Status change_catalog(Retype *r)
         TRY(catalog_set_column_type(d->cx, d->v, r->old->oid, c->was->attnum, &c->as_new));
         if (!r->rewrites && c->how != RELABEL_SAME) { /* earlier events have values of another type */
             TRY(capture_alter(d->s, r->old, FEED_REWRITTEN));
-            TRY(c->how == RELABEL_WIDER ? catalog_widen_column(d->cx, d->v, r->old->oid, &c->now) : ST_OK);
+            TRY(c->how == RELABEL_WIDER ? catalog_widen_column(d->cx, d->v, r->old->oid, c->was, &c->now) : ST_OK);
         }
         CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};
         TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->was->type, 0}));

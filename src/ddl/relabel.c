@@ -4,6 +4,7 @@
  */
 #include "ddl/relabel.h"
 
+#include "access/numeric_view.h"
 #include "catalog/upgrade/features.h"
 #include "os/thread.h"
 #include "types/datetime/timezone.h"
@@ -90,8 +91,12 @@ static bool keeps_value(const Ddl *d, const CatColumn *was, const Expr *e, int32
            (e->kind == EXPR_CALL && call_keeps_value(d, e, out_typmod));
 }
 
-static Relabeling between(const ValueType *from, const ValueType *to)
+static Relabeling between(const Ddl *d, const ValueType *from, const ValueType *to)
 {
+    if (from->oid == OID_NUMERIC && to->oid == OID_NUMERIC && from->phys != P_STR && to->phys == P_STR) {
+        const bool fits_view = from->precision <= DENSE_DIGITS_MAX && from->scale <= DENSE_SCALE_MAX;
+        return fits_view && feature_is_active(d->v->catalog, FEATURE_UNLIMITED_NUMERICS) ? RELABEL_WIDER : RELABEL_NONE;
+    }
     if (from->scale != to->scale || (type_holds_records(from->oid) && from->domain != to->domain)) {
         return RELABEL_NONE;
     }
@@ -124,6 +129,6 @@ Relabeling ddl_relabeling(const Ddl *d, const CatColumn *was, const CatColumn *n
     }
     const bool is_allowed =
         feature_is_active(d->v->catalog, FEATURE_RETYPING_IN_PLACE) || (!has_using && suits_older_nodes(was, now));
-    return is_allowed && keeps_value(d, was, value, &typmod) ? between(&was->value_type, &now->value_type)
+    return is_allowed && keeps_value(d, was, value, &typmod) ? between(d, &was->value_type, &now->value_type)
                                                              : RELABEL_NONE;
 }

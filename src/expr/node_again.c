@@ -45,15 +45,14 @@ static Status same_payload(const ExprBuilder *b, const Expr *e, const Expr *cons
  */
 static Status fix_constant(const ExprBuilder *b, const Expr *other, const Expr **io)
 {
-    enum { INLINE_LIMBS = 2 };
     const Expr *e = *io;
     if (other->type.oid != OID_NUMERIC || !num_is_fixed(&other->type) || !expr_is_const(e) || e->u.value == NULL ||
         e->type.oid != OID_NUMERIC || e->type.domain != 0 || e->type.typmod != -1 || num_is_fixed(&e->type) || e->u.value->str.len > STRVIEW_INLINE) {
         return ST_OK;
     }
     Num value;
-    uint32_t limbs[INLINE_LIMBS];
-    num_peek(&e->u.value->str, &value, limbs, INLINE_LIMBS);
+    uint32_t limbs[NUM_PEEK_LIMBS_MIN];
+    num_peek(&e->u.value->str, &value, limbs, ARRAY_LEN(limbs));
     const int32_t whole_digits = num_dweight(&value) < 0 ? 0 : num_dweight(&value) + 1;
     const ValueType form = num_form(whole_digits + value.dscale, value.dscale);
     if (num_is_special(&value) || !num_is_fixed(&form)) {

@@ -118,6 +118,11 @@ TRIALS = {
            INSERT INTO {0}.narrow SELECT i, -i FROM generate_series(1, 20) i""",
         "SET LOCAL enable_seqscan = off; SELECT sum(n) = -210 FROM {0}.narrow WHERE n < 0",
         "ALTER TABLE {0}.narrow ALTER n TYPE bigint; INSERT INTO {0}.narrow VALUES (0, 1e10)", None),
+    "UNLIMITED_NUMERICS": Trial(
+        """CREATE TABLE {0}.amount (id int, n numeric(14, 2)) {1};
+           INSERT INTO {0}.amount SELECT i, i * 1e9 + 0.25 FROM generate_series(1, 20) i""",
+        "SELECT sum(n) = 210000000005 FROM {0}.amount WHERE id > 0",
+        "ALTER TABLE {0}.amount ALTER n TYPE numeric; INSERT INTO {0}.amount VALUES (0, 1e50)", None),
     "BUILTIN_RIGHTS": Trial(
         "CREATE ROLE {0}_caller", "SET LOCAL ROLE {0}_caller; SELECT cbrt(8) = 2",
         "REVOKE EXECUTE ON FUNCTION cbrt FROM PUBLIC; GRANT EXECUTE ON FUNCTION cbrt TO {0}_caller", "55000"),

@@ -7,6 +7,7 @@ The table t is compared with its twin, which was created with the wide types and
 import pathlib
 import random
 import sys
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
@@ -26,8 +27,9 @@ Values = dict[str, list[object]]
 NARROW: Values = {"a": INTS, "b": SMALLINTS, "c": INTS, "n": NUMERICS}
 WIDE: Values = {"a": BIGINTS, "b": SMALLINTS + [-2**15 - 1, 2**15, 2**40], "c": BIGINTS,
                 "n": NUMERICS + ["1e25", "-1e25", "-92233720368547758.08"]}
+WIDE_NUMERIC = "numeric(30, 2)"
 WIDEN = ("alter table t alter b type int; alter table t alter a type bigint, alter b type bigint, alter c type bigint,"
-         " alter n type numeric(30, 2), alter filled type bigint, alter nan type numeric(30, 2)")
+         f" alter n type {WIDE_NUMERIC}, alter filled type bigint, alter nan type {WIDE_NUMERIC}")
 DIGEST = "select count(*), sum(hashtext(row(id, a, b, c, n, filled, nan)::text)) from {}"
 FILES = "select array_agg(relfilenode order by oid) from pg_class where relname ~ '^t(_|$)'"
 
@@ -240,6 +242,9 @@ def on_shards() -> None:
             widen(c)
             change(c, WIDE)
             compare(c)
+        c.query("create table by_n (n numeric) with (distributed_by = 'n'); insert into by_n select n from t")
+        count = "select count(*) from {} where n = 9999999999.99"
+        assert value(c, count.format("by_n")) == value(c, count.format("twin")) != "0"
 
 
 def on_a_follower() -> None:
@@ -254,8 +259,14 @@ def on_a_follower() -> None:
             c.query(WIDEN if values is NARROW else "")
 
 
+def numerics_of_variable_width() -> None:
+    with mock.patch.dict(globals(), WIDEN=WIDEN.replace(WIDE_NUMERIC, "numeric(50, 2)")):
+        for case in rows_and_indexes, old_snapshots, rollbacks_and_crashes, frozen_and_packed_rows, on_shards:
+            case()
+
+
 with Directory(PROGRAM, "--set", "max_prepared_transactions=2") as server:
     server.start()
     tap.run(rows_and_indexes, old_pages_take_values_that_fit, old_snapshots, rollbacks_and_crashes,
             frozen_and_packed_rows, keys_that_have_run_out, serializable_sees_conflicts, copies_and_repair,
-            history_and_slots, on_shards, on_a_follower)
+            history_and_slots, on_shards, on_a_follower, numerics_of_variable_width)

@@ -82,10 +82,10 @@ static Status fetch_value(RowFetch *f, unsigned column, uint32_t row, HeapValue 
         *out_value = *constant;
         return ST_OK;
     }
-    if (!heap_resize_value(stored.width, f->layout->columns[column].width, &value)) {
+    if (!heap_resize_value(stored.width, &f->layout->columns[column], &value)) {
         return row_group_contradiction(f->cx);
     }
-    if (heap_out_of_line(stored.width, &value) > 0) {
+    if (heap_out_of_line(f->layout->columns[column].width, &value) > 0) {
         value.view.ptr = arena_copy(f->cx->arena, value.view.ptr, value.view.len);
         if (value.view.ptr == NULL) {
             return ctx_nomem(f->cx, value.view.len);

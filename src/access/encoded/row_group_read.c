@@ -59,7 +59,7 @@ Status row_group_describe(Ctx *cx, const GroupReader *group, const RowGroupHead 
     }
     TRY(row_group_column(cx, group, number, out_stored));
     *out_constant = out_stored->is_fill ? &column->fill : NULL;
-    return heap_widths_convert(out_stored->width, column->width)
+    return heap_column_reads(column, out_stored->width)
                ? ST_OK
                : group_damaged(cx, group, "a column is not what its layout says");
 }
@@ -95,7 +95,8 @@ Status row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skele
     return row_group_parse_skeleton(cx, head, index, view, out_skeleton);
 }
 
-Status row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view, Skeleton *out_skeleton)
+Status row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view,
+                                Skeleton *out_skeleton)
 {
     Skeleton s;
     if (view.len < sizeof s.head) {

@@ -293,7 +293,8 @@ static Status filter_resized(Ctx *cx, GroupScan *g, const ScanTest *t, Range *r)
     TRY(load_columns(cx, g, t->column, 1));
     TRY(column_decode(cx, c->reader, r->first, r->n, NULL, &g->arena,
                       &(HeapColumnOut){.data = c->unresized, .nulls = nulls}));
-    heap_filter_resized(&t->pred, c->width, c->stored.width, c->unresized, nulls, r->n, r->passed.bits);
+    heap_filter_resized(&t->pred, &g->query.layout->columns[c->number], c->stored.width, c->unresized, nulls, r->n,
+                        r->passed.bits);
     return ST_OK;
 }
 
@@ -347,11 +348,12 @@ static Status name_rows(Ctx *cx, GroupScan *g, const Range *r, unsigned first, G
     return ST_OK;
 }
 
-static Status decode_resized(Ctx *cx, const ScanColumn *c, const Range *r, Arena *strings, HeapColumnOut *out)
+static Status decode_resized(Ctx *cx, const GroupScan *g, const ScanColumn *c, const Range *r, Arena *strings,
+                             HeapColumnOut *out)
 {
     HeapColumnOut stored = {.data = c->unresized, .nulls = out->nulls};
     TRY(column_decode(cx, c->reader, r->first, r->n, r->n_passed < r->n ? &r->passed : NULL, strings, &stored));
-    heap_resize(c->stored.width, stored.data, r->n_passed, c->width, out->data);
+    heap_resize(c->stored.width, stored.data, r->n_passed, &g->query.layout->columns[c->number], out->data);
     out->any_null = stored.any_null;
     out->constant = stored.constant;
     return ST_OK;
@@ -366,7 +368,7 @@ static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
         if (c->constant != NULL) {
             heap_constant_column(out, c->width, c->constant, r->n_passed);
         } else if (UNLIKELY(c->unresized != NULL)) {
-            TRY(decode_resized(cx, c, r, strings, out));
+            TRY(decode_resized(cx, g, c, r, strings, out));
         } else {
             TRY(column_decode(cx, c->reader, r->first, r->n, r->n_passed < r->n ? &r->passed : NULL, strings, out));
         }

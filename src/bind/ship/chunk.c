@@ -4,6 +4,7 @@
  * Without a selection the null bits and the values of a column of fixed width are copied as whole arrays. The receiver copies
  * them once more, for their alignment; long strings stay where they are.
  */
+#include "access/numeric_view.h"
 #include "base/try.h"
 #include "bind/ship/ship_int.h"
 #include "types/numeric/num_kernels.h"
@@ -219,6 +220,9 @@ static bool is_variable_numeric(const StrView *value)
 {
     enum { KIND_SHIFT = 14, KIND_SPECIAL = 2, SPECIAL_LAST = KIND_SPECIAL << KIND_SHIFT | 2 };
     const char *p = strview_ptr(value);
+    if (value->len == STRVIEW_INLINE && numeric_is_dense(p)) { /* Any such bytes are a number. */
+        return true;
+    }
     bool is = value->len >= NUMERIC_HEAD_BYTES && value->len % sizeof(uint32_t) == 0 && load_u16(p) <= SPECIAL_LAST;
     for (uint32_t at = NUMERIC_HEAD_BYTES; is && at < value->len; at += sizeof(uint32_t)) {
         const uint32_t limb = load_u32(p + at);

@@ -165,7 +165,7 @@ STATUS catalog_set_column_type(Ctx *cx, CatView *v, Oid table, int16_t attnum, c
     return st == ST_OK ? delete_where(cx, v, pg_statistic_relid_att_inh_index, key, ARRAY_LEN(key)) : st;
 }
 
-Status catalog_widen_column(Ctx *cx, CatView *v, Oid table, const CatColumn *now)
+Status catalog_widen_column(Ctx *cx, CatView *v, Oid table, const CatColumn *was, const CatColumn *now)
 {
     StorageRow s;
     TRY(cat_changed_relation(cx, v, table));
@@ -173,7 +173,9 @@ Status catalog_widen_column(Ctx *cx, CatView *v, Oid table, const CatColumn *now
     ASSERT(now->physical < s.shape.n_columns);
     ShapeColumn *column = &s.shape.columns[now->physical];
     const unsigned width = width_of_phys(now->value_type.phys);
-    const bool is_wider = width > column->width && heap_resize_value(column->width, width, &column->fill);
+    column->fixed_scale = width == HEAP_STRING ? (uint8_t)(1 + was->value_type.scale) : 0;
+    const HeapColumn wider = {.width = (uint8_t)width, .fixed_scale = column->fixed_scale};
+    const bool is_wider = width > column->width && heap_resize_value(column->width, &wider, &column->fill);
     ASSERT(is_wider && column->attnum == now->attnum);
     column->width = (uint8_t)width;
     return storage_replace(cx, v, &s, &s.storage, s.valid_from, &s.shape);
@@ -189,7 +191,7 @@ Status catalog_keep_index_keys(Ctx *cx, CatView *v, Oid table, const CatIndex *o
     TRY(catalog_relation(cx, v, table, &now));
     for (unsigned i = 0; i < old->n_keys; i++) {
         const CatKeyColumn *k = &old->columns[i];
-        keys[i] = (ShapeColumn){k->attnum, (uint8_t)width_of_phys(k->type.phys), heap_null()};
+        keys[i] = (ShapeColumn){k->attnum, (uint8_t)width_of_phys(k->type.phys), 0, heap_null()};
         is_narrow |= k->attnum > 0 && now->columns[k->attnum - 1].value_type.phys != k->type.phys;
     }
     catalog_release(now);

@@ -94,7 +94,7 @@ static bool fixed_value(const CatKeyColumn *c, const uint8_t *p, uint32_t len, H
         if (heap_width_bytes(stored) == len) {
             *out = (HeapValue){.state = HEAP_PRESENT};
             memcpy(out->bytes, p, len);
-            return stored == width || heap_resize_value(stored, width, out);
+            return stored == width || heap_resize_value(stored, &(HeapColumn){.width = (uint8_t)width}, out);
         }
     }
     return false;

@@ -150,8 +150,8 @@ static Status guess_layouts(Ctx *cx, Mending *m, const StorageRow *old, const Ca
     Shape shape = {.n_columns = rel->n_columns, .n_layouts = 1, .layout_ids = &id, .layout_columns = &shape.n_columns};
     shape.columns = ARENA_ARRAY(cx->arena, ShapeColumn, rel->n_columns + 1U);
     for (unsigned i = 0; shape.columns != NULL && i < rel->n_columns; i++) {
-        shape.columns[i] =
-            (ShapeColumn){rel->columns[i].attnum, heap_newest(&rel->shape)->columns[i].width, heap_null()};
+        shape.columns[i] = (ShapeColumn){rel->columns[i].attnum, heap_newest(&rel->shape)->columns[i].width,
+                                         heap_newest(&rel->shape)->columns[i].fixed_scale, heap_null()};
     }
     catalog_release(rel);
     if (shape.columns == NULL || !u64map_put(&m->salvage->guessed, relation_key(m->view.database, table), 0)) {

@@ -4,6 +4,7 @@
  * Stored rows lie where these functions have put them. So nothing here may change, and nothing is borrowed from the hashes of
  * joins, which may. tests/unit/catalog/test_shard.c has known values.
  */
+#include "access/numeric_view.h"
 #include "catalog/shard/placement.h"
 #include "types/numeric/numeric.h"
 
@@ -96,6 +97,10 @@ static uint64_t hash_variable(const StrView *number)
     const char *p = strview_ptr(number), *limbs = p + NUMERIC_HEAD_BYTES;
     const size_t n = (number->len - NUMERIC_HEAD_BYTES) / LIMB_BYTES;
     uint64_t digits = 0, shift = NUM_BASE;
+    if (numeric_is_dense(p)) {
+        const FixedNumber dense = numeric_dense_read(p);
+        return hash_fixed(dense.coefficient, dense.scale);
+    }
     if (n == 0) {
         return 0;
     }

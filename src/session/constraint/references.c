@@ -13,6 +13,7 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "access/numeric_view.h"
 #include "access/rows_ahead.h"
 #include "catalog/method/long_key.h"
 #include "catalog/objects/trigger.h"
@@ -114,7 +115,10 @@ static bool same_key(const CatRelation *rel, const int16_t *attnums, uint16_t n,
     const HeapLayout *l = heap_newest(&rel->shape);
     for (uint16_t i = 0; i < n; i++) {
         const HeapColumn *c = &l->columns[rel->columns[attnums[i] - 1].physical];
-        if (a[i].state != b[i].state || (a[i].state == HEAP_PRESENT && !heap_value_eq(c->width, &a[i], &b[i]))) {
+        const bool has_two_forms = c->width == HEAP_STRING && rel->columns[attnums[i] - 1].value_type.oid == OID_NUMERIC;
+        if (a[i].state != b[i].state ||
+            (a[i].state == HEAP_PRESENT &&
+             !(has_two_forms ? numeric_views_match(&a[i].view, &b[i].view) : heap_value_eq(c->width, &a[i], &b[i])))) {
             return false;
         }
     }

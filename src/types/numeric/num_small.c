@@ -51,9 +51,9 @@ bool num_small_of(const ValueType *t, const void *value, NumSmall *out)
         *out = (NumSmall){num_fixed_value(t, value), t->scale};
         return !num_fixed_is_nan(t, value);
     }
-    uint32_t limbs[LIMBS_MAX];
+    uint32_t limbs[NUM_PEEK_LIMBS_MIN];
     Num x;
-    num_peek(value, &x, limbs, LIMBS_MAX);
+    num_peek(value, &x, limbs, ARRAY_LEN(limbs));
     const int zeros = x.n > 0 ? (x.weight - (int)x.n + 1) * NUM_BASE_DIGITS + x.dscale : 0; /* behind the last limb */
     if (num_is_special(&x) || x.n > LIMBS_MAX || x.dscale > I64_DIGITS || zeros > ZEROS_MAX ||
         zeros <= -NUM_BASE_DIGITS) {

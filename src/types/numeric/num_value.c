@@ -1,6 +1,7 @@
 /*
  * types/numeric/num_value.c: numeric values: limbs, digits, views, and conversions from and to integers and floats.
  */
+#include "access/numeric_view.h"
 #include "types/numeric/numeric.h"
 
 #include <math.h>
@@ -182,8 +183,30 @@ static void view_head(const char *p, Num *out)
     }
 }
 
+STATIC_ASSERT((int)NUM_PEEK_LIMBS_MIN >= DENSE_LIMBS_MAX, "an expanded value does not outlive num_peek");
+
+/* A value of the dense form, written with limbs. */
+typedef struct Expanded {
+    StrView view;
+    uint32_t words[1 + DENSE_LIMBS_MAX];
+} Expanded;
+
+static __attribute__((noinline)) const StrView *expand(const StrView *v, Expanded *room)
+{
+    room->view = strview_make((const char *)room->words, numeric_dense_expand(v->inl, room->words));
+    return &room->view;
+}
+
+/* The first four bytes of any value are in its view. */
+static inline const StrView *with_limbs(const StrView *v, Expanded *room)
+{
+    return UNLIKELY(numeric_is_dense(v->inl)) ? expand(v, room) : v;
+}
+
 Status num_from_view(Ctx *cx, Arena *a, const StrView *v, Num *out)
 {
+    Expanded room;
+    v = with_limbs(v, &room);
     const char *p = strview_ptr(v);
     Num r = {.n = (v->len - VIEW_HEAD) / 4};
     ASSERT(v->len >= VIEW_HEAD);
@@ -249,6 +272,9 @@ static uint32_t view_limb(const char *p, uint32_t i)
 
 int num_view_cmp(const StrView *a, const StrView *b)
 {
+    Expanded room_a, room_b;
+    a = with_limbs(a, &room_a);
+    b = with_limbs(b, &room_b);
     const char *pa = strview_ptr(a);
     const char *pb = strview_ptr(b);
     Num x = {.n = (a->len - VIEW_HEAD) / 4};
@@ -276,6 +302,8 @@ int num_view_cmp(const StrView *a, const StrView *b)
 
 void num_peek(const StrView *v, Num *out, uint32_t *scratch, uint32_t scratch_limbs)
 {
+    Expanded room;
+    v = with_limbs(v, &room);
     const char *p = strview_ptr(v);
     *out = (Num){.n = (v->len - VIEW_HEAD) / 4};
     view_head(p, out);
@@ -283,6 +311,7 @@ void num_peek(const StrView *v, Num *out, uint32_t *scratch, uint32_t scratch_li
         memcpy(scratch, p + VIEW_HEAD, out->n * sizeof(uint32_t));
         out->limbs = scratch;
     } else {
+        ASSERT(v != &room.view);
         /* Reading through a misaligned pointer is what scratch avoids; heaps align to 16, so this one is aligned. */
         out->limbs = (uint32_t *)(uintptr_t)(p + VIEW_HEAD);
     }

@@ -10,7 +10,8 @@
  *     offset 2  i16  weight: the first limb counts 10^(9 * weight)
  *     offset 4  u32  limbs in base 10^9, most significant first; none for zero
  * little-endian, without leading or trailing zero limbs. So equal numbers of equal display scale have equal bytes, and
- * up to 18 digits are inline in the view.
+ * up to 18 digits are inline in the view. The exception is kind 3, the dense form of access/numeric_view.h, which num_from_view,
+ * num_peek and num_view_cmp expand.
  *
  * In memory the variable form is a Num: the same with the limbs as an array. Arithmetic is school-book on limbs in arena
  * memory (base 10^9 makes text and binary I/O, rounding and PostgreSQL's scale rules cheap; GMP aborts when memory runs out).
@@ -118,6 +119,7 @@ STATUS num_apply_typmod(Ctx *cx, Arena *a, const Num *x, int32_t typmod, Num *ou
 Status num_field_overflow(Error *err, int precision, int scale, bool infinite);
 
 /* A Num whose limbs still lie in the view's bytes: for comparing and hashing without a copy. Needs aligned bytes. */
+enum { NUM_PEEK_LIMBS_MIN = 4 }; /* of `scratch` */
 void num_peek(const StrView *v, Num *out, uint32_t *scratch, uint32_t scratch_limbs);
 int num_view_cmp(const StrView *a, const StrView *b);
 
