@@ -16,8 +16,8 @@ typedef struct RowsWanted {
     const HeapLayout *layout;
     const uint16_t *columns; /* NULL: all, as when the rows will be locked or changed */
     unsigned n_columns;
-    RelationCounts *counts;       /* is charged with the table's pages; may be NULL */
-    bool will_change;             /* so their pages are needed once more */
+    RelationCounts *counts; /* is charged with the table's pages; may be NULL */
+    bool will_change;       /* so their pages are needed once more */
 } RowsWanted;
 
 void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n);

@@ -21,7 +21,8 @@ STEPS = 60
 SCHEMA = """
 drop schema if exists long cascade; create schema long; set search_path = long;
 create function made(i int) returns text immutable language sql as $$
-  select repeat(md5((i % 11)::text), case when i = 3 then {longest} else (array[null, 1, 70, 90, 130])[1 + i % 5] end) $$;
+  select repeat(md5((i % 11)::text),
+    case when i = 3 then {longest} else (array[null, 1, 70, 90, 130])[1 + i % 5] end) $$;
 create table t (id int primary key, k int, a text, b text, j jsonb {extra});
 create table p (id int, k int, a text, gone int, b text, j jsonb) partition by hash ({key});
 create table p0 partition of p for values with (modulus 2, remainder 0);
@@ -34,9 +35,12 @@ create function changes() returns trigger language plpgsql as $$ declare r recor
 create function logs() returns trigger language plpgsql as $$ begin {after}; return null; end $$;
 create function logs_all() returns trigger language plpgsql as $$ begin
   insert into log select md5(a) from (select * from rows order by id limit 5) x; return null; end $$"""
-EXTRAS = ["", ", check (length(a) <> 44)", ", g text generated always as (a) stored", ", g text generated always as (md5(b)) stored"]
-BEFORE = ["new.k := new.k + 1", "new.a := old.b", "new.a := old.a", "return old", "old.k := 1; return old", "r := new; return r",
-          "new := old", "new.k := length(new.a) % 5", "new.k := octet_length(coalesce(new.a, old.b)) % 7", "new.j[1] := '1'",
+EXTRAS = ["", ", check (length(a) <> 44)", ", g text generated always as (a) stored",
+          ", g text generated always as (md5(b)) stored"]
+BEFORE = ["new.k := new.k + 1", "new.a := old.b", "new.a := old.a", "return old", "old.k := 1; return old",
+          "r := new; return r",
+          "new := old", "new.k := length(new.a) % 5", "new.k := octet_length(coalesce(new.a, old.b)) % 7",
+          "new.j[1] := '1'",
           "select new.b, new.a into new.a, new.b", "if new.a is not distinct from old.a then new.k := 2; end if",
           "for i in 1..2 loop new.k := ascii(new.b) % 3; end loop", "execute 'select ($1).b' into new.a using old"]
 AFTER = ["insert into log values (md5(old.a) || md5(new.b))", "insert into log values (md5(to_jsonb(old)::text))",
@@ -47,7 +51,8 @@ OBJECTS = ["index on {t} (k)", "index on {t} (md5(a))", "index on {t} using hash
            "trigger c after update or delete on {t} for each row execute function logs()",
            "constraint trigger d after update on {t} initially deferred for each row execute function logs()",
            "trigger e after update on {t} referencing old table rows execute function logs_all()"]
-SETTINGS = [*(f"enable_{name} = off" for name in ("hashjoin", "nestloop", "mergejoin", "seqscan", "indexscan", "hashagg")),
+SETTINGS = [*(f"enable_{name} = off"
+              for name in ("hashjoin", "nestloop", "mergejoin", "seqscan", "indexscan", "hashagg")),
             "force_parallel_mode = on", "debug_execution = files", "debug_execution = small_vectors",
             "debug_threshold_divisor = 1000", "debug_threshold_divisor = 100"]
 
@@ -56,11 +61,16 @@ GRAMMAR = {
     "t": ["t", "p"],
     "c": ["a", "b"],
     "n": list("012357"),
-    "value": ["x.{c}", "x.{c}", "x.{c}", "x.{c}::varchar", "coalesce(x.{c}, {value})", "case when {test} then x.{c} else {value} end",
-              "case x.a when x.b then x.a else x.b end", "substr({value}, 2)", "greatest(x.a, {value})", "nullif(x.a, x.b)", "long.made(x.k + 5)",
-              "(select {c} from t z where z.id = x.id)", "(select max(z.a || (select b from t u where u.id = x.k)) from t z where id < 5)"],
-    "test": ["x.k > {n}", "x.id % 3 = 1", "x.id > {n}", "{value} is null", "x.{c} is not null", "octet_length({value}) > 2500",
-             "x.{c} like '%c4%'", "x.{c} > '8'", "x.a = x.b", "x.{c} = long.made({n})", "({test} or {test})", "({test} and {test})"],
+    "value": ["x.{c}", "x.{c}", "x.{c}", "x.{c}::varchar", "coalesce(x.{c}, {value})",
+              "case when {test} then x.{c} else {value} end",
+              "case x.a when x.b then x.a else x.b end", "substr({value}, 2)", "greatest(x.a, {value})",
+              "nullif(x.a, x.b)", "long.made(x.k + 5)",
+              "(select {c} from t z where z.id = x.id)",
+              "(select max(z.a || (select b from t u where u.id = x.k)) from t z where id < 5)"],
+    "test": ["x.k > {n}", "x.id % 3 = 1", "x.id > {n}", "{value} is null", "x.{c} is not null",
+             "octet_length({value}) > 2500",
+             "x.{c} like '%c4%'", "x.{c} > '8'", "x.a = x.b", "x.{c} = long.made({n})", "({test} or {test})",
+             "({test} and {test})"],
     "join": ["join", "left join", "full join"],
     "on": ["x.id = y.id", "x.k = y.id", "x.{c} = y.{c}", "x.k = y.k and x.{c} < y.{c}"],
     "rows": ["(select id, k, a, b from {t})"] * 3 + ["({query})"] * 2,
@@ -127,7 +137,8 @@ def run_round(rng, postgres, rustdb, is_distributed):
             assert got == expected, f"{str(got)[:200]} in place of {str(expected)[:200]}, under {settings}: {sql}"
 
     words, settings = Expansion(rng), []
-    schema = SCHEMA.format(longest=rng.choice([600, 600, 600, 34000]), extra=rng.choice(EXTRAS), key=rng.choice(["id", "k", "a"]),
+    schema = SCHEMA.format(longest=rng.choice([600, 600, 600, 34000]), extra=rng.choice(EXTRAS),
+                           key=rng.choice(["id", "k", "a"]),
                            before=rng.choice(BEFORE), after=rng.choice(AFTER))
     for connection in (postgres, rustdb):
         connection.query(schema)

@@ -41,8 +41,10 @@ create function touch() returns trigger language plpgsql as $$ begin
   if new.body is null or octet_length(old.body) = 0 then raise 'empty'; end if;
   new.at := now(); return new; end $$;
 create function look() returns trigger language plpgsql as $$ begin new.n := ascii(new.body); return new; end $$;
-create function log_row() returns trigger language plpgsql as $$ begin insert into log values (old.id); return old; end $$;
-create function log_rows() returns trigger language plpgsql as $$ begin insert into log select id from rows; return null; end $$;
+create function log_row() returns trigger language plpgsql as $$ begin
+  insert into log values (old.id); return old; end $$;
+create function log_rows() returns trigger language plpgsql as $$ begin
+  insert into log select id from rows; return null; end $$;
 create function log_body() returns trigger language plpgsql as $$ begin
   insert into log values (right(old.body, 10)::int); return null; end $$"""
 JOINS = [f"set enable_{a} = off; set enable_{b} = off"
@@ -118,10 +120,12 @@ def changes_leave_other_columns_alone():
                  "update doc set body = body", "update doc set body = case when n < 0 then '' else body end, n = 1",
                  "update part set n = 1, body = body returning id",
                  "insert into doc (id, body) select id, '' from doc on conflict (id) do update set n = doc.n + 1",
-                 "merge into doc using owner o on o.id = owner when matched and n > 9 then update set n = 1, body = body "
+                 "merge into doc using owner o on o.id = owner "
+                 "when matched and n > 9 then update set n = 1, body = body "
                  "when matched then delete")
     assert_reads(2, "with d as (delete from doc returning *) select * from d order by n limit 2")
-    assert_reads(0, "update doc set n = 1", setup="""grant all on schema long, short to reader; grant all on doc to reader;
+    assert_reads(0, "update doc set n = 1", setup="""grant all on schema long, short to reader;
+        grant all on doc to reader;
         alter table doc enable row level security; create policy p on doc using (owner < 5); set role reader""")
 
 
@@ -130,7 +134,8 @@ def triggers_read_what_they_name():
     for trigger in (f"trigger t before update {each} touch()", f"trigger t before update {each} moddatetime(at)",
                     f"trigger t before update {each} suppress_redundant_updates_trigger()",
                     "trigger t after update on doc for each row when (new.body is not null) execute function log_row()",
-                    "constraint trigger t after update on doc initially deferred for each row execute function log_row()",
+                    "constraint trigger t after update on doc initially deferred "
+                    "for each row execute function log_row()",
                     "trigger t after update on doc referencing new table rows execute function log_rows()"):
         assert_reads(0, "update doc set n = n + 1", setup=f"create {trigger}")
     assert_reads(0, "delete from doc", setup=f"create trigger t before delete {each} log_row()")
@@ -144,11 +149,15 @@ def memory_is_bounded_where_all_values_are_read():
                 f"set enable_seqscan = off; select sum({size}) from doc where id > 0 and {size} > 0",
                 f"select sum({size}) over (order by n rows between current row and unbounded following) from doc",
                 f"select sum({size}) from (select body || '' as body from doc order by n offset 0) x",
-                f"select sum(octet_length(b)) from (select body || generate_series(1, {ROWS}) % 2 as b from doc where id = 1) x",
-                f"select sum({size}) from (select body from (select body || '' as body from doc where id = 1 offset 0) d, "
+                f"select sum(octet_length(b)) from (select body || generate_series(1, {ROWS}) % 2 as b "
+                "from doc where id = 1) x",
+                f"select sum({size}) from (select body from (select body || '' as body "
+                "from doc where id = 1 offset 0) d, "
                 f"generate_series(1, {ROWS}) g order by -g offset 0) x",
-                *(f"{join}; select sum({size}) from doc d join note on note.id = d.id and body || note.at <> ''" for join in JOINS),
-                f"with x as materialized (select (select body from doc where id = note.id) from note) select sum({size}) from x",
+                *(f"{join}; select sum({size}) from doc d join note on note.id = d.id and body || note.at <> ''"
+                  for join in JOINS),
+                "with x as materialized (select (select body from doc where id = note.id) from note) "
+                f"select sum({size}) from x",
                 f"select count(distinct body) * {VALUE_BYTES + 1} from doc",
                 f"with d as (update doc set n = 1 returning {size} s) select sum(s) from d",
                 f"alter table doc add check ({size} > 0); merge into doc using note on note.id = doc.id "
@@ -178,7 +187,8 @@ def a_cursor_reads_values_that_were_replaced_since():
 def a_deferred_trigger_reads_values_that_were_replaced_since():
     c = connect()
     copy_of_three_rows(c)
-    c.query("create constraint trigger t after update or delete on few initially deferred for each row execute function log_body()")
+    c.query("create constraint trigger t after update or delete on few initially deferred "
+            "for each row execute function log_body()")
     c.query("begin; update few set body = body || '0'; savepoint s; delete from few; rollback to s; delete from few")
     connect().query("vacuum few")
     assert value(c, "commit; select array_agg(id order by id) from log") == "{1,2,3,10,20,30}"
@@ -188,7 +198,8 @@ def a_second_look_keeps_the_newer_value():
     c, other = connect(), connect()
     copy_of_three_rows(c)
     for mark, sql in enumerate(("update few set body = body, n = ascii(body)",
-                                "merge into few using owner o on o.id = few.id when matched then update set body = body")):
+                                "merge into few using owner o on o.id = few.id "
+                                "when matched then update set body = body")):
         other.query(f"begin; update few set body = body || {mark} where id = 2")
         waiter = threading.Thread(target=c.query, args=(f"{sql}; update few set n = -{mark}",))
         waiter.start()
@@ -212,7 +223,7 @@ def scans_find_rows_in_pages_that_held_long_values():
     c.query("create table reused (body text); alter table reused alter body set storage external")
     c.query("insert into reused select body from doc where id <= 3; select count(*) from reused; delete from reused")
     size = int(value(c, "select pg_relation_size('reused')"))
-    for sql in ("vacuum reused", "checkpoint", "vacuum reused"):  # The first purges the rows, the last frees the values.
+    for sql in ("vacuum reused", "checkpoint", "vacuum reused"):  # The rows go first, and then their values.
         c.query(sql)
     c.query("insert into reused select repeat('x', 1000) from generate_series(1, 2000)")
     assert value(c, "select count(*) from reused") == "2000"
@@ -232,7 +243,8 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limi
     for name in ("short", "long"):  # This fills the catalog's cache, and the scans learn which pages have no rows.
         connect(name).query("select count(*) from doc, part")
     tap.run(a_page_reads_its_own_values, joins_carry_references, rejected_rows_and_tests_for_null_read_nothing,
-            changes_leave_other_columns_alone, triggers_read_what_they_name, memory_is_bounded_where_all_values_are_read,
+            changes_leave_other_columns_alone, triggers_read_what_they_name,
+            memory_is_bounded_where_all_values_are_read,
             a_cursor_reads_values_that_were_replaced_since, a_deferred_trigger_reads_values_that_were_replaced_since,
             a_second_look_keeps_the_newer_value, a_value_that_resembles_a_reference_stays_a_value,
             scans_find_rows_in_pages_that_held_long_values, scans_learn_the_pages_of_long_values_again_after_a_restart)

@@ -134,6 +134,16 @@ static void merge_meets_no_memory(void **state)
     check_store(&s->f);
 }
 
+static void long_values_meet_no_memory(void **state)
+{
+    Sql *s = *state;
+    sql_table(s, "l", "a int", "b text", "c text", NULL);
+    sql_fill(s, "l", "select i, repeat('b', i * 3000), repeat('c', 5000) from generate_series(1, 3) i");
+    fail_each_allocation(s, "select c, length((select b from l m where m.a = l.a)) from l where b > 'bbbbb' order by -a");
+    fail_each_allocation(s, "update l set a = a, c = c returning length(b), c");
+    check_store(&s->f);
+}
+
 /* Where a worker, or the keeping of an answer, meets the failure, the statement may still succeed. Then it is right. */
 static void workers_and_repeated_scans_meet_no_memory(void **state)
 {
@@ -273,6 +283,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(computed_keys_meet_no_memory, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(merge_meets_no_memory, sql_setup, sql_teardown),
+        cmocka_unit_test_setup_teardown(long_values_meet_no_memory, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(every_allocation_fails, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(every_allocation_fails, spilling_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(executions_are_given_up, sql_setup, sql_teardown),
