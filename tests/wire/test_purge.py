@@ -54,7 +54,7 @@ def trouble(program, before, meanwhile, crashes):
 
 
 def growth(program, free):
-    """By how much a table grows that is filled again after `free` has taken all rows away. Other writers have a page each that they do not fill."""
+    """By how much a table grows that is filled again after `free` has taken rows away. Other writers have a page each that they do not fill."""
     fill = "INSERT INTO t SELECT g, repeat('x', 50) FROM generate_series(1, 100000) g"
     with Server(program) as server:
         def size():
@@ -71,8 +71,8 @@ def growth(program, free):
 
 
 def by_delete(server, fill):
-    """VACUUM of another table only waits for the pass."""
-    run(server.connect(), f"{fill}; DELETE FROM t; CREATE TABLE other (); VACUUM other")
+    """VACUUM of another table only waits for the pass. Each page keeps a row, or it would leave the table."""
+    run(server.connect(), f"{fill}; DELETE FROM t WHERE a % 100 > 0; CREATE TABLE other (); VACUUM other")
 
 
 def by_rollback(server, fill):

@@ -84,7 +84,6 @@ static Status free_pages(Ctx *cx, const Visit *v, uint32_t start, uint64_t pages
     for (; pages != 0; pages &= pages - 1) {
         const uint32_t ordinal = start + (uint32_t)__builtin_ctzll(pages);
         PageId id;
-        TRY(ctx_poll(cx));
         if (__builtin_popcountll(pages) > EXTENT_PAGES / 4) {
             object_read_ahead(cx, v->object, &ahead, ordinal);
         }
@@ -140,10 +139,10 @@ static Status visit_pages(Ctx *cx, const Visit *v)
     StoreObject *o = v->object;
     TRY(free_empty(cx, v, 0));
     for (uint32_t from = 0, to = 1, end = o->extents_end; to <= end; to++) {
+        TRY(ctx_poll(cx));
         TRY(free_empty(cx, v, extent_start(to - 1)));
         if (to == end || extent_in_unit(to) % RELEASE_EXTENTS_MAX == 0) {
             TRY(extents_release(cx, o, from, to, v->rule->at_once));
-            TRY(ctx_poll(cx));
             from = to;
         }
     }
