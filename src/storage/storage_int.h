@@ -324,7 +324,7 @@ struct StoreObject {
     uint32_t cap_extents;
     struct ObjectExtent {
         uint64_t used, busy;
-        uint64_t in_groups; /* a hint for scans: some of the pages that hold row groups */
+        uint64_t in_groups; /* a hint for scans: some of the pages that hold row groups or long values */
         uint32_t extent;
         bool is_idle; /* no page has been reserved since the last visit of object/shrink.c */
     } * extents;

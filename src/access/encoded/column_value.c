@@ -194,7 +194,8 @@ unsigned column_value_spans(Str encoding, uint32_t n_rows, uint32_t row, ColumnS
     }
     if (r.head.has_dictionary) {
         out_spans[n++] = packed_span(l->codes, packed_bits_for(r.head.n_values - 1), row, 1);
-        out_spans[n++] = (ColumnSpan){l->list, source.bytes - l->list <= SMALL_DICTIONARY_BYTES ? source.bytes : l->values};
+        out_spans[n++] =
+            (ColumnSpan){l->list, source.bytes - l->list <= SMALL_DICTIONARY_BYTES ? source.bytes : l->values};
         return n;
     }
     if (r.head.list_form != LIST_PLAIN) {

@@ -104,7 +104,7 @@ typedef struct Building {
     Str *encoded;    /* of each */
     uint8_t *values; /* of the column at hand, for all rows */
     uint64_t *nulls;
-    uint8_t *decoded; /* room for HEAP_SLOTS_MAX values */
+    uint8_t *decoded;     /* room for HEAP_SLOTS_MAX values */
     TupleCursor *cursors; /* of each row */
 } Building;
 

@@ -77,7 +77,8 @@ STATUS row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColum
                              uint8_t *room, Arena *arena, ColumnReader **out_reader);
 STATUS row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skeletons, unsigned index, Arena *arena,
                           Skeleton *out_skeleton);
-STATUS row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view, Skeleton *out_skeleton);
+STATUS row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view,
+                                Skeleton *out_skeleton);
 STATUS row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slots); /* of any of its pages */
 Status row_group_contradiction(Ctx *cx);
 

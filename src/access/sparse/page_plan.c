@@ -134,7 +134,8 @@ void page_plan_note_growth(HeapTable *t, const HeapPage *p, unsigned slot, const
         const uint32_t known = entry >> GROWTH_BITS == column ? entry & GROWTH_MASK : 0;
         if (known < needed) { /* with this much more for each of its rows, the page would have had room */
             atomic_store_explicit(&t->growth[column % HEAP_GROWING_COLUMNS],
-                                  column << GROWTH_BITS | (known + 1 + needed / (p->n_used + 1U)), memory_order_relaxed);
+                                  column << GROWTH_BITS | (known + 1 + needed / (p->n_used + 1U)),
+                                  memory_order_relaxed);
         }
     }
 }
@@ -252,7 +253,8 @@ static bool plan_tuples(const HeapTable *t, const HeapLayout *l, const HeapValue
     Estimate e = estimate_tuples(l, s, array_capacity, out_plan, &has_optional);
     e.bytes += s->n_rows * page_plan_headroom(t, l, row, true);
     out_plan->capacity = capacity_for(l, s, e);
-    const bool pays = has_optional || s->has_long_value || out_plan->capacity * 100 > array_capacity * VIEWS_PERCENT_MAX;
+    const bool pays =
+        has_optional || s->has_long_value || out_plan->capacity * 100 > array_capacity * VIEWS_PERCENT_MAX;
     return out_plan->has_tuples && pays && make_room(l, row, out_plan);
 }
 

@@ -32,7 +32,8 @@ static inline const TupleRef *tuple_refs_const(const uint8_t *page)
 }
 static inline bool tuple_ref_ok(const uint8_t *page, TupleRef ref)
 {
-    return (ref.len == 0 || ref.offset >= heap_head_const(page)->strings_start) && ref.offset + ref.len <= PAGE_BODY_END;
+    return (ref.len == 0 || ref.offset >= heap_head_const(page)->strings_start) &&
+           ref.offset + ref.len <= PAGE_BODY_END;
 }
 
 /* ---- reading. A result of false means that the page contradicts itself. ---- */

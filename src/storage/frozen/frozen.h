@@ -61,7 +61,7 @@ double object_frozen_share(StoreObject *o); /* of object_plain_pages: 0 to 1. As
 typedef struct ExtentView {
     PageId first_page;
     uint64_t scannable; /* frozen pages whose rows every snapshot sees as the row group has them; group_open decides */
-    uint64_t rowless;   /* pages that are free, or are known to hold row groups */
+    uint64_t rowless;   /* pages that are free, or are known to hold row groups or long values */
 } ExtentView;
 ExtentView object_extent_view(StoreObject *o, uint32_t start);
 
