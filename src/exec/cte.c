@@ -301,6 +301,8 @@ Status exec_cte_rows(Exec *e, uint32_t number, RowStore **out_rows)
     }
     TRY(get_cte(e, number, &c));
     TRY(get_root(e, number, c));
+    ASSERT(c->n_scans == 0); /* so nobody else has run it */
+    c->root->n_unread = 0;   /* The rows go to other groups (L2 of long_values/README.md). */
     TRY(c->rows == NULL ? new_store(c, &c->rows) : ST_OK);
     while (!c->complete) {
         TRY(keep_chunk(c));

@@ -236,6 +236,23 @@ def a_value_that_resembles_a_reference_stays_a_value():
     assert value(connect(), sql) == fake
 
 
+def an_equal_value_is_not_written_again():
+    assert cost("long", "", "update doc set n = 1, body = body || '' where id = 1")[1] < 1000
+
+
+def other_groups_get_the_bytes():
+    with server.Server(sys.argv[1], "--set", "debug_groups=3") as shards:
+        c = shards.connect(timeout=120)
+        c.query("create table local as select i as id, repeat(md5(i::text), 99) as body from generate_series(1, 6) i")
+        c.query("create table spread (id int primary key, body text) with (distributed_by = 'id')")
+        c.query("insert into spread select i, '' from generate_series(1, 4000) i; analyze local, spread")
+        for sql in ("update spread s set body = l.body from local l where l.id = s.id",
+                    "merge into spread s using local l on l.id = s.id when matched then update set body = l.body",
+                    "with l as materialized (table local) update spread s set body = l.body from l where l.id = s.id"):
+            assert value(c, f"begin; {sql}; select count(*) from spread join local using (id, body)") == "6", sql
+            c.query("rollback")
+
+
 with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limit=72MB", "--set", "work_mem=4MB") as db:
     db.connect().query(FUNCTIONS)
     db.connect().query(SCHEMA.format(name="short", rows=ROWS, k=1, m=1))
@@ -244,7 +261,8 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limi
         connect(name).query("select count(*) from doc, part")
     tap.run(a_page_reads_its_own_values, joins_carry_references, rejected_rows_and_tests_for_null_read_nothing,
             changes_leave_other_columns_alone, triggers_read_what_they_name,
-            memory_is_bounded_where_all_values_are_read,
-            a_cursor_reads_values_that_were_replaced_since, a_deferred_trigger_reads_values_that_were_replaced_since,
-            a_second_look_keeps_the_newer_value, a_value_that_resembles_a_reference_stays_a_value,
-            scans_find_rows_in_pages_that_held_long_values, scans_learn_the_pages_of_long_values_again_after_a_restart)
+            memory_is_bounded_where_all_values_are_read, a_cursor_reads_values_that_were_replaced_since,
+            a_deferred_trigger_reads_values_that_were_replaced_since, a_second_look_keeps_the_newer_value,
+            a_value_that_resembles_a_reference_stays_a_value, scans_find_rows_in_pages_that_held_long_values,
+            scans_learn_the_pages_of_long_values_again_after_a_restart, an_equal_value_is_not_written_again,
+            other_groups_get_the_bytes)

@@ -7,6 +7,7 @@
 #include "access/numeric_view.h"
 #include "base/try.h"
 #include "bind/ship/ship_int.h"
+#include "expr/long_ref.h"
 #include "types/numeric/num_kernels.h"
 
 enum { COLUMN_CONSTANT = 1, COLUMN_HAS_NULLS = 2 };
@@ -43,12 +44,21 @@ static Status take_string(Ctx *cx, Str *io, uint32_t len, StrView *out)
     return ST_OK;
 }
 
+/* Another process would take the reference for the value (L2 of exec/long_values). */
+static Status refuse_reference(Ctx *cx)
+{
+    return err_set(cx->err, ST_INTERNAL, "a long value was to be sent to another group without being read");
+}
+
 /* ---- parameters ---- */
 
 Status ship_put_params(Ctx *cx, const ValueType *types, const ExprParam *params, uint32_t n, StrBuf *out)
 {
     for (uint32_t i = 0; i < n; i++) {
         const ExprValue *value = &params[i].value;
+        if (param_is_long_ref(&types[i], &params[i])) {
+            return refuse_reference(cx);
+        }
         strbuf_putc(out, (char)params[i].is_null);
         if (!params[i].is_null && types[i].phys == P_STR) {
             strbuf_append(out, &value->str.len, LENGTH_BYTES);
@@ -183,6 +193,11 @@ Status ship_put_chunk(Ctx *cx, const ValueType *types, uint32_t n_columns, const
     ASSERT(n <= VECTOR_SIZE && n_columns <= chunk->ncolumns);
     strbuf_append(out, &n, COUNT_BYTES);
     for (uint32_t i = 0; n > 0 && i < n_columns; i++) {
+        for (uint32_t k = 0; types[i].phys == P_STR && k < n; k++) {
+            if (vec_is_long_ref(&chunk->columns[i], sel_row(chunk->sel, k))) {
+                return refuse_reference(cx);
+            }
+        }
         put_column(&types[i], &chunk->columns[i], chunk->sel, n, out);
     }
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;

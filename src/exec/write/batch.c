@@ -485,14 +485,25 @@ static STATUS key_changes(Batch *b, const bool *in_key, const HeapValue *old, bo
     return ST_OK;
 }
 
+/* Reading a long value costs less than writing it again. But a change event has each value that its statement has given. */
+static STATUS keep_if_equal(Batch *b, const HeapValue *stored, HeapValue *io_value)
+{
+    bool is_same = false;
+    if (!b->writer->captures && b->writer->here == 0) {
+        TRY(batch_is_same_value(b, stored, io_value, &is_same));
+    }
+    *io_value = is_same ? *stored : *io_value;
+    return ST_OK;
+}
+
 /* Long values that stay as they are are left out: txn_update frees the old value of each column that it gets. */
-static STATUS update_in_place(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid, bool *out_no_room)
+static STATUS update_in_place(Batch *b, Tid tid, bool keeps_any, TxnRowResult *out_result, Tid *out_tid, bool *out_no_room)
 {
     Writer *w = b->writer;
     uint16_t *columns = b->set->physical;
     HeapValue *values = b->new_values;
     uint32_t n = b->set->n;
-    if (exec_met_long_values(b->exec)) {
+    if (keeps_any) {
         columns = ARENA_ARRAY(&w->scratch, uint16_t, n + 1);
         values = ARENA_ARRAY(&w->scratch, HeapValue, n + 1);
         if (columns == NULL || values == NULL) {
@@ -532,11 +543,15 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
 {
     Writer *w = b->writer;
     const BatchSet *s = b->set;
-    bool moves = false, changes_unique_key = false;
+    bool moves = false, changes_unique_key = false, keeps_any = false;
     StrBuf *relocations = NULL;
     HeapValue *old = b->old != NULL ? write_row(w, b->old, i) : NULL;
     for (uint32_t k = 0; k < s->n; k++) {
         b->new_values[k] = batch_heap_value(b, batch_value(b, s->values[k]), i, s->attributes[k]);
+        if (old != NULL && UNLIKELY(old[s->physical[k]].state == HEAP_OVERFLOW)) {
+            TRY(keep_if_equal(b, &old[s->physical[k]], &b->new_values[k]));
+            keeps_any |= b->new_values[k].state == HEAP_OVERFLOW;
+        }
     }
     ASSERT(!s->keyed || old != NULL);
     TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old, &relocations) : ST_OK);
@@ -550,7 +565,7 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     if (!moves) {
         bool no_room = false;
         const PageMark pages = page_mark(&w->cx);
-        Status st = update_in_place(b, tid, out_result, out_tid, &no_room);
+        Status st = update_in_place(b, tid, keeps_any, out_result, out_tid, &no_room);
         if (st != ST_OK || !no_room) {
             write_count(w, RELATION_UPDATED_IN_PLACE, st == ST_OK && *out_result == TXN_ROW_OK, pages);
             return st;

@@ -1,6 +1,7 @@
 /*
  * session/trigger/builtin.c: the trigger functions of pg_catalog that users name in CREATE TRIGGER.
  */
+#include "access/numeric_view.h"
 #include "expr/long_ref.h"
 #include "session/core.h"
 #include "types/search/search.h"
@@ -13,6 +14,11 @@ static bool same_bytes(const CatColumn *c, const ExprParam *a, const ExprParam *
 {
     if (a->is_null || b->is_null) {
         return a->is_null == b->is_null;
+    }
+    if (c->value_type.oid == OID_NUMERIC && c->value_type.phys == P_STR) { /* A reference is never of the dense kind. */
+        const HeapView x = heap_view(strview_ptr(&a->value.str), a->value.str.len);
+        const HeapView y = heap_view(strview_ptr(&b->value.str), b->value.str.len);
+        return numeric_views_match(&x, &y);
     }
     return c->value_type.phys == P_STR ? str_eq(strview_str(&a->value.str), strview_str(&b->value.str))
                                        : memcmp(&a->value, &b->value, phys_bytes((PhysType)c->value_type.phys)) == 0;
