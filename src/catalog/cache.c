@@ -22,7 +22,9 @@
 #include "catalog/objects/publication.h"
 
 #include "base/rng.h"
+#include "catalog/method/vectors.h"
 #include "catalog/read_set.h"
+#include "storage/object/shrink.h"
 
 typedef struct CacheChains {
     EpochNode node; /* first */
@@ -489,6 +491,15 @@ static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, C
     return st;
 }
 
+/* All sessions share the table's storage, so only a committed definition decides this. */
+static void allow_shrinking(const CatEntry *e)
+{
+    const CatRelation *rel = &e->rel;
+    if (e->kind == ENTRY_RELATION && rel->table != NULL) {
+        object_allow_shrinking(txn_table_object(rel->table), rel->oid >= OID_FIRST_NORMAL && !vector_is_indexed(rel));
+    }
+}
+
 static STATUS find_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
 {
     uint64_t hash = cache_hash(k), seq;
@@ -502,6 +513,9 @@ static STATUS find_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
     }
     SYNC_POINT("catalog.before_load");
     Status st = load_entry(cx, v, k, load, out_entry);
+    if (st == ST_OK) {
+        allow_shrinking(*out_entry);
+    }
     if (st == ST_OK && v->changed.count == 0) { /* what own changes might show through is not for others */
         SYNC_POINT("catalog.before_put");
         cache_put(v->catalog, *out_entry, seq);

@@ -15,7 +15,6 @@
 #include "catalog/partition/partition.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/placement_int.h"
-#include "storage/object/shrink.h"
 #include "storage/pool/damage.h"
 #include "txn/freeze/freeze.h"
 #include "types/array/array.h"
@@ -593,9 +592,6 @@ static STATUS load_parts(Load *l, uint16_t n_columns)
         st = load_storage(l);
         if (st == ST_OK) {
             st = load_indexes(l);
-        }
-        if (st == ST_OK && rel->table != NULL) {
-            object_allow_shrinking(txn_table_object(rel->table), rel->oid >= OID_FIRST_NORMAL && !vector_is_indexed(rel));
         }
         return st == ST_OK ? load_constraints(l) : st;
     }

@@ -626,6 +626,14 @@ bool object_page_at(StoreObject *o, uint32_t ordinal, PageId *out_id)
     return ok;
 }
 
+bool object_uses_ordinal(StoreObject *o, uint32_t ordinal)
+{
+    spin_lock(&o->lock);
+    const bool is_used = page_at_locked(o, ordinal, false, &(PageId){0});
+    spin_unlock(&o->lock);
+    return is_used;
+}
+
 bool object_page_to_fill(StoreObject *o, uint32_t ordinal, PageId *out_id)
 {
     return ordinal < o->fill_end && object_page_at(o, ordinal, out_id);

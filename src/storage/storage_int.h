@@ -744,6 +744,7 @@ void object_unreserve(StoreObject *o, const uint32_t *ordinals, unsigned n);
 STATUS object_grow(Ctx *cx, StoreObject *o);
 void object_reserved_page(StoreObject *o, uint32_t ordinal, PageId *out_id);
 void object_apply_change(StoreObject *o, uint32_t ordinal, bool given);
+bool object_uses_ordinal(StoreObject *o, uint32_t ordinal); /* unlike object_page_at, also if it is abandoned */
 /* Where an ordinal's class byte lives. */
 PageId object_map_of(StoreObject *o, uint32_t ordinal, uint16_t *out_index);
 /* A bit for each page of the class SPACE_CLASS_EMPTY, in the extent that begins at `start`, or with 0 among the singles. */

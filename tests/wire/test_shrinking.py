@@ -153,6 +153,12 @@ def followers_shrink_with_the_leader():
         assert follower.rows(size, cluster_route="local") == leader.rows(size)
         rows(leader, "update t set body = '' where id % 9 = 0; delete from t where id < 4000")
         wait_until(lambda: not rows(leader, "vacuum t") and number(leader, size) < 2 * MB, "the table to shrink")
+        with contextlib.closing(leader.connect()) as owner:  # A follower has none of this table's pages.
+            owner.query(f"create temporary table scratch as {ROWS}")
+            follower.rows("select pg_table_size(oid) from pg_class where relname = 'scratch'", cluster_route="local")
+            owner.query("delete from scratch")
+            wait_until(lambda: owner.query("vacuum scratch")
+                       and int(owner.query("select rustdb_disk_size('scratch')")[0].rows[0][0]) < MB, "it to shrink")
         rows(leader, f"insert into t {ROWS} limit 2000")
         assert follower.rows(size, cluster_route="local") == leader.rows(size)
         leader.kill()

@@ -17,8 +17,7 @@ static uint32_t unit_of_page(const ReplayedPage *page)
 
 static void follow_class(StoreObject *o, uint32_t ordinal, bool given)
 {
-    PageId unused;
-    if (ordinal >= object_page_count(o) || object_page_at(o, ordinal, &unused) != given) {
+    if (ordinal >= object_page_count(o) || object_uses_ordinal(o, ordinal) != given) {
         return;
     }
     object_apply_change(o, ordinal, given);
