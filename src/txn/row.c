@@ -458,7 +458,8 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     uint8_t *body = t->buf + HEAP_DATA_MAX;
     HeapFit fit = heap_update_build(&rc->page, rc->slot, u->columns, u->values, u->n, versions_reserved(rc->frame),
                                     (uint32_t)t->id.v, t->buf, &data, &freed);
-    if (UNLIKELY(fit == HEAP_NEEDS_LAYOUT) && page_lay_out_again(t, op, rc->frame, rc->shape, 0, &rc->page)) {
+    if (UNLIKELY(fit != HEAP_FITS) &&
+        page_lay_out_again(t, op, rc->frame, rc->shape, fit == HEAP_NO_ROOM ? page_plan_shrink(&rc->page) : 0, &rc->page)) {
         fit = heap_update_build(&rc->page, rc->slot, u->columns, u->values, u->n, versions_reserved(rc->frame),
                                 (uint32_t)t->id.v, t->buf, &data, &freed);
     }

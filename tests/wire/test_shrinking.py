@@ -166,6 +166,15 @@ def followers_shrink_with_the_leader():
         assert number(c.leader(), "select count(*) from t") == 4000
 
 
+def estimates_hold_for_a_table_that_has_shrunk():
+    with server.Server(PROGRAM) as s:
+        fill(s, "t")
+        rows(s, "delete from t where id > 100")
+        wait_until(lambda: not rows(s, "vacuum t") and number(s, "select pg_table_size('t')") < MB, "it to shrink")
+        assert b"rows=100 " in rows(s, "analyze t; explain table t")[0][0]
+
+
 tap.run(space_comes_back_without_vacuum_or_a_lock, cursors_outlive_the_pages_of_rows_that_they_do_not_see,
         a_cancelled_snapshot_misses_no_rows_silently, a_vector_index_keeps_no_codes_for_the_next_rows,
-        a_repair_brings_back_no_deleted_rows, followers_shrink_with_the_leader)
+        a_repair_brings_back_no_deleted_rows, followers_shrink_with_the_leader,
+        estimates_hold_for_a_table_that_has_shrunk)

@@ -312,3 +312,9 @@ unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
     }
     return least + more;
 }
+
+unsigned page_plan_shrink(const HeapPage *p)
+{
+    const unsigned unused = (unsigned)p->capacity - p->n_slots;
+    return unused > p->capacity / 16U ? p->n_slots + unused / 8 : 0;
+}

@@ -38,6 +38,8 @@ uint32_t page_plan_held(const HeapTable *t, const HeapPage *p);
 
 /* `refused` has taken no row. Returns a capacity at which the page takes it and enough others, or 0. */
 unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused);
+/* An update has found no room. Returns a capacity without most of the slots that were never used, or 0 if they are few. */
+unsigned page_plan_shrink(const HeapPage *p);
 
 /* The latched page had no room for this update. If that filled NULLs, later rows with those NULLs get more headroom. */
 void page_plan_note_growth(HeapTable *t, const HeapPage *p, unsigned slot, const uint16_t *columns,

@@ -2,7 +2,7 @@
  * catalog/statistics/page_counts.h: the two counts of a table's pages in pg_class.
  *
  * relpages counts all pages, because tools make ranges of ctid from it. The planner wants the density of the *plain*
- * pages, without those that hold row groups. Where that count is lower, it is in relallvisible, which is otherwise 0.
+ * pages, without those that hold row groups. Where that count differs, it is in relallvisible, which is otherwise 0.
  */
 #ifndef RDB_CATALOG_STATISTICS_PAGE_COUNTS_H
 #define RDB_CATALOG_STATISTICS_PAGE_COUNTS_H

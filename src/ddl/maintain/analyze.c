@@ -23,6 +23,7 @@
 #include "plan/shard/split.h"
 #include "session/engine/table_counts.h"
 #include "storage/frozen/frozen.h"
+#include "storage/object/shrink.h"
 
 enum { ROWS_PER_ENTRY = 300, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
 enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 64 * 1024 * 1024 };
@@ -484,7 +485,7 @@ static Status index_pages(Ddl *d, const CatIndex *x, uint32_t *out)
 {
     StoreObject *o;
     TRY(object_open(d->cx, txn_store(catalog_txns(d->v->catalog)), x->ref.object, &o));
-    *out = object_page_count(o);
+    *out = object_length(o, false);
     object_close(o);
     return ST_OK;
 }
@@ -539,7 +540,7 @@ static Status set_sizes(Ddl *d, const CatRelation *rel, double own_rows, double 
     StoreObject *o = txn_table_object(rel->table);
     const double scale = rows == own_rows ? 1 : own_rows > 0 ? rows / own_rows : 0;
     const uint32_t plain_pages = (uint32_t)fmin(round(object_plain_pages(o) * scale), INT32_MAX);
-    const uint32_t pages = (uint32_t)fmin(round(object_page_count(o) * scale), INT32_MAX);
+    const uint32_t pages = (uint32_t)fmin(round(object_length(o, true) * scale), INT32_MAX);
     TRY(catalog_set_page_counts(d->cx, d->v, rel->oid, pages, plain_pages, (float)rows));
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         uint32_t n_pages = 0;
