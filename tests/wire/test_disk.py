@@ -107,7 +107,7 @@ def a_log_that_cannot_grow_leaves_the_audit_log_its_reserve():
             fill_up(folder)
             while not is_refused_by_the_log(c, "update t set a = a"):  # the data file may be full first, for a while
                 pass
-            for _ in range(1500):
+            for _ in range(os.path.getsize(f"{s.data}/audit/reserve") // 700):  # a round logs about 570 bytes
                 s.connect().close()
                 assert state(c, "update t set a = a") == "53100"
             assert os.path.getsize(f"{s.data}/audit/reserve") > 0
