@@ -9,9 +9,7 @@ times the turns, and that one counts. With --check, the exit status tells whethe
 import argparse
 import functools
 import os
-import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 import time
@@ -60,18 +58,12 @@ def transactions(systems: Sequence[RustDB]) -> Iterator[Work]:
         yield Work(f"{script}, {protocol}", functools.partial(seconds, script, protocol), 9)
 
 
-def tpch_rows(scale: str, folder: str) -> None:
-    generator = f"{folder}/tpch_data"
-    subprocess.run(["cc", "-O2", pathlib.Path(__file__).with_name("tpch_data.c"), "-o", generator], check=True)
-    subprocess.run([generator, scale, folder], check=True)
-
-
 def scans(systems: Sequence[RustDB]) -> Iterator[Work]:
     def seconds(sql: str, db: RustDB) -> float:
         return float(timed_query(db, sql)[2])
 
     with tempfile.TemporaryDirectory(prefix="rustdb-bench-") as folder:
-        tpch_rows(TPCH_SCALE, folder)
+        tpch.generate(TPCH_SCALE, folder)
         on_each(systems, lambda db: tpch.load(db, folder))
     queries = {f"scan, {name}": sql for name, (_, sql) in SCANS.items()}
     for name, sql in (queries | {f"TPC-H Q{n}": tpch.queries()[n] for n in (1, 3, 6, 18)}).items():

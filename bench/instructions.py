@@ -14,7 +14,6 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 import tpch
-from before import tpch_rows
 from replicas import fill
 from systems import RustDB, pgbench
 
@@ -67,7 +66,7 @@ def main() -> None:
     parser.add_argument("--profiles", help="an existing folder that keeps callgrind's files")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="rustdb-bench-") as folder, ThreadPoolExecutor(2) as pool:
-        tpch_rows(TPCH_SCALE, folder)
+        tpch.generate(TPCH_SCALE, folder)
         profiles = [str(pathlib.Path(options.profiles or folder, name).resolve()) for name in ("now", "earlier")]
         now, earlier = pool.map(count, options.programs, [folder, folder], profiles)
     for name, n in now.items():

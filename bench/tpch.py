@@ -51,6 +51,12 @@ def copy(db, table, folder):
                     "-c", f"\\copy {table} from '{folder}/{table}.txt'", "postgres"], check=True)
 
 
+def generate(scale: str, folder: str) -> None:
+    generator = f"{folder}/tpch_data"
+    subprocess.run(["cc", "-O2", pathlib.Path(__file__).with_name("tpch_data.c"), "-o", generator], check=True)
+    subprocess.run([generator, scale, folder], check=True)
+
+
 def load(db, folder):
     for table, columns in TABLES.items():
         db.do(f"create table {table} ({columns})")

@@ -10,7 +10,7 @@ enum {
     SLOT_BYTES = 5,          /* stamp and generation */
     HEADROOM_BYTES = 12,     /* a timestamp or a short word */
     ARRAY_PERCENT_MAX = 125, /* of a column's bytes in tuples */
-    VIEWS_PERCENT_MAX = 130, /* of a row's bytes with a tuple */
+    VIEWS_PERCENT_MAX = 140, /* of a row's bytes with a tuple */
     STRING_SLACK_SHARE = 16, /* a page without tuples leaves this part of its strings for updates that lengthen them */
     RESIZE_BYTES_MIN = PAGE_BYTES / 32,
 };

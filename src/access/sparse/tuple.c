@@ -5,30 +5,40 @@
 
 /* ---- reading ---- */
 
-/* Moves past the column, which the cursor has not passed. Payloads that are only skipped are not checked. */
+/* The bytes of the entry at `at`, unchecked. The page's trailer follows any tuple, so a string's length can be loaded. */
+static inline size_t entry_bytes(const uint8_t *at)
+{
+    static const uint8_t payload_bytes[] = {0, 1, 2, 4, 8, 16, 0, HEAP_OVERFLOW_BYTES};
+    if ((at[0] & TUPLE_TAG_MASK) != HEAP_STRING) {
+        return 1U + payload_bytes[at[0] & TUPLE_TAG_MASK];
+    }
+    return LIKELY(at[1] < 128) ? 2U + at[1] : 3U + (at[1] & 127U) + ((unsigned)at[2] << 7);
+}
+
+/* Moves past the column, which the cursor has not passed. */
 static inline __attribute__((always_inline)) bool seek(const uint8_t *page, TupleCursor *cursor, unsigned column,
                                                        unsigned width, HeapField *out_field)
 {
-    static const uint8_t payload_bytes[] = {0, 1, 2, 4, 8, 16, 0, HEAP_OVERFLOW_BYTES};
-    size_t at = cursor->at;
-    unsigned next = cursor->next, found = UINT16_MAX;
-    while (at < cursor->end && (found = next + (page[at] >> TUPLE_TAG_BITS)) < column) {
-        const unsigned tag = page[at] & TUPLE_TAG_MASK;
-        const unsigned low = page[at + 1]; /* the page's trailer follows any tuple */
-        if (tag != HEAP_STRING) {
-            at += 1U + payload_bytes[tag];
-        } else {
-            at += low < 128 ? 2 + low : 3 + (low & 127) + ((unsigned)page[at + 2] << 7);
+    const uint8_t *at = page + cursor->at, *const end = page + cursor->end;
+    unsigned next = cursor->next;
+    bool ok = true;
+    *out_field = (HeapField){.tag = HEAP_TAG_NULL};
+    while (at < end && next + (*at >> TUPLE_TAG_BITS) <= column) {
+        next += (*at >> TUPLE_TAG_BITS) + 1U;
+        if (next > column) {
+            const unsigned tag = *at++ & TUPLE_TAG_MASK;
+            ok = LIKELY(tag == width) ? heap_field_read(&at, end, width, out_field)
+                                      : heap_tag_fits(tag, width) && heap_field_read(&at, end, tag, out_field);
+            break;
         }
-        next = found + 1;
+        if (entry_bytes(at) > (size_t)(end - at)) {
+            return false;
+        }
+        at += entry_bytes(at);
     }
-    cursor->at = (uint16_t)at;
+    cursor->at = (uint16_t)(at - page);
     cursor->next = (uint16_t)next;
-    if (found != column) {
-        *out_field = (HeapField){.tag = HEAP_TAG_NULL};
-        return at <= cursor->end;
-    }
-    return tuple_step(page, cursor, out_field) && heap_tag_fits(out_field->tag, width);
+    return ok;
 }
 
 bool tuple_read(const uint8_t *page, unsigned slot, unsigned column, TupleCursor *cursor, HeapValue *out_value)
@@ -60,14 +70,19 @@ bool tuple_next_long_value(const uint8_t *page, TupleCursor *cursor, HeapValue *
 
 static bool open_all(const uint8_t *page, TupleScan *scan)
 {
-    const TupleRef *refs = tuple_refs_const(page);
-    bool ok = heap_has_tuples(page);
-    for (unsigned i = 0; ok && i < scan->n; i++) {
-        const TupleRef ref = refs[scan->slots[i]];
-        scan->cursors[i] = (TupleCursor){.at = ref.offset, .end = (uint16_t)(ref.offset + ref.len)};
-        ok = tuple_ref_ok(page, ref);
+    if (!heap_has_tuples(page)) {
+        return false;
     }
-    return ok;
+    const TupleRef *refs = tuple_refs_const(page);
+    const uint16_t *slots = scan->slots;
+    for (unsigned i = 0, n = scan->n; i < n; i++) {
+        const TupleRef ref = refs[slots[i]];
+        if (UNLIKELY(!tuple_ref_ok(page, ref))) {
+            return false;
+        }
+        scan->cursors[i] = (TupleCursor){.at = ref.offset, .end = (uint16_t)(ref.offset + ref.len)};
+    }
+    return true;
 }
 
 static inline void put_view(const uint8_t *page, const HeapField *f, PageView *view)
@@ -77,36 +92,49 @@ static inline void put_view(const uint8_t *page, const HeapField *f, PageView *v
         view->ref |= HEAP_REF_OVERFLOW;
         return;
     }
-    store_view(view, (const char *)f->p, f->len);
-    if (f->len > HEAP_VIEW_INLINE) {
-        view->ref = (uint64_t)(f->p - page);
-    }
+    /* Ones for the bytes that the view holds. Bytes beyond a short string are loaded, as in entry_bytes. */
+    static const uint8_t ones[2 * HEAP_VIEW_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    const bool is_inline = f->len <= HEAP_VIEW_INLINE;
+    const uint8_t *mask = is_inline ? ones + HEAP_VIEW_INLINE - f->len : ones;
+    view->len = f->len;
+    store_u32(view->prefix, load_u32(f->p) & load_u32(mask));
+    view->ref = is_inline ? load_u64(f->p + 4) & load_u64(mask + 4) : (uint64_t)(f->p - page);
 }
 
-bool tuple_scan_column(const uint8_t *page, TupleScan *scan, unsigned column, void *out_values, uint64_t *out_nulls)
+static inline __attribute__((always_inline)) bool scan_values(const uint8_t *page, TupleScan *scan, unsigned column,
+                                                              unsigned width, uint8_t *out_values, uint64_t *out_nulls)
 {
-    const unsigned width = heap_dir_const(page)[column].width;
     const size_t bytes = heap_width_bytes(width);
-    if (column < scan->next && !open_all(page, scan)) {
-        return false;
-    }
-    scan->next = column + 1;
-    memset(out_values, 0, scan->n * bytes);
-    memset(out_nulls, 0, heap_words(scan->n) * sizeof *out_nulls);
-    for (unsigned i = 0; i < scan->n; i++) {
+    for (unsigned i = 0, n = scan->n; i < n; i++) {
         HeapField f;
         if (!seek(page, &scan->cursors[i], column, width, &f)) {
             return false;
         }
         if (f.tag == HEAP_TAG_NULL) {
             heap_bit_set(out_nulls, i);
+            memset(out_values + i * bytes, 0, bytes);
         } else if (width == HEAP_STRING) {
-            put_view(page, &f, (PageView *)out_values + i);
+            put_view(page, &f, (PageView *)(void *)out_values + i);
         } else {
-            memcpy((uint8_t *)out_values + i * bytes, f.p, bytes);
+            memcpy(out_values + i * bytes, f.p, bytes);
         }
     }
     return true;
+}
+
+bool tuple_scan_column(const uint8_t *page, TupleScan *scan, unsigned column, void *out_values, uint64_t *out_nulls)
+{
+    const unsigned width = heap_dir_const(page)[column].width;
+    if (column < scan->next && !open_all(page, scan)) {
+        return false;
+    }
+    scan->next = column + 1;
+    memset(out_nulls, 0, heap_words(scan->n) * sizeof *out_nulls);
+    switch (width) { /* the common widths get loops of their own */
+    case HEAP_STRING: return scan_values(page, scan, column, HEAP_STRING, out_values, out_nulls);
+    case HEAP_W8: return scan_values(page, scan, column, HEAP_W8, out_values, out_nulls);
+    default: return scan_values(page, scan, column, width, out_values, out_nulls);
+    }
 }
 
 const char *tuple_check(const uint8_t *page, unsigned slot)

@@ -13,38 +13,38 @@ void tuple_rebuild_begin(TupleRebuild *r, uint8_t *page)
     r->n_bytes = 0;
 }
 
-static bool add_entry(TupleRebuild *r, unsigned slot, unsigned column, unsigned width, const HeapValue *v)
+static inline __attribute__((always_inline)) bool add_entries(TupleRebuild *r, unsigned column, unsigned width,
+                                                              const HeapColumnOut *values)
 {
-    TupleRef *ref = &tuple_refs(r->page)[slot];
-    TupleWriter w = {.bytes = r->bytes + r->n_bytes, .room = PAGE_BYTES - r->n_bytes, .next = ref->offset};
-    uint8_t *payload = tuple_add(&w, column, width, heap_payload_bytes(width, v));
-    if (payload == NULL || heap_out_of_line(width, v) > HEAP_INLINE_MAX) {
-        return false;
+    const size_t bytes = heap_width_bytes(width);
+    const PageU64 *used = heap_used(r->page);
+    TupleRef *refs = tuple_refs(r->page);
+    TupleWriter w = {.bytes = r->bytes, .room = PAGE_BYTES, .len = r->n_bytes};
+    for (unsigned slot = 0, row = 0, n_slots = heap_head(r->page)->n_slots; slot < n_slots; slot++) {
+        if (!heap_bit(used, slot) || heap_bit(values->nulls, row++)) {
+            continue;
+        }
+        const uint32_t start = w.len;
+        HeapValue v = {.state = HEAP_PRESENT};
+        memcpy(v.bytes, (const uint8_t *)values->data + (row - 1) * bytes, bytes);
+        w.next = refs[slot].offset;
+        uint8_t *payload = tuple_add(&w, column, width, heap_payload_bytes(width, &v));
+        if (payload == NULL || heap_out_of_line(width, &v) > HEAP_INLINE_MAX) {
+            return false;
+        }
+        (void)heap_payload_write(payload, width, &v);
+        refs[slot] = (TupleRef){(uint16_t)w.next, (uint16_t)(refs[slot].len + w.len - start)};
+        r->entries[r->n_entries].slot = (uint16_t)slot;
+        r->entries[r->n_entries++].len = (uint16_t)(w.len - start);
     }
-    (void)heap_payload_write(payload, width, v);
-    *ref = (TupleRef){(uint16_t)w.next, (uint16_t)(ref->len + w.len)};
-    r->entries[r->n_entries].slot = (uint16_t)slot;
-    r->entries[r->n_entries++].len = (uint16_t)w.len;
-    r->n_bytes += w.len;
+    r->n_bytes = w.len;
     return true;
 }
 
 bool tuple_rebuild_add(TupleRebuild *r, unsigned column, const HeapColumnOut *values)
 {
-    const unsigned width = heap_dir(r->page)[column].width, n_slots = heap_head(r->page)->n_slots;
-    const size_t bytes = heap_width_bytes(width);
-    const PageU64 *used = heap_used(r->page);
-    for (unsigned slot = 0, row = 0; slot < n_slots; row += heap_bit(used, slot), slot++) {
-        if (!heap_bit(used, slot) || heap_bit(values->nulls, row)) {
-            continue;
-        }
-        HeapValue v = {.state = HEAP_PRESENT};
-        memcpy(v.bytes, (const uint8_t *)values->data + row * bytes, bytes);
-        if (!add_entry(r, slot, column, width, &v)) {
-            return false;
-        }
-    }
-    return true;
+    const unsigned width = heap_dir(r->page)[column].width;
+    return width == HEAP_STRING ? add_entries(r, column, HEAP_STRING, values) : add_entries(r, column, width, values);
 }
 
 bool tuple_rebuild_finish(const TupleRebuild *r)
