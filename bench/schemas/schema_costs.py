@@ -87,6 +87,11 @@ class Meter:
         return self.number(f"select coalesce(sum({function}(relid)), {function}({name})) "
                            f"from pg_partition_tree({name})")
 
+    def indexes_on_disk(self, table: Table) -> int:
+        name = f"{literal(table.name)}::regclass"
+        return self.number(f"select coalesce(sum({self.disk_size}(indexrelid)), 0) from pg_index "
+                           f"where indrelid = {name} or indrelid in (select relid from pg_partition_tree({name}))")
+
     def load(self, table: Table, data: bytes) -> Costs:
         self.connection.query(f"copy {table.name} ({names(table.columns)}) from stdin", data)
         self.connection.query(f"vacuum analyze {table.name}")
@@ -118,6 +123,6 @@ class Meter:
 
     def finish(self, table: Table, costs: Costs) -> None:
         self.connection.query(f"vacuum freeze {table.name}")
-        costs.figures["all on disk"] = self.size(self.disk_size, table) + self.size("pg_indexes_size", table)
+        costs.figures["all on disk"] = self.size(self.disk_size, table) + self.indexes_on_disk(table)
         costs.answers["the final checksum"] = self.connection.query(
             f"select count(*), sum(hashtext(whole_row::text)) from {table.name} whole_row")[0].rows

@@ -318,7 +318,8 @@ static struct ObjectExtent *append_extent(StoreObject *o, uint32_t extent)
         e->busy = UINT64_MAX;
         o->n_gaps++;
     } else {
-        *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = o->extents_end = o->n_extents + 1;
+        *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = o->n_extents + 1;
+        o->extents_end = o->n_extents + 1;
     }
     o->n_extents++;
     return e;
@@ -537,7 +538,9 @@ static void unload(StoreObject *o)
         memset(o->extent_table, 0, 2 * sizeof *o->extent_table * o->cap_extents);
     }
     o->n_singles = 0;
-    o->n_extents = o->extents_end = o->n_gaps = 0;
+    o->n_extents = 0;
+    o->extents_end = 0;
+    o->n_gaps = 0;
     o->n_free = 0;
     o->singles_used = o->singles_busy = 0;
     o->maps.n = o->unit_max.n = 0;

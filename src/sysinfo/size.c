@@ -100,11 +100,16 @@ static Status measure_by(SysRow *r, Behavior counts_frozen, SizeMeasure *out_mea
 
 enum { PART_TABLE = 1, PART_INDEXES = 2 };
 
+/* The space on disk includes pages that are only reserved. No part counts for more than its length, which is in the totals. */
 static Status measure_parts(SysRow *r, SizeMeasure measure, unsigned parts)
 {
-    SysSizes s;
+    SysSizes s, on_disk;
     bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), measure, &s, &found));
+    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_LENGTH, &s, &found));
+    if (measure == MEASURE_DISK) {
+        TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &on_disk, &found));
+        s.table = on_disk.table < s.table ? on_disk.table : s.table;
+    }
     r->value.i64 = (parts & PART_TABLE ? s.table : 0) + (parts & PART_INDEXES ? s.indexes : 0);
     return found ? ST_OK : sys_null(r);
 }
@@ -128,7 +133,7 @@ SYS_FN(table_size)
 
 SYS_FN(indexes_size)
 {
-    return measure_parts(r, MEASURE_DISK, PART_INDEXES);
+    return measure_parts(r, MEASURE_LENGTH, PART_INDEXES);
 }
 
 SYS_FN(total_size)
@@ -138,7 +143,11 @@ SYS_FN(total_size)
 
 SYS_FN(disk_size)
 {
-    return measure_parts(r, MEASURE_DISK, PART_TABLE);
+    SysSizes s;
+    bool found;
+    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &s, &found));
+    r->value.i64 = s.table;
+    return found ? ST_OK : sys_null(r);
 }
 
 /* There is one fork; the others of PostgreSQL are empty. */

@@ -225,6 +225,7 @@ def ranges_on_a_parent_count_the_pages_of_each_partition():
 def no_total_is_smaller_than_its_parts():
     c.query(f"create table cold as {ROWS}; create index on cold (i)")
     c.query("vacuum freeze cold")
+    c.query("create table warm as select i, md5(i::text) from generate_series(1, 15000) i; create index on warm (md5)")
     disk, indexes = number("select rustdb_disk_size('cold')"), number("select pg_indexes_size('cold')")
     for level, counts_disk in ("0.3", [1, 1, 1]), ("0.4", [0, 1, 1]), ("0.5", [0, 0, 0]):
         c.query(f"set compatibility_level = '{level}'")
@@ -233,6 +234,7 @@ def no_total_is_smaller_than_its_parts():
         frozen = number("select pg_database_size('postgres') - rustdb_database_disk_size('postgres')")
         assert [main == disk, table == disk, frozen < main / 2] == counts_disk, level
         assert total == main + indexes >= table + indexes
+        assert number("select pg_total_relation_size('warm') - pg_table_size('warm') - pg_indexes_size('warm')") == 0
 
 
 def ranges_from_the_pages_of_a_parent_hold_each_row_once():

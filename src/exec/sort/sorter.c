@@ -239,13 +239,20 @@ static bool is_full(const Sorter *s)
                                            : collect_is_full(s->op, budget_used(&s->budget) + spare, s->memory_bytes));
 }
 
+/* Rows beyond twice `top` that are let in before a cut. Storing a wide row costs more than its part of a cut. */
+static uint32_t spare_rows(const Sorter *s)
+{
+    enum { NARROW_COLUMNS = 8, WIDE_ROWS = 64 };
+    return op_threshold(s->op, s->n_columns <= NARROW_COLUMNS ? VECTOR_SIZE : WIDE_ROWS);
+}
+
 Status sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *keys, const uint16_t *sel, uint32_t n)
 {
     Status st = ST_OK;
     if (is_full(s)) {
         st = sort_collected(s);
         st = st != ST_OK ? st : sort_run_write(s);
-    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + op_threshold(s->op, VECTOR_SIZE)) {
+    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + spare_rows(s)) {
         st = cut_back(s);
     }
     if (st != ST_OK) {
