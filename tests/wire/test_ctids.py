@@ -232,7 +232,7 @@ def no_total_is_smaller_than_its_parts():
         main, table, total = (number(f"select pg_{part}_size('cold')")
                               for part in ("relation", "table", "total_relation"))
         frozen = number("select pg_database_size('postgres') - rustdb_database_disk_size('postgres')")
-        assert [main == disk, table == disk, frozen < main / 2] == counts_disk, level
+        assert [main == disk, table == disk, frozen == 0] == counts_disk, level
         assert total == main + indexes >= table + indexes
         assert number("select pg_total_relation_size('warm') - pg_table_size('warm') - pg_indexes_size('warm')") == 0
 
