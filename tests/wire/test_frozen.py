@@ -468,14 +468,16 @@ def a_frozen_row_takes_one_round_of_reads():
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     values = "i, nullif(i % 4, 0) || repeat(md5(i::text), 1 + i % 5), repeat(md5((-i)::text), 3), md5(i || 'x')::uuid"
     with server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=4MB") as s:
-        rows(s, f"create table t (id, a, b, c) as select {values} from generate_series(1, 30000) i; create index on t (id)")
+        rows(s, f"create table t (id, a, b, c) as select {values} from generate_series(1, 30000) i")
+        rows(s, "create index on t (id)")
         rows(s, "vacuum (freeze, analyze) t")
         rows(s, "create table other as select repeat('x', 1000) from generate_series(1, 6000)")  # fills the pool
         counts = []
         for key in range(4000, 24000, 4000):
             rows(s, f"select id + 0 from t where id = {key} and c is null")  # the leaf, and the row group's first page
             before = rounds()
-            assert rows(s, f"select * from t where id = {key + 1}") == rows(s, f"select {values} from int4({key + 1}) i")
+            found = rows(s, f"select * from t where id = {key + 1}")
+            assert found == rows(s, f"select {values} from int4({key + 1}) i")
             counts.append(rounds() - before)
         assert sorted(counts)[len(counts) // 2] == 1, counts
 

@@ -32,7 +32,7 @@ SHAPES = {
 
 @contextlib.contextmanager
 def session():
-    """Gives a function that runs statements and returns the last one's first value. The directory is checked at the end."""
+    """Gives a function that runs SQL and returns its first value. The directory is checked at the end."""
     with server.Server(sys.argv[1], "--set", "freeze_after=-1", "--set", "synchronous_commit=off") as s:
         with contextlib.closing(s.connect()) as c:
             yield lambda sql: next((row[0].decode() for row in c.query(sql)[-1].rows), None)
@@ -49,7 +49,8 @@ def any_mix_of_nulls_is_compact():
     with session() as run:
         for name, (columns, postgresql_bytes) in SHAPES.items():
             run(f"create table loaded as {query(columns)}; create table grown (like loaded)")
-            run("do $$ declare r loaded; begin for r in table loaded loop insert into grown values (r.*); end loop; end $$")
+            run("do $$ declare r loaded; begin for r in table loaded loop "
+                "insert into grown values (r.*); end loop; end $$")
             for table in "loaded", "grown":
                 size = int(run(f"select pg_relation_size('{table}') - 16384"))  # the last page is partly empty
                 assert size < 1.5 * postgresql_bytes * ROWS, (name, table, size / ROWS)

@@ -62,7 +62,8 @@ def values(dice: Dice, rows: int) -> str:
     def optional(value: str, name: str) -> str:
         if not is_sparse or name in "jmpe" or dice.chance(.4):
             return value
-        return f"case when (i*{dice.choice([1, 5, 13])}+{dice.randrange(6)})%{dice.choice([2, 6, 23])}=0 then {value} end"
+        number = f"i*{dice.choice([1, 5, 13])}+{dice.randrange(6)}"
+        return f"case when ({number})%{dice.choice([2, 6, 23])}=0 then {value} end"
 
     is_sparse, has_documents = dice.chance(.3), dice.chance(.25)
     is_long = f"i%{dice.choice([2, 7])}=0 and i<200"
