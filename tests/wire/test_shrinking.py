@@ -95,15 +95,16 @@ def cursors_outlive_the_pages_of_rows_that_they_do_not_see():
 
 
 def a_cancelled_snapshot_misses_no_rows_silently():
-    with (server.Server(PROGRAM, "--set", "undo_file_limit=1MB", "--set", "memory_limit=64MB") as s,
+    with (server.Server(PROGRAM, "--set", "undo_file_limit=1MB", "--set", "undo_memory=4MB") as s,
           contextlib.closing(s.connect()) as c):
         fill(s, "t")
+        wide = ", ".join(f"gen_random_uuid() as c{i}" for i in range(50))
+        rows(s, f"create table u as select {wide} from generate_series(1, 9000)")
         c.query("begin isolation level repeatable read; select 1; savepoint a")
         rows(s, "delete from t")
-        fill(s, "u")
 
         def is_purged():
-            rows(s, "begin; delete from u; insert into u " + ROWS + "; update u set body = upper(body); commit")
+            rows(s, "update u set " + ", ".join(f"c{i} = c{49 - i}" for i in range(50)))  # 9 MB of undo
             rows(s, "vacuum t")
             return number(s, "select pg_table_size('t')") < MB
         wait_until(is_purged, "the snapshot to be cancelled")

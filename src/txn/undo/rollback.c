@@ -80,6 +80,14 @@ typedef struct Undoing {
     StoreObject *offered; /* the table whose free slots were told of last; NULL = none */
 } Undoing;
 
+/* Without prev_row, which the rollback of another transaction's lock may be changing: unlink_row reads it under the latch. */
+static void copy_record(const UndoRec *from, UndoRec *to)
+{
+    const size_t rest = offsetof(UndoRec, prev_txn);
+    memcpy((void *)to, (const void *)from, offsetof(UndoRec, prev_row));
+    memcpy((char *)to + rest, (const char *)from + rest, sizeof *to - rest);
+}
+
 static Status load(Ctx *cx, Undoing *u, UndoPtr ptr)
 {
     const UndoRec *r;
@@ -90,7 +98,7 @@ static Status load(Ctx *cx, Undoing *u, UndoPtr ptr)
     Status st = undo_get(cx, &u->ts->undo, &rd, ptr, &r);
     ASSERT(st != ST_OK || r != NULL); /* not purged: the transaction is running */
     if (st == ST_OK) {
-        memcpy((void *)&u->rec, (const void *)r, sizeof u->rec);
+        copy_record(r, &u->rec);
         u->payload = u->t->buf + HEAP_DATA_MAX;
         if (r->payload_len > 0) {
             ASSERT(r->payload_len <= HEAP_DATA_MAX);
