@@ -366,8 +366,8 @@ KERNEL4(
         }
         r = d + 1;
     } else {
-        /* Halved where the difference of the bounds overflows. Else rounding may give one bucket too many, as in PostgreSQL 15. */
-        bool huge = isinf(c - b);
+        /* Halved and divided first where a step would overflow. Else rounding may give one bucket too many, as in PostgreSQL 15. */
+        bool huge = isinf(c - b) || isinf((double)d * (a - b));
         double bucket = huge ? (double)d * ((a / 2 - b / 2) / (c / 2 - b / 2)) : (double)d * (a - b) / (c - b);
         r = bucket >= d && (huge || d == INT32_MAX) ? d : (int32_t)(bucket + 1);
     })
