@@ -24,6 +24,7 @@ typedef struct __attribute__((packed, may_alias)) LongRef {
 } LongRef;
 STATIC_ASSERT(sizeof(LongRef) == LONG_REF_BYTES, "a reference has no padding");
 
+/* Written once, and then constant. It is not an engine's, because is_long_ref has only the string to go by. */
 static uint8_t process_secret[SECRET_BYTES];
 
 static void draw_secret(void)
