@@ -343,9 +343,8 @@ static inline bool frame_touch(const BufPool *p, BufFrame *f)
 {
     uint32_t now = atomic_load_explicit(&p->stamp, memory_order_relaxed);
     uint32_t was = atomic_load_explicit(&f->stamp, memory_order_relaxed);
-    if (UNLIKELY(was != now)) {
-        /* A page that was read ahead for a scan has been used once now, and by that alone does not outlive others. */
-        atomic_store_explicit(&f->stamp, (was & STAMP_AHEAD) != 0 ? STAMP_NONE : now, memory_order_relaxed);
+    if (UNLIKELY((was & ~(uint32_t)STAMP_LIVES) != now)) {
+        atomic_store_explicit(&f->stamp, evict_stamp_of_use(p, was, now), memory_order_relaxed);
         if ((was & STAMP_ONCE) != 0) {
             evict_note_scanned(f);
         }
@@ -595,6 +594,12 @@ void buf_prefetch(const Store *s, const PageId *ids, unsigned n)
             __builtin_prefetch(p->pages + (size_t)f * PAGE_BYTES + at);
         }
     }
+}
+
+bool buf_is_reused(Store *s, PageId id)
+{
+    const BufFrame *f = table_find(&s->pool, likely_bucket(&s->pool, id.v), id.v, false);
+    return f != NULL && (s->config.eviction != EVICT_CLOCK || frame_has_lives(f));
 }
 
 bool buf_resident(Store *s, PageId id)

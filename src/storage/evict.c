@@ -2,7 +2,7 @@
  * storage/evict.c: eviction policies: which page gives up its frame when none is free.
  *
  * Key idea: a hit is the same for all policies. It copies the pool's current stamp to the frame unless the frame has it already
- * (frame_touch), and the policies differ only in what they do with stamps at a miss. The clock never changes the pool's stamp and wipes those
+ * (frame_touch), and the policies differ only in what they do with stamps at a miss. The clock never changes the pool's stamp and ages those
  * of the frames it passes. Sampled LRU advances the pool's stamp, so that a frame's stamp is the time of its last use. Random ignores them.
  *
  * Under every policy a large scan takes the frames of pages that scans have passed, so it leaves the other pages alone.
@@ -40,20 +40,29 @@ bool evict_try_seize(BufFrame *f)
     return true;
 }
 
-/* Second chance (Corbato 1968). A page that was read ahead and awaits its use gets a third, so three rounds are enough. */
+/* What the hand leaves of a stamp. A page that was read ahead and awaits its use outlasts one round more than a new one. */
+static uint32_t aged(uint32_t stamp)
+{
+    if ((stamp & STAMP_USED) != 0) {
+        return stamp & (STAMP_AHEAD | STAMP_ONCE | STAMP_LIVES);
+    }
+    return (stamp & STAMP_LIVES) != 0 ? stamp - STAMP_LIFE : STAMP_NONE;
+}
+
+/*
+ * The generalized clock (Smith 1978). A page gets its lives when it is used again in a later round, so the several uses by one
+ * statement count as one. Dirty pages age too: that tells the page writer which of them are worth cleaning.
+ */
 static BufFrame *clock_victim(BufPool *p)
 {
+    enum { ROUNDS = 2 + STAMP_LIVES / STAMP_LIFE };
     const uint32_t n_frames = pool_frames(p);
-    for (uint32_t n = 0; n < 3 * n_frames; n++) {
+    for (uint64_t n = 0; n < (uint64_t)ROUNDS * n_frames; n++) {
         BufFrame *f = &p->frames[atomic_fetch_add_explicit(&p->hand, 1, memory_order_relaxed) % n_frames];
-        if (!evictable(f)) {
-            continue;
-        }
         const uint32_t stamp = atomic_load_explicit(&f->stamp, memory_order_relaxed);
         if (stamp != STAMP_NONE) {
-            const uint32_t left = (stamp & STAMP_USED) != 0 ? stamp & (STAMP_AHEAD | STAMP_ONCE) : STAMP_NONE;
-            atomic_store_explicit(&f->stamp, left, memory_order_relaxed);
-        } else if (evict_try_seize(f)) {
+            atomic_store_explicit(&f->stamp, aged(stamp), memory_order_relaxed);
+        } else if (evictable(f) && evict_try_seize(f)) {
             return f;
         }
     }
@@ -117,6 +126,16 @@ BufFrame *evict_victim(BufPool *p)
     case EVICT_RANDOM: return sampled_victim(p, 1);
     }
     UNREACHABLE();
+}
+
+/* A page that was read ahead has been used once now, and by that alone does not outlive others. */
+uint32_t evict_stamp_of_use(const BufPool *p, uint32_t was, uint32_t now)
+{
+    const bool is_clock = p->store->config.eviction == EVICT_CLOCK;
+    if ((was & STAMP_AHEAD) != 0) {
+        return is_clock && (was & STAMP_ONCE) == 0 ? now : STAMP_NONE;
+    }
+    return is_clock ? now | STAMP_LIVES : now;
 }
 
 void evict_note_arrival(BufFrame *f, BufUse use)

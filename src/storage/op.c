@@ -131,7 +131,8 @@ static bool pool_admits(Store *s)
 {
     BufPool *p = &s->pool;
     const uint32_t n_frames = pool_frames(p);
-    return atomic_load_explicit(&p->n_dirty, memory_order_relaxed) <= n_frames - n_frames / 8;
+    const uint32_t clean = n_frames / 8, being_written = clean < DW_PAGES ? clean : DW_PAGES;
+    return atomic_load_explicit(&p->n_dirty, memory_order_relaxed) <= n_frames - clean - being_written;
 }
 
 /* Waits until something may have changed. */

@@ -82,14 +82,21 @@ struct BufFrame {
 };
 STATIC_ASSERT(sizeof(BufFrame) <= 64, "a hit reads one cache line of it");
 
-/* A stamp is three flags and, above them, a time (evict.c). */
+/* A stamp is three flags, the lives of the clock and, above them, a time (evict.c). */
 enum {
     STAMP_NONE = 0, /* the first to go */
     STAMP_USED = 1, /* keeps every time apart from STAMP_NONE */
     STAMP_AHEAD = 2,
     STAMP_ONCE = 4, /* with STAMP_AHEAD */
-    STAMP_TICK = 8,
+    STAMP_LIFE = 8,
+    STAMP_LIVES = 7 * STAMP_LIFE, /* rounds of the hand that a page outlasts unused */
+    STAMP_TICK = 8 * STAMP_LIFE,
 };
+
+static inline bool frame_has_lives(const BufFrame *f)
+{
+    return (atomic_load_explicit(&f->stamp, memory_order_relaxed) & STAMP_LIVES) != 0; /* relaxed: V1 of evict.c */
+}
 
 /* Pages of large scans that have had their use, oldest first (evict.c). */
 enum { SCANNED_MAX = 2048 };
@@ -400,7 +407,7 @@ STATIC_ASSERT(sizeof(DwHeader) <= 4096, "on-disk format");
 typedef struct Writer {
     Mutex mutex;     /* RANK_DOUBLEWRITE: one batch at a time */
     Mutex turn;      /* held only while waiting for `mutex`, whose rank stands for both (writer_lock) */
-    uint32_t max;    /* pages in a batch: a sixteenth of the pool, within DW_PAGES_LEAST and DW_PAGES */
+    uint32_t max;    /* pages in a batch: an eighth of the pool, within DW_PAGES_LEAST and DW_PAGES */
     _Atomic uint32_t batch_pages; /* as many of them as the doublewrite file has room for; only rises, under `mutex` */
     uint8_t *buffer; /* header + `max` pages, aligned */
     BufFrame *frames[DW_PAGES];
@@ -614,6 +621,7 @@ STATUS marks_note_pages_locked(Ctx *cx, Store *s, Lsn newest);
 
 /* evict.c */
 BufFrame *evict_victim(BufPool *p); /* the frame of a clean page, exclusively latched; NULL when there is none */
+uint32_t evict_stamp_of_use(const BufPool *p, uint32_t was, uint32_t now); /* for a frame whose stamp is not `now` */
 void evict_note_arrival(BufFrame *f, BufUse use);
 bool evict_try_seize(BufFrame *f); /* latches the frame exclusively if its page may go */
 void evict_note_scanned(BufFrame *f);

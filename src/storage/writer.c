@@ -100,6 +100,38 @@ static void collect_below(Store *s, Lsn below, const PageChoice *choice)
     collect_range(s, 0, start, below, choice);
 }
 
+static bool has_durable_log(const PageChoice *choice, const PageHeader *header)
+{
+    return header->lsn <= choice->durable.v;
+}
+
+/* Takes pages that are likely to be evicted before they change again. It looks at a few batches' worth of dirty ones. */
+static void collect_cold(Store *s, const PageChoice *choice)
+{
+    enum { BATCHES_SEEN = 8 };
+    Writer *wr = &s->writer;
+    BufPool *p = &s->pool;
+    for (uint32_t seen = 0; seen < BATCHES_SEEN * wr->batch_pages && wr->n < wr->batch_pages; seen++) {
+        const uint32_t i = dirty_next(p, wr->sweep);
+        wr->sweep = i == FRAME_NIL ? 0 : i + 1;
+        if (i != FRAME_NIL && !frame_has_lives(&p->frames[i])) {
+            (void)take_copy(s, &p->frames[i], LSN_MAX, choice);
+        }
+    }
+}
+
+/* For clean frames any pages will do. So the batch avoids hot ones, and a wait for the log. False: it is too small. */
+static bool collect_cheap(Store *s)
+{
+    const PageChoice logged = {.wants = has_durable_log, .durable = wal_durable(s)};
+    const uint32_t enough = s->writer.batch_pages / 2;
+    collect_cold(s, &logged);
+    if (s->writer.n < enough) {
+        collect_below(s, logged.durable, &logged);
+    }
+    return s->writer.n >= enough;
+}
+
 /* The oldest pages go first: those that a checkpoint waits for. */
 static void collect(Store *s, Lsn below, const PageChoice *choice)
 {
@@ -107,7 +139,10 @@ static void collect(Store *s, Lsn below, const PageChoice *choice)
     if (awaited.v != 0 && lsn_lt(awaited, below)) {
         collect_below(s, awaited, choice);
     }
-    collect_below(s, below, choice);
+    const bool only_cleans = below.v == LSN_MAX.v && choice == NULL && pool_needs_cleaning(&s->pool);
+    if (!only_cleans || !collect_cheap(s)) {
+        collect_below(s, below, choice);
+    }
 }
 
 /* ---- writing ---- */
@@ -410,7 +445,7 @@ Status writer_open(Ctx *cx, Store *s)
     ctx_init(&wr->cx, &wr->err, &s->job_budget, NULL);
     wr->opened = true;
     atomic_init(&wr->due_since_us, os_monotonic_us());
-    uint64_t part = s->config.pool_bytes / PAGE_BYTES / 16;
+    uint64_t part = s->config.pool_bytes / PAGE_BYTES / 8;
     wr->max = part < DW_PAGES_LEAST ? DW_PAGES_LEAST : part > DW_PAGES ? DW_PAGES : (uint32_t)part;
     wr->buffer = vmem_alloc(s->budget, buffer_bytes(wr));
     if (wr->buffer == NULL) {

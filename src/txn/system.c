@@ -111,6 +111,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->pending.budget = ts->sweep.budget = ts->dead.budget = budget;
     u64map_init(&ts->sweep_index, budget);
     ts->cold = (ColdRows){.rows = {.budget = budget}, .wait_us = COLD_WAIT_US};
+    u64map_init(&ts->cold.misses, budget);
     waiting_rows_init(&ts->waiting, budget);
     u64map_init(&ts->replay, budget);
     u64map_init(&ts->unfinished, budget);
@@ -300,6 +301,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->sweep);
     VEC_DONE(&ts->dead);
     VEC_DONE(&ts->cold.rows);
+    u64map_done(&ts->cold.misses);
     waiting_rows_done(&ts->waiting, ts->budget);
     u64map_done(&ts->sweep_index);
     u64map_done(&ts->replay);

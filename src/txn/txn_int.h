@@ -507,6 +507,7 @@ typedef VEC(DeadRow) DeadRows;
 enum { COLD_WAIT_US = 5000000 };
 typedef struct ColdRows {
     DeadRows rows;
+    U64Map misses;     /* by table: how often the page of a dead row had left the pool */
     int64_t wait_us;   /* the lag of purge up to which they wait; tests change it */
     bool ignores_pool; /* for tests: no page counts as resident */
 } ColdRows;

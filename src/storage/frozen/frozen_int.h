@@ -191,6 +191,7 @@ void frozen_survey_end(Store *s);
 typedef struct PageChoice {
     bool (*wants)(const struct PageChoice *choice, const PageHeader *header);
     uint32_t extent;
+    Lsn durable;
 } PageChoice;
 /* Writes the chosen pages that have been dirty since before `below`, unless they are latched exclusively just then. */
 STATUS writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choice);

@@ -5,13 +5,17 @@
  * page and of a leaf in each index, and only in a large batch do rows share these. So such rows are collected for some
  * seconds. Meanwhile passes stay short, and find the newer rows in the pool.
  *
+ * A table with many cold rows is far larger than the pool, which then lacks leaves of its indexes too. So its other rows
+ * join the batch as well, except those of hot pages, whose dead versions every reader would meet.
+ *
  * A cold row is as one on ts->dead: it keeps its version table entry (Y2), and no pending free is done before it (G6).
  */
 #include "base/try.h"
 #include "storage/pool/resident.h"
 #include "txn/purge/purge.h"
 
-enum { DENSE_ROWS = 8 }; /* of one page: they share it already */
+enum { DENSE_ROWS = 8 };   /* of one page: they share it already */
+enum { MANY_MISSES = 64 }; /* of one table's pages, since the last batch */
 
 static size_t end_of_run(const DeadRows *rows, size_t from)
 {
@@ -25,7 +29,15 @@ static size_t end_of_run(const DeadRows *rows, size_t from)
 static bool is_cold(TxnSystem *ts, const DeadRow *run, size_t n)
 {
     ASSERT(run->ptr != 0); /* G4 */
-    return n < DENSE_ROWS && (ts->cold.ignores_pool || !buf_resident(ts->store, tid_page(run->tid)));
+    if (n >= DENSE_ROWS) {
+        return false;
+    }
+    uint64_t misses = 0;
+    (void)u64map_get(&ts->cold.misses, run->table.id.v, &misses);
+    if (ts->cold.ignores_pool || !buf_resident(ts->store, tid_page(run->tid))) {
+        return u64map_put(&ts->cold.misses, run->table.id.v, misses + 1);
+    }
+    return misses >= MANY_MISSES && !buf_is_reused(ts->store, tid_page(run->tid));
 }
 
 static void put_off(TxnSystem *ts)
@@ -60,6 +72,7 @@ static Status take_back(Ctx *cx, Purge *pg)
     VEC_DONE(&ts->dead);
     ts->dead = *cold;
     *cold = (DeadRows){.budget = ts->budget};
+    u64map_clear(&ts->cold.misses);
     return ST_OK;
 }
 

@@ -17,6 +17,7 @@
 #include "access/long_borrowed.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "storage/frozen/frozen.h"
 #include "storage/pool/resident.h"
 #include "txn/carry.h"
 #include "txn/repair/damaged.h"
@@ -126,10 +127,21 @@ static size_t end_of_page(const DeadTable *d, size_t from)
     return to;
 }
 
+/* A frozen page is never read ahead, but rebuilt when it is used. */
+static bool is_evicted(const DeadTable *d, size_t at)
+{
+    const PageId page = tid_page(d->rows[at].tid);
+    return !buf_resident(d->pg->ts->store, page) && !page_is_frozen(d->pg->ts->store, page);
+}
+
 /* The window's size counts pages, and its end rows. */
 void dead_rows_read_ahead(Ctx *cx, const DeadTable *d, size_t at, ReadWindow *io_window)
 {
     PageStream stream;
+    /* A busy pool may have evicted it since, and would evict the following pages while this one is read alone. */
+    if (at < io_window->end && is_evicted(d, at)) {
+        io_window->end = at;
+    }
     uint32_t pages = read_window_next(cx, d->pg->ts->store, io_window, at, d->n);
     if (pages == 0) {
         return;

@@ -120,6 +120,40 @@ static void only_random_evicts_hot_pages(void **state)
     assert_int_equal(hot_pages_lost(&t, EVICT_SAMPLED_LRU, use_optimistically), 0);
 }
 
+/* As the leaves of an index beside a far larger table, each of whose pages one statement uses several times. */
+static void the_clock_keeps_what_was_used_again_for_several_rounds(void **state)
+{
+    Table t = make_table(*state, PAGES);
+    start_store(&t, EVICT_CLOCK, WRITE_BACK);
+    use(&t, HOT, PAGES);
+    for (uint32_t i = HOT; i < 2 * FRAMES; i++) {
+        use(&t, 0, HOT);
+        use(&t, i, i + 1);
+    }
+    for (uint32_t i = 2 * FRAMES; i < PAGES; i++) {
+        use(&t, i, i + 1);
+        use(&t, i, i + 1);
+    }
+    assert_int_equal(evicted(&t, 0, HOT), 0);
+    use(&t, HOT, PAGES);
+    assert_int_equal(evicted(&t, 0, HOT), HOT);
+    stop_store(&t);
+}
+
+static void cleaning_spares_hot_pages(void **state)
+{
+    Table t = make_table(*state, PAGES);
+    uint64_t before = 0;
+    start_store(&t, EVICT_CLOCK, WRITE_BACK);
+    for (uint32_t i = HOT; i < PAGES; i++) {
+        before = i == PAGES / 2 ? stats_of(&t).writes : before;
+        set_cell(t.f, t.object, i % HOT, 0, i);
+        set_cell(t.f, t.object, i, 0, i);
+    }
+    assert_in_range(stats_of(&t).writes - before, PAGES / 4, PAGES / 2 + HOT);
+    stop_store(&t);
+}
+
 /* The pool is filled, its first half is used again, and a quarter is replaced. */
 static unsigned recent_pages_lost(Table *t, EvictionPolicy policy, uint32_t first_stamp)
 {
@@ -400,6 +434,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_random_evicts_hot_pages, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(the_clock_keeps_what_was_used_again_for_several_rounds, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(cleaning_spares_hot_pages, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(only_lru_knows_the_order_of_uses, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(idle_pages_stay_through_a_long_scan, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_read_is_announced_as_a_wait, setup_sim, teardown),
