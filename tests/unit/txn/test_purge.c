@@ -231,7 +231,7 @@ static void cold_rows_wait_and_their_pages_are_read_once(void **state)
         assert_in_range(f->ts->cold.rows.n, PAGES * 9 / 10, PAGES); /* most of those in the pool too */
         assert_true(txn_purge_lag_us(f->ts) > 0);
         f->ts->cold.wait_us = 0;
-        assert_in_range(pages_read_by_pass(f), PAGES / 2, PAGES);
+        assert_in_range(pages_read_by_pass(f), PAGES / 2, PAGES * 11 / 10); /* with the index */
         assert_int_equal(txn_purge_lag_us(f->ts), 0);
     }
     holds(f, ROWS - 2 * PAGES);
