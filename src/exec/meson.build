@@ -28,6 +28,7 @@ exec_sources = files(
   'long_values/outlet.c',
   'long_values/receivers.c',
   'join/merge.c',
+  'scan/late_rows.c',
   'scan/member_scan.c',
   'op_arena.c',
   'order_check.c',

@@ -7,6 +7,7 @@
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/scan/late_rows.h"
 
 /* ---- input that is worked off in parts ---- */
 
@@ -270,6 +271,7 @@ typedef struct LimitState {
     bool tying; /* all rows have been given, and the next one may be like the last */
     uint16_t *sel;
     Chunk out;
+    LateRows *late; /* completes the rows of `out`; NULL: they have all columns */
 } LimitState;
 
 static STATUS open_ties(Op *op)
@@ -299,7 +301,11 @@ static Status limit_open(Op *op)
     }
     Status st = op_exprs_open(op, &p->u.limit.count, 1, &s->count);
     st = st == ST_OK ? op_exprs_open(op, &p->u.limit.offset, 1, &s->offset) : st;
-    return st == ST_OK && p->u.limit.ties.n > 0 ? open_ties(op) : st;
+    TRY(st);
+    if (p->u.limit.ties.n > 0) {
+        TRY(open_ties(op));
+    }
+    return p->u.limit.late != NULL ? late_rows_open(op, &s->late) : ST_OK;
 }
 
 /* A NULL, or no expression, leaves *io_value as it is. */
@@ -387,6 +393,10 @@ static Status limit_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             return st;
         }
     }
+    if (late_rows_are_pending(s->late)) {
+        *out_answer = EXEC_OUTPUT;
+        return late_rows_next(s->late);
+    }
     if ((s->left == 0 && !s->tying) || op->ended[0]) {
         *out_answer = EXEC_DONE;
         return ST_OK;
@@ -411,7 +421,11 @@ static Status limit_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     limit_slice(op, in, skip, n);
     *out_answer = EXEC_OUTPUT;
-    return ST_OK;
+    if (s->late == NULL || n == 0) {
+        return ST_OK;
+    }
+    late_rows_begin(s->late, &s->out);
+    return late_rows_next(s->late);
 }
 
 static Status limit_restart(Op *op)
@@ -421,6 +435,7 @@ static Status limit_restart(Op *op)
     op_exprs_restart(&s->offset);
     op_exprs_restart(&s->ties);
     changes_restart(&s->changes);
+    late_rows_clear(s->late);
     s->known = s->tying = false;
     return ST_OK;
 }
@@ -432,6 +447,7 @@ static void limit_end(Op *op)
     op_exprs_end(&s->offset);
     op_exprs_end(&s->ties);
     changes_end(&s->changes);
+    late_rows_end(s->late);
 }
 
 const OpClass op_limit = {

@@ -2,6 +2,7 @@
  * plan/check.c: the verifier of plans: their columns, orders and parameters (P1 to P6 of physical.h).
  */
 #include "plan/order.h"
+#include "plan/scan/late_fetch.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/scan/tid_source.h"
@@ -160,6 +161,23 @@ static void check_passes(const Physical *n)
     ASSERT(n->n_columns == n->left->n_columns);
     for (uint32_t i = 0; i < n->n_columns; i++) {
         check_passed(n, i, i);
+    }
+}
+
+/* Each column comes from the child or from one table. */
+static void check_late(const Physical *n)
+{
+    const PhysicalLate *late = n->u.limit.late;
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        uint32_t n_origins = late->from[i] < n->left->n_columns;
+        if (n_origins > 0) {
+            check_passed(n, i, late->from[i]);
+        }
+        for (const LateTable *table = late->tables; table != NULL; table = table->next) {
+            ASSERT(table->address < n->left->n_columns);
+            n_origins += table->attributes[i] > 0;
+        }
+        ASSERT(n_origins == 1);
     }
 }
 
@@ -330,8 +348,8 @@ static void check_node(Check *c, Physical *n)
     case PHYSICAL_WINDOW: check_window(n); break;
     case PHYSICAL_DISTINCT:
     case PHYSICAL_SORT:
-    case PHYSICAL_LOCK_ROWS:
-    case PHYSICAL_LIMIT: check_passes(n); break;
+    case PHYSICAL_LOCK_ROWS: check_passes(n); break;
+    case PHYSICAL_LIMIT: (n->u.limit.late != NULL ? check_late : check_passes)(n); break;
     case PHYSICAL_APPEND:
     case PHYSICAL_MERGE_APPEND:
     case PHYSICAL_SET_OPERATION:

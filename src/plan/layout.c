@@ -5,6 +5,7 @@
  * project that only renames the first columns of its input vanishes: to make that so, the order it wants is handed down.
  */
 #include "expr/fold.h"
+#include "plan/scan/late_columns.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/scan/scan.h"
@@ -337,9 +338,30 @@ static Status lay_sort(Planner *p, Physical *n, Wanted w)
     return compile(p, &n->u.sort.top, &nothing);
 }
 
+static Status lay_late_columns(Planner *p, Physical *n, const LateColumns *late, Wanted w)
+{
+    const ExprLayout passed = layout_of(n->left), fetched = {late->ids.v, late->types.v, late->ids.n};
+    ExprLayout both;
+    uint32_t *from;
+    late_columns_restore(p, late);
+    for (LateTable *table = late->tables; table != NULL; table = table->next) {
+        table->address = position(n->left, table->address);
+    }
+    TRY(join_layouts(p, &passed, &fetched, &both));
+    TRY(keep_used(p, n, &both, w, &from));
+    return late_columns_attach(p, late, from, n);
+}
+
 static Status lay_limit(Planner *p, Physical *n, Wanted w)
 {
+    const uint32_t mark = p->used.n;
+    LateColumns late;
+    TRY(late_columns_choose(p, n, &late));
     TRY(lay_passing(p, n, &n->u.limit.ties, w));
+    forget(p, mark); /* the keys of WITH TIES */
+    if (late.tables != NULL) {
+        TRY(lay_late_columns(p, n, &late, w));
+    }
     TRY(compile(p, &n->u.limit.count, &nothing));
     return compile(p, &n->u.limit.offset, &nothing);
 }

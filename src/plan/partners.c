@@ -9,6 +9,7 @@
  * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
  */
 #include "plan/build.h"
+#include "plan/scan/scan_address.h"
 #include "plan/scan/member_scan.h"
 
 typedef struct Marking {
@@ -92,32 +93,11 @@ static Status hand_up(Planner *p, Physical *project, const Exprs *columns, uint3
 
 /* ---- tables ---- */
 
-/* The new column's producer is made up, for EXPLAIN to name it. */
 static Status add_tid(Planner *p, Physical *scan)
 {
-    PhysicalScan *s = &scan->u.scan;
-    const uint32_t n = scan->n_columns;
-    int16_t *attributes = longer(p, s->attributes, n, 1, sizeof *attributes);
-    ColumnId *ids = longer(p, scan->ids, n, 1, sizeof *ids);
-    ValueType *types = longer(p, scan->types, n, 1, sizeof *types);
-    LogicalColumn *column = ARENA_NEW(p->b.arena, LogicalColumn);
-    Logical *producer = ARENA_NEW(p->b.arena, Logical);
-    if (attributes == NULL || ids == NULL || types == NULL || column == NULL || producer == NULL) {
-        return plan_nomem(p);
-    }
-    TRY(plan_new_column(p, &ids[n]));
-    attributes[n] = ATTRIBUTE_ROW;
-    types[n] = value_type_of(OID_INT8);
-    *column = (LogicalColumn){.id = ids[n], .type = types[n], .name = ""};
-    *producer = (Logical){.kind = LOGICAL_SCAN, .columns = {column, 1}};
-    producer->u.scan =
-        (LogicalScan){.relation = s->relation, .alias = s->alias, .attributes = &attributes[n], .range = s->range};
-    plan_column(p, ids[n])->producer = producer;
-    s->attributes = attributes;
-    scan->ids = ids;
-    scan->types = types;
-    scan->n_columns++;
-    return ST_OK;
+    ColumnId id;
+    TRY(scan_address_new(p, &scan->u.scan, &id));
+    return scan_address_add(p, scan, ATTRIBUTE_ROW, id);
 }
 
 static Status mark_table(Marking *m, Physical *scan)

@@ -393,7 +393,7 @@ typedef struct PhysicalLockRows {
     PhysicalPartners partners;
 } PhysicalLockRows;
 
-/* FILTER, DISTINCT, SORT, LIMIT and LOCK_ROWS deliver all columns of their child, in its order. */
+/* FILTER, DISTINCT, SORT, LOCK_ROWS and a LIMIT without late columns deliver all columns of their child, in its order. */
 typedef struct Physical Physical;
 struct Physical {
     PhysicalKind kind;
@@ -448,6 +448,7 @@ struct Physical {
             PhysicalExprs offset;
             PhysicalExprs
                 ties; /* over the child's chunk: rows in which these are as in the last one come too; n 0 = none */
+            const struct PhysicalLate *late; /* columns that it fetches itself (scan/late_fetch.h); NULL = none */
         } limit;
         struct {
             LogicalSetKind kind;

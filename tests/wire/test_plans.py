@@ -261,11 +261,26 @@ def conditions_follow_the_cost_of_functions() -> None:
             select from u where id < 12 and note(id) and is_even(id); table called""")) == calls
 
 
+def a_page_reads_other_columns_only_for_its_own_rows() -> None:
+    def scans_read(sql: str, before: str = "") -> set[str]:
+        plan = json.loads(rows_of(f"{before}; explain (verbose, format json) {sql}")[0][0])[0]["Plan"]
+        return {name.split(".")[-1] for n in nodes_of(plan) if n["Node Type"] in SCANS for name in n["Output"]}
+
+    assert scans_read("select * from t order by id limit 20 offset 5000") == {"ctid"}
+    assert scans_read("select * from t order by code desc, b limit 20") == {"code", "b", "ctid"}
+    assert scans_read("select * from t where a % 2 = 0 order by -b limit 20") == {"a", "b", "ctid"}
+    assert "c" not in scans_read("select * from t join u on u.id = owner order by name, -b limit 20")
+    assert scans_read("execute page(20, 40)", "prepare page as table t order by -b limit $1 offset $2") == {"b", "ctid"}
+    assert scans_read("table parts order by -b limit 20", "alter table parts add x int, add y int") == {"b", "ctid"}
+    for rest in "id limit 20", "-b limit 15000", "-b limit 20 for update":
+        assert "c" in scans_read(f"select * from t order by {rest}"), rest
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
-            conditions_follow_the_cost_of_functions,
+            conditions_follow_the_cost_of_functions, a_page_reads_other_columns_only_for_its_own_rows,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
             correlated_subqueries_read_their_tables_a_few_times,

@@ -8,6 +8,7 @@
 
 #include "base/code_paths.h"
 #include "exec/runtime/filter.h"
+#include "exec/sort/max_heap.h"
 #include "expr/pred.h"
 #include "types/numeric/numeric.h"
 #include "types/text/collator.h"
@@ -153,19 +154,6 @@ static void push(TopBound *b, UInt128 rank)
     b->heap[at] = rank;
 }
 
-static void replace_worst(TopBound *b, UInt128 rank)
-{
-    uint32_t at = 0;
-    for (uint32_t child; (child = 2 * at + 1) < b->n; at = child) {
-        child += child + 1 < b->n && b->heap[child + 1] > b->heap[child];
-        if (b->heap[child] <= rank) {
-            break;
-        }
-        b->heap[at] = b->heap[child];
-    }
-    b->heap[at] = rank;
-}
-
 static inline UInt128 rank_of(const PhysicalSortKey *key, bool numeric, const Vector *v, uint32_t row)
 {
     if (vec_is_null(v, row)) {
@@ -197,7 +185,7 @@ void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const C
         if (b->n < b->capacity) {
             push(b, rank);
         } else if (rank < b->heap[0]) {
-            replace_worst(b, rank);
+            max_heap_replace_first(b->heap, b->n, rank);
             n_replaced++;
         }
     }

@@ -7,6 +7,7 @@
 #include "exec/long_values/outlet.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
+#include "plan/scan/late_fetch.h"
 #include "plan/shard/row_identity.h"
 #include "storage/object/page_owner.h"
 #include "txn/fetch_run.h"
@@ -82,9 +83,14 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
         make_ctids(rel, tids, n, wide);
         return;
     }
+    if (attribute == ATTRIBUTE_ROW || attribute == ATTRIBUTE_ADDRESS) {
+        for (uint32_t i = 0; i < n; i++) {
+            wide[i] = (int64_t)tids[i].v;
+        }
+        return;
+    }
     for (uint32_t i = 0; i < n; i++) {
         switch (attribute) {
-        case ATTRIBUTE_ROW: wide[i] = (int64_t)tids[i].v; break;
         case ATTRIBUTE_SNAPSHOT_CTID:
         case ATTRIBUTE_CLUSTER_CTID: wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), tid_slot(tids[i]) + 1); break;
         case ATTRIBUTE_MARKED_CTID:
@@ -131,8 +137,14 @@ static void put(Vector *v, uint32_t row, const HeapValue *value)
         return;
     }
     vec_set_not_null(v, row);
-    size_t bytes = phys_bytes((PhysType)v->phys);
-    memcpy((char *)v->data + row * bytes, value->bytes, bytes);
+    const size_t bytes = phys_bytes((PhysType)v->phys);
+    char *to = (char *)v->data + row * bytes;
+    switch (bytes) { /* a copy of a constant size is one move */
+    case 4: memcpy(to, value->bytes, 4); break;
+    case 8: memcpy(to, value->bytes, 8); break;
+    case 16: memcpy(to, value->bytes, 16); break;
+    default: memcpy(to, value->bytes, bytes); break;
+    }
 }
 
 Status scan_pass_damage(Op *op, Status st)

@@ -9,6 +9,9 @@
 
 #include <math.h>
 
+#include "base/code_paths.h"
+#include "exec/sort/max_heap.h"
+
 enum { KEY_BITS = 96 };
 
 /* Bits of a type whose values are ordered as numbers; 0 = none. */
@@ -130,6 +133,16 @@ static void pack(SortEntry *batch, const SorterKey *k, const Vector *v, const ui
 
 /* ---- the others ---- */
 
+static void complement(char *p, const char *end)
+{
+    for (; end - p >= 8; p += 8) {
+        store_u64(p, ~load_u64(p));
+    }
+    for (; p < end; p++) {
+        *p = (char)~*p;
+    }
+}
+
 static void append_key(const SorterKey *k, const Vector *v, uint32_t row, StrBuf *out)
 {
     if (vec_is_null(v, row)) {
@@ -139,8 +152,8 @@ static void append_key(const SorterKey *k, const Vector *v, uint32_t row, StrBuf
     strbuf_putc(out, 1);
     size_t from = out->len;
     type_key(&k->type, vec_at(v, row), out);
-    for (size_t i = from; k->descending && !out->failed && i < out->len; i++) {
-        out->p[i] = (char)~out->p[i];
+    if (k->descending && !out->failed) {
+        complement(out->p + from, out->p + out->len);
     }
 }
 
@@ -153,6 +166,21 @@ static SortEntry prefix_of(const char *p, size_t len, uint32_t bytes)
     return bytes == 0 ? 0 : all >> (128 - 8 * bytes);
 }
 
+/* Do the packed keys, and the bytes of s->text from `from` on, put a row behind the bound whatever bytes follow? */
+static bool is_beyond_bound(const Sorter *s, SortEntry packed, size_t from)
+{
+    const size_t len = s->text.len - from;
+    if (!s->has_bound || s->text.failed || len < s->prefix_bytes) {
+        return false;
+    }
+    const char *p = s->text.p + from;
+    const SortEntry first = packed << (8 * s->prefix_bytes) | prefix_of(p, len, s->prefix_bytes);
+    const SortEntry bound = s->bound >> (128 - s->packed_bits - 8 * s->prefix_bytes);
+    const size_t common = len - s->prefix_bytes < s->bound_rest.len ? len - s->prefix_bytes : s->bound_rest.len;
+    return first != bound ? first > bound : memcmp(p + s->prefix_bytes, strview_ptr(&s->bound_rest), common) > 0;
+}
+
+/* A row that is beyond the bound may lack its last keys. */
 static bool make_rest(Sorter *s, const Vector *const *keys, const uint16_t *sel, uint32_t n)
 {
     StrView *rest = s->rest.data;
@@ -162,6 +190,9 @@ static bool make_rest(Sorter *s, const Vector *const *keys, const uint16_t *sel,
         size_t from = s->text.len;
         for (uint32_t k = s->n_packed; k < s->n_keys; k++) {
             append_key(&s->keys[k], keys[k], row, &s->text);
+            if (k + 1 < s->n_keys && is_beyond_bound(s, s->batch[i], from)) {
+                break;
+            }
         }
         if (s->text.failed || s->text.len - from > VALUE_BYTES_MAX) {
             return false;
@@ -213,10 +244,27 @@ static bool make_rest_of_numbers(Sorter *s, const Vector *const *keys, const uin
     return true;
 }
 
-/* Rows whose packed keys alone are beyond the bound need no other bytes: the others to s->sel, their entries move up. */
-static uint32_t within_packed_bound(Sorter *s, const uint16_t *sel, uint32_t n)
+/* ---- rows that are not wanted ---- */
+
+/* The greatest of the batch's `top` least entries. It begins at the better end, so sorted rows hardly change the heap. */
+static SortEntry last_wanted(const Sorter *s, uint32_t n)
 {
-    SortEntry bound = s->bound >> (128 - s->packed_bits);
+    SortEntry *heap = s->one_key;
+    const uint32_t top = (uint32_t)s->top;
+    const bool backward = s->batch[n - 1] < s->batch[0];
+    memset(heap, 0xff, top * sizeof *heap);
+    for (uint32_t i = 0; i < n; i++) {
+        const SortEntry e = s->batch[backward ? n - 1 - i : i];
+        if (e < heap[0]) {
+            max_heap_replace_first(heap, top, e);
+        }
+    }
+    return heap[0];
+}
+
+/* The rows whose entries, as far as they are made, are not beyond the bound: to s->sel, their entries move up. */
+static uint32_t keep_up_to(Sorter *s, SortEntry bound, const uint16_t *sel, uint32_t n)
+{
     uint32_t kept = 0;
     for (uint32_t i = 0; i < n; i++) {
         s->sel[kept] = (uint16_t)sel_row(sel, i);
@@ -226,21 +274,37 @@ static uint32_t within_packed_bound(Sorter *s, const uint16_t *sel, uint32_t n)
     return kept;
 }
 
+/* Leaves out the rows that the first `bits` of their keys put behind the bound, or behind `top` rows of the same batch. */
+static void narrow_batch(Sorter *s, uint32_t bits, const uint16_t **io_sel, uint32_t *io_n)
+{
+    if (s->has_bound) {
+        *io_n = keep_up_to(s, s->bound >> (128 - bits), *io_sel, *io_n);
+        *io_sel = s->sel;
+    }
+    if (s->top > 0 && s->top < *io_n / 2) {
+        COUNT_PATH(sort_narrows_batch);
+        ASSERT(!s->unique);
+        *io_n = keep_up_to(s, last_wanted(s, *io_n), *io_sel, *io_n);
+        *io_sel = s->sel;
+    }
+}
+
 bool sort_keys_make(Sorter *s, const Vector *const *keys, const uint16_t **io_sel, uint32_t *io_n)
 {
-    const uint16_t *sel = *io_sel;
-    uint32_t n = *io_n;
-    memset(s->batch, 0, n * sizeof *s->batch);
+    memset(s->batch, 0, *io_n * sizeof *s->batch);
     for (uint32_t k = 0; k < s->n_packed; k++) {
-        pack(s->batch, &s->keys[k], keys[k], sel, n);
+        pack(s->batch, &s->keys[k], keys[k], *io_sel, *io_n);
     }
-    if (s->has_rest && s->has_bound && s->n_packed > 0) {
-        *io_n = n = within_packed_bound(s, sel, n);
-        *io_sel = sel = s->sel;
+    if (s->n_packed > 0) {
+        narrow_batch(s, s->packed_bits, io_sel, io_n);
     }
-    if (s->has_rest && !(s->number_bytes > 0 ? make_rest_of_numbers : make_rest)(s, keys, sel, n)) {
+    if (s->has_rest && !(s->number_bytes > 0 ? make_rest_of_numbers : make_rest)(s, keys, *io_sel, *io_n)) {
         return false;
     }
+    if (s->prefix_bytes > 0) {
+        narrow_batch(s, s->packed_bits + 8 * s->prefix_bytes, io_sel, io_n);
+    }
+    const uint32_t n = *io_n;
     uint32_t shift = 128 - s->packed_bits - 8 * s->prefix_bytes;
     for (uint32_t i = 0; i < n; i++) {
         s->batch[i] = shift == 128 ? 0 : s->batch[i] << shift; /* no bits at all: no keys */

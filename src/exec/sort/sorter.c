@@ -12,7 +12,7 @@
 #include "exec/parallel/shared_sort.h"
 #include "os/thread.h"
 
-enum { ENTRIES_FIRST = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
+enum { ENTRIES_FIRST = 64, SPARE_ROWS = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
 
 static STATUS no_memory(Sorter *s, size_t bytes)
 {
@@ -27,7 +27,7 @@ static STATUS open_scratch(Sorter *s)
     Arena *a = &op->exec->arena;
     uint32_t n = op->exec->env->vector_size;
     s->batch = SCRATCH(a, SortEntry, n);
-    s->one_key = SCRATCH(a, SortEntry, s->number_bytes > 0 ? n : 0);
+    s->one_key = SCRATCH(a, SortEntry, n);
     s->sel = SCRATCH(a, uint16_t, n);
     s->numbers = SCRATCH(a, uint32_t, n);
     s->columns = ARENA_ARRAY(a, const Vector *, s->n_columns + 2);
@@ -239,20 +239,13 @@ static bool is_full(const Sorter *s)
                                            : collect_is_full(s->op, budget_used(&s->budget) + spare, s->memory_bytes));
 }
 
-/* Rows beyond twice `top` that are let in before a cut. Storing a wide row costs more than its part of a cut. */
-static uint32_t spare_rows(const Sorter *s)
-{
-    enum { NARROW_COLUMNS = 8, WIDE_ROWS = 64 };
-    return op_threshold(s->op, s->n_columns <= NARROW_COLUMNS ? VECTOR_SIZE : WIDE_ROWS);
-}
-
 Status sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *keys, const uint16_t *sel, uint32_t n)
 {
     Status st = ST_OK;
     if (is_full(s)) {
         st = sort_collected(s);
         st = st != ST_OK ? st : sort_run_write(s);
-    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + spare_rows(s)) {
+    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + op_threshold(s->op, SPARE_ROWS)) {
         st = cut_back(s);
     }
     if (st != ST_OK) {

@@ -57,7 +57,7 @@ typedef struct Sorter {
 
     /* Of one batch, as long as a vector: */
     SortEntry *batch;
-    SortEntry *one_key; /* with number_bytes */
+    SortEntry *one_key; /* scratch of sort_key.c */
     uint16_t *sel;
     uint32_t *numbers;
     Vector rest;
@@ -108,7 +108,7 @@ bool sort_is_new(Sorter *s, SortEntry e, const StrView *rest);
 void sort_keys_plan(Sorter *s);
 /*
  * Entries (without numbers) of the rows to s->batch, in the order of the selection; other bytes to s->rest, by row. Rows that are seen to be beyond
- * s->bound may be left out of the selection, which then is s->sel. false: memory.
+ * s->bound or s->top may be left out of the selection, which then is s->sel. false: memory.
  */
 MUST_CHECK bool sort_keys_make(Sorter *s, const Vector *const *keys, const uint16_t **io_sel, uint32_t *io_n);
 

@@ -1,0 +1,14 @@
+/*
+ * plan/scan/scan_address.h: making a scan deliver the addresses of its rows, which the statement does not name. Private.
+ */
+#ifndef RDB_PLAN_SCAN_SCAN_ADDRESS_H
+#define RDB_PLAN_SCAN_SCAN_ADDRESS_H
+
+#include "plan/plan_int.h"
+
+/* A column that EXPLAIN shows as the scan's ctid. Moves p->columns. */
+STATUS scan_address_new(Planner *p, const PhysicalScan *scan, ColumnId *out_id);
+/* Appends it to the columns of a table's scan or a MEMBER_SCAN that is not laid out yet. */
+STATUS scan_address_add(Planner *p, Physical *scan, int16_t attribute, ColumnId id);
+
+#endif
