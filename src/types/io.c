@@ -395,12 +395,16 @@ static Status uuid_in(FnCtx *fx, Str text, Uuid *out)
 
 static void uuid_out(const Uuid *u, StrBuf *sb)
 {
+    static const char digits[] = "0123456789abcdef";
+    char text[36], *at = text;
     for (int i = 0; i < 16; i++) {
         if (i == 4 || i == 6 || i == 8 || i == 10) {
-            strbuf_putc(sb, '-');
+            *at++ = '-';
         }
-        strbuf_printf(sb, "%02x", u->b[i]);
+        *at++ = digits[u->b[i] >> 4];
+        *at++ = digits[u->b[i] & 15];
     }
+    strbuf_append(sb, text, sizeof text);
 }
 
 /* ---- int2vector, oidvector: blank-separated ---- */
