@@ -268,7 +268,7 @@ def a_page_reads_other_columns_only_for_its_own_rows() -> None:
 
     assert scans_read("select * from t order by id limit 20 offset 5000") == {"ctid"}
     assert scans_read("select * from t order by code desc, b limit 20") == {"code", "b", "ctid"}
-    assert scans_read("select * from t where a % 2 = 0 order by -b limit 20") == {"a", "b", "ctid"}
+    assert scans_read("select * from t where a > 9 order by -b limit 20") == {"a", "b", "ctid"}
     assert "c" not in scans_read("select * from t join u on u.id = owner order by name, -b limit 20")
     assert scans_read("execute page(20, 40)", "prepare page as table t order by -b limit $1 offset $2") == {"b", "ctid"}
     assert scans_read("table parts order by -b limit 20", "alter table parts add x int, add y int") == {"b", "ctid"}

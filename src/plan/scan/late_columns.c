@@ -14,7 +14,8 @@ enum {
     DISCARDED_ROWS_MIN = 16,
     /* What fetching a row costs, in rows that a sequential scan decodes: */
     FETCH_COST = 8,
-    FROZEN_FETCH_COST = 500,
+    FROZEN_FETCH_COST = 50, /* more if its page may have to be rebuilt once, */
+    COLD_FETCH_COST = 500,  /* or each time */
     /* A count that is not known is taken for that of a page of results, where a large one would do little harm. */
     GUESSED_COUNT = 50,
     GUESSED_PAGES_MAX = 4096,
@@ -56,21 +57,23 @@ static bool can_fetch_again(const Physical *n)
 /* `rows` are read for those that the LIMIT returns. */
 static bool suits(const Choice *c, Physical *source, double rows)
 {
-    double fetch_cost = 1, all_pages = 0, frozen = 0;
+    double fetch_cost = 1, all_pages = 0, cold = 0;
     for (uint32_t i = 0; i < count_scans(source); i++) {
         const Physical *scan = scan_at(source, i);
         if (!can_fetch_again(scan)) {
             return false;
         }
         if (scan->kind != PHYSICAL_INDEX_SCAN) { /* which fetches its rows one by one in any case */
+            const CatRelation *table = scan->u.scan.relation;
             double pages = 0, table_rows = 0;
-            plan_table_size(c->p, scan->u.scan.relation, &pages, &table_rows);
+            plan_table_size(c->p, table, &pages, &table_rows);
             all_pages += pages;
-            frozen = fmax(frozen, cost_rebuilt_share(scan->u.scan.relation));
-            fetch_cost = plan_threshold(c->p, FETCH_COST + (uint32_t)(frozen * FROZEN_FETCH_COST));
+            cold = fmax(cold, cost_rebuilt_share(table));
+            const double cost = FETCH_COST + cost_frozen_share(table) * FROZEN_FETCH_COST + cold * COLD_FETCH_COST;
+            fetch_cost = fmax(fetch_cost, plan_threshold(c->p, (uint32_t)cost));
         }
     }
-    const bool is_risky = c->is_guessed && (frozen > 0 || all_pages > GUESSED_PAGES_MAX);
+    const bool is_risky = c->is_guessed && (cold > 0 || all_pages > GUESSED_PAGES_MAX);
     return count_scans(source) > 0 && !is_risky &&
            rows - c->count >= fmax(c->count * fetch_cost, plan_threshold(c->p, DISCARDED_ROWS_MIN));
 }

@@ -18,6 +18,7 @@ static const char *const statements[] = {
     "select a, (select b from t u where u.a = t.a + 1), a in (select a + 3 from t) from t where a < 6",
     "select array(select b from t where a < x), x > all (select a from t where a < 3) from generate_series(1, 4) x",
     "select a from t limit 10 offset 3",
+    "select * from wide order by b desc, a limit 2 offset 1",
     "select a, sum(a) over w, lag(b, 3, 'none') over w, max(b) over (order by a rows 30 preceding), ntile(3) over w "
     "from t where "
     "a < 60 window w as (partition by a % 2 order by a)",
@@ -33,6 +34,8 @@ static void fill(Sql *s)
     sql_table(s, "t", "a int", "b text", NULL);
     sql_index(s, "t", "t_a", true, "a", NULL);
     sql_fill(s, "t", "select i, repeat('text ', i % 7) || i from generate_series(1, 600) i");
+    sql_table(s, "wide", "a int", "b text", "c text", "d int", "e int", NULL);
+    sql_fill(s, "wide", "select a, b, b, a, a from t");
 }
 
 static void sink(Sql *s, void *arg, const PhysicalPlan *plan, const Chunk *c)
