@@ -130,6 +130,22 @@ def a_vector_index_keeps_no_codes_for_the_next_rows():
         assert_sound(s)
 
 
+def only_a_committed_vector_index_decides_whether_pages_are_freed():
+    with server.Server(PROGRAM, "--set", "autovacuum=off") as s:
+        rows(s, "create extension vector")
+        for table in ("indexed", "plain"):
+            rows(s, f"create table {table} as select array[i, 1]::vector(2) as v, repeat('x', 1000) as pad "
+                    "from generate_series(1, 1500) i")
+        rows(s, "create index near on indexed using hnsw (v vector_l2_ops)")
+        rows(s, "select from indexed, plain limit 1")
+        rows(s, "begin; drop index near; create index on plain using hnsw (v vector_l2_ops);"
+                "select from indexed, plain limit 1; rollback")
+        rows(s, "delete from indexed; delete from plain")
+        wait_until(lambda: time.sleep(1) or number(s, "select pg_table_size('plain')") < MB, "it to shrink", 60)
+        assert number(s, "select pg_table_size('indexed')") > MB
+        assert_sound(s)
+
+
 def a_repair_brings_back_no_deleted_rows():
     with server.Server(PROGRAM) as s:
         fill(s, "t")
@@ -173,9 +189,12 @@ def estimates_hold_for_a_table_that_has_shrunk():
         rows(s, "delete from t where id > 100")
         wait_until(lambda: not rows(s, "vacuum t") and number(s, "select pg_table_size('t')") < MB, "it to shrink")
         assert b"rows=100 " in rows(s, "analyze t; explain table t")[0][0]
+        fill(s, "u", ROWS + " limit 700")  # most of its only extent is unused
+        assert b"rows=700 " in rows(s, "analyze u; explain table u")[0][0]
+        assert number(s, "select count(*) from pg_class where relallvisible > greatest(relpages, 0)") == 0
 
 
 tap.run(space_comes_back_without_vacuum_or_a_lock, cursors_outlive_the_pages_of_rows_that_they_do_not_see,
         a_cancelled_snapshot_misses_no_rows_silently, a_vector_index_keeps_no_codes_for_the_next_rows,
         a_repair_brings_back_no_deleted_rows, followers_shrink_with_the_leader,
-        estimates_hold_for_a_table_that_has_shrunk)
+        estimates_hold_for_a_table_that_has_shrunk, only_a_committed_vector_index_decides_whether_pages_are_freed)

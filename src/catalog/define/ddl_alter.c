@@ -27,7 +27,7 @@ STATUS catalog_set_statistics(Ctx *cx, CatView *v, Oid oid, uint32_t pages, floa
 
 STATUS catalog_set_page_counts(Ctx *cx, CatView *v, Oid oid, uint32_t pages, uint32_t plain_pages, float rows)
 {
-    const uint32_t visible = plain_pages != pages ? plain_pages : 0;
+    const uint32_t visible = plain_pages < pages ? plain_pages : 0;
     CatRow row;
     HeapValue key = cat_oid(oid);
     const CatSet sets[] = {{pg_class_relpages, cat_int4((int32_t)pages)},

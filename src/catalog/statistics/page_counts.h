@@ -2,14 +2,14 @@
  * catalog/statistics/page_counts.h: the two counts of a table's pages in pg_class.
  *
  * relpages counts all pages, because tools make ranges of ctid from it. The planner wants the density of the *plain*
- * pages, without those that hold row groups. Where that count differs, it is in relallvisible, which is otherwise 0.
+ * pages, without those that hold row groups. Where that count is lower, it is in relallvisible, which is otherwise 0.
  */
 #ifndef RDB_CATALOG_STATISTICS_PAGE_COUNTS_H
 #define RDB_CATALOG_STATISTICS_PAGE_COUNTS_H
 
 #include "catalog/catalog.h"
 
-/* catalog_set_statistics with both counts. CatRelation.stat_pages becomes `plain_pages`. */
+/* catalog_set_statistics with both counts. CatRelation.stat_pages becomes the lower one. */
 STATUS catalog_set_page_counts(Ctx *cx, CatView *v, Oid oid, uint32_t pages, uint32_t plain_pages, float rows);
 
 #endif

@@ -26,6 +26,7 @@
 #include "session/statement/plan_tables.h"
 #include "session/statement/rewritten.h"
 #include "storage/frozen/frozen.h"
+#include "storage/object/shrink.h"
 #include "txn/serial/serial.h"
 
 enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
@@ -422,6 +423,11 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
         pages = NEW_TABLE_PAGES;
     }
     *out_pages = pages;
+    if (r->stat_rows >= 0 && r->stat_pages > 0 && pages > r->stat_pages) {
+        /* The unused pages behind the table's end are no growth: ANALYZE has not counted them either. */
+        const uint32_t length = object_length(txn_table_object(r->table), true);
+        pages = length < r->stat_pages ? r->stat_pages : length < pages ? length : pages;
+    }
     *out_rows = pages * density;
 }
 
