@@ -41,6 +41,8 @@ typedef struct RowChange {
         UndoPtr record; /* 0 = none */
         UndoPtr before; /* the transaction's last record before it */
         Tid from;       /* where it began */
+        UndoPtr move;   /* the record of the unfinished move that has led to `tid`; 0 = none */
+        bool is_stale;  /* that move has been committed or rolled back since */
     } partial;
     /* results, while latched */
     BufFrame *frame;
@@ -62,6 +64,16 @@ static bool holds(const RowChange *rc, TxnRowLock strength)
     return rc->check.held >> strength != 0;
 }
 
+/* R5: a rollback marks the move's record before it takes the new version from its page. Inside an epoch. */
+static Status check_move(Ctx *cx, RowChange *rc)
+{
+    TxnId mover = TXN_NONE;
+    ASSERT(rc->partial.record != 0);
+    TRY(chain_holder(cx, rc->t->ts, rc->partial.move, &mover));
+    rc->partial.is_stale = mover.v == 0;
+    return ST_OK;
+}
+
 static Status latch_row(Ctx *cx, RowChange *rc)
 {
     Status st = row_page_fix(cx, rc->tb, tid_page(rc->tid), LATCH_EXCLUSIVE, &rc->frame);
@@ -71,7 +83,10 @@ static Status latch_row(Ctx *cx, RowChange *rc)
     st = heap_open(buf_page(rc->frame), rc->shape, cx->err, &rc->page);
     epoch_enter(rc->t->ts->epoch);
     st = st == ST_OK ? snapshot_valid(cx, rc->t->ts, effective(rc->t, (TxnSeen){TS_NONE})) : st;
-    if (st == ST_OK && heap_find(&rc->page, rc->tid, &rc->slot)) {
+    if (UNLIKELY(rc->partial.move != 0) && st == ST_OK) {
+        st = check_move(cx, rc);
+    }
+    if (st == ST_OK && !rc->partial.is_stale && heap_find(&rc->page, rc->tid, &rc->slot)) {
         st = chain_check(cx, rc->t, rc->frame, &rc->page, rc->slot, rc->strength, rc->seen, &rc->check);
     } else {
         rc->check = (ChainCheck){.verdict = CHAIN_GONE};
@@ -160,7 +175,8 @@ static Status retreat(Ctx *cx, RowChange *rc)
 {
     TRY(rollback_to(cx, rc->t, rc->partial.before));
     lock_txn_ended(rc->t->ts->locks, rc->t->id);
-    rc->partial.record = 0;
+    rc->partial.record = rc->partial.move = 0;
+    rc->partial.is_stale = false;
     rc->tid = rc->partial.from;
     return ST_OK;
 }
@@ -267,7 +283,7 @@ static bool goes_on(const RowChange *rc)
     return c->verdict == CHAIN_MOVED || c->verdict == CHAIN_PASSED || (c->leaving && c->held == 0);
 }
 
-/* Ends with the verdict at the row's last address. Each round more follows a wait for another transaction, one of its moves, or a thaw. */
+/* Ends with the verdict at the row's last address. Each round more follows a wait for another transaction, one of its moves or their end, or a thaw. */
 static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wait)
 {
     for (;;) {
@@ -276,7 +292,12 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
             TRY((plan->only_marks ? heap_delete_prepare : page_thaw)(cx, rc->tb->object, tid_page(rc->tid)));
             continue;
         }
-        if (rc->partial.record != 0) {
+        if (UNLIKELY(rc->partial.is_stale)) {
+            TRY(retreat(cx, rc));
+            TRY(ctx_poll(cx));
+            continue;
+        }
+        if (rc->partial.record != 0 && rc->check.verdict != CHAIN_GONE) {
             TRY(places_log(cx, rc->t->ts, &(CarriedLock){.record = rc->partial.record}, 1, rc->tid));
         }
         TRY(ctx_poll(cx));
@@ -290,6 +311,7 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
         } else if (goes_on(rc)) {
             SYNC_POINT("txn.row.follow");
             rc->tid = rc->check.moved_to;
+            rc->partial.move = rc->check.leaving ? rc->check.keep : 0; /* R3: the delete is the chain's head */
         } else {
             return ST_OK;
         }

@@ -3,7 +3,9 @@
  * restores, what purge takes away, what recovery finds.
  */
 #include "os/sim/sched.h"
+#include "storage/store_feature.h"
 #include "test_txn_fixture.h"
+#include "txn/shrink/shrink.h"
 #include "txn/table_versions.h"
 
 static void snapshots_see_what_was_committed(void **state)
@@ -476,6 +478,12 @@ static void race_roll_back(Race *r)
     r->now = r->first;
 }
 
+static void race_commit(Race *r)
+{
+    commit(r->f, r->mover);
+    r->mover = begin(r->f, TXN_READ_COMMITTED);
+}
+
 static void race_move_elsewhere(Race *r)
 {
     race_roll_back(r);
@@ -519,7 +527,7 @@ static uint64_t version_tables_after_purge(Fixture *f)
 
 static void a_lock_follows_a_row_that_is_moving(void **state)
 {
-    void (*const betweens[])(Race *) = {race_move, race_roll_back, race_move_elsewhere, race_upgrade};
+    void (*const betweens[])(Race *) = {race_move, race_roll_back, race_commit, race_move_elsewhere, race_upgrade};
     Fixture *f = *state;
     SyncHooks *hooks = sync_hooks_new();
     Race r = {.f = f, .mover = begin(f, TXN_READ_COMMITTED)};
@@ -552,6 +560,49 @@ static void a_lock_follows_a_row_that_is_moving(void **state)
     }
     sync_hooks_enter(NULL);
     sync_hooks_free(hooks);
+}
+
+/* The address to which the row had moved gets another row, which is then deleted. */
+static void race_reuse_address(Race *r)
+{
+    Fixture *f = r->f;
+    const Tid address = r->now;
+    TxnRowResult result;
+    race_roll_back(r);
+    (void)version_tables_after_purge(f);
+    store_allow(txn_store(f->ts), STORE_FREED_PAGES);
+    OK(f, txn_shrink_object(&f->cx, txn_table_object(f->table), LSN_MAX));
+    for (uint64_t id = 10000; insert(f, r->mover, id, 0, "x").v != address.v; id++) {
+        assert_true(id < 20000);
+    }
+    txn_statement(r->mover);
+    OK(f, txn_delete(&f->cx, r->mover, f->table, address, (TxnSeen){TS_NONE}, &result, &(Tid){0}));
+    commit(f, r->mover);
+}
+
+static void a_lock_does_not_follow_an_undone_move_to_another_row(void **state)
+{
+    Fixture *f = *state;
+    SyncHooks *hooks = sync_hooks_new();
+    Race r = {.f = f, .mover = begin(f, TXN_READ_COMMITTED), .between = race_reuse_address};
+    r.first = r.now = insert(f, r.mover, 1, 0, "x");
+    commit(f, r.mover);
+    r.mover = begin(f, TXN_READ_COMMITTED);
+    for (uint64_t id = 2; tid_page(insert(f, r.mover, id, 0, "x")).v == tid_page(r.first).v; id++) {
+    }
+    race_move(&r);
+    r.locker = begin(f, TXN_READ_COMMITTED);
+    sync_hooks_set(hooks, "txn.row.follow", race_interrupt, &r);
+    sync_hooks_enter(hooks);
+    race_lock(&r);
+    sync_hooks_enter(NULL);
+    sync_hooks_free(hooks);
+    assert_true(r.between == NULL && r.locked == ST_OK);
+    assert_int_equal(r.result, TXN_ROW_OK);
+    r.mover = begin(f, TXN_READ_COMMITTED);
+    assert_int_equal(race_lock_for_update(&r), ST_WOULD_BLOCK);
+    commit(f, r.locker);
+    commit(f, r.mover);
 }
 
 /* The locker has given back its lock on the table too, but is still running when the pages are freed. */
@@ -687,6 +738,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_entry_alone_shows_a_row_only_if_its_page_has_had_no_versions, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_lock_does_not_follow_an_undone_move_to_another_row, setup, teardown),
         cmocka_unit_test_setup_teardown(a_table_goes_with_a_carried_lock_that_was_rolled_back, setup, teardown),
         cmocka_unit_test(who_acts_on_a_commit_sees_it_afterwards),
     };
