@@ -617,6 +617,7 @@ Status txn_table_open(Ctx *cx, TxnSystem *ts, ObjectRef ref, TxnTable **out_tabl
     tb->ref = ref;
     tb->relation = ref.id.v;
     heap_table_init(&tb->heap, tb->object);
+    learnt_growth_load(&ts->learnt_growth, &tb->heap);
     *out_table = tb;
     return ST_OK;
 }
@@ -638,6 +639,7 @@ void txn_table_skip_compression(TxnTable *tb, unsigned column)
 void txn_table_close(TxnTable *tb)
 {
     if (tb != NULL) {
+        learnt_growth_lower(&tb->ts->learnt_growth, &tb->heap);
         object_close(tb->object);
         mem_free(tb->ts->budget, tb, sizeof *tb);
     }

@@ -31,6 +31,7 @@ txn_sources = files(
   'purge/waiting_rows.c',
   'read.c',
   'reader.c',
+  'learnt_growth.c',
   'long_read.c',
   'checkpoint.c',
   'recover.c',

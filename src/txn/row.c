@@ -487,6 +487,7 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     }
     if (fit != HEAP_FITS) {
         page_plan_note_growth(&rc->tb->heap, &rc->page, rc->slot, u->columns, u->values, u->n);
+        learnt_growth_save(&t->ts->learnt_growth, &rc->tb->heap);
         u->no_room = true;
         return lock_latched(cx, rc); /* the move that follows keeps this turn */
     }

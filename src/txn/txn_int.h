@@ -14,6 +14,7 @@
 #include "os/vmem.h"
 #include "storage/object/unlogged.h"
 #include "txn/commit_queue.h"
+#include "txn/learnt_growth.h"
 #include "txn/losers/losers_int.h"
 #include "txn/outcome.h"
 #include "txn/purge/pace.h"
@@ -688,6 +689,7 @@ struct TxnSystem {
     /* For readers that leave pages unread (table_versions.c): */
     _Atomic bool deletes_have_versions;            /* the sweep list is known to be empty */
     VersionedPages versioned;
+    LearntGrowth learnt_growth;
 };
 
 struct TxnTable {

@@ -83,6 +83,19 @@ def a_table_learns_how_much_its_rows_grow():
         assert int(run("select pg_relation_size('job')")) < 3000 * 250
 
 
+def what_a_table_has_learnt_outlasts_ddl_and_a_load():
+    load = f"insert into job select g, md5(g::text) from generate_series(1, {ROWS}) g"
+    finish = "update job set started = now(), done = now() where done is null"
+    with session() as run:
+        run(f"create table job (id int, name text, started timestamptz, done timestamptz); {load}")
+        at_first = moved_by(run, finish)
+        for sql in ("analyze job", "alter table job alter id set not null"):
+            run(sql)
+            run(load)
+            moved = moved_by(run, finish)
+            assert moved <= at_first / 5, (sql, moved, at_first)
+
+
 def sparse_columns_outlast_freezing_and_widening():
     columns = SHAPES["all widths"][0] + ["repeat('y', 300)"] + ["null::int"] * 40 + [sometimes(50, "g", 0)]
     source = f"({query(columns, 4500)} where g % 50 > 0)"
@@ -99,4 +112,4 @@ def sparse_columns_outlast_freezing_and_widening():
 
 
 tap.run(any_mix_of_nulls_is_compact, filling_a_null_moves_no_row, a_table_learns_how_much_its_rows_grow,
-        sparse_columns_outlast_freezing_and_widening)
+        what_a_table_has_learnt_outlasts_ddl_and_a_load, sparse_columns_outlast_freezing_and_widening)

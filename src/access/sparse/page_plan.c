@@ -74,8 +74,9 @@ static void add_rows(RowSample *s, const HeapLayout *l, const HeapValue *const *
 
 /* ---- headroom ---- */
 
-/* An entry of HeapTable.growth has a column above GROWTH_BITS, and below them sixteenths of a byte for each row. */
-enum { GROWTH_BITS = 20, GROWTH_MASK = (1 << GROWTH_BITS) - 1, GROWTH_UNITS = 16, GROWTH_DECAY_PAGES = 32 };
+/* An entry of HeapTable.growth has a column above GROWTH_BITS, and below them bytes for each row, in GROWTH_UNITS. */
+enum { GROWTH_BITS = 20, GROWTH_MASK = (1 << GROWTH_BITS) - 1, GROWTH_UNITS = 256, GROWTH_DECAY_PAGES = 32 };
+STATIC_ASSERT(HEAP_INLINE_MAX *GROWTH_UNITS * 7 / 4 <= GROWTH_MASK, "an entry rises to 1.5 times a value's bytes");
 
 static uint32_t growth_entry(const HeapTable *t, unsigned i)
 {
@@ -145,7 +146,9 @@ static void forget_some_growth(HeapTable *t)
     for (unsigned i = 0; i < HEAP_GROWING_COLUMNS; i++) {
         const uint32_t entry = growth_entry(t, i), units = entry & GROWTH_MASK;
         if (units > 0) {
-            atomic_store_explicit(&t->growth[i], entry - 1 - units / GROWTH_DECAY_PAGES, memory_order_relaxed);
+            /* A few bytes cost little, and must outlast the load of the next batch of rows. */
+            const uint32_t less = units > HEADROOM_BYTES * GROWTH_UNITS ? units / GROWTH_DECAY_PAGES : 1;
+            atomic_store_explicit(&t->growth[i], entry - less, memory_order_relaxed);
         }
     }
 }
