@@ -118,10 +118,11 @@ static Status restore_block(Ctx *cx, const char *bytes, uint32_t stored, bool by
     return LZ4_decompress_safe(bytes, out, (int)stored, (int)len) == (int)len ? ST_OK : ST_NOT_FOUND;
 }
 
-Status long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, char *out)
+Status long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, uint32_t wanted,
+                       char *out)
 {
     uint32_t offset = 0;
-    for (uint32_t at = 0; at < value_len; at += LONG_BLOCK_BYTES) {
+    for (uint32_t at = 0; at < wanted; at += LONG_BLOCK_BYTES) {
         const uint32_t len = block_len(value_len, at);
         const char *bytes = NULL;
         if (stored_len - offset < LENGTH_BYTES) {
@@ -138,5 +139,5 @@ Status long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_l
         offset += stored;
         TRY(restore_block(cx, bytes, stored, by_zstd, len, out + at));
     }
-    return offset == stored_len ? ST_OK : ST_NOT_FOUND;
+    return offset == stored_len || wanted < value_len ? ST_OK : ST_NOT_FOUND;
 }

@@ -34,7 +34,9 @@ typedef Status LongSource(Ctx *cx, void *arg, uint32_t offset, uint32_t len, con
 /*
  * Restores a value of `value_len` bytes from `stored_len` stored ones. ST_NOT_FOUND, without an error message, if they are
  * not such a value; otherwise ST_OUT_OF_MEMORY and the statuses of `source`.
+ * It stops behind the block that has the first `wanted` bytes, and `out` needs room up to there.
  */
-STATUS long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, char *out);
+STATUS long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, uint32_t wanted,
+                       char *out);
 
 #endif

@@ -264,7 +264,8 @@ static Status fix_value(Ctx *cx, OverflowOwner o, PageId ref, BufFrame **out_fra
 typedef struct Reader {
     OverflowOwner owner;
     LongValue value;
-    char *block; /* LONG_BLOCK_BYTES, if the value is compressed and has a chain */
+    uint32_t wanted; /* bytes, from its start */
+    char *block;     /* LONG_BLOCK_BYTES, if the value is compressed and has a chain */
 } Reader;
 
 static Status copy_stored(Ctx *cx, const Reader *r, uint32_t offset, uint32_t len, char *out)
@@ -298,9 +299,10 @@ static Status restore(Ctx *cx, Reader *r, PageId ref, char *out)
 {
     const LongValue *v = &r->value;
     if (!v->is_compressed) {
-        return copy_stored(cx, r, 0, v->len, out);
+        return copy_stored(cx, r, 0, r->wanted, out);
     }
-    const Status st = long_decompress(cx, stored_source, r, v->chain.bytes + (uint32_t)v->tail.len, v->len, out);
+    const Status st =
+        long_decompress(cx, stored_source, r, v->chain.bytes + (uint32_t)v->tail.len, v->len, r->wanted, out);
     return st == ST_NOT_FOUND ? broken(cx, r->owner, ref) : st;
 }
 
@@ -325,10 +327,16 @@ static Status read_chained(Ctx *cx, Reader *r, BufFrame *frame, PageId ref, char
 
 Status long_value_read(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, char *out)
 {
+    return long_value_read_prefix(cx, o, ref, value_len, value_len, out);
+}
+
+Status long_value_read_prefix(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, uint32_t wanted, char *out)
+{
+    ASSERT(wanted <= value_len);
     if (number_of(ref) == 0) {
-        return overflow_read_of(cx, o, long_ref_page(ref), value_len, 0, value_len, out);
+        return overflow_read_of(cx, o, long_ref_page(ref), value_len, 0, wanted, out);
     }
-    Reader r = {.owner = o};
+    Reader r = {.owner = o, .wanted = wanted};
     BufFrame *frame = NULL;
     TRY(fix_value(cx, o, ref, &frame, &r.value));
     if (r.value.len == value_len && r.value.chain.bytes != 0) {

@@ -40,6 +40,8 @@ HeapValue long_value_written(const LongValueWriter *w);
 
 /* Reads the whole value. May allocate 80 KiB. ST_CORRUPTED if the reference leads to no value of this length. */
 STATUS long_value_read(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, char *out);
+/* The same for its first `wanted` bytes. `out` needs room up to the end of their last block, or of the value. */
+STATUS long_value_read_prefix(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, uint32_t wanted, char *out);
 STATUS long_value_length(Ctx *cx, StoreObject *o, PageId ref, uint32_t *out_len);
 
 /* Frees a part of the value, with the contract of overflow_free_step. */

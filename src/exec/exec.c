@@ -694,6 +694,7 @@ bool exec_rest(Exec *e)
         return false;
     }
     long_cache_clear(&e->long_values); /* L3 */
+    e->used_columns = NULL;
     budget_trim(&e->budget);
     return budget_used(&e->budget) <= REST_BYTES;
 }

@@ -125,6 +125,7 @@ struct Exec {
     ExprParam *exec; /* exec parameters, by number */
     ExprEnv expr;    /* facts, params, exec, subplans: for all expression states */
     LongCache long_values;
+    const struct UsedColumns *used_columns; /* of this run's result; NULL = all */
     struct ExecSubplan *subplans;
     struct ExecCte *ctes;
     ExecPinned *pinned; /* NULL = none */

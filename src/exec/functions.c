@@ -10,12 +10,14 @@
  */
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/long_values/used_columns.h"
 
 enum { SCRATCH_BYTES = 4096 };
 
 /* One function, for one row of arguments. */
 typedef struct SetCall {
     const PhysicalFunction *f;
+    const FnCall *call; /* f->fn, or its copy by op_find_used_fields */
     SrfState *state;
     void *site;     /* of a KERNEL_SITE function, for all its starts */
     Arena arena;    /* of the state */
@@ -42,6 +44,7 @@ typedef struct Lockstep {
 static Status open_call(Op *op, SetCall *c, const PhysicalFunction *f, const ValueType *types)
 {
     c->f = f;
+    c->call = &f->fn;
     arena_init(&c->arena, &op->exec->budget, SCRATCH_BYTES);
     c->out = ARENA_ARRAY(&op->exec->arena, Vector *, f->n_columns);
     if (c->out == NULL) {
@@ -145,7 +148,7 @@ static Status lockstep_start(Op *op, Lockstep *l, uint32_t row)
         } else {
             fx.call = &f->fn;
             fx.site = (f->fn.flags & KERNEL_SITE) != 0 ? &c->site : NULL;
-            st = srf_start(&fx, &f->fn, f->def, l->values + f->first_arg, &c->arena, &c->state);
+            st = srf_start(&fx, c->call, f->def, l->values + f->first_arg, &c->arena, &c->state);
         }
     }
     return st;
@@ -215,6 +218,7 @@ static Status lockstep_next(Op *op, Lockstep *l, uint32_t row, Chunk *out, uint3
 
 typedef struct FunctionScan {
     Lockstep lockstep;
+    bool knows_used_fields; /* Its parents are made after scan_open. */
     bool started;
     int64_t ordinal;
 } FunctionScan;
@@ -248,6 +252,10 @@ static Status scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     Chunk *out = op->out;
     Status st = ST_OK;
     uint32_t n;
+    if (!s->knows_used_fields && fs->n == 1 && fs->v[0].def != NULL) {
+        TRY(op_find_used_fields(op, &s->lockstep.calls[0].call));
+        s->knows_used_fields = true;
+    }
     if (!s->started) {
         s->started = true;
         s->ordinal = 0;

@@ -27,6 +27,7 @@ exec_sources = files(
   'key_set.c',
   'long_values/outlet.c',
   'long_values/receivers.c',
+  'long_values/used_columns.c',
   'join/merge.c',
   'scan/late_rows.c',
   'scan/member_scan.c',

@@ -199,6 +199,14 @@ static bool is_octet_length(const Expr *e)
            (calls(e, "textoctetlen") || calls(e, "byteaoctetlen") || calls(e, "bpcharoctetlen"));
 }
 
+static StepKind call_kind(const Expr *e)
+{
+    if (e->nargs == 2 ? calls(e, "text_left") : e->nargs == 3 && (calls(e, "text_substr") || calls(e, "bytea_substr"))) {
+        return STEP_SUBSTRING;
+    }
+    return is_octet_length(e) ? STEP_OCTET_LENGTH : STEP_CALL;
+}
+
 static Status step_kind(Compiler *c, const Expr *e, Step *t)
 {
     static const uint8_t simple[EXPR_KIND_COUNT] = {
@@ -237,7 +245,7 @@ static Status step_kind(Compiler *c, const Expr *e, Step *t)
         return st;
     }
     switch (e->kind) {
-    case EXPR_CALL: t->kind = is_octet_length(e) ? STEP_OCTET_LENGTH : STEP_CALL; return ST_OK;
+    case EXPR_CALL: t->kind = (uint8_t)call_kind(e); return ST_OK;
     case EXPR_DOMAIN: return element_program(c, e, t);
     case EXPR_ANY_ALL: t->kind = in_set_serves(e) ? STEP_IN : STEP_CALL; return ST_OK;
     case EXPR_DOMAIN_VALUE: return planner_only(c, "the value of a domain outside of one");

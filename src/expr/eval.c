@@ -367,6 +367,7 @@ static Status dispatch(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t 
     case STEP_CONST: return s->steps[id].v != NULL ? ST_OK : set_constant(s, id, t->expr->u.value); /* once for all runs */
     case STEP_COLUMN: return eval_long_column(s, id, sel, n);
     case STEP_OCTET_LENGTH: return eval_octet_length(s, id, sel, n);
+    case STEP_SUBSTRING: return s->refs.are_met ? eval_long_substring(s, id, sel, n) : eval_call(s, id, sel, n);
     case STEP_PARAM: return eval_param(s, id);
     case STEP_CALL: return eval_call(s, id, sel, n);
     case STEP_ROW: return eval_row(s, id, sel, n);

@@ -35,6 +35,7 @@ typedef enum StepKind {
     STEP_LIKE,   /* with a constant pattern; op: negated; args: the text */
     STEP_DOMAIN, /* args: the value, then what must not be false */
     STEP_OCTET_LENGTH,
+    STEP_SUBSTRING, /* a call; args: the string, perhaps a start, and a length */
 } StepKind;
 
 /* One operation; its arguments are steps before it. */
@@ -189,6 +190,7 @@ void element_check_free(ElementCheck *c);
 STATUS eval_long_column(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_long_answers(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n); /* of a subplan that has run */
 STATUS eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
+STATUS eval_long_substring(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void references_analyze(ExprState *s);
 bool root_passes_references(const ExprState *s, uint32_t i);
 

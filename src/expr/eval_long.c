@@ -168,3 +168,41 @@ Status eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
     s->steps[id].v = out;
     return ST_OK;
 }
+
+/* A negative length of `left` counts from the end. */
+static bool stays_in_prefix(const Vector *const *args, uint32_t nargs, const uint16_t *sel, uint32_t n)
+{
+    enum { CHARACTER_BYTES_MAX = 4 };
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        int64_t end = 0;
+        for (uint32_t k = 1; k < nargs; k++) {
+            end += vec_is_null(args[k], row) ? 0 : *(const int32_t *)vec_at(args[k], row);
+        }
+        if (end < 0 || end >= LONG_PREFIX_BYTES / CHARACTER_BYTES_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
+Status eval_long_substring(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    const Step *t = &s->program->steps[id];
+    const Vector *args[3] = {NULL};
+    Vector *out = NULL;
+    ASSERT(t->nargs <= ARRAY_LEN(args));
+    TRY(step_eval_unread(s, t->args[0], sel, n, &args[0]));
+    for (uint32_t k = 1; k < t->nargs; k++) {
+        TRY(step_eval(s, t->args[k], sel, n, &args[k]));
+    }
+    if (stays_in_prefix(args, t->nargs, sel, n)) {
+        TRY(long_cache_read_prefixes(s->env->long_values, &s->refs.pins, args[0], t->type.oid != OID_BYTEA, s->capacity,
+                                     sel, n, &args[0]));
+    } else {
+        TRY(long_cache_read(s->env->long_values, &s->refs.pins, args[0], s->capacity, sel, n, &args[0]));
+    }
+    TRY(step_output(s, id, &out));
+    s->steps[id].v = out;
+    return step_invoke(s, id, &t->expr->u.call->call, args, t->nargs, sel, n, out);
+}

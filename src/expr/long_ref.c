@@ -5,6 +5,7 @@
 
 #include <pthread.h>
 
+#include "access/long_compress.h"
 #include "access/rows_ahead.h"
 #include "base/try.h"
 #include "os/thread.h"
@@ -80,10 +81,10 @@ uint32_t long_ref_length(const StrView *v)
     return is_long_ref(v) ? fields_of(v)->len : v->len;
 }
 
-static Status read_bytes(Ctx *cx, Txn *txn, const LongRef *ref, char *out_bytes)
+static Status read_bytes(Ctx *cx, Txn *txn, const LongRef *ref, uint32_t wanted, char *out_bytes)
 {
     TRY(ctx_poll(cx));
-    return txn_read_long_value(cx, txn, (ObjId){ref->object}, (PageId){ref->place}, ref->len, out_bytes);
+    return txn_read_long_value(cx, txn, (ObjId){ref->object}, (PageId){ref->place}, ref->len, wanted, out_bytes);
 }
 
 Status long_ref_read(Ctx *cx, Txn *txn, Arena *arena, StrView *io_ref)
@@ -94,12 +95,33 @@ Status long_ref_read(Ctx *cx, Txn *txn, Arena *arena, StrView *io_ref)
     if (bytes == NULL) {
         return ctx_nomem(cx, ref->len);
     }
-    TRY(read_bytes(cx, txn, ref, bytes));
+    TRY(read_bytes(cx, txn, ref, ref->len, bytes));
     *io_ref = strview_make(bytes, ref->len);
     return ST_OK;
 }
 
+Status long_refs_refuse(Ctx *cx, const HeapLayout *l, const uint16_t *columns, const HeapValue *values, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const HeapValue *v = &values[i];
+        if (LIKELY(v->state != HEAP_PRESENT || v->view.len != LONG_REF_BYTES) ||
+            l->columns[columns[i]].width != HEAP_STRING) {
+            continue;
+        }
+        const StrView text = strview_make(v->view.ptr, v->view.len);
+        if (is_long_ref(&text)) {
+            return err_set(cx->err, ST_INTERNAL, "a long value was to be stored without being read");
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- the cache ---- */
+
+typedef enum LongPart { PART_WHOLE, PART_FIRST_BYTES, PART_FIRST_CHARACTERS } LongPart;
+
+/* The entry of a prefix has this bit in its place, and room for one block. */
+#define PLACE_OF_PREFIX (UINT64_C(1) << 63)
 
 typedef struct LongEntry {
     struct LongEntry *next;
@@ -149,32 +171,35 @@ static void count_pages(const LongCache *c, const LongRef *ref, PageMark since)
 static Status fill_entry(LongCache *c, const LongRef *ref, LongEntry *entry)
 {
     const PageMark pages = page_mark(c->cx);
-    *entry = (LongEntry){.next = c->entries, .place = ref->place, .len = ref->len};
-    TRY(read_bytes(c->cx, c->txn, ref, entry->bytes));
+    const uint32_t wanted = entry->len < ref->len ? LONG_PREFIX_BYTES + 1 : ref->len; /* utf8_clip looks at one more */
+    TRY(read_bytes(c->cx, c->txn, ref, wanted, entry->bytes));
     count_pages(c, ref, pages);
     if (c->entries == NULL) {
         u64map_init(&c->by_place, c->budget);
     }
-    return u64map_put(&c->by_place, ref->place, (uintptr_t)entry) ? ST_OK : ctx_nomem(c->cx, sizeof *entry);
+    return u64map_put(&c->by_place, entry->place, (uintptr_t)entry) ? ST_OK : ctx_nomem(c->cx, sizeof *entry);
 }
 
-static Status find_entry(LongCache *c, const LongRef *ref, LongEntry **out_entry)
+static Status find_entry(LongCache *c, const LongRef *ref, bool is_prefix, LongEntry **out_entry)
 {
+    const uint64_t place = is_prefix ? ref->place | PLACE_OF_PREFIX : ref->place;
+    const uint32_t len = is_prefix ? LONG_BLOCK_BYTES : ref->len;
     uint64_t known = 0;
-    if (c->entries != NULL && u64map_get(&c->by_place, ref->place, &known)) {
+    if (c->entries != NULL && u64map_get(&c->by_place, place, &known)) {
         *out_entry = (LongEntry *)(uintptr_t)known;
         return ST_OK;
     }
     if (c->unpinned_bytes > UNPINNED_BYTES_MAX) {
         drop_entries(c, false);
     }
-    LongEntry *entry = mem_alloc(c->budget, sizeof *entry + ref->len);
+    LongEntry *entry = mem_alloc(c->budget, sizeof *entry + len);
     if (entry == NULL) {
-        return ctx_nomem(c->cx, ref->len);
+        return ctx_nomem(c->cx, len);
     }
+    *entry = (LongEntry){.next = c->entries, .place = place, .len = len};
     const Status st = fill_entry(c, ref, entry);
     if (st != ST_OK) {
-        mem_free(c->budget, entry, sizeof *entry + ref->len);
+        mem_free(c->budget, entry, sizeof *entry + len);
         return st;
     }
     c->unpinned_bytes += entry->len;
@@ -182,20 +207,25 @@ static Status find_entry(LongCache *c, const LongRef *ref, LongEntry **out_entry
     return ST_OK;
 }
 
-static Status pin_value(LongPins *pins, StrView *io_ref)
+static Status pin_value(LongPins *pins, LongPart part, StrView *io_ref)
 {
+    const bool is_prefix = part != PART_WHOLE && fields_of(io_ref)->len > LONG_BLOCK_BYTES;
     LongCache *c = pins->cache;
     LongEntry *entry = NULL;
     LongPin *pin = arena_alloc(&pins->arena, sizeof *pin);
     if (pin == NULL) {
         return ctx_nomem(c->cx, sizeof *pin);
     }
-    TRY(find_entry(c, fields_of(io_ref), &entry));
-    ASSERT(entry != NULL && entry->len == fields_of(io_ref)->len);
+    TRY(find_entry(c, fields_of(io_ref), is_prefix, &entry));
+    ASSERT(entry != NULL && (is_prefix || entry->len == fields_of(io_ref)->len));
     c->unpinned_bytes -= entry->n_pins++ == 0 ? entry->len : 0;
     *pin = (LongPin){entry, pins->first};
     pins->first = pin;
-    *io_ref = strview_make(entry->bytes, entry->len);
+    uint32_t len = is_prefix ? LONG_PREFIX_BYTES : entry->len;
+    if (is_prefix && part == PART_FIRST_CHARACTERS) {
+        len = (uint32_t)utf8_clip(entry->bytes, len + 1, len);
+    }
+    *io_ref = strview_make(entry->bytes, len);
     return ST_OK;
 }
 
@@ -229,7 +259,8 @@ static void read_ahead(const LongCache *c, const Vector *from, const uint16_t *s
     count_pages(c, fields_of(vec_at(from, sel_row(sel, at))), pages);
 }
 
-static Status read_rows(LongPins *pins, const Vector *from, const uint16_t *sel, uint32_t n, StrView *out_views)
+static Status read_rows(LongPins *pins, const Vector *from, LongPart part, const uint16_t *sel, uint32_t n,
+                        StrView *out_views)
 {
     const Ctx *cx = pins->cache->cx;
     const uint64_t pages_read = page_mark(cx).read;
@@ -240,7 +271,7 @@ static Status read_rows(LongPins *pins, const Vector *from, const uint16_t *sel,
         if (!vec_is_long_ref(from, row)) {
             continue;
         }
-        TRY(pin_value(pins, &out_views[row]));
+        TRY(pin_value(pins, part, &out_views[row]));
         if (!has_read_ahead && page_mark(cx).read > pages_read) {
             read_ahead(pins->cache, from, sel, i, n);
             has_read_ahead = true;
@@ -249,7 +280,7 @@ static Status read_rows(LongPins *pins, const Vector *from, const uint16_t *sel,
     return ST_OK;
 }
 
-static bool has_references(const Vector *v, const uint16_t *sel, uint32_t n)
+bool vec_has_long_refs(const Vector *v, const uint16_t *sel, uint32_t n)
 {
     for (uint32_t i = 0; v->phys == P_STR && i < n; i++) {
         if (vec_is_long_ref(v, sel_row(sel, i))) {
@@ -259,14 +290,14 @@ static bool has_references(const Vector *v, const uint16_t *sel, uint32_t n)
     return false;
 }
 
-Status long_cache_read(LongCache *c, LongPins *pins, const Vector *from, uint32_t rows, const uint16_t *sel, uint32_t n,
-                       const Vector **out_values)
+static Status read_vector(LongCache *c, LongPins *pins, const Vector *from, LongPart part, uint32_t rows,
+                          const uint16_t *sel, uint32_t n, const Vector **out_values)
 {
     if (from->kind == VEC_CONSTANT && n > 0) {
         sel = NULL;
         rows = n = 1;
     }
-    if (!has_references(from, sel, n)) {
+    if (!vec_has_long_refs(from, sel, n)) {
         *out_values = from;
         return ST_OK;
     }
@@ -280,9 +311,21 @@ Status long_cache_read(LongCache *c, LongPins *pins, const Vector *from, uint32_
     if (values == NULL || views == NULL) {
         return ctx_nomem(c->cx, rows * sizeof *views);
     }
-    TRY(read_rows(pins, from, sel, n, views));
+    TRY(read_rows(pins, from, part, sel, n, views));
     *values =
         (Vector){.phys = P_STR, .kind = from->kind, .capacity = from->capacity, .data = views, .nulls = from->nulls};
     *out_values = values;
     return ST_OK;
+}
+
+Status long_cache_read(LongCache *c, LongPins *pins, const Vector *from, uint32_t rows, const uint16_t *sel, uint32_t n,
+                       const Vector **out_values)
+{
+    return read_vector(c, pins, from, PART_WHOLE, rows, sel, n, out_values);
+}
+
+Status long_cache_read_prefixes(LongCache *c, LongPins *pins, const Vector *from, bool is_text, uint32_t rows,
+                                const uint16_t *sel, uint32_t n, const Vector **out_values)
+{
+    return read_vector(c, pins, from, is_text ? PART_FIRST_CHARACTERS : PART_FIRST_BYTES, rows, sel, n, out_values);
 }

@@ -18,6 +18,7 @@
 enum {
     LONG_REF_BYTES = 44,
     LONG_REF_TAG = 0x4c00ff,    /* its first four bytes, with which no text begins */
+    LONG_PREFIX_BYTES = 16000,  /* of long_cache_read_prefixes; one overflow page has them */
     LONG_CHUNK_BYTES = 1 << 20, /* rows are worked off in slices that end with the row which reaches this size */
 };
 
@@ -34,6 +35,7 @@ static inline bool vec_is_long_ref(const Vector *v, uint32_t row)
 {
     return v->phys == P_STR && !vec_is_null(v, row) && is_long_ref(vec_at(v, row));
 }
+bool vec_has_long_refs(const Vector *v, const uint16_t *sel, uint32_t n);
 
 /* Turns a HEAP_OVERFLOW value of a table into a HEAP_PRESENT string on `arena`: its reference. */
 STATUS long_ref_make(Ctx *cx, Oid relation, TxnTable *table, Arena *arena, HeapValue *io_value);
@@ -43,6 +45,12 @@ bool long_ref_names(const StrView *ref, const HeapValue *value);
 uint32_t long_ref_length(const StrView *v);
 /* Replaces a reference by its value, whose bytes go to `arena`. Statuses as txn_read_long_value. */
 STATUS long_ref_read(Ctx *cx, Txn *txn, Arena *arena, StrView *io_ref);
+
+/*
+ * Fails with XX000 if one of n values that are about to be stored is a reference. `columns` are their places in the
+ * layout.
+ */
+STATUS long_refs_refuse(Ctx *cx, const HeapLayout *l, const uint16_t *columns, const HeapValue *values, uint32_t n);
 
 /*
  * The values that one execution has read. A value stays while it is pinned, and a few megabytes stay longer. So a value
@@ -74,6 +82,9 @@ typedef struct LongPins {
  */
 STATUS long_cache_read(LongCache *c, LongPins *pins, const Vector *from, uint32_t rows, const uint16_t *sel, uint32_t n,
                        const Vector **out_values);
+/* The same, but a value of several blocks is cut after LONG_PREFIX_BYTES, or as a text at a character before that. */
+STATUS long_cache_read_prefixes(LongCache *c, LongPins *pins, const Vector *from, bool is_text, uint32_t rows,
+                                const uint16_t *sel, uint32_t n, const Vector **out_values);
 void long_pins_release(LongPins *pins); /* also frees their memory */
 
 /* ---- references in the input of expressions (eval_long.c) ---- */

@@ -80,6 +80,11 @@ static Status loop_over(PlRun *run, const PlStmt *st, Portal *cursor)
     PlRow row = {0};
     bool found = false;
     TRY(pl_row_of_columns(run, portal_columns(cursor), st->targets, &row));
+    const UsedColumns *used = NULL;
+    if (st->kind == PL_FOR_QUERY) { /* Others can fetch from a cursor that has a name. */
+        TRY(pl_used_columns(run, st->targets, &row, &used));
+        frame_cursor_use_columns(cursor, used);
+    }
     const ArenaMark scratch = arena_mark(run->s->cx.arena);
     for (bool goes_on = true; goes_on;) {
         FrameCursorRow next = {0};
@@ -91,7 +96,7 @@ static Status loop_over(PlRun *run, const PlStmt *st, Portal *cursor)
         }
         found = true;
         pl_row_read(&row, next.chunk, next.at);
-        TRY(pl_assign_row(run, st->targets, &row));
+        TRY(pl_assign_used(run, st->targets, &row, used));
         TRY(pl_loop_body(run, st, scratch, &goes_on));
     }
     pl_set_found(run, found);

@@ -54,7 +54,8 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     site->type = type;
     site->facts = e->facts;
     site->scalar = pl_scalar_compile(&site->arena, e, site->inputs.v);
-    site->env = (ExprEnv){.facts = &s->facts};
+    site->env = (ExprEnv){
+        .facts = &s->facts, .met_long_values = &site->run->met_long_values, .long_values = &site->run->long_cache};
     return expr_state_new(&s->cx, program, &site->env, 1, &site->arena, &site->state);
 }
 
@@ -154,6 +155,20 @@ static Status edit_array(PlSite *site, PlCell *target, const Vector **out_result
     return fn_invoke(&fx, &site->edit->u.call->call, operands, NULL, 1, &site->edited);
 }
 
+/* The evaluator reads a value when it gets to it. But array.c works on the cells themselves. */
+static Status meet_reference(PlRun *run, const PlSite *site, uint32_t number)
+{
+    const PlInput *input = &site->inputs.v[number];
+    run->met_long_values = true;
+    run->long_cache.cx = &run->s->cx;
+    run->long_cache.txn = run->s->txn;
+    run->long_cache.budget = &run->s->budget;
+    if (type_element(input->type->oid) != 0 && expr_reads_column(site->state, number)) {
+        return pl_read_reference(run, pl_input_cell(input), input->type);
+    }
+    return ST_OK;
+}
+
 static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_value)
 {
     const Vector *result = NULL;
@@ -166,8 +181,8 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
         const PlInput *input = &site->inputs.v[i];
         const ExprParam *v = input->whole_uses > 0 ? pl_input_value(input) : &pl_input_cell(input)->v;
         Vector *column = &site->chunk.columns[i];
-        if (param_is_long_ref(input->type, v) && expr_reads_column(site->state, i)) {
-            TRY(pl_read_reference(run, pl_input_cell(input), input->type));
+        if (param_is_long_ref(input->type, v)) {
+            TRY(meet_reference(run, site, i));
         }
         column->data = (void *)(uintptr_t)&v->value;
         column->nulls = v->is_null ? column->null_words : NULL;
@@ -282,7 +297,7 @@ static Status select_value(PlRun *run, PlSite *site, const BindDestination *to, 
     if (!tree_is_planned(statement_tree(statement))) {
         return err_set(&run->s->error, ST_SYNTAX_ERROR, "syntax error at or near \"INTO\"");
     }
-    TRY(pl_run_sql(run, statement, site->expr->text, &(FrameRun){&site->variables, &sink, 2}, &counts));
+    TRY(pl_run_sql(run, statement, site->expr->text, &(FrameRun){&site->variables, &sink, 2}, NULL, &counts));
     if (counts.rows > 1) {
         return err_set(&run->s->error, ST_CARDINALITY_VIOLATION, "query returned more than one row");
     }

@@ -214,6 +214,9 @@ static Status call_routine(Session *s, RoutineCall *call)
     run->call = call;
     arena_init(&run->long_values, &s->budget, HEAP_INLINE_MAX);
     const Status st = run_in_frame(run, options);
+    if (call->trigger != NULL) {
+        pl_forget_references(run);
+    }
     arena_done(&run->long_values);
     give_back(r->compiled, run);
     return st;

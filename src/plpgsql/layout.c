@@ -85,7 +85,7 @@ static Status move_fields(PlRun *run, const PlVar *var, LayoutChange change)
     ASSERT(change.was != NULL && change.now != NULL);
     TRY(pl_present_shape(run, was->composite, &now));
     if (was->n != change.was->n || now->n != change.now->n) {
-        return err_set(&run->s->error, ST_DATATYPE_MISMATCH, "the type of variable \"%s\" has changed", var->name);
+        return pl_type_has_changed(run, var);
     }
     PL_SCRATCH_OR_RETURN(run, values, now->n);
     for (uint32_t i = 0; i < now->n; i++) {
@@ -95,6 +95,9 @@ static Status move_fields(PlRun *run, const PlVar *var, LayoutChange change)
             TRY(pl_cell_read(run, &record->fields[from], &was->types[from]));
             TRY(pl_convert(run, &(PlValue){record->fields[from].v, &was->types[from]}, &now->types[i], &values[i]));
             TRY(pl_keep(run, &now->types[i], &values[i]));
+        } else if (from != RESHAPE_NO_FIELD && record->skips_fields && !whole.is_null &&
+                   pl_names_field(var, now->names[i]) && !pl_names_field(var, was->names[from])) {
+            return pl_type_has_changed(run, var); /* I7 */
         }
     }
     record->declared = var->shape != NULL ? now : NULL;

@@ -11,6 +11,7 @@ plpgsql_sources = files(
   'parse_control.c',
   'parse_declare.c',
   'parse_raise.c',
+  'parse_records.c',
   'parse_sql.c',
   'parse_token.c',
   'query.c',
@@ -19,5 +20,6 @@ plpgsql_sources = files(
   'row.c',
   'scalar.c',
   'site.c',
+  'used_fields.c',
   'value.c',
 )

@@ -24,7 +24,7 @@ static Status take_part(PlParser *p, size_t target_begin, PlStmt *st)
         return pl_syntax_error(p);
     }
     st->u.part = (const AstIndirection *)node;
-    return ST_OK;
+    return pl_note_record_uses(p, str_from(text));
 }
 
 Status pl_parse_assignment(PlParser *p, PlStmt *st)
@@ -208,7 +208,9 @@ static Status parse_return_more(PlParser *p, PlStmt *st)
         return pl_take_query(p, ";", &st->query);
     }
     if (r->n_outputs == 0) {
-        return pl_take_expression(p, PL_WORDS(";"), &st->expr);
+        TRY(pl_take_expression(p, PL_WORDS(";"), &st->expr));
+        pl_note_returned(st->expr);
+        return ST_OK;
     }
     return pl_at(&p->at, ";") ? ST_OK
                               : err_set(&p->s->error, ST_DATATYPE_MISMATCH,

@@ -200,6 +200,7 @@ Status pl_new_sql(PlParser *p, const char *prefix, Str text, PlExpr **out_sql)
     }
     *sql = (PlExpr){.number = p->program->n_expressions++, .text = str_from(whole), .scope = p->scope};
     *out_sql = sql;
+    TRY(pl_note_record_uses(p, text));
     return p->checks_sql ? check_syntax(p, sql->text) : ST_OK;
 }
 
@@ -210,7 +211,7 @@ Status pl_new_expression(PlParser *p, Str text, const PlExpr **out_expr)
     ASSERT(e != NULL);
     e->is_expression = true;
     *out_expr = e;
-    return ST_OK;
+    return pl_find_row_choice(p, text, e);
 }
 
 Status pl_take_expression(PlParser *p, const char *const *ends, const PlExpr **out_expr)

@@ -91,6 +91,13 @@ STATUS pl_take_target(PlParser *p, PlTarget **out_target);
 /* One record, or a list of others. */
 STATUS pl_take_targets(PlParser *p, const PlTarget **out_first);
 
+/* parse_records.c */
+/* Adds what a piece of SQL names to PlVar.uses of the records in scope. */
+STATUS pl_note_record_uses(PlParser *p, Str sql);
+void pl_note_returned(const PlExpr *expr);
+/* Sets `preferred` or `chooses_new`, if the expression has such a form. */
+STATUS pl_find_row_choice(PlParser *p, Str text, PlExpr *io_expr);
+
 /* parse_control.c */
 /* A block, with its label. */
 STATUS pl_take_body(PlParser *p, const PlStmt **out_block);

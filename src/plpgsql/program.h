@@ -26,12 +26,25 @@ typedef struct PlShape {
     const ValueType *types;
 } PlShape;
 
+typedef struct PlFieldName {
+    const char *name;
+    const struct PlFieldName *next;
+} PlFieldName;
+
+/* How the SQL of the whole body may read a record variable. It errs towards more uses. */
+typedef struct PlRecordUses {
+    const PlFieldName *fields;
+    uint32_t n_whole;    /* places where its name stands without a field */
+    uint32_t n_returned; /* those of them that are RETURN NEXT name */
+} PlRecordUses;
+
 typedef struct PlVar {
     const char *name;
     uint32_t number;
     int line;
     ValueType type;
     const PlShape *shape; /* of a row variable; NULL for a scalar, and for a record, which takes any */
+    PlRecordUses uses;
     bool is_constant, not_null;
     const PlExpr *initial; /* NULL = NULL */
     /* Of a bound cursor: */
@@ -47,6 +60,8 @@ static inline bool pl_is_record(const PlVar *v)
 {
     return v->type.oid == OID_RECORD;
 }
+
+bool pl_names_field(const PlVar *var, const char *field);
 
 /* The names in scope, innermost first. An entry without a variable begins a level, and its name is the label or "". */
 typedef struct PlName {
@@ -65,6 +80,9 @@ struct PlExpr {
     bool is_expression;
     const PlName *scope;
     const PlVar *variable; /* if the expression is just its name */
+    /* If it only chooses between NEW and OLD, one of these is set. */
+    const PlVar *preferred;    /* the first argument of COALESCE */
+    const PlExpr *chooses_new; /* its CASE with true for NEW and false for OLD */
     /* WHERE CURRENT OF a variable, whose name stands at text[cursor_begin, cursor_end). */
     const PlVar *cursor;
     size_t cursor_begin, cursor_end;

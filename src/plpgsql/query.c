@@ -81,10 +81,11 @@ Status pl_sql_ended(PlRun *run, Str text, Status st)
     return st;
 }
 
-Status pl_run_sql(PlRun *run, Statement *statement, Str text, const FrameRun *how, FrameCounts *out_counts)
+Status pl_run_sql(PlRun *run, Statement *statement, Str text, const FrameRun *how, const UsedColumns *const *used,
+                  FrameCounts *out_counts)
 {
     run->sql = text;
-    TRY(pl_sql_ended(run, text, frame_run(run->frame, statement, how, out_counts)));
+    TRY(pl_sql_ended(run, text, frame_run_using(run->frame, statement, how, used, out_counts)));
     return pl_check_names(run);
 }
 
@@ -94,6 +95,7 @@ typedef struct FirstRow {
     const PlTarget *targets;
     bool has_columns, has_row;
     PlRow row;
+    const UsedColumns *used;
 } FirstRow;
 
 static Status begin_first_row(void *arg, const LogicalColumns *columns)
@@ -101,7 +103,11 @@ static Status begin_first_row(void *arg, const LogicalColumns *columns)
     FirstRow *first = arg;
     first->has_columns = columns != NULL;
     first->has_row = false;
-    return columns != NULL ? pl_row_of_columns(first->run, columns, first->targets, &first->row) : ST_OK;
+    if (columns == NULL) {
+        return ST_OK;
+    }
+    TRY(pl_row_of_columns(first->run, columns, first->targets, &first->row));
+    return pl_used_columns(first->run, first->targets, &first->row, &first->used);
 }
 
 static Status take_first_row(void *arg, const LogicalColumns *columns, const Chunk *chunk)
@@ -211,7 +217,7 @@ static Status run_prepared(PlRun *run, const PlStmt *st, const PlPrepared *prepa
     for (uint32_t i = 0; (statement = source_statement(prepared->source, i)) != NULL; i++) {
         tree = statement_tree(statement);
         TRY(check_allowed(run, st, tree));
-        TRY(pl_run_sql(run, statement, prepared->text, &how, &counts));
+        TRY(pl_run_sql(run, statement, prepared->text, &how, &first.used, &counts));
     }
     run->row_count = first.has_columns ? counts.rows : counts.changed;
     if (is_static && tree_is_planned(tree)) {
@@ -226,7 +232,7 @@ static Status run_prepared(PlRun *run, const PlStmt *st, const PlPrepared *prepa
     if (st->u.is_strict ? counts.rows != 1 : is_static && modifies(tree) && counts.rows > 1) {
         return not_one_row(run, st, prepared, counts.rows);
     }
-    return pl_assign_row(run, st->targets, &first.row);
+    return pl_assign_used(run, st->targets, &first.row, first.has_row ? first.used : NULL);
 }
 
 Status pl_exec_sql(PlRun *run, const PlStmt *st)
@@ -246,7 +252,7 @@ Status pl_exec_perform(PlRun *run, const PlStmt *st)
     if (!tree_is_planned(statement_tree(statement))) {
         return err_set(&run->s->error, ST_SYNTAX_ERROR, "query is SELECT INTO, but it should be plain SELECT");
     }
-    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){.variables = prepared.variables}, &counts));
+    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){.variables = prepared.variables}, NULL, &counts));
     run->row_count = counts.rows;
     pl_set_found(run, counts.rows > 0);
     return ST_OK;
@@ -334,7 +340,7 @@ Status pl_exec_call(PlRun *run, const PlStmt *st)
     TRY(pl_only_statement(run, &prepared, &statement));
     CallOutputs outputs = {{.run = run}, st->query.sql, statement};
     const RowSink sink = {take_first_row, begin_outputs, &outputs};
-    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){prepared.variables, &sink, 0}, &counts));
+    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){prepared.variables, &sink, 0}, NULL, &counts));
     const PlRow *row = &outputs.first.row;
     for (uint32_t i = 0; i < row->n; i++) {
         TRY(pl_assign(run, &outputs.first.targets[i], &(PlValue){row->values[i], &row->types[i]}));

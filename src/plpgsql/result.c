@@ -108,11 +108,7 @@ static Status return_from_trigger(PlRun *run, const PlExpr *expr)
         trigger->result = is_new ? trigger->new_row : trigger->old_row;
         return ST_OK;
     }
-    if (is_given && pl_variable(run, var)->shape == var->shape) { /* no field is converted */
-        TRY(pl_row_of_variable(run, var, &value, &row));
-    } else {
-        TRY(pl_eval_row(run, expr, &value, &row));
-    }
+    TRY(pl_eval_row(run, expr, &value, &row));
     trigger->result = NULL;
     if (value.v.is_null) {
         return ST_OK;
@@ -212,6 +208,7 @@ Status pl_finish_result(PlRun *run)
 typedef struct QueryResult {
     PlRun *run;
     PlRow row;
+    const UsedColumns *used;
 } QueryResult;
 
 static Status begin_query_rows(void *arg, const LogicalColumns *columns)
@@ -223,6 +220,7 @@ static Status begin_query_rows(void *arg, const LogicalColumns *columns)
         return err_set(&run->s->error, ST_INVALID_CURSOR_DEFINITION, "query does not return tuples");
     }
     TRY(pl_row_of_columns(run, columns, NULL, &result->row));
+    TRY(routine_used_columns(run->s, run->call, columns, &result->used));
     if (r->n_columns == 0 && r->result.oid == OID_RECORD) {
         return err_set(&run->s->error, ST_FEATURE_NOT_SUPPORTED,
                        "materialize mode required, but it is not allowed in this context");
@@ -253,7 +251,7 @@ static Status return_rows_of(PlRun *run, const PlPrepared *prepared)
     Statement *statement = NULL;
     FrameCounts counts = {0};
     TRY(pl_only_statement(run, prepared, &statement));
-    TRY(pl_run_sql(run, statement, prepared->text, &(FrameRun){prepared->variables, &sink, 0}, &counts));
+    TRY(pl_run_sql(run, statement, prepared->text, &(FrameRun){prepared->variables, &sink, 0}, &result.used, &counts));
     run->row_count = counts.rows;
     pl_set_found(run, counts.rows > 0);
     return ST_OK;

@@ -176,7 +176,7 @@ Status pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row)
     return shape == NULL ? pl_shape(run, &(PlShape){.n = n, .names = names, .types = types}, &out_row->shape) : ST_OK;
 }
 
-Status pl_row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row)
+static Status row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row)
 {
     const PlVariable *record = pl_variable(run, var);
     const PlShape *shape = record->shape;
@@ -194,14 +194,28 @@ Status pl_row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRo
     return ST_OK;
 }
 
+/* NEW or OLD, without packing the fields into a record, which would read their long values. */
+static Status chosen_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row)
+{
+    const PlVar *const *rows = run->program->trigger;
+    PlValue is_new = {0};
+    if (expr->preferred != NULL) {
+        is_new.v.value.b = (expr->preferred == rows[PL_NEW]) != pl_variable(run, expr->preferred)->cell.v.is_null;
+    } else {
+        TRY(pl_eval(run, expr->chooses_new, &run->program->boolean, &is_new));
+    }
+    TRY(row_of_variable(run, rows[!is_new.v.is_null && is_new.v.value.b ? PL_NEW : PL_OLD], out_value, out_row));
+    out_value->v.is_null |= is_new.v.is_null;
+    return ST_OK;
+}
+
 Status pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row)
 {
     if (expr->variable != NULL && pl_is_record(expr->variable)) {
-        const PlVariable *record = pl_variable(run, expr->variable);
-        for (uint32_t i = 0; !record->cell.v.is_null && i < record->shape->n; i++) {
-            TRY(pl_cell_read(run, &record->fields[i], &record->shape->types[i]));
-        }
-        return pl_row_of_variable(run, expr->variable, out_value, out_row);
+        return row_of_variable(run, expr->variable, out_value, out_row);
+    }
+    if (expr->preferred != NULL || expr->chooses_new != NULL) {
+        return chosen_row(run, expr, out_value, out_row);
     }
     TRY(pl_eval(run, expr, NULL, out_value));
     *out_row = (PlRow){0};

@@ -18,6 +18,7 @@
 #include "bind/coerce.h"
 #include "expr/long_ref.h"
 #include "plpgsql/program.h"
+#include "session/routine/used_columns.h"
 #include "types/array/array_list.h"
 #include "types/array/reshape.h"
 
@@ -37,7 +38,8 @@ typedef struct PlVariable {
     const PlShape *declared; /* replaces PlVar.shape once the type has changed; NULL before */
     PlCell *fields;
     uint32_t fields_capacity;
-    bool is_changed; /* since pl_borrow_row */
+    bool is_changed;   /* since pl_borrow_row */
+    bool skips_fields; /* a query may have left fields NULL that the body does not name (I7) */
 } PlVariable;
 
 /* Valid until a variable is assigned, or what has produced it runs again. */
@@ -140,7 +142,9 @@ struct PlRun {
     /* Of the call: */
     RoutineCall *call; /* NULL: a DO block */
     Frame *frame;
-    Arena long_values; /* of a trigger: the fields of OLD and NEW that were read */
+    Arena long_values;            /* of a trigger: the fields of OLD and NEW that were read for statements */
+    LongCache long_cache;         /* and those that expressions have read */
+    _Atomic bool met_long_values; /* for ExprEnv */
     PlFlow flow;
     const PlStmt *flow_target;
     uint64_t row_count;
@@ -208,12 +212,16 @@ static inline Status pl_cell_set(PlRun *run, PlCell *cell, const ValueType *type
     cell->v = *v;
     return ST_OK;
 }
-/* A field of OLD or NEW may hold a reference to a long value (I6). This replaces it by the bytes. */
+/* A field of a trigger's record may hold a reference to a long value (I6). This replaces it by the bytes. */
 STATUS pl_read_reference(PlRun *run, PlCell *cell, const ValueType *type);
 static inline Status pl_cell_read(PlRun *run, PlCell *cell, const ValueType *type)
 {
     return param_is_long_ref(type, &cell->v) ? pl_read_reference(run, cell, type) : ST_OK;
 }
+/* When the call of a trigger ends. */
+void pl_forget_references(PlRun *run);
+/* NULL unless it is a row variable. */
+const PlShape *pl_declared_shape(const PlRun *run, const PlVar *var);
 void pl_variable_done(PlRun *run, PlVariable *variable);
 /* Makes it a NULL of this shape. The bytes of its fields stay where they are. */
 STATUS pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape);
@@ -247,8 +255,13 @@ void pl_row_clear(PlRow *row);
 STATUS pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row);
 /* Evaluates what should be a record. *out_value says whether it is NULL, and its type; if it is a record, *out_row is set. */
 STATUS pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row);
-/* The same for a record variable, with its references to long values as they are. */
-STATUS pl_row_of_variable(PlRun *run, const PlVar *var, PlValue *out_value, PlRow *out_row);
+
+/* used_fields.c */
+/* For a row of pl_row_of_columns, in scratch memory. *out_used NULL = all. */
+STATUS pl_used_columns(PlRun *run, const PlTarget *targets, const PlRow *row, const UsedColumns **out_used);
+/* pl_assign_row, unless the target's type has changed since pl_used_columns so that it needs a missing value. */
+STATUS pl_assign_used(PlRun *run, const PlTarget *targets, const PlRow *row, const UsedColumns *used);
+STATUS pl_type_has_changed(PlRun *run, const PlVar *var); /* fails with 42804 */
 
 /* site.c */
 STATUS pl_site_new(PlRun *run, const PlExpr *expr, PlSite **out_site);
@@ -318,8 +331,9 @@ typedef struct PlPrepared {
 STATUS pl_prepare(PlRun *run, const PlQuery *query, PlPrepared *out_prepared);
 STATUS pl_finish(PlRun *run, PlPrepared *prepared, Status st);
 STATUS pl_only_statement(PlRun *run, const PlPrepared *prepared, Statement **out_statement);
-/* frame_run, with the CONTEXT of errors and a check of names afterwards. */
-STATUS pl_run_sql(PlRun *run, Statement *statement, Str text, const FrameRun *how, FrameCounts *out_counts);
+/* frame_run_using, with the CONTEXT of errors and a check of names afterwards. */
+STATUS pl_run_sql(PlRun *run, Statement *statement, Str text, const FrameRun *how, const UsedColumns *const *used,
+                  FrameCounts *out_counts);
 /* Adds the line of a statement to the CONTEXT if it has failed. */
 STATUS pl_sql_ended(PlRun *run, Str text, Status st);
 

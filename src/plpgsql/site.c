@@ -38,6 +38,7 @@ static Status whole_record(PlSite *site, const PlVar *var, BindVariable *out)
     const size_t known = site->inputs.n;
     const PlInput whole = {record,    PL_WHOLE, true, shape, shape != NULL ? &site->run->program->boolean : &var->type,
                            var->name, 0};
+    ASSERT(!record->skips_fields || var->uses.n_returned > 0); /* I7 */
     out->type = var->type;
     TRY(number_of(site, &whole, &out->number));
     if (shape == NULL) {
@@ -96,6 +97,7 @@ static Status find(void *arg, const Str *names, uint32_t n, uint32_t *out_used, 
             return ST_OK;
         }
         TRY(pl_find_field(site->run, var, name.p, &field));
+        ASSERT(!variable->skips_fields || pl_names_field(var, name.p)); /* I7 */
         const PlInput input = field_input(variable, field);
         return scalar_input(site, &input, out);
     }

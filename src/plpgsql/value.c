@@ -32,7 +32,26 @@ Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
 
 Status pl_read_reference(PlRun *run, PlCell *cell, const ValueType *type)
 {
-    return trigger_read_value(run->s, type, &run->long_values, &cell->v);
+    if (cell->v.value.str.ptr != cell->bytes) {
+        return trigger_read_value(run->s, type, &run->long_values, &cell->v);
+    }
+    /* A loop may assign the reference again and again, so the cell owns these bytes. */
+    const ArenaMark mark = arena_mark(&run->long_values);
+    ExprParam value = cell->v;
+    TRY(trigger_read_value(run->s, type, &run->long_values, &value));
+    TRY(pl_cell_copy(run, cell, &value.value.str));
+    arena_rewind(&run->long_values, mark);
+    return ST_OK;
+}
+
+void pl_forget_references(PlRun *run)
+{
+    long_cache_clear(&run->long_cache);
+    for (uint32_t v = run->program->found->number; v < run->program->n_variables; v++) {
+        for (uint32_t i = 0; i < run->variables[v].fields_capacity; i++) {
+            run->variables[v].fields[i].v.is_null = true;
+        }
+    }
 }
 
 static void free_fields(PlRun *run, PlVariable *variable)
@@ -112,8 +131,7 @@ static void note_assigned(PlVariable *record)
     record->is_changed = true;
 }
 
-/* NULL unless it is a row variable. */
-static const PlShape *declared_shape(const PlRun *run, const PlVar *var)
+const PlShape *pl_declared_shape(const PlRun *run, const PlVar *var)
 {
     const PlShape *changed = pl_variable(run, var)->declared;
     return changed != NULL ? changed : var->shape;
@@ -121,7 +139,7 @@ static const PlShape *declared_shape(const PlRun *run, const PlVar *var)
 
 Status pl_clear(PlRun *run, const PlVar *var)
 {
-    return pl_set_shape(run, pl_variable(run, var), declared_shape(run, var));
+    return pl_set_shape(run, pl_variable(run, var), pl_declared_shape(run, var));
 }
 
 Status pl_borrow_row(PlRun *run, const PlVar *var, const CatRelation *rel, const ExprParam *values)
@@ -188,7 +206,7 @@ static PlValue value_at(const PlRun *run, const PlRow *row, uint32_t i)
 static Status store_row(PlRun *run, const PlVar *var, const PlRow *row)
 {
     PlVariable *record = pl_variable(run, var);
-    const PlShape *shape = var->shape != NULL ? declared_shape(run, var) : row->shape;
+    const PlShape *shape = var->shape != NULL ? pl_declared_shape(run, var) : row->shape;
     ASSERT(shape != NULL);
     TRY(shape != record->shape ? pl_set_shape(run, record, shape) : ST_OK);
     note_assigned(record);
@@ -209,7 +227,7 @@ static Status store_record(PlRun *run, const PlVar *var, const PlValue *value, c
 {
     if (value->v.is_null) {
         TRY(check_not_null(run, var, true));
-        return pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? declared_shape(run, var) : row->shape);
+        return pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? pl_declared_shape(run, var) : row->shape);
     }
     if (value->type->oid == OID_RECORD) {
         return store_row(run, var, row);

@@ -6,12 +6,12 @@
 #include "access/long_value.h"
 #include "txn/txn_int.h"
 
-Status txn_read_long_value(Ctx *cx, Txn *t, ObjId table, PageId ref, uint32_t len, char *out_bytes)
+Status txn_read_long_value(Ctx *cx, Txn *t, ObjId table, PageId ref, uint32_t len, uint32_t wanted, char *out_bytes)
 {
     epoch_enter(t->ts->epoch); /* O1 */
     Status st = snapshot_valid(cx, t->ts, t->snapshot);
     if (st == ST_OK) {
-        st = long_value_read(cx, (OverflowOwner){t->ts->store, table}, ref, len, out_bytes);
+        st = long_value_read_prefix(cx, (OverflowOwner){t->ts->store, table}, ref, len, wanted, out_bytes);
     }
     epoch_leave(t->ts->epoch);
     return st;

@@ -31,6 +31,10 @@ create table p1 partition of p for values with (modulus 2, remainder 1);
 create table log (v text);
 insert into t select i, i % 4, made(i), made(i * 2), to_jsonb(array[made(i + 30)]) from generate_series(1, 20) i;
 insert into p select id, k, b, a, j from t;
+create function by_sql() returns setof p language sql as 'table p';
+create function by_query() returns setof p language plpgsql as 'begin return query table p; end';
+create function by_loop() returns setof p language plpgsql as $$ declare r record; begin
+  for r in table p loop r.k := length(r.b) % 4; return next r; end loop; end $$;
 create function changes() returns trigger language plpgsql as $$ declare r record; begin {before}; return new; end $$;
 create function logs() returns trigger language plpgsql as $$ begin {after}; return null; end $$;
 create function logs_all() returns trigger language plpgsql as $$ begin
@@ -38,7 +42,8 @@ create function logs_all() returns trigger language plpgsql as $$ begin
 EXTRAS = ["", ", check (length(a) <> 44)", ", g text generated always as (a) stored",
           ", g text generated always as (md5(b)) stored"]
 BEFORE = ["new.k := new.k + 1", "new.a := old.b", "new.a := old.a", "return old", "old.k := 1; return old",
-          "r := new; return r",
+          "r := new; return r", "return coalesce(new, old)", "return case new.k when 1 then old when 2 then new end",
+          "r := coalesce(old, new); r.a := r.b; select length(r.b) % 3 into r.k; return r",
           "new := old", "new.k := length(new.a) % 5", "new.k := octet_length(coalesce(new.a, old.b)) % 7",
           "new.j[1] := '1'",
           "select new.b, new.a into new.a, new.b", "if new.a is not distinct from old.a then new.k := 2; end if",
@@ -64,7 +69,7 @@ GRAMMAR = {
     "value": ["x.{c}", "x.{c}", "x.{c}", "x.{c}::varchar", "coalesce(x.{c}, {value})",
               "case when {test} then x.{c} else {value} end",
               "case x.a when x.b then x.a else x.b end", "substr({value}, 2)", "greatest(x.a, {value})",
-              "nullif(x.a, x.b)", "long.made(x.k + 5)",
+              "nullif(x.a, x.b)", "left(x.{c}, x.id * 900 - 1000)", "long.made(x.k + 5)",
               "(select {c} from t z where z.id = x.id)",
               "(select max(z.a || (select b from t u where u.id = x.k)) from t z where id < 5)"],
     "test": ["x.k > {n}", "x.id % 3 = 1", "x.id > {n}", "{value} is null", "x.{c} is not null",
@@ -73,7 +78,8 @@ GRAMMAR = {
              "({test} and {test})"],
     "join": ["join", "left join", "full join"],
     "on": ["x.id = y.id", "x.k = y.id", "x.{c} = y.{c}", "x.k = y.k and x.{c} < y.{c}"],
-    "rows": ["(select id, k, a, b from {t})"] * 3 + ["({query})"] * 2,
+    "rows": ["(select id, k, a, b from {t})"] * 3 + ["({query})"] * 2 + ["(select id, k, a, b from {routine}())"],
+    "routine": ["by_sql", "by_query", "by_loop"],
     "query": [
         "select id, k, {value} as a, {value} as b from {rows} x where {test}",
         "select id, k, a, j ->> 0 as b from {t} x order by k, id limit 9 offset {n}",

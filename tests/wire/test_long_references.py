@@ -15,6 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
 
 ROWS, VALUE_BYTES, PAGE_BYTES = 48, 1000000, 16384  # The values together exceed what memory_limit leaves to queries.
 VALUE_PAGES = VALUE_BYTES // PAGE_BYTES
@@ -64,10 +65,12 @@ def value(c, sql):
 def cost(schema, setup, sql):
     """Pages used and WAL bytes, with those of the triggers that fire when the statement ends."""
     c = connect(schema)
+    if sql.startswith(("select", "with")) or "returning" in sql:
+        sql = f"for r in {sql} loop if false then perform r; end if; end loop"  # So all columns count as used.
     c.query(f"begin; {setup}")
-    c.query(f"create function {schema}.measured() returns void language plpgsql as $$ declare r record; begin "
-            f"{f'for r in {sql} loop end loop' if sql.startswith(('select', 'with')) or 'returning' in sql else sql}; "
-            "set constraints all immediate; end $$")
+    c.query(f"create function {schema}.measured() returns void language plpgsql as $$ "
+            "declare r record; d_row doc; begin "
+            f"{sql}; set constraints all immediate; end $$")
     plan = json.loads(value(c, "explain (analyze, buffers, wal, format json) select measured()"))[0]["Plan"]
     c.query("rollback")
     c.close()
@@ -139,7 +142,59 @@ def triggers_read_what_they_name():
                     "trigger t after update on doc referencing new table rows execute function log_rows()"):
         assert_reads(0, "update doc set n = n + 1", setup=f"create {trigger}")
     assert_reads(0, "delete from doc", setup=f"create trigger t before delete {each} log_row()")
-    assert_reads(2, "update doc set n = 1 where id = 1", setup=f"create trigger t before update {each} look()")
+    assert_reads(2, "update doc set n = 1 where id < 3", setup=f"create trigger t before update {each} look()")
+
+
+def triggers_hand_on_whole_rows_unread():
+    for body in ("return coalesce(new, old)", "return case tg_op when 'DELETE' then old else new end",
+                 "r := coalesce(old, new); r.n := 1; return r", "r := new; new := r; return new",
+                 "if row(new.*) is distinct from row(old.*) or new.body > '' then new.n := 1; end if; return new"):
+        assert_reads(0, "update doc set n = n + 1", setup=f"""
+            create function f() returns trigger language plpgsql as $$ declare r record; begin {body}; end $$;
+            create trigger t before update on doc for each row execute function f()""")
+
+
+def records_take_the_fields_that_their_routine_names():
+    assert_reads(0, "for r in table doc loop perform r.n; end loop", "perform * from doc for update",
+                 "for d_row in execute 'table doc' loop perform d_row.n; end loop",
+                 "for i in 1..9 loop select * into d_row from doc where id = i; perform d_row.n; end loop")
+    assert_reads(2, "for r in select * from doc where id < 3 loop perform r.body; end loop")
+
+
+def sets_have_the_fields_that_their_caller_names():
+    for body in ("sql as 'table doc'", "plpgsql as 'begin return query table doc; end'",
+                 "plpgsql as 'declare r doc; begin for r in table doc loop return next r; end loop; end'"):
+        assert_reads(0, "select json_agg(x) from (select id from f() where n > 1 order by at limit 5) x",
+                     "select count(*), max(f.n) from f() join owner o on o.id = owner",
+                     setup=f"create function f() returns setof doc language {body}")
+
+
+def a_field_that_was_not_read_does_not_pass_for_null():
+    block = ("begin; do $$ declare r doc; begin select * into r from doc; {}; alter table doc add x int;"
+             "assert r.{} is not null; end $$; rollback")
+    c = connect()
+    c.query(block.format("alter table doc rename body to content", "content"))
+    try:
+        outcome = c.query(block.format("alter table doc drop at; alter table doc rename body to at", "at"))
+    except PgError as e:
+        outcome = e.sqlstate
+    c.close()
+    assert outcome == "42804"
+
+
+def previews_read_a_prefix():
+    assert_reads(0, "select left(body, 200), substr(body, id, 50) from doc where id < 9")
+    c = connect()
+    c.query("begin; create table wide (t text, b bytea)")
+    for storage in ("extended", "external"):
+        c.query(f"alter table wide alter t set storage {storage}, alter b set storage {storage};"
+                "insert into wide select t, convert_to(t, 'utf8') from generate_series(0, 3) i,"
+                "concat(repeat('x', i), repeat(chr(128512) || chr(128513), 9000)) t")
+    for n in (0, 1, 3997, 3999, 4000, 4001, 17000):
+        parts = f"(left({{0}}, {n}), left({{0}}, -{n}), substr({{0}}, {n}, 2), substr({{1}}, -2, {n}))"
+        whole = parts.format("t || ''", "b || ''")
+        assert value(c, f"select count(*) from wide where {parts.format('t', 'b')} = {whole}") == "8", n
+    c.query("rollback")
 
 
 def memory_is_bounded_where_all_values_are_read():
@@ -214,7 +269,7 @@ def a_second_look_keeps_the_newer_value():
 def scans_learn_the_pages_of_long_values_again_after_a_restart():
     db.stop()
     db.start()
-    connect().query("select sum(n) from doc")
+    cost("long", "", "select sum(n) from doc")
     assert_reads(0, "select sum(n) from doc")
 
 
@@ -260,7 +315,9 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limi
     for name in ("short", "long"):  # This fills the catalog's cache, and the scans learn which pages have no rows.
         connect(name).query("select count(*) from doc, part")
     tap.run(a_page_reads_its_own_values, joins_carry_references, rejected_rows_and_tests_for_null_read_nothing,
-            changes_leave_other_columns_alone, triggers_read_what_they_name,
+            changes_leave_other_columns_alone, triggers_read_what_they_name, triggers_hand_on_whole_rows_unread,
+            records_take_the_fields_that_their_routine_names, sets_have_the_fields_that_their_caller_names,
+            a_field_that_was_not_read_does_not_pass_for_null, previews_read_a_prefix,
             memory_is_bounded_where_all_values_are_read, a_cursor_reads_values_that_were_replaced_since,
             a_deferred_trigger_reads_values_that_were_replaced_since, a_second_look_keeps_the_newer_value,
             a_value_that_resembles_a_reference_stays_a_value, scans_find_rows_in_pages_that_held_long_values,

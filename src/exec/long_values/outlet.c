@@ -18,6 +18,7 @@ typedef struct Outlet {
     uint16_t *sel;   /* [vector_size]; NULL until a chunk without a selection is cut */
     Chunk slice;
     LongPins pins;
+    Vector null; /* stands for a column that the receiver drops */
 } Outlet;
 
 /* ---- where long values enter ---- */
@@ -72,7 +73,8 @@ static Status outlet_open(Op *op)
     o->uses = ARENA_ARRAY(&o->arena, ColumnUse, n + 1);
     o->strings = ARENA_ARRAY(&o->arena, uint32_t, n + 1);
     o->columns = ARENA_ARRAY(&o->arena, Vector, n + 1);
-    if (o->uses == NULL || o->strings == NULL || o->columns == NULL) {
+    if (o->uses == NULL || o->strings == NULL || o->columns == NULL || !vec_init(&o->null, P_STR, 1, &o->arena) ||
+        !vec_set_constant(&o->null, NULL)) {
         return ctx_nomem(e->cx, n * sizeof(Vector));
     }
     TRY(receiver_uses(op, o->uses));
@@ -108,7 +110,8 @@ static uint32_t slice_end(const Op *op, const Outlet *o)
             const Vector *v = &c->columns[o->strings[k]];
             if (!vec_is_null(v, row)) {
                 const StrView *text = vec_at(v, row);
-                const bool is_read = o->uses[o->strings[k]] > COLUMN_CARRIED && is_long_ref(text);
+                const bool is_read =
+                    o->uses[o->strings[k]] > COLUMN_CARRIED && is_long_ref(text) && !receiver_drops(op, o->strings[k]);
                 bytes += is_read ? long_ref_length(text) : text->len;
                 reads |= is_read;
             }
@@ -143,7 +146,11 @@ static Status read_column(const Op *op, Outlet *o, uint32_t column)
 {
     Chunk *c = &o->slice;
     const Vector *from = &op->out->columns[column], *values = from;
-    TRY(long_cache_read(&op->exec->long_values, &o->pins, from, c->count, c->sel, chunk_rows(c), &values));
+    if (!receiver_drops(op, column)) {
+        TRY(long_cache_read(&op->exec->long_values, &o->pins, from, c->count, c->sel, chunk_rows(c), &values));
+    } else if (vec_has_long_refs(from, c->sel, chunk_rows(c))) {
+        values = &o->null;
+    }
     if (values == from) {
         return ST_OK;
     }

@@ -6,6 +6,7 @@
  */
 #include "exec/long_values/receivers.h"
 
+#include "exec/long_values/used_columns.h"
 #include "exec/parallel/gather.h"
 #include "exec/repeat/keyed_scan.h"
 #include "exec/window/window_hashed.h"
@@ -109,4 +110,10 @@ Status receiver_uses(const Op *op, ColumnUse *out_uses)
         out_uses[to->node->u.join.params[i].column] = COLUMN_READ;
     }
     return naming.status;
+}
+
+bool receiver_drops(const Op *op, uint32_t column)
+{
+    const Op *sender = sender_of(op);
+    return sender == sender->exec->root && !column_is_used(sender->exec->used_columns, column);
 }

@@ -16,5 +16,7 @@ typedef enum ColumnUse {
 
 /* Fills out_uses, by column of the operator's chunks. */
 STATUS receiver_uses(const Op *op, ColumnUse *out_uses);
+/* Is it a column of the result that this run's caller does not use (used_columns.h)? */
+bool receiver_drops(const Op *op, uint32_t column);
 
 #endif

@@ -516,6 +516,7 @@ static STATUS update_in_place(Batch *b, Tid tid, bool keeps_any, TxnRowResult *o
             n += values[n].state != HEAP_OVERFLOW;
         }
     }
+    TRY(long_refs_refuse(&w->cx, heap_newest(&w->rel->shape), columns, values, n));
     return txn_update(&w->cx, w->env->txn, w->rel->table, &w->rel->shape, tid, columns, values, n, b->seen, out_result,
                       out_tid, out_no_room);
 }
@@ -525,6 +526,7 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
 {
     Writer *w = b->writer;
     const CatRelation *r = w->rel;
+    TRY(write_refuse_references(w, row));
     const PageMark pages = page_mark(&w->cx);
     const Status st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
     write_count(w, RELATION_UPDATED, st == ST_OK && *out_result == TXN_ROW_OK, pages);

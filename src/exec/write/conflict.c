@@ -9,6 +9,7 @@
  * its newest version. A row that this very command has inserted or changed is not changed again: 21000.
  */
 #include "base/code_paths.h"
+#include "base/try.h"
 #include "exec/write/modify.h"
 
 /* ---- opening ---- */
@@ -135,6 +136,7 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
     Writer *w = &m->writer;
     TxnSavepoint before;
     Tid tid;
+    TRY(write_refuse_references(w, m->new_row));
     txn_savepoint(w->env->txn, &before);
     const PageMark pages = page_mark(&w->cx);
     Status st = txn_insert(&w->cx, w->env->txn, w->rel->table, &w->rel->shape, m->new_row, &tid);

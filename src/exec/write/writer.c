@@ -9,6 +9,7 @@
 #include "catalog/method/long_key.h"
 #include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
+#include "expr/long_ref.h"
 #include "storage/pool/page_stream.h"
 #include "txn/commit_queue.h"
 #include "txn/deferred.h"
@@ -423,6 +424,11 @@ STATUS write_entries(Writer *w, const HeapValue *row, Tid tid)
     return add_entries(w, row, tid, false);
 }
 
+STATUS write_refuse_references(Writer *w, const HeapValue *row)
+{
+    return long_refs_refuse(&w->cx, heap_newest(&w->rel->shape), w->all, row, w->n_physical);
+}
+
 STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done)
 {
     const CatRelation *r = w->rel;
@@ -435,6 +441,7 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
     }
     for (uint32_t i = 0; i < n; i++) {
         list[i] = write_row(w, rows, i);
+        TRY(write_refuse_references(w, list[i]));
     }
     const PageMark pages = page_mark(&w->cx);
     Status st = txn_insert_many_at(&w->cx, w->env->txn, r->table, &r->shape, list, n, tids, lsns);

@@ -88,6 +88,8 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 STATUS write_capture(Writer *w, const HeapValue *old_row, const HeapValue *new_row);
 /* Tells env->references, if foreign keys are concerned, and then the AFTER row triggers. */
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
+/* Before a whole row is stored: L5 of long_values/README.md. */
+STATUS write_refuse_references(Writer *w, const HeapValue *row);
 /* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */
 STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done);
 /* The row's entries in one index. 23P01; ST_UNIQUE_VIOLATION without a text, also when an exclusion constraint arbitrates. */

@@ -10,6 +10,7 @@
 #include "session/access/code_privileges.h"
 #include "session/cluster/distribution.h"
 #include "session/routine/routine_int.h"
+#include "session/routine/used_columns.h"
 #include "types/array/record.h"
 
 enum { SET_CHUNK_ROWS = 64, SET_CHUNK_BYTES = 256 * 1024 };
@@ -71,6 +72,33 @@ Status routine_return_row(Session *s, RoutineCall *call, const ExprParam *values
     }
     const ExprParam row = {.value.str = strview_make(record->p, (uint32_t)record->len)};
     return routine_return_value(s, call, &row);
+}
+
+bool routine_caller_uses(const RoutineCall *call, uint32_t column, const ValueType *type)
+{
+    const Routine *r = call->routine;
+    return column_is_used(call->results->used_fields, column) || column >= r->n_columns ||
+           !is_assigned_unseen(type, &r->column_types[column]);
+}
+
+Status routine_used_columns(Session *s, const RoutineCall *call, const LogicalColumns *columns,
+                            const UsedColumns **out_used)
+{
+    if (call->results->used_fields == NULL) {
+        *out_used = NULL;
+        return ST_OK;
+    }
+    UsedColumns *used = ARENA_NEW(s->cx.arena, UsedColumns);
+    bool *is_used = ARENA_ARRAY(s->cx.arena, bool, columns->n + 1U);
+    if (used == NULL || is_used == NULL) {
+        return ctx_nomem(&s->cx, columns->n);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        is_used[i] = routine_caller_uses(call, i, &columns->v[i].type);
+    }
+    *used = (UsedColumns){is_used, columns->n};
+    *out_used = used;
+    return ST_OK;
 }
 
 /* ---- calls ---- */
@@ -333,6 +361,7 @@ static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, c
         return ctx_nomem(&s->cx, sizeof *set);
     }
     *srf_own(state) = set;
+    set->results.used_fields = call_used_fields(srf_call_of(state));
     for (uint32_t i = 0; i < u->row.nargs; i++) {
         args[i] = argument(values[i], (PhysType)u->args[i].type.phys);
     }

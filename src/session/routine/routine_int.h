@@ -29,6 +29,7 @@ typedef struct RoutineResults {
     ExecKept *kept;
     uint64_t next; /* the member that is read next */
     StrBuf record;
+    const struct UsedColumns *used_fields; /* by the caller; NULL = all */
 } RoutineResults;
 
 /* The arguments of a kernel. */

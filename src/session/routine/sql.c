@@ -7,12 +7,14 @@
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "session/routine/routine_int.h"
+#include "session/routine/used_columns.h"
 
 /* From a row of the last statement to the result. */
 typedef struct Conversion {
     const ValueType *from;
     uint32_t n;
     const ExprProgram *program; /* NULL: the only column is the result as it is */
+    bool makes_row;             /* the columns become the fields, and no domain checks the record */
 } Conversion;
 
 typedef struct SqlBody {
@@ -158,7 +160,7 @@ static Status conversion_new(Session *s, const Routine *r, const LogicalColumns 
         types[i] = columns->v[i].type;
         ids[i] = i;
     }
-    *c = (Conversion){.from = types, .n = columns->n};
+    *c = (Conversion){.from = types, .n = columns->n, .makes_row = value->kind == EXPR_ROW};
     if (value->kind != EXPR_COLUMN) {
         TRY(expr_compile(&s->cx, s->cx.arena, &value, 1, &(ExprLayout){ids, types, c->n}, &c->program));
     }
@@ -173,6 +175,7 @@ typedef struct Run {
     bool gives_result;
     bool has_begun;
     const Conversion *conversion;
+    const UsedColumns *used;
 } Run;
 
 static Status begin_statement(void *arg, const LogicalColumns *columns)
@@ -188,6 +191,9 @@ static Status begin_statement(void *arg, const LogicalColumns *columns)
         run->s->cx.arena = outer;
     }
     run->conversion = body->conversion;
+    if (st == ST_OK && run->gives_result && run->conversion->makes_row) {
+        st = routine_used_columns(run->s, run->call, columns, &run->used);
+    }
     run->has_begun = st == ST_OK;
     return st;
 }
@@ -248,7 +254,7 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
     const Status st = statement->tree->tag == AST_TRANSACTION_STMT
                           ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "%s is not allowed in an SQL function",
                                     tree_command(s, statement->tree))
-                          : frame_run(f, statement, &how, &counts);
+                          : frame_run_using(f, statement, &how, &run.used, &counts);
     if (st == ST_OK) {
         return ST_OK;
     }

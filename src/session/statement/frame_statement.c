@@ -7,6 +7,7 @@
 #include "session/access/caller.h"
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"
+#include "session/routine/used_columns.h"
 #include "session/statement/cursor_layout.h"
 
 /* ---- arguments ---- */
@@ -161,13 +162,23 @@ static void leave_statement(Frame *f)
 
 /* ---- running to the end ---- */
 
-static Status deliver(Session *s, Portal *p, const FrameRun *how, uint64_t *out_rows)
+void frame_cursor_use_columns(Portal *cursor, const UsedColumns *used)
 {
+    ASSERT(cursor->named.name == NULL);
+    if (cursor->exec != NULL) {
+        exec_use_columns(cursor->exec, used);
+    }
+}
+
+static Status deliver(Session *s, Portal *p, const FrameRun *how, const UsedColumns *const *used, uint64_t *out_rows)
+{
+    static const UsedColumns none = {0};
     const RowSink *sink = how->sink;
     const uint64_t max_rows = p->kind == PORTAL_PLANNED && !p->plan->logical->changes ? how->max_rows : 0;
     TRY(sink != NULL && sink->begin != NULL ? sink->begin(sink->arg, p->columns) : ST_OK);
     s->own->frame->rows_wanted = max_rows;
     TRY(portal_start(s, p));
+    frame_cursor_use_columns(p, sink == NULL ? &none : used != NULL ? *used : NULL);
     while (max_rows == 0 || *out_rows < max_rows) {
         const Chunk *chunk = NULL;
         TRY(portal_pull(s, p, max_rows == 0 ? 0 : max_rows - *out_rows, &chunk));
@@ -189,6 +200,12 @@ static uint64_t rows_changed(const Portal *p)
 
 Status frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_counts)
 {
+    return frame_run_using(f, st, how, NULL, out_counts);
+}
+
+Status frame_run_using(Frame *f, Statement *st, const FrameRun *how, const UsedColumns *const *used,
+                       FrameCounts *out_counts)
+{
     Session *s = f->session;
     Portal *p = NULL;
     uint64_t rows = 0;
@@ -196,7 +213,7 @@ Status frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_
     const StatsMark begin = is_tracked ? stats_mark(s) : (StatsMark){0};
     Status status = enter_statement(f, st, how->variables, NULL, &p);
     if (status == ST_OK) {
-        status = deliver(s, p, how, &rows);
+        status = deliver(s, p, how, used, &rows);
     }
     if (status == ST_OK) {
         *out_counts = (FrameCounts){.rows = rows, .changed = rows_changed(p)};

@@ -5,6 +5,8 @@
 
 #include <time.h>
 
+#include "expr/long_ref.h"
+
 static Registry registry;
 
 static const CatColumnNew columns[] = {
@@ -66,6 +68,33 @@ static ExecEnv env_of(Fixture *f, CatView *v, SessionFacts *facts, const NameHoo
     *facts = session_facts_default;
     facts->names = names;
     return (ExecEnv){.cx = &f->cx, .txn = v->txn, .registry = &registry, .facts = facts, .vector_size = VECTOR_SIZE};
+}
+
+/* The plan is not told of the reference, as if an operator had broken L1 of exec/long_values. */
+static void a_reference_to_a_long_value_is_not_stored(void **state)
+{
+    Fixture *f = *state;
+    CatView v = view_of(f, OID_POSTGRES_DB);
+    SessionFacts facts;
+    CatRelation *rel;
+    uint64_t changed;
+    const Oid table = create(f, &v, true);
+    const NameHooks names = catalog_name_hooks(&v);
+    begin(f, &v);
+    OK(f, catalog_relation(&f->cx, &v, table, &rel));
+    InsertPlan *p = insert_plan(f, &registry, rel);
+    const ExecEnv env = env_of(f, &v, &facts, &names);
+    Chunk *rows = rows_of(f, p, 0, 3, -1);
+    HeapValue value = {.view.len = 5000, .state = HEAP_OVERFLOW};
+    OK(f, long_ref_make(&f->cx, table, rel->table, &f->arena, &value));
+    ((StrView *)rows->columns[1].data)[2] = strview_make(value.view.ptr, value.view.len);
+    assert_int_equal(feed(f, &env, p, &rows, 1, &changed), ST_INTERNAL);
+    assert_non_null(strstr(f->cx.err->message, "without being read"));
+    assert_int_equal(changed, 0);
+    err_clear(f->cx.err);
+    catalog_release(rel);
+    commit(f, &v);
+    catalog_view_done(&v);
 }
 
 static void rows_go_in_with_their_entries_or_say_why_not(void **state)
@@ -156,6 +185,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(rows_go_in_with_their_entries_or_say_why_not, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_reference_to_a_long_value_is_not_stored, setup, teardown),
         cmocka_unit_test_setup_teardown(bench, setup, teardown),
     };
     Budget budget;
