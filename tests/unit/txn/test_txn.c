@@ -603,6 +603,7 @@ static void a_lock_does_not_follow_an_undone_move_to_another_row(void **state)
     assert_int_equal(race_lock_for_update(&r), ST_WOULD_BLOCK);
     commit(f, r.locker);
     commit(f, r.mover);
+    assert_int_equal(version_tables_after_purge(f), 0);
 }
 
 /* The locker has given back its lock on the table too, but is still running when the pages are freed. */
