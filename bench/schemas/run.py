@@ -70,7 +70,7 @@ def measure_schema(options: argparse.Namespace, systems: list[System], path: pat
         our_errors, their_errors = threads.map(lambda db: load_schema(db, name, path), systems)
     run.differences += [f"`{name}`: only one server says: {error}" for error in sorted(our_errors ^ their_errors)]
     meters = [Meter(db, name) for db in systems]
-    for sql in preparation(meters[1].connection):
+    for sql in [*preparation(meters[1].connection), "vacuum"]:  # Or the first table would pay for the catalogs.
         for meter in meters:
             meter.connection.query(sql)
     for table in read_tables(meters[1].connection, name):
