@@ -57,12 +57,14 @@ static BufFrame *clock_victim(BufPool *p)
 {
     enum { ROUNDS = 2 + STAMP_LIVES / STAMP_LIFE };
     const uint32_t n_frames = pool_frames(p);
-    for (uint64_t n = 0; n < (uint64_t)ROUNDS * n_frames; n++) {
+    uint32_t in_vain = 0; /* steps since the last evictable page: further rounds would only cost all pages their lives */
+    for (uint64_t n = 0; n < (uint64_t)ROUNDS * n_frames && in_vain < n_frames; n++) {
         BufFrame *f = &p->frames[atomic_fetch_add_explicit(&p->hand, 1, memory_order_relaxed) % n_frames];
         const uint32_t stamp = atomic_load_explicit(&f->stamp, memory_order_relaxed);
+        in_vain = evictable(f) ? 0 : in_vain + 1;
         if (stamp != STAMP_NONE) {
             atomic_store_explicit(&f->stamp, aged(stamp), memory_order_relaxed);
-        } else if (evictable(f) && evict_try_seize(f)) {
+        } else if (in_vain == 0 && evict_try_seize(f)) {
             return f;
         }
     }
