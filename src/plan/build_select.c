@@ -6,6 +6,7 @@
 #include "base/code_paths.h"
 #include "plan/build.h"
 #include "plan/carried_keys.h"
+#include "plan/guards.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
@@ -409,14 +410,14 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above
 }
 
 /* Rows that will be read below a LIMIT; -1: all. A count or offset that is not known yet is taken for that of a page of results. */
-static double limit_rows(const Rel *r)
+static double limit_rows(const Planner *p, const Rel *r)
 {
     enum { PAGE_ROWS = 50 };
     double rows = 0;
     const Expr *both[2] = {r->count, r->offset};
     for (uint32_t i = 0; i < 2; i++) {
         if (both[i] != NULL && !expr_is_null_const(both[i])) {
-            rows += expr_is_const(both[i]) ? fmax(0, (double)both[i]->u.value->i64) : PAGE_ROWS;
+            rows += expr_is_const(both[i]) ? fmax(0, (double)both[i]->u.value->i64) : guard_count(p, both[i], PAGE_ROWS);
         }
     }
     return r->count != NULL && !expr_is_null_const(r->count) ? rows : -1;
@@ -445,7 +446,7 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     bool with_ties = r->l->u.limit.with_ties;
     Rel page;
     TRY(nearest_first_page(p, r, &page));
-    PlanOrder first = {.limit = limit_rows(&page)};
+    PlanOrder first = {.limit = limit_rows(p, &page)};
     TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {

@@ -17,6 +17,8 @@ double joint_groups(const Planner *p, const Expr *const *keys, uint32_t n, uint6
 const Expr *cost_compared_column(const Planner *p, const Expr *e);
 /* selectivity.c: what the condition says about a column of a table; false: nothing. */
 bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out);
+double cost_range(const double sides[2],
+                  double nulls); /* the part of the rows within both, from the part within each */
 /* selectivity.c: cost_conditions without these statistics, and without the first conditions whose bits are in `left_out`. */
 double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out, double rows);
 

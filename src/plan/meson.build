@@ -46,6 +46,7 @@ plan_sources = files(
   'scan/member_scan.c',
   'scan/member_steps.c',
   'order.c',
+  'guards.c',
   'params.c',
   'partners.c',
   'scan/past_scan.c',

@@ -3,9 +3,11 @@
  *
  * Key idea: a statement is planned once, for any values. That plan asks to be made anew for each execution only where it can gain much: where
  * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
- * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
+ * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare. Where only an estimate
+ * depends on the values, a few kept plans serve them all (guards.h).
  */
 #include "base/code_paths.h"
+#include "plan/guards.h"
 #include "plan/plan_int.h"
 #include "plan/scan/member_scan.h"
 #include "plan/subplan/reserve.h"
@@ -26,13 +28,16 @@ static Status put_param(void *arg, const ExprBuilder *b, const Expr *e, const Ex
     return expr_const(b, &e->type, p->is_null ? NULL : &p->value, e->location, out);
 }
 
+Status params_replace(const ExprBuilder *b, const ExprParam *params, const Expr *e, const Expr **out)
+{
+    *out = e;
+    return params != NULL && (e->facts & EXPR_HAS_PARAM) ? expr_rewrite(b, e, put_param, (void *)(uintptr_t)params, out)
+                                                         : ST_OK;
+}
+
 Status params_put(const Planner *p, const Expr *e, const Expr **out)
 {
-    const ExprParam *params = p->statistics != NULL ? p->statistics->params : NULL;
-    *out = e;
-    return params != NULL && (e->facts & EXPR_HAS_PARAM)
-               ? expr_rewrite(&p->b, e, put_param, (void *)(uintptr_t)params, out)
-               : ST_OK;
+    return params_replace(&p->b, p->statistics != NULL ? p->statistics->params : NULL, e, out);
 }
 
 /* ---- whether they matter ---- */
@@ -49,6 +54,16 @@ static bool index_reads(const CatIndex *x, int16_t attribute)
     return reads;
 }
 
+bool params_is_indexed(const CatRelation *r, int16_t attribute)
+{
+    for (uint32_t i = 0; i < r->n_indexes; i++) {
+        if (index_reads(&r->indexes[i], attribute)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 typedef struct Look {
     const Planner *p;
     const Physical *scan;
@@ -58,12 +73,9 @@ typedef struct Look {
 static bool is_indexed(void *arg, ColumnId id)
 {
     const Physical *n = ((const Look *)arg)->scan;
-    const CatRelation *rel = n->u.scan.relation;
     for (uint32_t i = 0; i < n->n_columns; i++) {
-        for (uint32_t k = 0; n->ids[i] == id && k < rel->n_indexes; k++) {
-            if (index_reads(&rel->indexes[k], n->u.scan.attributes[i])) {
-                return true;
-            }
+        if (n->ids[i] == id && params_is_indexed(n->u.scan.relation, n->u.scan.attributes[i])) {
+            return true;
         }
     }
     return false;
@@ -72,6 +84,10 @@ static bool is_indexed(void *arg, ColumnId id)
 static Status look_at_condition(void *arg, const Expr *e)
 {
     Look *l = arg;
+    /* A LIMIT ends the scan early, by an estimate that a guard keeps true. */
+    if (l->p->plan->root->cost.total <= plan_threshold(l->p, WORTH_PAGES_COST) && guards_cover(l->p, e)) {
+        return ST_OK;
+    }
     return !l->matters && (e->facts & EXPR_HAS_PARAM) ? expr_uses_columns(e, is_indexed, l, l->p->cx->err, &l->matters)
                                                       : ST_OK;
 }

@@ -533,6 +533,7 @@ typedef struct PhysicalPlan {
     const struct PlanColumn *columns;
     const ColumnId *exec_columns;
     const struct MemberUse *member_uses; /* a list of its scans of tables with descendants (scan/member_scan.h) */
+    struct PlanGuard *guards;            /* a list (guards.h) */
 } PhysicalPlan;
 
 typedef struct PlanSettings {
@@ -564,6 +565,8 @@ typedef struct PlanStatistics {
     Ts snapshot;               /* by which the plan will run; TS_NONE: by one that is yet to be taken */
     const ExprParam *params;   /* $1.. of the one execution that the plan is for; NULL = it is for any */
     uint32_t group;            /* the GroupId of the rows that `relation` counts */
+    bool wants_guards;         /* the plan will be kept (guards.h) */
+    const ExprParam *typical;  /* then perhaps $1.. of an execution, for guarded estimates only */
 } PlanStatistics;
 
 /*

@@ -307,6 +307,8 @@ STATUS build_join(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
 /* ---- params.c ---- */
 /* The expression with the values of $1.. in it, if the plan is for one execution. */
 STATUS params_put(const Planner *p, const Expr *e, const Expr **out);
+STATUS params_replace(const ExprBuilder *b, const ExprParam *params, const Expr *e, const Expr **out); /* by these, if not NULL */
+bool params_is_indexed(const CatRelation *r, int16_t attribute); /* a key or a predicate reads the column */
 /* Settles wants_params, when all nodes are built and none is laid out. */
 STATUS params_decide(Planner *p);
 

@@ -6,6 +6,7 @@
  */
 #include "expr/fold.h"
 #include "os/thread.h"
+#include "plan/guards.h"
 #include "plan/joint.h"
 #include "plan/sample.h"
 
@@ -47,13 +48,14 @@ bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out)
 static double bound_selectivity(const Planner *p, const Expr *e, const ExprBound *b, double rows)
 {
     Facts f = facts_of(p, b->column, rows, b->kind != EXPR_BOUND_EQ && b->kind != EXPR_BOUND_IN);
+    const Expr *value = guard_bound(p, &f, b);
     switch (b->kind) {
-    case EXPR_BOUND_EQ: return facts_equality(p, &f, b->column, b->value);
+    case EXPR_BOUND_EQ: return facts_equality(p, &f, b->column, value);
     case EXPR_BOUND_LT:
-    case EXPR_BOUND_LE: return facts_inequality(p, &f, b->column, b->value, false, b->kind == EXPR_BOUND_LE);
+    case EXPR_BOUND_LE: return facts_inequality(p, &f, b->column, value, false, b->kind == EXPR_BOUND_LE);
     case EXPR_BOUND_GT:
-    case EXPR_BOUND_GE: return facts_inequality(p, &f, b->column, b->value, true, b->kind == EXPR_BOUND_GE);
-    case EXPR_BOUND_IN: return facts_membership(p, &f, b->column, b->value);
+    case EXPR_BOUND_GE: return facts_inequality(p, &f, b->column, value, true, b->kind == EXPR_BOUND_GE);
+    case EXPR_BOUND_IN: return facts_membership(p, &f, b->column, value);
     case EXPR_BOUND_PREFIX: return facts_similarity(p, &f, strview_str(&e->args[1]->u.value->str));
     case EXPR_BOUND_NULL: return f.s != NULL ? f.nulls : unknown_default;
     case EXPR_BOUND_NOT_NULL: return 1 - (f.s != NULL ? f.nulls : unknown_default);
@@ -274,17 +276,19 @@ static bool is_aggregate(const Planner *p, const Expr *e)
            c->index >= c->producer->u.aggregate.keys.n;
 }
 
+double cost_range(const double sides[2], double nulls)
+{
+    const double s = sides[0] + sides[1] - 1 + nulls;
+    const bool unknown = sides[0] == SELECTIVITY_INEQUALITY || sides[1] == SELECTIVITY_INEQUALITY;
+    return unknown || s < -0.01 ? range_default : fmax(s, 1e-10);
+}
+
 static double range_selectivity(const Range *r)
 {
     if (r->sides[0] == 0 || r->sides[1] == 0) {
         return r->sides[0] + r->sides[1];
     }
-    double s = r->sides[0] + r->sides[1] - 1 + r->nulls;
-    bool unknown = r->sides[0] == SELECTIVITY_INEQUALITY || r->sides[1] == SELECTIVITY_INEQUALITY;
-    if (r->is_computed) {
-        return r->sides[0] * r->sides[1];
-    }
-    return unknown || s < -0.01 ? range_default : fmax(s, 1e-10);
+    return r->is_computed ? r->sides[0] * r->sides[1] : cost_range(r->sides, r->nulls);
 }
 
 /* Conditions are taken to be independent of each other, but for the two sides of a range. */

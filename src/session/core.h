@@ -163,6 +163,8 @@ struct Plan {
     Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->rested */
     size_t resting_bytes;
     Plan *rested_before, *rested_after;
+    Plan *next_variant; /* statement/plan_variants.h; this plan holds it */
+    uint64_t variant;
     /* statement/kept_plans.h */
     Statement *keeper; /* NULL = none */
     Plan *kept_before, *kept_after;
@@ -176,6 +178,13 @@ typedef struct KeptPlans {
     Plan *front, *back;
     size_t count, bytes;
 } KeptPlans;
+
+typedef struct TextSlots { /* statement/text_slots.h */
+    struct CachedText *v;
+    uint32_t n, n_sources, hand;
+    size_t bytes; /* of the sources */
+    uint64_t clock;
+} TextSlots;
 
 struct Statement {
     Named named; /* of a prepared one */
@@ -363,6 +372,8 @@ STATUS plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint
 STATUS statement_analyse(Session *s, Statement *st);
 /* A text of one statement, or none, parsed and analysed. *out is the caller's to release, also after a failure unless it is NULL. */
 STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
+/* The same for the unnamed statement, which may come from the cache of texts. */
+STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
 STATUS statement_add(Session *s, const char *name, Statement *st);    /* 42P05 */
 STATUS statement_find(Session *s, const char *name, Statement **out); /* 26000 */
 void statements_drop_all(Session *s);
@@ -680,7 +691,7 @@ typedef struct Notice {
     SessionNotice notice;
 } Notice;
 
-enum { QUERY_TEXT_BYTES = 1024, SOURCE_CACHE = 32, SOURCE_WAYS = 8 };
+enum { QUERY_TEXT_BYTES = 1024 };
 
 /* What a temporary table's ON COMMIT says: DROP, or else DELETE ROWS. */
 typedef struct TempEnd {
@@ -777,13 +788,7 @@ typedef struct SessionPrivate {
         size_t bytes;
     } rested; /* the plans with an execution that rests */
     KeptPlans kept_plans;
-    struct CachedText {
-        uint64_t hash;
-        Source *source;     /* NULL: it has come once, */
-        bool useless;       /* or is not worth keeping */
-        uint64_t used;      /* by cache_clock */
-    } cached[SOURCE_CACHE]; /* sets of SOURCE_WAYS, chosen by hash */
-    uint64_t cache_clock;
+    TextSlots texts;
     uint64_t cache_clears;    /* counts source_cache_clear */
     uint64_t own_definitions; /* rises with that, and with session_own_definitions_changed */
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
@@ -791,7 +796,7 @@ typedef struct SessionPrivate {
     Str submitted;        /* the text as it came, when it has parameters; in `scratch` */
     SessionValue *values; /* literals of `text` that are parameters; in `scratch` */
     uint32_t n_values;
-    uint64_t cached_definitions, cached_generation; /* when `cached` was last used */
+    uint64_t cached_definitions, cached_generation; /* when `texts` was last used */
     SessionReads reads;
 
     RoutineCache routines;

@@ -111,6 +111,8 @@ session_sources = files(
   'statement/frame_query.c',
   'statement/frame_statement.c',
   'statement/kept_plans.c',
+  'statement/plan_variants.c',
+  'statement/text_slots.c',
   'statement/names.c',
   'statement/other_database.c',
   'statement/param_rows.c',

@@ -86,6 +86,7 @@ wire_scripts = [
   'test_past_histories',
   'test_plans',
   'test_wrong_estimates',
+  'test_kept_plans',
   'test_thresholds',
   'test_application_features',
   'test_process',

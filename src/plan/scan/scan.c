@@ -165,6 +165,7 @@ static Status choose(Scan *s, const Exprs *written, Match *out)
         return ST_OK;
     }
     TRY(scan_find_ctid_range(s));
+    struct PlanGuard *guards = s->p->plan->guards;
     samples->are_put_off = true;
     samples->were_missed = false;
     const Status st = choose_by_guesses(s, written, out);
@@ -173,6 +174,9 @@ static Status choose(Scan *s, const Exprs *written, Match *out)
     if (samples->were_missed && is_worth_sampling(s, out)) {
         estimate_rows(s);
         TRY(choose_access(s, written, out));
+    }
+    if (out->one_row) { /* whatever the values are */
+        s->p->plan->guards = guards;
     }
     s->p->plan->wants_params |= s->wants_params && !out->one_row && s->p->statistics != NULL;
     return ST_OK;

@@ -88,7 +88,7 @@ static Status column_defs(const CreateAs *c, AstList *out)
 {
     Session *s = c->s;
     Plan *p;
-    TRY(plan_new_unlocked(s, c->query, c->of->source->text, c->of->params, c->of->n_params, NULL, &p));
+    TRY(plan_new_unlocked(s, c->query, c->of->source->text, c->of->params, c->of->n_params, NULL, NULL, &p));
     const LogicalColumns *columns = &p->physical->output;
     AstNode **defs = ARENA_ARRAY(s->cx.arena, AstNode *, columns->n);
     Status st = defs == NULL ? ctx_nomem(&s->cx, columns->n * sizeof *defs) : ST_OK;

@@ -36,14 +36,26 @@ void statement_forget_plan(Session *s, Statement *st)
     }
 }
 
+void kept_plan_measure(Session *s, Plan *first)
+{
+    if (first->keeper != NULL) {
+        size_t bytes = 0;
+        for (const Plan *p = first; p != NULL; p = p->next_variant) {
+            bytes += p->arena.total_bytes + (p->physical != NULL ? p->physical->arena.total_bytes : 0);
+        }
+        s->own->kept_plans.bytes += bytes - first->kept_bytes;
+        first->kept_bytes = bytes;
+    }
+}
+
 void statement_keep_plan(Session *s, Statement *st, Plan *p)
 {
     ASSERT(p->keeper == NULL);
     statement_forget_plan(s, st);
     st->plan = p;
     p->keeper = st;
-    p->kept_bytes = p->arena.total_bytes + (p->physical != NULL ? p->physical->arena.total_bytes : 0);
     enqueue(&s->own->kept_plans, p);
+    kept_plan_measure(s, p);
 }
 
 /* A routine asks a CALL for its procedure without holding its plan (statement_procedure). */
@@ -64,8 +76,7 @@ static void visit_front(Session *s, bool spares_used)
     }
 }
 
-/* All sessions together are sure of a quarter of the limit that applies to this one. */
-static size_t share_bytes(Session *s)
+size_t kept_plans_share(Session *s)
 {
     const size_t of_engine = atomic_load(&s->engine->budget.reserve) * 4, of_role = s->budget.group_limit / 4;
     return (of_role != 0 && of_role < of_engine ? of_role : of_engine) / (engine_session_count(s->engine) + 1);
@@ -75,7 +86,7 @@ void kept_plans_make_room(Session *s)
 {
     const KeptPlans *q = &s->own->kept_plans;
     for (unsigned i = 0; i < STEPS_FOR_PLAN && q->count > 0; i++) {
-        if (budget_surplus(&s->budget) > 0 || q->bytes <= share_bytes(s)) {
+        if (budget_surplus(&s->budget) > 0 || q->bytes <= kept_plans_share(s)) {
             return;
         }
         visit_front(s, true);

@@ -14,6 +14,9 @@
 
 /* In place of the plan that it had. The statement takes over the caller's reference. */
 void statement_keep_plan(Session *s, Statement *st, Plan *p);
+void kept_plan_measure(Session *s, Plan *first); /* after its variants have changed */
+/* In bytes. All sessions together are sure of a quarter of the limit that applies to this one. */
+size_t kept_plans_share(Session *s);
 /* Before a plan is made: while over half of the memory is in use, a session with more than its share drops a few. */
 void kept_plans_make_room(Session *s);
 /* Drops all that nobody else holds. */

@@ -21,10 +21,10 @@ STATUS plan_lock_members(Session *s, Plan *p, const ExprParam *params, LockWait 
 /* The same for all descendants, for a caller that makes further plans of the bound statement. */
 STATUS plan_lock_all_members(Session *s, Plan *p, bool *out_same);
 
-/* As plan_get, plan_new_over and frame_plan, but plan_lock_members must follow before the plan runs. */
+/* As plan_get, plan_new_over and frame_plan, but plan_lock_members must follow before the plan runs. `params` NULL: for any. */
 STATUS plan_get_unlocked(Session *s, Statement *st, Plan **out_plan);
 STATUS plan_new_unlocked(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
-                         const GivenRelations *over, Plan **out_plan);
+                         const GivenRelations *over, const ExprParam *params, Plan **out_plan);
 STATUS frame_plan_unlocked(Frame *f, Statement *st, Plan **out_plan);
 
 /* Before the plan's arena is reset. */

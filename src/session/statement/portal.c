@@ -12,6 +12,7 @@
 #include "session/cluster/distribution.h"
 #include "session/statement/direct.h"
 #include "session/statement/plan_tables.h"
+#include "session/statement/plan_variants.h"
 #include "session/statement/rewritten.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
@@ -211,6 +212,9 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     TRY(plan_get_unlocked(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
     const PlanSettings *planning = &s->own->planning;
+    if (p->plan->physical->guards != NULL && !planning->force_custom_plan && !planning->force_generic_plan) {
+        TRY(plan_choose_variant(s, st, p->params, &p->plan));
+    }
     const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
     if (anew && p->n_params > 0) {
         st->custom_plans++;
@@ -239,14 +243,20 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
                             const GivenRelations *over)
 {
     ASSERT(p->plan == NULL);
+    const bool wants_values = !s->own->planning.force_generic_plan;
+    const ExprParam *known = NULL; /* the first plan tells their types */
     for (bool is_current = false; !is_current;) {
         plan_drop(s, p->plan);
         p->plan = NULL;
-        TRY(plan_new_unlocked(s, query, of->source->text, of->params, of->n_params, over, &p->plan));
+        TRY(plan_new_unlocked(s, query, of->source->text, of->params, of->n_params, over, known, &p->plan));
         TRY(plan_may_run(s, p->plan));
         const bool has_params = of->n_params > 0 || p->plan->has_variables;
-        if (has_params) {
+        if (has_params && known == NULL) {
             TRY(read_params(s, p, values, of->n_params));
+            if (wants_values && p->n_params > 0) {
+                known = p->params;
+                continue;
+            }
         }
         TRY(plan_lock_members(s, p->plan, has_params ? p->params : NULL, LOCK_WAIT, &is_current));
     }

@@ -24,6 +24,7 @@
 #include "session/statement/direct.h"
 #include "session/statement/kept_plans.h"
 #include "session/statement/plan_tables.h"
+#include "session/statement/plan_variants.h"
 #include "session/statement/rewritten.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
@@ -385,6 +386,8 @@ void plan_drop(Session *s, Plan *p)
         return;
     }
     exec_free(wake(s, p));
+    plan_drop(s, p->next_variant);
+    p->next_variant = NULL;
     drop_uncut(s, p);
     plan_tables_done(p);
     cat_reads_done(&p->reads);
@@ -506,20 +509,36 @@ static uint64_t pages_of(const LogicalStatement *l)
     return pages;
 }
 
-static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const ExprParam *params,
-                        bool hides_values, PhysicalPlan **out_plan)
+/* What a plan is made for, beside its statement. */
+typedef struct PlanFor {
+    const ExprParam *params;    /* of one execution; NULL = any */
+    const ExprParam *typical;   /* for the estimates of one that is kept; NULL = none */
+    bool is_kept;               /* for further executions */
+    bool hides_values;          /* of the statistics */
+    const GivenRelations *over; /* NULL = none */
+    bool cursor;                /* rows may be changed through it */
+    bool literals;              /* its parameters stand for literals (text_cache.c) */
+    bool rows;                  /* its parameters are the columns of rows that are handed in */
+    bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
+    bool leaves_members;        /* the caller locks them */
+    BindRewrite *product;       /* which one, of a statement that is rewritten; NULL = the statement itself */
+} PlanFor;
+
+static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const PlanFor *use, PhysicalPlan **out_plan)
 {
     const SplitOptions split = {&s->view, session_group(s), rows, s->engine->links != NULL};
-    Asked asked = {.s = s, .hides_values = hides_values};
+    Asked asked = {.s = s, .hides_values = use->hides_values};
     const PlanStatistics statistics = {
         .arg = &asked,
         .relation = relation_size,
         .column = column_statistics,
         .joint = joint_statistics,
         .may_read = l->late_env != NULL ? may_read : NULL,
-        .facts = hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
+        .facts = use->hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
         .snapshot = txn_snapshot_ts(s->txn),
-        .params = params,
+        .params = use->params,
+        .typical = use->typical,
+        .wants_guards = use->is_kept,
         .group = split.here,
     };
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
@@ -546,17 +565,17 @@ static SplitRows rows_meant(const Frame *f)
 
 Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, rows_meant(s->own->frame), params, false, out_plan);
+    return plan_rows(s, l, rows_meant(s->own->frame), &(PlanFor){.params = params}, out_plan);
 }
 
 Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, SPLIT_OWNED, params, false, out_plan);
+    return plan_rows(s, l, SPLIT_OWNED, &(PlanFor){.params = params}, out_plan);
 }
 
 Status session_plan_without_values(Session *s, const LogicalStatement *l, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, SPLIT_OWNED, NULL, true, out_plan);
+    return plan_rows(s, l, SPLIT_OWNED, &(PlanFor){.hides_values = true}, out_plan);
 }
 
 static bool can_stand_in(const PhysicalPlan *uncut, const PhysicalPlan *cut)
@@ -587,18 +606,6 @@ Status plan_uncut(Session *s, Plan *p, bool *out_has)
     *out_has = p->uncut != NULL && plan_suits(p->uncut->physical, txn_snapshot_ts(s->txn));
     return ST_OK;
 }
-
-/* What a plan is made for, beside its statement. */
-typedef struct PlanFor {
-    const ExprParam *params;    /* of one execution; NULL = any */
-    const GivenRelations *over; /* NULL = none */
-    bool cursor;                /* rows may be changed through it */
-    bool literals;              /* its parameters stand for literals (text_cache.c) */
-    bool rows;                  /* its parameters are the columns of rows that are handed in */
-    bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
-    bool leaves_members;        /* the caller locks them */
-    BindRewrite *product;       /* which one, of a statement that is rewritten; NULL = the statement itself */
-} PlanFor;
 
 /* The checks and actions of constraints see all rows; a materialized view gets those that its owner sees. */
 static bool obeys_policies(const Session *s)
@@ -675,7 +682,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     p->written_catalog = rewrite->catalog;
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
-    return session_plan_logical(s, p->logical, use->params, &p->physical);
+    return plan_rows(s, p->logical, rows_meant(frame), use, &p->physical);
 }
 
 /* Rises with every definition, the session's own or another's. */
@@ -773,9 +780,10 @@ Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint
 }
 
 Status plan_new_unlocked(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
-                         const GivenRelations *over, Plan **out_plan)
+                         const GivenRelations *over, const ExprParam *params, Plan **out_plan)
 {
-    return new_whole_plan(s, tree, text, given, n_given, &(PlanFor){.over = over, .leaves_members = true}, out_plan);
+    const PlanFor use = {.params = params, .over = over, .leaves_members = true};
+    return new_whole_plan(s, tree, text, given, n_given, &use, out_plan);
 }
 
 static Status param_types(Session *s, const LogicalStatement *l, Oid **out_types)
@@ -971,6 +979,48 @@ Status plan_may_run(Session *s, Plan *p)
     return ST_OK;
 }
 
+static PlanFor kept_use(const Statement *st)
+{
+    return (PlanFor){.is_kept = true,
+                     .cursor = st->is_cursor,
+                     .literals = st->source->n_params > 0,
+                     .rows = st->takes_rows,
+                     .prepared = st->from_sql || st->analysed};
+}
+
+/* The values have been read for the first plan, which may have kept to tables that their names no longer mean. */
+static bool means_the_same(const Plan *first, const Plan *p)
+{
+    const LogicalStatement *a = first->logical, *b = p->logical;
+    bool same = a->n_params == b->n_params && a->n_relations == b->n_relations;
+    for (uint32_t i = 0; same && i < a->n_relations; i++) {
+        same = a->relations[i]->oid == b->relations[i]->oid;
+    }
+    for (uint32_t i = 0; same && i < a->n_params; i++) {
+        same = a->params[i].oid == b->params[i].oid && a->params[i].phys == b->params[i].phys &&
+               a->params[i].scale == b->params[i].scale;
+    }
+    return same && same_columns(plan_columns(first), plan_columns(p));
+}
+
+Status plan_new_variant(Session *s, const Statement *st, const Plan *first, const ExprParam *typical, Plan **out_plan)
+{
+    Plan *p = NULL;
+    Oid *types = NULL;
+    PlanFor use = kept_use(st);
+    use.typical = typical;
+    use.prepared &= !first->has_variables;
+    TRY(param_types(s, first->logical, &types));
+    kept_plans_make_room(s);
+    TRY(new_plan(s, st->tree, st->source->text, types, first->logical->n_params, &use, &p));
+    if (!means_the_same(first, p)) {
+        plan_drop(s, p);
+        return ST_NOT_FOUND;
+    }
+    *out_plan = p;
+    return ST_OK;
+}
+
 /* Whether it may be run is not asked: PREPARE and Parse are free to all, as in PostgreSQL. */
 static Status refresh_plan(Session *s, Statement *st)
 {
@@ -984,10 +1034,7 @@ static Status refresh_plan(Session *s, Statement *st)
     if (!good) {
         Plan *p;
         const Oid *types = st->analysed ? st->params : st->given;
-        const PlanFor use = {.cursor = st->is_cursor,
-                             .literals = st->source->n_params > 0,
-                             .rows = st->takes_rows,
-                             .prepared = st->from_sql || st->analysed};
+        const PlanFor use = kept_use(st);
         kept_plans_make_room(s);
         const bool is_timed = s->own->stats.tracks_planning;
         const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
@@ -1016,7 +1063,7 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, 
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
     p->definitions = definitions_seen(s);
-    return plan_rows(s, p->logical, rows, NULL, false, &p->physical);
+    return plan_rows(s, p->logical, rows, &(PlanFor){0}, &p->physical);
 }
 
 /* It was bound elsewhere, so its read set is not complete: it is planned anew after any definition or change of the planner's settings. */
@@ -1132,7 +1179,7 @@ static Status analyse_command(Session *s, Statement *st)
     if (query != NULL) {
         Plan *p;
         TRY(session_prepare(s));
-        TRY(plan_new_unlocked(s, query, st->source->text, st->given, st->n_given, NULL, &p));
+        TRY(plan_new_unlocked(s, query, st->source->text, st->given, st->n_given, NULL, NULL, &p));
         Status status = note_params(s, st, p->logical);
         plan_drop(s, p);
         TRY(status);
@@ -1238,7 +1285,7 @@ static Status parse_one(Session *s, const char *name, Str text, const Oid *types
     if (name[0] == '\0') { /* first, so that a Bind after a failed Parse cannot run the previous statement */
         session_close_statement(s, "");
     }
-    TRY(statement_new(s, text, types, n, out));
+    TRY((name[0] == '\0' ? statement_cached : statement_new)(s, text, types, n, out));
     Statement *st = &(*out)->statements[0];
     if (name[0] != '\0') {
         return statement_add(s, name, st);

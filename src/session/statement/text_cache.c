@@ -15,14 +15,16 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/rng.h"
 #include "bind/range/hierarchy.h"
 #include "os/thread.h"
 #include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "session/core.h"
 #include "session/statement/direct.h"
+#include "session/statement/text_slots.h"
 
-enum { TEXT_BYTES_MAX = 8192, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
+enum { TEXT_BYTES_MAX = 32768, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
 enum { LIST_ITEMS_MAX = 16 }; /* a longer list needs the hash table that only constants get */
 
 typedef bool NodeTest(const AstNode *node);
@@ -115,8 +117,24 @@ static bool is_one_of(Str name, const char *const *names)
 
 static Status lift_condition(Lift *l, AstNode **io);
 
+/* 'text'::type, as drivers write values that have no literal. For these types a parameter is read exactly as the literal is. */
+static bool is_typed_string(const AstNode *node)
+{
+    static const char *const types[] = {"uuid", "timestamptz", "timestamp", "date", "bytea", "inet", "jsonb", NULL};
+    const AstTypeCast *cast = (const AstTypeCast *)node;
+    if (node == NULL || node->tag != AST_TYPE_CAST || cast->arg->tag != AST_CONST) {
+        return false;
+    }
+    const AstTypeName *t = cast->type;
+    return ((const AstConst *)cast->arg)->kind == AST_CONST_STRING && node->location > cast->arg->location &&
+           t->typmods.count + t->array_bounds.count == 0 && is_one_of(t->names.items[t->names.count - 1], types);
+}
+
 static Status lift_operand(Lift *l, AstNode **io, bool compares)
 {
+    if (compares && is_typed_string(*io)) {
+        return lift_const(l, &((AstTypeCast *)*io)->arg);
+    }
     if (*io != NULL && (*io)->tag == AST_CONST && (compares || ((const AstConst *)*io)->kind == AST_CONST_INT)) {
         return lift_const(l, io);
     }
@@ -253,35 +271,12 @@ bool statement_names_a_time(const Statement *st)
 
 /* ---- the cache ---- */
 
-/* Where the text of this hash is, or else what its set has not used for longest. */
-static struct CachedText *slot_of(SessionPrivate *own, uint64_t hash)
-{
-    struct CachedText *set = own->cached + hash % (SOURCE_CACHE / SOURCE_WAYS) * SOURCE_WAYS, *slot = set;
-    for (int i = 0; i < SOURCE_WAYS; i++) {
-        if (set[i].hash == hash) {
-            slot = &set[i];
-            break;
-        }
-        slot = set[i].used < slot->used ? &set[i] : slot;
-    }
-    slot->used = ++own->cache_clock;
-    return slot;
-}
-
-static void forget(Session *s, struct CachedText *slot)
-{
-    source_release(s, slot->source);
-    *slot = (struct CachedText){0};
-}
-
 void source_cache_clear(Session *s)
 {
     references_clear(s);
     s->own->cache_clears++;
     s->own->own_definitions++;
-    for (int i = 0; i < SOURCE_CACHE; i++) {
-        forget(s, &s->own->cached[i]);
-    }
+    text_slots_clear(s);
 }
 
 /* The values of the literals that are parameters in `source`, as they stand in this text. */
@@ -361,7 +356,7 @@ static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t 
 }
 
 /* A source that the slot has already is replaced by one whose lists are parameters. */
-static Status second_time(Session *s, struct CachedText *slot, Str text, const ScanGap *gaps, uint32_t n, Source **out)
+static Status second_time(Session *s, CachedText *slot, Str text, const ScanGap *gaps, uint32_t n, Source **out)
 {
     Source *source;
     bool useful;
@@ -374,9 +369,8 @@ static Status second_time(Session *s, struct CachedText *slot, Str text, const S
         source_release(s, source);
         return st;
     }
-    source_release(s, slot->source);
     slot->useless = !useful;
-    slot->source = useful ? source_hold(source) : NULL;
+    text_slot_set(s, slot, useful ? source : NULL);
     *out = source;
     return ST_OK;
 }
@@ -391,8 +385,8 @@ static void forget_outdated(Session *s)
     }
     if (own->cached_definitions != own->reads.definitions) {
         own->cached_definitions = own->reads.definitions;
-        for (int i = 0; i < SOURCE_CACHE; i++) {
-            own->cached[i].useless = false;
+        for (uint32_t i = 0; i < own->texts.n; i++) {
+            own->texts.v[i].useless = false;
         }
     }
 }
@@ -402,8 +396,8 @@ Status source_parameterized(Session *s, Str text, Source **out)
     const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
     const uint64_t hash = may_keep ? XXH3_64bits(text.p, text.len) : 0;
     forget_outdated(s);
-    struct CachedText *slot = may_keep ? slot_of(s->own, hash) : NULL;
-    if (slot != NULL && slot->hash == hash && slot->source != NULL && str_eq(slot->source->text, text)) {
+    CachedText *slot = may_keep ? text_slot_find(s, hash) : NULL;
+    if (slot != NULL && slot->source != NULL && str_eq(slot->source->text, text)) {
         *out = source_hold(slot->source);
         return ST_OK;
     }
@@ -418,10 +412,81 @@ Status source_parameterized(Session *s, Str text, Source **out)
         return statement_analyse(s, st); /* a command learns the types of its parameters no other way */
     }
     if (st != NULL && slot != NULL && !tree_has(st->tree, names_a_time)) {
-        source_release(s, slot->source);
-        *slot = (struct CachedText){.hash = hash, .source = source_hold(source), .used = slot->used};
+        text_slot_set(s, slot, source);
     }
     return ST_OK;
+}
+
+/* ---- unnamed statements ---- */
+
+/* Their parameters and columns have fixed types, which a new Parse would infer again. So any definition ends their use. */
+static uint64_t present_meaning(const Session *s)
+{
+    return mix64(s->own->definitions + s->own->own_definitions) + s->own->path_serial + s->role;
+}
+
+static bool has_text_and_types(const Source *source, Str text, const Oid *types, uint32_t n)
+{
+    const Statement *st = &source->statements[0];
+    return st->analysed && st->n_given == n && str_eq(source->text, text) &&
+           (n == 0 || memcmp(st->given, types, n * sizeof *types) == 0);
+}
+
+/* Does what a Parse does, if the statement would come out of it as it is. */
+static Status parse_again(Session *s, Statement *st, uint64_t meaning, bool *out_is_same)
+{
+    const uint64_t clears = s->own->cache_clears;
+    TRY(statement_firewall_admit(s, st));
+    TRY(session_prepare(s));
+    if (st->plan == NULL || st->is_cursor || meaning != present_meaning(s) || clears != s->own->cache_clears) {
+        return ST_OK;
+    }
+    st->plan->reads.keeps_names = false;
+    return plan_lock(s, st->plan, out_is_same);
+}
+
+Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
+{
+    const uint64_t seed = XXH3_64bits(types, n * sizeof *types);
+    const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
+    const uint64_t hash = may_keep ? XXH3_64bits_withSeed(text.p, text.len, seed) : 0;
+    CachedText *slot = may_keep ? text_slot_find(s, hash) : NULL;
+    const bool has_come_before = slot != NULL;
+    if (has_come_before && slot->source != NULL && has_text_and_types(slot->source, text, types, n)) {
+        Statement *st = (*out = source_hold(slot->source))->statements;
+        bool is_same = false;
+        TRY(block_admits(s, st->tree));
+        const Status status = parse_again(s, st, slot->meaning, &is_same);
+        if (status != ST_OK) {
+            audit_statement_failed(s, st, NULL);
+        }
+        if (status != ST_OK || is_same) {
+            return status;
+        }
+        source_release(s, *out);
+        *out = NULL;
+    }
+    TRY(statement_new(s, text, types, n, out));
+    const Statement *st = (*out)->statements;
+    if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
+        (slot = text_slot_find(s, hash)) != NULL) {
+        text_slot_set(s, slot, *out);
+        slot->meaning = present_meaning(s);
+    }
+    return ST_OK;
+}
+
+/* ---- simple queries ---- */
+
+/* A text with other pinned literals than those of `source` has a slot of its own. */
+static uint64_t hash_with_pinned(const Source *source, uint64_t hash, Str text, const ScanGap *gaps, uint32_t n)
+{
+    for (uint32_t i = 0; i < n && i < source->n_gaps; i++) {
+        if (source->gap_params[i] == 0 && gaps[i].cls != SCAN_GAP_COMMENT) {
+            hash = XXH3_64bits_withSeed(text.p + gaps[i].begin, gaps[i].len, hash);
+        }
+    }
+    return hash;
 }
 
 Status source_cached(Session *s, Str text, Source **out)
@@ -429,7 +494,6 @@ Status source_cached(Session *s, Str text, Source **out)
     if (source_has_old_strings(s, text)) {
         return source_of_client(s, text, out);
     }
-    SessionPrivate *own = s->own;
     ScanGap gaps[GAPS_MAX];
     ScanFingerprint print;
     forget_outdated(s);
@@ -437,19 +501,20 @@ Status source_cached(Session *s, Str text, Source **out)
         !scan_fingerprint(text.p, text.len, load_u64(s->engine->secret), gaps, GAPS_MAX, &print)) {
         return source_new(s, text, out);
     }
-    struct CachedText *slot = slot_of(own, print.hash);
-    if (slot->hash != print.hash) {
-        source_release(s, slot->source);
-        /* Worth more if it comes a second time. */
-        *slot = (struct CachedText){.hash = print.hash, .used = slot->used};
+    const uint32_t n = print.gap_count;
+    CachedText *slot = text_slot_find(s, print.hash);
+    if (slot != NULL && slot->source != NULL && !fits(slot->source, text, gaps, n)) {
+        if (gains_by_lists(slot->source)) {
+            return second_time(s, slot, text, gaps, n, out);
+        }
+        slot = text_slot_find(s, hash_with_pinned(slot->source, print.hash, text, gaps, n));
+        slot = slot != NULL && slot->source != NULL && !fits(slot->source, text, gaps, n) ? NULL : slot;
+    }
+    if (slot == NULL || slot->useless) {
         return source_new(s, text, out);
     }
     if (slot->source == NULL) {
-        return slot->useless ? source_new(s, text, out) : second_time(s, slot, text, gaps, print.gap_count, out);
-    }
-    if (!fits(slot->source, text, gaps, print.gap_count)) {
-        return gains_by_lists(slot->source) ? second_time(s, slot, text, gaps, print.gap_count, out)
-                                            : source_new(s, text, out);
+        return second_time(s, slot, text, gaps, n, out);
     }
     if (slot->source->n_params > 0) {
         TRY(take_values(s, slot->source, text, gaps));
@@ -461,11 +526,10 @@ Status source_cached(Session *s, Str text, Source **out)
 Status source_plain(Session *s, Source **io_source)
 {
     SessionPrivate *own = s->own;
-    for (int i = 0; i < SOURCE_CACHE; i++) {
-        if (own->cached[i].source == *io_source) {
-            source_release(s, own->cached[i].source);
-            own->cached[i].source = NULL;
-            own->cached[i].useless = true;
+    for (uint32_t i = 0; i < own->texts.n; i++) {
+        if (own->texts.v[i].source == *io_source) {
+            text_slot_set(s, &own->texts.v[i], NULL);
+            own->texts.v[i].useless = true;
         }
     }
     source_release(s, *io_source);

@@ -1,0 +1,27 @@
+/*
+ * session/statement/text_slots.h: the table of a session's cached texts (text_cache.c), and its bounds.
+ *
+ * It has sets of a few slots, chosen by hash, and doubles when a set is full. Beyond its first few texts it keeps only so many
+ * that they and the session's plans stay within kept_plans_share.
+ */
+#ifndef RDB_SESSION_STATEMENT_TEXT_SLOTS_H
+#define RDB_SESSION_STATEMENT_TEXT_SLOTS_H
+
+#include "session/core.h"
+
+typedef struct CachedText {
+    uint64_t hash;
+    Source *source;   /* NULL: it has not come twice, */
+    bool useless;     /* or is not worth keeping */
+    uint32_t bytes;   /* of the source */
+    uint64_t used;    /* by TextSlots.clock; 0: the slot is free */
+    uint64_t meaning; /* of an unnamed statement: what it was analysed under */
+} CachedText;
+
+/* The slot of a hash that has come before. Otherwise it notes the hash, and returns NULL. Valid until the next call or clearing. */
+CachedText *text_slot_find(Session *s, uint64_t hash);
+/* The slot holds this source, which may be NULL, in place of the one that it had. */
+void text_slot_set(Session *s, CachedText *slot, Source *source);
+void text_slots_clear(Session *s);
+
+#endif

@@ -1,0 +1,175 @@
+#!/usr/bin/python3
+"""Kept plans suit the values of each execution, and a text that comes again is not planned again.
+
+    tests/wire/test_kept_plans.py PROGRAM
+"""
+import pathlib
+import struct
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+# Team 1 has a third of the rows, and each other team about ten.
+SCHEMA = """
+create extension pg_stat_statements;
+create table note (id int primary key, team bigint, slug varchar(20), key uuid, at int, body text);
+insert into note select i, t, 'team ' || t, md5(t::text)::uuid, i, 'note ' || i
+  from generate_series(1, 15000) i, lateral (select case when i % 3 = 0 then 1 else 2 + i % 1000 end t) x;
+create index on note (team); create index on note (slug); create index on note (key); create index on note (at);
+create table note_parts (like note including indexes) partition by hash (id);
+create table note_0 partition of note_parts for values with (modulus 2, remainder 0);
+create table note_1 partition of note_parts for values with (modulus 2, remainder 1);
+insert into note_parts table note;
+create function page(t int) returns setof int language plpgsql as $$
+  begin return query select id from note where team = t order by id desc limit 5; end $$;
+create role member; grant select on note to member;
+alter table note enable row level security;
+create policy own on note using (team = current_setting('app.team')::int);
+analyze"""
+PAGE = "select id from {} where {} order by id desc limit 5"
+TEAMS = [7, 7, 7, 1, 8, 1, 5000, 1]
+
+
+def unnamed(db, sql, *values):
+    data = b"".join(struct.pack("!i", len(v)) + v for v in (str(v).encode() for v in values))
+    db._send(b"P", b"\0" + sql.encode() + bytes(3))
+    db._send(b"B", bytes(4) + struct.pack("!H", len(values)) + data + bytes(2))
+    db._send(b"D", b"P\0")
+    db._send(b"E", bytes(5))
+    db._send(b"S", b"")
+    return db.read_results()[-1].rows
+
+
+def rows(sql):
+    return c.query(sql)[-1].rows
+
+
+def number(sql):
+    return int(rows(sql)[0][0])
+
+
+def rows_read(run):
+    counted = "select sum(seq_tup_read + idx_tup_fetch) from pg_stat_xact_user_tables"
+    c.query("begin")
+    try:
+        before, answer = number(counted), run()
+        return number(counted) - before, answer
+    finally:
+        c.query("rollback")
+
+
+def is_cheap_for_all_teams(run):
+    for teams in TEAMS, [1, 1] + TEAMS:
+        c.query("discard plans")
+        for team in teams:
+            read, answer = rows_read(lambda: run(team))
+            ids = [i for i in range(15000, 0, -1) if team == (2 + i % 1000 if i % 3 else 1)][:5]
+            assert [int(row[0]) for row in answer] == ids and len(ids) <= read < 300, (team, read, answer)
+
+
+def literals_are_planned_by_their_frequency():
+    is_cheap_for_all_teams(lambda t: rows(PAGE.format("note", f"team = {t}")))
+    is_cheap_for_all_teams(lambda t: rows(PAGE.format("note", f"slug = 'team {t}'")))
+    keys = {t: rows(f"select md5('{t}')")[0][0].decode() for t in TEAMS}
+    is_cheap_for_all_teams(lambda t: rows(PAGE.format("note", f"key = '{keys[t]}'::uuid")))
+
+
+def so_are_parameters():
+    for condition in "team = $1", "$1::int = team", "slug = 'team ' || $1", "team in ($1, -1)":
+        is_cheap_for_all_teams(lambda t: unnamed(c, PAGE.format("note", condition), t))
+    is_cheap_for_all_teams(lambda t: unnamed(c, PAGE.format("note", "team = any ($1)"), {t}))
+    is_cheap_for_all_teams(lambda t: unnamed(c, PAGE.format("note_parts", "team = $1"), t))
+
+
+def so_are_variables():
+    is_cheap_for_all_teams(lambda t: rows(f"select page({t})"))
+
+
+def so_are_the_settings_of_a_policy():
+    def run(team):
+        c.query(f"set local role member; set local app.team = {team}")
+        return unnamed(c, PAGE.format("note", "true"))
+    is_cheap_for_all_teams(run)
+
+
+def a_wide_range_gets_another_plan_than_a_short_one():
+    for low, high in (10, 20), (10, 20), (1, 15000), (30, 40), (2, 15000):
+        read, answer = rows_read(lambda: unnamed(c, PAGE.format("note", "at between $1 and $2"), low, high))
+        assert read < 300 and int(answer[0][0]) == high, (low, high, read)
+
+
+def variants_are_kept_and_explained():
+    sql = PAGE.format("note", "team = $1")
+    c.query(f"prepare p as {sql}")
+    is_cheap_for_all_teams(lambda t: rows(f"execute p({t})"))
+    assert number("select custom_plans from pg_prepared_statements where name = 'p'") == 0
+    for team, index in (1, "note_pkey"), (7, "note_team_idx"):
+        assert index in str(rows(f"explain execute p({team})")) and index in str(unnamed(c, f"explain {sql}", team))
+    c.query("set plan_cache_mode = force_generic_plan")
+    assert rows_read(lambda: rows("execute p(1)"))[0] >= 5000
+    c.query("reset plan_cache_mode")
+
+
+def more_variants_than_are_kept():
+    sql = "select count(*) from (select from note where at < $1 and id > $2 limit $3) x"
+    for at, first, limit in [(4 ** a, 15000 - 5 ** b, 9 ** b) for a in range(3, 8) for b in range(3, 7)] * 2:
+        assert int(unnamed(c, sql, at, first, limit)[0][0]) == max(0, min(limit, min(at - 1, 15000) - max(first, 0)))
+
+
+def plans_made(run):
+    c.query("set pg_stat_statements.track_planning = on; select pg_stat_statements_reset()")
+    for i in range(6):
+        run(i)
+    return number("select sum(plans) from pg_stat_statements where query like 'select body%'")
+
+
+def hundreds_of_texts_are_planned_twice_each():
+    def many(i):
+        for k in range(150):
+            assert unnamed(c, f"select body as b{k} from note where id = $1", i + 1) == [[b"note %d" % (i + 1)]]
+    assert 300 <= plans_made(many) <= 330
+    assert plans_made(lambda i: [rows(f"select body from note where id = {i} limit {k}") for k in range(3)]) <= 7
+    assert plans_made(lambda i: rows(f"select body from note where key = '{i:032}'::uuid")) == 2
+
+
+def an_unnamed_statement_means_what_a_new_one_would():
+    def check(expected):
+        for _ in range(3):
+            try:
+                answer = unnamed(c, "select * from thing where a = $1", "01")
+            except PgError as e:
+                answer = e.sqlstate
+            assert answer == expected, answer
+    other = node.connect()
+    other.query("create table thing (a int); insert into thing values (1); create schema near")
+    check([[b"1"]])
+    other.query("alter table thing add b int default 2")
+    check([[b"1", b"2"]])
+    c.query("begin; alter table thing alter a type text")
+    check([])
+    c.query("rollback; set search_path = near, public")
+    check([[b"1", b"2"]])
+    other.query("create table near.thing as select '01' a")
+    check([[b"01"]])
+    c.query("create temp table thing as select 1.0 a")
+    check([[b"1.0"]])
+    c.query("drop table thing; reset search_path")
+    check([[b"1", b"2"]])
+    c.query("set role member")
+    check("42501")
+    c.query("reset role")
+    times = {unnamed(c, "select 'now'::timestamp where $1", True)[0][0] for _ in range(4)}
+    assert len(times) == 4
+
+
+with server.Server(sys.argv[1]) as node:
+    c = node.connect()
+    c.query(SCHEMA)
+    tap.run(literals_are_planned_by_their_frequency, so_are_parameters, so_are_variables,
+            so_are_the_settings_of_a_policy, a_wide_range_gets_another_plan_than_a_short_one,
+            variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,
+            an_unnamed_statement_means_what_a_new_one_would)
