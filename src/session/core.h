@@ -148,6 +148,7 @@ struct Plan {
     uint64_t type_changes; /* Engine.type_changes */
     uint64_t definitions;  /* for plan_refresh_bound */
     uint64_t cache_clears; /* SessionPrivate's; counts if it depends on the role, or with names_relations */
+    bool has_folded_routine; /* an immutable function of a user ran while it was made */
     bool names_relations;  /* by literals, as in nextval('s') */
     CatReadSet reads;      /* of binding, planning and the check of privileges */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
@@ -363,6 +364,7 @@ STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
 /* Ends one; unless it `failed` it may rest for the next time. NULL is allowed. */
 void plan_end(Session *s, Plan *p, Exec *e, bool failed);
 void plans_forget_rested(Session *s);
+void plan_clear(Plan *p); /* lets go of all but its arena; it has no execution and no uncut plan */
 /* Another plan in place of *io_plan, for one execution with these parameters (PhysicalPlan.wants_params). */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
 /* plan_new with relations that are known by names of their own; NULL = none. */
@@ -789,11 +791,12 @@ typedef struct SessionPrivate {
     } rested; /* the plans with an execution that rests */
     KeptPlans kept_plans;
     TextSlots texts;
+    uint64_t immutable_calls; /* of routines */
     uint64_t cache_clears;    /* counts source_cache_clear */
     uint64_t own_definitions; /* rises with that, and with session_own_definitions_changed */
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
     uint64_t unnamed_cursors;
-    Str submitted;        /* the text as it came, when it has parameters; in `scratch` */
+    Str submitted;        /* the text as it came, when it has gaps; in `scratch` */
     SessionValue *values; /* literals of `text` that are parameters; in `scratch` */
     uint32_t n_values;
     uint64_t cached_definitions, cached_generation; /* when `texts` was last used */

@@ -93,7 +93,9 @@ static void read_planning(const Session *s, PlanSettings *out)
 static bool read_alike(const SessionFacts *a, const SessionFacts *b)
 {
     return a->date_style == b->date_style && a->date_order == b->date_order && a->interval_style == b->interval_style &&
-           a->text_search_config == b->text_search_config;
+           a->text_search_config == b->text_search_config && a->xml_document == b->xml_document &&
+           a->xml_hex == b->xml_hex && a->bytea_escape == b->bytea_escape && a->dollar_currency == b->dollar_currency &&
+           a->extra_float_digits == b->extra_float_digits;
 }
 
 void facts_from_settings(Session *s)

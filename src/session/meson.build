@@ -112,6 +112,7 @@ session_sources = files(
   'statement/frame_statement.c',
   'statement/kept_plans.c',
   'statement/plan_variants.c',
+  'statement/shared_plans.c',
   'statement/text_slots.c',
   'statement/names.c',
   'statement/other_database.c',

@@ -10,6 +10,7 @@
 #include "session/cluster/distribution.h"
 #include "session/resources/governor.h"
 #include "session/statement/kept_plans.h"
+#include "session/statement/text_slots.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -415,9 +416,10 @@ void session_close(Session *s)
     stats_session_rest(s);
     table_changes_rest(s);
     u64map_done(&own->firewall.allowed);
-    sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
     drop_text(s);
     session_close_statement(s, "");
+    text_slots_share(s);
+    sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
     statements_drop_all(s);
     source_cache_clear(s);
     routines_done(s);
@@ -510,12 +512,16 @@ bool session_needs_client(const Session *s)
 void session_rest(Session *s)
 {
     SessionPrivate *own = s->own;
+    const bool is_short = budget_surplus(&s->budget) == 0 || governor_is_short(s->engine->governor);
+    if (!is_short) {
+        text_slots_share(s);
+    }
     source_cache_clear(s);
     if (own->coordinator != NULL) {
         distribution(s)->rest(s);
     }
     plans_forget_rested(s);
-    if (budget_surplus(&s->budget) == 0 || governor_is_short(s->engine->governor)) {
+    if (is_short) {
         routines_forget(s);
         kept_plans_drop_unused(s);
     }

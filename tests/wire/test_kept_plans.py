@@ -6,6 +6,7 @@
 import pathlib
 import struct
 import sys
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
@@ -121,7 +122,7 @@ def more_variants_than_are_kept():
 
 
 def plans_made(run):
-    c.query("set pg_stat_statements.track_planning = on; select pg_stat_statements_reset()")
+    c.query("select pg_stat_statements_reset()")
     for i in range(6):
         run(i)
     return number("select sum(plans) from pg_stat_statements where query like 'select body%'")
@@ -166,10 +167,63 @@ def an_unnamed_statement_means_what_a_new_one_would():
     assert len(times) == 4
 
 
+def in_new_session(setup, sql, **login):
+    """The answer to the text, both as a simple query and as an unnamed statement. The session has ended on return."""
+    def answer(run):
+        try:
+            return run()[0][0].decode()
+        except PgError as e:
+            return e.sqlstate
+    db = node.connect(**login)
+    pid = int(db.query(setup + "; select pg_backend_pid()")[-1].rows[0][0])
+    simple, extended = answer(lambda: db.query(sql)[-1].rows), answer(lambda: unnamed(db, sql))
+    db.close()
+    while number(f"select count(*) from pg_stat_activity where pid = {pid}"):
+        time.sleep(0.002)
+    assert simple == extended, (simple, extended)
+    return simple
+
+
+def new_sessions_take_the_plans_of_ended_ones():
+    def run(_):
+        assert in_new_session("", "select body from note where team = 1 order by id desc limit 1") == "note 15000"
+    assert plans_made(run) == 4
+
+
+def plans_stay_with_their_role_path_and_settings():
+    def check(sql, *cases, **login):
+        for setup, expected in cases * 3:
+            assert in_new_session(setup, sql, **login) == expected, (sql, setup)
+    check("select count(*) from note", ("", "15000"), ("set role member; set app.team = 1", "5000"),
+          ("set role member; set app.team = 7", "10"), ("set session authorization member; set app.team = 0", "0"),
+          ("set role member; set row_security = off", "42501"), ("create temp table note (a int)", "0"),
+          ("begin; alter table note rename to old; create table note (a int)", "0"))
+    c.query("revoke select on note from member")
+    check("select count(*) from note", ("set role member; set app.team = 1", "42501"))
+    c.query("create schema far; create table far.note as select 1; grant select on note to member")
+    check("select count(*) from note", ("set search_path = far", "1"), ("", "15000"))
+    check("select count(*) from note", ("", "42P01"), database="template1")
+    check("select timestamptz '2020-01-01' at time zone 'UTC'", ("set timezone = 'UTC'", "2020-01-01 00:00:00"),
+          ("set timezone = 'Asia/Tokyo'", "2019-12-31 15:00:00"))
+    check("select 'a'::bytea::text", ("", r"\x61"), ("set bytea_output = escape", "a"))
+
+
+def a_function_that_is_not_really_immutable_runs_for_each_text():
+    for language, body in ("plpgsql", "begin return current_setting('app.team'); end"), \
+            ("sql", "select current_setting('app.team')"):
+        c.query(f"create function {language}_team() returns text immutable language {language} as $${body}$$")
+        for team in "1234":
+            setup, sql = f"set app.team = {team}", f"select {language}_team()"
+            c.query(setup)
+            assert in_new_session(setup, sql) == team and rows(sql) == unnamed(c, sql) == [[team.encode()]]
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
-    c.query(SCHEMA)
+    c.query("alter database postgres set pg_stat_statements.track_planning = on")
+    c.query("set pg_stat_statements.track_planning = on;" + SCHEMA)
     tap.run(literals_are_planned_by_their_frequency, so_are_parameters, so_are_variables,
             so_are_the_settings_of_a_policy, a_wide_range_gets_another_plan_than_a_short_one,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,
-            an_unnamed_statement_means_what_a_new_one_would)
+            an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,
+            plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text)

@@ -33,6 +33,7 @@
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
 #include "session/replica/replica_int.h"
+#include "session/statement/shared_plans.h"
 #include "settings/bare_time.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
@@ -774,6 +775,7 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
     atomic_init(&e->definitions, 1);
     atomic_init(&e->type_changes, 1);
     mutex_init(&e->reload_mutex, RANK_SERVER);
+    shared_plans_init(e);
     commands_init(e, modules);
     sessions_init(e);
     credentials_init(e);
@@ -838,6 +840,7 @@ void engine_close(Engine *e, bool checkpoint)
     feed_stop(e->feed, checkpoint);
     backup_record_free(e->backups);
     archiving_stop(e, checkpoint);
+    shared_plans_done(e);
     txn_close(&cx, e->txns, checkpoint);
     crash_watch_close(e->crash_watch, checkpoint);
     replica_free(e);

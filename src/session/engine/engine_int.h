@@ -51,6 +51,13 @@ void notify_hub_done(NotifyHub *hub);
 /* routine/invoke.c: the kernels that call users' routines. */
 STATUS routines_register(Registry *registry, Error *err);
 
+typedef struct SharedPlans { /* statement/shared_plans.h */
+    Mutex mutex;             /* RANK_LEAF: all but `seen` */
+    struct SharedText *buckets[1024], *oldest, *newest;
+    size_t bytes;
+    _Atomic uint16_t seen[16384];
+} SharedPlans;
+
 struct Engine {
     Budget budget; /* memory_limit and, beside it, the buffer pool */
     Log *log;
@@ -123,6 +130,7 @@ struct Engine {
     U64Map tables;      /* database and relation -> TableCounts (table_counts.c) */
 
     EngineCredentials credentials;
+    SharedPlans shared_plans;
 
     struct CrashWatch *crash_watch;    /* of the background work */
     struct ProjectionHub *projections; /* NULL without threads */

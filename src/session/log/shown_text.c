@@ -41,7 +41,7 @@ void put_portal_text(const Session *s, const Portal *p, StrBuf *out)
 {
     if (p->statement->source->n_gaps == 0 || p != s->own->simple) {
         put_hidden(p->statement->text, out);
-    } else if (has_gaps(p) && s->own->text == p->statement->source) {
+    } else if (s->own->text == p->statement->source) {
         put_hidden(s->own->submitted, out);
     } else {
         strbuf_append(out, s->own->activity.query, s->own->activity.query_len);

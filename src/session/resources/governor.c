@@ -18,6 +18,7 @@
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
 #include "session/resources/sizing.h"
+#include "session/statement/shared_plans.h"
 #include "settings/value.h"
 
 enum {
@@ -306,6 +307,7 @@ static int64_t look(Governor *g, size_t wanted_bytes)
 
 static void ask_idle_sessions(Governor *g)
 {
+    shared_plans_drop(g->engine);
     mutex_lock(&g->mutex);
     if (g->server != NULL) {
         atomic_store(&g->short_until_us, os_monotonic_us() + SHORT_US);

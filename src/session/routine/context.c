@@ -105,6 +105,7 @@ Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work,
 {
     const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner, .is_binding = r->is_kept};
     CatReadSet *outer = session_record_routine_reads(s);
+    s->own->immutable_calls += r->routine.volatility == 'i';
     const Status st = authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
     catalog_record_reads(&s->view, outer);
     return st;

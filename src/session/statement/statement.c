@@ -380,6 +380,15 @@ static void drop_uncut(Session *s, Plan *p)
     p->lacks_uncut = false;
 }
 
+void plan_clear(Plan *p)
+{
+    plan_tables_done(p);
+    cat_reads_done(&p->reads);
+    BindCatalog catalog = bind_catalog(NULL); /* releasing needs no view */
+    plan_release(p->physical);
+    logical_release(&catalog, p->logical);
+}
+
 void plan_drop(Session *s, Plan *p)
 {
     if (p == NULL || --p->references > 0) {
@@ -389,11 +398,7 @@ void plan_drop(Session *s, Plan *p)
     plan_drop(s, p->next_variant);
     p->next_variant = NULL;
     drop_uncut(s, p);
-    plan_tables_done(p);
-    cat_reads_done(&p->reads);
-    BindCatalog catalog = bind_catalog(&s->view);
-    plan_release(p->physical);
-    logical_release(&catalog, p->logical);
+    plan_clear(p);
     arena_reset(&p->arena);
     p->physical = NULL;
     p->logical = NULL;
@@ -722,10 +727,11 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     }
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
-    const uint64_t regclass_reads = s->view.regclass_reads;
+    const uint64_t regclass_reads = s->view.regclass_reads, immutable_calls = s->own->immutable_calls;
     CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     Status st = make_plan(s, p, tree, text, given, n_given, use);
     catalog_record_reads(&s->view, reads);
+    p->has_folded_routine = s->own->immutable_calls != immutable_calls;
     p->names_relations = s->view.regclass_reads != regclass_reads;
     p->cache_clears = s->own->cache_clears;
     s->cx.arena = outer;

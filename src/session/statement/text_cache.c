@@ -15,7 +15,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "base/rng.h"
 #include "bind/range/hierarchy.h"
 #include "os/thread.h"
 #include "parse/catalog_path.h"
@@ -362,7 +361,7 @@ static Status second_time(Session *s, CachedText *slot, Str text, const ScanGap 
     bool useful;
     TRY(source_new(s, text, &source));
     Status st = prepare(s, source, gaps, n, slot->source != NULL, &useful);
-    if (st == ST_OK && source->n_params > 0) {
+    if (st == ST_OK && source->n_gaps > 0) {
         st = take_values(s, source, text, gaps);
     }
     if (st != ST_OK) {
@@ -391,6 +390,16 @@ static void forget_outdated(Session *s)
     }
 }
 
+/* A function that is wrongly called immutable works in PostgreSQL, unless the client prepares the statement. */
+static Source *use_again(Session *s, Source *source)
+{
+    const Plan *p = source->statements->plan;
+    if (p != NULL && p->has_folded_routine) {
+        statement_forget_plan(s, source->statements);
+    }
+    return source_hold(source);
+}
+
 Status source_parameterized(Session *s, Str text, Source **out)
 {
     const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
@@ -398,7 +407,7 @@ Status source_parameterized(Session *s, Str text, Source **out)
     forget_outdated(s);
     CachedText *slot = may_keep ? text_slot_find(s, hash) : NULL;
     if (slot != NULL && slot->source != NULL && str_eq(slot->source->text, text)) {
-        *out = source_hold(slot->source);
+        *out = use_again(s, slot->source);
         return ST_OK;
     }
     TRY(source_of_client(s, text, out));
@@ -419,12 +428,6 @@ Status source_parameterized(Session *s, Str text, Source **out)
 
 /* ---- unnamed statements ---- */
 
-/* Their parameters and columns have fixed types, which a new Parse would infer again. So any definition ends their use. */
-static uint64_t present_meaning(const Session *s)
-{
-    return mix64(s->own->definitions + s->own->own_definitions) + s->own->path_serial + s->role;
-}
-
 static bool has_text_and_types(const Source *source, Str text, const Oid *types, uint32_t n)
 {
     const Statement *st = &source->statements[0];
@@ -433,12 +436,13 @@ static bool has_text_and_types(const Source *source, Str text, const Oid *types,
 }
 
 /* Does what a Parse does, if the statement would come out of it as it is. */
-static Status parse_again(Session *s, Statement *st, uint64_t meaning, bool *out_is_same)
+static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
 {
-    const uint64_t clears = s->own->cache_clears;
+    Statement *st = slot.source->statements;
     TRY(statement_firewall_admit(s, st));
     TRY(session_prepare(s));
-    if (st->plan == NULL || st->is_cursor || meaning != present_meaning(s) || clears != s->own->cache_clears) {
+    if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine ||
+        slot.definitions != s->own->definitions || slot.own_names != text_slot_own_names(s)) {
         return ST_OK;
     }
     st->plan->reads.keeps_names = false;
@@ -456,7 +460,7 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
         Statement *st = (*out = source_hold(slot->source))->statements;
         bool is_same = false;
         TRY(block_admits(s, st->tree));
-        const Status status = parse_again(s, st, slot->meaning, &is_same);
+        const Status status = parse_again(s, *slot, &is_same);
         if (status != ST_OK) {
             audit_statement_failed(s, st, NULL);
         }
@@ -471,7 +475,8 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
     if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {
         text_slot_set(s, slot, *out);
-        slot->meaning = present_meaning(s);
+        slot->definitions = s->own->definitions;
+        slot->own_names = text_slot_own_names(s);
     }
     return ST_OK;
 }
@@ -516,10 +521,10 @@ Status source_cached(Session *s, Str text, Source **out)
     if (slot->source == NULL) {
         return second_time(s, slot, text, gaps, n, out);
     }
-    if (slot->source->n_params > 0) {
+    if (slot->source->n_gaps > 0) {
         TRY(take_values(s, slot->source, text, gaps));
     }
-    *out = source_hold(slot->source);
+    *out = use_again(s, slot->source);
     return ST_OK;
 }
 

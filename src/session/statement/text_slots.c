@@ -4,6 +4,7 @@
 #include "session/statement/text_slots.h"
 
 #include "session/statement/kept_plans.h"
+#include "session/statement/shared_plans.h"
 
 enum { WAYS = 8, SLOTS_FIRST = 32, SLOTS_MAX = 1024, SOURCES_SURE = 32, SETS_SEARCHED = 16, BYTES_MAX = 32 << 20 };
 
@@ -45,15 +46,20 @@ static bool grow(Session *s)
     return true;
 }
 
-static void release(Session *s, CachedText *slot)
+static Source *detach(TextSlots *t, CachedText *slot)
 {
-    TextSlots *t = &s->own->texts;
-    if (slot->source != NULL) {
+    Source *source = slot->source;
+    if (source != NULL) {
         t->n_sources--;
         t->bytes -= slot->bytes;
-        source_release(s, slot->source);
         slot->source = NULL;
     }
+    return source;
+}
+
+static void release(Session *s, CachedText *slot)
+{
+    source_release(s, detach(&s->own->texts, slot));
 }
 
 CachedText *text_slot_find(Session *s, uint64_t hash)
@@ -63,16 +69,22 @@ CachedText *text_slot_find(Session *s, uint64_t hash)
         return NULL;
     }
     CachedText *slot = place_of(t, hash);
-    if (slot->hash == hash && slot->used != 0) {
-        slot->used = ++t->clock;
-        return slot;
+    const bool is_new = slot->hash != hash || slot->used == 0;
+    if (is_new) {
+        slot = slot->used != 0 && grow(s) ? place_of(t, hash) : slot;
+        release(s, slot);
+        *slot = (CachedText){.hash = hash};
     }
-    if (slot->used != 0 && grow(s)) {
-        slot = place_of(t, hash);
+    slot->used = ++t->clock;
+    if (is_new && !shared_plans_have_seen(s->engine, hash)) {
+        return NULL;
     }
-    release(s, slot);
-    *slot = (CachedText){.hash = hash, .used = ++t->clock};
-    return NULL;
+    if (slot->source == NULL && !slot->useless) {
+        Source *shared = shared_plans_take(s, slot);
+        text_slot_set(s, slot, shared);
+        source_release(s, shared);
+    }
+    return slot;
 }
 
 static bool is_too_large(Session *s)
@@ -106,6 +118,17 @@ void text_slot_set(Session *s, CachedText *slot, Source *source)
         slot->bytes = (uint32_t)source->arena.total_bytes;
         t->n_sources++;
         t->bytes += slot->bytes;
+    }
+}
+
+void text_slots_share(Session *s)
+{
+    TextSlots *t = &s->own->texts;
+    plans_forget_rested(s);
+    for (uint32_t i = 0; i < t->n; i++) {
+        if (t->v[i].source != NULL && shared_plans_give(s, &t->v[i])) {
+            (void)detach(t, &t->v[i]);
+        }
     }
 }
 
