@@ -17,7 +17,8 @@ if not os.path.exists(f"{BIN}/postgres"):
     print(f"1..0 # SKIP PostgreSQL's server is missing in {BIN}")
     sys.exit(0)
 if "rustdb-oracle" not in os.environ.get("PGHOST", ""):
-    os.environ["RDB_ORACLE_OPTIONS"] = "-c shared_preload_libraries=pg_stat_statements"
+    os.environ.setdefault("RDB_ORACLE_OPTIONS", "")
+    os.environ["RDB_ORACLE_OPTIONS"] += " -c shared_preload_libraries=pg_stat_statements"
     os.execv(pathlib.Path(__file__).resolve().parents[1] / "tools/oracle.sh", ["oracle.sh", sys.executable, *sys.argv])
 os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"
 HOST, PORT = os.environ["PGHOST"], int(os.environ["PGPORT"])

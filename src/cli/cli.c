@@ -15,7 +15,8 @@ static const Entry commands[] = {
     {&serve_command, serve_main},   {&shell_command, shell_main},   {&import_command, import_main},
     {&backup_command, backup_main}, {&restore_command, restore_main}, {&archive_command, archive_main},
     {&check_command, check_main},   {&repair_command, repair_main}, {&audit_command, audit_main},
-    {&cluster_command, cluster_main}, {&migrate_command, migrate_main}, {&stress_command, stress_main},
+    {&cluster_command, cluster_main}, {&migrate_command, migrate_main}, {&record_command, record_main},
+    {&replay_command, replay_main}, {&stress_command, stress_main},
 };
 
 static void help(void)

@@ -29,6 +29,9 @@ int cluster_main(int argc, char **argv);
 extern const Command cluster_command;
 int migrate_main(int argc, char **argv);
 extern const Command migrate_command;
+int record_main(int argc, char **argv);
+int replay_main(int argc, char **argv);
+extern const Command record_command, replay_command;
 int stress_main(int argc, char **argv);
 extern const Command restore_command, archive_command;
 extern const Command serve_command, shell_command, import_command, check_command, repair_command, audit_command,

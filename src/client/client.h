@@ -35,6 +35,12 @@ void client_close(Client *c); /* NULL is allowed */
 /* Asks the server, on a connection of its own, to cancel the running statement. From any thread. */
 void client_cancel(const Client *c);
 
+/* As pg_backend_pid() gives it. */
+static inline uint32_t client_pid(const Client *c)
+{
+    return load_be32(c->key);
+}
+
 /* Sends one message; type 0 is a start-up packet. */
 STATUS client_send(Client *c, char type, const void *body, size_t bytes, Error *err);
 STATUS client_send_query(Client *c, Str text, Error *err);

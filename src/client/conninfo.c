@@ -259,3 +259,15 @@ void conninfo_done(ConnInfo *c)
     }
     *c = (ConnInfo){0};
 }
+
+Status conninfo_parse_quietly(ConnInfo *c, const char *role, const char *text, Error *err)
+{
+    Error hidden;
+    err_clear(&hidden);
+    if (!conninfo_is_string(text) || conninfo_parse(c, text, &hidden) != ST_OK) {
+        (void)err_set(err, ST_SYNTAX_ERROR, "the address of the %s is no valid URI or connection string", role);
+        err_hint(err, "Write postgresql://user@host:port/database, or \"host=... port=... user=... dbname=...\".");
+        return ST_SYNTAX_ERROR;
+    }
+    return ST_OK;
+}

@@ -50,6 +50,8 @@ typedef struct ConnInfo {
 bool conninfo_is_string(const char *text);
 /* Takes what it says over what is there: "host=x sslmode=require" or "postgresql://user@host:1/database?sslmode=require". */
 STATUS conninfo_parse(ConnInfo *c, const char *text, Error *err);
+/* The same, but the error names the address by its `role` and quotes nothing, which might be a mistyped password. */
+STATUS conninfo_parse_quietly(ConnInfo *c, const char *role, const char *text, Error *err);
 STATUS conninfo_set(ConnInfo *c, ConnParam what, const char *value, Error *err);
 /*
  * Takes what was not given from the service, then from the environment ($PGHOST, ...) if asked, then from the defaults.

@@ -45,20 +45,35 @@ static Status wait_for(const Stream *s, bool writing, Error *err)
 
 /* ---- bytes ---- */
 
+Status stream_try_send(Stream *s, Str *io_bytes, Error *err)
+{
+    size_t sent = 0;
+    const Str b = *io_bytes;
+    struct iovec part = {(void *)(uintptr_t)b.p, b.len};
+    TRY(s->tls != NULL ? tls_writev(s->tls, &part, 1, err, &sent) : net_write(s->fd, b.p, b.len, err, &sent));
+    *io_bytes = (Str){b.p + sent, b.len - sent};
+    return ST_OK;
+}
+
+Status stream_try_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes)
+{
+    if (s->tls == NULL) {
+        return net_read(s->fd, p, room, err, out_bytes);
+    }
+    tls_arrived(s->tls, true); /* so that ST_WOULD_BLOCK comes from the socket itself */
+    return tls_read(s->tls, p, room, err, out_bytes);
+}
+
 Status stream_send(Stream *s, const char *p, size_t bytes, Error *err)
 {
-    while (bytes > 0) {
-        size_t sent = 0;
-        struct iovec part = {(void *)(uintptr_t)p, bytes};
-        Status st = s->tls != NULL ? tls_writev(s->tls, &part, 1, err, &sent) : net_write(s->fd, p, bytes, err, &sent);
+    for (Str rest = {p, bytes}; rest.len > 0;) {
+        Status st = stream_try_send(s, &rest, err);
         if (st == ST_WOULD_BLOCK) {
             st = wait_for(s, true, err);
         }
         if (st != ST_OK) {
             return st == ST_END ? lost(err) : st;
         }
-        p += sent;
-        bytes -= sent;
     }
     return ST_OK;
 }

@@ -49,5 +49,8 @@ STATUS stream_send(Stream *s, const char *p, size_t bytes, Error *err);         
 STATUS stream_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes); /* waits for some */
 /* The same, but ST_WOULD_BLOCK if nothing comes within wait_ms. */
 STATUS stream_read_within(Stream *s, char *p, size_t room, int wait_ms, Error *err, size_t *out_bytes);
+/* These two never wait: ST_WOULD_BLOCK, or ST_END if the other side has hung up. What is sent is taken off *io_bytes. */
+STATUS stream_try_send(Stream *s, Str *io_bytes, Error *err);
+STATUS stream_try_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes);
 
 #endif

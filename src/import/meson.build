@@ -28,6 +28,7 @@ import_sources = files(
   'parquet.c',
   'part_shape.c',
   'quoting.c',
+  'records.c',
   'report.c',
   'rows.c',
   'show.c',

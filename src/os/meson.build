@@ -15,6 +15,7 @@ os_sources = files(
   'lock.c',
   'machine.c',
   'mapped.c',
+  'other_process.c',
   'overlay.c',
   'posix.c',
   'process.c',

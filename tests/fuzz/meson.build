@@ -5,6 +5,7 @@ fuzzers = files(
   'backup_fuzz_archive.c',
   'bind_fuzz_ship.c',
   'btree_fuzz_redo.c',
+  'cli_fuzz_traffic.c',
   'cluster_fuzz_join.c',
   'cluster_fuzz_node_status.c',
   'cluster_fuzz_relay.c',

@@ -95,6 +95,18 @@ def audit_chain():
     return b"\n".join(lines) + b"\n"
 
 
+def traffic():
+    """Lines of both logs, and the messages of requests."""
+    detail = "parameters: $1 = 'it''s', $2 = NULL"
+    for sql in ("select a from t where id in ($1, $2) limit 1", "set local a = 1; insert into t values (1), (2)",
+                "do $$ begin alter role r password 'x'; end $$", "deallocate s"):
+        for message in (f"statement: {sql}", f"duration: 1 ms  execute s/p: {sql}"):
+            yield f',,d,,,1,,,,,,LOG,00000,"{message}","{detail}",,,,\n'.encode()
+            yield json.dumps({"error_severity": "LOG", "message": message, "detail": detail}).encode() + b"\n"
+        messages = (f"Ps\0{sql}\0\0\0", "B\0s\0\0\0\0\1\0\0\0\1x\0\0", "DP\0", "E\0\0\0\0\0", "CSs\0", f"Q{sql}\0")
+        yield b"".join(m[:1].encode() + (len(m) + 3).to_bytes(4, "big") + m[1:].encode() for m in messages)
+
+
 def main():
     fuzzer, folder = sys.argv[1], pathlib.Path(sys.argv[2])
     seeds = []
@@ -118,6 +130,8 @@ def main():
         seeds = (path.read_bytes() for path in (ROOT / "tests/wire/parquet").glob("*.parquet"))
     elif fuzzer == "audit_fuzz_file":
         seeds = [audit_chain()]
+    elif fuzzer == "cli_fuzz_traffic":
+        seeds = traffic()
     elif fuzzer == "http_fuzz_connection":
         seeds = REQUESTS
     elif fuzzer == "types_fuzz_extensions":

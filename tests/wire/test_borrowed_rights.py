@@ -708,6 +708,8 @@ LOAD = "-d postgres -c 'set code_privileges = author; insert into {} values (2)'
 COMMANDS: dict[str, tuple[list[str], list[str]] | str] = {
     "serve": "all other cases",
     "migrate": "not covered: it runs code in PostgreSQL",
+    "record": "it only relays, and each client logs in itself",
+    "replay": "like the shell, it runs the user's statements as the role that the user names",
     "stress": "it has no catalog, and runs no SQL",
     "import": (["import {at} -t t {folder}/rows.csv"], []),
     "backup": (["backup {at} --to {folder}/backup"], []),

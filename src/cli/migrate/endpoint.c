@@ -28,14 +28,8 @@ Status address_read(const char *role, const char *text, bool environment, Arena 
 {
     ConnInfo *info = &out->info;
     bool is_given[CONN_PARAMS];
-    Error hidden; /* it may quote a mistyped password */
-    err_clear(&hidden);
     out->role = role;
-    if (!conninfo_is_string(text) || conninfo_parse(info, text, &hidden) != ST_OK) {
-        (void)err_set(err, ST_SYNTAX_ERROR, "the address of the %s is no valid URI or connection string", role);
-        err_hint(err, "Write postgresql://user@host:port/database, or \"host=... port=... user=... dbname=...\".");
-        return ST_SYNTAX_ERROR;
-    }
+    TRY(conninfo_parse_quietly(info, role, text, err));
     TRY(conninfo_set(info, CONN_APPLICATION, "rustdb migrate", err));
     TRY(conninfo_complete(info, environment, err));
     TRY(info->v[CONN_DATABASE][0] == '\0' ? conninfo_set(info, CONN_DATABASE, info->v[CONN_USER], err) : ST_OK);

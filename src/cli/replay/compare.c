@@ -1,0 +1,492 @@
+/*
+ * cli/replay/compare.c: the verdict on the two replies to a request, result by result.
+ *
+ * Rows are compared in their order, and then as sets. If the sets differ under a LIMIT, the query runs again without it.
+ */
+#include <stdlib.h>
+
+#include "cli/replay/replay.h"
+#include "types/kernels.h"
+
+enum { FIRST_UNPINNED_OID = 10000, SHOWN_COLUMNS_MAX = 12, SHOWN_BEFORE_BYTES = 40 };
+
+typedef struct Row {
+    ClientMessage message; /* DataRow, CopyData or FunctionCallResponse */
+    uint64_t hash;
+} Row;
+
+typedef struct Result {
+    Str description;
+    ClientMessage end; /* type 0 if the reply has no such result */
+    Row *rows;
+    size_t n;
+} Result;
+
+typedef struct Comparison {
+    Replay *r;
+    ReplaySession *s;
+    const ReplayStep *step;
+    unsigned traits;
+    Result of[SIDES];
+    bool is_reordered;
+    bool columns_differ;
+    ClientMessage shown[SIDES]; /* the rows that have the worst verdict */
+    ReplayColumns columns;
+} Comparison;
+
+static bool take_result(Arena *arena, Str *io, Result *out)
+{
+    Str rows = *io;
+    ClientMessage m;
+    *out = (Result){0};
+    while (out->end.type == 0 && messages_next(io, &m)) {
+        out->n += is_type_in(m.type, "DdV");
+        out->description = m.type == 'T' ? m.body : out->description;
+        if (is_type_in(m.type, "CsIEV")) {
+            out->end = (ClientMessage){m.type, m.type == 'V' ? STR_LIT("") : m.body};
+        }
+    }
+    if ((out->rows = ARENA_ARRAY(arena, Row, out->n)) == NULL) {
+        out->n = 0;
+        return false;
+    }
+    for (size_t i = 0; i < out->n && messages_next(&rows, &m); i += is_type_in(m.type, "DdV")) {
+        out->rows[i].message = m;
+    }
+    return true;
+}
+
+/* ---- columns and values ---- */
+
+static ReplayColumn take_column(Str *io)
+{
+    const Str name = message_string(io);
+    (void)message_bytes(io, 6);
+    const uint32_t type = message_u32(io);
+    (void)message_bytes(io, 8);
+    return (ReplayColumn){name, type < FIRST_UNPINNED_OID ? type : 0};
+}
+
+static void read_columns(Comparison *c)
+{
+    Str from = c->of[SIDE_FROM].description, to = c->of[SIDE_TO].description;
+    StrBuf *kept = &c->s->shape->description;
+    if (from.len > 0) {
+        strbuf_reset(kept);
+        strbuf_append(kept, from.p, from.len);
+    } else {
+        from = to = strbuf_str(kept);
+    }
+    to = to.len > 0 ? to : from;
+    const uint32_t n = message_u16(&from);
+    c->columns_differ = n != message_u16(&to);
+    for (c->columns.n = 0; c->columns.n < n && c->columns.n < REPLAY_COLUMNS_MAX; c->columns.n++) {
+        const ReplayColumn a = c->columns.v[c->columns.n] = take_column(&from), b = take_column(&to);
+        c->columns_differ |= !str_eq(a.name, b.name) || (a.type != b.type && a.type != 0 && b.type != 0);
+    }
+}
+
+static ReplayColumn column_at(const Comparison *c, uint32_t i)
+{
+    return i < c->columns.n ? c->columns.v[i] : (ReplayColumn){STR_LIT(""), 0};
+}
+
+static uint32_t begin_values(ClientMessage *row)
+{
+    return row->type == 'D' ? message_u16(&row->body) : row->type != 0;
+}
+
+static Str next_value(ClientMessage *row)
+{
+    return row->type == 'd' ? row->body : messages_value(&row->body);
+}
+
+static Str value_at(ClientMessage row, uint32_t column)
+{
+    for ((void)begin_values(&row); column > 0; column--) {
+        (void)next_value(&row);
+    }
+    return next_value(&row);
+}
+
+/* ---- rows ---- */
+
+static ReplayVerdict compare_row(const Comparison *c, ClientMessage from, ClientMessage to, uint32_t *out_column)
+{
+    const uint32_t n = begin_values(&from);
+    ReplayVerdict worst = n == begin_values(&to) ? ANSWER_EQUAL : ANSWER_DIFFERENT;
+    *out_column = 0;
+    for (uint32_t i = 0; i < n && worst != ANSWER_DIFFERENT && (i > 0 || !str_eq(from.body, to.body)); i++) {
+        const ReplayVerdict verdict =
+            replay_compare_value(c->r, c->s, c->traits, column_at(c, i), next_value(&from), next_value(&to));
+        *out_column = verdict > worst ? i : *out_column;
+        worst = verdict_max(worst, verdict);
+    }
+    return worst;
+}
+
+static ReplayVerdict compare_in_order(Comparison *c, const Result of[SIDES])
+{
+    ReplayVerdict worst = ANSWER_EQUAL;
+    uint32_t column;
+    for (size_t i = 0; (i < of[SIDE_FROM].n || i < of[SIDE_TO].n) && worst != ANSWER_DIFFERENT; i++) {
+        ClientMessage pair[SIDES];
+        for (unsigned side = 0; side < SIDES; side++) {
+            pair[side] = i < of[side].n ? of[side].rows[i].message : (ClientMessage){0};
+        }
+        const ReplayVerdict verdict = pair[SIDE_FROM].type != pair[SIDE_TO].type
+                                          ? ANSWER_DIFFERENT
+                                          : compare_row(c, pair[SIDE_FROM], pair[SIDE_TO], &column);
+        if (verdict > worst) {
+            worst = verdict;
+            memcpy(c->shown, pair, sizeof pair);
+        }
+    }
+    return worst;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const char *x = ((const Row *)a)->message.body.p, *y = ((const Row *)b)->message.body.p;
+    return (x > y) - (x < y);
+}
+
+static int by_hash(const void *a, const void *b)
+{
+    const uint64_t x = ((const Row *)a)->hash, y = ((const Row *)b)->hash;
+    return x != y ? (x > y) - (x < y) : by_place(a, b);
+}
+
+static uint64_t hash_of_all(const Comparison *c, ClientMessage row)
+{
+    (void)c;
+    return key_of_bytes(row.body);
+}
+
+static uint64_t hash_of_fixed_parts(const Comparison *c, ClientMessage row)
+{
+    uint64_t hash = 0;
+    for (uint32_t i = 0, n = begin_values(&row); i < n; i++) {
+        hash = key_of_pair(hash, replay_fixed_part(c->r, column_at(c, i), next_value(&row)));
+    }
+    return hash;
+}
+
+/* Takes out the pairs of rows that have the same hash and do not differ. Returns their verdict. */
+static ReplayVerdict remove_matches(const Comparison *c, Result rest[SIDES],
+                                    uint64_t (*hash)(const Comparison *, ClientMessage))
+{
+    ReplayVerdict worst = ANSWER_EQUAL;
+    size_t at[SIDES] = {0}, kept[SIDES] = {0};
+    uint32_t column;
+    for (Result *x = rest; x < rest + SIDES; x++) {
+        for (size_t i = 0; i < x->n; i++) {
+            x->rows[i].hash = hash(c, x->rows[i].message);
+        }
+        qsort(x->rows, x->n, sizeof *x->rows, by_hash);
+    }
+    while (at[SIDE_FROM] < rest[SIDE_FROM].n || at[SIDE_TO] < rest[SIDE_TO].n) {
+        const Row *a = rest[SIDE_FROM].rows + at[SIDE_FROM], *b = rest[SIDE_TO].rows + at[SIDE_TO];
+        const uint64_t x = at[SIDE_FROM] < rest[SIDE_FROM].n ? a->hash : UINT64_MAX,
+                       y = at[SIDE_TO] < rest[SIDE_TO].n ? b->hash : UINT64_MAX;
+        const ReplayVerdict verdict = x == y ? compare_row(c, a->message, b->message, &column) : ANSWER_DIFFERENT;
+        if (verdict != ANSWER_DIFFERENT) {
+            worst = verdict_max(worst, verdict);
+            at[SIDE_FROM]++;
+            at[SIDE_TO]++;
+        } else {
+            const unsigned side = x <= y ? SIDE_FROM : SIDE_TO;
+            rest[side].rows[kept[side]++] = rest[side].rows[at[side]++];
+        }
+    }
+    for (unsigned side = 0; side < SIDES; side++) {
+        rest[side].n = kept[side];
+        qsort(rest[side].rows, kept[side], sizeof(Row), by_place);
+    }
+    return worst;
+}
+
+static ReplayVerdict compare_as_sets(Comparison *c, const Result of[SIDES])
+{
+    Result rest[SIDES] = {of[SIDE_FROM], of[SIDE_TO]};
+    for (Result *x = rest; x < rest + SIDES; x++) {
+        if ((x->rows = arena_copy(&c->s->arena, x->rows, x->n * sizeof *x->rows)) == NULL) {
+            return ANSWER_UNDECIDED;
+        }
+    }
+    (void)remove_matches(c, rest, hash_of_all);
+    const ReplayVerdict matched = remove_matches(c, rest, hash_of_fixed_parts);
+    return verdict_max(matched, compare_in_order(c, rest));
+}
+
+/* ---- order and limits ---- */
+
+/* Keys that are spelled differently can still be ties: 1.0 and 1.00, or citext. */
+static ReplayVerdict compare_keys(const Comparison *c, const ReplaySortKeys *keys, ClientMessage from, ClientMessage to)
+{
+    for (uint32_t i = 0; i < keys->n; i++) {
+        const ReplayColumn column = column_at(c, keys->columns[i]);
+        const Str a = value_at(from, keys->columns[i]), b = value_at(to, keys->columns[i]);
+        const ReplayVerdict verdict = replay_compare_value(c->r, c->s, c->traits, column, a, b);
+        const bool may_tie = column.type == 0
+                                 ? str_eq_ascii_nocase(a, b)
+                                 : (column.type == OID_NUMERIC && a.len != b.len) || column.type == OID_INTERVAL;
+        const bool may_be_made =
+            c->r->allows_writes && (column.type == OID_UUID ||
+                                    (traits_of_name(&c->r->names, NAME_OF_COLUMN, column.name) & TRAIT_RANDOM) != 0);
+        if (verdict != ANSWER_EQUAL && verdict != ANSWER_TIME) {
+            return verdict == ANSWER_DIFFERENT && !may_tie && !may_be_made ? ANSWER_DIFFERENT : ANSWER_UNDECIDED;
+        }
+    }
+    return ANSWER_EQUAL;
+}
+
+/* Whatever the ties, both sides must have the same series of sort keys. */
+static ReplayVerdict judge_order(Comparison *c, const ReplaySortKeys *keys)
+{
+    ASSERT(c->of[SIDE_FROM].n == c->of[SIDE_TO].n);
+    for (size_t i = 0; i < c->of[SIDE_FROM].n; i++) {
+        const ClientMessage pair[SIDES] = {c->of[SIDE_FROM].rows[i].message, c->of[SIDE_TO].rows[i].message};
+        const ReplayVerdict verdict = compare_keys(c, keys, pair[SIDE_FROM], pair[SIDE_TO]);
+        if (verdict != ANSWER_EQUAL) {
+            memcpy(c->shown, pair, sizeof pair);
+            return verdict;
+        }
+    }
+    return !keys->is_ordered || keys->is_whole ? ANSWER_ORDER : ANSWER_UNDECIDED;
+}
+
+/* Can no choice among ties explain the two rows that are shown? */
+static bool is_changed_row(const Comparison *c, const ReplaySortKeys *keys)
+{
+    const Result *from = &c->of[SIDE_FROM];
+    const ClientMessage row = c->shown[SIDE_FROM];
+    if ((c->traits & (TRAIT_JOINS | TRAIT_PICKS_ROWS)) == 0 && is_word_in(column_at(c, 0).name, "id") &&
+        str_eq(value_at(row, 0), value_at(c->shown[SIDE_TO], 0))) {
+        return true;
+    }
+    return (c->traits & TRAIT_PICKS_ROWS) == 0 &&
+           compare_keys(c, keys, row, from->rows[from->n - 1].message) == ANSWER_DIFFERENT &&
+           ((c->traits & TRAIT_OFFSET) == 0 || compare_keys(c, keys, row, from->rows[0].message) == ANSWER_DIFFERENT);
+}
+
+static ReplayVerdict compare_without_limit(Comparison *c)
+{
+    const ClientMessage shown[SIDES] = {c->shown[SIDE_FROM], c->shown[SIDE_TO]};
+    const unsigned flags = c->s->flags;
+    ReplayReply replies[SIDES];
+    Result whole[SIDES];
+    bool has_all = replay_without_limit(c->r, c->s, c->step, replies);
+    for (unsigned side = 0; has_all && side < SIDES; side++) {
+        Str messages = strbuf_str(&replies[side].messages);
+        has_all = take_result(&c->s->arena, &messages, &whole[side]) && whole[side].n < PROBE_ROWS;
+    }
+    c->s->flags &= ~(unsigned)TRAFFIC_ALL_KEYS;
+    const ReplayVerdict verdict = has_all ? compare_as_sets(c, whole) : ANSWER_UNDECIDED;
+    c->s->flags = flags;
+    memcpy(c->shown, shown, sizeof shown);
+    strbuf_done(&replies[SIDE_FROM].messages);
+    strbuf_done(&replies[SIDE_TO].messages);
+    return verdict;
+}
+
+static ReplayVerdict compare_rows(Comparison *c)
+{
+    const ReplayVerdict in_order = compare_in_order(c, c->of);
+    if (in_order <= ANSWER_TIME || (c->traits & TRAIT_CATALOG) != 0) {
+        return in_order;
+    }
+    const ReplayVerdict as_sets = compare_as_sets(c, c->of);
+    if (in_order != ANSWER_DIFFERENT && as_sets != ANSWER_EQUAL) {
+        return in_order;
+    }
+    c->is_reordered = true;
+    if (c->of[SIDE_FROM].n != c->of[SIDE_TO].n) {
+        return ANSWER_DIFFERENT;
+    }
+    const ReplaySortKeys keys = replay_sort_keys(c->step->sql[SIDE_FROM], c->traits, &c->columns);
+    if (as_sets != ANSWER_DIFFERENT) {
+        return verdict_max(as_sets, judge_order(c, &keys));
+    }
+    if ((c->traits & (TRAIT_LIMIT | TRAIT_OFFSET)) == 0 || is_changed_row(c, &keys) ||
+        judge_order(c, &keys) == ANSWER_DIFFERENT) {
+        return ANSWER_DIFFERENT;
+    }
+    const ReplayVerdict whole = compare_without_limit(c);
+    return verdict_max(whole, judge_order(c, &keys));
+}
+
+/* ---- results ---- */
+
+static Str sqlstate_of(const Result *result)
+{
+    return result->end.type == 'E' ? messages_error_field(result->end.body, 'C') : STR_LIT("");
+}
+
+static ReplayVerdict compare_errors(const Comparison *c)
+{
+    Str from = sqlstate_of(&c->of[SIDE_FROM]), to = sqlstate_of(&c->of[SIDE_TO]);
+    if (is_word_in(from, "57014 08006")) { /* The source has no answer to compare with. */
+        return ANSWER_UNDECIDED;
+    }
+    if (str_eq(from, to)) {
+        return ANSWER_SAME_ERROR;
+    }
+    const ReplayVerdict verdict = from.len == 0 ? ANSWER_NEW_ERROR : to.len == 0 ? ANSWER_NO_ERROR : ANSWER_DIFFERENT;
+    const bool follows_other = is_word_in(from, "25p02 40p01") || is_word_in(to, "25p02 40p01");
+    const bool depends_on_rows = skip_prefix(&from, "23") || skip_prefix(&to, "23");
+    return follows_other || (depends_on_rows && ((c->traits & TRAIT_DIVERGED) != 0 || c->s->has_guess))
+               ? ANSWER_UNDECIDED
+               : verdict;
+}
+
+/* Only hashes are left of the last rows. */
+static ReplayVerdict compare_long(const Comparison *c)
+{
+    const ReplayReply *from = &c->s->sides[SIDE_FROM].reply, *to = &c->s->sides[SIDE_TO].reply;
+    if (from->sum == to->sum) {
+        return from->in_order == to->in_order                                                 ? ANSWER_EQUAL
+               : replay_sort_keys(c->step->sql[SIDE_FROM], c->traits, &c->columns).is_ordered ? ANSWER_UNDECIDED
+                                                                                              : ANSWER_ORDER;
+    }
+    return c->r->allows_writes || (c->traits & (TRAIT_CLOCK | TRAIT_LIMIT | TRAIT_OFFSET | TRAIT_COLLECTS)) != 0
+               ? ANSWER_UNDECIDED
+               : ANSWER_DIFFERENT;
+}
+
+static bool tags_differ(const Comparison *c)
+{
+    return c->of[SIDE_FROM].end.type != c->of[SIDE_TO].end.type ||
+           !str_eq(c->of[SIDE_FROM].end.body, c->of[SIDE_TO].end.body);
+}
+
+/* Could two equal servers have given these different results? */
+static bool is_open(Comparison *c)
+{
+    if (c->s->has_guess || c->s->was_blocked ||
+        (c->traits & (TRAIT_DIVERGED | TRAIT_PICKS_ROWS | TRAIT_RANDOM | TRAIT_TRANSACTION)) != 0) {
+        return true;
+    }
+    /* A row can pass a condition on the time between the two runs. A second try shows that. */
+    const bool depends_on_time =
+        (c->traits & TRAIT_CLOCK) != 0 &&
+        (tags_differ(c) || (c->of[SIDE_FROM].n == 1 && (c->traits & (TRAIT_WRITES | TRAIT_LIMIT)) == 0));
+    return (depends_on_time || (c->traits & TRAIT_INNER_LIMIT) != 0) && compare_without_limit(c) != ANSWER_DIFFERENT;
+}
+
+static ReplayVerdict compare_result(Comparison *c)
+{
+    c->shown[SIDE_FROM] = c->shown[SIDE_TO] = (ClientMessage){0};
+    read_columns(c);
+    if (c->of[SIDE_FROM].end.type == 'E' || c->of[SIDE_TO].end.type == 'E') {
+        return compare_errors(c);
+    }
+    ReplayVerdict verdict = ANSWER_DIFFERENT;
+    if (!c->columns_differ) {
+        verdict = c->s->sides[SIDE_FROM].reply.is_long || c->s->sides[SIDE_TO].reply.is_long ? compare_long(c)
+                                                                                             : compare_rows(c);
+        verdict = tags_differ(c) ? ANSWER_DIFFERENT : verdict;
+    }
+    if (verdict > ANSWER_TIME && (c->traits & TRAIT_CATALOG) != 0) {
+        return ANSWER_CATALOG;
+    }
+    return verdict == ANSWER_DIFFERENT && !c->columns_differ && is_open(c) ? ANSWER_UNDECIDED : verdict;
+}
+
+/* ---- the example ---- */
+
+/* A long value is shown from shortly before the place where it differs. */
+static void put_differing(Str value, Str other, StrBuf *out)
+{
+    size_t same = 0;
+    while (same < value.len && same < other.len && value.p[same] == other.p[same]) {
+        same++;
+    }
+    if (same > 2 * SHOWN_BEFORE_BYTES) {
+        strbuf_puts(out, "...");
+        value = str_after(value, utf8_clip(value.p, value.len, same - SHOWN_BEFORE_BYTES));
+    }
+    replay_put_value(value, out);
+}
+
+static void put_row(const Comparison *c, unsigned side, StrBuf *out)
+{
+    ClientMessage row = c->shown[side];
+    const bool has_other = c->shown[!side].type != 0;
+    uint32_t differing = 0;
+    (void)compare_row(c, c->shown[SIDE_FROM], c->shown[SIDE_TO], &differing);
+    for (uint32_t i = 0, n = begin_values(&row); i < n; i++) {
+        const Str name = column_at(c, i).name, value = next_value(&row);
+        if (c->r->hides_values && has_other && i == differing) {
+            strbuf_printf(out, ", column %.*s", (int)name.len, name.p);
+        } else if (!c->r->hides_values && (has_other ? i == 0 || i == differing : i < SHOWN_COLUMNS_MAX)) {
+            strbuf_printf(out, "%s %.*s%s", i == 0 ? ":" : ",", (int)name.len, name.p, name.len > 0 ? " = " : "");
+            put_differing(value, has_other && i == differing ? value_at(c->shown[!side], i) : STR_LIT(""), out);
+        }
+    }
+}
+
+static void put_result(const Comparison *c, unsigned side, StrBuf *out)
+{
+    Result result = c->of[side];
+    if (result.end.type == 'E') {
+        replay_put_error(c->r, result.end.body, out);
+    } else if (c->columns_differ) {
+        for (uint32_t i = 0, n = message_u16(&result.description); i < n; i++) {
+            const ReplayColumn column = take_column(&result.description);
+            strbuf_printf(out, "%s %.*s (type %u)", i == 0 ? "columns" : ",", (int)column.name.len, column.name.p,
+                          column.type);
+        }
+    } else {
+        replay_put_clipped(result.end.type == 'C' ? message_string(&result.end.body) : STR_LIT("OK"), out);
+        put_row(c, side, out);
+    }
+}
+
+static void note_verdict(const Comparison *c, ReplayVerdict verdict)
+{
+    ReplayShape *shape = c->s->shape;
+    const Str sql = c->step->sql[SIDE_FROM];
+    if (verdict > shape->worst_verdict) {
+        shape->worst_verdict = verdict;
+        replay_set_example(c->r, c->step, &shape->difference);
+        put_result(c, SIDE_FROM, &shape->difference.of_side[SIDE_FROM]);
+        put_result(c, SIDE_TO, &shape->difference.of_side[SIDE_TO]);
+    }
+    traits_note_effects(&c->r->names, sql, c->traits);
+    const bool picks_unseen =
+        (c->traits & (TRAIT_PICKS_ROWS | TRAIT_LIMIT | TRAIT_INNER_LIMIT)) != 0 && c->columns.n == 0;
+    const bool has_raced = c->s->was_blocked && !replay_in_transaction(c->r, c->s);
+    if ((c->traits & TRAIT_WRITES) != 0 &&
+        (picks_unseen || has_raced || (verdict >= ANSWER_UNDECIDED && (c->is_reordered || tags_differ(c))))) {
+        traits_note_diverged(&c->r->names, sql);
+    }
+}
+
+ReplayVerdict replay_compare(Replay *r, ReplaySession *s)
+{
+    const ReplayStep only_parsed = {.traits = s->steps.n == 0 ? traits_of(&r->names, s->parsed) & TRAIT_CATALOG : 0,
+                                    .sql = {s->parsed, s->parsed}};
+    Str from = strbuf_str(&s->sides[SIDE_FROM].reply.messages), to = strbuf_str(&s->sides[SIDE_TO].reply.messages);
+    const bool is_identical = str_eq(from, to);
+    ReplayVerdict worst = ANSWER_EQUAL;
+    Comparison c = {.r = r, .s = s};
+    for (size_t i = 0; (from.len > 0 || to.len > 0) && c.of[SIDE_FROM].end.type != 'E' && c.of[SIDE_TO].end.type != 'E';
+         i++) {
+        if (!take_result(&s->arena, &from, &c.of[SIDE_FROM]) || !take_result(&s->arena, &to, &c.of[SIDE_TO])) {
+            return verdict_max(worst, ANSWER_UNDECIDED);
+        }
+        c.step = s->steps.n == 0 ? &only_parsed : &s->steps.v[i < s->steps.n ? i : s->steps.n - 1];
+        /* Its tables may have diverged since the statement was prepared. */
+        c.traits = c.step->traits |
+                   (is_identical || s->is_simple ? 0 : traits_of(&r->names, c.step->sql[SIDE_FROM]) & TRAIT_DIVERGED);
+        c.traits |= c.of[SIDE_FROM].end.type == 's' ? TRAIT_LIMIT : 0;
+        const ReplayVerdict verdict = compare_result(&c);
+        note_verdict(&c, verdict);
+        worst = verdict_max(worst, verdict);
+    }
+    if (!c.is_reordered && worst <= ANSWER_UNDECIDED && worst != ANSWER_CATALOG) {
+        made_values_learn(r, s);
+    }
+    return worst;
+}

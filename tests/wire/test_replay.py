@@ -1,0 +1,288 @@
+"""`rustdb record` and `rustdb replay`, between databases of one RustDB.
+
+    tests/wire/test_replay.py PROGRAM
+"""
+import concurrent.futures
+import contextlib
+import html.parser
+import io
+import os
+import pathlib
+import resource
+import struct
+import sys
+
+import psycopg2
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS), str(TESTS / "unit/build")]
+import certificates  # noqa: E402
+import manual  # noqa: E402
+import replays  # noqa: E402
+import server  # noqa: E402
+import tap  # noqa: E402
+from replays import SHOP, Recording, counts, new_file, record, replay, replay_text, run, shape  # noqa: E402
+from streams import wait_until  # noqa: E402
+
+authority = certificates.Authority(replays.scratch.name, "ca")
+CERTIFICATE, KEY = authority.sign("server", "localhost")
+ours = server.Server(replays.PROGRAM, "--set", "ssl=on", "--set", f"ssl_cert_file={CERTIFICATE}",
+                     "--set", f"ssl_key_file={KEY}")
+HERE = f"host=127.0.0.1 port={ours.port} user=postgres password=own-secret dbname=postgres"
+
+
+def copies(n, sql=SHOP):
+    return [replays.new_database(HERE, sql) for _ in range(n)]
+
+
+def error_of(call, *arguments):
+    try:
+        call(*arguments)
+    except psycopg2.Error as error:
+        return str(error)
+    raise AssertionError(f"no error: {arguments}")
+
+
+def planted_faults_are_found():
+    a, b = copies(2, SHOP + "create table big as select generate_series(1, 20000)::text k;"
+                            "create index by_hash on big (md5(k)); analyze big")
+    file = record(a, "select name from item where id = 7", "select twice(4)",
+                  *(f"select k from big where md5(k) = '{i}'" for i in range(8)))
+    assert counts(replay(file, a, b)["answers"]) == {"equal": 10}
+    run(b, "drop index by_hash")
+    slow = shape(replay(file, a, b), "from big")
+    assert slow["slower"] and slow["calls"] == 8, slow
+    assert "by_hash" in slow["worst"]["from_plan"] and "Seq Scan" in slow["worst"]["to_plan"], slow
+    assert "slower: select k" in replay_text(file, a, b, "--fail-slower", "1.5", status=1)
+    run(b, "update item set name = 'changed' where id = 7", "drop function twice")
+    missing, changed, _ = replay(file, a, b, status=1)["shapes"]
+    assert "42883" in missing["difference"]["to"] and "name = 'changed'" in changed["difference"]["to"]
+    assert "'" not in replay_text(file, a, b, "--no-values", "--json", status=1)
+    assert replay(file, b, a, status=1)["answers"]["no_error"] == 1
+    assert replay(file, a, b, "--clients", "2", status=1)["answers"]["new_error"] == 1
+
+
+def harmless_differences_hide_no_real_ones():
+    a, b = copies(2, SHOP + "create table heap (id int, kind int); create table word (w text);"
+                            "insert into word values ('a'), ('B')")
+    run(a, "insert into heap select i, i % 2 from generate_series(1, 9) i")
+    run(b, "insert into heap select i, i % 2 from generate_series(9, 1, -1) i",
+        'alter table word alter w type text collate "en-x-icu"',
+        "update item set made = made + '1 s' where id = 1", "update item set code = gen_random_uuid() where id = 2",
+        "update item set name = null where id = 3", "delete from item where id = 30")
+    expected = {
+        "select * from heap": "order",
+        "select * from heap order by kind": "order",
+        "select * from heap limit 2 offset 1": "order",
+        "select h.id, h.kind as k from heap h order by h.kind limit 2": "order",
+        "select id from heap order by kind": "undecided",
+        "select array_agg(id) from heap": "undecided",
+        "select now()": "time",
+        "select oid, current_database() from pg_class where relname = 'heap'": "catalog",
+        "select w from word order by w": "different",
+        "select made from item where id = 1": "different",
+        "select code from item where id = 2": "different",
+        "select name from item where id = 3 limit 1": "different",
+        "select now(), name from item where id = 3 and made < now()": "different",
+        "select (select name from item where id = 3 limit 1)": "different",
+        "select id from item where made < now()": "different",
+        "select count(*) from item": "different",
+    }
+    file = record(a, *expected)
+    for options in ([], ["--allow-writes"]):
+        found = {s["difference"]["statement"]: next(iter(counts(s["answers"])))
+                 for s in replay(file, a, b, *options, status=1)["shapes"] if s["difference"]}
+        assert found == expected, found.items() ^ expected.items()
+
+
+def each_server_gets_back_the_values_that_it_made():
+    live, a, b = copies(3)
+    with Recording(live) as recording:
+        replays.shop_application(recording.address)
+    run(b, "select setval('item_id_seq', 500)")
+    answers = counts(replay(recording.file, a, b, "--allow-writes")["answers"])
+    assert set(answers) == {"equal", "generated", "time", "catalog"}, answers
+    assert run(a, "table part order by 1") == [(31, 32), (32, 32), (33, 32)]
+    assert run(b, "table part order by 1") == [(501, 32), (502, 32), (503, 32)]
+    assert "one database" in replay_text(recording.file, a, a, "--allow-writes", status=2)
+
+
+def by_default_nothing_is_changed():
+    live, a = copies(2, SHOP + "create view locker as select pg_try_advisory_lock(1); create schema s;"
+                               "create table s.hidden ()")
+    file = record(live, "delete from item where id = 1", "select 1; commit; delete from item where id = 2",
+                  "with d as (delete from item returning 1) table d", "select nextval('item_id_seq')", "table locker",
+                  "set default_transaction_read_only = off", "select 1 into copied", "select from item for share",
+                  "begin", "set local search_path = s", "table hidden", "commit", "set search_path = s", "table hidden")
+    report = replay(file, a, a, "--rate", "20")
+    assert counts(report["left_out"]) == {"write": 5, "volatile": 2, "transaction": 5}, report["left_out"]
+    assert counts(report["answers"]) == {"equal": 4} and report["to"]["elapsed_ms"] >= 150
+    assert run(a, "select count(*), nextval('item_id_seq') from item") == [(30, 31)]
+    with contextlib.closing(psycopg2.connect(a)) as holder:
+        holder.cursor().execute("lock part")
+        assert "57014" in replay_text(record(live, "table part"), live, a, "--timeout", "1", status=1)
+
+
+def copy_large_objects_and_cancels_pass():
+    live, a, b = copies(3, "create table t (n int, long text)")
+    with Recording(live) as recording, contextlib.closing(psycopg2.connect(recording.address)) as connection:
+        c, data, out = connection.cursor(), f"1\t{'x' * 400000}\n" * 6, io.StringIO()
+        c.copy_from(io.StringIO(data), "t")
+        c.copy_to(out, "t")
+        assert out.getvalue() == data
+        connection.lobject(mode="w").write("large")
+        connection.commit()
+        assert "invalid input" in error_of(c.copy_from, io.StringIO("x\ty\n" + data), "t")
+        connection.rollback()
+        c.execute("delete from t")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            sleeper = pool.submit(error_of, c.execute, "select pg_sleep(100)")
+            wait_until(lambda: run(live, "select 1 from pg_stat_activity where query like 'select pg_sl%'"), "it runs")
+            connection.cancel()
+            assert "canceling" in sleeper.result()
+        connection.commit()
+    assert replay(recording.file, a, b)["left_out"]["write"] > 3
+    report = replay(recording.file, a, b, "--allow-writes")
+    assert report["left_out"]["cancelled"] == 1 and report["answers"]["same_error"] == 1, report["answers"]
+    assert run(b, "select count(*), (select lo_get(oid) = 'large' from pg_largeobject_metadata) from t") == [(6, True)]
+
+
+def extended_messages_keep_their_meaning():
+    live, a, b = copies(3)
+    bind, execute, sync = (b"B", bytes(8)), (b"E", bytes(5)), (b"S", b"")
+
+    def parse(sql):
+        return b"P", b"\0" + sql + bytes(3)
+
+    def exchange(*messages, until=b"Z"):
+        for message in messages:
+            c._send(*message)
+        replies = {}
+        while until not in replies:
+            replies.update([c._receive()])
+        assert b"E" not in replies, replies
+        return replies
+
+    with Recording(live) as recording:
+        c = server.Connection(port=recording.port, database=live.split("=")[-1], password="own-secret")
+        exchange(parse(b"copy part from stdin"), bind, execute, sync, until=b"G")
+        exchange((b"d", b"1\t2\n"), (b"c", b""), sync)
+        exchange(parse(b"insert into item default values returning code, made"), (b"D", b"S\0"), sync)
+        row = exchange((b"B", bytes(6) + b"\0\1\0\1"), execute, sync)[b"D"]
+        exchange(parse(b"update item set kind = 9 where code = $1 and made = $2"),
+                 (b"B", b"\0\0\0\1\0\1" + row + bytes(2)), execute, sync)
+        exchange(parse(b"table part"), sync)
+        for _ in range(2):
+            exchange(bind, execute, sync)
+        c.close()
+    assert counts(replay(recording.file, a, b)["answers"]) == {"equal": 2}
+    assert counts(replay(recording.file, a, b, "--allow-writes")["answers"]) == {"equal": 4, "generated": 1}
+    assert run(b, "select count(*) from item, part where kind = 9") == [(1,)]
+
+
+def a_session_that_waits_for_a_lock_holds_up_no_other():
+    a, b = copies(2)
+    log = new_file()
+    lines = [(1, "begin"), (1, "update item set kind = 5"), (2, "update item set kind = kind * 2"),
+             (2, "select max(kind) from item"), (1, "commit")]
+    log.write_text("".join(f',,d,,,{session},,,,,,LOG,00000,"statement: {sql}",,,,,\n' for session, sql in lines))
+    assert counts(replay(log, a, b, "--allow-writes")["answers"]) == {"equal": 5}
+    assert run(b, "select min(kind) from item") == [(10,)]
+    assert replay(log, a, b, "--allow-writes", "--clients", "1")["to"]["errors"] == 0
+
+
+def cut_and_damaged_files():
+    whole, file = record(HERE, "select 1", "select 22", "select 333").read_bytes(), new_file()
+    at = whole.index(b"select 333")
+    for size in (at, at - 10, at - 29):
+        file.write_bytes(whole[:size])
+        report = replay(file, HERE, HERE)
+        assert report["cut_off"] and report["requests"] == 2
+    for place in (at, at - 20):
+        file.write_bytes(whole[:place] + b"\x7f" + whole[place + 1:])
+        report = replay(file, HERE, HERE, status=2)
+        assert "damaged" in report["error"] and report["requests"] == 2
+    for data, message in ((whole[:12] + struct.pack("<I", 9) + whole[16:], "format 9"), (b"", "no statements"),
+                          (b"select 1;\n", "no statements"), (bytes(range(256)), "no statements")):
+        file.write_bytes(data)
+        assert message in replay_text(file, HERE, HERE, status=2)
+
+
+def a_full_or_stalled_disk_stops_only_the_recording():
+    def limit():
+        resource.setrlimit(resource.RLIMIT_FSIZE, (1000, 1000))
+
+    with Recording(HERE, status=1, preexec_fn=limit) as recording:
+        run(recording.address, *["select 1"] * 40)
+        assert "stopped recording" in recording.process.stderr.readline()
+        assert run(recording.address, "select 2") == [(2,)]
+    report = replay(recording.file, HERE, HERE)
+    assert report["cut_off"] and 10 < report["requests"] < 40
+    os.mkfifo(pipe := new_file())
+    with open(pipe, "r+b", buffering=0) as unread, Recording(HERE, file=pipe, status=1) as recording:
+        assert run(recording.address, *[f"select length('{'x' * 100000}')"] * 5) == [(100000,)]
+        unread.close()
+
+
+def text_stays_text_in_the_page():
+    class Page(html.parser.HTMLParser):
+        tags, text = set(), ""
+
+        def handle_starttag(self, tag, _):
+            self.tags.add(tag)
+
+        def handle_data(self, data):
+            self.text += data
+
+    markup, path, page = "</title></pre><script>&lt;", new_file(), Page()
+    file = record(HERE, f"""select '<img>\x1b' || now() as "{markup}" """)
+    replay_text(file, HERE, HERE, "--html", path)
+    page.feed(path.read_text())
+    assert "circle" in page.tags and not page.tags & {"script", "img"}
+    assert markup in page.text and "<img>\\x1b" in page.text and path.stat().st_mode & 0o777 == 0o600
+
+
+def the_manuals_examples_run():
+    a, b = copies(2, "create table orders (id int, total numeric); insert into orders values (1, 20)")
+    run(b, "update orders set total = 21")
+    port = server.free_port()
+    manual.run("REPLAY.md", ours, {"SOURCE": a, "TARGET": b, "PORT": str(port), "PGDATABASE": a.split("=")[-1]})
+
+
+def logins_pass_and_no_password_is_recorded():
+    file = record(HERE, "alter role postgres password 'own-secret'", "create role r encrypted password E'a\\'secret'",
+                  "do $$ begin alter role r password 'b-secret' login; end $$",
+                  "do $$ begin execute format('alter role r password %L', 'c-secret'); end $$",
+                  "alter /* d */ role r password /* d-secret */ $x$e-secret$x$", "set app.db_password = 'f-secret'",
+                  "select 'host=h password=g-secret', 'postgres://u:h-secret@h/d'", "select 'kept' as password")
+    data = file.read_bytes()
+    assert b"secret" not in data and b"'kept' as password" in data and file.stat().st_mode & 0o777 == 0o600, data
+    encrypted = "select ssl from pg_stat_ssl where pid = pg_backend_pid()"
+    with Recording(f"{HERE} sslmode=require") as plain:
+        assert run(plain.address, encrypted) == [(True,)]
+        assert "authentication failed" in error_of(run, f"{plain.address} password=wrong")
+        assert "channel binding" in error_of(run, f"{plain.address} channel_binding=require")
+    with Recording(HERE, "--tls-cert", CERTIFICATE, "--tls-key", KEY) as same:
+        assert run(f"{same.address} sslmode=require channel_binding=require", encrypted) == [(True,)]
+    certificate, key = authority.sign("proxy", "localhost")
+    with Recording(HERE, "--tls-cert", certificate, "--tls-key", key) as other:
+        assert "cannot pass the proxy" in error_of(run, f"{other.address} sslmode=require")
+        assert run(f"{other.address} sslmode=require channel_binding=disable", encrypted) == [(True,)]
+    assert replay(other.file, HERE, HERE)["requests"] == 1
+
+
+with ours:
+    tap.run(
+        planted_faults_are_found,
+        harmless_differences_hide_no_real_ones,
+        each_server_gets_back_the_values_that_it_made,
+        by_default_nothing_is_changed,
+        copy_large_objects_and_cancels_pass,
+        extended_messages_keep_their_meaning,
+        a_session_that_waits_for_a_lock_holds_up_no_other,
+        cut_and_damaged_files,
+        a_full_or_stalled_disk_stops_only_the_recording,
+        text_stays_text_in_the_page,
+        the_manuals_examples_run,
+        logins_pass_and_no_password_is_recorded,  # last, since it gives the administrator a password
+    )
