@@ -38,7 +38,7 @@ static bool take_result(Arena *arena, Str *io, Result *out)
 {
     Str rows = *io;
     ClientMessage m;
-    *out = (Result){0};
+    *out = (Result){.description = STR_LIT("")};
     while (out->end.type == 0 && messages_next(io, &m)) {
         out->n += is_type_in(m.type, "DdV");
         out->description = m.type == 'T' ? m.body : out->description;
@@ -330,7 +330,7 @@ static ReplayVerdict compare_errors(const Comparison *c)
         return ANSWER_UNDECIDED;
     }
     if (str_eq(from, to)) {
-        return ANSWER_SAME_ERROR;
+        return is_word_in(from, "25p02") ? ANSWER_NOT_COMPARED : ANSWER_SAME_ERROR;
     }
     const ReplayVerdict verdict = from.len == 0 ? ANSWER_NEW_ERROR : to.len == 0 ? ANSWER_NO_ERROR : ANSWER_DIFFERENT;
     const bool follows_other = is_word_in(from, "25p02 40p01") || is_word_in(to, "25p02 40p01");
@@ -414,7 +414,9 @@ static void put_row(const Comparison *c, unsigned side, StrBuf *out)
     ClientMessage row = c->shown[side];
     const bool has_other = c->shown[!side].type != 0;
     uint32_t differing = 0;
-    (void)compare_row(c, c->shown[SIDE_FROM], c->shown[SIDE_TO], &differing);
+    if (has_other && row.type != 0) {
+        (void)compare_row(c, c->shown[SIDE_FROM], c->shown[SIDE_TO], &differing);
+    }
     for (uint32_t i = 0, n = begin_values(&row); i < n; i++) {
         const Str name = column_at(c, i).name, value = next_value(&row);
         if (c->r->hides_values && has_other && i == differing) {
@@ -485,7 +487,8 @@ ReplayVerdict replay_compare(Replay *r, ReplaySession *s)
         note_verdict(&c, verdict);
         worst = verdict_max(worst, verdict);
     }
-    if (!c.is_reordered && worst <= ANSWER_UNDECIDED && worst != ANSWER_CATALOG) {
+    if (!c.is_reordered &&
+        (worst < ANSWER_CATALOG || (worst == ANSWER_UNDECIDED && (s->flags & TRAFFIC_ALL_KEYS) != 0))) {
         made_values_learn(r, s);
     }
     return worst;

@@ -8,14 +8,14 @@
 
 #include "cli/replay/replay.h"
 
-enum { LOCAL_SETTINGS_BYTES_MAX = 64 * 1024 };
+enum { LOCAL_SETTINGS_BYTES_MAX = 64 * 1024, LOGGED_STATEMENTS_MAX = 2000 };
 
 /* A prepared statement or a portal. */
 typedef struct Prepared {
     Arena arena;
     ReplayStep step;
-    Str recorded_sql;
-    uint64_t sent_in; /* the session's generation */
+    Str name, recorded_sql; /* of a statement */
+    uint64_t sent_in;       /* the session's generation */
     uint64_t n_executes;
     bool is_omitted;
 } Prepared;
@@ -23,7 +23,7 @@ typedef struct Prepared {
 typedef struct Builder {
     Replay *r;
     ReplaySession *s;
-    bool defers, failed;
+    bool defers, has_parsed, failed;
 } Builder;
 
 static void free_prepared(Prepared *p)
@@ -168,7 +168,8 @@ static bool is_one_statement(Str sql)
 static bool is_omitted(Builder *b, const ReplayStep *step)
 {
     const Str sql = step->sql[SIDE_FROM];
-    if ((b->s->flags & TRAFFIC_CANCELLED) != 0 && (step->traits & TRAIT_TRANSACTION) == 0) {
+    const SqlWalk w = sql_walk(sql);
+    if ((b->s->flags & TRAFFIC_CANCELLED) != 0 && !is_word_in(sql_walk_peek(&w), "begin start savepoint")) {
         return omit(b, OMIT_CANCELLED);
     }
     if (b->r->allows_writes) {
@@ -265,6 +266,19 @@ static void send_parse(Builder *b, Str name, Prepared *p)
         messages_end(out, begin);
     }
     p->sent_in = b->s->generation;
+    b->has_parsed = true;
+}
+
+/* A log does not show when the client closes a statement. */
+static void close_all_statements(ReplaySession *s)
+{
+    uint64_t key, address;
+    for (size_t at = 0; u64map_next(&s->statements, &at, &key, &address);) {
+        for (unsigned side = 0; side < SIDES; side++) {
+            messages_put_close(&s->sides[side].request, 'S', ((const Prepared *)(uintptr_t)address)->name);
+        }
+    }
+    replay_forget_prepared(&s->statements);
 }
 
 static void take_parse(Builder *b, Str body)
@@ -274,12 +288,16 @@ static void take_parse(Builder *b, Str body)
     if (p != NULL && (b->s->flags & TRAFFIC_FROM_LOG) != 0 && str_eq(p->recorded_sql, sql)) {
         return;
     }
+    if ((b->s->flags & TRAFFIC_FROM_LOG) != 0 && b->s->statements.count >= LOGGED_STATEMENTS_MAX) {
+        close_all_statements(b->s);
+    }
     ReplayStep step = step_of(b, sql);
     step.types = body;
     b->s->parsed = step.sql[SIDE_FROM];
     if ((p = remember(b, &b->s->statements, name, step)) == NULL) {
         return;
     }
+    p->name = copy(b, &p->arena, name);
     p->recorded_sql = copy(b, &p->arena, sql);
     if (!b->defers) {
         send_parse(b, name, p);
@@ -379,25 +397,34 @@ static void take_message(Builder *b, ClientMessage m)
     }
 }
 
+/* Is it one or more Close messages, and a Sync? */
+static bool only_closes(Str request)
+{
+    ClientMessage m = {0};
+    size_t n = 0;
+    while (messages_next(&request, &m) && m.type == 'C') {
+        n++;
+    }
+    return n > 0 && m.type == 'S' && request.len == 0;
+}
+
 Status replay_build_request(Replay *r, ReplaySession *s, const Traffic *t)
 {
     Builder b = {r, s, .defers = !r->allows_writes || (t->flags & TRAFFIC_FROM_LOG) != 0};
     ClientMessage m;
-    bool closes = false;
     strbuf_reset(&r->scratch);
     s->flags = t->flags;
     s->keys = copy(&b, &s->arena, t->keys);
     for (Str rest = t->data; !b.failed && messages_next(&rest, &m);) {
         take_message(&b, m);
-        closes |= m.type == 'C';
     }
     if (b.defers && s->steps.n == 0) {
         s->parsed.len = 0;
     }
     for (unsigned side = 0; side < SIDES; side++) {
         b.failed |= s->sides[side].request.failed;
-        if (b.defers && s->steps.n == 0 && !(closes && t->flags == TRAFFIC_ALL_KEYS)) {
-            s->generation += s->sides[side].request.len > MESSAGE_HEAD_BYTES + 1;
+        if (b.defers && s->steps.n == 0 && !only_closes(strbuf_str(&s->sides[side].request))) {
+            s->generation += b.has_parsed;
             strbuf_reset(&s->sides[side].request);
         }
     }

@@ -230,6 +230,8 @@ unsigned traits_of(const NameTraits *names, Str sql)
                 (own & TRAIT_CLOCK) != 0 && !is_word_in(clause, "on where order set") ? own | TRAIT_SHOWS_CLOCK : own;
         } else if (w.depth == 0 && sql_walk_is(&w, ",") && is_word_in(clause, "from")) {
             traits |= TRAIT_JOINS;
+        } else if (sql_walk_is(&w, "'now'")) {
+            traits |= TRAIT_CLOCK;
         }
     }
     return traits;
