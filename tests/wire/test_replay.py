@@ -107,6 +107,15 @@ def each_server_gets_back_the_values_that_it_made():
     assert "one database" in replay_text(recording.file, a, a, "--allow-writes", status=2)
 
 
+def what_is_computed_from_random_values_is_undecided():
+    live, a, b = copies(3)
+    file = record(live, "insert into item default values", "select left(code::text, 13) from item where id = 31",
+                  "select upper(name) from item where id = 1")
+    run(b, "update item set name = 'changed' where id = 1")
+    report = replay(file, a, b, "--allow-writes", status=1)
+    assert shape(report, "left")["answers"]["undecided"] == shape(report, "upper")["answers"]["different"] == 1
+
+
 def by_default_nothing_is_changed():
     live, a = copies(2, SHOP + "create view locker as select pg_try_advisory_lock(1); create schema s;"
                                "create table s.hidden ()")
@@ -276,6 +285,7 @@ with ours:
         planted_faults_are_found,
         harmless_differences_hide_no_real_ones,
         each_server_gets_back_the_values_that_it_made,
+        what_is_computed_from_random_values_is_undecided,
         by_default_nothing_is_changed,
         copy_large_objects_and_cancels_pass,
         extended_messages_keep_their_meaning,

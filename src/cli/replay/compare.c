@@ -61,10 +61,11 @@ static bool take_result(Arena *arena, Str *io, Result *out)
 static ReplayColumn take_column(Str *io)
 {
     const Str name = message_string(io);
-    (void)message_bytes(io, 6);
+    const uint32_t table = message_u32(io);
+    (void)message_u16(io);
     const uint32_t type = message_u32(io);
     (void)message_bytes(io, 8);
-    return (ReplayColumn){name, type < FIRST_UNPINNED_OID ? type : 0};
+    return (ReplayColumn){name, type < FIRST_UNPINNED_OID ? type : 0, table != 0};
 }
 
 static void read_columns(Comparison *c)
@@ -88,7 +89,7 @@ static void read_columns(Comparison *c)
 
 static ReplayColumn column_at(const Comparison *c, uint32_t i)
 {
-    return i < c->columns.n ? c->columns.v[i] : (ReplayColumn){STR_LIT(""), 0};
+    return i < c->columns.n ? c->columns.v[i] : (ReplayColumn){.name = STR_LIT("")};
 }
 
 static uint32_t begin_values(ClientMessage *row)
@@ -480,8 +481,9 @@ ReplayVerdict replay_compare(Replay *r, ReplaySession *s)
         }
         c.step = s->steps.n == 0 ? &only_parsed : &s->steps.v[i < s->steps.n ? i : s->steps.n - 1];
         /* Its tables may have diverged since the statement was prepared. */
-        c.traits = c.step->traits |
-                   (is_identical || s->is_simple ? 0 : traits_of(&r->names, c.step->sql[SIDE_FROM]) & TRAIT_DIVERGED);
+        c.traits = c.step->traits | (is_identical || s->is_simple ? 0
+                                                                  : traits_of(&r->names, c.step->sql[SIDE_FROM]) &
+                                                                        (TRAIT_DIVERGED | TRAIT_RANDOM_ROWS));
         c.traits |= c.of[SIDE_FROM].end.type == 's' ? TRAIT_LIMIT : 0;
         const ReplayVerdict verdict = compare_result(&c);
         note_verdict(&c, verdict);

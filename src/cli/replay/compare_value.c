@@ -18,6 +18,7 @@ typedef struct Place {
     const ReplaySession *s;
     unsigned traits, column_traits;
     uint32_t type;
+    bool is_computed_from_random;
 } Place;
 
 static bool is_timestamp(uint32_t type)
@@ -194,8 +195,8 @@ static ReplayVerdict compare_by_origin(const Place *p, Str from, Str to)
     const bool varies = (p->s->flags & TRAFFIC_ALL_KEYS) != 0 && !recorded_reply_has(p->s, to) &&
                         ((p->traits & TRAIT_DURATION) != 0 ||
                          (from.len == to.len && from.len >= TOKEN_BYTES_MIN && memchr(from.p, ' ', from.len) == NULL));
-    const bool may_be_made =
-        varies || is_duration(p->type) || (p->traits & TRAIT_VOLATILE) != 0 || (p->column_traits & TRAIT_RANDOM) != 0;
+    const bool may_be_made = varies || p->is_computed_from_random || is_duration(p->type) ||
+                             (p->traits & TRAIT_VOLATILE) != 0 || (p->column_traits & TRAIT_RANDOM) != 0;
     return p->r->allows_writes && may_be_made ? ANSWER_UNDECIDED : ANSWER_DIFFERENT;
 }
 
@@ -205,7 +206,9 @@ ReplayVerdict replay_compare_value(const Replay *r, const ReplaySession *s, unsi
     if (from.p == NULL || to.p == NULL || str_eq(from, to)) {
         return (from.p == NULL) == (to.p == NULL) ? ANSWER_EQUAL : ANSWER_DIFFERENT;
     }
-    const Place p = {r, s, traits, traits_of_name(&r->names, NAME_OF_COLUMN, column.name), column.type};
+    const Place p = {r,           s,
+                     traits,      traits_of_name(&r->names, NAME_OF_COLUMN, column.name),
+                     column.type, !column.is_stored && (traits & TRAIT_RANDOM_ROWS) != 0};
     const ReplayVerdict verdict = compare_by_form(&p, from, to);
     if (verdict != ANSWER_DIFFERENT) {
         return verdict;

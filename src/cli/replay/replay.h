@@ -246,7 +246,8 @@ enum { REPLAY_COLUMNS_MAX = 1664, REPLAY_SORT_KEYS_MAX = 16, PROBE_ROWS = 10000 
 
 typedef struct ReplayColumn {
     Str name;
-    uint32_t type; /* 0 = unknown */
+    uint32_t type;  /* 0 = unknown */
+    bool is_stored; /* it is a table's column, and not computed */
 } ReplayColumn;
 
 typedef struct ReplayColumns {

@@ -103,7 +103,7 @@ static void add_built_in(NameTraits *names)
     }
 }
 
-/* The columns are a NameUse, the name, its volatility, and its definition. */
+/* The columns are a NameUse, the name, its volatility or 'd' for a table's default, and the definition. */
 static const char NAMES_SQL[] =
     "SELECT 0, proname::text, provolatile::text, CASE WHEN oid < 16384 OR prokind NOT IN ('f', 'p') THEN ''"
     " WHEN prosrc = '' THEN pg_catalog.pg_get_functiondef(oid) ELSE prosrc END"
@@ -112,6 +112,8 @@ static const char NAMES_SQL[] =
     " FROM pg_catalog.pg_class WHERE relkind = 'v' AND oid >= 16384"
     " UNION ALL SELECT 2, attname::text, '', pg_catalog.pg_get_expr(adbin, adrelid)"
     " FROM pg_catalog.pg_attrdef JOIN pg_catalog.pg_attribute ON attrelid = adrelid AND attnum = adnum"
+    " UNION ALL SELECT 1, relname::text, 'd', pg_catalog.pg_get_expr(adbin, adrelid)"
+    " FROM pg_catalog.pg_attrdef JOIN pg_catalog.pg_class c ON c.oid = adrelid"
     " UNION ALL SELECT 2, attname::text, '', 'nextval()' FROM pg_catalog.pg_attribute WHERE attidentity IN ('a', 'd')";
 
 static unsigned inherited(const NameTraits *names, Str definition)
@@ -131,9 +133,13 @@ Status traits_load(NameTraits *names, Client *c, Error *err)
     for (bool has_news = st == ST_OK; has_news;) { /* Traits are only added, so this ends. */
         has_news = false;
         for (size_t i = 0; i < rows.n; i++) {
-            const unsigned own = rows_text(&rows, i, 2)[0] == 'v' ? TRAIT_VOLATILE : 0;
-            has_news |= add(names, (NameUse)(rows_text(&rows, i, 0)[0] - '0'), str_from(rows_text(&rows, i, 1)),
-                            own | inherited(names, str_from(rows_text(&rows, i, 3))));
+            const char kind = rows_text(&rows, i, 2)[0];
+            unsigned traits = inherited(names, str_from(rows_text(&rows, i, 3))) | (kind == 'v' ? TRAIT_VOLATILE : 0);
+            if (kind == 'd') {
+                traits = (traits & TRAIT_RANDOM) != 0 ? TRAIT_RANDOM_DEFAULT : 0;
+            }
+            has_news |=
+                add(names, (NameUse)(rows_text(&rows, i, 0)[0] - '0'), str_from(rows_text(&rows, i, 1)), traits);
         }
     }
     arena_done(&arena);
@@ -240,18 +246,23 @@ unsigned traits_of(const NameTraits *names, Str sql)
 /* Moves to the last part of the name that follows. */
 static Str next_qualified_name(SqlWalk *w)
 {
-    while (sql_walk_next(w) && (sql_walk_is(w, ". from only") || is_word_in(sql_walk_peek(w), "."))) {
+    while (sql_walk_next(w) && (sql_walk_is(w, ". from only if not exists") || is_word_in(sql_walk_peek(w), "."))) {
     }
     return sql_walk_name(w);
 }
 
-void traits_note_diverged(NameTraits *names, Str sql)
+static void add_to_written(NameTraits *names, Str sql, unsigned traits)
 {
     for (SqlWalk w = sql_walk(sql); names->map.count < NOTED_NAMES_MAX && sql_walk_next(&w);) {
         if (sql_walk_is(&w, "into update delete") && !is_word_in(w.last, "for key do on then")) {
-            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), TRAIT_DIVERGED);
+            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), traits);
         }
     }
+}
+
+void traits_note_diverged(NameTraits *names, Str sql)
+{
+    add_to_written(names, sql, TRAIT_DIVERGED);
 }
 
 void traits_note_effects(NameTraits *names, Str sql, unsigned traits)
@@ -259,6 +270,9 @@ void traits_note_effects(NameTraits *names, Str sql, unsigned traits)
     SqlWalk w = sql_walk(sql);
     const bool defines = is_word_in(sql_walk_peek(&w), "create alter");
     Str routine = {"", 0};
+    if ((traits & TRAIT_INSERTS) != 0 && (traits & (TRAIT_RANDOM | TRAIT_RANDOM_DEFAULT)) != 0) {
+        add_to_written(names, sql, TRAIT_RANDOM_ROWS);
+    }
     if (!defines && ((traits & TRAIT_WRITES) == 0 || (traits & TRAIT_RANDOM) == 0)) {
         return;
     }
@@ -267,6 +281,8 @@ void traits_note_effects(NameTraits *names, Str sql, unsigned traits)
             routine = next_qualified_name(&w);
         } else if (defines && sql_walk_is(&w, "view")) {
             (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), inherited(names, sql));
+        } else if (defines && sql_walk_is(&w, "table") && (traits & TRAIT_RANDOM) != 0) {
+            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), TRAIT_RANDOM_DEFAULT);
         } else if (w.kind == SCAN_DOLLAR_STRING) {
             const char *tag_end = memchr(w.text.p + 1, '$', w.text.len - 1);
             (void)add(names, NAME_OF_FUNCTION, routine,

@@ -33,9 +33,11 @@ typedef enum Trait {
     TRAIT_VOLATILE = 1 << 16,
     TRAIT_RANDOM = 1 << 17,
     TRAIT_SEQUENCE = 1 << 18,
-    TRAIT_DURATION = 1 << 19,    /* it turns times into numbers or other texts */
-    TRAIT_DIVERGED = 1 << 20,    /* the replay may have written other rows on each server */
-    TRAIT_INNER_LIMIT = 1 << 21, /* LIMIT or OFFSET in a subquery of its own text */
+    TRAIT_DURATION = 1 << 19,       /* it turns times into numbers or other texts */
+    TRAIT_DIVERGED = 1 << 20,       /* the replay may have written other rows on each server */
+    TRAIT_INNER_LIMIT = 1 << 21,    /* LIMIT or OFFSET in a subquery of its own text */
+    TRAIT_RANDOM_DEFAULT = 1 << 22, /* a table has one */
+    TRAIT_RANDOM_ROWS = 1 << 23,    /* and the replay has inserted into it */
 } Trait;
 
 /* What a name stands for. Columns have TRAIT_RANDOM or TRAIT_SEQUENCE if a server makes their values. */
