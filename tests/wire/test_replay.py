@@ -45,16 +45,17 @@ def error_of(call, *arguments):
 
 def planted_faults_are_found():
     a, b = copies(2, SHOP + "create table big as select generate_series(1, 20000)::text k;"
-                            "create index by_hash on big (md5(k)); analyze big")
+                            "create index by_hash on big (md5(repeat(k, 100))); analyze big")
     file = record(a, "select name from item where id = 7", "select twice(4)",
-                  *(f"select k from big where md5(k) = '{i}'" for i in range(8)))
+                  *(f"select k from big where md5(repeat(k, 100)) = '{i}'" for i in range(8)))
     assert counts(replay(file, a, b)["answers"]) == {"equal": 10}
     run(b, "drop index by_hash")
     slow = shape(replay(file, a, b), "from big")
     assert slow["slower"] and slow["calls"] == 8, slow
     assert "by_hash" in slow["worst"]["from_plan"] and "Seq Scan" in slow["worst"]["to_plan"], slow
     assert "slower: select k" in replay_text(file, a, b, "--fail-slower", "1.5", status=1)
-    run(b, "update item set name = 'changed' where id = 7", "drop function twice")
+    run(b, "update item set name = 'changed' where id = 7", "drop function twice",
+        "create index on big (md5(repeat(k, 100)))")
     missing, changed, _ = replay(file, a, b, status=1)["shapes"]
     assert "42883" in missing["difference"]["to"] and "name = 'changed'" in changed["difference"]["to"]
     assert "'" not in replay_text(file, a, b, "--no-values", "--json", status=1)

@@ -410,6 +410,18 @@ static void put_differing(Str value, Str other, StrBuf *out)
     replay_put_value(value, out);
 }
 
+/* Many drivers ask for integers in binary. False if the value is none of those. */
+static bool put_binary_integer(uint32_t type, Str value, StrBuf *out)
+{
+    uint64_t integer;
+    if ((type != OID_INT2 && type != OID_INT4 && type != OID_INT8) || !value_as_integer(value, &integer) ||
+        value.p[0] != '\0') {
+        return false;
+    }
+    strbuf_printf(out, "'%llu'", (unsigned long long)integer);
+    return true;
+}
+
 static void put_row(const Comparison *c, unsigned side, StrBuf *out)
 {
     ClientMessage row = c->shown[side];
@@ -424,7 +436,9 @@ static void put_row(const Comparison *c, unsigned side, StrBuf *out)
             strbuf_printf(out, ", column %.*s", (int)name.len, name.p);
         } else if (!c->r->hides_values && (has_other ? i == 0 || i == differing : i < SHOWN_COLUMNS_MAX)) {
             strbuf_printf(out, "%s %.*s%s", i == 0 ? ":" : ",", (int)name.len, name.p, name.len > 0 ? " = " : "");
-            put_differing(value, has_other && i == differing ? value_at(c->shown[!side], i) : STR_LIT(""), out);
+            if (!put_binary_integer(column_at(c, i).type, value, out)) {
+                put_differing(value, has_other && i == differing ? value_at(c->shown[!side], i) : STR_LIT(""), out);
+            }
         }
     }
 }
