@@ -13,6 +13,7 @@
 
 enum {
     LOCK_CHECK_US = 20 * 1000,
+    QUERY_LOCK_CHECK_US = SECOND_US,
     LOCK_RECHECK_US = 1000,
     WAIT_MS = 20,
     WINDOW_PER_CLIENT = 64,
@@ -170,13 +171,20 @@ static Status start(Schedule *q, ReplaySession *s)
     return st;
 }
 
+/* Asking for locks costs the server CPU time that counts, and a plain query seldom waits for one. */
+static int64_t lock_check_us(const ReplaySession *s)
+{
+    return (s->traits & (TRAIT_QUERY | TRAIT_WRITES | TRAIT_VOLATILE)) == TRAIT_QUERY ? QUERY_LOCK_CHECK_US
+                                                                                      : LOCK_CHECK_US;
+}
+
 /* ---- in order ---- */
 
 /* ST_WOULD_BLOCK: the request waits for a lock. */
 static Status run_side(Replay *r, ReplaySession *s, unsigned side)
 {
     ReplayExchange *x = &s->sides[side];
-    int64_t check_after_us = s->was_blocked ? LOCK_RECHECK_US : LOCK_CHECK_US;
+    int64_t check_after_us = s->was_blocked ? LOCK_RECHECK_US : lock_check_us(s);
     ASSERT(side == SIDE_FROM || s->sides[SIDE_FROM].is_answered || (s->flags & TRAFFIC_CONTINUES) != 0); /* R4 */
     if (!x->is_started) {
         replay_meter_charge(r, side, s->shape);
@@ -297,7 +305,8 @@ static Status check_running(Schedule *q, bool is_silent)
     for (size_t i = 0; i < q->active.n; i++) {
         ReplaySession *s = q->active.v[i];
         TRY(advance(r, s));
-        if (is_silent && s->is_running && !s->is_blocked && r->allows_writes) {
+        if (is_silent && s->is_running && !s->is_blocked && r->allows_writes &&
+            os_monotonic_us() - s->sides[r->first_side].started_us >= lock_check_us(s)) {
             s->is_blocked = replay_waits_for_lock(&r->servers[r->first_side], &s->sides[r->first_side]);
         }
     }
