@@ -53,6 +53,11 @@ bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a
 bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 10 minutes: bench/SCHEMAS.md
 	bench/schemas/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
+.PHONY: bench-apps
+bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of eight real programs, beside PostgreSQL 18, 15 minutes: bench/APPS.md
+	@tools/install-deps.sh bench-apps
+	bench/apps/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
+
 bench-serving: optimized deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)

@@ -12,6 +12,7 @@
 #   tools/install-deps.sh distros  what `make distros` needs
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 #   tools/install-deps.sh applications  and what the applications of `make clients` need
+#   tools/install-deps.sh bench-apps    and what the programs of `make bench-apps` need
 # Without root it names what is missing and the command that installs it. On other systems it names what a build lacks.
 # With --list after the group, it prints the names of its installed Debian packages instead.
 # OS_RELEASE names a file to read in place of /etc/os-release.
@@ -48,6 +49,13 @@ libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool
 libcurl3t64-gnutls|libcurl3-gnutls libevent-2.1-7t64|libevent-2.1-7 libopenipmi0t64|libopenipmi0 libssh2-1t64|libssh2-1
 libsnmp40t64|libsnmp40|libsnmp-dev
 '
+# The libraries of Redmine, MediaWiki and PowerDNS. The programs are only unpacked, so they set up no service.
+measured_program_packages='
+git ruby-actionpack-xml-parser ruby-addressable ruby-bundler ruby-commonmarker ruby-html-pipeline ruby-mini-magick
+ruby-mocha ruby-net-ldap ruby-pg ruby-rails ruby-rbpdf ruby-redcarpet ruby-request-store ruby-roadie-rails ruby-rotp
+ruby-rouge ruby-rqrcode ruby-sanitize ruby-task-list ruby-webrick ruby-zip
+php-apcu php-cli php-intl php-mbstring php-pgsql php-xml libboost-program-options1.74.0 libluajit-5.1-2
+'
 oracle_packages='postgresql-15|'
 oracle_version_min=15.20 # the tests expect its answers
 plugin_packages='golang-go'
@@ -70,8 +78,9 @@ distros) wanted='debootstrap git' ;;
 bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
     python3-faiss python3-psycopg libopenblas0-serial fuse3" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
+bench-apps) wanted="$build_packages $console_packages $measured_program_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications]" >&2
+    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | bench-apps]" >&2
     exit 2
     ;;
 esac

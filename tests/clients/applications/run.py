@@ -20,6 +20,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
 import server  # noqa: E402
+from clients.installs import detached, node_modules, unpacked  # noqa: E402
 
 FOLDER = pathlib.Path(sys.argv[2]).resolve()
 DJANGO_DIFFERENCES = {
@@ -68,16 +69,6 @@ def psql(script):
     return run("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", input=script).strip()
 
 
-def unpacked(folder, *packages):
-    """A folder with the files of Debian's packages. Installing them would set up services on the machine."""
-    if not (folder / "usr").exists():
-        folder.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["apt-get", "-qq", "download", *packages], cwd=folder, check=True)
-        for package in folder.glob("*.deb"):
-            subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
-    return folder
-
-
 def upstream_source(folder, package, release="$(RELEASE)"):
     """The top folder of the upstream archive of a Debian package. The system's lists of packages stay as they are."""
     if not (folder / "source").exists():
@@ -97,13 +88,7 @@ def upstream_source(folder, package, release="$(RELEASE)"):
 
 def from_npm(name):
     def application(_):
-        folder, lock = FOLDER / "node", "package-lock.json"
-        if not (folder / "node_modules").exists() or (folder / lock).read_bytes() != (HERE / lock).read_bytes():
-            folder.mkdir(parents=True, exist_ok=True)
-            for file in "package.json", lock:
-                shutil.copy(HERE / file, folder)
-            run("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", cwd=folder)
-        run("node", HERE / "node.js", name, env={**os.environ, "NODE_PATH": str(folder / "node_modules")})
+        run("node", HERE / "node.js", name, env={**os.environ, "NODE_PATH": str(node_modules(FOLDER / "node"))})
     return application
 
 
@@ -216,11 +201,7 @@ def psycopg(_):
 
 def mediawiki(scratch):
     """Installs a wiki, edits a page twice and searches."""
-    root = unpacked(FOLDER / "mediawiki", "mediawiki", "mediawiki-classes")
-    wiki = root / "usr/share/mediawiki"
-    for link in wiki.iterdir():
-        if link.is_symlink() and link.readlink().is_absolute():
-            link.unlink()  # to the system's configuration, cache and uploads
+    wiki = detached(unpacked(FOLDER / "mediawiki", "mediawiki", "mediawiki-classes") / "usr/share/mediawiki")
 
     def maintain(script, *arguments, **options):
         return run("php", wiki / "maintenance" / script, *arguments, **options)

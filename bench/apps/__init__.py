@@ -1,0 +1,1 @@
+"""The benchmark of real programs; run.py is its command."""
