@@ -42,8 +42,8 @@ def shape_name(statement: str) -> str:
     """The verb and the first tables."""
     text = re.sub(r"""/\*.*?\*/|--[^\n]*|'[^']*'|"|\b(?:extract\s*\(\w+|distinct)\s+from\b|\b(?:for|do)\s+update\b""",
                   "", statement.lower(), flags=re.DOTALL)
-    verb = re.search(r"\b(insert|update|delete)\b", text) or re.search(r"\w+", text)
-    not_tables = {"select", "with", "lateral", "values", *re.findall(r"(\w+)\s+as\s*\(", text)}
+    verb = re.search(r"\b(insert|update|delete)\b", text) or re.search(r"\bselect\b|^\s*(?!with)\b\w+", text)
+    not_tables = {"select", "with", "lateral", "values", "unnest", *re.findall(r"(\w+)\s+as\s*\(", text)}
     named = re.findall(r"\b(?:from|join|into|update)[\s(]+(?:\w+\.)?(\w+)", text)
     tables = [f"`{name}`" for name in dict.fromkeys(named) if name not in not_tables]
     more = f" and {len(tables) - TABLES_SHOWN} more" if len(tables) > TABLES_SHOWN else ""

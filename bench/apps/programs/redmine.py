@@ -68,6 +68,7 @@ class Redmine(Program):
         user.submit("/login", 302, username=user.name, password=PASSWORD,
                     authenticity_token=user.find("/login", r'name="csrf-token" content="(.*?)"'))
         user.authorize(user.name, PASSWORD)
+        user.headers["Connection"] = "close"  # WEBrick would close it while the user waits for a turn.
 
     def visit(self, user: User) -> None:
         number, issues = user.skewed(PROJECTS), user.random.sample(range(1, ISSUES), 3)
@@ -76,5 +77,4 @@ class Redmine(Program):
                  f"{project}/issues.json?assigned_to_id=me&sort=updated_on:desc", f"{project}/time_entries",
                  f"{project}/issues/report", *(f"/issues/{issue}" for issue in issues),
                  f"{project}/search?issues=1&titles_only=1&q=word{user.random.randint(500, 999)}")
-        user.connection.close()  # WEBrick would close it while the user waits for a turn.
         self.work_on(user, number, issues[0])

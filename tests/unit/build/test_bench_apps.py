@@ -16,7 +16,8 @@ def shapes_are_named_by_verb_and_tables():
         "select extract(day from a) from t where a is distinct from b for update skip locked": "SELECT `t`",
         "with due as (select from t for update) update u set a = 1 from due": "UPDATE `t`, `u`",
         "insert into t values ($1) on conflict (a) do update set b = 1": "INSERT `t`",
-        "commit": "COMMIT",
+        "with page as (select from t, unnest(a)) select * from page": "SELECT `t`",
+        " commit": "COMMIT",
     }.items():
         assert shape_name(statement) == name, shape_name(statement)
 
