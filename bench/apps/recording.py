@@ -1,12 +1,14 @@
 """Runs a program on PostgreSQL, and keeps a dump of its data with a recording of the requests that followed."""
 import argparse
 import contextlib
+import fcntl
 import hashlib
 import inspect
 import json
 import pathlib
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -87,9 +89,17 @@ class Recording:
     def requests(self) -> int:
         return int(json.loads(self.stamp.read_bytes())["requests"])
 
+    def provide(self) -> None:
+        """Of two runs that share the cache, the second waits for the recording of the first."""
+        self.folder.mkdir(parents=True, exist_ok=True)
+        with (self.folder / "lock").open("wb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if self.options.record or not self.is_current():
+                print(f"recording {self.program.name} into {self.folder}", file=sys.stderr)
+                self.make()
+
     def make(self) -> None:
         options = self.options
-        self.folder.mkdir(parents=True, exist_ok=True)
         self.stamp.unlink(missing_ok=True)
         with Theirs(options.pg18, options.port) as db, tempfile.TemporaryDirectory(prefix="rustdb-app-") as work:
             create_database(db, self.program)

@@ -45,9 +45,7 @@ def replay(options: argparse.Namespace, recording: Recording, clients: int) -> R
 
 
 def measure(options: argparse.Namespace, recording: Recording) -> Measured:
-    if options.record or not recording.is_current():
-        print(f"recording {recording.program.name} into {recording.folder}", file=sys.stderr)
-        recording.make()
+    recording.provide()
     print(f"replaying {recording.program.name}", file=sys.stderr)
     return Measured(recording.program, recording.requests(), recording.dump.stat().st_size,
                     {clients: replay(options, recording, clients) for clients in options.clients or (1, USERS)})
