@@ -198,19 +198,24 @@ static double function_rows(const Planner *p, const PhysicalFunction *f)
     return f->fn.fn->rows;
 }
 
+/* The rows that a LIMIT or an OFFSET stands for. An unknown one is a tenth of the input. */
+static double clause_rows(const PhysicalExprs *clause, double input_rows, double if_absent)
+{
+    if (clause->n == 0 || expr_is_null_const(clause->exprs[0])) {
+        return if_absent;
+    }
+    return expr_is_const(clause->exprs[0]) ? fmax(0, (double)clause->exprs[0]->u.value->i64) : ceil(input_rows * 0.1);
+}
+
 static void cost_limit(Physical *n, const PhysicalCost *in)
 {
-    const PhysicalExprs *count = &n->u.limit.count;
-    double rows = in->rows;
-    if (count->n > 0) {
-        const Expr *e = count->exprs[0];
-        double wanted = !expr_is_const(e)    ? ceil(in->rows * 0.1)
-                        : e->u.value == NULL ? in->rows
-                                             : (double)e->u.value->i64;
-        rows = fmin(in->rows, fmax(0, wanted));
-    }
-    double part = in->rows > 0 ? rows / in->rows : 1;
-    n->cost = (PhysicalCost){in->startup, in->startup + (in->total - in->startup) * part, rows, in->width};
+    const double skipped = fmin(in->rows, clause_rows(&n->u.limit.offset, in->rows, 0));
+    const double left = fmax(in->rows - skipped, fmin(1, in->rows));
+    const double rows = fmin(left, clause_rows(&n->u.limit.count, in->rows, left));
+    const double run = in->total - in->startup;
+    const double before = in->rows > 0 ? skipped / in->rows : 0;
+    const double read = in->rows > 0 ? fmin(1, (skipped + rows) / in->rows) : 1;
+    n->cost = (PhysicalCost){in->startup + run * before, in->startup + run * read, rows, in->width};
 }
 
 static void cost_sort_node(const Planner *p, Physical *n, const PhysicalCost *in)
