@@ -53,12 +53,22 @@ static bool is_integer(const Expr *e)
     return e->type.oid == OID_INT2 || e->type.oid == OID_INT4 || e->type.oid == OID_INT8;
 }
 
-/* The operator by which `cond` may give a value to a column of the edge. Integers of any width serve to prune partitions. */
-static Oid operator_for_value(const Planner *p, const Expr *edge, const Expr *cond)
+static bool compares_integers(const Expr *e)
 {
-    const bool widths_may_differ = p->plan->statement->hierarchies != NULL && join_is_equality(cond) &&
-                                   is_integer(cond->args[0]) && is_integer(cond->args[1]) && is_integer(edge->args[0]);
-    return (widths_may_differ ? cond : edge)->u.call->oper;
+    return join_is_equality(e) && is_integer(e->args[0]) && is_integer(e->args[1]);
+}
+
+/* A value passes between two columns of one type, or between integers of any widths. */
+static bool passes_values(const Expr *e)
+{
+    return ties_columns(e) ||
+           (compares_integers(e) && column_of(e->args[0]) != NO_COLUMN && column_of(e->args[1]) != NO_COLUMN);
+}
+
+static Oid integer_equality(Oid left, Oid right)
+{
+    static const Oid operators[3][3] = {{94, 532, 1862}, {533, 96, 15}, {1868, 416, 410}}; /* pg_operator.oid */
+    return operators[(left != OID_INT2) + (left == OID_INT8)][(right != OID_INT2) + (right == OID_INT8)];
 }
 
 /* Gives leaf `to` the value that the edge says its column has, if it is known for leaf `from`. */
@@ -80,12 +90,11 @@ static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
     for (uint32_t i = 0; i < leaf->conds.n + n_own && !edge->done; i++) {
         const Expr *cond = i < leaf->conds.n ? leaf->conds.v[i] : leaf->rel->conds.v[i - leaf->conds.n], *implied;
         TRY(i < leaf->conds.n ? ST_OK : place_aliases(g->p, cond, &cond));
-        const Oid oper = operator_for_value(g->p, e, cond);
-        const Expr *value = value_of(cond, a, oper);
+        const bool are_integers = compares_integers(e) && compares_integers(cond);
+        const Expr *value = value_of(cond, a, (are_integers ? cond : e)->u.call->oper);
         if (value != NULL) {
-            const bool is_first = oper != e->u.call->oper && value == cond->args[0];
-            TRY(expr_operator(&g->p->b, oper_by_oid(oper), is_first ? value : b, is_first ? b : value, OID_BOOL, 0, -1,
-                              &implied));
+            const Oid oper = are_integers ? integer_equality(b->type.oid, value->type.oid) : e->u.call->oper;
+            TRY(expr_operator(&g->p->b, oper_by_oid(oper), b, value, OID_BOOL, 0, -1, &implied));
             TRY(PUSH(g->p, &g->v[to].conds, implied));
             edge->done = true;
         }
@@ -101,7 +110,7 @@ static Status imply_values(Group *g)
         for (uint32_t i = 0; i < g->edges.n; i++) {
             Edge *e = &g->edges.v[i];
             uint64_t rest = e->leaves & (e->leaves - 1);
-            if (e->done || rest == 0 || !join_is_lone(rest) || !ties_columns(e->cond)) {
+            if (e->done || rest == 0 || !join_is_lone(rest) || !passes_values(e->cond)) {
                 continue;
             }
             uint32_t a = join_first(e->leaves);
