@@ -24,7 +24,7 @@ HARMLESS = {
     "Vector search": ("They would cut a search short, which here goes on until it has enough rows.", """
         hnsw.iterative_scan hnsw.max_scan_tuples hnsw.scan_mem_multiplier ivfflat.iterative_scan ivfflat.max_probes"""),
     "Planning and execution": ("They would choose another plan for the same result.", """
-        constraint_exclusion cursor_tuple_fraction effective_cache_size enable_async_append
+        constraint_exclusion effective_cache_size enable_async_append
         enable_gathermerge enable_material enable_memoize
         enable_parallel_append enable_parallel_hash enable_partition_pruning enable_partitionwise_aggregate
         enable_partitionwise_join from_collapse_limit geqo geqo_effort

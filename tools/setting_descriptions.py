@@ -88,6 +88,7 @@ LIVE = {
     "cpu_index_tuple_cost": "Tells the planner what it costs to read one index entry.",
     "cpu_operator_cost": "Tells the planner what it costs to evaluate one operator or function.",
     "cpu_tuple_cost": "Tells the planner what it costs to handle one row.",
+    "cursor_tuple_fraction": "Tells the planner which fraction of a cursor's rows is likely to be fetched.",
     "default_statistics_target": "Sets how much detail ANALYZE keeps of columns without SET STATISTICS.",
     "enable_bitmapscan": discourages("bitmap scans"),
     "enable_hashagg": discourages("grouping by hash tables"),

@@ -19,6 +19,7 @@ exec_sources = files(
   'scan/index_range.c',
   'scan/index_scan.c',
   'scan/index_ties.c',
+  'scan/key_tests.c',
   'scan/index_values.c',
   'join/join_direct.c',
   'join/join_probe.c',

@@ -3,6 +3,9 @@
  */
 #include "plan/build.h"
 
+#include <math.h>
+
+#include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
 #include "plan/equal_values.h"
@@ -383,7 +386,7 @@ static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, const
         NotIn test = {0};
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
-        TRY(gates || order_is_limited(order) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
+        TRY(gates || (order_is_limited(order) && !p->limit_is_guess) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
         Exprs *place = gates ? &for_all : rel_guards(p, r->left, r->conds.v[i]) ? &guarded : &conds;
         TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, place, r->conds.v[i]));
     }
@@ -480,14 +483,36 @@ static Status end_recursion(Planner *p, Outer *outer, PlanCte *io)
 /* The query's own WITH queries, and its Rel. */
 static Status prepare_query(Planner *p, const LogicalQuery *q, Rel **out);
 
+/* The rows that a cursor is expected to fetch. *io_limit stays if the plan for all rows starts soon enough. */
+static Status guess_cursor_limit(Planner *p, const Rel *r, double *io_limit)
+{
+    enum { WORTH_STARTUP_COST = 100 };
+    const double fraction = (double)p->settings->cursor_tuple_fraction;
+    PhysicalCost all;
+    r = r->kind == LOGICAL_LOCK ? r->left : r;
+    if (fraction >= 1 || !trial_is_allowed(p) || !trial_is_repeatable(r)) {
+        return ST_OK;
+    }
+    TRY(trial_price(p, r, &(Exprs){0}, NULL, &all, &(uint32_t){0}));
+    if (all.startup >= plan_threshold(p, WORTH_STARTUP_COST)) {
+        COUNT_PATH(plan_cursor_first_rows);
+        *io_limit = fmax(1, fraction * all.rows);
+        p->limit_is_guess = true;
+    }
+    return ST_OK;
+}
+
 /* As build_query, with only the rows that satisfy `conds`. */
 static Status build_prepared(Planner *p, Rel *r, Exprs conds, Outer *outer, const LogicalColumns *output, Physical **out)
 {
     if (outer != NULL) {
         place_begin(p, outer, r->first, r->end, true);
     }
-    PlanOrder one_row = {.limit = 1};
-    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), conds, output == NULL ? &one_row : NULL, out);
+    PlanOrder first = {.limit = output == NULL ? 1 : -1};
+    if (outer == NULL && output != NULL && p->settings->wants_first_rows) {
+        TRY(guess_cursor_limit(p, r, &first.limit));
+    }
+    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), conds, first.limit >= 0 ? &first : NULL, out);
     st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
     if (outer != NULL) {
         place_end(p, outer);

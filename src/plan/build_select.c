@@ -447,7 +447,10 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     Rel page;
     TRY(nearest_first_page(p, r, &page));
     PlanOrder first = {.limit = limit_rows(p, &page)};
+    const bool was_guess = p->limit_is_guess;
+    p->limit_is_guess = false;
     TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
+    p->limit_is_guess = was_guess;
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {
         TRY(place_exprs(p, &r->count, 1, &(*out)->u.limit.count));

@@ -128,9 +128,11 @@ static void check_promised_order(const Physical *n)
     case PHYSICAL_AGGREGATE: ASSERT(n->u.aggregate.sorted); break;
     case PHYSICAL_WINDOW: check_sorted(n->left, n->order.n > 1 ? n->order.directions : NULL, n->order.n); break; /* or a rank's */
     default:
-        ASSERT(order_is_kept_by(n->kind) || (n->kind == PHYSICAL_NESTED_LOOP && n->u.join.fallback == NULL));
+        ASSERT(order_is_kept_by(n->kind) ||
+               (n->kind == PHYSICAL_NESTED_LOOP && (n->u.join.fallback == NULL || n->u.join.restarts)));
         ASSERT(is_sorted(n->left, n->order.directions, n->order.n) ||
-               (n->right != NULL && n->u.join.restarts && is_sorted(n->right, n->order.directions, n->order.n)));
+               (n->right != NULL && n->u.join.restarts && n->u.join.fallback == NULL &&
+                is_sorted(n->right, n->order.directions, n->order.n)));
     }
 }
 

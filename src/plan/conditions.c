@@ -165,6 +165,17 @@ static double call_cost(const Expr *e)
     return e->u.call->call.fn == NULL && !e->u.call->is_typmod ? 2 : 1; /* a cast through text writes and reads */
 }
 
+static ExprVisit find_costly(void *found, const Expr *e)
+{
+    *(bool *)found |= routine_of(e) != NULL && (e->facts & EXPR_HAS_COLUMN) && call_cost(e) >= ROUTINE_COST;
+    return e->facts & EXPR_HAS_COLUMN ? EXPR_DESCEND : EXPR_SKIP;
+}
+
+bool build_is_costly(const Expr *e)
+{
+    return e->kind != EXPR_COLUMN && has(e, find_costly);
+}
+
 static double own_cost(const Planner *p, const Expr *e)
 {
     switch (e->kind) {

@@ -17,6 +17,7 @@
 #define COST_TURN 0.3        /* starting over the kept rows for a left row */
 #define COST_SORT_ROW 0.4    /* a kept row that is sorted */
 #define COST_ENTRY_ROW 0.1   /* a row that is made from an index entry */
+#define COST_ENTRY_TEST 0.04 /* an index entry that is read and fails a test of its later keys */
 #define COST_CHANGE 500      /* making the operators of another join method */
 #define COST_COLD_SCAN 10.0  /* a plain page beyond the pool that a scan reads */
 #define COST_COLD_FETCH 20.0 /* a page that a fetch reads or rebuilds */

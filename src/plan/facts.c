@@ -6,6 +6,9 @@
  */
 #include "plan/facts.h"
 
+#include <stdlib.h>
+
+#include "base/rng.h"
 #include "expr/fold.h"
 #include "plan/sample.h"
 #include "plan/scan/members.h"
@@ -218,6 +221,66 @@ static int compare(const ArrayView *a, uint32_t i, const Known *k)
     return c == 0 && k->place == PLACE_BELOW ? 1 : c;
 }
 
+/* ---- sets of values ---- */
+
+enum { SET_MAX = 200 };
+
+/* Values of one column, to be searched after set_sort. One between two values of the column equals none, and is left out. */
+typedef struct KnownSet {
+    Known values[SET_MAX]; /* numbered as they were added */
+    const Known *sorted[SET_MAX];
+    uint32_t n, n_sorted;
+} KnownSet;
+
+static int compare_known(const void *left, const void *right)
+{
+    const Known *a = *(const Known *const *)left, *b = *(const Known *const *)right;
+    return type_cmp(&a->type, a->value, b->value);
+}
+
+static void set_sort(KnownSet *s)
+{
+    s->n_sorted = 0;
+    for (uint32_t i = 0; i < s->n; i++) {
+        if (s->values[i].place == PLACE_EQUAL) {
+            s->sorted[s->n_sorted++] = &s->values[i];
+        }
+    }
+    qsort(s->sorted, s->n_sorted, sizeof(const Known *), compare_known);
+}
+
+/* The number of a value that equals element i of the array; s->n = none. */
+static uint32_t set_find(const KnownSet *s, const ArrayView *a, uint32_t i)
+{
+    if (s->n_sorted == 0) {
+        return s->n;
+    }
+    Known sought = {.type = s->sorted[0]->type};
+    const Known *key = &sought;
+    array_element(a, i, sought.value);
+    const Known *const *found = bsearch(&key, s->sorted, s->n_sorted, sizeof(const Known *), compare_known);
+    return found != NULL ? (uint32_t)(*found - s->values) : s->n;
+}
+
+/* The set of up to SET_MAX elements from `first` on, without NULLs. False: they cannot be compared with the column. */
+static bool set_of_list(const Planner *p, const ArrayView *list, uint32_t first, Oid column, KnownSet *out)
+{
+    const ValueType type = value_type_of(list->elem);
+    out->n = 0;
+    for (uint32_t i = first; i < list->n && i - first < SET_MAX; i++) {
+        uint64_t value[2] VALUE_ALIGNED;
+        if (array_is_null(list, i)) {
+            continue;
+        }
+        array_element(list, i, value);
+        if (!known_as(p, &type, value, column, &out->values[out->n++])) {
+            return false;
+        }
+    }
+    set_sort(out);
+    return true;
+}
+
 /* ---- = ---- */
 
 /* One of the values that are not common, each taken to be as frequent as the others. */
@@ -282,23 +345,44 @@ double facts_length(const Planner *p, const Expr *array)
     return fmax(1, s != NULL && s->kind == EXPR_SUBLINK_ARRAY ? list_rows(s->root) : facts_elements(array, &a));
 }
 
-/* = ANY (array): the elements are taken to be different. Of a long array the first ones speak for all. */
+/* The elements are taken to be different. Of a long list the first ones speak for all. */
+static double equal_to_any(const Planner *p, const Facts *f, Oid column, const ArrayView *list)
+{
+    const uint32_t looked_at = list->n < SET_MAX ? list->n : SET_MAX;
+    KnownSet set;
+    double others = 0, sum = 0;
+    for (uint32_t i = 0; i < looked_at; i++) {
+        others += !array_is_null(list, i);
+    }
+    const bool is_compared = f->common.n > 0 && set_of_list(p, list, 0, column, &set);
+    for (uint32_t i = 0; is_compared && i < f->common.n && others > 0; i++) {
+        if (set_find(&set, &f->common, i) < set.n) {
+            sum += facts_common_fraction(f, i);
+            others--;
+        }
+    }
+    sum += others * (is_compared ? uncommon(f) : equal_to_something(f));
+    return facts_fraction(sum * list->n / looked_at);
+}
+
+/* Each index and each order of joins asks again, so the column remembers the answer. */
 double facts_membership(const Planner *p, const Facts *f, const Expr *column, const Expr *array)
 {
-    enum { LOOKED_AT = 200 };
-    ArrayView a;
-    uint32_t n = facts_elements(array, &a);
-    n = expr_is_const(array) ? n : (uint32_t)fmin(facts_length(p, array), INT32_MAX);
-    uint32_t looked_at = a.n < LOOKED_AT ? a.n : LOOKED_AT;
-    double sum = 0;
-    ValueType elem = value_type_of(a.n > 0 ? a.elem : column->type.oid);
-    for (uint32_t i = 0; i < looked_at; i++) {
-        ExprValue v;
-        array_element(&a, i, &v);
-        const Expr e = {.kind = EXPR_CONST, .type = elem, .u.value = array_is_null(&a, i) ? NULL : &v};
-        sum += facts_equality(p, f, column, &e);
+    ArrayView list;
+    const uint32_t n = facts_elements(array, &list);
+    if (list.n == 0) {
+        return facts_fraction((expr_is_const(array) ? n : floor(facts_length(p, array))) * equal_to_something(f));
     }
-    return facts_fraction(a.n > 0 ? sum * n / looked_at : n * equal_to_something(f));
+    if (f->common.n == 0 || column->kind != EXPR_COLUMN || p->known == NULL) { /* a guard has no columns */
+        return equal_to_any(p, f, column->type.oid, &list);
+    }
+    KnownColumn *known = &p->known[column->u.column];
+    const uint64_t hash = mix64(mix64(array->hash) ^ (uintptr_t)f->s) | 1;
+    if (known->list_hash != hash) {
+        known->list_part = equal_to_any(p, f, column->type.oid, &list);
+        known->list_hash = hash;
+    }
+    return known->list_part;
 }
 
 /* ---- values one by one ---- */
@@ -343,12 +427,12 @@ bool facts_filter(const Planner *p, const ExprBound *b, const ArrayView *values,
     }
     bool known = b->kind == EXPR_BOUND_IN ? (uint64_t)facts_elements(b->value, &list) * values->n <= COMPARISONS_MAX
                                           : b->value == NULL || mark(p, b, b->value, values, hits);
-    for (uint32_t i = 0; known && i < list.n; i++) {
-        ExprValue v;
-        array_element(&list, i, &v);
-        const Expr e = {
-            .kind = EXPR_CONST, .type = value_type_of(list.elem), .u.value = array_is_null(&list, i) ? NULL : &v};
-        known = mark(p, b, &e, values, hits);
+    for (uint32_t first = 0; known && first < list.n; first += SET_MAX) {
+        KnownSet set;
+        known = set_of_list(p, &list, first, values->elem, &set);
+        for (uint32_t i = 0; known && i < values->n; i++) {
+            hits[i] |= !array_is_null(values, i) && set_find(&set, values, i) < set.n;
+        }
     }
     for (uint32_t i = 0; i < values->n; i++) {
         passes[i] &= hits[i];
@@ -358,7 +442,7 @@ bool facts_filter(const Planner *p, const ExprBound *b, const ArrayView *values,
 
 /* ---- joins ---- */
 
-enum { JOIN_COMMON = 100 }; /* most common values that are compared with each other */
+enum { JOIN_COMMON = SET_MAX / 2 }; /* most common values that are compared with each other */
 
 /* One side of a join: the part of its rows with common values that the other side's common ones lack, and with all other values. */
 typedef struct JoinSide {
@@ -386,7 +470,7 @@ static double beyond_common(const JoinSide *a, const JoinSide *b, uint32_t match
 
 static double join_common(const Planner *p, const Facts *left, const Facts *right, double otherwise)
 {
-    Known values[JOIN_COMMON];
+    KnownSet set;
     bool taken[JOIN_COMMON] = {false};
     JoinSide a = side_of(left);
     JoinSide b = side_of(right);
@@ -396,16 +480,15 @@ static double join_common(const Planner *p, const Facts *left, const Facts *righ
     for (uint32_t k = 0; k < b.n; k++) {
         uint64_t v[2] VALUE_ALIGNED;
         array_element(&right->common, k, v);
-        if (!known_as(p, &type, v, left->common.elem, &values[k])) {
+        if (!known_as(p, &type, v, left->common.elem, &set.values[k])) {
             return otherwise;
         }
     }
+    set.n = b.n;
+    set_sort(&set);
     for (uint32_t i = 0; i < a.n; i++) {
-        uint32_t k = 0;
-        while (k < b.n && (taken[k] || compare(&left->common, i, &values[k]) != 0)) {
-            k++;
-        }
-        if (k < b.n) {
+        const uint32_t k = set_find(&set, &left->common, i);
+        if (k < b.n && !taken[k]) {
             taken[k] = true;
             both += facts_common_fraction(left, i) * facts_common_fraction(right, k);
             a.unmatched -= facts_common_fraction(left, i);

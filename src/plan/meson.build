@@ -61,6 +61,7 @@ plan_sources = files(
   'scan/scan_bound.c',
   'scan/scan_ctids.c',
   'scan/scan_match.c',
+  'scan/scan_skip.c',
   'scan/scan_method.c',
   'scan/scan_nearest.c',
   'scan/source_scan.c',

@@ -124,6 +124,7 @@ typedef struct PhysicalScan {
     bool not_null;  /* key column n_equal IS NOT NULL; excludes low, high and prefix */
     int32_t prefix; /* key column n_equal begins with this text */
     double table_rows, table_cost; /* of one scan beyond the pool, which may replace the fetches of many runs */
+    const struct PhysicalKeyTest *key_tests; /* of later keys (scan/key_test.h); NULL = none */
 } PhysicalScan;
 
 /* One function of ROWS FROM or of a select list; its arguments are consecutive results of a program. */
@@ -540,6 +541,7 @@ typedef struct PlanSettings {
     double seq_page_cost, random_page_cost, cpu_tuple_cost, cpu_index_tuple_cost, cpu_operator_cost;
     double estimate_scale; /* debug_estimate_scale */
     uint32_t threshold_divisor; /* base/threshold.h */
+    float cursor_tuple_fraction;
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
@@ -547,6 +549,7 @@ typedef struct PlanSettings {
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool only_plain_nearest; /* without approximate_searches of settings/compatibility.def */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
+    bool wants_first_rows; /* the plan is for a cursor, so cursor_tuple_fraction applies */
     Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;

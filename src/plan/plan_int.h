@@ -95,6 +95,8 @@ typedef struct KnownColumn {
     bool asked_joint;
     const struct CatJointStatistics *joint; /* of the column's table; NULL = nothing */
     const Logical *barrier;                 /* the nearest security barrier above the column's scan; NULL = none */
+    uint64_t list_hash;                     /* of the last IN list that was estimated, and the facts used; 0 = none */
+    double list_part;                       /* its estimate */
 } KnownColumn;
 
 /* A WITH query by its number in the statement. */
@@ -139,6 +141,8 @@ typedef struct Planner {
     uint32_t n_trials; /* so far */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     bool in_join;     /* the rows of what is planned decide an order of joins */
+    bool is_below_join;  /* first pass: a join may repeat the rows of what is made */
+    bool limit_is_guess; /* the wish for the first rows is a cursor's, which may still read all */
     struct Samples *samples; /* sample.h */
     double loops;     /* how often what is planned will be run */
     double calls;     /* for how many rows, roughly, the expressions being placed are evaluated in one run */
@@ -203,6 +207,8 @@ STATUS rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
 STATUS rel_defer_window(Planner *p, const Logical *window, const Logical **out_kept);
 /* Does `cond` name a column whose Column.guard is `r`? It is then tested above `r`. */
 bool rel_guards(const Planner *p, const Rel *r, const Expr *cond);
+/* Does a select list at the top of `l` call a routine that costs far more than passing its result on? */
+bool rel_has_costly_column(const Logical *l);
 /* Is an expression without aliases too large to have its columns replaced once more? */
 bool rel_is_huge(const Expr *e);
 
@@ -218,6 +224,8 @@ bool build_is_correlated(const Expr *e);
 bool build_is_movable(const Expr *e);
 /* Does it compute from a column by casts, arithmetic or routines, which is what users guard by other conditions? */
 bool build_may_fail(const Expr *e);
+/* Does it pass a column to a routine with at least the default COST? */
+bool build_is_costly(const Expr *e);
 /* Does `e` cast a column of `guard` through text, or divide by one, as s::uuid does after is_uuid(s)? */
 bool build_looks_guarded(const Expr *e, const Expr *guard);
 
@@ -282,6 +290,8 @@ STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
                   bool *out_by_index);
 /* May the plan read by this index? */
 bool scan_may_use(const Planner *p, const CatRelation *table, const CatIndex *x);
+/* Have the keys of the index in this set of bits so few values that a scan gains by skipping from one to the next? */
+bool scan_may_skip(const Planner *p, const CatRelation *table, const CatIndex *x, uint32_t keys);
 
 /* ---- past_scan.c: build_scan and scan_price for a LogicalScan that is `past` ---- */
 STATUS build_past_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out);

@@ -18,6 +18,7 @@ const PlanSettings plan_settings_default = {
     .cpu_index_tuple_cost = 0.005,
     .cpu_operator_cost = 0.0025,
     .estimate_scale = 1,
+    .cursor_tuple_fraction = 0.1F,
     .work_mem_bytes = (size_t)4 << 20,
     .enable_seqscan = true,
     .enable_indexscan = true,

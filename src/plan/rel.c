@@ -261,6 +261,9 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     const RelMode once = mode == REL_OUTPUT ? REL_ANY : mode;
     switch (l->kind) {
     case LOGICAL_LIMIT:
+        if (p->is_below_join && !l->u.limit.barrier && rel_has_costly_column(l->left)) {
+            return REL_COLUMNS;
+        }
         return mode == REL_OUTPUT || (mode == REL_ANY && !keeps_outer_values(p, l) && !reads_what_is_set(p, l)) ? mode : REL_COLUMNS;
     case LOGICAL_REMOTE:
     case LOGICAL_LOCK: return mode; /* computed above it */
@@ -477,9 +480,10 @@ static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
 
 /*
  * ORDER BY over a select list with volatile or set-returning functions, by columns that are free of them: rows are sorted first, so that with a LIMIT the
- * functions are called for the rows that are given out only (make_sort_input_target).
+ * functions are called for the rows that are given out only (make_sort_input_target). The same holds for costly calls that the parent
+ * will not compute.
  */
-static bool sorts_first(const Logical *l)
+static bool sorts_first(const Logical *l, RelMode mode)
 {
     const Logical *project = l->left;
     unsigned facts = 0;
@@ -489,13 +493,15 @@ static bool sorts_first(const Logical *l)
     for (uint32_t i = 0; i < project->u.project.n; i++) {
         facts |= project->u.project.v[i]->facts;
     }
+    bool saves_calls = mode == REL_COLUMNS && rel_has_costly_column(project);
     for (uint32_t i = 0; i < l->u.sort.n; i++) {
         const Expr *key = project_column(project, l->u.sort.keys[i].key);
         if (key == NULL || (key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_SET))) {
             return false;
         }
+        saves_calls = saves_calls && !build_is_costly(key);
     }
-    return (facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
+    return saves_calls || (facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
 }
 
 /* The same with the sort below the project. */
@@ -564,7 +570,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         has_join(s->query->root)) {
         TRY(row_as_select_list(p, &l));
     }
-    if (sorts_first(l)) {
+    if (sorts_first(l, mode)) {
         TRY(sort_first(p, l, &l));
     }
     Rel *left = NULL;
@@ -572,12 +578,15 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     Rel *r;
     uint32_t first = p->next_place;
     TRY(plan_deeper(p));
+    const bool was_below_join = p->is_below_join;
+    p->is_below_join = l->kind == LOGICAL_JOIN || (was_below_join && l->kind != LOGICAL_AGGREGATE);
     if (l->left != NULL) {
         TRY(rel_make(p, l->left, mode_below(p, l, mode, false), &left));
     }
     if (l->right != NULL) {
         TRY(make_right(p, l, left, mode, &right));
     }
+    p->is_below_join = was_below_join;
     TRY(l->kind == LOGICAL_WINDOW && mode >= REL_ANY && !reads_what_is_set(p, l) ? rel_defer_window(p, l, &l) : ST_OK);
     TRY(l->kind == LOGICAL_PROJECT ? rel_defer_project(p, l, left, mode, &l) : ST_OK);
     if (l == NULL) {

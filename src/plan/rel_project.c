@@ -4,6 +4,7 @@
  * Key idea: a column is computed as late as possible, by whoever reads it. It is then an *alias* of its expression. So
  * conditions on it reach tables and indexes, and a row that a join or a LIMIT removes raises no error. A column stays
  * where it is written if it is volatile, if it would not become NULL above an outer join, or if it has grown too large.
+ * A costly call also stays below a join that may repeat the rows of a LIMIT or of groups.
  */
 #include "base/code_paths.h"
 #include "plan/build.h"
@@ -163,6 +164,17 @@ static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const
     return make_kept(&k, l, out_kept);
 }
 
+bool rel_has_costly_column(const Logical *l)
+{
+    bool has = false;
+    for (; !has && (l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SORT || l->kind == LOGICAL_FILTER); l = l->left) {
+        for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->u.project.n && !has; i++) {
+            has = build_is_costly(l->u.project.v[i]);
+        }
+    }
+    return has;
+}
+
 Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept)
 {
     const LogicalExprs *list = &project->u.project;
@@ -172,7 +184,8 @@ Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
     mode = is_grouped && mode == REL_NULLABLE ? REL_COLUMNS : mode;
     *out_kept = project;
     for (uint32_t i = 0; i < list->n; i++) {
-        if ((list->v[i]->facts & stays) || is_overgrown(p, list->v[i])) {
+        if ((list->v[i]->facts & stays) || is_overgrown(p, list->v[i]) ||
+            (is_grouped && p->is_below_join && build_is_costly(list->v[i]))) {
             return ST_OK;
         }
     }

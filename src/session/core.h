@@ -202,6 +202,7 @@ struct Statement {
     const LogicalColumns *columns; /* NULL: returns no rows */
     bool from_sql;
     bool is_cursor; /* portals with names run it: its plans say where their rows stand */
+    bool wants_first_rows; /* of PlanSettings */
     bool takes_rows;   /* BindEnv.params_are_rows */
     Source *for_rows; /* its copy that takes rows (param_rows.c); NULL = none has been needed */
     int64_t prepared_us;
@@ -555,6 +556,8 @@ Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *ou
 STATUS cursor_note_row(Portal *p, const Chunk *c, uint32_t row);
 /* A SELECT that a portal with a name is to run. */
 void cursor_wants_places(Session *s, Statement *st);
+/* The same for a cursor of SQL or PL/pgSQL. One that does not collect all rows anyway is planned for its first ones. */
+void cursor_prepare(Session *s, Statement *st, bool collects_rows);
 
 STATUS prepare_run(Session *s, const AstPrepareStmt *stmt, const Statement *from, char tag[TAG_BYTES]);
 STATUS deallocate_run(Session *s, const AstDeallocateStmt *stmt, char tag[TAG_BYTES]);

@@ -69,6 +69,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->cpu_tuple_cost = setting_real(v, SETTING_cpu_tuple_cost);
     out->cpu_index_tuple_cost = setting_real(v, SETTING_cpu_index_tuple_cost);
     out->cpu_operator_cost = setting_real(v, SETTING_cpu_operator_cost);
+    out->cursor_tuple_fraction = (float)setting_real(v, SETTING_cursor_tuple_fraction);
     out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
     out->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
     out->work_mem_bytes = s->own->work_mem_is_auto

@@ -16,6 +16,7 @@ types_sources = files(
   'inet.c',
   'io.c',
   'key_decode.c',
+  'key_extent.c',
   'io_functions.c',
   'kernel_lists.c',
   'jsonb/access.c',

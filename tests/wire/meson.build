@@ -85,6 +85,7 @@ wire_scripts = [
   'test_parallel_load',
   'test_past_histories',
   'test_plans',
+  'test_later_keys',
   'test_wrong_estimates',
   'test_kept_plans',
   'test_thresholds',

@@ -276,10 +276,75 @@ def a_page_reads_other_columns_only_for_its_own_rows() -> None:
         assert "c" in scans_read(f"select * from t order by {rest}"), rest
 
 
+def an_offset_counts_in_the_cost_of_its_limit() -> None:
+    limit, scan = plan_of("select id from t order by id limit 9000 offset 15000")
+    assert limit["Plan Rows"] == 5000 and limit["Startup Cost"] > 0.7 * scan["Total Cost"], limit
+
+
+def a_value_passes_between_integers_of_any_width() -> None:
+    for key, value in ("int8", "5"), ("int2", "5::int8"), ("int4", "5::int2"), ("int8", "5000000000"):
+        before = f"create table k as select i::{key} as id, 0 as n from generate_series(4, 6) i"
+        sql = f"update k set n = v.n from totals v where owner = id and {value} = id returning k.n"
+        assert rows_read(plan_of(sql, before)) <= 13, (key, value)
+        assert rows_of(f"{before}; {sql}") == ([] if value.endswith("0") else [[b"10"]])
+
+
+def a_join_does_not_repeat_costly_calls() -> None:
+    before = """create sequence calls;
+        create function f(int8) returns int8 language plpgsql stable
+        as $$begin return $1 + 0 * nextval('calls'); end$$"""
+    for rows in ("id, f(id) from u order by id limit 5", "id, f(id) from u order by id + 0 limit 5",
+                 "id, f(id) from u where id < 5 offset 0", "* from (select id, f(id) from u) v order by id limit 5",
+                 "owner as id, f(count(*)) from t where owner < 5 group by 1"):
+        sql = f"select sum(f) from (select {rows}) s join t on t.owner = s.id"
+        assert rows_of(f"{before}; {sql}; select currval('calls')") == [[b"5"]], rows
+
+
+def a_cursor_is_planned_for_its_first_rows() -> None:
+    def rows_scanned(sql: str) -> int:
+        count = "select sum(seq_tup_read + idx_tup_fetch) from pg_stat_xact_user_tables"
+        results = c.query(f"begin; {count}; {sql}; {count}; rollback")
+        return int(results[-2].rows[0][0]) - int(results[1].rows[0][0])
+
+    for sql in "select c, name from t join u on u.id = t.b order by t.id", "select * from t order by a, c":
+        declared = f"declare k cursor for {sql}; fetch 3 k; close k"
+        opened = f"do 'declare k cursor for {sql}; r record; begin open k; fetch k into r; close k; end'"
+        for use in declared, opened:
+            assert rows_scanned(use) < 3000, use
+            assert rows_scanned(f"set local cursor_tuple_fraction = 1; {use}") >= 20000, use
+        assert rows_of(f"declare k cursor for {sql}; fetch all k") == rows_of(sql)
+
+
+def a_cursor_that_is_read_to_its_end_changes_to_a_hash_join_in_order() -> None:
+    scans = "select idx_scan from pg_stat_xact_user_tables where relname = 'k'"
+    before = """create table k as select id, 'c' || id as c, nullif(name, 'u3') as name from u where id % 3 = 0;
+        create unique index on k (id); create unique index on k (c); analyze k"""
+    for rest in (", name from t join k on k.id = t.owner", ", name, k.id from t left join k on k.id = t.b",
+                 ", name from t left join k on k.c = t.c", " from t where not exists (select from k where id = t.b)"):
+        sql = f"select t.id{rest} order by t.id desc"
+        for memory in "4MB", "64kB":
+            *_, got, lookups, wanted, _ = c.query(
+                f"begin; {before}; set local work_mem = '{memory}'; set local cursor_tuple_fraction = 0.001;"
+                f"declare r cursor for {sql}; fetch all r; {scans}; {sql}; rollback")
+            assert got.rows == wanted.rows, (sql, memory)
+            assert 0 < int(lookups.rows[0][0]) <= (1000 if memory == "4MB" else 20000), (sql, memory, lookups.rows)
+
+
+def a_list_is_estimated_by_the_common_values_in_it() -> None:
+    before = "create table k as select floor(sqrt(i))::int as v from generate_series(1, 2500) i; analyze k"
+    for test in "in (49, 3, null, 20)", "in (2::int8, 30, 5000000000)", "not in (49, 48)":
+        scan, = plan_of(f"select * from k where v {test}", before)
+        assert abs(scan["Plan Rows"] - scan["Actual Rows"]) <= 2, scan
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
+            an_offset_counts_in_the_cost_of_its_limit, a_value_passes_between_integers_of_any_width,
+            a_join_does_not_repeat_costly_calls, a_cursor_is_planned_for_its_first_rows,
+            a_cursor_that_is_read_to_its_end_changes_to_a_hash_join_in_order,
+            a_list_is_estimated_by_the_common_values_in_it,
             conditions_follow_the_cost_of_functions, a_page_reads_other_columns_only_for_its_own_rows,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,

@@ -20,26 +20,11 @@ static Status make_join(Op *loop, Fallback *f, bool repeats)
     if (f->scan != NULL) {
         f->scan->parent = f->join;
         ((JoinState *)f->join->state)->doubts_sides = true;
+        ((JoinState *)f->join->state)->keeps_order = loop->node->order.n > 0;
         TRY(runtime_filters_fall_back(loop, f->scan));
     }
     /* A hash join keeps its table once it has been restarted. */
     return repeats ? join_stand_in_restart(f->join) : ST_OK;
-}
-
-Status fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, RowReader *kept, bool repeats)
-{
-    ASSERT(!f->is_active && first < chunk_rows(left));
-    TRY(f->join == NULL ? make_join(loop, f, repeats) : ST_OK);
-    chunk_rest(left, first, f->rest_sel, &f->rest);
-    f->kept = kept;
-    if (f->scan == NULL) {
-        rows_read_again(kept);
-    }
-    f->is_active = f->has_rest = true;
-    COUNT_PATH_IF(loop_changes_to_hash, f->scan == NULL);
-    COUNT_PATH_IF(lookups_change_to_hash, f->scan != NULL);
-    loop->stats.hashed++;
-    return ST_OK;
 }
 
 static Status next_right(const Fallback *f, const Chunk **out)
@@ -50,6 +35,50 @@ static Status next_right(const Fallback *f, const Chunk **out)
     ASSERT(answer != EXEC_BLOCKED);
     f->join->ended[1] = rows == NULL;
     *out = rows;
+    return ST_OK;
+}
+
+/* Builds the table before any left row is handed over. If the join would lose their order, the table is dropped. */
+static Status build_for_order(Op *loop, Fallback *f)
+{
+    JoinState *s = f->join->state;
+    const Chunk *in = NULL;
+    for (;;) {
+        ExecAnswer answer;
+        TRY(join_stand_in_step(loop, f->join, in, &answer));
+        ASSERT(answer != EXEC_OUTPUT);
+        if (s->spilled || answer != EXEC_INPUT || f->join->wants == 0) {
+            break;
+        }
+        TRY(next_right(f, &in));
+    }
+    f->is_refused = s->spilled || (join_gives_all_pairs(s) && !join_table_is_unique(s));
+    if (!f->is_refused) {
+        return ST_OK;
+    }
+    s->has_kept_table = false;
+    return fallback_restart(f);
+}
+
+Status fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, RowReader *kept, bool repeats)
+{
+    ASSERT(!f->is_active && first < chunk_rows(left));
+    TRY(f->join == NULL ? make_join(loop, f, repeats) : ST_OK);
+    if (((const JoinState *)f->join->state)->keeps_order && !f->is_refused) {
+        TRY(build_for_order(loop, f));
+    }
+    if (f->is_refused) {
+        return ST_OK;
+    }
+    chunk_rest(left, first, f->rest_sel, &f->rest);
+    f->kept = kept;
+    if (f->scan == NULL) {
+        rows_read_again(kept);
+    }
+    f->is_active = f->has_rest = true;
+    COUNT_PATH_IF(loop_changes_to_hash, f->scan == NULL);
+    COUNT_PATH_IF(lookups_change_to_hash, f->scan != NULL);
+    loop->stats.hashed++;
     return ST_OK;
 }
 

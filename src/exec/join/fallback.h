@@ -3,6 +3,8 @@
  *
  * What a left row gives does not depend on the other left rows, for each kind of join that a loop can do. So the change is possible
  * between any two of them.
+ *
+ * A loop that promises an order changes only if the table fits into memory and no left row can give two rows.
  */
 #ifndef RDB_EXEC_JOIN_FALLBACK_H
 #define RDB_EXEC_JOIN_FALLBACK_H
@@ -15,7 +17,8 @@ typedef struct Fallback {
     Op *scan;        /* of the rows that were looked up; NULL: the loop has kept its right side, */
     RowReader *kept; /* and this reads it */
     bool is_active;
-    Chunk rest; /* of the left chunk that the loop had begun */
+    bool is_refused; /* the hash join would lose the order, so fallback_begin leaves the rows to the loop */
+    Chunk rest;      /* of the left chunk that the loop had begun */
     uint16_t *rest_sel;
     bool has_rest;
 } Fallback;

@@ -120,6 +120,7 @@ typedef struct JoinState {
     bool is_stand_in;  /* its input may be rows that were kept, in chunks of any size */
     bool is_turned;    /* it stands in for a join that has swapped */
     bool doubts_sides; /* nobody has chosen its right side for being the smaller one */
+    bool keeps_order; /* of the left side: it stands in for a loop that promises an order (fallback.h) */
 } JoinState;
 
 /* hash_join.c. Of `s` these read only what does not change after `open`. */
@@ -159,6 +160,8 @@ STATUS join_probe_open(JoinState *s);
 /* After the last tuple. Any thread may call it, with a Ctx of its own. */
 STATUS join_table_index(Ctx *cx, JoinState *s);
 void join_table_clear(JoinState *s);
+/* Of a table that has its index: is it sure that no two tuples have equal keys? */
+bool join_table_is_unique(const JoinState *s);
 /* Rows of s->batch (columns, keys, hashes, sel, n, count are set) look for partners. */
 STATUS join_batch_begin(JoinState *s);
 /* The next output of the batch; *out_n 0: it is done. */

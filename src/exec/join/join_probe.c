@@ -88,6 +88,22 @@ Status join_table_index(Ctx *cx, JoinState *s)
     return s->direct.first == NULL ? make_slots(cx, s) : ST_OK;
 }
 
+bool join_table_is_unique(const JoinState *s)
+{
+    if (s->direct.first != NULL) {
+        return s->direct.is_unique;
+    }
+    for (uint32_t i = 0; i < s->table.count; i++) {
+        const TupleHead *head = tuple_head(&s->table, i);
+        for (uint32_t next = head->next; next != 0; next = tuple_head(&s->table, next - 1)->next) {
+            if (tuple_head(&s->table, next - 1)->hash == head->hash) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 void join_table_clear(JoinState *s)
 {
     join_direct_clear(s);
@@ -448,11 +464,55 @@ static void drop_matched(JoinBatch *b)
     b->n_todo = n;
 }
 
+static void set_right_null(JoinState *s, uint32_t row)
+{
+    for (uint32_t i = s->n_left; i < s->n_left + s->n_right; i++) {
+        if (s->needed[i]) {
+            vec_set_null(&s->own->columns[s->own_at[i]], row);
+            vec_ref(&s->pairs.columns[i], &s->own->columns[s->own_at[i]]);
+        }
+    }
+}
+
+/* The whole batch at once, in its own order. The table is unique, so each row has room for its partner. */
+static uint32_t pairs_in_order(JoinState *s)
+{
+    JoinBatch *b = &s->batch;
+    uint32_t n_pairs = 0, n = 0;
+    ASSERT(!s->spilled && s->condition.state == NULL && (s->kind == LOGICAL_INNER || s->kind == LOGICAL_LEFT));
+    while (b->n_todo > 0) {
+        n_pairs += s->direct.is_unique ? only_round(s, n_pairs) : one_round(s, n_pairs);
+    }
+    ASSERT(n_pairs <= b->n);
+    fill_columns(s, n_pairs, true);
+    for (uint32_t i = 0; i < n_pairs; i++) {
+        b->matched[s->pair_rows[i] / 64] |= UINT64_C(1) << (s->pair_rows[i] % 64);
+    }
+    for (uint32_t i = 0; i < b->n; i++) {
+        const uint32_t row = sel_row(b->sel, i);
+        if (s->kind == LOGICAL_LEFT && !is_matched(b, row)) {
+            set_right_null(s, row);
+        }
+        s->sel[n] = (uint16_t)row;
+        n += s->kind == LOGICAL_LEFT || is_matched(b, row);
+    }
+    s->pairs.count = b->count;
+    s->pairs.sel = s->sel;
+    s->pairs.sel_count = n;
+    b->rest_given = true;
+    show(s);
+    return n;
+}
+
 Status join_batch_next(JoinState *s, uint32_t *out_n)
 {
     JoinBatch *b = &s->batch;
     const bool all_pairs = join_gives_all_pairs(s);
     const bool pairs_wanted = all_pairs || s->node->with_partner;
+    if (s->keeps_order && pairs_wanted) {
+        *out_n = b->rest_given ? 0 : pairs_in_order(s);
+        return ST_OK;
+    }
     while (b->n_todo > 0) {
         uint32_t n = 0;
         uint32_t rounds = 0;

@@ -227,6 +227,9 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
     const uint64_t before = seen->rows + seen->rows_removed;
     TRY(op_next(op->child[1], out, &answer));
     s->work += (double)(seen->rows + seen->rows_removed - before) * COST_FETCH;
+    if (op->node->right->kind == PHYSICAL_INDEX_SCAN && op->node->right->u.scan.key_tests != NULL) {
+        s->work += (double)index_scan_take_failed(op->child[1]) * COST_ENTRY_TEST;
+    }
     *out = answer == EXEC_OUTPUT ? *out : NULL;
     return ST_OK;
 }

@@ -69,7 +69,7 @@ bool join_reads_ahead(JoinState *s, bool is_full)
     is_full &= s->table.count >= op_threshold(s->op, FULL_ROWS_MIN);
     const double wanted = is_full ? (double)s->table.count / FULL_ROWS_FOR_ONE : rows_to_read_ahead(s);
     const RowStore *ahead = s->swap != NULL ? s->swap->ahead : NULL;
-    if (wanted == 0 || !may_swap(s) ||
+    if (wanted == 0 || s->keeps_order || !may_swap(s) ||
         (ahead != NULL && ((double)rows_count(ahead) >= wanted ||
                            collect_is_full(s->op, 2 * rows_bytes(ahead), s->op->exec->env->work_mem_bytes)))) {
         return false;

@@ -20,8 +20,15 @@ Status ranges_open(Op *op, const PhysicalScan *scan, IndexRanges *out)
 {
     *out = (IndexRanges){
         .scan = scan, .index = &scan->relation->indexes[scan->index], .timezone = op->exec->env->facts->timezone};
+    out->given = &out->bounds;
     strbuf_init(&out->bytes, &op->exec->budget);
     return op_exprs_open(op, &scan->bounds, 1, &out->bounds);
+}
+
+void ranges_open_later(const IndexRanges *scan, const PhysicalScan *test, IndexRanges *out)
+{
+    *out = (IndexRanges){.scan = test, .index = scan->index, .timezone = scan->timezone, .given = &scan->bounds};
+    strbuf_init(&out->bytes, scan->bytes.budget);
 }
 
 void ranges_end(IndexRanges *r)
@@ -47,7 +54,7 @@ static Status reserve(Op *op, IndexRanges *r, uint32_t n)
 
 static bool bound_is_null(const IndexRanges *r, int32_t number)
 {
-    return vec_is_null(r->bounds.values[number], 0);
+    return vec_is_null(r->given->values[number], 0);
 }
 
 /*
@@ -74,8 +81,8 @@ static TypePlace append_value(IndexRanges *r, uint32_t column, const ValueType *
 
 static TypePlace append_bound(IndexRanges *r, uint32_t column, int32_t number, TypeSide side)
 {
-    const ValueType *t = &r->bounds.exprs->exprs[number]->type;
-    return append_value(r, column, t, vec_at(r->bounds.values[number], 0), side);
+    const ValueType *t = &r->given->exprs->exprs[number]->type;
+    return append_value(r, column, t, vec_at(r->given->values[number], 0), side);
 }
 
 /* A column that equals one value, or is NULL. false: no row does. */
@@ -249,7 +256,7 @@ static Status add_list(Op *op, IndexRanges *r, uint32_t column, Head head)
         return ST_OK;
     }
     ArrayView a;
-    array_view(vec_at(r->bounds.values[number], 0), &a);
+    array_view(vec_at(r->given->values[number], 0), &a);
     ValueType t = value_type_of(a.elem);
     for (uint32_t i = 0; i < a.n; i++) {
         TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
@@ -316,6 +323,28 @@ Status ranges_compute(Op *op, IndexRanges *r)
         return ctx_nomem(op->exec->cx, r->bytes.len);
     }
     return r->n > 1 ? sort_spans(op, r) : ST_OK;
+}
+
+/* A join may start the scan for each of its rows, with the same long list. */
+Status ranges_compute_later(Op *op, IndexRanges *r, uint32_t column)
+{
+    const bool has_list = r->scan->lists != 0 && !bound_is_null(r, r->scan->equal[column]);
+    const Str list = has_list ? strview_str(vec_at(r->given->values[r->scan->equal[column]], 0)) : STR_LIT("");
+    if (r->list_len > 0 && str_eq(list, (Str){r->bytes.p, r->list_len})) {
+        return ST_OK;
+    }
+    r->n = r->list_len = 0;
+    strbuf_reset(&r->bytes);
+    strbuf_append(&r->bytes, list.p, list.len);
+    TRY(add_from(op, r, column, (uint32_t)r->bytes.len));
+    if (r->bytes.failed) {
+        return ctx_nomem(op->exec->cx, r->bytes.len);
+    }
+    if (r->n > 1) {
+        TRY(sort_spans(op, r));
+    }
+    r->list_len = (uint32_t)list.len;
+    return ST_OK;
 }
 
 /* ---- use ---- */

@@ -21,6 +21,7 @@ typedef struct IndexRanges {
     const CatIndex *index;
     const TimeZone *timezone;
     OpExprs bounds;
+    const OpExprs *given; /* `bounds`; for a later key, those of the scan */
     StrBuf bytes;      /* of all keys; grows only */
     struct IndexSpan { /* one range: offsets into bytes */
         uint32_t low, low_len, high, high_len;
@@ -31,6 +32,7 @@ typedef struct IndexRanges {
     uint32_t max;
     bool whole_keys; /* each is a single key, all its columns given: btree_lookup will do */
     bool is_inexact; /* a bound is long (catalog/method/long_key.h), so ranges_get may give too many entries */
+    uint32_t list_len; /* of a later key: `bytes` begin with the array that the ranges were made from; 0 = none */
     ReadWindow window;
 } IndexRanges;
 
@@ -38,6 +40,9 @@ STATUS ranges_open(Op *op, const PhysicalScan *scan, IndexRanges *out);
 void ranges_end(IndexRanges *r);
 /* Computes the bounds and from them the ranges; none when a bound is NULL. */
 STATUS ranges_compute(Op *op, IndexRanges *r);
+/* The same two for a later key of `scan` (key_tests.h), whose bounds are computed first. The keys begin at `column`. */
+void ranges_open_later(const IndexRanges *scan, const PhysicalScan *test, IndexRanges *out);
+STATUS ranges_compute_later(Op *op, IndexRanges *r, uint32_t column);
 /* The entries of the tree that may be in range i. */
 void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out);
 /* Is this key, which is not cut, in range i? */

@@ -19,6 +19,7 @@
 #include "exec/scan/index_range.h"
 #include "exec/scan/index_ties.h"
 #include "exec/scan/index_values.h"
+#include "exec/scan/key_tests.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
@@ -30,6 +31,8 @@
 
 enum { TIDS = KEPT_TIDS_MAX, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
+STATIC_ASSERT((int)TIDS >= (int)KEY_TESTS_BATCH, "key_tests_next fills the scan's own arrays");
+
 enum { SHORT_RANGE_ROWS = 256 }; /* of a chunk: full vectors, here and above, would cost more to make than to fill */
 
 typedef struct IndexScan {
@@ -39,6 +42,7 @@ typedef struct IndexScan {
     KeptTable kept;
     ScanFilter filter;
     IndexRanges ranges;
+    KeyTests *tests;     /* NULL: no later key has a condition */
     IndexValues *values; /* NULL: no column is taken from the entries */
     BTreeCursor *cursor;
     IndexTies *ties; /* NULL until the cursor meets a long key */
@@ -74,6 +78,9 @@ static Status index_open(Op *op)
     }
     if (st == ST_OK) {
         st = ranges_open(op, scan, &s->ranges);
+    }
+    if (st == ST_OK && scan->key_tests != NULL) {
+        st = key_tests_open(op, &s->ranges, &s->tests);
     }
     if (st == ST_OK) {
         st = scan_filter_open(op, scan, &s->filter);
@@ -173,7 +180,11 @@ static Status read_cursor(Op *op, IndexScan *s, BTreeBatch *io_batch, bool *out_
             return ST_OK;
         }
         TRY(s->misses >= op_threshold(op, DEAD_SKIP_AFTER) ? skip_dead(op, s) : ST_OK);
-        TRY(btree_cursor_next_shorter(op->exec->cx, s->cursor, stop_len, io_batch));
+        if (s->tests != NULL) {
+            TRY(key_tests_next(op->exec->cx, s->tests, s->cursor, stop_len, io_batch));
+        } else {
+            TRY(btree_cursor_next_shorter(op->exec->cx, s->cursor, stop_len, io_batch));
+        }
         if (io_batch->n > 0 || !btree_cursor_place(s->cursor, &place)) {
             return ST_OK;
         }
@@ -220,6 +231,12 @@ void index_scan_read_ahead(Op *op, EntryList *keys)
     IndexScan *s = op->state;
     RowsWanted room;
     rows_read_ahead_by_keys(op->exec->cx, s->ranges.index->tree, s->counts, keys, rows_wanted(op, s, &room));
+}
+
+uint64_t index_scan_take_failed(Op *op)
+{
+    IndexScan *s = op->state;
+    return s->tests != NULL ? key_tests_take_failed(s->tests) : 0;
 }
 
 /* Fills s->tids; none at the end. */
@@ -281,6 +298,9 @@ static Status start(Op *op, IndexScan *s)
     TRY(kept_table_consider(&s->kept, op, &s->map));
     op->stats.lookups += s->kept.is_complete;
     Status st = ranges_compute(op, &s->ranges);
+    if (st == ST_OK && s->tests != NULL) {
+        st = key_tests_compute(op, s->tests, &s->ranges);
+    }
     s->started = true;
     s->at = s->n_tids = s->next_range = s->misses = 0;
     s->fetched = s->addresses = s->visible = 0;
@@ -411,6 +431,7 @@ static void index_end(Op *op)
     btree_cursor_close(s->cursor);
     kept_table_end(&s->kept);
     index_ties_end(s->ties);
+    key_tests_end(s->tests);
     ranges_end(&s->ranges);
     scan_filter_end(&s->filter);
     arena_done(&s->strings);

@@ -25,5 +25,7 @@ static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMa
  */
 STATUS index_scan_list_keys(Op *op, EntryList *io_keys);
 void index_scan_read_ahead(Op *op, EntryList *keys);
+/* How many entries have failed a test of later keys since the last call: work that no count of rows shows. */
+uint64_t index_scan_take_failed(Op *op);
 
 #endif

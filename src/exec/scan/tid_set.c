@@ -153,8 +153,9 @@ Status tid_set_add(TidSet *s, const Tid *tids, size_t n)
     return s->n > s->limit ? make_room(s) : ST_OK;
 }
 
-Status tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const BTreeRange *range)
+Status tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const BTreeRange *range, KeyTests *tests)
 {
+    STATIC_ASSERT((int)BATCH_TIDS >= (int)KEY_TESTS_BATCH, "key_tests_next fills the batch");
     const Exec *e = s->op->exec;
     Tid tids[BATCH_TIDS];
     BTreeBatch batch = {.tids = tids, .max = BATCH_TIDS};
@@ -166,7 +167,10 @@ Status tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const B
     Status st;
     do {
         st = ctx_poll(e->cx);
-        st = st == ST_OK ? btree_cursor_next(e->cx, cursor, &batch) : st;
+        if (st == ST_OK) {
+            st = tests != NULL ? key_tests_next(e->cx, tests, cursor, 0, &batch)
+                               : btree_cursor_next(e->cx, cursor, &batch);
+        }
         st = st == ST_OK ? tid_set_add(s, tids, batch.n) : st;
     } while (st == ST_OK && batch.n > 0);
     btree_cursor_close(cursor);

@@ -8,7 +8,7 @@
 #ifndef RDB_EXEC_TID_SET_H
 #define RDB_EXEC_TID_SET_H
 
-#include "exec/exec_int.h"
+#include "exec/scan/key_tests.h"
 
 typedef struct TidSet {
     Op *op;
@@ -38,7 +38,8 @@ void tid_set_done(TidSet *s); /* leaves it empty; a zeroed set is allowed */
 /* In any order, repeats allowed. */
 STATUS tid_set_add(TidSet *s, const Tid *tids, size_t n);
 /* Adds the TIDs of the entries in a range of a B+tree, and tells a SERIALIZABLE transaction that the range was read. */
-STATUS tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const BTreeRange *range);
+STATUS tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const BTreeRange *range,
+                         KeyTests *tests /* NULL = none */);
 STATUS tid_set_sort(TidSet *s);
 /* Keeps in `s` what `other` has too. A TID that meets a whole page becomes that page, because only a recheck can tell. Sorts both. */
 STATUS tid_set_intersect(TidSet *s, TidSet *other);

@@ -7,7 +7,7 @@
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/method/source.h"
-#include "exec/scan/index_range.h"
+#include "exec/scan/key_tests.h"
 #include "os/thread.h"
 #include "storage/object/page_owner.h"
 #include "txn/purge/page_tids.h"
@@ -17,29 +17,42 @@
 
 /* ---- ranges of a B+tree ---- */
 
+typedef struct RangeSource {
+    IndexRanges ranges;
+    KeyTests *tests; /* NULL: no later key has a condition */
+} RangeSource;
+
 static Status open_ranges(Op *op, const TidSource *source, void *state)
 {
-    return ranges_open(op, &source->scan, state);
+    RangeSource *s = state;
+    TRY(ranges_open(op, &source->scan, &s->ranges));
+    return key_tests_open(op, &s->ranges, &s->tests);
 }
 
 static Status collect_ranges(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
-    IndexRanges *r = state;
+    RangeSource *s = state;
+    IndexRanges *r = &s->ranges;
     op_exprs_restart(&r->bounds);
     TRY(ranges_compute(op, r));
+    if (s->tests != NULL) {
+        TRY(key_tests_compute(op, s->tests, r));
+    }
     io_set->inexact |= r->is_inexact;
     for (uint32_t i = 0; i < r->n; i++) {
         BTreeRange range;
         ranges_read_ahead(op, r, i, NULL, NULL);
         ranges_get(r, i, &range);
-        TRY(tid_set_add_range(io_set, source->scan.relation, r->index->tree, &range));
+        TRY(tid_set_add_range(io_set, source->scan.relation, r->index->tree, &range, s->tests));
     }
     return ST_OK;
 }
 
 static void end_ranges(void *state)
 {
-    ranges_end(state);
+    RangeSource *s = state;
+    key_tests_end(s->tests);
+    ranges_end(&s->ranges);
 }
 
 /* ---- ctid ---- */
@@ -174,7 +187,7 @@ static void end_members(void *state)
 /* ---- all kinds ---- */
 
 static const TidSourceClass *const classes[TID_SOURCE_KIND_COUNT] = {
-    [TID_SOURCE_RANGES] = &(const TidSourceClass){sizeof(IndexRanges), open_ranges, collect_ranges, end_ranges},
+    [TID_SOURCE_RANGES] = &(const TidSourceClass){sizeof(RangeSource), open_ranges, collect_ranges, end_ranges},
     [TID_SOURCE_METHOD] = &METHOD_SOURCE,
     [TID_SOURCE_CTID] = &(const TidSourceClass){sizeof(OpExprs), open_ctid, collect_ctid, end_ctid},
     [TID_SOURCE_AND] = &(const TidSourceClass){sizeof(Members), open_members, collect_and, end_members},

@@ -176,6 +176,13 @@ static Status safe_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t ri
     return ST_OK;
 }
 
+/* A cursor that is planned for its first rows may be read to its end. The executor checks the rest (exec/join/fallback.h). */
+static bool may_hash_in_order(const Planner *p, const Physical *loop)
+{
+    return p->limit_is_guess && loop->u.join.restarts &&
+           (physical_gives_one_side(&loop->u.join) || join_is_single_row(loop->right));
+}
+
 /* A statement that locks rows must meet them as planned, and needs to know each row's partners (partners.c). */
 static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *loop)
 {
@@ -183,8 +190,8 @@ static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *lo
     const Planner *p = g->p;
     const unsigned obstacles =
         EXPR_HAS_VOLATILE | (loop->u.join.restarts && p->subplans.n < SUBPLANS_MAX ? 0 : EXPR_HAS_SUBLINK);
-    return !g->keeps_order && !p->in_trial && p->plan->statement->read_only && p->settings->enable_hashjoin &&
-           !(facts_of_all(conds) & obstacles) && !join_is_single_row(loop->left);
+    return (!g->keeps_order || may_hash_in_order(p, loop)) && !p->in_trial && p->plan->statement->read_only &&
+           p->settings->enable_hashjoin && !(facts_of_all(conds) & obstacles) && !join_is_single_row(loop->left);
 }
 
 /*
@@ -213,7 +220,7 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     const Leaf *looked_up = t->method != JOIN_LOOP ? &g->v[join_first(right)] : NULL;
     PhysicalJoin *j = &loop->u.join;
     JoinKeys keys = {0};
-    bool may = j->restarts == (looked_up != NULL) && may_fall_back(g, conds, loop);
+    bool may = j->restarts == (looked_up != NULL) && !t->has_right_order && may_fall_back(g, conds, loop);
     TRY(may && looked_up != NULL ? may_be_read_whole(g, looked_up, &may) : ST_OK);
     if (!may) {
         return ST_OK;
@@ -227,5 +234,11 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     TRY(join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
                        &j->fallback));
     j->change = price_change(loop, fmax(1, loop->left->cost.rows * g->first_part), pairs);
+    if (g->p->limit_is_guess && g->first_part < 1) { /* The planned number of look-ups deserves no trust. */
+        j->change.run = fmin(j->change.run, right_rows * COST_HASH_ROW);
+    }
+    if (g->keeps_order && !physical_gives_one_side(j) && j->fallback->u.join.condition.n > 0) {
+        j->fallback = NULL;
+    }
     return ST_OK;
 }

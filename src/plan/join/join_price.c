@@ -343,7 +343,7 @@ static bool is_named(const Planner *p, const Rel *scan, const Exprs *conds, int1
 
 /*
  * Could an index of the leaf's table use one of the join's conditions, with values from the left side? All columns before that one must
- * be bound too. Sure only when it is planned.
+ * be bound too, or have few values. Sure only when it is planned.
  */
 static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds)
 {
@@ -362,16 +362,16 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     }
     for (uint32_t i = 0; i < t->n_indexes; i++) {
         const CatIndex *x = &t->indexes[i];
-        for (uint32_t k = 0; k < x->n_keys && scan_may_use(p, t, x); k++) {
+        for (uint32_t k = 0, unbound = 0; k < x->n_keys && scan_may_use(p, t, x); k++) {
             int16_t attribute = x->columns[k].attnum;
             if (attribute == 0 && x->computed->n_inputs > 0) { /* f(a): looked for as a */
                 attribute = (int16_t)(x->computed->inputs[0] + 1);
             }
-            if (is_named(p, r, conds, attribute)) {
+            if (is_named(p, r, conds, attribute) && (unbound == 0 || scan_may_skip(p, t, x, unbound))) {
                 return true;
             }
             if (!is_named(p, r, &leaf->conds, attribute) && (own == NULL || !is_named(p, r, own, attribute))) {
-                break;
+                unbound |= UINT32_C(1) << k;
             }
         }
     }

@@ -88,7 +88,7 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
         if (!useful) {
             continue;
         }
-        s->n_bounded += m.n_used > 0;
+        s->n_bounded += m.n_used > 0 || m.tested.n > 0;
         /* A plan may be kept while the table grows: one row by a unique index is never the wrong choice. */
         double its = m.one_row && c->enable_indexscan ? 0 : price(s, &m) + (c->enable_indexscan ? 0 : COST_DISABLED);
         const bool cheaper = its < *io_best || (its == *io_best && m.n_equal > io->n_equal);
@@ -150,7 +150,7 @@ static Status choose_by_guesses(Scan *s, const Exprs *written, Match *out)
 static bool is_worth_sampling(const Scan *s, const Match *m)
 {
     enum { WORTH_COST = 50 };
-    const bool is_bounded = m->source != NULL || m->n_used > 0;
+    const bool is_bounded = m->source != NULL || m->n_used > 0 || m->skips;
     return m->cost.total > plan_threshold(s->p, WORTH_COST) && s->rare == NULL && s->common == NULL &&
            (s->p->in_join || !is_bounded);
 }
@@ -259,16 +259,6 @@ static Status whole(Planner *p, const Exprs *conds, const Expr **out)
     return conds->n > 0 ? expr_and(&p->b, conds->v, conds->n, out) : ST_OK;
 }
 
-/* For EXPLAIN: all conditions that bound the scan, also those that the filter tests again. */
-static Status show_bounds(const Scan *s, const Match *m, PhysicalScan *io)
-{
-    const Expr *used[KEYS_MAX + 2];
-    for (uint32_t i = 0; i < m->n_used; i++) {
-        used[i] = s->conds->v[m->used[i]];
-    }
-    return expr_and(&s->p->b, used, m->n_used, &io->index_condition);
-}
-
 /* Gives the node its way to the rows. `done` are the conditions which that decides, and `io_rest` those that remain to be tested. */
 static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_rest, PhysicalScan *io)
 {
@@ -295,7 +285,7 @@ static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_
     io->table_rows = s->rows;
     io->table_cost = cost_scan(s->relation, s->pages * COST_COLD_SCAN);
     TRY(whole(p, done, &io->index_condition));
-    TRY(scan_make_bounds(p, m, io));
+    TRY(scan_make_bounds(s, m, io));
     return is_changed(s->r->l) ? build_condition(p, done, &io->recheck) : ST_OK;
 }
 
@@ -322,7 +312,9 @@ static Status make_node(Scan *s, const Match *m, Physical **out)
     TRY(left_over(p, m, s->conds, &rest, &done));
     TRY(whole(p, &rest, &x->condition));
     TRY(make_access(s, m, &done, &rest, x));
-    TRY(m->index != NULL && m->n_used > m->n_done ? show_bounds(s, m, x) : ST_OK);
+    if (m->index != NULL && (m->n_used > m->n_done || m->tested.n > 0)) {
+        TRY(scan_index_condition(s, m, &x->index_condition)); /* EXPLAIN also shows those that the filter tests again. */
+    }
     TRY(build_condition(p, &rest, &x->filter));
     ColumnId *ids = ARENA_ARRAY(p->b.arena, ColumnId, l->columns.n);
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, l->columns.n);

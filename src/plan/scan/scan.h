@@ -4,6 +4,7 @@
  *   scan.c         the choice between pages, an index and a bitmap; making the node
  *   scan_match.c   what a B+tree index can do: bounds and order
  *   scan_bound.c   what one condition says about one key
+ *   scan_skip.c    what tests of later keys cost, and when they skip
  *   scan_bitmap.c  sets of TIDs, with AND and OR
  *   scan_ctids.c   ranges of ctid
  */
@@ -43,6 +44,13 @@ typedef struct Scan {
     CtidRange ctids;
 } Scan;
 
+/* A later key with conditions (key_test.h). */
+typedef struct TestedKey {
+    uint32_t key;
+    double n_ranges;
+    uint32_t n_conds; /* of Match.tested_conds, that are on this key or an earlier one */
+} TestedKey;
+
 /* What an index can do for the scan. */
 typedef struct Match {
     const CatIndex *index; /* NULL: read the pages */
@@ -57,6 +65,11 @@ typedef struct Match {
     uint32_t n_used;
     uint32_t done[KEYS_MAX + 2]; /* and those of them that the bounds decide completely */
     uint32_t n_done;
+    PLAN_VEC(TestedKey) tested;
+    Exprs tested_conds;
+    uint64_t fixed;             /* bit k: a test leaves key k one value */
+    bool skips;                 /* the tests are expected to spare the scan most entries */
+    PhysicalCost tree_cost;     /* of finding the TIDs that the bounds and the tests leave */
     const Expr *keys[KEYS_MAX]; /* those that are computed, over the scan's columns; NULL = a column */
     const Expr *predicate;      /* of a partial index, likewise */
     bool one_row;               /* all keys of a unique index are given */
@@ -90,7 +103,9 @@ STATUS scan_match_computed(Scan *s, uint32_t number, Match *out, bool *out_usabl
 STATUS scan_match(Scan *s, uint32_t number, Match *out, bool *out_useful);
 /* Can a scan take these attributes from the entries of the index? */
 bool scan_is_index_only(const Planner *p, const CatIndex *x, const int16_t *attributes, uint32_t n);
-STATUS scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io);
+STATUS scan_make_bounds(const Scan *s, const Match *m, PhysicalScan *io);
+/* AND of the conditions that the bounds and the tests come from. */
+STATUS scan_index_condition(const Scan *s, const Match *m, const Expr **out);
 /* Pages read for each of `loops` scans that fetch `n` of `pages` at random. */
 double scan_page_fetches(double pages, double n, double loops);
 /* Of a page of the table or an index that is read at random. */
@@ -101,6 +116,11 @@ double scan_rebuild_cost(const Scan *s);
 PhysicalCost scan_tree_cost(const Scan *s, double entries);
 /* What a scan costs more under SERIALIZABLE when no key bounds it. */
 double scan_unbounded_cost(const Scan *s);
+
+/* ---- scan_skip.c ---- */
+
+/* Corrects tree_cost, which is that of the bounds alone, by the tests of `m`. Sets `skips`. */
+void scan_cost_tests(const Scan *s, Match *m);
 
 /* ---- scan_bitmap.c ---- */
 

@@ -39,22 +39,25 @@ static double whole_cost(const Scan *s, const PhysicalCost *source)
 
 static Status offer_ranges(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found)
 {
-    const Expr *used[KEYS_MAX + 2];
     Match m;
     TRY(scan_match(s, number, &m, out_found));
     if (!*out_found) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < m.n_used; i++) {
-        used[i] = s->conds->v[m.used[i]];
         out_covered[m.used[i]] = true;
     }
+    for (uint32_t k = 0; k < m.tested_conds.n; k++) {
+        for (uint32_t i = 0; i < s->conds->n; i++) {
+            out_covered[i] |= s->conds->v[i] == m.tested_conds.v[k];
+        }
+    }
     out->kind = TID_SOURCE_RANGES;
-    out->exact = m.n_done >= m.n_used;
-    out->cost = scan_tree_cost(s, fmax(1, s->rows * m.part));
+    out->exact = m.n_done >= m.n_used && m.tested.n == 0;
+    out->cost = m.tree_cost;
     out->cost.total += m.n_used == m.not_null ? scan_unbounded_cost(s) : 0;
-    TRY(scan_make_bounds(s->p, &m, &out->scan));
-    return expr_and(&s->p->b, used, m.n_used, &out->condition);
+    TRY(scan_make_bounds(s, &m, &out->scan));
+    return scan_index_condition(s, &m, &out->condition);
 }
 
 /* Who finds TIDs by this index. */

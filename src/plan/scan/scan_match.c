@@ -8,8 +8,10 @@
 #include "catalog/method/covering.h"
 #include "plan/facts.h"
 #include "plan/join/join.h"
+#include "plan/scan/key_test.h"
 #include "plan/scan/scan.h"
 #include "storage/frozen/frozen.h"
+#include "types/key_extent.h"
 #include "types/text/collator.h"
 
 /* ---- bounds ---- */
@@ -129,6 +131,54 @@ static Status match_key(const Scan *s, uint32_t k, Match *m, bool *out_equal)
     return ST_OK;
 }
 
+/* ---- later keys ---- */
+
+/* The bounds that key k would have if all keys before it had equalities. */
+static Status match_later_key(const Scan *s, const Match *m, uint32_t k, Match *out)
+{
+    *out = (Match){.index = m->index, .n_equal = k};
+    memcpy(out->keys, m->keys, sizeof out->keys);
+    return match_key(s, k, out, &(bool){false});
+}
+
+/* Bounds are computed first. A value from an outer row that may fail stays where other conditions can guard it. */
+static bool needs_guard(const ExprBound *b)
+{
+    const unsigned facts = b->kind != 0 && b->value != NULL ? b->value->facts : 0;
+    return (facts & EXPR_HAS_EXEC_PARAM) && (facts & (EXPR_HAS_LEAK | EXPR_HAS_SUBLINK));
+}
+
+static Status add_test(const Scan *s, uint32_t k, Match *m)
+{
+    Match later;
+    TRY(match_later_key(s, m, k, &later));
+    if (later.n_used == 0 || (k == m->n_equal && later.lists == 0)) { /* Of that key only a list may be left. */
+        return ST_OK;
+    }
+    if (needs_guard(&later.equal[k]) || needs_guard(&later.low) || needs_guard(&later.high) ||
+        needs_guard(&later.prefix)) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < later.n_used; i++) {
+        TRY(PUSH(s->p, &m->tested_conds, s->conds->v[later.used[i]]));
+    }
+    m->fixed |= (uint64_t)(later.n_equal > k && later.lists == 0) << k;
+    const double n_ranges = count_ranges(m, NULL, false) * count_ranges(&later, NULL, false);
+    return PUSH(s->p, &m->tested, ((TestedKey){k, n_ranges, m->tested_conds.n}));
+}
+
+static Status match_later_keys(const Scan *s, Match *m)
+{
+    const CatKeyColumn *keys = m->index->columns;
+    for (uint32_t k = 1; k < m->index->n_keys && type_key_extent(&keys[k - 1].type).end != KEY_END_UNKNOWN; k++) {
+        const bool is_read = keys[k].attnum == 0 || s->ids[keys[k].attnum] != 0;
+        if (is_read && k >= m->n_equal + (m->lists == 0)) {
+            TRY(add_test(s, k, m));
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- order ---- */
 
 /* Is e the index's key k? */
@@ -150,12 +200,12 @@ static bool is_key(const Scan *s, const Match *m, uint32_t k, const Expr *e)
 
 static bool has_one_value(const Match *m, uint32_t k)
 {
-    return k < m->n_equal && !(m->lists >> k & 1);
+    return k < m->n_equal ? !(m->lists >> k & 1) : m->fixed >> k & 1;
 }
 
 static Status is_fixed(const Scan *s, const Match *m, const Expr *e, bool *out)
 {
-    for (uint32_t k = 0; k < m->n_equal; k++) {
+    for (uint32_t k = 0; k < m->index->n_keys; k++) {
         if (has_one_value(m, k) && is_key(s, m, k, e)) {
             *out = true;
             return ST_OK;
@@ -263,6 +313,7 @@ static double cost_rows_pages(const Scan *s, const Match *m, double rows, double
     double pages = ceil(m->part * s->pages);
     double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * page
                                 : c->random_page_cost + fmax(0, pages - 1) * c->seq_page_cost + pages * rebuild;
+    in_order = m->tested.n > 0 ? fmin(in_order, at_random) : in_order; /* Most of those pages may be left out. */
     double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
     correlation *= m->index->n_keys > 1 ? 0.75 : 1;
     return at_random + correlation * correlation * (in_order - at_random);
@@ -366,8 +417,12 @@ static void cost_index(const Scan *s, Match *m)
     for (uint32_t i = 0; i < m->n_used && !m->one_row && s->p->outer != NULL && s->p->outer->subplan; i++) {
         m->part = fmin(m->part, part_for_outer_key(s->p, used[i]));
     }
-    const double rows = fmax(1, s->rows * m->part);
-    m->cost = scan_tree_cost(s, rows);
+    m->tree_cost = scan_tree_cost(s, fmax(1, s->rows * m->part));
+    if (m->tested.n > 0) {
+        scan_cost_tests(s, m);
+    }
+    const double rows = m->tree_cost.rows;
+    m->cost = m->tree_cost;
     m->cost.total += cost_if_index_only(s, m, rows, cost_rows_pages(s, m, rows, fmax(1, s->p->loops))) +
                      rows * (c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
     m->cost.total += m->lists != 0 ? (count_ranges(m, NULL, false) - 1) * log2(s->rows + 1) * c->cpu_operator_cost : 0;
@@ -410,11 +465,15 @@ Status scan_match(Scan *s, uint32_t number, Match *m, bool *out_useful)
     for (uint32_t k = 0; k < x->n_keys && equal; k++) {
         TRY(match_key(s, k, m, &equal));
     }
+    if (m->n_used < s->conds->n) {
+        TRY(match_later_keys(s, m));
+    }
     m->one_row = m->n_equal == x->n_keys && m->lists == 0 && is_unique(s, m);
     TRY(s->order != NULL ? match_order(s, m) : ST_OK);
     *out_useful = m->n_used > 0 || m->n_sorted > 0 || m->predicate != NULL;
-    if (*out_useful) {
+    if (*out_useful || m->tested.n > 0) {
         cost_index(s, m);
+        *out_useful |= m->skips || !s->p->settings->enable_seqscan; /* Pages are tested faster than all entries. */
     }
     return ST_OK;
 }
@@ -431,35 +490,65 @@ static Status add_bound(Planner *p, const ExprBound *b, Exprs *bounds, int32_t *
     return PUSH(p, bounds, b->value);
 }
 
-Status scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io)
+/* For the keys from `first` on. */
+static Status make_ranges(Planner *p, const Match *m, uint32_t first, Exprs *bounds, PhysicalScan *io)
 {
     int32_t *equal = ARENA_ARRAY(p->b.arena, int32_t, m->n_equal);
-    Exprs bounds = {0};
     if (equal == NULL) {
         return plan_nomem(p);
     }
-    for (uint32_t i = 0; i < m->n_equal; i++) {
+    for (uint32_t i = first; i < m->n_equal; i++) {
         if (m->equal[i].kind == EXPR_BOUND_NULL) {
             equal[i] = -2 - (int32_t)i;
         } else {
-            TRY(add_bound(p, &m->equal[i], &bounds, &equal[i]));
+            TRY(add_bound(p, &m->equal[i], bounds, &equal[i]));
         }
     }
-    io->index = m->number;
-    io->backward = m->backward;
     io->equal = equal;
     io->n_equal = m->n_equal;
     io->lists = m->lists;
     io->not_null = m->not_null;
-    TRY(add_bound(p, &m->low, &bounds, &io->low));
-    TRY(plan_append(p, &bounds, &m->more_low));
-    TRY(add_bound(p, &m->high, &bounds, &io->high));
-    TRY(plan_append(p, &bounds, &m->more_high));
-    TRY(add_bound(p, &m->prefix, &bounds, &io->prefix));
+    TRY(add_bound(p, &m->low, bounds, &io->low));
+    TRY(plan_append(p, bounds, &m->more_low));
+    TRY(add_bound(p, &m->high, bounds, &io->high));
+    TRY(plan_append(p, bounds, &m->more_high));
+    TRY(add_bound(p, &m->prefix, bounds, &io->prefix));
     io->n_more_low = m->more_low.n;
     io->n_more_high = m->more_high.n;
     io->low_inclusive = m->low.kind == EXPR_BOUND_GE;
     io->high_inclusive = m->high.kind == EXPR_BOUND_LE;
+    return ST_OK;
+}
+
+Status scan_make_bounds(const Scan *s, const Match *m, PhysicalScan *io)
+{
+    Exprs bounds = {0};
+    const PhysicalKeyTest **link = &io->key_tests;
+    TRY(make_ranges(s->p, m, 0, &bounds, io));
+    for (uint32_t i = 0; i < m->tested.n; i++) {
+        PhysicalKeyTest *test = ARENA_NEW(s->p->b.arena, PhysicalKeyTest);
+        Match later;
+        if (test == NULL) {
+            return plan_nomem(s->p);
+        }
+        test->key = m->tested.v[i].key;
+        TRY(match_later_key(s, m, test->key, &later));
+        TRY(make_ranges(s->p, &later, test->key, &bounds, &test->ranges));
+        *link = test;
+        link = &test->next;
+    }
+    io->index = m->number;
+    io->backward = m->backward;
     io->bounds = (PhysicalExprs){.exprs = bounds.v, .n = bounds.n};
     return ST_OK;
+}
+
+Status scan_index_condition(const Scan *s, const Match *m, const Expr **out)
+{
+    Exprs all = {0};
+    for (uint32_t i = 0; i < m->n_used; i++) {
+        TRY(PUSH(s->p, &all, s->conds->v[m->used[i]]));
+    }
+    TRY(plan_append(s->p, &all, &m->tested_conds));
+    return expr_and(&s->p->b, all.v, all.n, out);
 }

@@ -313,7 +313,7 @@ Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
     enum { CURSOR_ROWS = 10 };
     const bool can_be_exact = searches_exactly(&s->relation->indexes[number]);
-    const bool is_limited = s->order != NULL && s->order->limit >= 0;
+    const bool is_limited = s->order != NULL && s->order->limit >= 0 && !s->p->limit_is_guess;
     const bool is_cursor = s->p->plan->statement->n_places > 0 && can_be_exact;
     PhysicalNearest nearest = {0};
     double passing = 0;

@@ -34,13 +34,22 @@ bool portal_wants_binary(const Portal *p)
 
 /* ---- DECLARE ---- */
 
+void cursor_prepare(Session *s, Statement *st, bool collects_rows)
+{
+    cursor_wants_places(s, st);
+    if (st->is_cursor && st->wants_first_rows == collects_rows) {
+        st->wants_first_rows = !collects_rows;
+        statement_forget_plan(s, st);
+    }
+}
+
 static Status open_cursor(Session *s, const AstDeclareCursorStmt *stmt, const Portal *from, Portal **out)
 {
     const Statement *declare = from->statement;
     Source *source;
     TRY(source_copy(s, declare->source, stmt->query, declare->text, &source));
     Statement *query = &source->statements[0];
-    cursor_wants_places(s, query);
+    cursor_prepare(s, query, (stmt->options & (AST_CURSOR_SCROLL | AST_CURSOR_HOLD)) != 0);
     query->n_given = declare->n_params;
     query->given = arena_copy(&source->arena, declare->params, query->n_given * sizeof(Oid));
     Arena *outer = s->cx.arena;

@@ -262,7 +262,7 @@ Status frame_open(Frame *f, Statement *st, const FrameCursor *how, Portal **out_
         return err_set(&s->error, ST_DUPLICATE_CURSOR, "cursor \"%s\" already in use", how->name);
     }
     if (how->name != NULL) {
-        cursor_wants_places(s, st);
+        cursor_prepare(s, st, how->scroll != FRAME_NO_SCROLL);
     }
     f->opens_cursor = true;
     Status status = enter_statement(f, st, how->variables, how->name, &p);

@@ -522,6 +522,7 @@ typedef struct PlanFor {
     bool hides_values;          /* of the statistics */
     const GivenRelations *over; /* NULL = none */
     bool cursor;                /* rows may be changed through it */
+    bool first_rows;            /* PlanSettings.wants_first_rows */
     bool literals;              /* its parameters stand for literals (text_cache.c) */
     bool rows;                  /* its parameters are the columns of rows that are handed in */
     bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
@@ -549,6 +550,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
     PlanSettings settings = s->own->planning;
     settings.narrow_reads = txn_records_reads(s->txn);
+    settings.wants_first_rows = use->first_rows;
     settings.unindexed = s->own->filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
     arena_done(&asked.arena);
@@ -823,6 +825,7 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
     TRY(param_types(s, l, &types));
     const PlanFor use = {.params = params,
                          .cursor = st->is_cursor,
+                         .first_rows = st->wants_first_rows,
                          .rows = st->takes_rows,
                          .prepared = !(*io_plan)->has_variables && st->analysed};
     const uint32_t n_params = l->n_params;
@@ -988,6 +991,7 @@ Status plan_may_run(Session *s, Plan *p)
 static PlanFor kept_use(const Statement *st)
 {
     return (PlanFor){.is_kept = true,
+                     .first_rows = st->wants_first_rows,
                      .cursor = st->is_cursor,
                      .literals = st->source->n_params > 0,
                      .rows = st->takes_rows,

@@ -2,6 +2,7 @@
  * types/numeric/num_order.c: numeric's order, hashes and keys, the same for every representation of a value.
  */
 #include "base/rng.h"
+#include "types/numeric/key_length.h"
 #include "types/numeric/num_limbs.h"
 
 int num_sign(const Num *x)
@@ -181,6 +182,20 @@ static void key_digits(const char *digits, size_t n, int32_t dweight, bool negat
         strbuf_putc(out, (char)((pair + 1) ^ flip));
     }
     strbuf_putc(out, (char)flip);
+}
+
+size_t num_key_length(Str bytes, uint8_t flip)
+{
+    if (bytes.len == 0) {
+        return 0;
+    }
+    const uint8_t first = (uint8_t)bytes.p[0] ^ flip, sign = first < KEY_ZERO ? 0xff : 0;
+    if (first == KEY_NEG_INF || first == KEY_ZERO || first >= KEY_INF) {
+        return 1;
+    }
+    const size_t head = (first ^ sign) == KEY_SMALL || (first ^ sign) == KEY_LARGE ? 4 : 1;
+    const char *end = head < bytes.len ? memchr(bytes.p + head, sign ^ flip, bytes.len - head) : NULL;
+    return end != NULL ? (size_t)(end - bytes.p) + 1 : 0;
 }
 
 void num_key(const Num *x, StrBuf *out)

@@ -15,6 +15,11 @@ def keys_of(q: Queries, table: Table) -> Scope:
     return [Column(f"x.{name}", KIND_OF[name]) for name in dict.fromkeys(names)]
 
 
+def with_gaps(q: Queries, keys: Scope) -> Scope:
+    """Sometimes leaves out keys before the last, so that the scan tests index entries or skips."""
+    return [key for key in keys[:-1] if q.dice.chance(.7)] + keys[-1:]
+
+
 def keyset(q: Queries, table: Table, keys: Scope) -> str:
     """The rows behind one row, as a comparison of rows or spelled out."""
     dice, sign = q.dice, q.dice.one("<", ">")
@@ -37,7 +42,7 @@ def at_bound(q: Queries, table: Table) -> str:
 
 def like_a_row(q: Queries, table: Table, keys: Scope) -> str:
     """Takes the leading keys from a row, so that the search finds something."""
-    *equal, last = keys
+    *equal, last = with_gaps(q, keys)
     rest = f"from {table.name} x where id = ‹{1 + q.dice.number()}› order by 1 limit 1"
     inexact = q.dice.maybe(.5 * (last.kind == "text"), *(f"{last.text} like '{start}%7'" for start in "wa"))
     return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal),
@@ -57,7 +62,7 @@ def condition(q: Queries, table: Table, depth: int = 2) -> str:
         return at_bound(q, table)
 
     def prefix() -> str:
-        *equal, last = keys[:dice.randint(1, 4)]
+        *equal, last = with_gaps(q, keys[:dice.randint(1, 4)])
         tests = [dice.maybe(.3, q.comparison([key])) or f"{key.text} = {q.constant(key.kind)}" for key in equal]
         tests += [q.condition([last], dice.chance(.3)) for _ in range(dice.choice([1, 1, 2]))]
         return " and ".join(opt(test, "true") for test in tests + [f"x.{dice.choice(PREDICATES)}"] * dice.chance(.2))

@@ -27,7 +27,7 @@ SETTINGS = {
     "debug_execution": (.2, ["small_vectors", "small_vectors", "files", "files", "equal_hashes", "'all'"]),
     "work_mem": (.3, ["'64kB'", "'64kB'", "'256kB'", "'1MB'"]),
     "parallel_setup_cost": (.2, ["0"]), "force_parallel_mode": (.2, ["on"]), "random_page_cost": (.15, ["0.1"]),
-    "plan_cache_mode": (.3, ["force_generic_plan"]),
+    "plan_cache_mode": (.3, ["force_generic_plan"]), "cursor_tuple_fraction": (.3, ["0"]),
 }
 # Ways to scan, to join and to group. Each choice names the methods that it turns off.
 DISABLED = [["seqscan", "seqscan indexscan", "seqscan indexscan", "seqscan bitmapscan", "indexscan bitmapscan"],
