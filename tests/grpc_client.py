@@ -41,9 +41,10 @@ def message_type(name):
 
 
 def declaration_of(method):
-    declared = descriptor_pb2.MethodDescriptorProto()
-    FACTORY.pool.FindMethodByName(method).CopyToProto(declared)
-    return declared
+    """From its file: protobuf's pure Python implementation keeps the declaration of nothing smaller."""
+    found = FACTORY.pool.FindMethodByName(method)
+    file = descriptor_pb2.FileDescriptorProto.FromString(found.containing_service.file.serialized_pb)
+    return file.service[found.containing_service.index].method[found.index]
 
 
 QueryRequest, QueryResponse = message_type("rustdb.v1.QueryRequest"), message_type("rustdb.v1.QueryResponse")

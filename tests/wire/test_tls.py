@@ -133,9 +133,9 @@ def a_wrong_server_is_found_out():
 
 
 def the_shell_says_how_it_is_connected():
-    for program in ("psql", "shell"):
-        expect(client(program, sql="\\conninfo", sslmode="require"), 0,
-               "SSL connection (protocol: TLSv1.3, cipher: TLS_AES_256_GCM_SHA384, compression: off")
+    expect(client("psql", sql="\\conninfo", sslmode="require"), 0, "TLS_AES_256_GCM_SHA384")  # 18 prints a table
+    expect(client("shell", sql="\\conninfo", sslmode="require"), 0,
+           "SSL connection (protocol: TLSv1.3, cipher: TLS_AES_256_GCM_SHA384, compression: off")
     uri = f"postgresql://postgres@localhost:{shared.port}/postgres?sslmode=verify-full&sslrootcert={ca.root}"
     done = subprocess.run([PROGRAM, "shell", uri, "-c", "\\conninfo"], capture_output=True, text=True, check=False)
     assert "TLSv1.3" in done.stdout, done

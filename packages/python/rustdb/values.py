@@ -219,6 +219,12 @@ def load_bytea(text: str) -> bytes:
     return text.encode().decode("unicode_escape").encode("latin1")
 
 
+def load_time(text: str) -> datetime.time:
+    if text.startswith("24"):  # Python 3.14 would make it the day's beginning.
+        raise ValueError("hour must be in 0..23")
+    return datetime.time.fromisoformat(text)
+
+
 def load_interval(text: str) -> datetime.timedelta:
     """A year has 365 days and a month 30, as in psycopg."""
     found = INTERVAL.fullmatch(text)
@@ -247,9 +253,9 @@ TYPES: tuple[tuple[int, int, Loader], ...] = (
     (16, 1000, "t".__eq__), (17, 1001, load_bytea), (18, 1002, str), (19, 1003, str), (20, 1016, int), (21, 1005, int),
     (23, 1007, int), (25, 1009, str), (26, 1028, int), (114, 199, json.loads), (650, 651, str), (700, 1021, float),
     (701, 1022, float), (829, 1040, str), (869, 1041, str), (1042, 1014, str), (1043, 1015, str),
-    (1082, 1182, datetime.date.fromisoformat), (1083, 1183, datetime.time.fromisoformat),
+    (1082, 1182, datetime.date.fromisoformat), (1083, 1183, load_time),
     (1114, 1115, datetime.datetime.fromisoformat), (1184, 1185, datetime.datetime.fromisoformat),
-    (1186, 1187, load_interval), (1266, 1270, datetime.time.fromisoformat), (1700, 1231, decimal.Decimal),
+    (1186, 1187, load_interval), (1266, 1270, load_time), (1700, 1231, decimal.Decimal),
     (2950, 2951, uuid.UUID), (3802, 3807, json.loads))
 
 

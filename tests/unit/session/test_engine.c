@@ -244,6 +244,10 @@ static void library_spares_limited_addresses(void **state)
     /* Finite, but with room for a sanitizer. */
     const struct rlimit limit = {before.rlim_cur == RLIM_INFINITY ? (rlim_t)1 << 60 : before.rlim_cur, before.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_AS, &limit), 0);
+    struct rlimit now;
+    if (getrlimit(RLIMIT_AS, &now) == 0 && now.rlim_cur == RLIM_INFINITY) {
+        skip(); /* qemu ignores this limit */
+    }
     sql_open(&q);
     assert_int_equal(setrlimit(RLIMIT_AS, &before), 0);
     buf_stats(engine_store(q.engine), &pool);
