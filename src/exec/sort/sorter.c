@@ -239,13 +239,23 @@ static bool is_full(const Sorter *s)
                                            : collect_is_full(s->op, budget_used(&s->budget) + spare, s->memory_bytes));
 }
 
+/* A batch may leave only `top` rows. Others wait for the first bound, so that cut does not wait for more. */
+static bool is_cut_due(const Sorter *s)
+{
+    if (s->top == 0 || s->top >= UINT32_MAX / 4) {
+        return false;
+    }
+    const bool is_first = !s->has_bound && !s->unique && s->top < VECTOR_SIZE / 2;
+    return is_first ? s->n_entries >= s->top : s->n_entries >= 2 * s->top + op_threshold(s->op, SPARE_ROWS);
+}
+
 Status sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *keys, const uint16_t *sel, uint32_t n)
 {
     Status st = ST_OK;
     if (is_full(s)) {
         st = sort_collected(s);
         st = st != ST_OK ? st : sort_run_write(s);
-    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + op_threshold(s->op, SPARE_ROWS)) {
+    } else if (is_cut_due(s)) {
         st = cut_back(s);
     }
     if (st != ST_OK) {
