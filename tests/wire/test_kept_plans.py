@@ -165,6 +165,9 @@ def an_unnamed_statement_means_what_a_new_one_would():
     c.query("reset role")
     times = {unnamed(c, "select 'now'::timestamp where $1", True)[0][0] for _ in range(4)}
     assert len(times) == 4
+    c.query("create function moment() returns timestamptz language sql as $$select 'now'::timestamptz$$")
+    for run in rows, lambda sql: unnamed(c, sql):
+        assert len({run("select moment()")[0][0] for _ in range(4)}) == 4
 
 
 def in_new_session(setup, sql, **login):

@@ -29,6 +29,7 @@
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
 #include "txn/serial/serial.h"
+#include "types/datetime/relative_times.h"
 
 enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
 
@@ -730,10 +731,11 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
     const uint64_t regclass_reads = s->view.regclass_reads, immutable_calls = s->own->immutable_calls;
+    const uint64_t times = relative_times_read(); /* the body of an inlined function may say 'now' */
     CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     Status st = make_plan(s, p, tree, text, given, n_given, use);
     catalog_record_reads(&s->view, reads);
-    p->has_folded_routine = s->own->immutable_calls != immutable_calls;
+    p->has_folded_routine = s->own->immutable_calls != immutable_calls || relative_times_read() != times;
     p->names_relations = s->view.regclass_reads != regclass_reads;
     p->cache_clears = s->own->cache_clears;
     s->cx.arena = outer;

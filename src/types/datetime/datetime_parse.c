@@ -9,6 +9,7 @@
 
 #include "types/datetime/datetime.h"
 #include "types/datetime/datetime_field.h"
+#include "types/datetime/relative_times.h"
 #include "types/datetime/timezone.h"
 
 enum { HAS_YEAR = 1, HAS_MONTH = 2, HAS_DAY = 4, HAS_DATE = 7, HAS_TIME = 8, HAS_ZONE = 16, HAS_DOY = 32 };
@@ -351,6 +352,13 @@ static Dt named_zone(Parser *p, const Field *f)
     return DT_OK;
 }
 
+static _Thread_local uint64_t relative_times;
+
+uint64_t relative_times_read(void)
+{
+    return relative_times;
+}
+
 /* The session's local date and time, moved by days; `time` keeps the time of day. */
 static Dt current(Parser *p, int days, bool time)
 {
@@ -358,6 +366,7 @@ static Dt current(Parser *p, int days, bool time)
     int32_t east;
     const char *zone;
     const SessionFacts *facts = p->fx->facts;
+    relative_times++;
     if (utc_to_local(NULL, facts->timezone, facts->transaction_us, &local, &east, &zone) != ST_OK) {
         return DT_OVERFLOW;
     }
