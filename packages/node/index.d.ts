@@ -7,6 +7,10 @@ export interface StartOptions {
   locale?: string;
   /** How many milliseconds the start may take; 60000 unless it is given. */
   timeout?: number;
+  /** A stopped data directory or a backup. The server is a branch of it, and leaves it unchanged. */
+  base?: string;
+  /** The administrator, which in a branch must be that of the base; postgres unless it is given. */
+  user?: string;
 }
 
 /** What a failed statement rejects with. `code` is the SQLSTATE. */
@@ -23,7 +27,7 @@ export interface Database extends AsyncDisposable {
   readonly url: string;
   /** Runs a text as one transaction, and gives the rows of its last statement, as JSON has them. */
   execute(sql: string): Promise<unknown[][]>;
-  /** Makes a new database with the same contents. Nobody may be connected to this one. */
+  /** Makes a new database with the same contents. */
   copy(): Promise<Database>;
   /** Makes a test's function: it runs `body` with a copy of this database and its own arguments, and drops the copy. */
   withCopy<A extends unknown[], R>(body: (database: Database, ...rest: A) => R): (...rest: A) => Promise<Awaited<R>>;
@@ -43,12 +47,14 @@ export interface Server extends AsyncDisposable {
   readonly log: readonly string[];
   /** As Database.execute, in the database of `url`. */
   execute(sql: string): Promise<unknown[][]>;
+  /** One that exists, as those of a branch do. */
+  database(name: string): Database;
   createDatabase(options?: { name?: string; template?: string }): Promise<Database>;
   stop(): Promise<void>;
 }
 
 /**
- * Starts an empty server on a free port of 127.0.0.1, with a random password.
+ * Starts an empty server, or a branch, on a free port of 127.0.0.1, with a random password.
  * It runs until stop() or the end of this process, and leaves nothing behind.
  */
 export function start(options?: StartOptions): Promise<Server>;

@@ -24,7 +24,8 @@ class Database {
   constructor(server, name) {
     this.server = server;
     this.name = name;
-    this.url = `postgresql://${USER}:${server.password}@${HOST}:${server.port}/${encodeURIComponent(name)}`;
+    const login = `${encodeURIComponent(server.user)}:${server.password}`;
+    this.url = `postgresql://${login}@${HOST}:${server.port}/${encodeURIComponent(name)}`;
   }
 
   async execute(sql) {
@@ -34,9 +35,9 @@ class Database {
         port: this.server.port,
         method: 'POST',
         path: `/query?database=${encodeURIComponent(this.name)}`,
-        auth: `${USER}:${this.server.password}`,
+        auth: `${this.server.user}:${this.server.password}`,
         headers: { 'Content-Type': 'application/sql' },
-        agent: false, // An idle connection would keep the database from being copied.
+        agent: false, // An idle connection would keep the database from being dropped.
       };
       http.request(options, resolve).on('error', reject).end(sql);
     });
@@ -79,15 +80,19 @@ class Server {
   #ended;
   #created = 0;
 
-  constructor(child, ended, password, port, log) {
+  constructor(child, ended, user, password, port, log) {
     this.#child = child;
     this.#ended = ended;
-    Object.assign(this, { host: HOST, user: USER, password, port, pid: child.pid, log });
+    Object.assign(this, { host: HOST, user, password, port, pid: child.pid, log });
     this.url = new Database(this, 'postgres').url;
   }
 
   execute(sql) {
     return new Database(this, 'postgres').execute(sql);
+  }
+
+  database(name) {
+    return new Database(this, name);
   }
 
   async createDatabase({ name = `test_${++this.#created}`, template = 'template1' } = {}) {
@@ -136,15 +141,16 @@ function waitForPort(child, log, timeout) {
   }).finally(() => clearTimeout(timer));
 }
 
-async function start({ settings = {}, locale, timeout = 60000 } = {}) {
+async function start({ settings = {}, locale, timeout = 60000, base, user = USER } = {}) {
   const options = Object.entries({ ...DEFAULTS, ...settings }).map(([name, value]) => `--set=${name}=${value}`);
+  options.push(base === undefined ? `--user=${user}` : `--from=${base}`);
   const password = randomBytes(16).toString('hex');
   const child = spawnServer(locale ? [...options, `--locale=${locale}`] : options, password);
   const ended = new Promise((resolve) => child.on('exit', resolve));
   const log = [];
   const port = await waitForPort(child, log, timeout);
   for (const handle of [child, child.stdin, child.stderr]) handle.unref(); // A forgotten server keeps no program running.
-  return new Server(child, ended, password, port, log);
+  return new Server(child, ended, user, password, port, log);
 }
 
 module.exports = { start };

@@ -91,6 +91,7 @@ cli_sources = files(
   'run_as.c',
   'script.c',
   'serve.c',
+  'serve_branch.c',
   'serve_node.c',
   'shell.c',
   'split.c',

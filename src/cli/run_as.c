@@ -149,7 +149,9 @@ static Status claim_directory(const RunAs *r, int dir, Error *err)
 
 static Status enter(RunAs *r, int dir, Error *err)
 {
-    TRY(claim_directory(r, dir, err));
+    if (!r->only_reads) {
+        TRY(claim_directory(r, dir, err));
+    }
     if (initgroups(r->name, r->gid) != 0 || !run_as_root(r, false)) {
         return failed(r, "give up root's rights on", r->path, err);
     }
@@ -175,7 +177,7 @@ static bool was_made_by_root(const char *data)
 Status run_as_begin(RunAs *r, const char *name, const char *data, Error *err)
 {
     struct stat sb;
-    *r = (RunAs){.data = data};
+    *r = (RunAs){.data = data, .only_reads = r->only_reads};
     if (name != NULL) {
         TRY(take_named_user(r, name, err));
     } else if (geteuid() == 0 && stat(data, &sb) == 0 && sb.st_uid != 0 && !was_made_by_root(data) &&

@@ -14,6 +14,7 @@
 #include "base/status.h"
 
 typedef struct RunAs {
+    bool only_reads; /* set by the caller: no file gets another owner */
     bool changes;
     uid_t uid;
     gid_t gid;

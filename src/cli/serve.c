@@ -19,6 +19,7 @@
 #include "http/service.h"
 #include "os/fatal.h"
 #include "os/net/notify.h"
+#include "os/overlay.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"
 #include "os/process.h"
@@ -26,18 +27,20 @@
 #include "os/thread.h"
 
 enum {
-    PAIRS_MAX = OPTION_VALUES_MAX + 9,
+    PAIRS_MAX = OPTION_VALUES_MAX + BRANCH_SETTINGS_COUNT + 9,
     PASSWORD_FILE_BYTES = 8192,
 };
 
 static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
-static const char *key_file, *temporary, *until_eof, *safe_mode;
+static const char *key_file, *temporary, *base, *until_eof, *safe_mode;
 static OptionValues sets;
 static NodeArguments node;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, false},
     {"temporary", 0, NULL, "instead of --data: starts empty, syncs nothing and leaves\nnothing behind", &temporary,
      NULL, false},
+    {"from", 0, "DIR", "with --temporary: starts as a branch of a stopped data\ndirectory or a backup, which stays unchanged",
+     &base, NULL, false},
     {"until-eof", 0, NULL, "also stops when standard input ends, such as a pipe from\na parent that was killed",
      &until_eof, NULL, false},
     {"listen", 0, "ADDR", "addresses to listen on, separated by commas; * = all\n(127.0.0.1)", &listen_to, NULL, false},
@@ -61,7 +64,7 @@ static const Option options[] = {
     {"user", 0, "NAME", "when initialising: the administrator (postgres)", &user, NULL, false},
     {"locale", 0, "NAME", "when initialising: the locale of the databases,\nsuch as C or en_US.UTF-8 (C.UTF-8)",
      &locale, NULL, false},
-    {"password-file", 0, "FILE", "when initialising: its first line is his password (none)", &password_file, NULL,
+    {"password-file", 0, "FILE", "when initialising, or for a branch: its first line is the\nadministrator's password (none)", &password_file, NULL,
      false},
 };
 const Command serve_command = {
@@ -102,6 +105,13 @@ static bool takes_free_port(void)
 /* Returns what is wrong with the options that say where the data is, or NULL. */
 static const char *check_place(void)
 {
+    if (base != NULL) {
+        if (data != NULL || node.address != NULL || user != NULL || locale != NULL) {
+            return "--from cannot be combined with --data, --cluster, --user or --locale";
+        }
+        data = base;
+        return temporary == NULL ? "--from needs --temporary" : NULL;
+    }
     if (temporary == NULL) {
         return data == NULL ? "required: --data or --temporary" : NULL;
     }
@@ -115,6 +125,9 @@ static const char *check_place(void)
 static bool collect_settings(Pairs *out)
 {
     static char key_path[PATH_MAX];
+    for (unsigned i = 0; base != NULL && i < BRANCH_SETTINGS_COUNT; i++) {
+        add_pair(out, BRANCH_SETTINGS[i].name, BRANCH_SETTINGS[i].value);
+    }
     for (unsigned i = 0; i < sets.n; i++) {
         char *copy = strdup(sets.v[i]); /* for the life of the program */
         char *equals = copy != NULL ? strchr(copy, '=') : NULL;
@@ -229,6 +242,11 @@ static Status have_certificate(Engine *e, Error *err)
     strbuf_init(&key, engine_budget(e));
     if (!path_of(e, SETTING_ssl_cert_file, &cert) || !path_of(e, SETTING_ssl_key_file, &key)) {
         st = err_set(err, ST_OUT_OF_MEMORY, NULL);
+    } else if (base != NULL) {
+        if (access(cert.p, F_OK) != 0) {
+            st = err_set(err, ST_CONFIG_FILE_ERROR, "a branch makes no certificate, and \"%s\" is missing", cert.p);
+            err_hint(err, "Set ssl_cert_file and ssl_key_file.");
+        }
     } else if (temporary != NULL && strncmp(cert.p, data, strlen(data)) == 0) {
         st = err_set(err, ST_CONFIG_FILE_ERROR, "a temporary server has no directory for a certificate");
         err_hint(err, "Set ssl_cert_file and ssl_key_file to absolute paths.");
@@ -391,6 +409,22 @@ static int serve(const EngineOptions *o, const RunAs *who, WaitingRoom *waiting,
     return EXIT_WELL;
 }
 
+/* The overlay has a budget of its own, so that a full memory_limit cannot fail a write. */
+static int serve_branch(EngineOptions o, const RunAs *who, WaitingRoom *waiting, ProgramLog *log)
+{
+    Budget budget;
+    Error err;
+    err_clear(&err);
+    budget_init(&budget, "branch", NULL, 0, 0);
+    o.must_exist = true;
+    log_line(o.log, LOG_NOTICE, "starting a branch of \"%s\", without jobs, subscriptions, archiving and scheduled backups", base);
+    const int status = vfs_open_overlay(&budget, who->data, &err, &o.vfs) == ST_OK ? serve(&o, who, waiting, log)
+                                                                                   : say_failed("serve", &err);
+    vfs_free(o.vfs);
+    budget_done(&budget);
+    return status;
+}
+
 static void append_setting(ServerSettings *s, SettingId id, StrBuf *out)
 {
     Str value = server_setting(s, id).s;
@@ -514,11 +548,16 @@ int serve_main(int argc, char **argv)
     if (!collect_settings(&pairs)) {
         return EXIT_USAGE;
     }
+    err_clear(&err);
+    if (base != NULL && serve_branch_check(base, &sets, &err) != ST_OK) {
+        return say_failed("serve", &err);
+    }
+    who.only_reads = base != NULL;
     const int checked = serve_node_check(&node, data, user != NULL || password_file != NULL);
     if (checked != EXIT_WELL) {
         return checked;
     }
-    if ((user != NULL || password_file != NULL) && is_initialised()) {
+    if ((user != NULL || password_file != NULL) && base == NULL && is_initialised()) {
         fprintf(stderr, "rustdb serve: \"%s\" is initialised already: --user and --password-file are for a new one\n",
                 data);
         return EXIT_USAGE;
@@ -526,7 +565,6 @@ int serve_main(int argc, char **argv)
     if (password_file != NULL && !read_password(password)) {
         return EXIT_FAILED;
     }
-    err_clear(&err);
     program_log_init(&log, LOG_INFO);
     WaitingRoom *waiting = NULL;
     os_raise_descriptor_limit();
@@ -548,7 +586,7 @@ int serve_main(int argc, char **argv)
     if (node.address != NULL) {
         status = serve_node(&node, &o, &who, waiting, &log);
     } else {
-        status = serve(&o, &who, waiting, &log);
+        status = base != NULL ? serve_branch(o, &who, waiting, &log) : serve(&o, &who, waiting, &log);
         waiting_close(waiting);
     }
     os_fatal_signals_done();

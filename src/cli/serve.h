@@ -22,6 +22,19 @@ void serve_tell_user(Log *log, const RunAs *who);
 /* Tells a service manager that the start is over, so that it starts the units that come after this one. */
 void serve_tell_ready(Log *log);
 
+/* ---- serve_branch.c ---- */
+
+/* What a branch has in place of its base's setting. */
+typedef struct BranchSetting {
+    const char *name, *value;
+    bool is_fixed; /* --set cannot change it */
+} BranchSetting;
+enum { BRANCH_SETTINGS_COUNT = 11 };
+extern const BranchSetting BRANCH_SETTINGS[BRANCH_SETTINGS_COUNT];
+
+/* Refuses a base that cannot be branched, and values of --set that a branch cannot have. */
+STATUS serve_branch_check(const char *base, const OptionValues *sets, Error *err);
+
 /* ---- serve_node.c ---- */
 
 enum { JOIN_TOKEN_BYTES = 8192 };

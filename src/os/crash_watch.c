@@ -38,6 +38,7 @@ struct CrashWatch {
     CrashWatch *next;
     unsigned n_users;
     _Atomic bool pauses_all;
+    uint32_t paused_kinds; /* a bit for each */
     Budget budget;
     VEC(Suspect) suspects; /* by key */
     WatchedWork *running;
@@ -303,6 +304,13 @@ void crash_watch_close(CrashWatch *watch, bool is_clean_stop)
     pthread_mutex_unlock(&lock);
 }
 
+void crash_watch_pause_kind(CrashWatch *watch, BackgroundKind kind)
+{
+    pthread_mutex_lock(&lock);
+    watch->paused_kinds |= 1U << kind;
+    pthread_mutex_unlock(&lock);
+}
+
 bool crash_watch_pauses_all(const CrashWatch *watch)
 {
     return atomic_load(&watch->pauses_all);
@@ -312,7 +320,8 @@ bool crash_watch_is_paused(const CrashWatch *watch, BackgroundKey key)
 {
     pthread_mutex_lock(&lock);
     const Suspect *s = find_locked(watch, key);
-    const bool is_paused = s != NULL && s->n_crashes >= CRASHES_TO_PAUSE;
+    const bool is_paused =
+        (s != NULL && s->n_crashes >= CRASHES_TO_PAUSE) || (watch->paused_kinds >> key.kind & 1) != 0;
     pthread_mutex_unlock(&lock);
     return is_paused || crash_watch_pauses_all(watch);
 }

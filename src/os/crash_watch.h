@@ -44,6 +44,7 @@ typedef struct BackgroundKey {
 STATUS crash_watch_open(const char *directory, bool pauses_all, Error *err, CrashWatch **out_watch);
 void crash_watch_close(CrashWatch *watch, bool is_clean_stop); /* takes NULL */
 
+void crash_watch_pause_kind(CrashWatch *watch, BackgroundKind kind); /* for as long as the watch lives */
 bool crash_watch_pauses_all(const CrashWatch *watch);
 bool crash_watch_is_paused(const CrashWatch *watch, BackgroundKey key);
 

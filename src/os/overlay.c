@@ -2,7 +2,10 @@
  * os/overlay.c: see overlay.h.
  *
  * A file is its real one, the *lower* file, and a sparse *upper* file with the blocks that were written. Only the names
- * that have been used are kept here; all others are as the real directory has them. No hole is punched.
+ * that have been used are kept here; all others are as the real directory has them.
+ *
+ * The mutex is not held while a caller's bytes are read or written. That is sound because the lower file never changes,
+ * a block is marked as copied only when the upper file has all of it, and no mark is ever cleared.
  */
 #include "os/overlay.h"
 
@@ -13,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/map.h"
@@ -25,9 +29,9 @@ typedef struct Content {
     char lower_path[NAME_BYTES];
     uint64_t lower_bytes; /* that still show, unless they are in `copied`; 0 for a new file */
     uint64_t bytes;
-    U64Map copied; /* block / 64 -> a bit for each block that the upper file has */
-    int upper;     /* -1 before the first write */
-    uint32_t refs; /* its name and the open files */
+    U64Map copied;     /* block / 64 -> a bit for each block that the upper file has */
+    _Atomic int upper; /* -1 before the first write; set once */
+    uint32_t refs;     /* its name and the open files */
 } Content;
 
 typedef struct Name {
@@ -48,7 +52,8 @@ typedef struct Overlay {
 typedef struct OverlayFile {
     File head;
     Content *content;
-    File *lower; /* NULL for a new file */
+    File *lower;     /* NULL for a new file */
+    File *root_lock; /* of vfs_lock */
 } OverlayFile;
 
 static Overlay *lock(Vfs *v)
@@ -62,6 +67,12 @@ static Status unlock(Overlay *o, Status st)
 {
     mutex_unlock(&o->mutex);
     return st;
+}
+
+static const char *upper_directory(void)
+{
+    const char *directory = secure_getenv("TMPDIR");
+    return directory != NULL && directory[0] != '\0' ? directory : "/tmp";
 }
 
 /* ---- names ---- */
@@ -184,12 +195,25 @@ static Status overlay_mkdir(Vfs *v, const char *path, Error *err)
     return unlock(o, st != ST_OK || exists ? st : set_locked(o, path, true, NULL, err));
 }
 
+/* Only a name of the real directory is remembered as removed: temporary files have ever new ones. */
+static Status remove_locked(Overlay *o, const char *path, Error *err)
+{
+    bool is_real = true;
+    TRY(vfs_exists(o->lower, path, err, &is_real));
+    TRY(set_locked(o, path, false, NULL, err));
+    if (!is_real) {
+        const size_t at = position_locked(o, path);
+        memmove(&o->names.v[at], &o->names.v[at + 1], (--o->names.n - at) * sizeof(Name));
+    }
+    return ST_OK;
+}
+
 static Status rename_locked(Overlay *o, const char *from, const char *to, Error *err)
 {
     Content *content = NULL;
     TRY(content_locked(o, from, 0, err, &content));
     TRY(set_locked(o, to, true, content, err));
-    return strcmp(from, to) != 0 ? set_locked(o, from, false, NULL, err) : ST_OK;
+    return strcmp(from, to) != 0 ? remove_locked(o, from, err) : ST_OK;
 }
 
 static Status overlay_rename(Vfs *v, const char *from, const char *to, Error *err)
@@ -203,7 +227,7 @@ static Status overlay_unlink(Vfs *v, const char *path, Error *err)
     Overlay *o = lock(v);
     Content *content = NULL;
     const Status st = content_locked(o, path, 0, err, &content);
-    return unlock(o, st == ST_OK ? set_locked(o, path, false, NULL, err) : st);
+    return unlock(o, st == ST_OK ? remove_locked(o, path, err) : st);
 }
 
 /* ---- directories ---- */
@@ -262,7 +286,12 @@ static Status overlay_sync_dir(Vfs *v, const char *path, Error *err)
 
 static Status overlay_free_bytes(Vfs *v, Error *err, uint64_t *out_bytes)
 {
-    return vfs_free_bytes(((Overlay *)v)->lower, err, out_bytes);
+    struct statvfs disk;
+    if (access(upper_directory(), W_OK) != 0 || statvfs(upper_directory(), &disk) != 0) {
+        return vfs_free_bytes(((Overlay *)v)->lower, err, out_bytes);
+    }
+    *out_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    return ST_OK;
 }
 
 static Status overlay_open_tree(Vfs *v, const char *path, Error *err, Vfs **out_vfs)
@@ -288,6 +317,7 @@ static void overlay_close(File *file)
     release_locked(o, f->content);
     mutex_unlock(&o->mutex);
     file_close(f->lower);
+    file_close(f->root_lock);
     file_done_head(file);
     mem_free(o->head.budget, f, sizeof *f);
 }
@@ -319,18 +349,25 @@ static Status overlay_open(Vfs *v, const char *path, uint32_t flags, Error *err,
     return ST_OK;
 }
 
+/* The directory is locked too, because a backup has no lock file. That comes first: see posix_lock. */
 static Status overlay_lock(Vfs *v, const char *path, Error *err, File **out_lock)
 {
-    File *f = NULL;
-    TRY(overlay_open(v, path, FILE_CREATE, err, &f));
-    ASSERT(f != NULL);
-    File *lower = ((OverlayFile *)f)->lower;
-    const Status st = lower != NULL ? posix_take_lock(lower, err) : ST_OK;
+    File *root_lock = NULL, *file = NULL;
+    TRY(posix_share_root(((Overlay *)v)->lower, err, &root_lock));
+    Status st = overlay_open(v, path, FILE_CREATE, err, &file);
     if (st != ST_OK) {
-        overlay_close(f);
+        file_close(root_lock);
         return st;
     }
-    *out_lock = f;
+    ASSERT(file != NULL);
+    OverlayFile *f = (OverlayFile *)file;
+    f->root_lock = root_lock;
+    st = f->lower != NULL ? posix_take_lock(f->lower, err) : ST_OK;
+    if (st != ST_OK) {
+        overlay_close(file);
+        return st;
+    }
+    *out_lock = file;
     return ST_OK;
 }
 
@@ -345,10 +382,8 @@ static Status upper_failed(const OverlayFile *f, Error *err)
 
 static int open_upper(void)
 {
-    const char *directory = secure_getenv("TMPDIR");
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/rustdb-XXXXXX",
-                   directory != NULL && directory[0] != '\0' ? directory : "/tmp");
+    (void)snprintf(path, sizeof path, "%s/rustdb-XXXXXX", upper_directory());
     const int fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0) {
         return memfd_create("rustdb", MFD_CLOEXEC);
@@ -357,16 +392,30 @@ static int open_upper(void)
     return fd;
 }
 
-static Status write_upper_locked(OverlayFile *f, const uint8_t *buf, size_t len, uint64_t offset, Error *err)
+static Status need_upper_locked(OverlayFile *f, Error *err)
 {
-    Content *c = f->content;
-    c->upper = c->upper >= 0 ? c->upper : open_upper();
+    if (f->content->upper < 0) {
+        f->content->upper = open_upper();
+    }
+    return f->content->upper >= 0 ? ST_OK : upper_failed(f, err);
+}
+
+static Status write_upper(OverlayFile *f, const uint8_t *buf, size_t len, uint64_t offset, Error *err)
+{
     for (size_t done = 0; done < len;) {
-        const ssize_t n = c->upper >= 0 ? pwrite(c->upper, buf + done, len - done, (off_t)(offset + done)) : -1;
-        TRY(n >= 0 ? ST_OK : upper_failed(f, err));
+        const ssize_t n = pwrite(f->content->upper, buf + done, len - done, (off_t)(offset + done));
+        if (n < 0) {
+            return upper_failed(f, err);
+        }
         done += (size_t)n;
     }
-    for (uint64_t block = offset / BLOCK_BYTES; block * BLOCK_BYTES < offset + len; block++) {
+    return ST_OK;
+}
+
+static Status mark_copied_locked(Content *c, size_t len, uint64_t offset, Error *err)
+{
+    const uint64_t end = offset + len < c->lower_bytes ? offset + len : c->lower_bytes;
+    for (uint64_t block = offset / BLOCK_BYTES; block * BLOCK_BYTES < end; block++) {
         uint64_t bits = 0;
         (void)u64map_get(&c->copied, block / 64, &bits);
         if (!u64map_put(&c->copied, block / 64, bits | UINT64_C(1) << block % 64)) {
@@ -377,7 +426,7 @@ static Status write_upper_locked(OverlayFile *f, const uint8_t *buf, size_t len,
 }
 
 /* The upper file may be shorter than the content, whose rest is zeros. */
-static Status read_upper_locked(const OverlayFile *f, uint8_t *buf, size_t len, uint64_t offset, Error *err)
+static Status read_upper(const OverlayFile *f, uint8_t *buf, size_t len, uint64_t offset, Error *err)
 {
     size_t done = 0;
     for (ssize_t n = 1; f->content->upper >= 0 && n > 0 && done < len; done += (size_t)n) {
@@ -407,25 +456,36 @@ static uint64_t run_end_locked(const Content *c, uint64_t offset, uint64_t end)
     return offset < end ? offset : end;
 }
 
-static Status read_locked(OverlayFile *f, uint8_t *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
+static Status read_lower(const OverlayFile *f, uint8_t *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
 {
+    return f->lower->vfs->ops->read(f->lower, buf, len, offset, err, out_errno);
+}
+
+static Status overlay_read(File *file, void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
+{
+    const OverlayFile *f = (OverlayFile *)file;
+    *out_errno = EIO;
     for (uint64_t at = offset; at < offset + len;) {
+        uint8_t *to = (uint8_t *)buf + (at - offset);
+        Overlay *o = lock(file->vfs);
+        const bool is_lower = is_lower_locked(f->content, at);
         const size_t n = run_end_locked(f->content, at, offset + len) - at;
-        TRY(is_lower_locked(f->content, at) ? f->lower->vfs->ops->read(f->lower, buf, n, at, err, out_errno)
-                                            : read_upper_locked(f, buf, n, at, err));
-        buf += n;
+        TRY(unlock(o, offset + len > f->content->bytes ? ST_END : ST_OK));
+        TRY(is_lower ? read_lower(f, to, n, at, err, out_errno) : read_upper(f, to, n, at, err));
         at += n;
     }
     return ST_OK;
 }
 
-static Status overlay_read(File *file, void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
+/* Reads the first pieces, as far as they are unchanged. */
+static unsigned overlay_read_pieces(File *file, void *const *bufs, unsigned n, size_t piece, uint64_t offset)
 {
-    OverlayFile *f = (OverlayFile *)file;
+    const OverlayFile *f = (OverlayFile *)file;
     Overlay *o = lock(file->vfs);
-    *out_errno = EIO;
-    const bool is_beyond = len > 0 && offset + len > f->content->bytes;
-    return unlock(o, is_beyond ? ST_END : read_locked(f, buf, len, offset, err, out_errno));
+    const bool is_lower = is_lower_locked(f->content, offset);
+    const unsigned run = (unsigned)((run_end_locked(f->content, offset, offset + n * piece) - offset) / piece);
+    mutex_unlock(&o->mutex);
+    return is_lower && run > 0 ? o->lower->ops->read_pieces(f->lower, bufs, run, piece, offset) : 0;
 }
 
 /* A write that begins or ends at `edge`, within a block, needs the rest of that block in the upper file. */
@@ -436,25 +496,34 @@ static Status copy_up_locked(OverlayFile *f, uint64_t edge, Error *err, int *out
     if (begin == edge || !is_lower_locked(f->content, begin)) {
         return ST_OK;
     }
-    TRY(read_locked(f, block, sizeof block, begin, err, out_errno));
-    return write_upper_locked(f, block, sizeof block, begin, err);
+    const size_t len = run_end_locked(f->content, begin, begin + BLOCK_BYTES) - begin;
+    TRY(read_lower(f, block, len, begin, err, out_errno));
+    TRY(write_upper(f, block, len, begin, err));
+    return mark_copied_locked(f->content, len, begin, err);
 }
 
-static Status write_locked(OverlayFile *f, const void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
+static Status prepare_write_locked(OverlayFile *f, size_t len, uint64_t offset, Error *err, int *out_errno)
 {
+    TRY(need_upper_locked(f, err));
     TRY(copy_up_locked(f, offset, err, out_errno));
-    TRY(copy_up_locked(f, offset + len, err, out_errno));
-    TRY(write_upper_locked(f, buf, len, offset, err));
+    return copy_up_locked(f, offset + len, err, out_errno);
+}
+
+static Status write_through(OverlayFile *f, const void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
+{
+    Overlay *o = lock(f->head.vfs);
+    TRY(unlock(o, prepare_write_locked(f, len, offset, err, out_errno)));
+    TRY(write_upper(f, buf, len, offset, err));
+    mutex_lock(&o->mutex);
     f->content->bytes = offset + len > f->content->bytes ? offset + len : f->content->bytes;
-    return ST_OK;
+    return unlock(o, mark_copied_locked(f->content, len, offset, err));
 }
 
 static Status overlay_write(File *f, const void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
 {
-    Overlay *o = lock(f->vfs);
-    const Status st = len > 0 ? write_locked((OverlayFile *)f, buf, len, offset, err, out_errno) : ST_OK;
+    const Status st = len > 0 ? write_through((OverlayFile *)f, buf, len, offset, err, out_errno) : ST_OK;
     *out_errno = st == ST_DISK_FULL ? ENOSPC : EIO;
-    return unlock(o, st);
+    return st;
 }
 
 static Status overlay_size(File *f, Error *err, uint64_t *out_bytes)
@@ -486,6 +555,7 @@ static Status overlay_allocate(File *f, uint64_t offset, uint64_t len, Error *er
     return unlock(o, ST_OK);
 }
 
+/* No hole is punched, as on a file system without them. */
 static Status overlay_punch(File *f, uint64_t offset, uint64_t len, Error *err)
 {
     (void)f, (void)offset, (void)len, (void)err;
@@ -531,6 +601,7 @@ static const VfsOps OVERLAY_OPS = {
     .close = overlay_close,
     .size = overlay_size,
     .read = overlay_read,
+    .read_pieces = overlay_read_pieces,
     .write = overlay_write,
     .sync = overlay_sync,
     .truncate = overlay_truncate,
@@ -551,8 +622,14 @@ Status vfs_open_overlay(Budget *budget, const char *root, Error *err, Vfs **out_
     o->lower = lower;
     o->names.budget = budget;
     o->head.is_temporary = true;
+    o->head.has_fds = true; /* batches go to threads: io_uring would need one descriptor for a file */
     o->head.size_limit_bytes = lower->size_limit_bytes;
     mutex_init(&o->mutex, RANK_IO);
     *out_vfs = &o->head;
     return ST_OK;
+}
+
+bool vfs_is_overlay(const Vfs *v)
+{
+    return v->ops == &OVERLAY_OPS;
 }

@@ -430,14 +430,37 @@ Status posix_take_lock(File *f, Error *err)
     return is_held ? lock_refused(err, f) : io_failed(err, f->vfs, f->path, "lock file", os_errno);
 }
 
+Status posix_share_root(Vfs *v, Error *err, File **out_lock)
+{
+    TRY(posix_open(v, ".", FILE_READONLY, err, out_lock));
+    (void)try_lock_fd((*out_lock)->fd, true); /* where directories cannot be locked, the lock file has to do */
+    return ST_OK;
+}
+
+static Status refuse_shared_root(Vfs *v, Error *err)
+{
+    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    if (fcntl(posix_root_fd(v), F_OFD_GETLK, &whole) != 0 || whole.l_type == F_UNLCK) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_OBJECT_IN_USE, "directory \"%s\" is in use by another process", v->root);
+    err_detail(err, "It is the base of a running branch, or is being checked.");
+    return st;
+}
+
+/* The root is tested first, so that a refusal creates no file, and again for an overlay that has found no file meanwhile. */
 static Status posix_lock(Vfs *v, const char *path, Error *err, File **out_lock)
 {
     File *f = NULL;
+    TRY(refuse_shared_root(v, err));
     Status st = posix_open(v, path, FILE_CREATE, err, &f);
     if (st != ST_OK) {
         return st;
     }
     st = posix_take_lock(f, err);
+    if (st == ST_OK) {
+        st = refuse_shared_root(v, err);
+    }
     if (st != ST_OK) {
         posix_close(f);
         return st;

@@ -14,5 +14,7 @@ int posix_open_for(int dir, const char *path, int flags, DescriptorUse use);
 Status posix_missing_or_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno);
 /* Locks an open file until it is closed, with the statuses of vfs_lock. Those who only read the file share the lock. */
 STATUS posix_take_lock(File *f, Error *err);
+/* Until the result is closed, vfs_lock fails in this directory for all processes. Nothing is written. */
+STATUS posix_share_root(Vfs *v, Error *err, File **out_lock);
 
 #endif

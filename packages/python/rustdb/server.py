@@ -36,11 +36,12 @@ class Database:
 
     def __init__(self, server: "Server", name: str) -> None:
         self.server, self.name = server, name
-        self.url = f"postgresql://{USER}:{server.password}@{HOST}:{server.port}/{urllib.parse.quote(name, safe='')}"
+        user, path = (urllib.parse.quote(text, safe="") for text in (server.user, name))
+        self.url = f"postgresql://{user}:{server.password}@{HOST}:{server.port}/{path}"
 
     def execute(self, sql: str) -> list[list[Any]]:
         """Runs a text as one transaction, and gives the rows of its last statement, as JSON has them."""
-        login = base64.b64encode(f"{USER}:{self.server.password}".encode()).decode()
+        login = base64.b64encode(f"{self.server.user}:{self.server.password}".encode()).decode()
         client = http.client.HTTPConnection(HOST, self.server.port)
         try:
             client.request("POST", "/query?database=" + urllib.parse.quote(self.name, safe=""), sql.encode(),
@@ -57,7 +58,7 @@ class Database:
         return rows
 
     def copy(self) -> "Database":
-        """Makes a new database with the same contents. Nobody may be connected to this one."""
+        """Makes a new database with the same contents."""
         return self.server.create_database(template=self.name)
 
     def drop(self) -> None:
@@ -84,12 +85,15 @@ class Server:
 
     host, user = HOST, USER
 
-    def __init__(self, settings: Settings | None, locale: str | None, timeout: float) -> None:
+    def __init__(self, settings: Settings | None, locale: str | None, timeout: float,
+                 base: str | os.PathLike[str] | None = None, user: str = USER) -> None:
+        self.user = user
         self.password = secrets.token_hex(16)
         self.log: collections.deque[str] = collections.deque(maxlen=LOG_LINES_MAX)
         self._numbers = itertools.count(1)
         options = [f"--set={name}={value}" for name, value in (DEFAULTS | setting_texts(settings)).items()]
         options += [f"--locale={locale}"] if locale else []
+        options += [f"--user={user}" if base is None else f"--from={os.fspath(base)}"]
         with tempfile.TemporaryFile() as password:
             os.write(password.fileno(), self.password.encode())
             # A session of its own keeps Ctrl-C away from it, so that fixtures can still clean up.
@@ -127,6 +131,10 @@ class Server:
         """As Database.execute, in the database of `url`."""
         return Database(self, "postgres").execute(sql)
 
+    def database(self, name: str) -> Database:
+        """One that exists, as those of a branch do."""
+        return Database(self, name)
+
     def create_database(self, name: str | None = None, *, template: str = "template1") -> Database:
         name = name or f"test_{next(self._numbers)}"
         self.execute(f"CREATE DATABASE {quoted(name)} TEMPLATE {quoted(template)}")
@@ -143,11 +151,13 @@ class Server:
         self.stop()
 
 
-def start(*, settings: Settings | None = None, locale: str | None = None, timeout: float = 60) -> Server:
-    """Starts an empty server on a free port of 127.0.0.1, with a random password. Its `url` is for any driver.
+def start(*, settings: Settings | None = None, locale: str | None = None, timeout: float = 60,
+          base: str | os.PathLike[str] | None = None, user: str = USER) -> Server:
+    """Starts a server on a free port of 127.0.0.1, with a random password. Its `url` is for any driver.
 
+    It is empty, or a branch of `base`: a stopped data directory or a backup, whose administrator is `user`.
     It runs until stop(), the end of its `with` block, or the end of this process, and leaves nothing behind.
     """
-    server = Server(settings, locale, timeout)
+    server = Server(settings, locale, timeout, base, user)
     running.add(server)
     return server

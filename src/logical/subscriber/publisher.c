@@ -5,6 +5,7 @@
 
 #include "client/money.h"
 #include "logical/subscriber/worker.h"
+#include "session/engine/branch.h"
 
 enum { PUBLISHER_VERSION_MIN = 13 };
 
@@ -50,6 +51,9 @@ Status publisher_open(Session *s, const CatSubscription *sub, bool for_replicati
     ClientTarget target;
     Error why;
     ASSERT(io_publisher->client == NULL);
+    if (engine_is_branch(s->engine)) { /* it would advance or drop the slot of its base */
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "a branch does not connect to publishers");
+    }
     err_clear(&why);
     TRY(read_connection(sub->connection, sub->name, &io_publisher->info, &s->error, &target));
     target.replication = for_replication ? "database" : NULL;

@@ -12,6 +12,7 @@
 
 #include "base/text_file.h"
 #include "catalog/upgrade/upgrade.h"
+#include "session/engine/branch.h"
 #include "session/engine/engine_int.h"
 #include "session/engine/format.h"
 #include "session/replica/engine_cluster.h"
@@ -188,10 +189,8 @@ Status directory_raise_version(Engine *e, Error *err)
     if (st != ST_OK || format >= own_format(e)) {
         return st;
     }
-    log_line(
-        e->log, LOG_INFO,
-        "upgrading data directory \"%s\" from format %d to %d; earlier versions of RustDB cannot open it afterwards",
-        vfs_root(e->vfs), format, own_format(e));
+    log_line(e->log, LOG_INFO, "upgrading data directory \"%s\" from format %d to %d; %s", vfs_root(e->vfs), format, own_format(e),
+             engine_is_branch(e) ? "only the branch is changed" : "earlier versions of RustDB cannot open it afterwards");
     return directory_write_format(e->vfs, own_format(e), err);
 }
 
@@ -300,7 +299,8 @@ Status directory_open(Engine *e, bool must_exist, Error *err)
         if (cause.detail != NULL) {
             err_detail(err, "%s", cause.detail);
         }
-        err_hint(err, "Stop the other one, or name another directory.");
+        err_hint(err, engine_is_branch(e) ? "Stop it, or take a backup with \"rustdb backup\" and branch from that."
+                                          : "Stop the other one, or name another directory.");
     }
     if (st == ST_OK) {
         st = check_version(e, must_exist, err);

@@ -10,8 +10,10 @@
 #include "backup/record.h"
 #include "base/text_file.h"
 #include "catalog/define/template.h"
+#include "os/overlay.h"
 #include "session/access/authors.h"
 #include "session/advice/advice.h"
+#include "session/engine/branch.h"
 #include "session/engine/exact_dependencies.h"
 #include "session/engine/named_texts.h"
 #include "session/engine/part.h"
@@ -693,6 +695,9 @@ static Status open_data(Ctx *cx, Engine *e, const EngineOptions *o, bool is_comp
     TRY(engine_feed_open(cx, e));
     TRY(parts_step(cx, e, STEP_OPEN));
     e->is_new = !is_complete;
+    if (engine_is_branch(e) && o->password != NULL) {
+        TRY(set_admin_password(cx, e, o->password));
+    }
     return is_complete ? ST_OK : finish_initialising(cx, e, o);
 }
 
@@ -877,6 +882,11 @@ Status engine_checkpoint(Engine *e, Error *err)
 Status engine_state(Engine *e, Error *err)
 {
     return store_state(txn_store(e->txns), err);
+}
+
+bool engine_is_branch(const Engine *e)
+{
+    return e->serves && vfs_is_overlay(e->vfs);
 }
 
 bool engine_is_new(const Engine *e)

@@ -14,6 +14,7 @@
 #include "session/audit/audit.h"
 #include "session/cluster/links.h"
 #include "session/core.h"
+#include "session/engine/branch.h"
 #include "types/srf.h"
 
 enum { OID_GET_PAUSED_WORK = 16070 };
@@ -45,7 +46,14 @@ Status paused_work_open(Engine *e, const EngineOptions *o, Error *err)
 {
     char node[PATH_MAX];
     (void)snprintf(node, sizeof node, "%s%s", vfs_root(e->vfs), group_of(o->links) != GROUP_HOME ? "/../.." : "");
-    return crash_watch_open(node, server_setting(e->settings, SETTING_safe_mode).i != 0, err, &e->crash_watch);
+    const bool is_safe_mode = server_setting(e->settings, SETTING_safe_mode).i != 0;
+    TRY(crash_watch_open(vfs_is_temporary(e->vfs) ? VFS_TEMPORARY_ROOT : node, is_safe_mode, err, &e->crash_watch));
+    if (engine_is_branch(e)) {
+        crash_watch_pause_kind(e->crash_watch, BACKGROUND_JOB);
+        crash_watch_pause_kind(e->crash_watch, BACKGROUND_SUBSCRIPTION);
+        crash_watch_pause_kind(e->crash_watch, BACKGROUND_FREEZING); /* and shrinking: they would copy the base */
+    }
+    return ST_OK;
 }
 
 /* ---- listing ---- */

@@ -20,6 +20,9 @@ static uint64_t writable_pages(Store *s, uint32_t extent)
 Status blocks_allocate(Ctx *cx, Store *s)
 {
     uint64_t page = 0, run_begin = 0;
+    if (vfs_is_temporary(s->vfs)) { /* an overlay stores only the pages that change */
+        return ST_OK;
+    }
     for (uint32_t extent = 0; extent <= s->space.n_extents; extent++) {
         const uint64_t writable = extent < s->space.n_extents ? writable_pages(s, extent) : 0; /* ends the last run */
         for (unsigned i = 0; i < EXTENT_PAGES; i++, page++) {
