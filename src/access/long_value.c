@@ -6,6 +6,7 @@
  */
 #include "access/long_value.h"
 
+#include "access/copy/long_copy.h"
 #include "access/heap_int.h"
 #include "access/long_borrowed.h"
 #include "access/overflow_int.h"
@@ -82,15 +83,20 @@ static Str stored_bytes(const LongValueWriter *w)
     return w->compressed.bytes != NULL ? (Str){w->compressed.bytes, w->compressed.len} : w->value;
 }
 
+static Status begin_chain(Ctx *cx, LongValueWriter *w)
+{
+    const Str stored = stored_bytes(w);
+    const size_t chain_bytes = stored.len - stored.len % OVERFLOW_PAGE_BYTES;
+    return chain_bytes != 0 ? overflow_write_begin(cx, &w->chain, w->table->object, stored.p, chain_bytes) : ST_OK;
+}
+
 Status long_value_write_begin(Ctx *cx, LongValueWriter *w, HeapTable *table, uint32_t hint, Str value, bool compresses)
 {
     ASSERT(value.len > HEAP_VIEW_INLINE);
     *w = (LongValueWriter){.table = table, .hint = hint, .value = value, .head = PAGE_NONE};
     TRY(overflow_may_store(cx, value.len));
     TRY(compresses ? long_compress(cx, value, &w->compressed) : ST_OK);
-    const Str stored = stored_bytes(w);
-    const size_t chain_bytes = stored.len - stored.len % OVERFLOW_PAGE_BYTES;
-    return chain_bytes != 0 ? overflow_write_begin(cx, &w->chain, table->object, stored.p, chain_bytes) : ST_OK;
+    return begin_chain(cx, w);
 }
 
 void long_value_write_done(LongValueWriter *w)
@@ -448,4 +454,45 @@ Status long_value_free_step(Ctx *cx, StoreObject *o, PageId ref, TxnId txn, uint
     overflow_free_end(&f);
     *out_done = st == ST_OK && done;
     return st;
+}
+
+/* ---- copy ---- */
+
+/* Leaves *out alone if the value is not compressed. The caller frees it also after a failure. */
+static Status read_compressed(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len, LongCompressed *out)
+{
+    BufFrame *frame = NULL;
+    LongValue v = {0};
+    TRY(fix_value(cx, o, ref, &frame, &v));
+    if (!v.is_compressed || v.len != value_len) {
+        buf_unfix(frame);
+        return ST_OK;
+    }
+    const uint32_t len = v.chain.bytes + (uint32_t)v.tail.len;
+    *out = (LongCompressed){.bytes = mem_alloc(cx->budget, len), .len = len, .capacity = len, .budget = cx->budget};
+    if (out->bytes == NULL) {
+        buf_unfix(frame);
+        return ctx_nomem(cx, len);
+    }
+    memcpy(out->bytes + v.chain.bytes, v.tail.p, v.tail.len);
+    buf_unfix(frame);
+    return v.chain.bytes != 0 ? overflow_read_chain(cx, &v.chain, 0, v.chain.bytes, out->bytes) : ST_OK;
+}
+
+Status long_value_copy_begin(Ctx *cx, LongValueWriter *w, HeapTable *table, OverflowOwner from, PageId ref,
+                             uint32_t value_len)
+{
+    *w = (LongValueWriter){.table = table, .value.len = value_len, .head = PAGE_NONE};
+    if (number_of(ref) != 0) {
+        TRY(read_compressed(cx, from, ref, value_len, &w->compressed));
+    }
+    if (w->compressed.bytes == NULL) {
+        char *plain = arena_alloc(cx->arena, value_len);
+        if (plain == NULL) {
+            return ctx_nomem(cx, value_len);
+        }
+        TRY(long_value_read(cx, from, ref, value_len, plain));
+        w->value.p = plain;
+    }
+    return begin_chain(cx, w);
 }

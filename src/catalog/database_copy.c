@@ -4,23 +4,28 @@
  * Key idea: every object is rows in the catalogs and storage listed in rdb_storage. The copy takes all catalog rows with
  * their OIDs, and then all storage, so it does not need to know the kinds of objects.
  *
- * A TID names a page of the whole store, so each row gets a new one. Users' rows are inserted anew. An index is built
- * from the template's entries with the new TIDs: no key is computed, whatever the index's method or expressions.
+ * All is read by one snapshot (define/template_hold.h). A TID names a page of the whole store, so each row gets a new
+ * one, and an index is built from the template's entries with the new TIDs. Temporary relations get empty storage, and
+ * the caller drops them.
  */
 #include "catalog/database_copy.h"
 
+#include "access/copy/tree_copy.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/define/template_hold.h"
+#include "catalog/index_state.h"
 #include "catalog/method/vectors.h"
 #include "catalog/objects/collation.h"
-
-enum { BATCH_ROWS = 128, BATCH_BYTES = 1 << 20, BATCH_ENTRIES = 256 };
+#include "txn/copy_table.h"
+#include "txn/snapshot.h"
 
 typedef struct Copy {
     CatView *v;
     CatView *from; /* NULL: there is no template, only the built-in rows */
     CatDatabase *to;
+    TemplateHold hold;
 } Copy;
 
 /* ---- catalog tables ---- */
@@ -73,290 +78,136 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
     return storage_add(n->cx, n->copy->v, n->copy->to->oid, relid, s, TS_NONE, NULL);
 }
 
-/* ---- rows ---- */
+/* ---- relations of users ---- */
 
-typedef struct Rows {
-    Txn *txn;
-    const CatRelation *source;
-    TxnTable *target;
-    U64Map moved; /* the new TID of each row, by its old one; only if the table has indexes */
-    uint16_t n_columns, n_live;
-    uint16_t *live; /* the physical columns that are not dropped */
-    Arena arena;    /* of the batch: */
-    const HeapValue *rows[BATCH_ROWS];
-    Tid tids[BATCH_ROWS];
-    uint32_t n;
-    size_t bytes;
-} Rows;
-
-static Status write_batch(Ctx *cx, Rows *r)
+static Status add_storage(Ctx *cx, const Copy *c, Oid oid, const CatStorage *storage, const StorageRow *old)
 {
-    Tid now[BATCH_ROWS];
-    const ArenaMark mark = arena_mark(cx->arena);
-    TRY(r->n > 0 ? txn_insert_many(cx, r->txn, r->target, &r->source->shape, r->rows, r->n, now) : ST_OK);
-    arena_rewind(cx->arena, mark);
-    for (uint32_t i = 0; i < r->n && r->source->n_indexes > 0; i++) {
-        TRY(u64map_put(&r->moved, r->tids[i].v, now[i].v) ? ST_OK : ctx_nomem(cx, r->moved.count * sizeof(Tid)));
-    }
-    r->n = 0;
-    r->bytes = 0;
-    arena_reset(&r->arena);
-    return ST_OK;
+    TRY(storage_add(cx, c->v, c->to->oid, oid, storage, TS_NONE, &old->shape));
+    return storage_set_corrected(cx, c->v, c->to->oid, oid, old->is_corrected);
 }
 
-static Status copy_row(Ctx *cx, Rows *r, Tid tid)
+/* `stored` is the tree that the snapshot sees. REINDEX may have given the index another since. */
+static Status copy_entries(Ctx *cx, const Copy *c, const CatIndex *index, CatStorage stored, TidMap *moved,
+                           BTreeRef ref)
 {
-    const CatRelation *source = r->source;
-    const HeapLayout *layout = heap_newest(&source->shape);
-    HeapValue *row = ARENA_ARRAY(&r->arena, HeapValue, r->n_columns + 1U);
-    HeapValue *read = ARENA_ARRAY(&r->arena, HeapValue, r->n_live + 1U);
-    Ctx into_batch = *cx;
-    bool found = false;
-    if (row == NULL || read == NULL) {
-        return ctx_nomem(cx, r->n_columns * sizeof *row);
-    }
-    into_batch.arena = &r->arena;
-    TRY(txn_fetch(&into_batch, r->txn, source->table, &source->shape, tid, r->live, r->n_live, read, &found));
-    if (!found) {
+    Store *store = txn_store(c->v->catalog->ts);
+    BTree *from = NULL, *to = NULL;
+    TRY(catalog_check_index_version(cx, index));
+    if (tid_map_is_empty(moved) && !index_is_vector(index)) {
         return ST_OK;
     }
-    for (uint16_t i = 0; i < r->n_columns; i++) {
-        row[i] = heap_null();
+    TRY(btree_open(cx, store, (BTreeRef){stored.object, stored.root}, &from));
+    Status st = btree_open(cx, store, ref, &to);
+    if (st == ST_OK) {
+        st = index_is_vector(index) ? vector_copy(cx, index, from, moved, to) : tree_copy(cx, from, moved, to);
     }
-    for (uint16_t i = 0; i < r->n_live; i++) {
-        HeapValue *value = &read[i];
-        TRY(value->state == HEAP_OVERFLOW ? txn_fetch_overflow(cx, r->txn, source->table, value, &r->arena) : ST_OK);
-        const bool is_string = value->state == HEAP_PRESENT && layout->columns[r->live[i]].width == HEAP_STRING;
-        r->bytes += is_string ? value->view.len : 0;
-        row[r->live[i]] = *value;
-    }
-    r->tids[r->n] = tid;
-    r->rows[r->n++] = row;
-    return r->n == BATCH_ROWS || r->bytes >= BATCH_BYTES ? write_batch(cx, r) : ST_OK;
+    btree_close(to);
+    btree_close(from);
+    return st;
 }
 
-static Status copy_rows(Ctx *cx, Rows *r)
+static Status copy_index(Ctx *cx, const Copy *c, const CatRelation *source, const HeapValue *row, TidMap *moved)
 {
-    const CatRelation *source = r->source;
-    const HeapLayout *layout = heap_newest(&source->shape);
-    Tid *tids = ARENA_ARRAY(cx->arena, Tid, HEAP_SLOTS_MAX);
-    bool more = true;
-    r->n_columns = layout->n_columns;
-    r->live = ARENA_ARRAY(cx->arena, uint16_t, r->n_columns + 1U);
-    if (tids == NULL || r->live == NULL) {
-        return ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof *tids);
+    const Oid oid = cat_get_oid(&row[pg_index_indexrelid]);
+    BTreeRef ref;
+    StorageRow old;
+    TRY(storage_find(cx, c->from, c->from->database, oid, &old));
+    TRY(txn_create_index(cx, c->v->txn, &ref));
+    TRY(add_storage(cx, c, oid, &(CatStorage){ref.object, ref.root}, &old));
+    if (source == NULL || row[pg_index_indisready].u8 == 0) {
+        return ST_OK;
     }
-    for (uint16_t i = 0; i < r->n_columns; i++) {
-        r->live[r->n_live] = i;
-        r->n_live = (uint16_t)(r->n_live + !layout->columns[i].dropped);
+    const CatIndex *index = catalog_index_of(source, oid);
+    if (index == NULL) {
+        return err_set(cx->err, ST_OBJECT_IN_USE, "an index of \"%s\" was dropped during the copy", source->name);
     }
-    for (uint32_t page = 0; more; page++) {
-        HeapBatch batch = {.strings = NULL};
-        uint64_t recheck[HEAP_WORDS_MAX] = {0};
-        TRY(txn_scan_page(cx, r->txn, source->table, &source->shape, page, NULL, 0, NULL, 0, &batch, tids, recheck,
-                          &more));
-        for (uint32_t i = 0; i < batch.n_rows; i++) {
-            TRY(copy_row(cx, r, tids[i]));
-        }
-        TRY(ctx_poll(cx));
-    }
-    return write_batch(cx, r);
+    return copy_entries(cx, c, index, old.storage, moved, ref);
 }
 
-/* ---- indexes ---- */
-
-/* The template's entries in order. Those of one key are sorted by their new TIDs, so a batch ends with a whole key. */
-typedef struct Entries {
-    const U64Map *moved;
-    BTreeCursor *cursor;
-    BTreeBatch read;
-    uint32_t next_read;
-    Arena arena; /* of the run: */
-    VEC(BTreeEntry) run;
-    size_t next;
-} Entries;
-
-static bool same_bytes(BTreeBytes a, BTreeBytes b)
+static Status copy_rows(Ctx *cx, const Copy *c, const CatRelation *source, ObjectRef object, TidMap *moved)
 {
-    return str_eq((Str){(const char *)a.p, a.len}, (Str){(const char *)b.p, b.len});
+    TxnTable *target = NULL;
+    TRY(txn_table_open(cx, c->v->catalog->ts, object, &target));
+    txn_table_set_relation(target, c->to->oid, source->oid, source->name);
+    const Status st = txn_copy_table(cx, c->v->txn, source->table, &source->shape, target, moved);
+    txn_table_close(target);
+    return st;
 }
 
-static bool keep_bytes(Arena *arena, BTreeBytes *io)
+/* Unique keys are checked in the order in which their trees were created (I12). */
+static int by_index_oid(const void *a, const void *b, void *unused)
 {
-    io->p = io->len > 0 ? arena_copy(arena, io->p, io->len) : (const uint8_t *)"";
-    return io->p != NULL;
-}
-
-static int by_tid(const void *a, const void *b, void *unused)
-{
-    const uint64_t x = ((const BTreeEntry *)a)->tid.v;
-    const uint64_t y = ((const BTreeEntry *)b)->tid.v;
+    const Oid x = cat_get_oid(&((const CatRow *)a)->values[pg_index_indexrelid]);
+    const Oid y = cat_get_oid(&((const CatRow *)b)->values[pg_index_indexrelid]);
     (void)unused;
     return (x > y) - (x < y);
 }
 
-/* An entry whose row was not copied belongs to a deleted row that purge has not come to yet. */
-static Status add_to_run(Ctx *cx, Entries *e, BTreeEntry entry)
+/* `source` NULL: the copy stays empty. */
+static Status copy_table(Ctx *cx, const Copy *c, Oid oid, const CatRelation *source, uint32_t *io_copied)
 {
-    if (!u64map_get(e->moved, entry.tid.v, &entry.tid.v)) {
-        return ST_OK;
-    }
-    entry.key = e->run.n > 0 ? e->run.v[0].key : entry.key;
-    const bool kept = (e->run.n > 0 || keep_bytes(&e->arena, &entry.key)) && keep_bytes(&e->arena, &entry.payload);
-    return kept && VEC_PUSH(&e->run, entry) ? ST_OK : ctx_nomem(cx, e->run.n * sizeof entry);
-}
-
-/* Reads the entries of the next key; none at the end. */
-static Status read_run(Ctx *cx, Entries *e)
-{
-    e->run.n = e->next = 0;
-    arena_reset(&e->arena);
-    for (;; e->next_read++) {
-        if (e->next_read == e->read.n) {
-            e->next_read = 0;
-            TRY(ctx_poll(cx));
-            TRY(btree_cursor_next(cx, e->cursor, &e->read));
-        }
-        if (e->read.n == 0) {
-            break;
-        }
-        const BTreeEntry entry = btree_batch_entry(&e->read, e->next_read);
-        if (e->run.n > 0 && !same_bytes(entry.key, e->run.v[0].key)) {
-            break;
-        }
-        TRY(add_to_run(cx, e, entry));
-    }
-    return e->run.n > 1 ? sort_array(cx, e->run.v, e->run.n, sizeof *e->run.v, by_tid, NULL) : ST_OK;
-}
-
-static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out_entry)
-{
-    Entries *e = arg;
-    TRY(e->next == e->run.n ? read_run(cx, e) : ST_OK);
-    if (e->next == e->run.n) {
-        return ST_END;
-    }
-    *out_entry = e->run.v[e->next++];
-    return ST_OK;
-}
-
-static Status build_tree(Ctx *cx, const CatIndex *source, const U64Map *moved, BTree *target)
-{
-    BTreeBuilt built;
-    Entries e = {.moved = moved,
-                 .read = {.tids = ARENA_ARRAY(cx->arena, Tid, BATCH_ENTRIES),
-                          .items = ARENA_ARRAY(cx->arena, BTreeItem, BATCH_ENTRIES),
-                          .bytes = arena_alloc(cx->arena, PAGE_BYTES),
-                          .max = BATCH_ENTRIES,
-                          .bytes_max = PAGE_BYTES},
-                 .run = {.budget = cx->budget}};
-    if (e.read.tids == NULL || e.read.items == NULL || e.read.bytes == NULL) {
-        return ctx_nomem(cx, PAGE_BYTES);
-    }
-    TRY(btree_cursor_open(cx, source->tree, &(BTreeRange){.only_tid = TID_NONE}, &e.cursor));
-    arena_init(&e.arena, cx->budget, PAGE_BYTES);
-    const Status st = btree_build(cx, target, next_entry, &e, &built);
-    VEC_DONE(&e.run);
-    arena_done(&e.arena);
-    btree_cursor_close(e.cursor);
-    return st;
-}
-
-static Status copy_index(Ctx *cx, const Copy *c, const CatIndex *source, const U64Map *moved)
-{
-    BTreeRef ref;
-    BTree *tree = NULL;
-    StorageRow old;
-    TRY(storage_find(cx, c->v, c->from->database, source->oid, &old));
-    TRY(catalog_check_index_version(cx, source));
-    TRY(txn_create_index(cx, c->v->txn, &ref));
-    TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, &old.shape));
-    TRY(storage_set_corrected(cx, c->v, c->to->oid, source->oid, old.is_corrected));
-    if (moved->count == 0 && !index_is_vector(source)) {
-        return ST_OK;
-    }
-    TRY(btree_open(cx, txn_store(c->v->catalog->ts), ref, &tree));
-    const Status st =
-        index_is_vector(source) ? vector_copy(cx, source, moved, tree) : build_tree(cx, source, moved, tree);
-    btree_close(tree);
-    return st;
-}
-
-/* ---- relations of users ---- */
-
-static Status copy_table(Ctx *cx, const Copy *c, const CatRelation *source)
-{
+    const HeapValue key = cat_oid(oid);
     StorageRow old;
     CatStorage storage = {.root = PAGE_NONE};
-    Rows r = {.txn = c->v->txn, .source = source};
-    TRY(storage_find(cx, c->v, c->from->database, source->oid, &old));
-    TRY(txn_create_table(cx, r.txn, &storage.object));
-    TRY(storage_add(cx, c->v, c->to->oid, source->oid, &storage, TS_NONE, &old.shape));
-    TRY(storage_set_corrected(cx, c->v, c->to->oid, source->oid, old.is_corrected));
-    TRY(txn_table_open(cx, c->v->catalog->ts, storage.object, &r.target));
-    txn_table_set_relation(r.target, c->to->oid, source->oid, source->name);
-    u64map_init(&r.moved, cx->budget);
-    arena_init(&r.arena, cx->budget, PAGE_BYTES);
-    Status st = copy_rows(cx, &r);
-    for (uint16_t i = 0; st == ST_OK && i < source->n_indexes; i++) {
-        st = copy_index(cx, c, &source->indexes[i], &r.moved);
+    CatRowSet indexes;
+    TidMap moved;
+    TRY(storage_find(cx, c->from, c->from->database, oid, &old));
+    ASSERT(source == NULL || source->object.id.v == old.storage.object.id.v);
+    TRY(txn_create_table(cx, c->v->txn, &storage.object));
+    TRY(add_storage(cx, c, oid, &storage, &old));
+    TRY(cat_find(cx, c->from, pg_index_indrelid_index, &key, 1, &indexes));
+    TRY(sort_array(cx, indexes.rows, indexes.n, sizeof *indexes.rows, by_index_oid, NULL));
+    *io_copied += indexes.n;
+    tid_map_init(&moved, cx->budget);
+    Status st = source != NULL ? copy_rows(cx, c, source, storage.object, &moved) : ST_OK;
+    for (uint32_t i = 0; st == ST_OK && i < indexes.n; i++) {
+        st = copy_index(cx, c, source, indexes.rows[i].values, &moved);
     }
-    arena_done(&r.arena);
-    u64map_done(&r.moved);
-    txn_table_close(r.target);
+    tid_map_done(&moved);
     return st;
 }
 
-static Status copy_sequence(Ctx *cx, const Copy *c, const CatRelation *source)
+/* The position is that of now, so it is not behind any row of the snapshot. */
+static Status copy_sequence(Ctx *cx, const Copy *c, Oid oid, const CatRelation *source)
 {
     CatStorage storage;
     int64_t last = 0;
     bool called = false;
-    TRY(catalog_sequence_state(cx, c->from, source, &last, &called));
+    if (source != NULL) {
+        TRY(catalog_sequence_state(cx, c->from, source, &last, &called));
+    }
     TRY(sequence_new_storage(cx, c->v, last, called, &storage));
-    return storage_add(cx, c->v, c->to->oid, source->oid, &storage, TS_NONE, NULL);
+    return storage_add(cx, c->v, c->to->oid, oid, &storage, TS_NONE, NULL);
 }
 
 /* Adds to *io_copied how many pieces of storage it has copied. */
-static Status copy_relation(Ctx *cx, const Copy *c, Oid oid, uint32_t *io_copied)
+static Status copy_relation(Ctx *cx, const Copy *c, const StoredRelation *stored, uint32_t *io_copied)
 {
     CatRelation *source = NULL;
-    TRY(catalog_relation(cx, c->from, oid, &source));
+    if (!stored->is_temporary) {
+        TRY(catalog_relation(cx, c->from, stored->oid, &source));
+    }
     const ArenaMark mark = arena_mark(cx->arena);
-    const Status st = source->sequence != NULL ? copy_sequence(cx, c, source) : copy_table(cx, c, source);
-    *io_copied += 1U + source->n_indexes;
+    const Status st = stored->kind == 'S' ? copy_sequence(cx, c, stored->oid, source)
+                                          : copy_table(cx, c, stored->oid, source, io_copied);
+    ++*io_copied;
     arena_rewind(cx->arena, mark);
-    catalog_release(source);
+    if (source != NULL) {
+        catalog_release(source);
+    }
     return st;
-}
-
-static bool is_of_user(const CatRow *storage)
-{
-    return cat_get_oid(&storage->values[rdb_storage_relid]) >= OID_FIRST_NORMAL;
-}
-
-static Status find_storage(Ctx *cx, CatView *v, Oid database, CatRowSet *out_rows)
-{
-    const HeapValue key = cat_oid(database);
-    return cat_find(cx, v, rdb_storage_relation_index, &key, 1, out_rows);
 }
 
 static Status copy_relations(Ctx *cx, const Copy *c)
 {
-    CatRowSet stored;
-    uint32_t listed = 0;
     uint32_t copied = 0;
-    TRY(find_storage(cx, c->v, c->from->database, &stored));
-    for (uint32_t i = 0; i < stored.n; i++) {
-        const HeapValue *row = stored.rows[i].values;
-        listed += is_of_user(&stored.rows[i]);
-        if (is_of_user(&stored.rows[i]) &&
-            row[rdb_storage_root].u64 == PAGE_NONE.v) { /* An index goes with its table. */
-            TRY(copy_relation(cx, c, cat_get_oid(&row[rdb_storage_relid]), &copied));
-        }
+    for (size_t i = 0; i < c->hold.relations.n; i++) {
+        TRY(copy_relation(cx, c, &c->hold.relations.v[i], &copied));
     }
-    return copied == listed ? ST_OK
-                            : err_set(cx->err, ST_CORRUPTED, "the template has storage that belongs to no relation");
+    if (copied != c->hold.n_stored) {
+        return err_set(cx->err, ST_CORRUPTED, "the template has storage that belongs to no relation");
+    }
+    return txn_snapshot_check(cx, c->v->txn); /* had it been cancelled, purge could have removed index entries */
 }
 
 /* ---- the whole ---- */
@@ -376,15 +227,16 @@ static Status copy_template(Ctx *cx, Copy *c, Oid template_db)
     CatView from;
     Status st = catalog_view_init(cx, c->v->catalog, template_db, c->v->role, &from);
     if (st == ST_OK) {
-        /* The statement's snapshot may be older than the last session of the template. */
-        const TxnFresh fresh = txn_fresh_begin(c->v->txn);
         catalog_view_begin(&from, c->v->txn); /* The transaction ends through the other view. */
         c->from = &from;
-        st = copy_all(cx, c);
+        st = template_hold(cx, &from, &c->hold);
+        if (st == ST_OK) {
+            st = copy_all(cx, c);
+            template_release(&from, &c->hold);
+        }
         c->from = NULL;
         view_forget(&from);
         from.txn = NULL;
-        txn_fresh_end(c->v->txn, fresh);
     }
     catalog_view_done(&from);
     return st;
@@ -405,7 +257,8 @@ Status database_copy(Ctx *cx, CatView *v, Oid template_db, Oid database)
 Status catalog_database_has_storage(Ctx *cx, CatView *v, Oid database, bool *out_has)
 {
     CatRowSet stored;
-    TRY(find_storage(cx, v, database, &stored));
-    *out_has = stored.n > 0 && is_of_user(&stored.rows[stored.n - 1]); /* They are in the order of their OIDs. */
+    const HeapValue key = cat_oid(database);
+    TRY(cat_find_last(cx, v, rdb_storage_relation_index, &key, 1, 1, &stored));
+    *out_has = stored.n > 0 && cat_get_oid(&stored.rows[0].values[rdb_storage_relid]) >= OID_FIRST_NORMAL;
     return ST_OK;
 }

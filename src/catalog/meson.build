@@ -97,6 +97,7 @@ catalog_sources = files(
   'define/table_copy.c',
   'define/table_fill.c',
   'define/template.c',
+  'define/template_hold.c',
   'objects/trigger.c',
   'upgrade/active.c',
   'upgrade/collations.c',

@@ -1,12 +1,16 @@
 /*
  * ddl/database.c: CREATE, ALTER, DROP DATABASE.
  *
- * A database in use cannot be dropped, renamed or copied. Who connects takes ROW EXCLUSIVE on it (lock_tag_object of pg_database) before
- * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
+ * A database in use cannot be dropped or renamed. A login takes ROW SHARE on it (lock_tag_object of pg_database) before the session is
+ * listed as active (login.c). DROP and RENAME take ACCESS EXCLUSIVE, and then look for sessions. A copy takes SHARE, which lets logins
+ * in, and keeps out work that must reach all databases: that takes ROW EXCLUSIVE.
  */
 #include "base/encoding_name.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/subscription.h"
+#include "catalog/other_database.h"
+#include "catalog/shard/groups.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "os/thread.h"
@@ -302,14 +306,68 @@ static Status may_copy(Ddl *d, Oid from)
                           (int)name.len, name.p);
 }
 
-/* Nobody is in it, or comes in until the transaction ends. */
+static Status is_only_group(Ddl *d, bool *out_is)
+{
+    GroupList groups;
+    TRY(catalog_member_groups(d->cx, d->v, &groups));
+    *out_is = groups.n == 1 && !tape_replays(d->v);
+    return ST_OK;
+}
+
+/* Each group copies by a snapshot of its own. So with several, nobody is in the template until the transaction ends. */
 static Status keep_template(Ddl *d, Oid from)
 {
     CatObject template;
+    bool is_alone = false;
     TRY(may_copy(d, from));
-    TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE));
+    TRY(is_only_group(d, &is_alone));
+    if (is_alone) {
+        return ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE);
+    }
+    TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_EXCLUSIVE));
     TRY(catalog_object(d->cx, d->v, CAT_DATABASE, from, &template));
     return refuse_others(d, &template, false, "source database");
+}
+
+/* They belong to sessions of the template. */
+static Status drop_temporary_schemas(Session *session, Ctx *cx, CatView *v)
+{
+    CatRowSet schemas;
+    TRY(cat_find(cx, v, pg_namespace_oid_index, NULL, 0, &schemas));
+    for (const CatRow *row = schemas.rows; row < schemas.rows + schemas.n; row++) {
+        char name[CAT_NAME_MAX + 1] = "";
+        const Str text = cat_get_str(&row->values[pg_namespace_nspname]);
+        memcpy(name, text.p, text.len < CAT_NAME_MAX ? text.len : CAT_NAME_MAX);
+        if (temp_is_schema(name)) {
+            TRY(ddl_drop_quietly(session, (CatAddress){CLASS_NAMESPACE, cat_get_oid(&row->values[pg_namespace_oid]), 0}));
+        }
+    }
+    return ST_OK;
+}
+
+typedef struct NewCopy {
+    Ddl *d;
+    Oid from;
+    NameChange names;
+} NewCopy;
+
+/* CatWork, with the view turned to the copy. Groups must write the same rows, and only home has temporary schemas. */
+static Status adjust_catalogs(void *arg, Ctx *cx, CatView *v)
+{
+    const NewCopy *c = arg;
+    bool is_alone = false;
+    TRY(is_only_group(c->d, &is_alone));
+    if (is_alone) {
+        TRY(drop_temporary_schemas(c->d->s, cx, v));
+    }
+    return feed_copy_database(cx, engine_feed(c->d->s->engine), v, c->from, c->names.oid);
+}
+
+static Status finish_copy(void *arg, Ctx *cx, CatView *v)
+{
+    NewCopy *c = arg;
+    TRY(catalog_in_database(cx, v, c->names.oid, adjust_catalogs, c));
+    return parts_name_changed(c->d->s, &c->names);
 }
 
 static Status set_columns(Ddl *d, Oid database, const CatSet *sets, unsigned n)
@@ -337,11 +395,12 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(catalog_is_deferred(d->cx, d->v, from, &is_deferred));
     from = is_deferred ? 0 : from;
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
-    TRY(from != 0 ? feed_copy_database(d->cx, engine_feed(d->s->engine), d->v, from, oid) : ST_OK);
     TRY(projections_copied(d->s, from, oid));
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
-    const NameChange copy = {NAME_COPY, oid, o.template_name.len > 0 ? o.template_name.p : "template1", q->name.p};
-    TRY(from != 0 ? parts_name_changed(d->s, &copy) : ST_OK);
+    if (from != 0) {
+        NewCopy copy = {d, from, {NAME_COPY, oid, o.template_name.len > 0 ? o.template_name.p : "template1", q->name.p}};
+        TRY(catalog_with_new_database(d->cx, d->v, oid, finish_copy, &copy));
+    }
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }
 

@@ -406,6 +406,27 @@ static bool checks_references(Ddl *d)
     return !ddl_replays(d) && !origin_is_of_subscription(d->s);
 }
 
+/* New storage would be the same: there is no page, and no index that it would mend. */
+static bool is_unused(const CatRelation *table)
+{
+    bool is = object_page_count(txn_table_object(table->table)) == 0;
+    for (unsigned i = 0; is && i < table->n_indexes; i++) {
+        const CatIndex *x = &table->indexes[i];
+        is = x->valid && x->stale_icu == 0 && object_page_count(btree_object(x->tree)) == 0;
+    }
+    return is;
+}
+
+/* Several groups must all write the same catalog rows, whichever of them has rows of the table. */
+static Status empty_table(Ddl *d, Oid oid)
+{
+    CatRelation *table = NULL;
+    TRY(catalog_relation(d->cx, d->v, oid, &table));
+    const bool stays = d->v->oid_tape == NULL && is_unused(table);
+    catalog_release(table);
+    return stays ? ST_OK : catalog_truncate(d->cx, d->v, oid);
+}
+
 /* All are checked and locked before the first is emptied. */
 static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
 {
@@ -429,7 +450,9 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         table_changes_emptied(d->s, e->v[i]);
-        TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);
+        if (e->v[i]->partitioning == NULL) {
+            TRY(empty_table(d, e->v[i]->oid));
+        }
     }
     session_check_plans_again(d->s); /* those of the BEFORE triggers read the old storage */
     TRY(definition_send_text(d->s, (Str){0})); /* the triggers, which only home fires, find all groups emptied */

@@ -149,9 +149,15 @@ Status feed_copy_database(Ctx *cx, Feed *f, CatView *v, Oid from, Oid to)
 {
     const HeapValue key = cat_oid(from);
     CatRowSet windows;
+    ASSERT(v->database == to);
     TRY(cat_find(cx, v, rdb_history_relation_index, &key, 1, &windows));
     for (uint32_t i = 0; i < windows.n; i++) {
         HeapValue *values = windows.rows[i].values;
+        CatRow table;
+        TRY(cat_find_one(cx, v, pg_class_oid_index, &values[rdb_history_relid], 1, &table));
+        if (table.values == NULL) { /* it was created during the copy */
+            continue;
+        }
         values[rdb_history_dbid] = cat_oid(to);
         values[rdb_history_since] = heap_i64((int64_t)feed_last_position(f).v);
         TRY(cat_insert(cx, v, CAT_rdb_history, values));

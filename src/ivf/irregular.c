@@ -17,7 +17,7 @@ typedef struct Pass {
     IvfKind kind;
     const IvfRows *rows;
     const IvfVacuum *how;
-    const U64Map *moved;
+    TidMap *moved;
 } Pass;
 
 static Status each_kind(const Ivf *from, IvfTidsFn *fn, Pass *p)
@@ -68,12 +68,12 @@ static Status copy_batch(void *arg, const Tid *tids, size_t n)
     const Pass *p = arg;
     for (size_t i = 0; i < n; i++) {
         Tid to = TID_NONE;
-        TRY(u64map_get(p->moved, tids[i].v, &to.v) ? ivf_add_irregular(p->cx, p->x, p->kind, to) : ST_OK);
+        TRY(tid_map_get(p->moved, tids[i], &to) ? ivf_add_irregular(p->cx, p->x, p->kind, to) : ST_OK);
     }
     return ST_OK;
 }
 
-Status irregular_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to)
+Status irregular_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to)
 {
     return each_kind(from, copy_batch, &(Pass){.cx = cx, .x = to, .moved = moved});
 }

@@ -17,6 +17,7 @@
 #define RDB_IVF_IVF_H
 
 #include "access/btree.h"
+#include "access/copy/tid_map.h"
 #include "base/map.h"
 #include "types/func.h"
 
@@ -137,11 +138,14 @@ void ivf_searcher_free(IvfSearcher *s);
 /* Estimates the share of the rows that an exact search within this distance measures; 1 if it is not possible. */
 STATUS ivf_share_within(Ctx *cx, const Ivf *x, Str query, double ceiling, double *out_share);
 
-/* ---- whole indexes that nobody changes (verify.c) ---- */
+/* ---- whole indexes (verify.c) ---- */
 
-/* Adds to io_tids the rows that have a code which fits their point. ST_INDEX_CORRUPTED if a list is malformed. */
+/*
+ * Adds to io_tids the rows that have a code which fits their point. Nobody may change the index meanwhile.
+ * ST_INDEX_CORRUPTED if a list is malformed.
+ */
 STATUS ivf_verify(Ctx *cx, const Ivf *x, const IvfRows *rows, U64Map *io_tids);
-/* Copies the codes of the rows in `moved`, which maps old TIDs to new ones. */
-STATUS ivf_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to);
+/* Copies the codes of the rows in `moved`. Inserts go on meanwhile, and rewrites of lists wait (V6). */
+STATUS ivf_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to);
 
 #endif

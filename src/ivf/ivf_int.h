@@ -101,7 +101,7 @@ STATUS stored_repair_locked(Ctx *cx, const Ivf *x);
 /* ---- irregular.c: its parts of ivf_vacuum and ivf_copy ---- */
 
 STATUS irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
-STATUS irregular_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to);
+STATUS irregular_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to);
 
 /* ---- directory.c ---- */
 
@@ -139,7 +139,11 @@ typedef struct IvfShared {
     bool write_lock, load_lock;
     Directory *directory; /* the newest; NULL: none yet */
     bool is_repaired;     /* guarded by the write lock */
+    /* V6: a thread raises its count before it reads the other, and a rewrite steps back. */
+    _Atomic uint32_t n_copies, n_rewrites;
 } IvfShared;
+
+STATUS ivf_await_zero(Ctx *cx, const _Atomic uint32_t *count); /* write.c */
 
 /* The directory as the tree has it now. */
 STATUS directory_acquire(Ctx *cx, const Ivf *x, Directory **out_directory);

@@ -1,6 +1,7 @@
 /*
  * ivf/verify.c: passes over all codes: checking them against their rows, and copying them.
  */
+#include "base/guard.h"
 #include "ivf/ivf_int.h"
 
 typedef Status ListFn(void *arg, Ctx *cx, const Ivf *x, const List *list, ListCodes *codes);
@@ -57,7 +58,7 @@ Status ivf_verify(Ctx *cx, const Ivf *x, const IvfRows *rows, U64Map *io_tids)
 /* ---- copying ---- */
 
 typedef struct Copying {
-    const U64Map *moved;
+    TidMap *moved;
     const Ivf *to;
 } Copying;
 
@@ -68,7 +69,7 @@ static Status copy_list(void *arg, Ctx *cx, const Ivf *x, const List *list, List
     for (size_t i = 0; i < codes->size.codes; i++) {
         Code code;
         code_get(codes->blocks, x->space.width, i, &code);
-        if (u64map_get(c->moved, code.tid.v, &code.tid.v)) {
+        if (tid_map_get(c->moved, code.tid, &code.tid)) {
             code_put(codes->blocks, x->space.width, kept++, &code);
         }
     }
@@ -77,8 +78,16 @@ static Status copy_list(void *arg, Ctx *cx, const Ivf *x, const List *list, List
     return kept > 0 ? list_add(cx, c->to, list->centroid, codes) : ST_OK;
 }
 
-Status ivf_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to)
+Status ivf_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to)
 {
     TRY(irregular_copy(cx, from, moved, to));
-    return each_list(cx, from, copy_list, &(Copying){moved, to});
+    guard_hold(); /* rewrites wait for the count */
+    from->shared->n_copies++;
+    Status st = ivf_await_zero(cx, &from->shared->n_rewrites);
+    if (st == ST_OK) {
+        st = each_list(cx, from, copy_list, &(Copying){moved, to});
+    }
+    from->shared->n_copies--;
+    guard_release();
+    return st;
 }

@@ -69,13 +69,35 @@ static Status replace(Ctx *cx, Rewrite *r, List *list)
     return st;
 }
 
+Status ivf_await_zero(Ctx *cx, const _Atomic uint32_t *count)
+{
+    while (*count > 0) {
+        TRY(ctx_poll(cx));
+        os_sleep_us(CLAIM_WAIT_US);
+    }
+    return ST_OK;
+}
+
+/* V6: a copy would miss the codes that move to a list which it has read already. */
+static Status replace_between_copies(Ctx *cx, Rewrite *r, List *list)
+{
+    IvfShared *shared = r->x->shared;
+    for (shared->n_rewrites++; shared->n_copies > 0; shared->n_rewrites++) {
+        shared->n_rewrites--;
+        TRY(ivf_await_zero(cx, &shared->n_copies));
+    }
+    const Status st = replace(cx, r, list);
+    shared->n_rewrites--;
+    return st;
+}
+
 /* Rewrites the list, and then at most `further` lists that have become due by the rows that moved. */
 static Status rewrite_list(Ctx *cx, const Ivf *x, const IvfRows *rows, List *list, unsigned further, bool *io_split)
 {
     Directory *d = NULL;
     TRY(directory_acquire(cx, x, &d));
     Rewrite r = {.x = x, .rows = rows, .target = list_target(d->n), .others = d};
-    Status st = replace(cx, &r, list);
+    Status st = replace_between_copies(cx, &r, list);
     *io_split |= r.n_written > 1;
     if (st == ST_OK && r.overdue != NULL && further > 0) {
         st = rewrite_list(cx, x, rows, r.overdue, further - 1, io_split);
@@ -125,7 +147,7 @@ static Status insert_into(Ctx *cx, const Ivf *x, const IvfRows *rows, const Dire
         return ST_RETRY;
     }
     const bool is_due = list_is_due(size, list_target(d->n)) || list_is_outgrown(&x->space, d->lists[at], point);
-    return is_due ? maintain(cx, x, rows, d, d->lists[at]) : ST_OK;
+    return is_due && x->shared->n_copies == 0 ? maintain(cx, x, rows, d, d->lists[at]) : ST_OK;
 }
 
 /* After a long wait the row gets a list of its own, which a later rewrite dissolves. */

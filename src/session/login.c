@@ -181,7 +181,7 @@ static Status enter_database(Session *s)
     /* Nobody can interrupt who is not listed yet: so this wait has an end of its own. */
     int64_t patience_us =
         s->own->lock_timeout_us != 0 ? s->own->lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
-    TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, patience_us));
+    TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_SHARE, LOCK_WAIT, patience_us));
     TRY(s->view.database != 0         ? may_enter(s, &limits)
         : s->own->login_superuser ? ST_OK
                                   : read_role_limit(s, &limits.of_role));

@@ -1,11 +1,13 @@
 /*
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
+#include "access/copy/long_copy.h"
 #include "access/heap_packed.h"
 #include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"
 #include "storage/pool/damage.h"
+#include "txn/copy_table.h"
 #include "txn/objects.h"
 #include "txn/serial/serial.h"
 #include "txn/txn_int.h"
@@ -91,18 +93,44 @@ bool overflow_pays(Ctx *cx, const TxnTable *tb, const HeapLayout *l, unsigned co
     return pays(cx, tb, l, column, value);
 }
 
+static Status write_long_value(Ctx *cx, Txn *t, TxnTable *tb, LongValueWriter *w)
+{
+    const uint64_t number = ++t->next_chain;
+    Status st = ST_OK;
+    for (bool done = false; st == ST_OK && !done;) {
+        st = push_chain(cx, t, tb, w, number, &done);
+    }
+    t->undo_wal += w->undo_reserved;
+    return st;
+}
+
+Status overflow_copy(Ctx *cx, Txn *t, TxnTable *from, TxnTable *to, uint32_t value_len, PageId *io_ref)
+{
+    LongValueWriter w = {0};
+    TRY(retain_table(cx, t, to));
+    epoch_enter(t->ts->epoch); /* as in txn_fetch_overflow */
+    Status st = snapshot_valid(cx, t->ts, t->snapshot);
+    if (st == ST_OK) {
+        st = long_value_copy_begin(cx, &w, &to->heap, overflow_owner(from->object), *io_ref, value_len);
+    }
+    epoch_leave(t->ts->epoch);
+    if (st == ST_OK) {
+        st = write_long_value(cx, t, to, &w);
+        *io_ref = w.head;
+    }
+    long_value_write_done(&w);
+    return st;
+}
+
 Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, unsigned column, HeapValue *io_value)
 {
     LongValueWriter w;
     TRY(retain_table(cx, t, tb));
     const Str value = {heap_view_ptr(&io_value->view), io_value->view.len};
     Status st = long_value_write_begin(cx, &w, &tb->heap, t->slot, value, may_compress(tb, column));
-    uint64_t number = ++t->next_chain;
-    bool done = false;
-    while (st == ST_OK && !done) {
-        st = push_chain(cx, t, tb, &w, number, &done);
+    if (st == ST_OK) {
+        st = write_long_value(cx, t, tb, &w);
     }
-    t->undo_wal += w.undo_reserved;
     if (st == ST_OK) {
         *io_value = long_value_written(&w);
     }

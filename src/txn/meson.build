@@ -30,6 +30,7 @@ txn_sources = files(
   'purge/range_set.c',
   'purge/waiting_rows.c',
   'read.c',
+  'copy_table.c',
   'reader.c',
   'learnt_growth.c',
   'long_read.c',

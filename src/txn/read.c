@@ -8,10 +8,13 @@
  * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows. A read that
  * meets a marked transaction (shared/README.md) lets go of the page, waits, and begins again.
  */
+#include "access/copy/private_page.h"
 #include "access/heap_packed.h"
 #include "access/long_borrowed.h"
+#include "base/try.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
+#include "txn/copy_table.h"
 #include "txn/fetch_run.h"
 #include "txn/rival.h"
 #include "txn/shrink/row_page.h"
@@ -728,5 +731,67 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
                            out_more);
     } while (reads_again(cx, t, &st));
     ctx_count(cx, COUNT_ROWS_SCANNED, out_batch->n_rows + out_batch->n_rejected);
+    return st;
+}
+
+/* ---- the image of a page ---- */
+
+static Status restore_version(PageImage *image, uint16_t slot, bool deleted, const Version *v)
+{
+    if (deleted) {
+        TRY(private_page_undelete(image->page, slot, v->stamp, image->scratch, NULL));
+    }
+    for (unsigned i = 0; i < v->n_lists; i++) {
+        const Str list = {(const char *)v->lists[i].p, v->lists[i].len};
+        TRY(private_page_restore(image->page, slot, list, v->stamp, image->scratch, NULL));
+    }
+    return ST_OK;
+}
+
+static Status roll_back_slot(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, uint16_t slot, PageImage *image)
+{
+    const HeapRow row = heap_row(p, slot);
+    Version v;
+    if (!row.used) {
+        return ST_OK;
+    }
+    TRY(resolve(cx, t, versions_head(page_versions(f), slot), t->snapshot, row.deleted, true, &v));
+    if (v.exists && !p->packed && restore_version(image, slot, row.deleted, &v) == ST_OK) {
+        return ST_OK;
+    }
+    if (v.exists) {
+        image->left_out[image->n_left_out++] = heap_tid(p, slot);
+    }
+    return private_page_free(image->page, slot, image->scratch, cx->err);
+}
+
+static Status image_latched(Ctx *cx, Txn *t, BufFrame *f, PageImage *out)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    HeapPage p;
+    TRY(snapshot_valid(cx, t->ts, t->snapshot));
+    TRY(heap_open(buf_page(f), NULL, cx->err, &p));
+    memcpy(out->page, p.page, PAGE_BYTES);
+    out->n_left_out = 0;
+    const bool is_as_seen = page_versions(f) == NULL && p.n_deleted == 0 && !p.packed;
+    for (uint16_t slot = 0; !is_as_seen && slot < p.n_slots; slot++) {
+        TRY(roll_back_slot(cx, t, f, &p, slot, out));
+        arena_rewind(cx->arena, mark);
+    }
+    return ST_OK;
+}
+
+Status page_image_read(Ctx *cx, Txn *t, TxnTable *tb, PageId id, PageImage *out)
+{
+    Status st;
+    ASSERT(t->snapshot != 0);
+    do {
+        BufFrame *f;
+        TRY(row_page_fix(cx, tb, id, LATCH_SHARED, &f));
+        epoch_enter(t->ts->epoch);
+        st = image_latched(cx, t, f, out);
+        epoch_leave(t->ts->epoch);
+        buf_unfix(f);
+    } while (reads_again(cx, t, &st));
     return st;
 }

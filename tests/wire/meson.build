@@ -148,6 +148,8 @@ wire_scripts = [
   'test_storm',
   'test_subscriptions',
   'test_temporary',
+  'test_branches',
+  'test_template_in_use',
   'test_tls',
   'test_tokens',
   'test_transcripts',

@@ -280,10 +280,10 @@ Status vector_vacuum(Ctx *cx, Txn *txn, const CatRelation *rel, const IvfVacuum 
     return ST_OK;
 }
 
-Status vector_copy(Ctx *cx, const CatIndex *source, const U64Map *moved, BTree *target)
+Status vector_copy(Ctx *cx, const CatIndex *source, BTree *tree, TidMap *moved, BTree *target)
 {
     Ivf from, to;
-    TRY(vector_index_open(cx, source, source->tree, &from));
+    TRY(vector_index_open(cx, source, tree, &from));
     TRY(vector_index_open(cx, source, target, &to));
     return ivf_copy(cx, &from, moved, &to);
 }

@@ -56,7 +56,7 @@ STATUS vector_verify(Ctx *cx, VectorTable t, uint64_t *out_rows, uint64_t *out_l
 
 /* ivf_vacuum for each such index of the table. */
 STATUS vector_vacuum(Ctx *cx, Txn *txn, const CatRelation *rel, const IvfVacuum *how);
-STATUS vector_copy(Ctx *cx, const CatIndex *source, const U64Map *moved, BTree *target);
+STATUS vector_copy(Ctx *cx, const CatIndex *source, BTree *tree, TidMap *moved, BTree *target);
 
 /* Such a table frees its empty pages only after vector_vacuum, or old codes would name its next rows (V4 of ivf). */
 bool vector_is_indexed(const CatRelation *rel);

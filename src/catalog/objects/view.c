@@ -281,10 +281,13 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
 }
 
 /* It stays held, since others would take it for dropped. So its OID is remembered after a rollback too. */
-Status catalog_open_new_database(Ctx *cx, CatView *v, Oid database)
+Status catalog_with_new_database(Ctx *cx, CatView *v, Oid database, CatWork *work, void *arg)
 {
     CatDatabase *db = NULL;
-    return database_open(cx, v->catalog, v, database, &db);
+    TRY(database_open(cx, v->catalog, v, database, &db));
+    const Status st = work(arg, cx, v);
+    database_release(db);
+    return st;
 }
 
 /* ---- views ---- */

@@ -94,7 +94,7 @@ static Status follow_database(Session *s, const CatObject *database, const NameC
     return update(s, database, UPDATE_JOBS "database = $2 WHERE database = $1", c->old_name, c->new_name);
 }
 
-/* It locks the database as a login does, so that it is neither dropped nor copied meanwhile. */
+/* It locks the database, so that it is neither dropped nor copied meanwhile. */
 static Status follow_in(Session *s, Oid oid, const NameChange *c)
 {
     CatObject database;
@@ -108,19 +108,6 @@ static Status follow_in(Session *s, Oid oid, const NameChange *c)
     return database.oid == 0 ? ST_OK : (c->kind == NAME_ROLE ? follow_role : follow_database)(s, &database, c);
 }
 
-static Status follow_copy(Session *s, const NameChange *c)
-{
-    CatObject template;
-    bool is_installed = false;
-    TRY(catalog_object_named(&s->cx, &s->view, CAT_DATABASE, 0, str_from(c->old_name), &template));
-    TRY(template.oid != 0 ? cron_is_installed(&s->cx, &s->view, template.oid, &is_installed) : ST_OK);
-    if (!is_installed) {
-        return ST_OK;
-    }
-    TRY(catalog_open_new_database(&s->cx, &s->view, c->oid));
-    return follow_in(s, c->oid, c);
-}
-
 Status cron_name_changed(Session *s, const NameChange *c)
 {
     CatRowSet all;
@@ -131,7 +118,7 @@ Status cron_name_changed(Session *s, const NameChange *c)
         return ST_OK;
     }
     if (c->kind != NAME_ROLE) {
-        return c->kind == NAME_COPY ? follow_copy(s, c) : follow_in(s, c->oid, c);
+        return follow_in(s, c->oid, c);
     }
     TRY(cat_find(&s->cx, &s->view, pg_database_oid_index, NULL, 0, &all));
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {

@@ -100,6 +100,14 @@ static Status scan_object_classes(Owned *o, CatView *v)
     return ST_OK;
 }
 
+/* A copy that is under way may have objects of the role which its template has lost since. */
+static Status await_copies(void *ddl, Ctx *cx, const CatRow *database)
+{
+    const Ddl *d = ddl;
+    const LockTag tag = lock_tag_object(0, CLASS_DATABASE, cat_get_oid(&database->values[pg_database_oid]));
+    return lock_acquire(cx, txn_lock_owner(d->v->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, -1);
+}
+
 /* The objects in another database are only counted. */
 static Status note_database(void *arg, Ctx *cx, const CatRow *row)
 {
@@ -139,6 +147,7 @@ static Status note_database(void *arg, Ctx *cx, const CatRow *row)
 static Status refuse_owner(Ddl *d, const CatObject *role)
 {
     Owned o = {.d = d, .role = role->oid};
+    TRY(cat_scan(d->cx, d->v, CAT_pg_database, await_copies, d));
     strbuf_init(&o.text, d->cx->budget);
     Status st = scan_owned(&o, d->v, CAT_pg_database);
     st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_namespace) : st;

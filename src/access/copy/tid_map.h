@@ -1,0 +1,52 @@
+/*
+ * access/copy/tid_map.h: where the rows of a table are in its copy.
+ *
+ * A row keeps its slot and generation in the copy of its page. So the map has one entry for a page, and a bit for each
+ * slot only if the page has gaps. The few rows that are inserted anew have entries of their own.
+ */
+#ifndef RDB_ACCESS_COPY_TID_MAP_H
+#define RDB_ACCESS_COPY_TID_MAP_H
+
+#include "access/heap.h"
+#include "base/map.h"
+
+typedef struct MappedPage {
+    PageId from, to;
+    uint32_t n_slots;     /* 0: the page was not copied */
+    const uint64_t *used; /* NULL: all of those slots have a row */
+} MappedPage;
+
+/* For one thread. */
+typedef struct TidMap {
+    U64Map pages, rows;
+    VEC(uint64_t) words; /* for each page with gaps: the id of its copy, then its bitmap */
+    MappedPage last;     /* that was looked up */
+} TidMap;
+
+void tid_map_init(TidMap *map, Budget *budget);
+void tid_map_done(TidMap *map);
+STATUS tid_map_add_page(Ctx *cx, TidMap *map, PageId from, const HeapPage *copy);
+STATUS tid_map_add_row(Ctx *cx, TidMap *map, Tid from, Tid to);
+void tid_map_seek(TidMap *map, PageId from); /* sets `last` */
+
+static inline bool tid_map_is_empty(const TidMap *map)
+{
+    return map->pages.count == 0 && map->rows.count == 0;
+}
+
+/* False: no row of that slot was copied. */
+static inline bool tid_map_get(TidMap *map, Tid from, Tid *out_tid)
+{
+    const unsigned slot = tid_slot(from);
+    const MappedPage *page = &map->last;
+    if (!page_eq(page->from, tid_page(from))) {
+        tid_map_seek(map, tid_page(from));
+    }
+    if (slot >= page->n_slots || (page->used != NULL && (page->used[slot / 64] >> slot % 64 & 1) == 0)) {
+        return u64map_get(&map->rows, from.v, &out_tid->v);
+    }
+    *out_tid = tid_make(page->to, slot, tid_generation(from));
+    return true;
+}
+
+#endif
