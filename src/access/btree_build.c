@@ -9,6 +9,7 @@
  *
  * Until the last step the root is an empty leaf; then the topmost node becomes the root.
  */
+#include "access/btree_builder.h"
 #include "access/btree_int.h"
 #include "base/map.h"
 #include "base/try.h"
@@ -117,12 +118,25 @@ static void separator_before(const Level *l, uint32_t i, NodeKey key, KeyBuf *ou
 
 /* ---- writing a node ---- */
 
+/* Appends some of the entries after *io_at that have its key, and moves *io_at to the last of them. */
+static bool extend_run(const Level *l, uint32_t keep, uint8_t *page, uint32_t *io_at)
+{
+    Tid tids[NODE_RUN_MAX];
+    const Gathered *first = &l->entries[*io_at];
+    uint32_t n = 0;
+    for (const Gathered *g = first + 1; n < NODE_RUN_MAX && g < l->entries + keep && g->at == first->at && g->key_len == first->key_len; g++) {
+        tids[n++].v = g->tid;
+    }
+    *io_at += n;
+    return n == 0 || shared_extend(page, tids, n);
+}
+
 static bool build_page(const Level *l, uint32_t keep, const KeyBuf *high, ObjectRef object, uint8_t *page)
 {
     NodeSpec spec = {.left = l->level == 0 ? l->last.v : 0,
                      .object_header = object.header.v,
                      .level = l->level,
-                     .form = l->entries[keep - 1].shares ? FORM_SHARED : l->plain,
+                     .form = keep > 0 && l->entries[keep - 1].shares ? FORM_SHARED : l->plain,
                      .low = keybuf_key(&l->low),
                      .high_inf = high == NULL};
     if (high != NULL) {
@@ -133,7 +147,7 @@ static bool build_page(const Level *l, uint32_t keep, const KeyBuf *high, Object
     uint32_t skip = high == NULL ? 0 : shared(&l->low, high);
     for (uint32_t i = 0; i < keep; i++) {
         NodeEntry e = entry_at(l, i, skip);
-        if (!node_insert(page, i, &e)) {
+        if (!node_insert(page, i, &e) || (spec.form == FORM_SHARED && !extend_run(l, keep, page, &i))) {
             return false;
         }
     }
@@ -176,7 +190,8 @@ static Status log_new_node(Ctx *cx, Builder *b, Level *l, StoreOp *op)
     return st;
 }
 
-static Status write_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const KeyBuf *high)
+/* Writes b->page as the level's next node. */
+static Status write_node(Ctx *cx, Builder *b, Level *l)
 {
     OpNeed need = {.wal_bytes = wal_record_bytes(2 + BTREE_SPACE_PAGES, INIT_DATA_MAX + LINK_DATA_BYTES +
                                                                             BTREE_SPACE_DATA + INSERT_BODY_BYTES),
@@ -184,8 +199,6 @@ static Status write_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const Key
                    .new_pages = 1,
                    .object = b->tree->object};
     StoreOp op;
-    bool built = build_page(l, keep, high, b->tree->owner, b->page);
-    ASSERT(built); /* size_with has counted it */
     TRY(btree_need_root(cx, b->tree));
     Status st = op_begin(cx, b->tree->store, &need, &op);
     if (st != ST_OK) {
@@ -321,7 +334,9 @@ static Status level_add(Ctx *cx, Builder *b, unsigned level, NodeKey key, BTreeB
 /* Writes the first `keep` entries as a node that ends at `high` and tells the level above. */
 static Status close_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const KeyBuf *high)
 {
-    Status st = write_node(cx, b, l, keep, high);
+    bool built = build_page(l, keep, high, b->tree->owner, b->page);
+    ASSERT(built); /* size_with has counted it */
+    Status st = write_node(cx, b, l);
     if (st == ST_OK) {
         st = level_add(cx, b, l->level + 1u, keybuf_key(&l->low), (BTreeBytes){0}, l->last);
     }
@@ -365,31 +380,106 @@ static Status level_add(Ctx *cx, Builder *b, unsigned level, NodeKey key, BTreeB
 
 /* ---- all of it ---- */
 
-static Status add_all(Ctx *cx, Builder *b, BTreeSource source, void *arg)
+static Status refuse_unsorted(Ctx *cx)
 {
+    return err_set(cx->err, ST_INTERNAL, "entries for an index are not sorted");
+}
+
+static inline Status add_entry(Ctx *cx, Builder *b, const BTreeEntry *e)
+{
+    if (e->key.len > BTREE_ENTRY_MAX || e->payload.len > BTREE_ENTRY_MAX - e->key.len) {
+        return btree_too_long(cx, e->key, e->payload);
+    }
+    const Level *l = b->levels[0];
+    const NodeKey key = node_key(e->key, e->tid);
+    ASSERT(e->tid.v != 0 && e->tid.v != UINT64_MAX);
+    if (l != NULL && l->n > 0 && node_key_cmp(node_key(key_bytes(l, l->n - 1), (Tid){l->entries[l->n - 1].tid}), key) >= 0) {
+        return refuse_unsorted(cx);
+    }
+    b->entries++;
+    return level_add(cx, b, 0, key, e->payload, PAGE_NONE);
+}
+
+/* Gathers an entry with the key of the newest, if that can neither close the leaf nor change its form. */
+static bool gather_repeat(Level *l, const BTreeEntry *e)
+{
+    Gathered g = l->entries[l->n - 1];
+    if (!g.shares || l->sum < BUILD_FILL || e->payload.len > 0 || e->tid.v <= g.tid || l->n == l->entries_cap ||
+        shared_size_bytes(&l->size) + l->low.len + g.key_len >= BUILD_FILL) {
+        return false;
+    }
+    g.tid = e->tid.v;
+    l->entries[l->n++] = g;
+    l->sum += node_entry_bytes(0, l->plain, &(NodeEntry){.b = e->key, .tid = g.tid});
+    shared_size_add(&l->size, g.tid, false, g.key_len);
+    return true;
+}
+
+Status btree_builder_add_run(Ctx *cx, Builder *b, const BTreeEntry *entries, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (i > 0 && gather_repeat(b->levels[0], &entries[i])) {
+            b->entries++;
+        } else {
+            TRY(add_entry(cx, b, &entries[i]));
+        }
+    }
+    return ST_OK;
+}
+
+/* Writes the gathered entries, so that the next leaf begins at `fence`. */
+static Status close_at(Ctx *cx, Builder *b, Level *l, NodeKey fence)
+{
+    if (node_key_cmp(node_key(key_bytes(l, l->n - 1), (Tid){l->entries[l->n - 1].tid}), fence) >= 0) {
+        return refuse_unsorted(cx);
+    }
+    keybuf_set(&l->high, fence);
+    if (size_with(l, &l->high) > BUILD_CAP) {
+        TRY(close_before_newest(cx, b, l));
+        keybuf_set(&l->high, fence);
+    }
+    return close_node(cx, b, l, l->n, &l->high);
+}
+
+Status btree_builder_add_leaf(Ctx *cx, Builder *b, const Node *leaf, bool *out_taken)
+{
+    Level *l = NULL;
+    ASSERT(leaf->h.level == 0 && !node_high_inf(leaf));
+    TRY(level_at(cx, b, 0, &l));
+    if (l->n > 0) {
+        TRY(close_at(cx, b, l, node_low(leaf)));
+    }
+    *out_taken = node_key_cmp(keybuf_key(&l->low), node_low(leaf)) == 0; /* B2 */
+    if (!*out_taken) {
+        return ST_OK;
+    }
+    NodeHeader h = leaf->h;
+    h.left = l->last.v;
+    h.right = 0;
+    h.object_header = b->tree->owner.header.v;
+    memcpy(b->page, leaf->page, PAGE_BYTES);
+    memcpy(b->page + PAGE_HEADER_BYTES, &h, sizeof h);
+    TRY(write_node(cx, b, l));
+    b->entries += h.count;
+    keybuf_set(&l->low, node_high(leaf));
+    return level_add(cx, b, 1, node_low(leaf), (BTreeBytes){0}, l->last);
+}
+
+typedef struct Pulled {
+    BTreeSource source;
+    void *arg;
+} Pulled;
+
+static Status add_all(void *arg, Ctx *cx, Builder *b)
+{
+    const Pulled from = *(Pulled *)arg;
     for (;;) {
         BTreeEntry e = {0};
-        Status st = source(arg, cx, &e);
+        const Status st = from.source(from.arg, cx, &e);
         if (st != ST_OK) {
             return st == ST_END ? ST_OK : st;
         }
-        if (e.key.len > BTREE_ENTRY_MAX || e.payload.len > BTREE_ENTRY_MAX - e.key.len) {
-            return btree_too_long(cx, e.key, e.payload);
-        }
-        const Level *l = b->levels[0];
-        NodeKey key = node_key(e.key, e.tid);
-        ASSERT(e.tid.v != 0 && e.tid.v != UINT64_MAX);
-        if (l != NULL && l->n > 0) {
-            BTreeBytes last = key_bytes(l, l->n - 1);
-            if (node_key_cmp((NodeKey){last.p, last.len, l->entries[l->n - 1].tid}, key) >= 0) {
-                return err_set(cx->err, ST_INTERNAL, "entries for an index are not sorted");
-            }
-        }
-        st = level_add(cx, b, 0, key, e.payload, PAGE_NONE);
-        if (st != ST_OK) {
-            return st;
-        }
-        b->entries++;
+        TRY(add_entry(cx, b, &e));
     }
 }
 
@@ -430,6 +520,11 @@ static Status check_empty(Ctx *cx, BTree *t)
 
 Status btree_build(Ctx *cx, BTree *t, BTreeSource source, void *arg, BTreeBuilt *out)
 {
+    return btree_build_with(cx, t, add_all, &(Pulled){source, arg}, out);
+}
+
+Status btree_build_with(Ctx *cx, BTree *t, BTreeFill *fill, void *arg, BTreeBuilt *out)
+{
     Builder *b = mem_alloc0(cx->budget, sizeof *b);
     uint32_t height = 0;
     if (b == NULL) {
@@ -439,7 +534,7 @@ Status btree_build(Ctx *cx, BTree *t, BTreeSource source, void *arg, BTreeBuilt 
     b->budget = cx->budget;
     Status st = btree_has_root(t) ? check_empty(cx, t) : ST_OK;
     if (st == ST_OK) {
-        st = add_all(cx, b, source, arg);
+        st = fill(arg, cx, b);
     }
     if (st == ST_OK && b->entries > 0) {
         st = finish(cx, b, &height);

@@ -529,6 +529,25 @@ static void shift_slots(uint8_t *page, uint32_t from, uint32_t to, uint32_t n)
     memmove(at + (size_t)n * NODE_SLOT_BYTES, at, (to - from) * (size_t)NODE_SLOT_BYTES);
 }
 
+bool node_set_tids(uint8_t *page, const Tid *tids)
+{
+    const NodeHeader h = *header(page);
+    ASSERT(h.level == 0 && node_form(&h) != FORM_SHARED);
+    for (uint32_t i = 0; i < h.count; i++) {
+        const Slot s = slot_read(page, i);
+        const uint32_t bytes = slot_tid_bytes(s);
+        if (bytes != tid_bytes(node_form(&h), tids[i].v)) {
+            return false;
+        }
+        if (bytes == NODE_TID_BYTES) {
+            store_be64(page + s.at, tids[i].v);
+        } else {
+            short_tid_write(page + s.at, bytes, tids[i].v);
+        }
+    }
+    return true;
+}
+
 bool node_insert(uint8_t *page, uint32_t slot, const NodeEntry *e)
 {
     NodeHeader *h = header(page);

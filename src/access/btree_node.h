@@ -277,6 +277,8 @@ typedef struct NodeRun {
 MUST_CHECK bool node_run_begin(uint8_t *page, uint32_t bytes, NodeRun *out);
 void node_run_add(NodeRun *r, uint32_t slot, const NodeEntry *e);
 void node_run_end(NodeRun *r);
+/* Gives each entry of a plain leaf, whose node_tids has succeeded, another TID. False: one has another length; the page is spoilt. */
+MUST_CHECK bool node_set_tids(uint8_t *page, const Tid *tids);
 MUST_CHECK bool node_remove(uint8_t *page, uint32_t slot);
 /* `slots`: n numbers of two bytes. False, and nothing changed, unless they ascend and name sound entries. */
 MUST_CHECK bool node_remove_many(uint8_t *page, const uint8_t *slots, uint32_t n);

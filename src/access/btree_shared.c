@@ -354,12 +354,41 @@ static void add_run(Node *n, uint8_t *page, size_t run, size_t key_end, const No
     n->h.n_keys++;
 }
 
-bool shared_insert(uint8_t *page, uint32_t slot, const NodeEntry *e)
+/* A node that is being built has no page header for node_load. */
+static inline Node node_of(const uint8_t *page)
 {
-    Node n = {.page = page}; /* a node that is being built has no page header for node_load */
-    uint32_t run = 0;
+    Node n = {.page = page};
     memcpy(&n.h, page + PAGE_HEADER_BYTES, sizeof n.h);
     n.cells_end = (uint32_t)PAGE_BODY_END - n.h.low_len - n.h.high_len;
+    return n;
+}
+
+bool shared_extend(uint8_t *page, const Tid *tids, uint32_t n_tids)
+{
+    Node n = node_of(page);
+    ASSERT(node_is_shared(&n) && n.h.count > 0);
+    SharedSize size = size_of(&n);
+    for (uint32_t i = 0; i < n_tids; i++) {
+        bounds_add(&size.bounds, false, tids[i]);
+    }
+    size.entries += n_tids;
+    if (NODE_SLOTS_AT + shared_size_bytes(&size) > n.cells_end) {
+        return false;
+    }
+    widen(&n, page, &size.bounds);
+    const Codec c = codec_of(&n);
+    for (uint32_t i = 0; i < n_tids; i++) {
+        tid_write(&c, page + tids_at(&n.h), n.h.count++, tids[i]);
+    }
+    add_to_sums(&n, page, n.h.n_keys - 1U, n_tids);
+    memcpy(page + PAGE_HEADER_BYTES, &n.h, sizeof n.h);
+    return true;
+}
+
+bool shared_insert(uint8_t *page, uint32_t slot, const NodeEntry *e)
+{
+    Node n = node_of(page);
+    uint32_t run = 0;
     ASSERT(node_is_shared(&n) && slot <= n.h.count);
 
     SharedSize size = size_of(&n);

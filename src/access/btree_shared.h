@@ -61,6 +61,9 @@ void shared_room_begin(const Node *n, SharedRoom *out_room);
 /* Counts an entry that belongs at `slot` of the leaf as it is. False: it does not fit, and `room` is spent. */
 MUST_CHECK bool shared_room_take(SharedRoom *room, const Node *n, uint32_t slot, const NodeEntry *e);
 
+/* Appends entries to the last run. False: no room, and nothing has changed. */
+MUST_CHECK bool shared_extend(uint8_t *page, const Tid *tids, uint32_t n_tids);
+
 /* ---- as their namesakes in btree_node.h, which call them ---- */
 
 /* *io_run is a guess at the entry's run, and is set to it. A key's bytes count for its first entry. */

@@ -147,6 +147,7 @@ def try_node(source):
         run("node", "example.mjs", cwd=work)
     run("node", "--input-type=module", "-e", """import assert from 'node:assert'; import { start } from 'rustdb';
         await assert.rejects(start({ settings: { no_such: 1 } }), /no_such/);
+        await assert.rejects(start({ base: '.' }), /not a RustDB data directory/);
         await assert.rejects((await start()).execute('select 1 / 0'), { code: '22012' });""", cwd=work)
     a_killed_program_leaves_no_server(
         work, "node", "-e", "require('rustdb').start().then((s) => console.log(`${s.pid}`)); setTimeout(() => 0, 2e5)")

@@ -323,7 +323,16 @@ def a_server_has_a_password_and_copies_its_databases():
         rustdb.start(settings={"no_such": 1})
 
 
-run(values_come_back_as_they_went, chunks_with_filters_nulls_and_constants_are_read_whole,
+def a_server_branches_from_a_directory():
+    with rustdb.connect(FOLDER / "base") as c:
+        c.execute("create table t as select 1 as n; alter role postgres password 'of the base'")
+    for _ in range(2):
+        with rustdb.start(base=FOLDER / "base") as branch:
+            assert branch.database("postgres").execute("update t set n = n + 1 returning n") == [[2]]
+
+
+run(values_come_back_as_they_went, a_server_branches_from_a_directory,
+    chunks_with_filters_nulls_and_constants_are_read_whole,
     a_list_is_an_array_or_json_or_a_vector_as_its_place_needs, values_of_numpy_and_paths_are_parameters,
     a_result_may_have_no_columns_and_ends_with_its_cursor, wrong_parameters_are_refused_before_the_statement_runs,
     transactions_errors_and_changed_tables, a_directory_is_shared_in_the_process_and_free_afterwards,

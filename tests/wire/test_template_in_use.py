@@ -152,10 +152,25 @@ def a_long_run_of_one_key_is_copied_in_little_memory():
     with checked_server("--set", "memory_limit=64MB") as db:
         c = db.connect()
         for sql in ("create table room as select md5(g::text) from generate_series(1, 100000) g",
-                    "create table t as select 1 as k from generate_series(1, 250000)", "drop table room", "vacuum",
+                    "create table t as select 1 as k from generate_series(1, 800000)", "drop table room", "vacuum",
                     "insert into t table t", "create index on t (k)", "create database copy template postgres"):
             c.query(sql)
-        assert one(db.connect(database="copy", enable_seqscan="off"), "select count(*) from t where k = 1") == "500000"
+        assert one(db.connect(database="copy", enable_seqscan="off"), "select count(*) from t where k = 1") == "1600000"
+
+
+def whole_leaves_alternate_with_thinned_and_emptied_ones():
+    with checked_server() as db:
+        c, writer = db.connect(), db.connect()
+        c.query("create table t (id int primary key, s text unique, pair int); create index on t (pair) include (s);"
+                "insert into t select g, lpad(g::text, 5) || repeat('x', g % 300), g % 4000"
+                " from generate_series(1, 9000) g")
+        writer.query("begin isolation level repeatable read; insert into t select generate_series(9001, 12000)")
+        c.query("delete from t where id < 1500 or id between 4000 and 5000 or id = 7000 or id > 8800")
+        c.query("create database copy template postgres")
+        copy = db.connect(database="copy", enable_seqscan="off")
+        assert one(copy, "select min(id), max(id) from t") == "1500|8800"
+        assert one(copy, "insert into t select generate_series(1, 12000) on conflict do nothing;"
+                         "select count(*), count(s) from t") == "12000|6299"
 
 
 def truncate_leaves_an_unused_table_alone():
@@ -171,4 +186,4 @@ def truncate_leaves_an_unused_table_alone():
 
 tap.run(every_form_of_page_is_rolled_back_to_the_snapshot, copies_are_consistent_beside_writers_and_ddl,
         a_copy_waits_for_ddl_and_lets_sessions_in, a_long_run_of_one_key_is_copied_in_little_memory,
-        truncate_leaves_an_unused_table_alone)
+        whole_leaves_alternate_with_thinned_and_emptied_ones, truncate_leaves_an_unused_table_alone)

@@ -3,29 +3,31 @@
  */
 #include "access/copy/tree_copy.h"
 
+#include "access/btree_builder.h"
+#include "access/btree_int.h"
 #include "base/sort.h"
 #include "base/try.h"
 
-enum { READ_ENTRIES = 512, BATCH_ENTRIES = 8192, BATCH_BYTES = 256 << 10 };
+enum { BATCH_ENTRIES = 8192, BATCH_BYTES = 256 << 10 };
+STATIC_ASSERT((int)BATCH_ENTRIES >= (int)NODE_COUNT_MAX, "no entry of a leaf that is taken whole can be late");
 
-typedef struct Entries {
+typedef struct Copying {
+    BTree *from, *to;
     TidMap *map;
-    BTreeCursor *cursor;
-    BTreeBatch read;
-    uint32_t next_read;
-    uint32_t n, n_late, next; /* of the batch, whose late entries come first */
-    bool has_late;            /* in any batch so far */
-    BTreeEntry highest;       /* of the earlier batches; TID_NONE: there was none */
+    BTreeBuilder *builder; /* NULL in the second pass */
+    bool has_late;
+    /* The batch has entries of `key`, whose TID is the highest of that key's earlier batches, or 0. */
+    KeyBuf key;
+    uint32_t n, n_bytes;
+    bool is_unsorted;
     BTreeEntry batch[BATCH_ENTRIES];
-    Tid read_tids[READ_ENTRIES];
-    BTreeItem read_items[READ_ENTRIES];
-    uint8_t read_bytes[PAGE_BYTES], highest_key[BTREE_ENTRY_MAX], bytes[BATCH_BYTES + BTREE_ENTRY_MAX];
-} Entries;
+    uint8_t payloads[BATCH_BYTES + BTREE_ENTRY_MAX];
+    /* The leaf that is being copied. */
+    _Alignas(16) uint8_t page[PAGE_BYTES], changed[PAGE_BYTES];
+    Tid tids[NODE_COUNT_MAX]; /* the new ones; TID_NONE: the row was not copied */
+} Copying;
 
-static bool same_key(BTreeBytes a, BTreeBytes b)
-{
-    return a.len == b.len && (a.len == 0 || (a.p[a.len - 1] == b.p[a.len - 1] && memcmp(a.p, b.p, a.len) == 0));
-}
+/* ---- the entries of one key ---- */
 
 static int by_tid(const void *a, const void *b, void *unused)
 {
@@ -34,155 +36,174 @@ static int by_tid(const void *a, const void *b, void *unused)
     return (x > y) - (x < y);
 }
 
-/* The next entry of a copied row, with its new TID; or ST_END. It stays the next until `next_read` is raised. */
-static Status peek(Ctx *cx, Entries *e, BTreeEntry *out_entry)
-{
-    for (;; e->next_read++) {
-        if (e->next_read == e->read.n) {
-            e->next_read = 0;
-            TRY(btree_cursor_next(cx, e->cursor, &e->read));
-            if (e->read.n == 0) {
-                return ST_END;
-            }
-        }
-        *out_entry = btree_batch_entry(&e->read, e->next_read);
-        if (tid_map_get(e->map, out_entry->tid, &out_entry->tid)) {
-            return ST_OK;
-        }
-    }
-}
-
-static BTreeBytes keep(BTreeBytes bytes, uint8_t **io_at)
-{
-    const BTreeBytes kept = {*io_at, bytes.len};
-    if (bytes.len > 0) {
-        memcpy(*io_at, bytes.p, bytes.len);
-        *io_at += bytes.len;
-    }
-    return kept;
-}
-
-static Status sort_from(Ctx *cx, Entries *e, uint32_t first)
-{
-    return sort_array(cx, &e->batch[first], e->n - first, sizeof *e->batch, by_tid, NULL);
-}
-
-/* A batch that is half full ends with its key, so only long runs of a key are cut. */
-static Status fill_batch(Ctx *cx, Entries *e)
-{
-    uint8_t *at = e->bytes;
-    uint32_t run = 0;
-    bool is_sorted = true;
-    for (e->n = 0; e->n < BATCH_ENTRIES && at < e->bytes + BATCH_BYTES; e->n++, e->next_read++) {
-        BTreeEntry *entry = &e->batch[e->n];
-        const Status st = peek(cx, e, entry);
-        if (st == ST_END) {
-            break;
-        }
-        TRY(st);
-        if (e->n > 0 && same_key(entry->key, entry[-1].key)) {
-            entry->key = entry[-1].key;
-            is_sorted &= entry[-1].tid.v < entry->tid.v;
-        } else if (e->n >= BATCH_ENTRIES / 2 || at >= e->bytes + BATCH_BYTES / 2) {
-            break;
-        } else {
-            if (!is_sorted) {
-                TRY(sort_from(cx, e, run));
-            }
-            run = e->n;
-            is_sorted = true;
-            entry->key = keep(entry->key, &at);
-        }
-        entry->payload = keep(entry->payload, &at);
-    }
-    return is_sorted ? ST_OK : sort_from(cx, e, run);
-}
-
-/* The batch is empty at the end. */
-static Status next_batch(Ctx *cx, Entries *e)
-{
-    TRY(ctx_poll(cx));
-    TRY(fill_batch(cx, e));
-    e->n_late = 0;
-    while (e->n_late < e->n && e->batch[e->n_late].tid.v < e->highest.tid.v &&
-           same_key(e->batch[e->n_late].key, e->highest.key)) {
-        e->n_late++;
-    }
-    if (e->n_late < e->n) {
-        uint8_t *at = e->highest_key;
-        e->highest = (BTreeEntry){.key = keep(e->batch[e->n - 1].key, &at), .tid = e->batch[e->n - 1].tid};
-    }
-    e->has_late |= e->n_late > 0;
-    e->next = e->n_late;
-    return ST_OK;
-}
-
-/* ---- the two passes ---- */
-
-static Status next_in_order(void *arg, Ctx *cx, BTreeEntry *out_entry)
-{
-    Entries *e = arg;
-    while (e->next == e->n) {
-        TRY(next_batch(cx, e));
-        if (e->n == 0) {
-            return ST_END;
-        }
-    }
-    *out_entry = e->batch[e->next++];
-    return ST_OK;
-}
-
-static Status build(Ctx *cx, Entries *e, BTree *to)
-{
-    BTreeBuilt built;
-    return btree_build(cx, to, next_in_order, e, &built);
-}
-
-static Status insert_late(Ctx *cx, Entries *e, BTree *to)
+static Status insert_late(Ctx *cx, Copying *c, uint32_t n)
 {
     uint8_t logged[BTREE_RUN_BYTES];
-    do {
-        BTreeRun run = {0};
-        TRY(next_batch(cx, e));
-        if (e->n_late > 0) {
-            TRY(btree_run_begin(cx, e->batch, e->n_late, &run));
-        }
-        for (run.bulk = true; run.n > 0;) {
-            BTreeWrite written;
-            TRY(btree_insert(cx, to, TXN_NONE, &run, logged, NULL, &written));
-            op_release_undo(object_store(btree_object(to)), written.undo_wal_bytes);
-        }
-    } while (e->n > 0);
+    BTreeRun run;
+    TRY(btree_run_begin(cx, c->batch, n, &run));
+    for (run.bulk = true; run.n > 0;) {
+        BTreeWrite written;
+        TRY(btree_insert(cx, c->to, TXN_NONE, &run, logged, NULL, &written));
+        op_release_undo(c->to->store, written.undo_wal_bytes);
+    }
     return ST_OK;
 }
 
-static Status run_pass(Ctx *cx, Entries *e, BTree *from, Status (*pass)(Ctx *, Entries *, BTree *), BTree *to)
+static Status flush_batch(Ctx *cx, Copying *c)
 {
-    e->read = (BTreeBatch){.tids = e->read_tids,
-                           .items = e->read_items,
-                           .bytes = e->read_bytes,
-                           .max = READ_ENTRIES,
-                           .bytes_max = sizeof e->read_bytes};
-    e->next_read = e->n = e->next = 0;
-    e->has_late = false;
-    e->highest = (BTreeEntry){.tid = TID_NONE};
-    TRY(btree_cursor_open(cx, from, &(BTreeRange){.only_tid = TID_NONE}, &e->cursor));
-    const Status st = pass(cx, e, to);
-    btree_cursor_close(e->cursor);
-    return st;
+    const uint32_t n = c->n;
+    uint32_t n_late = 0;
+    if (c->is_unsorted) {
+        TRY(sort_array(cx, c->batch, n, sizeof *c->batch, by_tid, NULL));
+    }
+    while (n_late < n && c->batch[n_late].tid.v < c->key.tid) {
+        n_late++;
+    }
+    if (n_late < n) {
+        c->key.tid = c->batch[n - 1].tid.v;
+    }
+    c->has_late |= n_late > 0;
+    c->n = c->n_bytes = 0;
+    c->is_unsorted = false;
+    if (c->builder != NULL) {
+        return btree_builder_add_run(cx, c->builder, c->batch + n_late, n - n_late);
+    }
+    return n_late > 0 ? insert_late(cx, c, n_late) : ST_OK;
+}
+
+static bool has_key(const Node *leaf, BTreeBytes suffix, const KeyBuf *key)
+{
+    const BTreeBytes prefix = node_prefix(leaf);
+    return prefix.len + suffix.len == key->len && bytes_cmp(suffix.p, key->bytes + prefix.len, suffix.len) == 0 &&
+           bytes_cmp(prefix.p, key->bytes, prefix.len) == 0;
+}
+
+/* ---- leaves ---- */
+
+static Status damaged(Ctx *cx, const Copying *c)
+{
+    return btree_damaged(cx, c->from, (PageId){page_header_const(c->page)->id}, "an entry lies outside the node");
+}
+
+static Status add_entries(Ctx *cx, Copying *c, const Node *leaf, uint32_t first)
+{
+    BTreeBytes before = {0}; /* in a shared leaf, the entries of a key have the very same suffix */
+    for (uint32_t slot = first, run = 0; slot < leaf->h.count; slot++) {
+        NodeCell cell;
+        if (tid_eq(c->tids[slot], TID_NONE)) {
+            continue;
+        }
+        if (!node_cell_near(leaf, slot, &run, &cell)) {
+            return damaged(cx, c);
+        }
+        if ((cell.suffix.p != before.p || cell.suffix.len != before.len) && !has_key(leaf, cell.suffix, &c->key)) {
+            TRY(flush_batch(cx, c));
+            node_full_key(leaf, &cell, &c->key);
+            c->key.tid = 0;
+        } else if (c->n == BATCH_ENTRIES || c->n_bytes >= BATCH_BYTES) {
+            TRY(flush_batch(cx, c));
+        }
+        before = cell.suffix;
+        bytes_copy(c->payloads + c->n_bytes, cell.payload.p, cell.payload.len);
+        c->is_unsorted |= c->n > 0 && c->batch[c->n - 1].tid.v > c->tids[slot].v;
+        c->batch[c->n++] = (BTreeEntry){.key = {c->key.bytes, c->key.len},
+                                        .tid = c->tids[slot],
+                                        .payload = {c->payloads + c->n_bytes, cell.payload.len}};
+        c->n_bytes += cell.payload.len;
+    }
+    return ST_OK;
+}
+
+/* A fence with a TID lies within the entries of one key, which may change sides. */
+static Status try_whole(Ctx *cx, Copying *c, const Node *leaf, bool *out_taken)
+{
+    Node changed;
+    if (node_is_shared(leaf) || node_high_inf(leaf) || leaf->h.low_tid != 0 || leaf->h.high_tid != 0 ||
+        leaf->h.count == 0) {
+        return ST_OK;
+    }
+    memcpy(c->changed, c->page, PAGE_BYTES);
+    if (!node_set_tids(c->changed, c->tids) || node_problem(c->changed) != NULL || !node_load(c->changed, &changed)) {
+        return ST_OK;
+    }
+    TRY(flush_batch(cx, c));
+    return btree_builder_add_leaf(cx, c->builder, &changed, out_taken);
+}
+
+/* The leaf begins before `start` if it was merged with one that has been copied. */
+static Status copy_leaf(Ctx *cx, Copying *c, const Node *leaf, NodeKey start)
+{
+    uint32_t first = 0;
+    bool is_exact = false, is_taken = false;
+    bool is_whole = c->builder != NULL && node_key_cmp(node_low(leaf), start) == 0;
+    if (!node_find(leaf, 0, start, &first, &is_exact) || !node_tids(leaf, 0, leaf->h.count, c->tids)) {
+        return damaged(cx, c);
+    }
+    for (Tid *tid = c->tids + first; tid < c->tids + leaf->h.count; tid++) {
+        if (!tid_map_get(c->map, *tid, tid)) {
+            *tid = TID_NONE;
+            is_whole = false;
+        }
+    }
+    if (is_whole) {
+        TRY(try_whole(cx, c, leaf, &is_taken));
+    }
+    return is_taken ? ST_OK : add_entries(cx, c, leaf, first);
+}
+
+static Status read_leaf(Ctx *cx, Copying *c, NodeKey start, Node *out_leaf)
+{
+    LatchedNode latched;
+    TRY(ctx_poll(cx));
+    TRY(btree_descend(cx, c->from, start, false, 0, LATCH_SHARED, &latched));
+    *out_leaf = latched.node;
+    out_leaf->page = memcpy(c->page, latched.node.page, PAGE_BYTES);
+    latched_done(&latched);
+    return node_covers(out_leaf, start, false) ? ST_OK : damaged(cx, c);
+}
+
+static Status run_pass(void *arg, Ctx *cx, BTreeBuilder *builder)
+{
+    Copying *c = arg;
+    KeyBuf start = {0};
+    ReadAhead ahead = {0};
+    c->builder = builder;
+    c->key.tid = c->key.len = c->n = c->n_bytes = 0;
+    c->has_late = c->is_unsorted = false;
+    for (uint32_t ordinal = 0;; ordinal = page_header(c->page)->ordinal) {
+        Node leaf = {0};
+        TRY(read_leaf(cx, c, keybuf_key(&start), &leaf));
+        TRY(copy_leaf(cx, c, &leaf, keybuf_key(&start)));
+        if (node_high_inf(&leaf)) {
+            return flush_batch(cx, c);
+        }
+        if (page_header(c->page)->ordinal == ordinal + 1) { /* the leaves lie in their order */
+            object_read_ahead(cx, btree_object(c->from), &ahead, ordinal + 1);
+        }
+        const NodeKey high = node_high(&leaf);
+        bytes_copy(start.bytes, high.p, high.len);
+        start.len = high.len;
+        start.tid = high.tid;
+    }
 }
 
 Status tree_copy(Ctx *cx, BTree *from, TidMap *map, BTree *to)
 {
-    Entries *e = mem_alloc(cx->budget, sizeof *e);
-    if (e == NULL) {
-        return ctx_nomem(cx, sizeof *e);
+    BTreeBuilt built;
+    if (!btree_has_root(from)) {
+        return ST_OK;
     }
-    e->map = map;
-    Status st = run_pass(cx, e, from, build, to);
-    if (st == ST_OK && e->has_late) {
-        st = run_pass(cx, e, from, insert_late, to);
+    Copying *c = mem_alloc(cx->budget, sizeof *c);
+    if (c == NULL) {
+        return ctx_nomem(cx, sizeof *c);
     }
-    mem_free(cx->budget, e, sizeof *e);
+    c->from = from;
+    c->to = to;
+    c->map = map;
+    Status st = btree_build_with(cx, to, run_pass, c, &built);
+    if (st == ST_OK && c->has_late) {
+        st = run_pass(c, cx, NULL);
+    }
+    mem_free(cx->budget, c, sizeof *c);
     return st;
 }

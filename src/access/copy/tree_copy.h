@@ -1,6 +1,8 @@
 /*
  * access/copy/tree_copy.h: copying an index for the copy of its table. No key is computed.
  *
+ * A plain leaf whose entries keep their order and length is taken whole, with the new TIDs written into it.
+ *
  * The entries of one key are ordered by TID, and the copy's pages need not be in the order of the original's. So they
  * are sorted again, a bounded number at a time. An entry is *late* if it belongs before one of an earlier batch. The
  * tree is built without those, and a second pass, which forms the same batches, inserts them.
