@@ -150,11 +150,12 @@ def a_copy_waits_for_ddl_and_lets_sessions_in():
 def a_long_run_of_one_key_is_copied_in_little_memory():
     """The later rows lie in the pages of a dropped table, so the copy has them in another order."""
     with checked_server("--set", "memory_limit=64MB") as db:
-        c = db.connect()
-        for sql in ("create table room as select md5(g::text) from generate_series(1, 100000) g",
-                    "create table t as select 1 as k from generate_series(1, 800000)", "drop table room", "vacuum",
-                    "insert into t table t", "create index on t (k)", "create database copy template postgres"):
-            c.query(sql)
+        db.connect().query("create table room as select generate_series(1, 600000);"
+                           "create table t as select 1 as k from generate_series(1, 800000); drop table room")
+        db.stop()  # frees the pages
+        c = db.start().connect()
+        c.query("insert into t table t; create index on t (k)")
+        c.query("create database copy template postgres")
         assert one(db.connect(database="copy", enable_seqscan="off"), "select count(*) from t where k = 1") == "1600000"
 
 
