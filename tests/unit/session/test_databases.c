@@ -57,7 +57,7 @@ static void comes_meanwhile(void *arg)
     os_thread_join(thread);
 }
 
-static void a_copy_keeps_others_out(void **state)
+static void a_copy_lets_others_in(void **state)
 {
     Sql *q = *state;
     Newcomer n = {.q = q, .user = "postgres", .database = "template1"};
@@ -69,9 +69,6 @@ static void a_copy_keeps_others_out(void **state)
     sync_hooks_enter(NULL);
     sync_hooks_free(hooks);
     assert_true(n.came);
-    assert_null(n.s);
-    assert_string_equal(n.err.sqlstate, "55P03");
-    log_in(&n);
     assert_non_null(n.s);
     session_close(n.s);
     SQL(q, "DROP DATABASE twin", "DROP DATABASE\n");
@@ -140,7 +137,7 @@ static void names_may_begin_with_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_keeps_others_out),
+        cmocka_unit_test(a_copy_lets_others_in),
         cmocka_unit_test(sessions_are_counted),
         cmocka_unit_test(its_owner_may_create),
         cmocka_unit_test(names_may_begin_with_it),
