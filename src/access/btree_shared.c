@@ -163,6 +163,12 @@ bool shared_cell(const Node *n, uint32_t slot, uint32_t *io_run, NodeCell *out)
     return true;
 }
 
+uint32_t shared_run_end(const Node *n, uint32_t run)
+{
+    ASSERT(run < n->h.n_keys);
+    return (uint16_t)sums_before(n->page, run + 1);
+}
+
 bool shared_tids(const Node *n, uint32_t from, uint32_t to, Tid *out)
 {
     const Codec c = codec_of(n);

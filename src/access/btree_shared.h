@@ -61,6 +61,8 @@ void shared_room_begin(const Node *n, SharedRoom *out_room);
 /* Counts an entry that belongs at `slot` of the leaf as it is. False: it does not fit, and `room` is spent. */
 MUST_CHECK bool shared_room_take(SharedRoom *room, const Node *n, uint32_t slot, const NodeEntry *e);
 
+/* The slot behind a run that shared_cell has found. */
+uint32_t shared_run_end(const Node *n, uint32_t run);
 /* Appends entries to the last run. False: no room, and nothing has changed. */
 MUST_CHECK bool shared_extend(uint8_t *page, const Tid *tids, uint32_t n_tids);
 

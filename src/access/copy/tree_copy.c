@@ -5,7 +5,6 @@
 
 #include "access/btree_builder.h"
 #include "access/btree_int.h"
-#include "base/sort.h"
 #include "base/try.h"
 
 enum { BATCH_ENTRIES = 8192, BATCH_BYTES = 256 << 10 };
@@ -20,7 +19,7 @@ typedef struct Copying {
     KeyBuf key;
     uint32_t n, n_bytes;
     bool is_unsorted;
-    BTreeEntry batch[BATCH_ENTRIES];
+    BTreeEntry batch[BATCH_ENTRIES], merging[BATCH_ENTRIES];
     uint8_t payloads[BATCH_BYTES + BTREE_ENTRY_MAX];
     /* The leaf that is being copied. */
     _Alignas(16) uint8_t page[PAGE_BYTES], changed[PAGE_BYTES];
@@ -29,11 +28,35 @@ typedef struct Copying {
 
 /* ---- the entries of one key ---- */
 
-static int by_tid(const void *a, const void *b, void *unused)
+static uint32_t ascent_end(const Copying *c, uint32_t from)
 {
-    const uint64_t x = ((const BTreeEntry *)a)->tid.v, y = ((const BTreeEntry *)b)->tid.v;
-    (void)unused;
-    return (x > y) - (x < y);
+    while (from + 1 < c->n && c->batch[from].tid.v <= c->batch[from + 1].tid.v) {
+        from++;
+    }
+    return from < c->n ? from + 1 : from;
+}
+
+static void merge(Copying *c, uint32_t from, uint32_t middle, uint32_t end)
+{
+    const uint32_t n_left = middle - from;
+    memcpy(c->merging, &c->batch[from], n_left * sizeof *c->batch);
+    for (uint32_t left = 0, right = middle; left < n_left; from++) {
+        const bool takes_right = right < end && c->batch[right].tid.v < c->merging[left].tid.v;
+        c->batch[from] = takes_right ? c->batch[right++] : c->merging[left++];
+    }
+}
+
+/* A natural merge sort: pages are taken by the extent, so the TIDs form a few ascending stretches. */
+static void sort_batch(Copying *c)
+{
+    while (c->is_unsorted) {
+        for (uint32_t from = 0, end = 0; from < c->n; from = end) {
+            const uint32_t middle = ascent_end(c, from);
+            end = ascent_end(c, middle);
+            merge(c, from, middle, end);
+            c->is_unsorted = from > 0;
+        }
+    }
 }
 
 static Status insert_late(Ctx *cx, Copying *c, uint32_t n)
@@ -53,9 +76,7 @@ static Status flush_batch(Ctx *cx, Copying *c)
 {
     const uint32_t n = c->n;
     uint32_t n_late = 0;
-    if (c->is_unsorted) {
-        TRY(sort_array(cx, c->batch, n, sizeof *c->batch, by_tid, NULL));
-    }
+    sort_batch(c);
     while (n_late < n && c->batch[n_late].tid.v < c->key.tid) {
         n_late++;
     }
@@ -64,7 +85,6 @@ static Status flush_batch(Ctx *cx, Copying *c)
     }
     c->has_late |= n_late > 0;
     c->n = c->n_bytes = 0;
-    c->is_unsorted = false;
     if (c->builder != NULL) {
         return btree_builder_add_run(cx, c->builder, c->batch + n_late, n - n_late);
     }
@@ -78,6 +98,16 @@ static bool has_key(const Node *leaf, BTreeBytes suffix, const KeyBuf *key)
            bytes_cmp(prefix.p, key->bytes, prefix.len) == 0;
 }
 
+static Status enter_key(Ctx *cx, Copying *c, const Node *leaf, const NodeCell *cell)
+{
+    if (!has_key(leaf, cell->suffix, &c->key)) {
+        TRY(flush_batch(cx, c));
+        node_full_key(leaf, cell, &c->key);
+        c->key.tid = 0;
+    }
+    return ST_OK;
+}
+
 /* ---- leaves ---- */
 
 static Status damaged(Ctx *cx, const Copying *c)
@@ -87,23 +117,21 @@ static Status damaged(Ctx *cx, const Copying *c)
 
 static Status add_entries(Ctx *cx, Copying *c, const Node *leaf, uint32_t first)
 {
-    BTreeBytes before = {0}; /* in a shared leaf, the entries of a key have the very same suffix */
-    for (uint32_t slot = first, run = 0; slot < leaf->h.count; slot++) {
-        NodeCell cell;
+    NodeCell cell = {0};
+    for (uint32_t slot = first, run = 0, cell_end = 0; slot < leaf->h.count; slot++) {
         if (tid_eq(c->tids[slot], TID_NONE)) {
             continue;
         }
-        if (!node_cell_near(leaf, slot, &run, &cell)) {
-            return damaged(cx, c);
+        if (slot >= cell_end) {
+            if (!node_cell_near(leaf, slot, &run, &cell)) {
+                return damaged(cx, c);
+            }
+            cell_end = node_is_shared(leaf) ? shared_run_end(leaf, run) : slot + 1;
+            TRY(enter_key(cx, c, leaf, &cell));
         }
-        if ((cell.suffix.p != before.p || cell.suffix.len != before.len) && !has_key(leaf, cell.suffix, &c->key)) {
-            TRY(flush_batch(cx, c));
-            node_full_key(leaf, &cell, &c->key);
-            c->key.tid = 0;
-        } else if (c->n == BATCH_ENTRIES || c->n_bytes >= BATCH_BYTES) {
+        if (c->n == BATCH_ENTRIES || c->n_bytes >= BATCH_BYTES) {
             TRY(flush_batch(cx, c));
         }
-        before = cell.suffix;
         bytes_copy(c->payloads + c->n_bytes, cell.payload.p, cell.payload.len);
         c->is_unsorted |= c->n > 0 && c->batch[c->n - 1].tid.v > c->tids[slot].v;
         c->batch[c->n++] = (BTreeEntry){.key = {c->key.bytes, c->key.len},
