@@ -96,6 +96,92 @@ def harmless_differences_hide_no_real_ones():
         assert found == expected, found.items() ^ expected.items()
 
 
+def the_rest_of_a_statement_excuses_no_changed_value():
+    a, b = copies(2, """
+        create table t (id int, at timestamptz, f float4, span interval, blob oid, price numeric, pg_rank int);
+        insert into t values (1, '2020-01-01 00:00:00.5', 1000000, '1 day', 5, 1.5, 1); create sequence s;
+        create table pg_search_documents as select 1 as n; create table heap (id int)""")
+    run(a, "insert into heap values (1), (2), (3)")
+    run(b, "insert into heap values (3), (2), (1)", "update pg_search_documents set n = 2",
+        "update t set at = at + '0.1 s', f = f + 1, span = '1 year', blob = 6, price = 2.5, pg_rank = 2")
+    expected = {
+        **{f"select now(), {column} from t": "different" for column in ("at", "f", "span", "blob", "price")},
+        "select pg_rank + 1 from t": "different",
+        "select sum(n) from pg_search_documents": "different",
+        "select pg_size_pretty(price) from t": "different",
+        "select case when price < 2 then 'infinity'::float8 else 0 end from t": "different",
+        "select price from t order by id offset 0 rows fetch first 5 rows only": "different",
+        "select price from t fetch next row only": "different",
+        "select id from heap fetch first 2 rows only": "order",
+        "select sum(id) from (table heap limit 1) h limit 1": "undecided",
+        "select price, pg_backend_pid() from t": "undecided",
+        "select now() - '2020-01-01' + span from t": "undecided",
+        "select now() - '2020-01-01'": "time",
+    }
+    found = {s["difference"]["statement"]: next(iter(counts(s["answers"])))
+             for s in replay(record(a, *expected), a, b, status=1)["shapes"] if s["difference"]}
+    assert found == expected, found.items() ^ expected.items()
+    file = record(a, "select nextval('s'), price from t")
+    assert replay(file, a, b, "--allow-writes", status=1)["answers"]["different"] == 1
+
+
+def exchange_all(c, *messages):
+    for message in (*messages, (b"S", b"")):
+        c._send(*message)
+    while (reply := c._receive())[0] != b"Z":
+        assert reply[0] != b"E", reply
+
+
+def read_only_sessions_keep_their_settings_and_free_their_statements():
+    (a,) = copies(1, "create schema s; create table s.hidden (); create table shown ()")
+    execute = b"E", bytes(5)
+    with Recording(a) as recording:
+        c = server.Connection(port=recording.port, database=a.split("=")[-1])
+        for sql in ("begin; set local search_path = s; table hidden; commit", "table shown",
+                    "set search_path = s; select 1", "table hidden", "discard all", "table shown"):
+            c.query(sql)
+        for name in b"a", b"b", b"c":
+            exchange_all(c, (b"P", name + b"\0select 1" + bytes(3)), (b"B", b"\0" + name + bytes(7)), execute)
+        c.query("deallocate a")
+        exchange_all(c, (b"C", b"Sb\0"), (b"P", b"\0delete from shown" + bytes(3)), (b"B", bytes(8)), execute)
+        c.query("select 1 / (count(*) = 1)::int from pg_prepared_statements")
+        c.query("deallocate all")
+        c.query("select 1 / (count(*) = 0)::int from pg_prepared_statements")
+        c.close()
+    assert (answers := counts(replay(recording.file, a, a)["answers"])) == {"equal": 11}, answers
+
+
+def one_error_brings_no_others():
+    a, b = copies(2)
+    run(b, "drop function twice")
+    with Recording(a) as recording:
+        c = server.Connection(port=recording.port, database=a.split("=")[-1])
+        c.query("begin; select twice(1)")
+        exchange_all(c, (b"P", b"used\0table part" + bytes(3)), (b"P", b"unused\0select" + bytes(3)))
+        for sql in "savepoint s", "rollback to s", "commit", "deallocate unused":
+            c.query(sql)
+        exchange_all(c, (b"B", b"\0used" + bytes(7)), (b"E", bytes(5)))
+        c.close()
+    report = replay(recording.file, a, b, "--allow-writes", status=1)
+    assert report["answers"]["new_error"] == shape(report, "table part")["answers"]["equal"] == 1, report["answers"]
+
+
+def types_of_users_have_other_oids_on_each_server():
+    a, b = copies(2, "create type mood as enum ('ok'); create table t as select 'ok'::mood as m, 1 as n")
+    ((oid,),) = run(a, "select 'mood'::regtype::oid")
+    run(b, "update t set n = 2")
+    with Recording(a) as recording:
+        c = server.Connection(port=recording.port, database=a.split("=")[-1])
+        for item in b"array[m]", b"n":
+            parse = b"\0select %s from t where m = $1 and n > $2\0" % item + struct.pack(">HII", 2, oid, 21)
+            bind = struct.pack(">2xHHHI2sIhHH", 1, 1, 2, 2, b"ok", 2, -300, 1, 1)
+            exchange_all(c, (b"P", parse), (b"B", bind), (b"E", bytes(5)))
+        c.close()
+    report = replay(recording.file, a, b, status=1)
+    assert counts(report["answers"]) == {"generated": 1, "different": 1}, report["answers"]
+    assert shape(report, "select n")["difference"]["parameters"] == "$1 = 'ok', $2 = '-300'"
+
+
 def each_server_gets_back_the_values_that_it_made():
     live, a, b = copies(3)
     with Recording(live) as recording:
@@ -264,7 +350,8 @@ def logins_pass_and_no_password_is_recorded():
                   "do $$ begin alter role r password 'b-secret' login; end $$",
                   "do $$ begin execute format('alter role r password %L', 'c-secret'); end $$",
                   "alter /* d */ role r password /* d-secret */ $x$e-secret$x$", "set app.db_password = 'f-secret'",
-                  "select 'host=h password=g-secret', 'postgres://u:h-secret@h/d'", "select 'kept' as password")
+                  "select 'host=h password=g-secret', 'postgres://u:h-secret@h/d'",
+                  "select 'kept' as password, 'create user'")
     data = file.read_bytes()
     assert b"secret" not in data and b"'kept' as password" in data and file.stat().st_mode & 0o777 == 0o600, data
     encrypted = "select ssl from pg_stat_ssl where pid = pg_backend_pid()"
@@ -285,6 +372,10 @@ with ours:
     tap.run(
         planted_faults_are_found,
         harmless_differences_hide_no_real_ones,
+        the_rest_of_a_statement_excuses_no_changed_value,
+        read_only_sessions_keep_their_settings_and_free_their_statements,
+        one_error_brings_no_others,
+        types_of_users_have_other_oids_on_each_server,
         each_server_gets_back_the_values_that_it_made,
         what_is_computed_from_random_values_is_undecided,
         by_default_nothing_is_changed,

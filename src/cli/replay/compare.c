@@ -8,7 +8,7 @@
 #include "cli/replay/replay.h"
 #include "types/kernels.h"
 
-enum { FIRST_UNPINNED_OID = 10000, SHOWN_COLUMNS_MAX = 12, SHOWN_BEFORE_BYTES = 40 };
+enum { SHOWN_COLUMNS_MAX = 12, SHOWN_BEFORE_BYTES = 40 };
 
 typedef struct Row {
     ClientMessage message; /* DataRow, CopyData or FunctionCallResponse */
@@ -58,14 +58,15 @@ static bool take_result(Arena *arena, Str *io, Result *out)
 
 /* ---- columns and values ---- */
 
-static ReplayColumn take_column(Str *io)
+static ReplayColumn take_column(const Comparison *c, Str *io)
 {
     const Str name = message_string(io);
     const uint32_t table = message_u32(io);
-    (void)message_u16(io);
+    const int16_t attnum = (int16_t)message_u16(io);
     const uint32_t type = message_u32(io);
     (void)message_bytes(io, 8);
-    return (ReplayColumn){name, type < FIRST_UNPINNED_OID ? type : 0, table != 0};
+    return (ReplayColumn){name, type < FIRST_UNPINNED_OID ? type : 0, table != 0,
+                          attnum > 0 && traits_is_user_table(&c->r->names, table)};
 }
 
 static void read_columns(Comparison *c)
@@ -82,7 +83,7 @@ static void read_columns(Comparison *c)
     const uint32_t n = message_u16(&from);
     c->columns_differ = n != message_u16(&to);
     for (c->columns.n = 0; c->columns.n < n && c->columns.n < REPLAY_COLUMNS_MAX; c->columns.n++) {
-        const ReplayColumn a = c->columns.v[c->columns.n] = take_column(&from), b = take_column(&to);
+        const ReplayColumn a = c->columns.v[c->columns.n] = take_column(c, &from), b = take_column(c, &to);
         c->columns_differ |= !str_eq(a.name, b.name) || (a.type != b.type && a.type != 0 && b.type != 0);
     }
 }
@@ -271,6 +272,18 @@ static bool is_changed_row(const Comparison *c, const ReplaySortKeys *keys)
            ((c->traits & TRAIT_OFFSET) == 0 || compare_keys(c, keys, row, from->rows[0].message) == ANSWER_DIFFERENT);
 }
 
+/* Whichever rows a limit picks, they are among those without it. This reorders the rows of `whole`. */
+static bool is_part_of(const Comparison *c, Result part, Result whole)
+{
+    if ((part.rows = arena_copy(&c->s->arena, part.rows, part.n * sizeof *part.rows)) == NULL) {
+        return false;
+    }
+    Result rest[SIDES] = {part, whole};
+    (void)remove_matches(c, rest, hash_of_all);
+    (void)remove_matches(c, rest, hash_of_fixed_parts);
+    return rest[0].n == 0;
+}
+
 static ReplayVerdict compare_without_limit(Comparison *c)
 {
     const ClientMessage shown[SIDES] = {c->shown[SIDE_FROM], c->shown[SIDE_TO]};
@@ -283,12 +296,26 @@ static ReplayVerdict compare_without_limit(Comparison *c)
         has_all = take_result(&c->s->arena, &messages, &whole[side]) && whole[side].n < PROBE_ROWS;
     }
     c->s->flags &= ~(unsigned)TRAFFIC_ALL_KEYS;
-    const ReplayVerdict verdict = has_all ? compare_as_sets(c, whole) : ANSWER_UNDECIDED;
+    ReplayVerdict verdict = has_all ? compare_as_sets(c, whole) : ANSWER_UNDECIDED;
+    if (verdict < ANSWER_UNDECIDED && !is_part_of(c, c->of[SIDE_TO], whole[SIDE_TO])) {
+        verdict = ANSWER_UNDECIDED;
+    }
     c->s->flags = flags;
     memcpy(c->shown, shown, sizeof shown);
     strbuf_done(&replies[SIDE_FROM].messages);
     strbuf_done(&replies[SIDE_TO].messages);
     return verdict;
+}
+
+/* A join of a table with a catalog can differ because of either. */
+static ReplayVerdict catalog_verdict(const Comparison *c)
+{
+    for (uint32_t i = 0; i < c->columns.n; i++) {
+        if (c->columns.v[i].is_user_data) {
+            return ANSWER_UNDECIDED;
+        }
+    }
+    return ANSWER_CATALOG;
 }
 
 static ReplayVerdict compare_rows(Comparison *c)
@@ -334,7 +361,9 @@ static ReplayVerdict compare_errors(const Comparison *c)
         return is_word_in(from, "25p02") ? ANSWER_NOT_COMPARED : ANSWER_SAME_ERROR;
     }
     const ReplayVerdict verdict = from.len == 0 ? ANSWER_NEW_ERROR : to.len == 0 ? ANSWER_NO_ERROR : ANSWER_DIFFERENT;
-    const bool follows_other = is_word_in(from, "25p02 40p01") || is_word_in(to, "25p02 40p01");
+    /* After an error, a statement or a savepoint may be missing on one side. */
+    const char *consequences = c->s->generation > 1 ? "25p02 40p01 26000 3b001" : "25p02 40p01";
+    const bool follows_other = is_word_in(from, consequences) || is_word_in(to, consequences);
     const bool depends_on_rows = skip_prefix(&from, "23") || skip_prefix(&to, "23");
     return follows_other || (depends_on_rows && ((c->traits & TRAIT_DIVERGED) != 0 || c->s->has_guess))
                ? ANSWER_UNDECIDED
@@ -389,7 +418,7 @@ static ReplayVerdict compare_result(Comparison *c)
         verdict = tags_differ(c) ? ANSWER_DIFFERENT : verdict;
     }
     if (verdict > ANSWER_TIME && (c->traits & TRAIT_CATALOG) != 0) {
-        return ANSWER_CATALOG;
+        return catalog_verdict(c);
     }
     return verdict == ANSWER_DIFFERENT && !c->columns_differ && is_open(c) ? ANSWER_UNDECIDED : verdict;
 }
@@ -410,18 +439,6 @@ static void put_differing(Str value, Str other, StrBuf *out)
     replay_put_value(value, out);
 }
 
-/* Many drivers ask for integers in binary. False if the value is none of those. */
-static bool put_binary_integer(uint32_t type, Str value, StrBuf *out)
-{
-    uint64_t integer;
-    if ((type != OID_INT2 && type != OID_INT4 && type != OID_INT8) || !value_as_integer(value, &integer) ||
-        value.p[0] != '\0') {
-        return false;
-    }
-    strbuf_printf(out, "'%llu'", (unsigned long long)integer);
-    return true;
-}
-
 static void put_row(const Comparison *c, unsigned side, StrBuf *out)
 {
     ClientMessage row = c->shown[side];
@@ -436,7 +453,8 @@ static void put_row(const Comparison *c, unsigned side, StrBuf *out)
             strbuf_printf(out, ", column %.*s", (int)name.len, name.p);
         } else if (!c->r->hides_values && (has_other ? i == 0 || i == differing : i < SHOWN_COLUMNS_MAX)) {
             strbuf_printf(out, "%s %.*s%s", i == 0 ? ":" : ",", (int)name.len, name.p, name.len > 0 ? " = " : "");
-            if (!put_binary_integer(column_at(c, i).type, value, out)) {
+            const bool is_text = value.len == 0 || ascii_digit(value.p[0]) || value.p[0] == '-';
+            if (is_text || !replay_put_binary_integer(column_at(c, i).type, value, out)) {
                 put_differing(value, has_other && i == differing ? value_at(c->shown[!side], i) : STR_LIT(""), out);
             }
         }
@@ -450,7 +468,7 @@ static void put_result(const Comparison *c, unsigned side, StrBuf *out)
         replay_put_error(c->r, result.end.body, out);
     } else if (c->columns_differ) {
         for (uint32_t i = 0, n = message_u16(&result.description); i < n; i++) {
-            const ReplayColumn column = take_column(&result.description);
+            const ReplayColumn column = take_column(c, &result.description);
             strbuf_printf(out, "%s %.*s (type %u)", i == 0 ? "columns" : ",", (int)column.name.len, column.name.p,
                           column.type);
         }

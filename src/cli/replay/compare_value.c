@@ -98,9 +98,35 @@ static ReplayVerdict compare_moments(const Place *p, Str from, double from_us, d
     return fmod(to_us - from_us, SECOND_US) == 0 || recorded_reply_has(p->s, from) ? ANSWER_DIFFERENT : ANSWER_TIME;
 }
 
+/* Splits off the hours, minutes and seconds of an interval or a time of day. Leaves its days and months in *io. */
+static double take_time_us(Str *io)
+{
+    const char *colon = memchr(io->p, ':', io->len);
+    char text[NUMBER_BYTES_MAX] = "", *at = text;
+    double seconds = 0;
+    if (io->len >= 8 && (io->p[0] == '\0' || (uint8_t)io->p[0] == UINT8_MAX)) {
+        return (double)(int64_t)load_be64(message_bytes(io, 8).p);
+    }
+    if (colon == NULL || colon < io->p + 2 || io->len >= sizeof text) {
+        return NAN;
+    }
+    const size_t begin = (size_t)(colon - 2 - io->p);
+    memcpy(text, io->p + begin, io->len - begin);
+    io->len = begin;
+    do {
+        seconds = 60 * seconds + strtod(at, &at);
+    } while (*at++ == ':');
+    return seconds * SECOND_US;
+}
+
+static bool are_close_durations(const Place *p, Str from, Str to)
+{
+    return is_duration(p->type) && are_close(p, take_time_us(&from), take_time_us(&to)) && str_eq(from, to);
+}
+
 static ReplayVerdict compare_numbers(const Place *p, Str from, double a, double b)
 {
-    if (is_float(p->type) && fabs(a - b) <= fabs(a) * (p->type == OID_FLOAT4 ? 1e-5 : 1e-12)) {
+    if (is_float(p->type) && isfinite(a) && fabs(a - b) <= fabs(a) * (p->type == OID_FLOAT4 ? 1e-5 : 1e-12)) {
         return ANSWER_ROUNDING;
     }
     for (int unit_us = SECOND_US; unit_us > 0; unit_us /= 1000) {
@@ -109,7 +135,8 @@ static ReplayVerdict compare_numbers(const Place *p, Str from, double a, double 
         }
     }
     const bool is_serial = (p->traits & TRAIT_INSERTS) != 0 && (p->column_traits & TRAIT_SEQUENCE) != 0;
-    return is_serial || (p->traits & TRAIT_SEQUENCE) != 0 ? ANSWER_GENERATED : ANSWER_DIFFERENT;
+    const bool are_whole = a == floor(a) && b == floor(b);
+    return are_whole && (is_serial || (p->traits & TRAIT_SEQUENCE) != 0) ? ANSWER_GENERATED : ANSWER_DIFFERENT;
 }
 
 /* ---- generated values ---- */
@@ -189,7 +216,7 @@ static ReplayVerdict compare_by_origin(const Place *p, Str from, Str to)
     }
     if (((p->traits & TRAIT_SHOWS_CLOCK) != 0 || (p->r->allows_writes && (p->column_traits & TRAIT_CLOCK) != 0)) &&
         (is_fraction || sum_of_bytes(from, false) == sum_of_bytes(to, false))) {
-        return is_duration(p->type) ? ANSWER_TIME : ANSWER_UNDECIDED;
+        return are_close_durations(p, from, to) ? ANSWER_TIME : ANSWER_UNDECIDED;
     }
     /* All three servers have answered differently: a trigger's token, or the time between two stored moments. */
     const bool varies = (p->s->flags & TRAFFIC_ALL_KEYS) != 0 && !recorded_reply_has(p->s, to) &&
@@ -200,11 +227,27 @@ static ReplayVerdict compare_by_origin(const Place *p, Str from, Str to)
     return p->r->allows_writes && may_be_made ? ANSWER_UNDECIDED : ANSWER_DIFFERENT;
 }
 
+/* A binary array has the OID of its elements' type, which for an enum is another on each server. */
+static bool differ_in_element_type(Str from, Str to)
+{
+    enum { TYPE_AT = 8, TYPE_END = 12, DIMENSIONS_MAX = 6 };
+    return from.len >= TYPE_END && from.len == to.len && load_be32(from.p) <= DIMENSIONS_MAX &&
+           load_be32(from.p + 4) <= 1 && memcmp(from.p, to.p, TYPE_AT) == 0 &&
+           load_be32(from.p + TYPE_AT) >= FIRST_UNPINNED_OID && load_be32(to.p + TYPE_AT) >= FIRST_UNPINNED_OID &&
+           str_eq(str_after(from, TYPE_END), str_after(to, TYPE_END));
+}
+
 ReplayVerdict replay_compare_value(const Replay *r, const ReplaySession *s, unsigned traits, ReplayColumn column,
                                    Str from, Str to)
 {
     if (from.p == NULL || to.p == NULL || str_eq(from, to)) {
         return (from.p == NULL) == (to.p == NULL) ? ANSWER_EQUAL : ANSWER_DIFFERENT;
+    }
+    if (column.type == 0 && differ_in_element_type(from, to)) {
+        return ANSWER_GENERATED;
+    }
+    if (column.is_user_data && !r->allows_writes) { /* No clock or generator has had a part in it. */
+        return ANSWER_DIFFERENT;
     }
     const Place p = {r,           s,
                      traits,      traits_of_name(&r->names, NAME_OF_COLUMN, column.name),

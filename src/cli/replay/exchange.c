@@ -60,7 +60,7 @@ Status replay_open_server(Replay *r, ReplayServer *server, const char *address)
         const int64_t us = os_monotonic_us() - before;
         server->round_trip_us = us < server->round_trip_us ? us : server->round_trip_us;
     }
-    return traits_load(&r->names, server->monitor, &r->err);
+    return traits_load(&r->names, server->monitor, server == r->servers, &r->err);
 }
 
 bool replay_waits_for_lock(ReplayServer *server, const ReplayExchange *x)

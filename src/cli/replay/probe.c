@@ -55,9 +55,9 @@ static ReplayReply run(Replay *r, ReplayExchange *session, Str sql, Str types, S
     return x.reply;
 }
 
-static void run_command(Replay *r, ReplayExchange *session, const char *sql)
+void replay_run_quietly(Replay *r, ReplayExchange *session, Str sql)
 {
-    ReplayReply reply = run(r, session, str_from(sql), STR_LIT(""), STR_LIT(""), true);
+    ReplayReply reply = run(r, session, sql, STR_LIT(""), STR_LIT(""), true);
     strbuf_done(&reply.messages);
 }
 
@@ -68,13 +68,13 @@ static ReplayReply probe(Replay *r, ReplaySession *s, const ReplayStep *step, un
     const bool in_transaction = x->client->state == 'T';
     replay_meter_pause(r);
     if (in_transaction) {
-        run_command(r, x, "SAVEPOINT " PROBE_NAME);
+        replay_run_quietly(r, x, STR_LIT("SAVEPOINT " PROBE_NAME));
     }
     const ReplayReply reply =
         run(r, x, r->scratch.failed ? STR_LIT("?") : strbuf_str(&r->scratch), step->types, step->values[side], as_text);
     if (in_transaction) {
-        run_command(r, x, "ROLLBACK TO " PROBE_NAME);
-        run_command(r, x, "RELEASE " PROBE_NAME);
+        replay_run_quietly(r, x, STR_LIT("ROLLBACK TO " PROBE_NAME));
+        replay_run_quietly(r, x, STR_LIT("RELEASE " PROBE_NAME));
     }
     return reply;
 }
@@ -105,20 +105,28 @@ void replay_explain(Replay *r, ReplaySession *s, const ReplayStep *step, StrBuf 
     }
 }
 
-/* The old counts stay in the text, since they may be parameters. */
+/* The old counts stay in the text, since they may be parameters. FETCH FIRST becomes LIMIT, which takes any expression. */
 static void put_without_limit(Str sql, StrBuf *out)
 {
     const char *copied = sql.p;
+    int clause_depth = -1;
     for (SqlWalk w = sql_walk(sql); sql_walk_next(&w);) {
-        if (sql_walk_is(&w, "limit offset") && !is_word_in(sql_walk_peek(&w), "all")) {
-            strbuf_append(out, copied, (size_t)(w.text.p - copied));
-            copied = w.text.p + w.text.len;
-            if (sql_walk_is(&w, "limit")) {
-                strbuf_printf(out, "LIMIT %d::int8 + ", PROBE_ROWS);
-            } else {
-                strbuf_puts(out, "OFFSET 0::int8 * ");
-            }
+        const bool fetches = sql_walk_is_fetch_first(&w);
+        const bool begins = fetches || (sql_walk_is(&w, "limit offset") && !is_word_in(sql_walk_peek(&w), "all"));
+        clause_depth = begins ? w.depth : w.depth < clause_depth ? -1 : clause_depth;
+        if (!begins && !(w.depth == clause_depth && sql_walk_is(&w, "row rows only"))) {
+            continue;
         }
+        strbuf_append(out, copied, (size_t)(w.text.p - copied));
+        if (sql_walk_is(&w, "offset")) {
+            strbuf_puts(out, "OFFSET 0::int8 * ");
+        } else if (begins) {
+            strbuf_printf(out, "LIMIT %d::int8 + ", PROBE_ROWS);
+        }
+        if (fetches && sql_walk_next(&w) && is_word_in(sql_walk_peek(&w), "row rows")) {
+            strbuf_putc(out, '1');
+        }
+        copied = w.text.p + w.text.len;
     }
     strbuf_append(out, copied, (size_t)(sql.p + sql.len - copied));
 }

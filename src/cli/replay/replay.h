@@ -18,6 +18,7 @@
 #include "os/other_process.h"
 
 enum { SIDE_FROM, SIDE_TO, SIDES };
+enum { FIRST_UNPINNED_OID = 10000 }; /* From here on, each server has its own OIDs. */
 
 /* From harmless to worst: a request has the highest verdict of its parts. */
 typedef enum ReplayVerdict {
@@ -105,10 +106,11 @@ typedef struct ReplaySession {
     uint64_t id;
     StrBuf startup;
     ReplayExchange sides[SIDES];
-    U64Map statements, portals; /* of request.c */
-    uint64_t generation;        /* rises when the servers may have lost prepared statements */
-    uint64_t transaction;       /* unique in the replay */
-    StrBuf local_settings;      /* read-only: the SET LOCAL statements of the recorded transaction */
+    U64Map statements, portals;  /* of request.c */
+    uint64_t generation;         /* rises when the servers may have lost prepared statements */
+    uint64_t transaction;        /* unique in the replay */
+    StrBuf local_settings;       /* read-only: the SET LOCAL statements of the recorded transaction */
+    size_t ended_settings_bytes; /* the first of them, whose transaction ends in the current request */
     QueuedTraffic *first, *last;
     uint64_t last_number;
     bool is_active, is_running, is_blocked;
@@ -202,6 +204,11 @@ STATUS replay_end_request(Replay *r, ReplaySession *s);
 
 /* ---- request.c ---- */
 
+static inline bool replay_defers_parse(const Replay *r, unsigned traffic_flags)
+{
+    return !r->allows_writes || (traffic_flags & TRAFFIC_FROM_LOG) != 0;
+}
+
 /* Sets the steps, and the messages for each side. There are none if all is left out. */
 STATUS replay_build_request(Replay *r, ReplaySession *s, const Traffic *t);
 void replay_forget_prepared(U64Map *statements_or_portals);
@@ -246,8 +253,9 @@ enum { REPLAY_COLUMNS_MAX = 1664, REPLAY_SORT_KEYS_MAX = 16, PROBE_ROWS = 10000 
 
 typedef struct ReplayColumn {
     Str name;
-    uint32_t type;  /* 0 = unknown */
-    bool is_stored; /* it is a table's column, and not computed */
+    uint32_t type;     /* 0 = unknown */
+    bool is_stored;    /* it is a column of a table or view, and not computed */
+    bool is_user_data; /* it is a column of a user's table, and no system column */
 } ReplayColumn;
 
 typedef struct ReplayColumns {
@@ -271,6 +279,8 @@ uint64_t replay_fixed_part(const Replay *r, ReplayColumn column, Str value);
 
 /* ---- probe.c ---- */
 
+/* Runs one statement and ignores its reply. */
+void replay_run_quietly(Replay *r, ReplayExchange *session, Str sql);
 void replay_explain(Replay *r, ReplaySession *s, const ReplayStep *step, StrBuf out_plans[SIDES]);
 /* Runs a query without its OFFSET and with PROBE_ROWS more rows. The caller frees the messages, also after false. */
 bool replay_without_limit(Replay *r, ReplaySession *s, const ReplayStep *step, ReplayReply out_replies[SIDES]);
@@ -285,6 +295,8 @@ bool replay_is_slower(const Replay *r, const ReplayShape *shape);
 /* Sets the statement and the parameters, and empties the rest. */
 void replay_set_example(const Replay *r, const ReplayStep *step, ShapeExample *example);
 void replay_put_value(Str value, StrBuf *out);
+/* False if the value is no such integer. */
+bool replay_put_binary_integer(uint32_t type, Str value, StrBuf *out);
 void replay_put_error(const Replay *r, Str body, StrBuf *out);
 void replay_put_clipped(Str text, StrBuf *out);
 

@@ -3,6 +3,7 @@
  *
  * With --allow-writes a recording's messages are sent as they are. Otherwise, and for a log, a Parse is *deferred*: it
  * is sent before the first Bind that needs it. So nothing of a statement that is left out reaches a server.
+ * A Parse is repeated if an error may have kept it from a server.
  */
 #include <stdlib.h>
 
@@ -116,13 +117,42 @@ static void add_step(Builder *b, ReplayStep step)
            (step.traits & (TRAIT_QUERY | TRAIT_WRITES | TRAIT_VOLATILE)) == TRAIT_QUERY); /* R1 */
     b->failed |= !VEC_PUSH(&s->steps, step);
     s->traits |= step.traits;
-    if ((step.traits & TRAIT_DEALLOCATES) != 0) {
-        SqlWalk w = sql_walk(step.sql[SIDE_FROM]);
-        while (sql_walk_next(&w)) {
-            s->generation += sql_walk_is(&w, "all");
-            if (sql_walk_name(&w).len > 0) {
-                forget(&s->statements, sql_walk_name(&w));
+}
+
+/* ---- closing statements ---- */
+
+static void send_close(ReplaySession *s, const Prepared *statement)
+{
+    for (unsigned side = 0; side < SIDES; side++) {
+        messages_put_close(&s->sides[side].request, 'S', statement->name);
+    }
+}
+
+static void close_all_statements(ReplaySession *s)
+{
+    uint64_t key, address;
+    for (size_t at = 0; u64map_next(&s->statements, &at, &key, &address);) {
+        send_close(s, (const Prepared *)(uintptr_t)address);
+    }
+    replay_forget_prepared(&s->statements);
+}
+
+/* DEALLOCATE is left out without --allow-writes, so a Close must free the statement on the servers. */
+static void follow_deallocation(Builder *b, const ReplayStep *step)
+{
+    ReplaySession *s = b->s;
+    for (SqlWalk w = sql_walk(step->sql[SIDE_FROM]); (step->traits & TRAIT_DEALLOCATES) != 0 && sql_walk_next(&w);) {
+        const Str name = sql_walk_name(&w);
+        const Prepared *statement = name.len > 0 ? pointer_at(&s->statements, key_of_bytes(name)) : NULL;
+        if (sql_walk_is(&w, "all") && b->defers) {
+            close_all_statements(s);
+        } else if (sql_walk_is(&w, "all")) {
+            replay_forget_prepared(&s->statements);
+        } else if (statement != NULL) {
+            if (!b->r->allows_writes) {
+                send_close(s, statement);
             }
+            forget(&s->statements, name);
         }
     }
 }
@@ -144,13 +174,26 @@ static bool copies_from_client(Str sql)
     return sql_walk_is(&w, "stdin");
 }
 
+static void drop_ended_settings(ReplaySession *s)
+{
+    StrBuf *settings = &s->local_settings;
+    if (s->ended_settings_bytes > 0) {
+        settings->len -= s->ended_settings_bytes;
+        memmove(settings->p, settings->p + s->ended_settings_bytes, settings->len + 1);
+        s->ended_settings_bytes = 0;
+    }
+}
+
 static void follow_transaction(ReplaySession *s, Str sql, unsigned traits)
 {
     const SqlWalk w = sql_walk(sql);
     if ((traits & TRAIT_SET_LOCAL) != 0 && s->local_settings.len + sql.len < LOCAL_SETTINGS_BYTES_MAX) {
         strbuf_printf(&s->local_settings, "%.*s\n;", (int)sql.len, sql.p);
     } else if (is_word_in(sql_walk_peek(&w), "begin start commit end rollback abort")) {
-        strbuf_reset(&s->local_settings);
+        s->ended_settings_bytes = s->local_settings.len;
+        if ((s->traits & TRAIT_QUERY) == 0) { /* Otherwise a query of this request still needs them. */
+            drop_ended_settings(s);
+        }
     }
 }
 
@@ -232,6 +275,7 @@ static void take_query(Builder *b, Str body)
             continue;
         }
         const ReplayStep step = step_of(b, sql);
+        follow_deallocation(b, &step);
         if (is_omitted(b, &step)) {
             is_whole = false;
         } else {
@@ -256,7 +300,7 @@ static void send_parse(Builder *b, Str name, Prepared *p)
 {
     for (unsigned side = 0; side < SIDES; side++) {
         StrBuf *out = &b->s->sides[side].request;
-        if (b->defers && name.len > 0) {
+        if ((b->defers || p->sent_in != 0) && name.len > 0) {
             messages_put_close(out, 'S', name);
         }
         const size_t begin = messages_begin(out, 'P');
@@ -269,16 +313,15 @@ static void send_parse(Builder *b, Str name, Prepared *p)
     b->has_parsed = true;
 }
 
-/* A log does not show when the client closes a statement. */
-static void close_all_statements(ReplaySession *s)
+/* The OID of a user's type means nothing to another server. Without it, each infers the type from the statement. */
+static Str portable_types(Builder *b, Str types)
 {
-    uint64_t key, address;
-    for (size_t at = 0; u64map_next(&s->statements, &at, &key, &address);) {
-        for (unsigned side = 0; side < SIDES; side++) {
-            messages_put_close(&s->sides[side].request, 'S', ((const Prepared *)(uintptr_t)address)->name);
-        }
+    messages_put_u16(&b->r->scratch, message_u16(&types));
+    while (types.len >= 4) {
+        const uint32_t type = message_u32(&types);
+        message_put_u32(&b->r->scratch, type < FIRST_UNPINNED_OID ? type : 0);
     }
-    replay_forget_prepared(&s->statements);
+    return take_scratch(b);
 }
 
 static void take_parse(Builder *b, Str body)
@@ -289,10 +332,10 @@ static void take_parse(Builder *b, Str body)
         return;
     }
     if ((b->s->flags & TRAFFIC_FROM_LOG) != 0 && b->s->statements.count >= LOGGED_STATEMENTS_MAX) {
-        close_all_statements(b->s);
+        close_all_statements(b->s); /* A log does not show when the client closes one. */
     }
     ReplayStep step = step_of(b, sql);
-    step.types = body;
+    step.types = portable_types(b, body);
     b->s->parsed = step.sql[SIDE_FROM];
     if ((p = remember(b, &b->s->statements, name, step)) == NULL) {
         return;
@@ -319,7 +362,7 @@ static void take_bind(Builder *b, Str body)
     if (portal->is_omitted) {
         return;
     }
-    if (b->defers && statement != NULL && (name.len == 0 || statement->sent_in != b->s->generation)) {
+    if (statement != NULL && ((b->defers && name.len == 0) || statement->sent_in != b->s->generation)) {
         send_parse(b, name, statement);
     }
     send_both(b, 'B', (Str){body.p, body.len - bound.len}, step.values);
@@ -335,6 +378,7 @@ static void take_execute(Builder *b, Str body)
         if ((b->s->flags & TRAFFIC_CANCELLED) != 0) { /* The transaction fails, as it did. */
             send_both(b, 'E', STR_LIT("rustdb_replay_cancelled\0\0\0\0\0"), NULL);
         }
+        follow_deallocation(b, &step);
         return;
     }
     if (b->defers) {
@@ -343,6 +387,7 @@ static void take_execute(Builder *b, Str body)
     step.traits |= portal != NULL && portal->n_executes++ > 0 ? TRAIT_PICKS_ROWS : 0;
     add_step(b, step);
     send_both(b, 'E', body, NULL);
+    follow_deallocation(b, &step);
 }
 
 static void take_describe(Builder *b, Str body)
@@ -397,22 +442,28 @@ static void take_message(Builder *b, ClientMessage m)
     }
 }
 
-/* Is it one or more Close messages, and a Sync? */
-static bool only_closes(Str request)
+/* Of a request that executes nothing, only its Close messages are sent. */
+static void keep_closes(Builder *b, StrBuf *request)
 {
-    ClientMessage m = {0};
-    size_t n = 0;
-    while (messages_next(&request, &m) && m.type == 'C') {
-        n++;
+    Str rest = copy(b, &b->s->arena, strbuf_str(request));
+    strbuf_reset(request);
+    for (ClientMessage m; messages_next(&rest, &m);) {
+        if (m.type == 'C') {
+            messages_put(request, m.type, m.body);
+        }
     }
-    return n > 0 && m.type == 'S' && request.len == 0;
+    if (request->len > 0) {
+        messages_put(request, 'S', STR_LIT(""));
+    }
+    b->failed |= request->failed;
 }
 
 Status replay_build_request(Replay *r, ReplaySession *s, const Traffic *t)
 {
-    Builder b = {r, s, .defers = !r->allows_writes || (t->flags & TRAFFIC_FROM_LOG) != 0};
+    Builder b = {r, s, .defers = replay_defers_parse(r, t->flags)};
     ClientMessage m;
     strbuf_reset(&r->scratch);
+    drop_ended_settings(s);
     s->flags = t->flags;
     s->keys = copy(&b, &s->arena, t->keys);
     for (Str rest = t->data; !b.failed && messages_next(&rest, &m);) {
@@ -423,9 +474,9 @@ Status replay_build_request(Replay *r, ReplaySession *s, const Traffic *t)
     }
     for (unsigned side = 0; side < SIDES; side++) {
         b.failed |= s->sides[side].request.failed;
-        if (b.defers && s->steps.n == 0 && !only_closes(strbuf_str(&s->sides[side].request))) {
+        if (b.defers && s->steps.n == 0) {
             s->generation += b.has_parsed;
-            strbuf_reset(&s->sides[side].request);
+            keep_closes(&b, &s->sides[side].request);
         }
     }
     return b.failed ? replay_no_memory(r) : ST_OK;

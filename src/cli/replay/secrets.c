@@ -48,6 +48,18 @@ static Str dollar_body(Str quoted)
     return (Str){quoted.p + tag, quoted.len - 2 * tag};
 }
 
+/* Data that merely speaks of creating a user is no such command: the word PASSWORD is in a string too. */
+static bool has_password_in_string(Str sql)
+{
+    Scanner s = scan_begin(sql.p, sql.len);
+    for (ScanToken t = scan_next(&s); t.kind != SCAN_END; t = scan_next(&s)) {
+        if (is_string(t) && behind((Str){sql.p + t.begin, t.len}, "password").p != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Does it put such a command together from strings? Then any of its values can be the password. */
 static bool builds_role_command(Str sql, unsigned depth)
 {
@@ -121,7 +133,7 @@ bool put_without_passwords(Str sql, StrBuf *out)
     const bool has_word = behind(sql, "password").p != NULL;
     const bool sets_password = has_word && mentions_role_command(sql);
     if (has_word) {
-        put_scrubbed(sql, sets_password && builds_role_command(sql, 0), 0, out);
+        put_scrubbed(sql, sets_password && has_password_in_string(sql) && builds_role_command(sql, 0), 0, out);
     } else {
         strbuf_append(out, sql.p, sql.len);
     }

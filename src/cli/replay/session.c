@@ -219,6 +219,27 @@ static void count(Replay *r, ReplaySession *s)
     count_times(r, s);
 }
 
+/* The rollback also undoes each SET that came with the query, so those run again. */
+static Status end_read_only(Replay *r, ReplaySession *s, unsigned side)
+{
+    Client *c = s->sides[side].client;
+    TRY(client_query(c, "ROLLBACK", NULL, &r->err, NULL));
+    for (size_t i = 0; i < s->steps.n && !s->sides[SIDE_FROM].reply.has_error; i++) {
+        const ReplayStep *step = &s->steps.v[i];
+        if ((step->traits & TRAIT_SET) != 0) {
+            replay_run_quietly(r, &s->sides[side], step->sql[side]);
+        }
+    }
+    return ST_OK;
+}
+
+/* An error skips the Parse messages behind it. The recorded client has repeated them only if it had the error too. */
+static bool may_lack_statements(const Replay *r, const ReplaySession *s)
+{
+    const bool from_failed = s->sides[SIDE_FROM].reply.has_error, to_failed = s->sides[SIDE_TO].reply.has_error;
+    return replay_defers_parse(r, s->flags) ? from_failed || to_failed : r->n_clients == 0 && from_failed != to_failed;
+}
+
 Status replay_end_request(Replay *r, ReplaySession *s)
 {
     const ReplayExchange *from = &s->sides[SIDE_FROM], *to = &s->sides[SIDE_TO];
@@ -233,14 +254,14 @@ Status replay_end_request(Replay *r, ReplaySession *s)
     if (s->shape != NULL) {
         count(r, s);
     }
-    s->generation += from->reply.has_error || to->reply.has_error;
+    s->generation += may_lack_statements(r, s);
     if (from->is_lost || to->is_lost) {
         disconnect(r, s);
         return ST_OK;
     }
     for (unsigned side = r->first_side; s->is_wrapped && side < r->end_side; side++) {
         replay_meter_pause(r);
-        TRY(client_query(s->sides[side].client, "ROLLBACK", NULL, &r->err, NULL));
+        TRY(end_read_only(r, s, side));
     }
     return ST_OK;
 }

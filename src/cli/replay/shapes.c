@@ -8,8 +8,9 @@
 
 #include "cli/replay/replay.h"
 #include "parse/normalize.h"
+#include "types/kernels.h"
 
-enum { SHAPES_MAX = 10000, STATEMENTS_MAX = 16, TEXT_BYTES_MAX = 8000, VALUE_BYTES_MAX = 200, SLOWER_US_MIN = 2000 };
+enum { SHAPES_MAX = 10000, STATEMENTS_MAX = 16, TEXT_BYTES_MAX = 8000, SHOWN_BYTES_MAX = 200, SLOWER_US_MIN = 2000 };
 
 void replay_put_clipped(Str text, StrBuf *out)
 {
@@ -24,12 +25,25 @@ void replay_put_value(Str value, StrBuf *out)
         return;
     }
     const bool is_binary = memchr(value.p, '\0', value.len) != NULL || !utf8_valid(value.p, value.len, NULL);
-    const size_t len = value.len <= VALUE_BYTES_MAX ? value.len : utf8_clip(value.p, value.len, VALUE_BYTES_MAX);
+    const size_t len = value.len <= SHOWN_BYTES_MAX ? value.len : utf8_clip(value.p, value.len, SHOWN_BYTES_MAX);
     strbuf_puts(out, is_binary ? "x'" : "'");
     for (size_t i = 0; i < len; i++) {
         strbuf_printf(out, is_binary ? "%02x" : value.p[i] == '\'' ? "'%c" : "%c", (uint8_t)value.p[i]);
     }
     strbuf_puts(out, len < value.len ? "'..." : "'");
+}
+
+bool replay_put_binary_integer(uint32_t type, Str value, StrBuf *out)
+{
+    const size_t bytes = type == OID_INT2 ? 2 : type == OID_INT4 ? 4 : type == OID_INT8 ? 8 : 0;
+    if (bytes == 0 || value.len != bytes) {
+        return false;
+    }
+    const int64_t integer = bytes == 2   ? (int16_t)load_be16(value.p)
+                            : bytes == 4 ? (int32_t)load_be32(value.p)
+                                         : (int64_t)load_be64(value.p);
+    strbuf_printf(out, "'%lld'", (long long)integer);
+    return true;
 }
 
 void replay_put_error(const Replay *r, Str body, StrBuf *out)
@@ -58,10 +72,17 @@ void replay_set_example(const Replay *r, const ReplayStep *step, ShapeExample *e
         return;
     }
     replay_put_clipped(str_trim(step->sql[SIDE_FROM]), &example->statement);
-    (void)message_bytes(&bound, 2 * (size_t)message_u16(&bound));
+    Str formats = message_bytes(&bound, 2 * (size_t)message_u16(&bound));
+    Str types = step->types.len >= 2 ? str_after(step->types, 2) : STR_LIT("");
+    bool is_binary = false;
     for (uint32_t i = 1, n = message_u16(&bound); i <= n && example->parameters.len < TEXT_BYTES_MAX; i++) {
         strbuf_printf(&example->parameters, "%s$%u = ", i > 1 ? ", " : "", i);
-        replay_put_value(messages_value(&bound), &example->parameters);
+        const Str value = messages_value(&bound);
+        const uint32_t type = message_u32(&types);
+        is_binary = formats.len > 0 ? message_u16(&formats) != 0 : is_binary;
+        if (!is_binary || !replay_put_binary_integer(type, value, &example->parameters)) {
+            replay_put_value(value, &example->parameters);
+        }
     }
 }
 

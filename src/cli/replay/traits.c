@@ -3,6 +3,8 @@
  */
 #include "cli/replay/traits.h"
 
+#include <stdio.h>
+
 #include "client/query.h"
 
 enum { NAME_BYTES_MAX = 63, NOTED_NAMES_MAX = 1 << 20, ARENA_BYTES = 64 * 1024 };
@@ -61,6 +63,13 @@ unsigned traits_of_name(const NameTraits *names, NameUse use, Str name)
     return (unsigned)traits;
 }
 
+bool traits_is_user_table(const NameTraits *names, uint32_t oid)
+{
+    char digits[16];
+    (void)snprintf(digits, sizeof digits, "%u", oid);
+    return traits_of_name(names, NAME_OF_OID, str_from(digits)) != 0;
+}
+
 /* True if that is news. */
 static bool add(NameTraits *names, NameUse use, Str name, unsigned traits)
 {
@@ -103,7 +112,10 @@ static void add_built_in(NameTraits *names)
     }
 }
 
-/* The columns are a NameUse, the name, its volatility or 'd' for a table's default, and the definition. */
+/*
+ * The columns are a NameUse, the name, a kind, and the definition. The kind is a function's volatility, 'd' for a table's
+ * default, 'c' for a name that tells about the server, or 't' for a table's OID.
+ */
 static const char NAMES_SQL[] =
     "SELECT 0, proname::text, provolatile::text, CASE WHEN oid < 16384 OR prokind NOT IN ('f', 'p') THEN ''"
     " WHEN prosrc = '' THEN pg_catalog.pg_get_functiondef(oid) ELSE prosrc END"
@@ -114,6 +126,12 @@ static const char NAMES_SQL[] =
     " FROM pg_catalog.pg_attrdef JOIN pg_catalog.pg_attribute ON attrelid = adrelid AND attnum = adnum"
     " UNION ALL SELECT 1, relname::text, 'd', pg_catalog.pg_get_expr(adbin, adrelid)"
     " FROM pg_catalog.pg_attrdef JOIN pg_catalog.pg_class c ON c.oid = adrelid"
+    " UNION ALL SELECT 0, proname::text, 'c', '' FROM pg_catalog.pg_proc WHERE proname ~ '^pg_'"
+    " AND proname !~ 'advisory|^pg_(notify|sleep|typeof|get_serial_sequence|size_|input_)'"
+    " AND (oid < 16384 OR probin IS NOT NULL)"
+    " UNION ALL SELECT 1, relname::text, 'c', '' FROM pg_catalog.pg_class"
+    " WHERE relname ~ '^pg_' AND (oid < 16384 OR relname ~ '^pg_stat_')"
+    " UNION ALL SELECT 3, oid::text, 't', '' FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384"
     " UNION ALL SELECT 2, attname::text, '', 'nextval()' FROM pg_catalog.pg_attribute WHERE attidentity IN ('a', 'd')";
 
 static unsigned inherited(const NameTraits *names, Str definition)
@@ -123,7 +141,18 @@ static unsigned inherited(const NameTraits *names, Str definition)
            ((traits & (TRAIT_LIMIT | TRAIT_OFFSET | TRAIT_INNER_LIMIT)) != 0 ? TRAIT_PICKS_ROWS : 0);
 }
 
-Status traits_load(NameTraits *names, Client *c, Error *err)
+static unsigned traits_of_kind(char kind, unsigned of_definition, bool is_source)
+{
+    switch (kind) {
+    case 'v': return of_definition | TRAIT_VOLATILE;
+    case 'd': return (of_definition & TRAIT_RANDOM) != 0 ? TRAIT_RANDOM_DEFAULT : 0;
+    case 'c': return TRAIT_CATALOG;
+    case 't': return is_source ? TRAIT_USER_TABLE : 0;
+    default: return of_definition;
+    }
+}
+
+Status traits_load(NameTraits *names, Client *c, bool is_source, Error *err)
 {
     ClientRows rows = {0};
     Arena arena;
@@ -133,11 +162,8 @@ Status traits_load(NameTraits *names, Client *c, Error *err)
     for (bool has_news = st == ST_OK; has_news;) { /* Traits are only added, so this ends. */
         has_news = false;
         for (size_t i = 0; i < rows.n; i++) {
-            const char kind = rows_text(&rows, i, 2)[0];
-            unsigned traits = inherited(names, str_from(rows_text(&rows, i, 3))) | (kind == 'v' ? TRAIT_VOLATILE : 0);
-            if (kind == 'd') {
-                traits = (traits & TRAIT_RANDOM) != 0 ? TRAIT_RANDOM_DEFAULT : 0;
-            }
+            const unsigned traits = traits_of_kind(rows_text(&rows, i, 2)[0],
+                                                   inherited(names, str_from(rows_text(&rows, i, 3))), is_source);
             has_news |=
                 add(names, (NameUse)(rows_text(&rows, i, 0)[0] - '0'), str_from(rows_text(&rows, i, 1)), traits);
         }
@@ -172,9 +198,12 @@ static unsigned traits_of_start(SqlWalk w)
         {"begin start commit end rollback abort savepoint release", TRAIT_TRANSACTION},
         {"show", TRAIT_QUERY | TRAIT_CATALOG},
         {"explain", TRAIT_CATALOG},
-        {"deallocate discard", TRAIT_DEALLOCATES},
+        {"deallocate", TRAIT_DEALLOCATES},
     };
     (void)sql_walk_next(&w);
+    if (sql_walk_is(&w, "discard") && is_word_in(sql_walk_peek(&w), "all")) {
+        return TRAIT_SET | TRAIT_DEALLOCATES;
+    }
     for (unsigned i = 0; i < ARRAY_LEN(rows); i++) {
         if (sql_walk_is(&w, rows[i].words)) {
             return rows[i].traits;
@@ -189,8 +218,8 @@ static unsigned traits_of_keyword(const SqlWalk *w)
         (sql_walk_is(w, "share") && is_word_in(w->last, "for key"))) {
         return sql_walk_is(w, "insert") ? TRAIT_WRITES | TRAIT_INSERTS : TRAIT_WRITES;
     }
-    if (sql_walk_is(w, "limit offset")) {
-        return w->depth > 0 ? TRAIT_INNER_LIMIT : sql_walk_is(w, "limit") ? TRAIT_LIMIT : TRAIT_OFFSET;
+    if (sql_walk_is(w, "limit offset") || sql_walk_is_fetch_first(w)) {
+        return w->depth > 0 ? TRAIT_INNER_LIMIT : sql_walk_is(w, "offset") ? TRAIT_OFFSET : TRAIT_LIMIT;
     }
     if (sql_walk_is(w, "fetch") || (sql_walk_is(w, "on") && is_word_in(w->last, "distinct"))) {
         return TRAIT_PICKS_ROWS;
@@ -201,13 +230,13 @@ static unsigned traits_of_keyword(const SqlWalk *w)
 /* Is it current_setting() of one of the server's own settings? Those of applications have a dot. */
 static bool reads_server_setting(SqlWalk w)
 {
-    return sql_walk_is(&w, "current_setting") && sql_walk_next(&w) && sql_walk_next(&w) &&
+    return sql_walk_is(&w, "current_setting") && sql_walk_next(&w) && sql_walk_next(&w) && w.kind == SCAN_STRING &&
            memchr(w.text.p, '.', w.text.len) == NULL;
 }
 
 static unsigned traits_of_identifier(const NameTraits *names, const SqlWalk *w)
 {
-    Str name = sql_walk_name(w);
+    const Str name = sql_walk_name(w);
     unsigned traits = traits_of_name(names, NAME_OF_RELATION, name);
     const unsigned of_function = traits_of_name(names, NAME_OF_FUNCTION, name);
     if (of_function != 0 && is_word_in(sql_walk_peek(w), "(")) {
@@ -216,10 +245,7 @@ static unsigned traits_of_identifier(const NameTraits *names, const SqlWalk *w)
     if (w->kind == SCAN_QUOTED_IDENT && w->text.p[0] != '"') { /* U&"..." can spell any name */
         traits |= TRAIT_VOLATILE;
     }
-    const bool is_system = is_word_in(message_bytes(&name, 3), "pg_") &&
-                           !is_word_in(name, "catalog temp notify sleep typeof get_serial_sequence") &&
-                           memmem(name.p, name.len, "advisory", 8) == NULL;
-    return is_system || reads_server_setting(*w) ? traits | TRAIT_CATALOG : traits;
+    return reads_server_setting(*w) ? traits | TRAIT_CATALOG : traits;
 }
 
 unsigned traits_of(const NameTraits *names, Str sql)

@@ -15,7 +15,7 @@ typedef enum Trait {
     TRAIT_QUERY = 1 << 0,
     TRAIT_HAS_PLAN = 1 << 1,
     TRAIT_TRANSACTION = 1 << 2,
-    TRAIT_SET = 1 << 3, /* a SET or RESET that cannot lift the guards of a read-only replay */
+    TRAIT_SET = 1 << 3, /* a SET, RESET or DISCARD ALL that cannot lift the guards of a read-only replay */
     TRAIT_SET_LOCAL = 1 << 4,
     TRAIT_DEALLOCATES = 1 << 5,
     /* By clauses. */
@@ -38,10 +38,11 @@ typedef enum Trait {
     TRAIT_INNER_LIMIT = 1 << 21,    /* LIMIT or OFFSET in a subquery of its own text */
     TRAIT_RANDOM_DEFAULT = 1 << 22, /* a table has one */
     TRAIT_RANDOM_ROWS = 1 << 23,    /* and the replay has inserted into it */
+    TRAIT_USER_TABLE = 1 << 24,     /* of a NAME_OF_OID */
 } Trait;
 
 /* What a name stands for. Columns have TRAIT_RANDOM or TRAIT_SEQUENCE if a server makes their values. */
-typedef enum NameUse { NAME_OF_FUNCTION, NAME_OF_RELATION, NAME_OF_COLUMN } NameUse;
+typedef enum NameUse { NAME_OF_FUNCTION, NAME_OF_RELATION, NAME_OF_COLUMN, NAME_OF_OID } NameUse;
 
 typedef struct NameTraits {
     U64Map map;
@@ -49,7 +50,9 @@ typedef struct NameTraits {
 } NameTraits;
 
 /* Adds the built-in names, and those in a server's catalogs. */
-STATUS traits_load(NameTraits *names, Client *c, Error *err);
+STATUS traits_load(NameTraits *names, Client *c, bool is_source, Error *err);
+/* Is it the OID of a table of users on the source? */
+bool traits_is_user_table(const NameTraits *names, uint32_t oid);
 unsigned traits_of_name(const NameTraits *names, NameUse use, Str name);
 unsigned traits_of(const NameTraits *names, Str sql);
 /* Gives the tables that the statement writes TRAIT_DIVERGED. */
@@ -73,6 +76,12 @@ Str sql_walk_name(const SqlWalk *w); /* without quotes; empty if the token is no
 static inline bool sql_walk_is(const SqlWalk *w, const char *words)
 {
     return is_word_in(w->text, words);
+}
+
+/* The clause of a query, and not the statement that reads a cursor. */
+static inline bool sql_walk_is_fetch_first(const SqlWalk *w)
+{
+    return sql_walk_is(w, "fetch") && w->last.len > 0 && is_word_in(sql_walk_peek(w), "first next");
 }
 
 #endif
