@@ -230,7 +230,7 @@ static unsigned traits_of_keyword(const SqlWalk *w)
 /* Is it current_setting() of one of the server's own settings? Those of applications have a dot. */
 static bool reads_server_setting(SqlWalk w)
 {
-    return sql_walk_is(&w, "current_setting") && sql_walk_next(&w) && sql_walk_next(&w) && w.kind == SCAN_STRING &&
+    return sql_walk_is(&w, "current_setting") && sql_walk_next(&w) && sql_walk_next(&w) &&
            memchr(w.text.p, '.', w.text.len) == NULL;
 }
 
