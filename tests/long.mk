@@ -1,6 +1,6 @@
 # The long runs, which CI leaves out. The top Makefile includes this file; `make help-all` lists its targets.
 
-.PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
+.PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes kill-copies subscriber \
         restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
         oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves cluster-soak tsan-programs fuzzers
@@ -63,6 +63,11 @@ kill-subscribers: all deps-test ## kill -9 KILL_ROUNDS (1000) times under subscr
 
 kill-changes: all deps-test ## kill -9 KILL_ROUNDS (1000) times while a reader follows rustdb_changes; it must lose and repeat nothing
 	tests/crash/kill_changes.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-1000} --seed $${KILL_SEED:-1}
+
+kill-copies: plugin deps-test ## CREATE DATABASE beside writers and DDL, with KILL_ROUNDS (50) kills; then encrypted, and beside a follower
+	tests/crash/kill_copies.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}
+	RDB_ENCRYPTION=on tests/crash/kill_copies.py $(BUILD)/rustdb --rounds 5
+	tests/crash/kill_copies.py $(BUILD)/rustdb --rounds 5 --cluster
 
 subscriber: all deps-test ## PostgreSQL 15 subscribes and stays equal while either side is killed, SUBSCRIBER_KILLS (1000) times
 	tools/oracle.sh tests/crash/kill_subscriber.py $(BUILD)/rustdb --kills $${SUBSCRIBER_KILLS:-1000}

@@ -231,6 +231,7 @@ static Status copy_template(Ctx *cx, Copy *c, Oid template_db)
         c->from = &from;
         st = template_hold(cx, &from, &c->hold);
         if (st == ST_OK) {
+            SYNC_POINT("template.held");
             st = copy_all(cx, c);
             template_release(&from, &c->hold);
         }

@@ -1,4 +1,4 @@
-crash_tests = files('async_commit.c', 'encryption_cuts.c', 'resize_cuts.c', 'space_cuts.c', 'storage_cuts.c', 'storage_faults.c', 'upgrade_cuts.c')
+crash_tests = files('async_commit.c', 'encryption_cuts.c', 'resize_cuts.c', 'space_cuts.c', 'storage_cuts.c', 'storage_faults.c', 'template_cuts.c', 'upgrade_cuts.c')
 crash_test_helpers = files('encryption_scan.c', 'storage_model.c')
 
 # Random transactions (txn/stress/stress.h): the program is also what tools/soak.sh runs.

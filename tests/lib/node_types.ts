@@ -7,6 +7,8 @@ export async function uses(): Promise<void> {
   const count = template.withCopy(async (copy, table: string) => (await copy.execute(`TABLE ${table}`)).length);
   (await count('item')) satisfies number;
   await server.execute('SELECT 1 / 0').catch((error: SqlError) => error.code satisfies string);
+  await using branch = await start({ base: 'backup', user: 'admin' });
+  branch.database('shop').url satisfies string;
 
   // @ts-expect-error: the test's function keeps the types of its own arguments
   await count(1);

@@ -280,7 +280,7 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
     return database_open(cx, c, NULL, oid, out_db);
 }
 
-/* It stays held, since others would take it for dropped. So its OID is remembered after a rollback too. */
+/* The database is held during the work, since other transactions would take it for dropped. */
 Status catalog_with_new_database(Ctx *cx, CatView *v, Oid database, CatWork *work, void *arg)
 {
     CatDatabase *db = NULL;
