@@ -21,6 +21,8 @@
 #include "types/user_fn.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 512 * 1024 };
+/* Whole vectors cost about as much to make as so many short chunks cost to pass on. */
+enum { SHORT_VECTOR_ROWS = 64, SHORT_CHUNKS_MAX = 512 };
 
 /* ---- making operators ---- */
 
@@ -225,6 +227,9 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
             ASSERT(op->child[op->wants] != NULL && !op->ended[op->wants]);
             op->waiting = true;
             continue;
+        }
+        if (answer == EXEC_OUTPUT && op->out->count >= SHORT_VECTOR_ROWS && ++op->exec->n_full_chunks == SHORT_CHUNKS_MAX) {
+            atomic_store(&op->exec->plan->is_short, false);
         }
         if (answer == EXEC_OUTPUT && chunk_rows(op->out) == 0) {
             continue;
@@ -501,9 +506,17 @@ Status op_exprs_value(OpExprs *x, uint32_t i, ExprValue *out_value, bool *out_is
 
 /* ---- an execution ---- */
 
-static void take_env(Exec *e, const ExecEnv *env)
+/* is_short is never set again, so workers and second looks get the size of the execution whose `env` they copy. */
+static uint32_t vector_size_for(const Exec *e, const ExecEnv *env)
+{
+    return env->vector_size > SHORT_VECTOR_ROWS && atomic_load(&e->plan->is_short) ? SHORT_VECTOR_ROWS : env->vector_size;
+}
+
+static void take_env(Exec *e, const ExecEnv *env, uint32_t vector_size)
 {
     e->own_env = *env;
+    e->own_env.vector_size = vector_size;
+    e->n_full_chunks = 0;
     e->env = &e->own_env;
     e->cx = env->cx;
     e->long_values.cx = env->cx;
@@ -530,7 +543,7 @@ static Status start(Exec *e, const ExecEnv *env, const Physical *root)
     e->expr.long_values = &e->long_values;
     e->long_values.tally = e->tally;
     e->long_values.budget = &e->budget;
-    take_env(e, env);
+    take_env(e, env, vector_size_for(e, env));
     return op_tree(e, root, &e->root);
 }
 
@@ -707,14 +720,14 @@ size_t exec_resting_bytes(const Exec *e)
 bool exec_again(Exec *e, const ExecEnv *env)
 {
     const ExecEnv *old = &e->own_env;
-    if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
+    if (old->vector_size != vector_size_for(e, env) || old->work_mem_bytes != env->work_mem_bytes ||
         old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
         old->capture_serial != env->capture_serial || old->parallel.helpers != env->parallel.helpers ||
         old->parallel.forced != env->parallel.forced || old->threshold_divisor != env->threshold_divisor ||
         is_after_snapshot(env, e->filled_at)) {
         return false;
     }
-    take_env(e, env);
+    take_env(e, env, old->vector_size);
     COUNT_PATH(execution_reused);
     e->rows_changed = 0;
     return true;

@@ -113,6 +113,7 @@ struct Exec {
     const ExecEnv *env; /* own_env */
     ExecEnv own_env;
     uint32_t leaf_capacity; /* of the scans that are being made for a partition; 0 = env->vector_size */
+    uint32_t n_full_chunks; /* that operators have given in this run, of SHORT_VECTOR_ROWS or more */
     Ctx *cx;
     RelationTally *tally; /* env->tally, of which it is a user */
     PhysicalPlan *plan;

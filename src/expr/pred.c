@@ -133,13 +133,26 @@ typedef struct Comparison {
     const Collator *collator;
 } Comparison;
 
-static int comparison_strategy(const OperRow *op)
+static int find_strategy(const OperRow *op)
 {
     int s = expr_btree_strategy(op->oid, op->left, op->right);
     if (s == 0 && op->negator != 0 && expr_btree_strategy(op->negator, op->left, op->right) == 3) {
         return NOT_EQUAL;
     }
     return s;
+}
+
+/* The planner asks for each condition and each key of each index. Relaxed: an entry is one word, and always true. */
+static int comparison_strategy(const OperRow *op)
+{
+    static _Atomic uint64_t known[256];
+    _Atomic uint64_t *slot = &known[op->oid % ARRAY_LEN(known)];
+    uint64_t entry = atomic_load_explicit(slot, memory_order_relaxed);
+    if (entry >> 32 != op->oid) {
+        entry = (uint64_t)op->oid << 32 | (uint32_t)find_strategy(op);
+        atomic_store_explicit(slot, entry, memory_order_relaxed);
+    }
+    return (int)(uint32_t)entry;
 }
 
 /*

@@ -47,6 +47,7 @@ plan_sources = files(
   'scan/member_steps.c',
   'order.c',
   'guards.c',
+  'short_plan.c',
   'params.c',
   'partners.c',
   'scan/past_scan.c',

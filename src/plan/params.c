@@ -8,9 +8,10 @@
  */
 #include "base/code_paths.h"
 #include "plan/guards.h"
+#include "plan/joint.h"
 #include "plan/plan_int.h"
 #include "plan/scan/member_scan.h"
-#include "plan/subplan/reserve.h"
+#include "plan/subplan/subplan.h"
 
 /* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */
 enum { WORTH_PAGES_COST = 100, WORTH_INDEX_COST = 1000 };
@@ -67,6 +68,7 @@ bool params_is_indexed(const CatRelation *r, int16_t attribute)
 typedef struct Look {
     const Planner *p;
     const Physical *scan;
+    const PhysicalMembers *members; /* of which `scan` is one; NULL = none */
     bool matters;
 } Look;
 
@@ -81,15 +83,47 @@ static bool is_indexed(void *arg, ColumnId id)
     return false;
 }
 
+/* An equality that chooses the partition. Where the partition's values are skewed, it has a guard. */
+static bool is_pruned_by(const Look *l, const Expr *e)
+{
+    ExprBound b;
+    const bool is_equality = l->members != NULL && cost_find_bound(l->p, e, &b) && b.kind == EXPR_BOUND_EQ;
+    for (uint32_t i = 0; is_equality && i < l->members->values.n; i++) {
+        if (l->members->values.exprs[i]->hash == b.value->hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_index_bound(const Look *l, const Expr *e)
+{
+    const Expr *all = l->scan->kind == PHYSICAL_INDEX_SCAN ? l->scan->u.scan.index_condition : NULL;
+    bool is = all != NULL && all->hash == e->hash;
+    for (uint32_t i = 0; all != NULL && all->kind == EXPR_AND && i < all->nargs; i++) {
+        is |= all->args[i]->hash == e->hash;
+    }
+    return is;
+}
+
 static Status look_at_condition(void *arg, const Expr *e)
 {
     Look *l = arg;
+    if (is_pruned_by(l, e)) {
+        return ST_OK;
+    }
     /* A LIMIT ends the scan early, by an estimate that a guard keeps true. */
     if (l->p->plan->root->cost.total <= plan_threshold(l->p, WORTH_PAGES_COST) && guards_cover(l->p, e)) {
         return ST_OK;
     }
     return !l->matters && (e->facts & EXPR_HAS_PARAM) ? expr_uses_columns(e, is_indexed, l, l->p->cx->err, &l->matters)
                                                       : ST_OK;
+}
+
+/* A bound that the filter tests again counts as a bound. */
+static Status look_at_filter(void *arg, const Expr *e)
+{
+    return is_index_bound(arg, e) ? ST_OK : look_at_condition(arg, e);
 }
 
 /* Below a join even a bound matters, because the number of rows decides how they are joined. */
@@ -103,26 +137,17 @@ static Status look_at(Look *l, const Physical *n, bool joined)
         n->cost.total > plan_threshold(l->p, n->kind == PHYSICAL_SEQ_SCAN ? WORTH_PAGES_COST : WORTH_INDEX_COST)) {
         const PhysicalScan *s = &n->u.scan;
         l->scan = n;
-        TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_condition, l, l->p->cx->err) : ST_OK);
+        TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_filter, l, l->p->cx->err) : ST_OK);
         return joined && s->index_condition != NULL ? look_at_condition(l, s->index_condition) : ST_OK;
     }
     for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
+        l->members = n->u.members;
         TRY(look_at(l, n->u.members->scans[i].node, joined));
+        l->members = NULL;
     }
     joined |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
     TRY(look_at(l, n->left, joined));
     return look_at(l, n->right, joined);
-}
-
-static bool is_reserve(const Planner *p, uint32_t number)
-{
-    for (uint32_t i = number + 1; i < p->subplans.n; i++) {
-        const Expr *reserve = subplan_reserve(&p->subplans.v[i]);
-        if (reserve != NULL && reserve->u.number == number) {
-            return true;
-        }
-    }
-    return false;
 }
 
 Status params_decide(Planner *p)
@@ -135,7 +160,7 @@ Status params_decide(Planner *p)
     }
     TRY(look_at(&l, plan->root, false));
     for (uint32_t i = 0; i < p->subplans.n; i++) {
-        TRY(p->subplans.v[i].null_is_false && is_reserve(p, i) ? ST_OK : look_at(&l, p->subplans.v[i].root, false));
+        TRY(subplan_is_reserve(p, i) ? ST_OK : look_at(&l, p->subplans.v[i].root, false));
     }
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(look_at(&l, p->ctes.v[i].root, false));

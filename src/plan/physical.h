@@ -515,6 +515,7 @@ typedef struct PhysicalPlan {
     Arena arena; /* everything below */
     _Atomic uint32_t references;
     _Atomic bool met_long_values;      /* set by its executions, and never cleared (exec/long_values/README.md) */
+    _Atomic bool is_short;             /* it runs with short vectors, until an execution meets many rows and clears this */
     const LogicalStatement *statement; /* kept by the plan's owner as long as the plan */
     Physical *root;
     const PhysicalSubplan *subplans;

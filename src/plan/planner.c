@@ -10,6 +10,7 @@
 #include "plan/plan_int.h"
 #include "plan/sample.h"
 #include "plan/ctid/forms.h"
+#include "plan/short_plan.h"
 
 const PlanSettings plan_settings_default = {
     .seq_page_cost = 1.0,
@@ -132,6 +133,7 @@ static Status run(Planner *p, const LogicalStatement *s)
     }
     TRY(layout_tree(p, &plan->root, true));
     TRY(p->has_volatile ? effects_keep_in_turn(p) : ST_OK);
+    atomic_init(&plan->is_short, plan_is_short(p));
     plan->subplans = p->subplans.v;
     plan->n_subplans = p->subplans.n;
     plan->ctes = p->ctes.v;

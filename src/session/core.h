@@ -148,7 +148,7 @@ struct Plan {
     uint64_t type_changes; /* Engine.type_changes */
     uint64_t definitions;  /* for plan_refresh_bound */
     uint64_t cache_clears; /* SessionPrivate's; counts if it depends on the role, or with names_relations */
-    bool has_folded_routine; /* an immutable function of a user ran while it was made */
+    bool has_folded_routine; /* an immutable function of a user ran while it was made, or an inlined one read 'now' */
     bool names_relations;  /* by literals, as in nextval('s') */
     CatReadSet reads;      /* of binding, planning and the check of privileges */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */

@@ -23,6 +23,20 @@ const TypeRow type_rows[] = {
 };
 const uint32_t type_row_count = ARRAY_LEN(type_rows);
 
+enum {
+#define TYPE(oid, ...) TYPE_ROW_##oid,
+#include "types/gen/types.def"
+#undef TYPE
+};
+
+/* By OID: the number of its row, from 1. */
+static const uint8_t type_row_numbers[] = {
+#define TYPE(oid, ...) [oid] = TYPE_ROW_##oid + 1,
+#include "types/gen/types.def"
+#undef TYPE
+};
+STATIC_ASSERT(ARRAY_LEN(type_rows) < UINT8_MAX, "a row's number fits a byte");
+
 /* Rows of own_functions.def override the usual kind and parallel safety. */
 #pragma GCC diagnostic ignored "-Woverride-init"
 #define PURE .volatility = 'i', .parallel = 's'
@@ -184,10 +198,8 @@ const TypeRow *type_by_oid(Oid oid)
                : type_is_range(oid) ? &range_row
                                     : &multirange_row;
     }
-    /* The commonest types come first, with consecutive OIDs. */
-    if (oid >= OID_BOOL && oid <= OID_OID) {
-        ASSERT(type_rows[oid - OID_BOOL].oid == oid);
-        return &type_rows[oid - OID_BOOL];
+    if (oid < ARRAY_LEN(type_row_numbers)) {
+        return type_row_numbers[oid] != 0 ? &type_rows[type_row_numbers[oid] - 1] : NULL;
     }
     return ROW_BY_OID(type, types, oid);
 }

@@ -221,6 +221,33 @@ def a_function_that_is_not_really_immutable_runs_for_each_text():
             assert in_new_session(setup, sql) == team and rows(sql) == unnamed(c, sql) == [[team.encode()]]
 
 
+def short_lists_become_parameters():
+    def listed(i):
+        assert rows(f"select body from note where id in ({i + 1}, -{i + 1})") == [[b"note %d" % (i + 1)]]
+    assert plans_made(listed) == 3
+
+
+def a_partition_key_or_a_page_key_needs_no_custom_plan():
+    c.query("""create table job (queue text, id int, body text, primary key (queue, id)) partition by list (queue);
+        create table job_a partition of job for values in ('a'); create table job_b partition of job for values in ('b');
+        insert into job select q, id, body from note, unnest('{a,b}'::text[]) q; analyze job;
+        prepare of_queue as select count(body) from job where queue = $1;
+        set enable_seqscan = off; set cpu_tuple_cost = 1;
+        prepare page_after as select body from note where at > $1 or at = $1 and id > $2 order by at, id limit 1""")
+    assert rows("execute page_after(7, 7)") == [[b"note 8"]]
+    c.query("reset enable_seqscan; reset cpu_tuple_cost")
+    assert [number(f"execute of_queue('{queue}')") for queue in "abc"] == [15000, 15000, 0]
+    assert number("select sum(custom_plans) from pg_prepared_statements where name in ('of_queue', 'page_after')") == 0
+
+
+def a_plan_for_few_rows_copes_with_many():
+    c.query("""prepare grows(int) as select count(*), sum(n.id), count(distinct i % 1000)
+        from generate_series(1, $1) i left join (select id from note where id <= 100) n on n.id = i""")
+    for n in 3, 64, 65, 100_000, 100_000, 3:
+        expected = n, sum(range(min(n, 100) + 1)), min(n, 1000)
+        assert tuple(map(int, rows(f"execute grows({n})")[0])) == expected
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query("alter database postgres set pg_stat_statements.track_planning = on")
@@ -229,4 +256,6 @@ with server.Server(sys.argv[1]) as node:
             so_are_the_settings_of_a_policy, a_wide_range_gets_another_plan_than_a_short_one,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,
             an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,
-            plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text)
+            plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text,
+            short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
+            a_plan_for_few_rows_copes_with_many)

@@ -26,7 +26,7 @@ HOT_FILES = {
     "settings": "settings",
     "storage": "buf latch object op wal wal/store_wal",
     "access": "btree btree_node btree_scan btree_write heap_page heap_place heap_read heap_redo heap_redo_insert "
-              "heap_value heap_write",
+              "heap_value heap_write sparse/tuple",
     "txn": "index insert read row snapshot txn undo/undo undo/versions",
     "types": "func io registry vector",
     "expr": "eval",
@@ -34,7 +34,7 @@ HOT_FILES = {
     "exec": "exec result scan/index_range scan/index_scan scan/scan write/batch write/modify write/writer",
     "session": "access/firewall audit/statements client_text constraint/references facts interrupts notice notify "
                "query session statement/names statement/plan_tables statement/portal statement/statement "
-               "stats/measure stats/statement_table txn_block",
+               "statement/text_cache statement/text_slots stats/measure stats/statement_table txn_block",
     "lib": "row run statement",
     "net": "batch_io connection gate outq worker",
     "pgwire": "order pgwire_frame pgwire_message pgwire_read protocol query reply rows",

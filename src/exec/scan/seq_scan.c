@@ -32,7 +32,6 @@
 
 enum {
     PAGE_ROWS = HEAP_SLOTS_MAX,
-    ROOM = 2 * PAGE_ROWS,     /* another page always fits behind a full chunk */
     STRING_PAGES = 8,         /* string areas of a fill */
     HEAP_BYTES_MAX = 4 << 20, /* of one fill, beyond its last page */
     ARENA_CHUNK_BYTES = 64 * 1024,
@@ -46,12 +45,12 @@ typedef struct SeqScan {
     ScanTests tests;
     OpExprs bounds;         /* of ctid (plan/scan/scan_ctids.c) */
     HeapColumnOut *columns; /* [map.n]; data, null and overflow words as of the last page */
-    char **data;            /* [map.n] buffers of ROOM rows */
+    char **data;            /* [map.n] buffers of buffer_rows; NULL until the first page is read */
     uint64_t **nulls;       /* [map.n] */
     bool *any_null;         /* [map.n] in this fill */
-    Tid *tids;              /* [ROOM]; NULL: no column is made of them */
-    uint32_t *stamps;       /* [ROOM] or NULL */
-    uint64_t *marks;        /* [ROOM / 64] rows to be rechecked */
+    Tid *tids;              /* [buffer_rows]; NULL: no column is made of them */
+    uint32_t *stamps;       /* [buffer_rows] or NULL */
+    uint64_t *marks;        /* [buffer_rows / 64] rows to be rechecked */
     bool any_mark;
     uint64_t page_marks[HEAP_WORDS_MAX];
     char *strings;
@@ -75,20 +74,39 @@ typedef struct SeqScan {
 
 /* ---- buffers ---- */
 
-static Status column_buffers(Op *op, SeqScan *s, uint32_t i)
+/* Another page always fits behind a full chunk. */
+static size_t buffer_rows(const Op *op)
+{
+    return vec_null_words(op->exec->env->vector_size + PAGE_ROWS) * 64;
+}
+
+static size_t buffer_bytes(const Op *op, const SeqScan *s, uint32_t i)
+{
+    return buffer_rows(op) * phys_bytes((PhysType)op->node->types[s->map.column[i]].phys);
+}
+
+/* In one block: one for each column would make the arena's chunks grow to their largest size. */
+static Status column_buffers(Op *op, SeqScan *s)
 {
     Arena *arena = &op->exec->arena;
-    HeapColumnOut *c = &s->columns[i];
-    size_t bytes = phys_bytes((PhysType)op->node->types[s->map.column[i]].phys);
-    c->column = s->map.physical[i];
     /* A slice may look at null words up to its capacity. */
-    s->data[i] = arena_alloc(arena, ROOM * bytes);
-    s->nulls[i] = arena_alloc(arena, vec_null_words(ROOM + VECTOR_SIZE) * sizeof(uint64_t));
-    c->nulls = arena_alloc(arena, HEAP_WORDS_MAX * sizeof(uint64_t));
-    c->overflow = arena_alloc(arena, HEAP_WORDS_MAX * sizeof(uint64_t));
-    if (s->data[i] == NULL || s->nulls[i] == NULL || c->nulls == NULL || c->overflow == NULL) {
-        return ctx_nomem(op->exec->cx, ROOM * bytes);
+    const size_t n_words = 2 * HEAP_WORDS_MAX + vec_null_words((uint32_t)buffer_rows(op) + op->capacity);
+    size_t bytes = s->strings_room;
+    for (uint32_t i = 0; i < s->map.n; i++) {
+        bytes += buffer_bytes(op, s, i);
     }
+    uint64_t *words = arena_alloc(arena, s->map.n * n_words * sizeof *words);
+    char *block = arena_alloc(arena, bytes);
+    if (words == NULL || block == NULL || (s->data = ARENA_ARRAY(arena, char *, s->map.n)) == NULL) {
+        return ctx_nomem(op->exec->cx, bytes);
+    }
+    for (uint32_t i = 0; i < s->map.n; i++, words += n_words) {
+        s->columns[i] = (HeapColumnOut){.column = s->map.physical[i], .nulls = words, .overflow = words + HEAP_WORDS_MAX};
+        s->nulls[i] = words + 2 * HEAP_WORDS_MAX;
+        s->data[i] = block;
+        block += buffer_bytes(op, s, i);
+    }
+    s->strings = s->strings_room > 0 ? block : NULL;
     return ST_OK;
 }
 
@@ -97,35 +115,30 @@ static Status buffers(Op *op, SeqScan *s)
     Exec *e = op->exec;
     uint32_t n = s->map.n;
     s->columns = ARENA_ARRAY(&e->arena, HeapColumnOut, n);
-    s->data = ARENA_ARRAY(&e->arena, char *, n);
     s->nulls = ARENA_ARRAY(&e->arena, uint64_t *, n);
     s->any_null = ARENA_ARRAY(&e->arena, bool, n);
     bool named = false;
     for (uint32_t i = 0; i < op->node->n_columns; i++) {
         named |= op->node->u.scan.attributes[i] < 0;
     }
-    s->tids = named ? arena_alloc(&e->arena, ROOM * sizeof *s->tids) : NULL;
-    s->marks = arena_alloc(&e->arena, ROOM / 8);
+    s->tids = named ? arena_alloc(&e->arena, buffer_rows(op) * sizeof *s->tids) : NULL;
+    s->marks = arena_alloc(&e->arena, buffer_rows(op) / 8);
     if (s->map.stamps) {
-        s->stamps = arena_alloc(&e->arena, ROOM * sizeof *s->stamps);
+        s->stamps = arena_alloc(&e->arena, buffer_rows(op) * sizeof *s->stamps);
     }
-    if (s->columns == NULL || s->data == NULL || s->nulls == NULL || s->any_null == NULL ||
+    if (s->columns == NULL || s->nulls == NULL || s->any_null == NULL ||
         (named && s->tids == NULL) || s->marks == NULL || (s->map.stamps && s->stamps == NULL)) {
-        return ctx_nomem(e->cx, ROOM * sizeof *s->tids);
+        return ctx_nomem(e->cx, buffer_rows(op) * sizeof *s->tids);
     }
     bool strings = false;
-    Status st = ST_OK;
-    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+    for (uint32_t i = 0; i < n; i++) {
         strings |= op->node->types[s->map.column[i]].phys == P_STR;
-        st = column_buffers(op, s, i);
     }
-    if (st == ST_OK && strings) {
+    if (strings) {
         uint32_t pages = object_page_count(txn_table_object(op->node->u.scan.relation->table));
         s->strings_room = (pages < 1 ? 1 : pages < STRING_PAGES ? pages : STRING_PAGES) * PAGE_BYTES;
-        s->strings = arena_alloc(&e->arena, s->strings_room);
-        st = s->strings == NULL ? ctx_nomem(e->cx, s->strings_room) : ST_OK;
     }
-    return st;
+    return ST_OK;
 }
 
 /* Slices look at the buffers; only system columns have memory of their own. */
@@ -332,11 +345,14 @@ static Status fill(Op *op, SeqScan *s)
             step = frozen_scan_rowless_run(&s->frozen, s->page, s->n_pages);
             continue;
         }
-        if (s->n_rows > 0 && (pages >= s->fill_pages || s->page >= end || s->n_rows + most > VECTOR_SIZE ||
+        if (s->n_rows > 0 && (pages >= s->fill_pages || s->page >= end || s->n_rows + most > op->exec->env->vector_size ||
                               s->heap.total_bytes > op_threshold(op, HEAP_BYTES_MAX) ||
                               (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
                               (holds_group && source == SOURCE_NEW_GROUP))) {
             break;
+        }
+        if (s->data == NULL) {
+            TRY(column_buffers(op, s));
         }
         SYNC_POINT("scan.page");
         Status st = ctx_poll(op->exec->cx);

@@ -10,7 +10,7 @@
 #include "plan/walk.h"
 
 enum {
-    COLUMNS_MIN = 3,
+    COLUMNS_MIN = 3, /* of a fixed width; one string is enough */
     DISCARDED_ROWS_MIN = 16,
     /* What fetching a row costs, in rows that a sequential scan decodes: */
     FETCH_COST = 8,
@@ -132,7 +132,9 @@ static Status take_columns(Choice *c, Physical *source)
     Planner *p = c->p;
     uint32_t n = 0;
     for (uint32_t i = 0; i < source->n_columns; i++) {
-        n += late_attribute(c, source, i) != 0;
+        if (late_attribute(c, source, i) != 0) {
+            n += source->types[i].phys == P_STR ? COLUMNS_MIN : 1;
+        }
     }
     if (n < plan_threshold(p, COLUMNS_MIN)) {
         return ST_OK;

@@ -4,6 +4,7 @@
 #include "plan/subplan/subplan.h"
 
 #include "base/code_paths.h"
+#include "plan/subplan/reserve.h"
 
 bool subplan_may_hash(const Physical *root, const Expr *link)
 {
@@ -208,4 +209,15 @@ Status place_subplan(Planner *p, const Expr *e, const Expr **out)
     const PlacedQuery placed = {e, *out, outer_serial(p)};
     const bool is_for_its_place = e->op == EXPR_SUBLINK_EXISTS && (*out)->nargs > 0; /* its form depends on p->calls */
     return e->nargs == 0 && !is_for_its_place ? PUSH(p, &p->placed, placed) : ST_OK;
+}
+
+bool subplan_is_reserve(const Planner *p, uint32_t number)
+{
+    for (uint32_t i = number + 1; p->subplans.v[number].null_is_false && i < p->subplans.n; i++) {
+        const Expr *reserve = subplan_reserve(&p->subplans.v[i]);
+        if (reserve != NULL && reserve->u.number == number) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -48,4 +48,7 @@ STATUS not_in_join(Planner *p, const NotIn *test, Physical **io);
 /* A correlated aggregate whose join is computed once for all outer rows, if that costs little more than `each`; else *out is NULL. */
 STATUS subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out);
 
+/* Is it the hashed form that another subplan keeps in reserve (reserve.h)? */
+bool subplan_is_reserve(const Planner *p, uint32_t number);
+
 #endif

@@ -6,8 +6,8 @@
  * arithmetic in conditions, values of INSERT and UPDATE. All others are pinned: a later text must have the same there. So it skips parser,
  * binder and planner, and what remains is what a prepared statement costs.
  *
- * BETWEEN and IN are planned better with constants. They get parameters only once their literals have differed, in a statement on
- * nothing but one table with descendants: planning that again would cost in proportion to the descendants.
+ * BETWEEN and IN are planned better with constants. They get parameters only once their literals have differed, and where planning
+ * would cost more than it gains: in a statement that meets few rows, or one on nothing but a table with descendants.
  *
  * Pinned literals were read when the plan was made: a setting that changes their meaning empties the cache (source_cache_clear), and those
  * that mean the time of reading are never kept.
@@ -234,7 +234,11 @@ static bool gains_by_lists(const Source *source)
 {
     const Statement *st = &source->statements[0];
     const LogicalStatement *l = st->plan != NULL ? st->plan->logical : NULL;
-    if (l == NULL || l->hierarchies == NULL || l->hierarchies->n_members != l->n_relations) {
+    if (l == NULL || st->plan->physical == NULL) {
+        return false;
+    }
+    const bool has_one_hierarchy = l->hierarchies != NULL && l->hierarchies->n_members == l->n_relations;
+    if (!has_one_hierarchy && !atomic_load(&st->plan->physical->is_short)) {
         return false;
     }
     switch (st->tree->tag) {

@@ -165,16 +165,29 @@ void put_fraction(int32_t us, StrBuf *sb)
     strbuf_append(sb, digits, n);
 }
 
+/* At least two digits, after `before` unless that is 0. */
+static void put_field(char before, int32_t v, StrBuf *sb)
+{
+    const char text[] = {before, (char)('0' + v / 10 % 10), (char)('0' + v % 10)};
+    if (v >= 0 && v < 100) {
+        strbuf_append(sb, text + (before == 0), sizeof text - (before == 0));
+    } else {
+        strbuf_printf(sb, "%.1s%02d", text, v);
+    }
+}
+
 static void put_time(const DateParts *p, StrBuf *sb)
 {
-    strbuf_printf(sb, "%02d:%02d:%02d", p->hour, p->minute, p->second);
+    put_field(0, p->hour, sb);
+    put_field(':', p->minute, sb);
+    put_field(':', p->second, sb);
     put_fraction(p->us, sb);
 }
 
 static void put_zone(int32_t east, StrBuf *sb)
 {
     int32_t s = abs(east);
-    strbuf_printf(sb, "%c%02d", east < 0 ? '-' : '+', s / 3600);
+    put_field(east < 0 ? '-' : '+', s / 3600, sb);
     if (s % 3600 != 0) {
         strbuf_printf(sb, ":%02d", s / 60 % 60);
     }
@@ -193,7 +206,12 @@ static void put_date(const SessionFacts *facts, const DateParts *p, StrBuf *sb)
     int year = shown_year(p->year);
     bool dmy = facts->date_order == DATEORDER_DMY;
     switch (facts->date_style) {
-    case DATESTYLE_ISO: strbuf_printf(sb, "%04d-%02d-%02d", year, p->month, p->day); break;
+    case DATESTYLE_ISO:
+        put_field(0, year / 100, sb);
+        put_field(0, year % 100, sb);
+        put_field('-', p->month, sb);
+        put_field('-', p->day, sb);
+        break;
     case DATESTYLE_SQL:
         strbuf_printf(sb, "%02d/%02d/%04d", dmy ? p->day : p->month, dmy ? p->month : p->day, year);
         break;
