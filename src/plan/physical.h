@@ -549,6 +549,7 @@ typedef struct PlanSettings {
     bool enable_bitmapscan, enable_tidscan, enable_indexonlyscan, enable_incremental_sort;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool only_plain_nearest; /* without approximate_searches of settings/compatibility.def */
+    bool defers_costly_calls; /* without calls_below_joins */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
     bool wants_first_rows; /* the plan is for a cursor, so cursor_tuple_fraction applies */
     Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */

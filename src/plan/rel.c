@@ -579,7 +579,8 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     uint32_t first = p->next_place;
     TRY(plan_deeper(p));
     const bool was_below_join = p->is_below_join;
-    p->is_below_join = l->kind == LOGICAL_JOIN || (was_below_join && l->kind != LOGICAL_AGGREGATE);
+    p->is_below_join = l->kind == LOGICAL_JOIN ? !p->settings->defers_costly_calls
+                                               : was_below_join && l->kind != LOGICAL_AGGREGATE;
     if (l->left != NULL) {
         TRY(rel_make(p, l->left, mode_below(p, l, mode, false), &left));
     }

@@ -298,6 +298,10 @@ def a_join_does_not_repeat_costly_calls() -> None:
                  "owner as id, f(count(*)) from t where owner < 5 group by 1"):
         sql = f"select sum(f) from (select {rows}) s join t on t.owner = s.id"
         assert rows_of(f"{before}; {sql}; select currval('calls')") == [[b"5"]], rows
+    unmatched = "select f from (select id, f(id) from u order by id limit 5) s join t on t.owner = s.id + 1000000"
+    for level, next_call in ("0.5", b"6"), ("0.4", b"1"):
+        plain = f"set local compatibility_level = '{level}'"
+        assert rows_of(f"{before}; {plain}; {unmatched}; select nextval('calls')") == [[next_call]], level
 
 
 def a_cursor_is_planned_for_its_first_rows() -> None:
