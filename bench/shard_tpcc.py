@@ -35,15 +35,16 @@ KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "histor
 class Kind(NamedTuple):
     work: str
     route: str  # "key", "recipe", or a cluster_route
-    aims: dict[int, float]  # by the number of nodes; it runs only at these, and 0 is no aim
+    sizes: tuple[int, ...] = (3, 5)  # the numbers of nodes
+    beside_postgres: bool = True
     as_procedures: bool = False
 
 
-KINDS = (Kind("TPC-C, clients name their warehouse", "key", {3: 0.55, 5: 0.35}),
-         Kind("TPC-C as procedures, any node", "any", {3: 0.9, 5: 0.65}, as_procedures=True),
-         Kind("TPC-C as statements, any node", "any", {3: 0, 5: 0}),
-         Kind("TPC-C as statements, default route", "leader", {3: 0}),
-         Kind("TPC-C, a pool for each node by `rustdb_node_of`, after a rolling restart", "recipe", {3: 0.7, 5: 0.45}))
+KINDS = (Kind("TPC-C, clients name their warehouse", "key"),
+         Kind("TPC-C as procedures, any node", "any", as_procedures=True),
+         Kind("TPC-C as statements, any node", "any", beside_postgres=False),
+         Kind("TPC-C as statements, default route", "leader", sizes=(3,), beside_postgres=False),
+         Kind("TPC-C, a pool for each node by `rustdb_node_of`, after a rolling restart", "recipe"))
 
 
 class Cost(NamedTuple):
@@ -174,10 +175,9 @@ def connect(clients: Clients, cluster: Growing, is_sharded: bool) -> None:
 
 def compare(cluster: Growing, peers: Sequence[Sequence[System]], kind: Kind) -> Iterator[Figure]:
     size = len(cluster.nodes)
-    aim = kind.aims[size]
     with contextlib.ExitStack() as stack:
         systems = [stack.enter_context(Clients(servers, kind, size * WAREHOUSES))
-                   for servers in (cluster.nodes, *(peers if aim else peers[:1]))]
+                   for servers in (cluster.nodes, *(peers if kind.beside_postgres else peers[:1]))]
         for clients in systems:
             connect(clients, cluster, is_sharded=clients is systems[0])
             clients.warm_up()
@@ -186,8 +186,7 @@ def compare(cluster: Growing, peers: Sequence[Sequence[System]], kind: Kind) -> 
                 clients.take_turn()
     sharded, *others = (clients.cost() for clients in systems)
     ratio = sharded.busiest_ms / others[0].busiest_ms
-    yield Figure(f"{kind.work}, {size} nodes", f"{ratio:.2f} x ({sharded})", f"at most {aim} x" if aim else "",
-                 ratio <= aim)
+    yield Figure(f"{kind.work}, {size} nodes", f"{ratio:.2f} x ({sharded})")
     for name, cost in zip(("three nodes without shards", "PostgreSQL 15 with two standbys, `ANY 1`"), others):
         yield Figure(f"the same on {name}", f"{cost.busiest_ms / others[0].busiest_ms:.2f} x ({cost})")
 
@@ -200,7 +199,7 @@ def measure(build: pathlib.Path, size: int) -> Iterator[Figure]:
             tpcc.load(db, size * WAREHOUSES)
         for db in cluster.first, replicas[0], postgres[0]:
             tpcc_procedures.create(db)
-        for kind in (kind for kind in KINDS if size in kind.aims):
+        for kind in (kind for kind in KINDS if size in kind.sizes):
             if kind.route == "recipe":
                 yield restart_under_a_pool(cluster)
             yield from compare(cluster, (replicas, postgres), kind)

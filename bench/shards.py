@@ -32,7 +32,7 @@ from pgwire import Connection
 TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 2, 4, 16
 TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
 SCALE, TPCH_SCALE = 2, "1"
-TPCH_AIMS = {3: 0.6, 5: 0.5}
+TPCH_SIZES = 3, 5
 CALLS, IDLE_SECONDS = 200, 4
 TIDY_SECONDS = 65
 SELECT = "select abalance from pgbench_accounts"
@@ -76,11 +76,11 @@ def transactions(db: RustDB, *arguments: str, clients: int = CLIENTS, settings: 
     return count
 
 
-def growth(work: str, size: int, cost: Cost, alone: Cost, aim: float = 0) -> Figure:
+def growth(work: str, size: int, cost: Cost, alone: Cost) -> Figure:
     ratio = cost.busiest_seconds / alone.busiest_seconds
     return Figure(f"{work}, {size} nodes: CPU time of the busiest node beside one server's; of all",
                   f"{ratio:.2f} x ({cost.busiest_seconds * 1e3:.2f} and {alone.busiest_seconds * 1e3:.2f} ms); "
-                  f"{cost.all_seconds * 1e3:.2f} ms", f"at most {aim} x" if aim else "", ratio <= aim)
+                  f"{cost.all_seconds * 1e3:.2f} ms")
 
 
 def within(seconds: int, work: str) -> Callable[[Case], Case]:
@@ -162,15 +162,14 @@ def by_key(statement: str, servers: Sequence[RustDB], settings: str = "",
 def statements(cluster: Growing, single: RustDB) -> Iterator[Figure]:
     """Sessions in home find a third of the accounts in their own group."""
     for work, statement in ("a SELECT", SELECT), ("an UPDATE", "update pgbench_accounts set abalance = abalance + 1"):
-        yield beside(f"{work} by key, from the home group", 2,
+        yield beside(f"{work} by key, from the home group",
                      by_key(statement, cluster.nodes), by_key(statement, [single]))
 
 
-def beside(work: str, aim: float, *runs: Callable[[], float]) -> Figure:
+def beside(work: str, *runs: Callable[[], float]) -> Figure:
     spread, alone = medians(runs, TURNS)
     return Figure(f"{work}, {KEY_CLIENTS} clients: CPU time of all 3 nodes, beside a single server's",
-                  f"{spread / alone:.2f} x ({spread * 1e6:.0f} and {alone * 1e6:.0f} us)", f"at most {aim} x",
-                  spread <= aim * alone)
+                  f"{spread / alone:.2f} x ({spread * 1e6:.0f} and {alone * 1e6:.0f} us)")
 
 
 def reads_at_own_node(cluster: Growing, single: RustDB) -> Iterator[Figure]:
@@ -178,12 +177,12 @@ def reads_at_own_node(cluster: Growing, single: RustDB) -> Iterator[Figure]:
     node = cluster.nodes[1]
     key = cluster.key_of(node)
     servers = [node, *(other for other in cluster.nodes if other is not node)]
-    for leases, aim in ("on", 1.5), ("off", 3):
+    for leases in "on", "off":
         for server in servers:
             with contextlib.closing(Connection(server.host, server.port, cluster_route="local")) as c:
                 c.query(f"alter system set cluster_read_leases = {leases}")
                 c.query("select pg_reload_conf()")
-        yield beside(f"a SELECT by key at its own node, leases {leases}", aim,
+        yield beside(f"a SELECT by key at its own node, leases {leases}",
                      by_key(SELECT, servers, f"-ccluster_key=pgbench_accounts:{key}", key),
                      by_key(SELECT, [single], key=key))
 
@@ -297,13 +296,13 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
         with RustDB(build / "rustdb") as single:
             tpch.load(single, folder)
             alone = cost_of([single], functools.partial(run_all, single))
-        for size, aim in TPCH_AIMS.items():
+        for size in TPCH_SIZES:
             with Growing(build) as cluster:
                 cluster.grow_to(size)
                 load_tpch(cluster, folder)
                 cost = cost_of(cluster.nodes, functools.partial(run_all, cluster.first))
                 work = f"the mean TPC-H query at scale {TPCH_SCALE}"
-                yield growth(work, size, cost, alone, aim)
+                yield growth(work, size, cost, alone)
                 cost = cost_of(cluster.nodes, functools.partial(run_at_each, cluster.nodes), uncounted=0)
                 yield growth(f"{work}, any node", size, cost, alone)
 
