@@ -74,6 +74,27 @@ groups:
           summary: A replica is behind, and its reads wait
           description: "Node {{ $labels.node }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}."
 
+      # Leave out an intended difference with {name!="work_mem"}.
+      - alert: RustDBClusterSettingsDiffer
+        expr: rustdb_cluster_setting_differs == 1 and on (job, instance) rustdb_cluster_is_leader == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The nodes differ in a setting or in their host rules
+          description: "A failover may change {{ $labels.name }}. See rustdb_node_settings on {{ $labels.instance }}."
+
+      - alert: RustDBClusterBackupsEnded
+        expr: rustdb_cluster_backup_setting_lost == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster no longer archives its log, or takes no more backups
+          description: >-
+            {{ $labels.instance }} leads without {{ $labels.name }}. Set it and take a new backup, or confirm the end
+            with ALTER SYSTEM RESET {{ $labels.name }}.
+
       - alert: RustDBClusterJobIsStuck
         expr: rustdb_cluster_oldest_job_seconds > 7200 and rustdb_cluster_is_leader == 1
         labels:

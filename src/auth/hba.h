@@ -60,6 +60,11 @@ typedef struct HbaLine {
 
 typedef struct HbaRules HbaRules;
 
+/* In the data directory: a copy of the cluster's rules. It applies if hba_file names no file, unless it is empty. */
+#define HBA_CLUSTER_FILE "rustdb.cluster_hba.conf"
+
+/* Puts the path of the rules that apply into the empty `out`, which stays empty if there are none. */
+void hba_locate(Str data_directory, Str hba_file, StrBuf *out);
 /* Appends the text of the file; `path` is an absolute one. */
 STATUS hba_read(const char *path, Budget *budget, StrBuf *out, Error *err);
 /*

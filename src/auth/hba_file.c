@@ -1,14 +1,31 @@
 /*
  * auth/hba_file.c: the text of the host rules' file.
  */
+#include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "auth/hba.h"
 #include "base/check.h"
 #include "base/text_file.h"
 #include "os/file.h"
+#include "os/process.h"
 
 enum { RULES_BYTES_MAX = 16 << 20 };
+
+void hba_locate(Str data_directory, Str hba_file, StrBuf *out)
+{
+    struct stat facts;
+    ASSERT(out->len == 0);
+    os_resolve_path(data_directory, hba_file.len > 0 ? hba_file : STR_LIT(HBA_CLUSTER_FILE), out);
+    if (hba_file.len > 0 || out->failed) {
+        return;
+    }
+    /* Rules that cannot be reached must not pass for no rules. */
+    if (stat(out->p, &facts) == 0 ? facts.st_size == 0 : errno == ENOENT || errno == ENOTDIR) {
+        strbuf_reset(out);
+    }
+}
 
 Status hba_read(const char *path, Budget *budget, StrBuf *out, Error *err)
 {

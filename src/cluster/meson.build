@@ -19,6 +19,8 @@ cluster_sources = files(
   'join/source.c',
   'join/terms.c',
   'join/token.c',
+  'manager/config.c',
+  'manager/config_service.c',
   'manager/keys.c',
   'manager/manager.c',
   'manager/orders.c',

@@ -5,6 +5,7 @@
 
 #include "distributed/backup/backup.h"
 #include "distributed/commit/commit.h"
+#include "distributed/config/report.h"
 #include "distributed/define/definition.h"
 #include "distributed/home/home.h"
 #include "distributed/link/hooks.h"
@@ -65,6 +66,7 @@ static void close_all(Engine *e, bool checkpoint)
 static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     TRY(cluster_write_metrics(cx, e, out));
+    TRY(config_write_metrics(cx, e, out));
     partitioner_write_metrics(e, out);
     return ST_OK;
 }

@@ -17,6 +17,7 @@ typedef struct PoolKey {
     Principal principal;
     NetAddr address;   /* without the port */
     bool is_read_only; /* it has asked for a replica */
+    bool is_local;     /* it has asked for this node */
     NetTls tls;
 } PoolKey;
 
@@ -197,13 +198,14 @@ static Status open_session(HttpExchange *x, HttpSession *hs)
         net_addr_text(&x->client.peer, host);
     }
     static const char *const read_only[] = {"default_transaction_read_only", "on"};
+    static const char *const local[] = {"cluster_route", "local"};
     const SessionOptions options = {
         .user = x->principal.user,
         .database = x->principal.database,
         .application_name = client_protocol_name((ClientProtocol)x->principal.origin.protocol),
         .pid = engine_new_pid(engine),
-        .settings = read_only,
-        .n_settings = hs->key.is_read_only,
+        .settings = hs->key.is_local ? local : read_only,
+        .n_settings = hs->key.is_local || hs->key.is_read_only,
         .client_address = host,
         .client_port = x->client.peer.port,
         .tls = x->client.encrypted ? &x->client.tls : NULL,
@@ -248,6 +250,7 @@ static Status find_session(HttpExchange *x, HttpSession **out_session)
     key.address.family = x->client.peer.family;
     memcpy(key.address.bytes, x->client.peer.bytes, sizeof key.address.bytes);
     key.is_read_only = x->cluster_route == CLUSTER_ROUTE_REPLICA;
+    key.is_local = x->cluster_route == CLUSTER_ROUTE_LOCAL;
     memcpy(&key.tls, &x->client.tls, sizeof key.tls);
     const uint64_t hash = XXH3_64bits(&key, offsetof(PoolKey, tls)) >> 1; /* the map reserves the largest key */
     for (HttpSession *hs; (hs = take_idle(&service_of(x->server)->pool, &key, hash)) != NULL; destroy(hs)) {

@@ -68,8 +68,7 @@ static Status add_interface(void *arg, const NetInterface *i)
 static Status rules_path(Server *s, StrBuf *out, Error *err)
 {
     ServerSettings *settings = engine_settings(s->engine);
-    os_resolve_path(server_setting(settings, SETTING_data_directory).s, server_setting(settings, SETTING_hba_file).s,
-                    out);
+    hba_locate(server_setting(settings, SETTING_data_directory).s, server_setting(settings, SETTING_hba_file).s, out);
     return out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 
@@ -84,7 +83,7 @@ static void warn_of_rules(Server *s, const HbaRules *rules, const char *path)
     }
 }
 
-/* The rules of the file that hba_file names; *out_rules NULL when it names none. */
+/* *out_rules is NULL if there is no file of rules. */
 static Status load_rules(Server *s, Error *err, Rules **out_rules)
 {
     StrBuf path, text;

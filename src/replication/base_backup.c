@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "auth/hba.h"
 #include "backup/block_hash.h"
 #include "backup/record.h"
 #include "backup/tar.h"
@@ -277,6 +278,7 @@ static Status send_small_files(Backup *b)
     TRY(copy_file(b, HISTORY_FILE, OPTIONAL_FILE));
     TRY(copy_file(b, CONF_NAME, OPTIONAL_FILE));
     TRY(copy_file(b, AUTO_CONF_NAME, OPTIONAL_FILE));
+    TRY(copy_file(b, HBA_CLUSTER_FILE, OPTIONAL_FILE));
     TRY(copy_configured_files(b));
     TRY(b->seals_secrets ? send_secrets(b) : ST_OK);
     TRY(send_keyring(b)); /* afterwards, so that it has their key */

@@ -1,13 +1,18 @@
 /*
  * session/alter_system.c: ALTER SYSTEM: checks a value and replaces rustdb.auto.conf. The next reload applies it.
+ * In a cluster both reach all nodes (distributed/config/README.md).
  */
 #include "catalog/rights/parameter.h"
+#include "catalog/upgrade/features.h"
+#include "session/cluster/config_ops.h"
 #include "session/cluster/group_ops.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
 #include "session/engine/start_check.h"
+#include "session/replica/engine_cluster.h"
 #include "settings/bare_time.h"
 #include "settings/conf_file.h"
+#include "settings/scope.h"
 #include "settings/value.h"
 
 /* These belong to a session or a transaction, or say where the file is. */
@@ -47,7 +52,7 @@ static Status check_value(Session *s, SettingId id, Str text)
 }
 
 /* `id` SETTING_COUNT removes all parameters, even from a file that cannot be read. */
-static Status rewrite_file(Session *s, SettingId id, Str value)
+static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks)
 {
     Engine *e = s->engine;
     StrBuf before, after;
@@ -56,7 +61,6 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
     TRY(s->superuser
             ? ST_OK
             : catalog_parameter_rights(&s->cx, &s->view, str_from(setting_defs[id].name), s->role, &granted, NULL));
-    TRY(session_audit_action(s, AUDIT_ADMIN, str_from(id != SETTING_COUNT ? setting_defs[id].name : "")));
     strbuf_init(&before, &s->budget);
     strbuf_init(&after, &s->budget);
     ctx_wait_begin(&s->cx, WAIT_NONE);
@@ -74,7 +78,9 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
     if (st == ST_OK && (granted & ACL_ALTER_SYSTEM) == 0) {
         st = engine_check_start_locked(e, id, strbuf_str(&after), &s->budget, &s->error);
     }
-    st = st == ST_OK ? directory_write(e->vfs, AUTO_CONF_NAME, strbuf_str(&after), &s->error) : st;
+    if (st == ST_OK && !only_checks) {
+        st = directory_write(e->vfs, AUTO_CONF_NAME, strbuf_str(&after), &s->error);
+    }
     mutex_unlock(&e->reload_mutex);
     ctx_wait_end(&s->cx);
     strbuf_done(&before);
@@ -82,13 +88,98 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
     return st;
 }
 
+/* ---- which nodes are reached ---- */
+
+static bool is_node(const Session *s)
+{
+    return s->engine->cluster != NULL && s->engine->cluster->config != NULL;
+}
+
+/* NULL if the session's changes reach all nodes. */
+static const char *why_only_here(const Session *s)
+{
+    enum { ROUTE_LOCAL = 2 }; /* the number of the word in settings.def */
+    if (setting_i64(s->settings, SETTING_cluster_route) == ROUTE_LOCAL) {
+        return "The session has cluster_route = local.";
+    }
+    return feature_is_active(s->engine->catalog, FEATURE_SHARED_CONFIG)
+               ? NULL
+               : "The nodes share their settings once all of them are upgraded.";
+}
+
+/* A cluster that cannot commit, as with full disks, may need a change of its settings in order to recover. */
+static Status go_on_alone(Session *s, Status st, const char *action)
+{
+    Error cause;
+    if (st == ST_QUERY_CANCELED || st == ST_ADMIN_SHUTDOWN || engine_state(s->engine, NULL) != ST_OK) {
+        return st;
+    }
+    err_copy(&cause, &s->error);
+    err_clear(&s->error);
+    session_notice(s, "WARNING", ST_WARNING, "Repeat it later, and see the view rustdb_node_settings.",
+                   "%s may have reached only node %u: %s", action, (unsigned)s->engine->cluster->node_id,
+                   cause.message != NULL ? cause.message : status_text(st));
+    return ST_OK;
+}
+
+/* RESET ALL also takes this node's own parameters out of its file. */
+static Status alter_everywhere(Session *s, SettingId id, Str value)
+{
+    const EngineCluster *cluster = s->engine->cluster;
+    TRY(rewrite_file(s, id, value, id != SETTING_COUNT));
+    const Status st = cluster->config->alter(cluster->config_arg, &s->cx, id, value);
+    if (st == ST_OK) {
+        return ST_OK;
+    }
+    TRY(go_on_alone(s, st, "ALTER SYSTEM"));
+    return rewrite_file(s, id, value, false);
+}
+
+static Status alter(Session *s, SettingId id, Str value)
+{
+    TRY(session_audit_action(s, AUDIT_ADMIN, str_from(id != SETTING_COUNT ? setting_defs[id].name : "")));
+    if (!is_node(s)) {
+        return rewrite_file(s, id, value, false);
+    }
+    const char *why =
+        id == SETTING_COUNT || setting_is_shared(id)
+            ? why_only_here(s)
+            : "Each node has its own value of this parameter. Reach the others with cluster_route = local.";
+    if (why == NULL) {
+        return alter_everywhere(s, id, value);
+    }
+    TRY(rewrite_file(s, id, value, false));
+    session_notice(s, "NOTICE", ST_OK, why, "ALTER SYSTEM has changed only node %u",
+                   (unsigned)s->engine->cluster->node_id);
+    return ST_OK;
+}
+
+Status session_reload_configuration(Session *s)
+{
+    Engine *e = s->engine;
+    const bool is_everywhere = is_node(s) && why_only_here(s) == NULL;
+    const Status st = is_everywhere ? e->cluster->config->reload(e->cluster->config_arg, &s->cx) : ST_OK;
+    if (st != ST_OK) {
+        TRY(go_on_alone(s, st, "the reload"));
+    }
+    if (st != ST_OK || !is_everywhere) {
+        engine_reload(e);
+    }
+    if (e->reload_asked != NULL) {
+        e->reload_asked();
+    }
+    return ST_OK;
+}
+
+/* ---- the statement ---- */
+
 static Status set_parameter(Session *s, SettingId id, Str value)
 {
     char buf[CANONICAL_BYTES], warning[BARE_TIME_WARNING_BYTES];
     const char *name = setting_defs[id].name;
     TRY(setting_canonical(s, str_from(name), &value, buf));
     TRY(check_value(s, id, value));
-    TRY(rewrite_file(s, id, value));
+    TRY(alter(s, id, value));
     if (bare_time_warning(str_from(name), value, warning)) {
         session_notice(s, "WARNING", ST_WARNING, NULL, "%s", warning);
     }
@@ -107,13 +198,13 @@ Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
     TRY(session_prepare(s));
     TRY(cluster_require_home(&s->cx, s->engine, "ALTER SYSTEM"));
     if (stmt->kind == AST_SET_RESET_ALL) {
-        return s->superuser ? rewrite_file(s, SETTING_COUNT, (Str){0})
+        return s->superuser ? alter(s, SETTING_COUNT, (Str){0})
                             : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
                                       "permission denied to perform ALTER SYSTEM RESET ALL");
     }
     TRY(find_parameter(s, stmt->name, &id));
     if (stmt->kind != AST_SET_VALUE) {
-        return rewrite_file(s, id, (Str){0});
+        return alter(s, id, (Str){0});
     }
     strbuf_init(&value, &s->budget);
     Status st = set_arguments(s, stmt, &value);

@@ -5,6 +5,7 @@
 
 #include "base/scrub.h"
 #include "expr/failure.h"
+#include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/statement/script.h"
@@ -336,11 +337,7 @@ static Status sys_reload(void *arg, Ctx *cx)
     Session *s = arg;
     (void)cx;
     TRY(session_audit_action(s, AUDIT_ADMIN, STR_LIT("")));
-    engine_reload(s->engine);
-    if (s->engine->reload_asked != NULL) {
-        s->engine->reload_asked();
-    }
-    return ST_OK;
+    return session_reload_configuration(s);
 }
 
 static Status sys_audit(void *arg, AuditClass cls, Str object)

@@ -3,6 +3,7 @@
  */
 #include "settings/conf_file.h"
 
+#include "settings/scope.h"
 #include "settings/value.h"
 
 /* ---- reading ---- */
@@ -105,6 +106,7 @@ void auto_conf_empty(StrBuf *out)
     strbuf_puts(out, "# ALTER SYSTEM writes this file. Its settings stand above those of rustdb.conf.\n");
 }
 
+/* `id` SETTING_COUNT stands for all shared parameters. */
 static Status copy_others(Str before, SettingId id, StrBuf *out, Error *err)
 {
     ConfReader r = {.file = AUTO_CONF_NAME, .rest = before, .quotes = CONF_QUOTES_DOUBLED};
@@ -113,7 +115,7 @@ static Status copy_others(Str before, SettingId id, StrBuf *out, Error *err)
     Status st;
     strbuf_init(&value, out->budget);
     while ((st = conf_next(&r, err, &name, &value)) == ST_OK) {
-        if (setting_find(name) != id) {
+        if (id != SETTING_COUNT ? setting_find(name) != id : !setting_is_shared(setting_find(name))) {
             write_line(name, strbuf_str(&value), out);
         }
     }
@@ -136,4 +138,66 @@ Status auto_conf_change(Str before, SettingId id, Str value, StrBuf *out, Error 
         write_line(str_from(setting_defs[id].name), value, out);
     }
     return st == ST_OK && out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : st;
+}
+
+Status auto_conf_reset_shared(Str before, StrBuf *out, Error *err)
+{
+    auto_conf_empty(out);
+    const Status st = copy_others(before, SETTING_COUNT, out, err);
+    return st == ST_OK && out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : st;
+}
+
+Status conf_check_value(SettingId id, Str text, Budget *budget, Error *err)
+{
+    SettingValue value;
+    StrBuf canonical;
+    strbuf_init(&canonical, budget);
+    const Status st = setting_read(&setting_defs[id], text, &canonical, err, &value);
+    strbuf_done(&canonical);
+    return st;
+}
+
+/* The next valid line of a shared parameter; SETTING_COUNT after the last. A lack of memory marks `value` as failed. */
+static SettingId next_shared(ConfReader *r, StrBuf *value, Str *out_line)
+{
+    Status st = ST_OK;
+    while (st != ST_END && st != ST_OUT_OF_MEMORY) {
+        Error ignored;
+        Str name = {0};
+        err_clear(&ignored);
+        st = conf_next(r, &ignored, &name, value);
+        const SettingId id = st == ST_OK ? setting_find(name) : SETTING_COUNT;
+        if (!setting_is_shared(id)) {
+            continue;
+        }
+        st = conf_check_value(id, strbuf_str(value), value->budget, &ignored);
+        if (st == ST_OK) {
+            *out_line = (Str){name.p, (size_t)(r->rest.p - name.p) - (r->rest.p[-1] == '\n')};
+            return id;
+        }
+    }
+    value->failed |= st == ST_OUT_OF_MEMORY;
+    return SETTING_COUNT;
+}
+
+void conf_copy_shared(Str from, Str own, ConfQuotes quotes, StrBuf *out)
+{
+    ConfReader r = {.rest = own, .quotes = quotes};
+    bool is_own[SETTING_COUNT] = {0};
+    StrBuf value;
+    Str line = {0};
+    strbuf_init(&value, out->budget);
+    for (SettingId id; (id = next_shared(&r, &value, &line)) != SETTING_COUNT;) {
+        is_own[id] = true;
+    }
+    out->failed |= value.failed;
+    r.rest = from;
+    for (SettingId id; (id = next_shared(&r, &value, &line)) != SETTING_COUNT;) {
+        if (!is_own[id]) {
+            strbuf_append(out, line.p, line.len);
+            strbuf_putc(out, '\n');
+        }
+    }
+    out->failed |= value.failed;
+    strbuf_done(&value);
 }

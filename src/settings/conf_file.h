@@ -34,6 +34,15 @@ void conf_locate(const ConfReader *r, Error *err);
  * The caller has checked the value for its parameter; 22023 if it has a line break. F0000 if `before` is malformed.
  */
 STATUS auto_conf_change(Str before, SettingId id, Str value, StrBuf *out, Error *err);
+/* Appends the text that rustdb.auto.conf has without its shared parameters (scope.h). F0000 if `before` is malformed. */
+STATUS auto_conf_reset_shared(Str before, StrBuf *out, Error *err);
+/*
+ * Appends the lines of `from` that set a shared parameter which `own` does not set. Passes over lines that are malformed,
+ * or that this machine would refuse.
+ */
+void conf_copy_shared(Str from, Str own, ConfQuotes quotes, StrBuf *out);
+/* Checks a value as reading it from a file would. */
+STATUS conf_check_value(SettingId id, Str text, Budget *budget, Error *err);
 /* Appends the text of a file that sets nothing. */
 void auto_conf_empty(StrBuf *out);
 

@@ -4,6 +4,7 @@ settings_sources = files(
   'conf_file.c',
   'file_report.c',
   'limited.c',
+  'scope.c',
   'settings.c',
   'settings_check.c',
   'settings_value.c',

@@ -18,6 +18,7 @@
 #include "settings/conf_file.h"
 #include "settings/copies.h"
 #include "settings/defaults.h"
+#include "settings/pending.h"
 #include "settings/undo.h"
 #include "settings/value.h"
 
@@ -135,6 +136,11 @@ static Status server_set(ServerSettings *s, Values *values, Str name, Str value,
 SettingSource server_setting_source(ServerSettings *s, SettingId id)
 {
     return (SettingSource)atomic_load(&s->values)->source[id];
+}
+
+bool server_setting_is_pending(ServerSettings *s, SettingId id)
+{
+    return atomic_load(&s->values)->waits[id];
 }
 
 Status server_setting_set(ServerSettings *s, Str name, Str value, SettingSource source, Error *err)

@@ -5,7 +5,6 @@
 
 #include "auth/hba.h"
 #include "catalog/objects/routine.h"
-#include "os/process.h"
 #include "settings/file_report.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/array/array.h"
@@ -15,7 +14,7 @@ static StrView view_of(const char *text)
     return strview_make(text, (uint32_t)strlen(text));
 }
 
-/* The file that the setting names, in the data directory unless it says where; empty = none. */
+/* The file with the rules; empty = none. */
 static Status path_of(SysRow *r, StrBuf *out)
 {
     StrBuf name, dir;
@@ -23,10 +22,10 @@ static Status path_of(SysRow *r, StrBuf *out)
     strbuf_init(&name, r->cx->budget);
     strbuf_init(&dir, r->cx->budget);
     Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("hba_file"), &name, &found);
-    if (st == ST_OK && name.len > 0 && name.p[0] != '/') {
+    if (st == ST_OK) {
         st = r->session->setting(r->session->arg, r->cx, STR_LIT("data_directory"), &dir, &found);
     }
-    os_resolve_path(strbuf_str(&dir), strbuf_str(&name), out);
+    hba_locate(strbuf_str(&dir), strbuf_str(&name), out);
     out->failed |= name.failed || dir.failed;
     strbuf_done(&name);
     strbuf_done(&dir);

@@ -202,6 +202,7 @@ TRIALS = {
            CREATE FUNCTION {0}.least_seen() RETURNS int LANGUAGE sql AS
                'WITH i AS (INSERT INTO {0}.counts SELECT generate_series(1, 8) RETURNING n) SELECT min(n) FROM i'""",
         "SELECT {0}.least_seen() <= 1", "SELECT 1 / {0}.least_seen()", None),
+    "SHARED_CONFIG": None,  # see settings_are_shared_after_the_upgrade
     "DEFINED_FORMAT": None,  # see definitions_wait_for_the_format_of_all_groups
     "GROUP_MEMORY_LIMITS": None,  # see an_old_coordinator_keeps_a_superuser_exempt
     "EXACT_DEPENDENCIES": Trial(
@@ -518,6 +519,32 @@ def definitions_wait_for_the_format_of_all_groups():
         first.rows("DROP ROLE dev")
 
 
+def settings_are_shared_after_the_upgrade():
+    """Until then ALTER SYSTEM changes one node. The upgrade leaves each node its values."""
+    def alter(node, value, **more):
+        notices = []
+        for sql in f"ALTER SYSTEM SET lock_timeout = '{value}'", "SELECT pg_reload_conf()":
+            node.rows(sql, on_notice=notices.append, **more)
+        return notices
+
+    def await_values(*values):
+        query = "SELECT setting FROM rustdb_node_settings WHERE name = 'lock_timeout' ORDER BY node"
+        wait_until(lambda: new.rows(query) == [(value,) for value in values], f"the values {values}")
+    with Cluster(OLD, *OPTIONS, size=1) as cluster:
+        old, = cluster.nodes
+        alter(old, "71s")
+        cluster.program = NEW
+        new = cluster.add_node()
+        make_leader(cluster, new)
+        assert alter(new, "72s")
+        assert old.stop() == 0
+        old.program = NEW
+        old.start()
+        await_values("71s", "72s")
+        assert not alter(new, "73s")
+        await_values("73s", "73s")
+
+
 def an_old_coordinator_keeps_a_superuser_exempt():
     """It sends the database's role_memory_limit to the other groups, although that does not apply to the session."""
     with Cluster(OLD, *OPTIONS, size=1) as cluster:
@@ -571,6 +598,8 @@ NEW_VIEWS = sorted(new_views - old_views)
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
 CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
          definitions_wait_for_the_format_of_all_groups]
+if OLD_FORMAT < 6:
+    CASES.append(settings_are_shared_after_the_upgrade)
 if OLD_FORMAT == 3:  # later releases know authors
     CASES.append(an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
 else:  # 0.2 applies the limit to a superuser too

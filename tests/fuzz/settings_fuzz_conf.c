@@ -42,6 +42,23 @@ static void round_trip(Budget *budget, Str before, Str value)
     strbuf_done(&read);
 }
 
+/* What a new node takes from any text must not keep it from starting. */
+static void copy_for_new_node(Budget *budget, Str text)
+{
+    Error err;
+    StrBuf lines;
+    ServerSettings *s = NULL;
+    err_clear(&err);
+    strbuf_init(&lines, budget);
+    conf_copy_shared(text, STR_LIT(""), CONF_QUOTES_ESCAPED, &lines);
+    if (server_settings_new(budget, &err, &s) == ST_OK) {
+        const Status st = server_settings_load(s, strbuf_str(&lines), STR_LIT(""), false, NULL, NULL, &err);
+        ASSERT(st == ST_OK);
+        server_settings_free(s);
+    }
+    strbuf_done(&lines);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *text = (const char *)data;
@@ -53,6 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const size_t first = feed != NULL ? (size_t)(feed - text) : size;
     budget_init(&budget, "fuzz", NULL, 0, 0);
     load(&budget, (Str){text, size});
+    copy_for_new_node(&budget, (Str){text, size});
     round_trip(&budget, (Str){text + first, size - first}, (Str){text, first});
     budget_done(&budget);
     return 0;

@@ -23,6 +23,10 @@ tests:
       - {series: 'rustdb_cluster_elections_total{instance="ill"}', values: 0+1x40}
       - {series: 'rustdb_cluster_replay_lag_seconds{instance="well", node="2"}', values: 0+0x40}
       - {series: 'rustdb_cluster_replay_lag_seconds{instance="ill", node="2"}', values: 30+0x40}
+      - {series: 'rustdb_cluster_setting_differs{instance="well", name="archive_directory"}', values: 0+0x40}
+      - {series: 'rustdb_cluster_setting_differs{instance="ill", name="archive_directory"}', values: 1+0x40}
+      - {series: 'rustdb_cluster_backup_setting_lost{instance="well", name="archive_directory"}', values: 0+0x40}
+      - {series: 'rustdb_cluster_backup_setting_lost{instance="ill", name="archive_directory"}', values: 1+0x40}
       - {series: 'rustdb_cluster_oldest_job_seconds{instance="well"}', values: 0+0x40}
       - {series: 'rustdb_cluster_oldest_job_seconds{instance="ill"}', values: 7000+60x40}
       - {series: 'rustdb_cluster_last_failed_job_timestamp_seconds{instance="well"}', values: 0+0x40}
@@ -38,4 +42,4 @@ tests:
         eval_time: 35m
         exp_samples:
           - {labels: '{instance="alone"}', value: 1}
-          - {labels: '{instance="ill"}', value: 10}
+          - {labels: '{instance="ill"}', value: 12}

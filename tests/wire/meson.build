@@ -24,6 +24,7 @@ wire_scripts = [
   'test_cluster_moves',
   'test_cluster_routing',
   'test_cluster_replicas',
+  'test_cluster_settings',
   'test_cluster_silence',
   'test_cluster_storage',
   'test_copy_files',

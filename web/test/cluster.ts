@@ -39,6 +39,16 @@ consoleTest('nodes and jobs are shown, and a node is drained, added and removed'
   await eventually(() => sql('select count(*) from rustdb_nodes'), [[3]]);
 });
 
+consoleTest('a setting is shown while the nodes differ in it', 'Cluster', '', async (page) => {
+  const card = page.getByLabel('Settings that differ', { exact: true });
+  await sql(`alter system set extension_directory = 'extensions'`);
+  await sql('select pg_reload_conf()');
+  await eventually(() => card.getByText('extension_directory').count(), 3);
+  await sql('alter system reset extension_directory');
+  await sql('select pg_reload_conf()');
+  await card.waitFor({ state: 'detached' });
+});
+
 consoleTest('the groups and shards of a distributed table are shown', 'Cluster', '', async (page) => {
   await sql(`create table spread with (distributed_by = 'k', shards = 3) as select generate_series(1, 30) as k`);
   await sql('select rustdb_cluster_wait()');

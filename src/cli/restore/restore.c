@@ -246,8 +246,23 @@ static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole
     return ST_OK;
 }
 
+/* The result has the original's settings, which is right for its successor and wrong for a copy. */
+static void print_destinations(const Job *job, Engine *engine)
+{
+    static const SettingId ids[] = {SETTING_archive_directory, SETTING_backup_directory};
+    for (size_t i = 0; quiet == NULL && temporary.parent == NULL && job->only <= GROUP_HOME && i < ARRAY_LEN(ids);
+         i++) {
+        const Str place = server_setting(engine_settings(engine), ids[i]).s;
+        if (place.len > 0) {
+            (void)fprintf(stderr, "The result writes to \"%.*s\", as the original does. Start a copy with --set %s=\n",
+                          (int)place.len, place.p, setting_defs[ids[i]].name);
+        }
+    }
+}
+
 static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole)
 {
+    print_destinations(job, engine);
     job->begun = store_history(engine_store(engine));
     if (job->only == GROUP_HOME) {
         job->moment = restore_moment_of_home(&job->restore, &job->label, job->begun);
@@ -337,6 +352,19 @@ static void print_commit(const char *what, RestoreCommit commit)
     }
 }
 
+/* Without a target nothing else shows that an archive has ended long ago. */
+static void print_extent(const Restore *r)
+{
+    print_commit("last commit restored", r->last_restored);
+    print_commit("first commit left out", r->first_left_out);
+    if (r->target == RESTORE_TO_END || r->wants_all) {
+        printf("restored up to %s, where the %s ends\n", moment_text(r->wants_all ? r->time_us : r->complete_us).text,
+               r->archive != NULL ? "archive" : "backup");
+    } else if (r->target == RESTORE_TO_TIME) {
+        printf("restored up to %s\n", moment_text(r->time_us).text);
+    }
+}
+
 static void print_result(const Job *job)
 {
     char begun[HISTORY_TEXT_BYTES];
@@ -358,8 +386,7 @@ static void print_result(const Job *job)
                                                                 : job->label.stop_us;
         printf("it has all groups as of %s; LSN and transactions are those of home\n", moment_text(at_us).text);
     }
-    print_commit("last commit restored", job->restore.last_restored);
-    print_commit("first commit left out", job->restore.first_left_out);
+    print_extent(&job->restore);
 }
 
 /* One line. A repair, which errors of recovery suggest, is no remedy for a backup. */
@@ -458,8 +485,7 @@ static void run_connected(Shell *s)
     } else if (quiet == NULL) {
         printf("table %s is restored as %s, with %" PRIu64 " row%s\n", job->table.old_name, job->table.new_name,
                job->table.rows, job->table.rows == 1 ? "" : "s");
-        print_commit("last commit restored", job->restore.last_restored);
-        print_commit("first commit left out", job->restore.first_left_out);
+        print_extent(&job->restore);
     }
 }
 

@@ -222,6 +222,7 @@ static void run(void *arg)
         manager_mark_commits(m);
         if (asked != answered || os_monotonic_us() >= due_us) {
             answered = asked;
+            manager_config_tend(m);
             const int64_t pause_us = make_pass(m);
             due_us = os_monotonic_us() + pause_us;
         }
@@ -250,6 +251,9 @@ Status manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manag
     mutex_init(&m->marks_mutex, RANK_LEAF);
     io_table->manager = &manager_ops;
     io_table->manager_arg = m;
+    strbuf_init(&m->config.files.rules, m->budget);
+    io_table->config = &manager_config_ops;
+    io_table->config_arg = m;
     *out_manager = m;
     return ST_OK;
 }
@@ -265,6 +269,7 @@ Status manager_start(Manager *m, Engine *engine, Error *err)
     ctx_init(&cx, err, m->budget, NULL);
     atomic_store(&m->engine, engine);
     manager_keys_start(m);
+    config_service_start(m);
     if (m->groups != NULL) {
         groups_wake_manager(m->groups, wake_for_groups, m);
     }
@@ -281,6 +286,7 @@ void manager_stop(Manager *m)
     atomic_store(&m->interrupts, INTR_TERMINATE);
     manager_wake(m);
     manager_keys_stop(m);
+    config_service_stop(m);
     join_service_close(m->joins);
     m->joins = NULL;
     if (m->thread != NULL) {
@@ -297,6 +303,7 @@ void manager_free(Manager *m)
     if (m != NULL) {
         ASSERT(m->thread == NULL && m->joins == NULL);
         manager_keys_done(m);
+        strbuf_done(&m->config.files.rules);
         mutex_done(&m->marks_mutex);
         mem_free(m->budget, m, sizeof *m);
     }

@@ -24,6 +24,11 @@ typedef struct Manager Manager;
  * and peers must stay as they are until manager_free. Fails with 53200 (out_of_memory).
  */
 STATUS manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manager **out_manager);
+/*
+ * Before manager_start: writes the cluster's settings and host rules into the node's files, and has the engine read them.
+ * *out_needs_restart: some of them apply only to the next engine.
+ */
+STATUS manager_configure(Manager *m, Engine *engine, Error *err, bool *out_needs_restart);
 /* The engine is open and has no client yet. Starts the thread and opens the JoinService. After a failure, call manager_stop. */
 STATUS manager_start(Manager *m, Engine *engine, Error *err);
 /* Interrupts the thread and the service, and waits for them, but for no commit. Allowed without manager_start, twice, and for NULL. */

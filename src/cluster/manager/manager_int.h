@@ -6,6 +6,7 @@
 
 #include "cluster/groups/groups.h"
 #include "cluster/join.h"
+#include "cluster/manager/config.h"
 #include "cluster/manager/manager.h"
 #include "cluster/manager/plan.h"
 #include "os/thread.h"
@@ -38,6 +39,7 @@ struct Manager {
     Engine *_Atomic engine; /* NULL before manager_start */
     JoinService *joins;
     OsThread *thread;
+    ManagerConfig config;
 
     _Atomic uint32_t interrupts; /* of the thread */
     _Atomic uint32_t wake_count; /* the thread parks on it */
@@ -72,6 +74,10 @@ void manager_probe(Ctx *cx, Manager *m);
 void manager_apply_probes(const Manager *m, ClusterSurvey *io_survey);
 
 /* ---- requests.c ---- */
+
+/* A lock whose wait heeds interrupts. */
+STATUS manager_lock(Ctx *cx, _Atomic uint32_t *is_locked);
+void manager_unlock(_Atomic uint32_t *is_locked);
 
 /*
  * Calls `decide` with the leader's situation, and commits what it changes in the roster. On return the cluster has committed all

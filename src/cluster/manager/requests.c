@@ -10,21 +10,21 @@ enum { POLL_US = 1000, LOCK_POLL_US = 10 * 1000, ADMISSION_US_MAX = 10 * 1000 * 
 
 /* ---- one decision ---- */
 
-static Status lock_roster(Ctx *cx, Manager *m)
+Status manager_lock(Ctx *cx, _Atomic uint32_t *is_locked)
 {
-    while (atomic_exchange(&m->is_editing, 1) != 0) {
+    while (atomic_exchange(is_locked, 1) != 0) {
         TRY(ctx_poll(cx));
         ctx_wait_begin(cx, WAIT_LOCK_OBJECT);
-        os_park(&m->is_editing, 1, LOCK_POLL_US);
+        os_park(is_locked, 1, LOCK_POLL_US);
         ctx_wait_end(cx);
     }
     return ST_OK;
 }
 
-static void unlock_roster(Manager *m)
+void manager_unlock(_Atomic uint32_t *is_locked)
 {
-    atomic_store(&m->is_editing, 0);
-    os_unpark(&m->is_editing, 1);
+    atomic_store(is_locked, 0);
+    os_unpark(is_locked, 1);
 }
 
 Status manager_await_commit(Ctx *cx, Engine *e, Lsn gate)
@@ -72,11 +72,11 @@ Status manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg)
     if (e == NULL || engine_is_follower(e)) {
         return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "this node is not the leader");
     }
-    TRY(lock_roster(cx, m));
+    TRY(manager_lock(cx, &m->is_editing));
     Status st = manager_await_commit(cx, e, lsn_max(m->gate, raft_state(m->group).committed));
     st = st == ST_OK ? roster_transact(cx, e, decide_on, &d, &gate) : st;
     m->gate = lsn_max(m->gate, gate);
-    unlock_roster(m);
+    manager_unlock(&m->is_editing);
     return st == ST_OK ? manager_await_commit(cx, e, gate) : st;
 }
 
@@ -207,6 +207,7 @@ Status manager_redeem(void *arg, Ctx *cx, const JoinRequest *request, NodeId *ou
     Admission admission = {.request = request};
     TRY(confirm_lead(cx, arg));
     TRY(give_order(cx, arg, decide_admission, &admission));
+    TRY(manager_config_admit(cx, arg, admission.node));
     TRY(await_membership(cx, arg, admission.node));
     *out_node = admission.node;
     return ST_OK;

@@ -15,6 +15,7 @@
 #include "base/text_file.h"
 #include "base/try.h"
 #include "boot/boot.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
 #include "settings/conf_file.h"
 
@@ -22,6 +23,7 @@
 #define LOCK_FILE MARK_FILE ".lock"
 
 enum { FOUNDER_ID = 1, SMALL_FILE_BYTES_MAX = 1 << 20, LOG_RING_BYTES = 16 << 20 };
+enum { CONFIGURATION_WAIT_US = 5 * 1000 * 1000 };
 
 /* ---- small files ---- */
 
@@ -120,7 +122,7 @@ Status node_write_mark(ClusterNode *node, uint64_t id, bool is_removed, Error *e
     return ST_OK;
 }
 
-Status node_reload_settings(ClusterNode *node, Error *err)
+static Status load_settings(ClusterNode *node, bool reload, Error *err)
 {
     StrBuf conf, altered;
     strbuf_init(&conf, &node->budget);
@@ -130,11 +132,50 @@ Status node_reload_settings(ClusterNode *node, Error *err)
     st = st == ST_OK ? node_read_file(node_settings_vfs(node), AUTO_CONF_NAME, &altered, err) : st;
     st = st == ST_OK ? text_file_decode(&altered, AUTO_CONF_NAME, err) : st;
     if (st == ST_OK) {
-        st = server_settings_load(node->settings, strbuf_str(&conf), strbuf_str(&altered), true, NULL, NULL, err);
+        st = server_settings_load(node->settings, strbuf_str(&conf), strbuf_str(&altered), reload, NULL, NULL, err);
     }
     strbuf_done(&conf);
     strbuf_done(&altered);
     return st;
+}
+
+Status node_reload_settings(ClusterNode *node, Error *err)
+{
+    return load_settings(node, true, err);
+}
+
+/* Home names its active format once its engine serves. The wait is bounded, because home may lack a majority. */
+void node_await_configuration(ClusterNode *node)
+{
+    const int format = feature_format(FEATURE_SHARED_CONFIG);
+    const int64_t deadline_us = os_monotonic_us() + CONFIGURATION_WAIT_US;
+    Error err;
+    if (!node_is_further(node) || node->has_served || node->format.stored < format) {
+        return;
+    }
+    while (replica_entry_active_format(node->entry) < format && os_monotonic_us() < deadline_us &&
+           atomic_load(&node->intr) == 0) {
+        node_attend(node, atomic_load(&node->events));
+    }
+    err_clear(&err);
+    if (load_settings(node, false, &err) == ST_OK) { /* The engine reports an error. */
+        raft_configure(node->group, node_setting(node, SETTING_cluster_election_timeout),
+                       (uint64_t)node_setting(node, SETTING_cluster_log_retention));
+    }
+}
+
+Status node_take_configuration(ClusterNode *node, Error *err)
+{
+    bool needs_restart = false;
+    if (node->manager != NULL) {
+        TRY(manager_configure(node->manager, node->engine, err, &needs_restart));
+    }
+    if (!needs_restart || node->has_served) {
+        return ST_OK;
+    }
+    log_line(node->log, LOG_NOTICE, "opening the database again, for settings of the cluster that need a restart");
+    TRY(load_settings(node, false, err));
+    return ST_RETRY;
 }
 
 /* ---- the log ---- */

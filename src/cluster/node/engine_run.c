@@ -105,6 +105,7 @@ static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);
+    TRY(node_take_configuration(node, err));
     TRY(node->manager != NULL ? manager_start(node->manager, node->engine, err) : ST_OK);
     TRY(hooks->ready != NULL ? hooks->ready(hooks->arg, node->engine, err) : ST_OK);
     t->is_served = node->has_served = true;
@@ -316,6 +317,9 @@ static bool shows_damage(ClusterNode *node, Status st)
 /* What an operator must mend ends a node that is starting, as it ends a single server. N6. */
 static NodeStep after_failed_open(ClusterNode *node, Status st, const Error *err)
 {
+    if (st == ST_RETRY) { /* node_take_configuration */
+        return STEP_NEXT_ENGINE;
+    }
     const bool is_damage = shows_damage(node, st);
     const bool is_incurable = is_damage && (is_only_member(node) || node->has_untried_copy);
     const bool may_pass = st == ST_DISK_FULL || st == ST_IO_ERROR || st == ST_CRASH_SHUTDOWN || st == ST_LOG_LOST;
@@ -346,6 +350,7 @@ NodeStep node_run_engine(ClusterNode *node)
     Error err;
     Lsn recover_to = LSN_NONE;
     node_set_phase(node, NODE_WAITING);
+    node_await_configuration(node);
     NodeStep step = await_read_index(node, &recover_to);
     if (step != STEP_GO_ON) {
         return step;

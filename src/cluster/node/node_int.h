@@ -142,6 +142,10 @@ STATUS node_write_mark(ClusterNode *node, uint64_t id, bool is_removed, Error *e
 STATUS node_refuse_removed(const ClusterNode *node, Status st, Error *err); /* sets the message; returns st */
 STATUS node_open_log(Ctx *cx, ClusterNode *node);
 STATUS node_reload_settings(ClusterNode *node, Error *err);
+/* Before the first engine of a further group: gives home time to write the cluster's settings into the node's files. */
+void node_await_configuration(ClusterNode *node);
+/* With an engine that has just opened. ST_RETRY: the node is starting, and needs another engine for its cluster's settings. */
+STATUS node_take_configuration(ClusterNode *node, Error *err);
 /* Small files of the directory. Reading a missing file appends nothing, and removing one does nothing. */
 STATUS node_read_file(Vfs *vfs, const char *name, StrBuf *out, Error *err);
 STATUS node_write_file(Vfs *vfs, const char *name, Str text, Error *err);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/config/report.h"
 #include "session/audit/audit.h"
 #include "session/cluster/group_ops.h"
 #include "distributed/roster/cluster_sql.h"
@@ -458,6 +459,7 @@ Status cluster_sql_register(Registry *registry, Error *err)
         {.src = "rustdb_move_shard", .kernel = move_shard},
     };
     cluster_views_register(registry);
+    config_view_register(registry);
     TRY(cluster_shards_register(registry, err));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

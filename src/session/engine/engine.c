@@ -26,6 +26,7 @@
 #include "catalog/salvage/salvage.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
+#include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
 #include "session/engine/locks.h"
@@ -172,6 +173,9 @@ void engine_reload(Engine *e)
         log_line(e->log, LOG_INFO, "settings were read again");
     } else {
         log_error(e->log, LOG_ERROR, &err, "reading rustdb.conf again; nothing was changed");
+    }
+    if (e->cluster != NULL && e->cluster->config != NULL) {
+        e->cluster->config->reloaded(e->cluster->config_arg);
     }
     mutex_unlock(&e->reload_mutex);
 }

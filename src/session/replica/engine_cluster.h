@@ -20,6 +20,11 @@ typedef struct EngineCluster {
     const struct ClusterManagerOps *manager;
     void *manager_arg;
 
+    /* ---- the configuration that the nodes share (session/cluster/config_ops.h) ---- */
+
+    const struct ClusterConfigOps *config;
+    void *config_arg;
+
     /* ---- the router: linearizable reads and the load balancer ---- */
 
     const struct ClusterRouteOps *route;

@@ -6,6 +6,7 @@
 #include "audit/health.h"
 #include "catalog/following.h"
 #include "feed/store.h"
+#include "session/cluster/config_ops.h"
 #include "session/engine/archiving.h"
 #include "session/engine/named_texts.h"
 #include "session/engine/part.h"
@@ -146,6 +147,9 @@ static Status release_locks(void *arg, Ctx *cx)
 /* The archive's settings may be read again at any time. */
 static Status start_archiving(Ctx *cx, Engine *e)
 {
+    if (e->cluster != NULL && e->cluster->config != NULL) {
+        e->cluster->config->promoting(e->cluster->config_arg);
+    }
     mutex_lock(&e->reload_mutex);
     const Status st = archiving_start(cx, e, &(EngineOptions){.leaves_archive = e->replica->leaves_archive});
     mutex_unlock(&e->reload_mutex);

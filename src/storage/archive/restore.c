@@ -157,6 +157,7 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
         }
     }
     const int64_t complete_us = f->complete_us > backup_us ? f->complete_us : backup_us;
+    search->restore->complete_us = complete_us;
     if (is_reached(search, complete_us)) {
         return ST_OK;
     }
@@ -310,6 +311,7 @@ Status restore_prepare(Ctx *cx, Store *s, Lsn *out_end)
                      .label = &label,
                      .restore = s->config.restore != NULL ? s->config.restore : &plain_start,
                      .end = label.start};
+    search.restore->complete_us = label.stop_us;
     TRY(find_target(cx, &search));
     TRY(log_cut(cx, s, search.end, &tail)); /* B1 */
     if (lsn_lt(tail.end, search.end)) {

@@ -40,6 +40,7 @@ typedef struct Restore {
 
     /* Results. */
     Lsn reached;
+    int64_t complete_us;         /* for RESTORE_TO_END: the backup and the archive have all commits up to this time */
     RestoreCommit last_restored; /* among those that were replayed */
     RestoreCommit first_left_out;
 } Restore;

@@ -6,6 +6,7 @@ import { Button } from '../ui/controls';
 import { Await, Badge, Card, Empty, Meter, Page, type Tone } from '../ui/layout';
 import { Table } from '../ui/table';
 import { AddNode, Invitation, type Invited, type Order, OrderDialog } from './dialogs';
+import { NodeSettings } from './settings';
 import { Shards } from './shards';
 
 interface Node {
@@ -188,6 +189,7 @@ export function ClusterPage() {
           ) : (
             <>
               <Nodes nodes={nodes} onOrder={setOpened} />
+              <NodeSettings />
               <Shards />
               <Jobs />
             </>
