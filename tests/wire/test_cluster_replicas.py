@@ -105,7 +105,8 @@ def a_reader_that_waits_for_replay_yields() -> None:
     leader, follower = cluster.leader(), cluster.followers()[0]
     follower.rows("alter system set max_standby_streaming_delay = -1")
     follower.rows("select pg_reload_conf()")
-    wait_until(lambda: follower.rows("show max_standby_streaming_delay", cluster_route="local") == [("-1",)], "the value")
+    wait_until(lambda: follower.rows("show max_standby_streaming_delay", cluster_route="local") == [("-1",)],
+               "the value")
     reader = follower.local()
     reader.query("begin; select * from busy")
     leader.rows("alter table busy add c int")

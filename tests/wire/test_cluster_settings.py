@@ -155,8 +155,8 @@ def a_node_that_was_down_catches_up_before_it_serves():
     assert rejects(third, "bob") and not rejects(third, "ann")
     names = "max_prepared_transactions", "cpu_tuple_cost", "seq_page_cost", "cluster_zone"
     assert [shown(third, name) for name in names] == ["9", "0.01", "1", "kept"]
-    wait_until(lambda: first.rows("select setting, pending_restart from rustdb_node_settings where differs order by node")
-               == [("7", "t"), ("7", "t"), ("9", "f")], "two pending restarts")
+    query = "select setting, pending_restart from rustdb_node_settings where differs order by node"
+    wait_until(lambda: first.rows(query) == [("7", "t"), ("7", "t"), ("9", "f")], "two pending restarts")
 
 
 def host_rules_are_edited_on_any_node():
@@ -187,7 +187,8 @@ def an_operator_undoes_a_lockout():
     node = c.followers()[0]
     alter(first, "set firewall_deny = '127.0.0.0/8'")
     wait_until(lambda: all(map(is_closed, c.nodes)), "the lockout")
-    edit(node, "rustdb.auto.conf", re.sub("firewall_deny.*", "", pathlib.Path(node.data, "rustdb.auto.conf").read_text()))
+    altered = pathlib.Path(node.data, "rustdb.auto.conf")
+    edit(node, altered.name, re.sub("firewall_deny.*", "", altered.read_text()))
     wait_until(node.role, "a login")
     run(node, "set cluster_route = leader", "alter system reset firewall_deny", "select pg_reload_conf()",
         cluster_route="local")
@@ -216,9 +217,22 @@ def the_archive_outlasts_a_failover():
     before = datetime.datetime.now(datetime.timezone.utc).strftime("%F %T")
     run(third, "select pg_switch_wal()")
     (folder / "copy").mkdir()
-    said = tool("restore", "--backup", folder / "backup", "--archive", folder / "archive", "--data", folder / "copy/data")
+    said = tool("restore", "--backup", folder / "backup", "--archive", folder / "archive",
+                "--data", folder / "copy/data")
     assert re.search(r"restored up to (.*), where the archive ends", said)[1] >= before, said
     assert "--set archive_directory=" in said, said
+
+
+def check_late_node(cluster):
+    """It keeps its own lines, and takes no bad ones."""
+    leader, late = cluster.leader(), cluster.invite()
+    alter(leader, "set work_mem = '12MB'")
+    pathlib.Path(leader.data, "rustdb.conf").write_text(
+        "nonsense\nstatement_timeout = never\nseq_page_cost = 2\nrandom_page_cost = 2")
+    os.mkdir(late.data, 0o700)
+    pathlib.Path(late.data, "rustdb.conf").write_text("seq_page_cost = 3\n")
+    late.start()
+    assert [shown(late, name) for name in ("work_mem", "seq_page_cost", "random_page_cost")] == ["12MB", "3", "2"]
 
 
 def a_restore_takes_nothing_from_the_catalog():
@@ -229,6 +243,7 @@ def a_restore_takes_nothing_from_the_catalog():
         assert node.rows("table late") and rejects(node, "cy")
         assert shown(node, "archive_directory") == "" and shown(node, "work_mem") != "11MB"
         wait_until(lambda: node.rows("select distinct node from rustdb_node_settings") == [("1",)], "one report")
+        check_late_node(copy)
 
 
 def an_archive_that_ends_by_accident_raises_an_alert():

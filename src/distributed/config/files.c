@@ -343,7 +343,8 @@ static Status update_locked(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, boo
         TRY(refresh_rules(cx, f, &(bool){false}));
     }
     ConfigState state = f->state;
-    ASSERT(state.version <= rows->version);
+    ASSERT(state.version <= rows->version); /* C1 */
+
     if (!f->has_state) { /* The rules that a node brings along are no edit. */
         state.rules_digest = config_rules_digest(strbuf_str(&f->rules));
     }

@@ -42,6 +42,10 @@ function Differences() {
 
 /** A cluster lacks the view until its upgrade is finished. */
 export function NodeSettings() {
-  const view = useRows(`select 1 as found where to_regclass('pg_catalog.rustdb_node_settings') is not null`, [], 10_000);
+  const view = useRows(
+    `select 1 as found where to_regclass('pg_catalog.rustdb_node_settings') is not null`,
+    [],
+    10_000,
+  );
   return view.rows?.length ? <Differences /> : null;
 }
