@@ -250,12 +250,13 @@ static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole
 static void print_destinations(const Job *job, Engine *engine)
 {
     static const SettingId ids[] = {SETTING_archive_directory, SETTING_backup_directory};
+    static const char *const switches[] = {"archive_directory", "backup_schedule"};
     for (size_t i = 0; quiet == NULL && temporary.parent == NULL && job->only <= GROUP_HOME && i < ARRAY_LEN(ids);
          i++) {
         const Str place = server_setting(engine_settings(engine), ids[i]).s;
         if (place.len > 0) {
             (void)fprintf(stderr, "The result writes to \"%.*s\", as the original does. Start a copy with --set %s=\n",
-                          (int)place.len, place.p, setting_defs[ids[i]].name);
+                          (int)place.len, place.p, switches[i]);
         }
     }
 }
