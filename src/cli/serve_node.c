@@ -109,13 +109,32 @@ static void let_statements_end(Serving *s, Engine *engine)
 
 static void open_waiting_room(Serving *s, Listeners *listeners)
 {
-    const ServerOptions options = {
-        .settings = cluster_node_settings(s->node), .listeners = listeners, .holds_clients = true};
+    const ServerOptions options = {.settings = cluster_node_settings(s->node),
+                                   .listeners = listeners,
+                                   .holds_clients = !cluster_node_awaits_disk(s->node)};
     Error err;
     err_clear(&err);
     if (waiting_open(&options, &err, &s->waiting) != ST_OK) {
         log_error(&s->log->log, LOG_ERROR, &err, "listening for clients until the next recovery has ended");
     }
+}
+
+/* A statement that waits for the disk keeps its server from ending. Meanwhile new clients are sent to their next host. */
+static void free_server(Serving *s)
+{
+    WaitingRoom *interim = NULL;
+    if (cluster_node_awaits_disk(s->node)) {
+        Listeners shared;
+        Error err;
+        const ServerOptions options = {.settings = cluster_node_settings(s->node), .listeners = &shared};
+        err_clear(&err);
+        server_share_listeners(s->server, &shared);
+        if (waiting_open(&options, &err, &interim) != ST_OK) {
+            log_error(&s->log->log, LOG_WARNING, &err, "answering clients while the server ends");
+        }
+    }
+    server_free(s->server);
+    waiting_close(interim);
 }
 
 static void on_closing(void *arg, Engine *engine, NodeClosing how)
@@ -131,7 +150,7 @@ static void on_closing(void *arg, Engine *engine, NodeClosing how)
     } else {
         server_depose(s->server);
     }
-    server_free(s->server);
+    free_server(s);
     s->server = NULL;
     if (listens_on) {
         open_waiting_room(s, &listeners);

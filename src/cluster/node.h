@@ -18,6 +18,7 @@
 #define RDB_CLUSTER_NODE_H
 
 #include "catalog/upgrade/upgrade.h"
+#include "cluster/health/disk.h"
 #include "session/engine/engine.h"
 
 typedef struct ClusterNode ClusterNode;
@@ -52,6 +53,14 @@ enum {
      * bits, or the earlier one would wait in rustdb_cluster_wait() for an upgrade that it holds up itself.
      */
     NODE_IS_UPGRADING = 1u << (4 + CATALOG_FORMAT % 2),
+    /* From FEATURE_HEALTH; see health/health.h. */
+    NODE_DISK_IS_SLOW = 1u << 11,
+    NODE_REPLAY_LAGS = 1u << 12,
+    NODE_IS_CUT_OFF = 1u << 13,
+    NODE_DISK_HANGS = 1u << 14,
+    NODE_WAL_HANGS = 1u << 15, /* the last bit that a report has room for */
+    NODE_HANGS = NODE_DISK_HANGS | NODE_WAL_HANGS,
+    NODE_HEALTH_FLAGS = NODE_DISK_IS_SLOW | NODE_REPLAY_LAGS | NODE_IS_CUT_OFF | NODE_HANGS,
 };
 
 /*
@@ -61,6 +70,7 @@ enum {
 typedef struct NodeReport {
     NodePhase phase;
     uint32_t flags;
+    DiskDelays delays;  /* from FEATURE_HEALTH */
     Lsn replayed;       /* a leader's durable LSN; LSN_NONE without an engine */
     Ts oldest_snapshot; /* of a follower's readers, present and future; TS_NONE on a leader and without an engine */
     uint32_t sessions;
@@ -183,6 +193,16 @@ struct Router *cluster_node_router(ClusterNode *node); /* of the present engine:
  * Valid as long as cluster_node_group.
  */
 bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report, int64_t *out_age_us);
+
+/* Judges all members (health/health.h), as of now or of `status`. Valid as long as cluster_node_group. */
+struct GroupHealth;
+struct RaftStatus;
+void cluster_node_health(ClusterNode *node, struct GroupHealth *out_group);
+void cluster_node_judge(ClusterNode *node, const struct RaftStatus *status, struct GroupHealth *out_group);
+/* Has it been without a leader for so long that a client should try another node, and not wait? Takes no lock. */
+bool cluster_node_is_stranded(ClusterNode *node);
+/* Does its disk hang, or is it slow? Closing an engine and opening the next may then take any time. */
+bool cluster_node_awaits_disk(ClusterNode *node);
 
 /* What becomes of the transactions that are running. */
 typedef enum SwitchoverKind {

@@ -27,12 +27,14 @@ void ioq_finished(IoQueue *q, IoReq *req)
 void ioq_execute(IoReq *req)
 {
     const VfsOps *ops = req->file->vfs->ops;
+    const IoCall call = io_call_begin(req->file->vfs->meter, ioq_class(req));
     req->os_errno = 0;
     switch (req->op) {
     case IO_READ: req->status = ops->read(req->file, req->buf, req->len, req->offset, NULL, &req->os_errno); break;
     case IO_WRITE: req->status = ops->write(req->file, req->buf, req->len, req->offset, NULL, &req->os_errno); break;
     case IO_SYNC: req->status = ops->sync(req->file, NULL, &req->os_errno); break;
     }
+    io_call_end(&call, ioq_bytes(req));
 }
 
 static void inline_start(IoQueue *q, IoReq *req)

@@ -27,7 +27,20 @@ struct IoQueue {
     IoReq *done_first; /* finished, in order */
     IoReq *done_last;
     void *state; /* the backend's */
+    /* For the IoMeter, which sees of an io_uring only the waits. */
+    IoClass io_class;       /* of the last request */
+    size_t unmetered_bytes; /* submitted since the last wait */
 };
+
+static inline IoClass ioq_class(const IoReq *req)
+{
+    return req->op == IO_READ ? IO_CLASS_READS : req->file->write_class;
+}
+
+static inline size_t ioq_bytes(const IoReq *req)
+{
+    return req->op == IO_SYNC ? 0 : req->len;
+}
 
 /* To be called by collect (or start) for each finished request, its status filled in. */
 void ioq_finished(IoQueue *q, IoReq *req);

@@ -68,6 +68,8 @@ static unsigned submit(IoQueue *q, IoReq *reqs, unsigned n)
     unsigned taken = 0;
     for (unsigned i = 0; i < n && !q->failed; i++) {
         prepare(q->state, &reqs[i]);
+        q->io_class = ioq_class(&reqs[i]);
+        q->unmetered_bytes += ioq_bytes(&reqs[i]);
     }
     for (unsigned retries = 0; taken < n && !q->failed;) {
         const int rc = io_uring_submit(q->state);
@@ -111,13 +113,22 @@ static void complete(IoQueue *q, IoReq *req, int result)
     }
 }
 
+static int await_completion(IoQueue *q, struct io_uring_cqe **out_cqe)
+{
+    const IoCall call = io_call_begin(q->vfs->meter, q->io_class);
+    const int rc = io_uring_wait_cqe(q->state, out_cqe);
+    io_call_end(&call, q->unmetered_bytes + 1); /* It is no sync. */
+    q->unmetered_bytes = 0;
+    return rc;
+}
+
 static void uring_collect(IoQueue *q, bool wait)
 {
     struct io_uring *ring = q->state;
     struct io_uring_cqe *cqe;
     const IoReq *before = q->done_last;
     do {
-        int rc = wait && !q->failed ? io_uring_wait_cqe(ring, &cqe) : io_uring_peek_cqe(ring, &cqe);
+        int rc = wait && !q->failed ? await_completion(q, &cqe) : io_uring_peek_cqe(ring, &cqe);
         if (rc == -EINTR) {
             continue;
         }

@@ -9,6 +9,7 @@ os_sources = files(
   'epoch.c',
   'fatal.c',
   'installed.c',
+  'io_meter.c',
   'ioq.c',
   'ioq_pool.c',
   uring_dep.found() ? 'ioq_uring.c' : 'ioq_no_uring.c',

@@ -48,6 +48,7 @@ bool file_init_head(File *f, Vfs *v, const char *path)
     f->vfs = v;
     f->alignment = 1;
     f->fd = -1;
+    f->write_class = strncmp(path, "wal/", strlen("wal/")) == 0 ? IO_CLASS_WAL : IO_CLASS_WRITES;
     f->path = copy_text(v->budget, path, &f->path_bytes);
     if (f->path == NULL) {
         return false;
@@ -160,7 +161,12 @@ Status vfs_exists(Vfs *v, const char *path, Error *err, bool *out_exists)
 Status vfs_sync_dir(Vfs *v, const char *path, Error *err)
 {
     Status st = check_path(v, path, true, err);
-    return st != ST_OK ? st : v->ops->sync_dir(v, path, err);
+    if (st == ST_OK) {
+        const IoCall call = io_call_begin(v->meter, IO_CLASS_WRITES);
+        st = v->ops->sync_dir(v, path, err);
+        io_call_end(&call, 0);
+    }
+    return st;
 }
 
 Status vfs_list(Vfs *v, const char *path, Status (*fn)(void *arg, const char *name), void *arg, Error *err)
@@ -225,7 +231,10 @@ Status file_read(File *f, void *buf, size_t len, uint64_t offset, Error *err)
 {
     int os_errno = 0;
     check_transfer(f, buf, len, offset);
-    return f->vfs->ops->read(f, buf, len, offset, err, &os_errno);
+    const IoCall call = io_call_begin(f->vfs->meter, IO_CLASS_READS);
+    const Status st = f->vfs->ops->read(f, buf, len, offset, err, &os_errno);
+    io_call_end(&call, len);
+    return st;
 }
 
 Status file_read_pieces(File *f, void *const *bufs, unsigned n, size_t piece, uint64_t offset, Error *err)
@@ -235,7 +244,12 @@ Status file_read_pieces(File *f, void *const *bufs, unsigned n, size_t piece, ui
     for (unsigned i = 0; i < n; i++) {
         check_transfer(f, bufs[i], piece, offset + i * piece);
     }
-    unsigned done = n > 1 && ops->read_pieces != NULL ? ops->read_pieces(f, bufs, n, piece, offset) : 0;
+    unsigned done = 0;
+    if (n > 1 && ops->read_pieces != NULL) {
+        const IoCall call = io_call_begin(f->vfs->meter, IO_CLASS_READS);
+        done = ops->read_pieces(f, bufs, n, piece, offset);
+        io_call_end(&call, done * piece);
+    }
     Status st = ST_OK;
     for (; st == ST_OK && done < n; done++) {
         st = file_read(f, bufs[done], piece, offset + done * piece, err);
@@ -248,13 +262,19 @@ Status file_write(File *f, const void *buf, size_t len, uint64_t offset, Error *
     int os_errno = 0;
     check_transfer(f, buf, len, offset);
     ASSERT(!f->is_readonly);
-    return f->vfs->ops->write(f, buf, len, offset, err, &os_errno);
+    const IoCall call = io_call_begin(f->vfs->meter, f->write_class);
+    const Status st = f->vfs->ops->write(f, buf, len, offset, err, &os_errno);
+    io_call_end(&call, len);
+    return st;
 }
 
 Status file_sync(File *f, Error *err)
 {
     int os_errno = 0;
-    return f->vfs->ops->sync(f, err, &os_errno);
+    const IoCall call = io_call_begin(f->vfs->meter, f->write_class);
+    const Status st = f->vfs->ops->sync(f, err, &os_errno);
+    io_call_end(&call, 0);
+    return st;
 }
 
 Status file_truncate(File *f, uint64_t bytes, Error *err)
@@ -266,7 +286,10 @@ Status file_truncate(File *f, uint64_t bytes, Error *err)
 Status file_allocate(File *f, uint64_t offset, uint64_t len, Error *err)
 {
     ASSERT(!f->is_readonly && offset <= INT64_MAX && len <= INT64_MAX - offset);
-    return len == 0 ? ST_OK : f->vfs->ops->allocate(f, offset, len, err);
+    const IoCall call = io_call_begin(f->vfs->meter, f->write_class);
+    const Status st = len == 0 ? ST_OK : f->vfs->ops->allocate(f, offset, len, err);
+    io_call_end(&call, 1); /* It moves no data, and is no sync. */
+    return st;
 }
 
 Status file_punch(File *f, uint64_t offset, uint64_t len, Error *err)

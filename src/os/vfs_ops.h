@@ -5,6 +5,7 @@
 #define RDB_OS_VFS_OPS_H
 
 #include "os/file.h"
+#include "os/io_meter.h"
 #include "os/thread.h"
 
 typedef struct IoPool IoPool;
@@ -50,6 +51,7 @@ struct Vfs {
     bool has_uring;  /* queues may try io_uring */
     Mutex pool_lock; /* guards pool */
     IoPool *pool;    /* made at first need */
+    IoMeter *meter;  /* may be NULL */
     /* Temporary files (temp.c). */
     _Atomic uint64_t temp_number; /* the next name */
     _Atomic uint32_t temp_open;   /* those that keep a descriptor */
@@ -65,6 +67,7 @@ struct File {
     char *path; /* owned */
     size_t path_bytes;
     uint32_t alignment;
+    IoClass write_class;
     bool is_direct;
     bool is_readonly;
     bool is_locked;

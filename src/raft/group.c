@@ -172,6 +172,7 @@ static void run(void *arg)
         mutex_unlock(&g->mutex);
         raft_library_close(g);
     }
+    atomic_store(&g->busy_since_us, 0);
     peers_flush(g->peers);
     g->changes |= RAFT_CHANGED_ROLE;
     raft_announce(g);
@@ -339,4 +340,9 @@ void raft_configure(RaftGroup *g, int64_t election_timeout_us, uint64_t log_rete
 void raft_set_eligible(RaftGroup *g, bool eligible)
 {
     atomic_store(&g->is_eligible, eligible);
+}
+
+void raft_prefer_successors(RaftGroup *g, uint32_t places)
+{
+    atomic_store(&g->preferred_successors, places);
 }

@@ -151,6 +151,8 @@ STATUS raft_transfer(Ctx *cx, RaftGroup *group, uint64_t target);
 void raft_resign(RaftGroup *group, uint64_t term);
 /* An ineligible replica votes, but campaigns only after three times the usual silence. For a node that should not lead. */
 void raft_set_eligible(RaftGroup *group, bool eligible);
+/* A leader that chooses its successor takes one of these, if one answers. Bit i stands for RaftStatus.at[i]. */
+void raft_prefer_successors(RaftGroup *group, uint32_t places);
 
 typedef enum RaftChangeKind {
     RAFT_ADD_LEARNER, /* needs `address` */
@@ -256,6 +258,7 @@ typedef struct RaftCounts {
 typedef struct RaftStatus {
     RaftState state;
     RaftCounts counts;
+    int64_t busy_us; /* for so long the thread has not looked for messages; if that is long, it waits for the disk */
     uint32_t count;
     RaftPeerStatus at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
 } RaftStatus;

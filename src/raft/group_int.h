@@ -128,8 +128,10 @@ struct RaftGroup {
     /* Any thread. */
     _Atomic int64_t election_timeout_us;
     _Atomic bool is_eligible, is_stopping;
-    _Atomic bool has_requests;  /* in `shared` */
-    _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
+    _Atomic uint32_t preferred_successors;
+    _Atomic int64_t busy_since_us; /* 0 = the thread waits for messages, or has ended */
+    _Atomic bool has_requests;     /* in `shared` */
+    _Atomic bool wants_records;    /* the thread would propose at once, so the engine should wake it */
     _Atomic bool allows_leases, allows_rest, is_resting;
     _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
     _Atomic uint32_t reader_count;  /* requests since the last round began */

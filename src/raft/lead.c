@@ -40,7 +40,7 @@ void raft_lead_end(RaftGroup *g)
     g->changes |= RAFT_CHANGED_ROLE;
 }
 
-/* Among the other voters that answer; 0 = there is none. */
+/* Among the other voters that answer, the preferred ones first; 0 = there is none. */
 static uint64_t furthest_voter_locked(RaftGroup *g, const Link *links)
 {
     const Shared *shared = &g->shared;
@@ -50,6 +50,7 @@ static uint64_t furthest_voter_locked(RaftGroup *g, const Link *links)
     for (uint32_t i = 0; i < shared->members.count; i++) {
         const RaftMember *member = &shared->members.at[i];
         uint64_t position = links != NULL ? links[i].match : shared->heard[i].status.flushed.v;
+        position += (atomic_load(&g->preferred_successors) >> i & 1) != 0 ? WIRE_NUMBER_END : 0;
         if (member->voter && member->id != g->id && raft_status_answers_locked(g, i, now_us) &&
             (best == 0 || position > best_position)) {
             best = member->id;

@@ -182,8 +182,10 @@ static void on_unreachable(void *arg, NodeId node)
 
 void raft_receive_messages(RaftGroup *g, int64_t timeout_us)
 {
+    atomic_store_explicit(&g->busy_since_us, 0, memory_order_relaxed); /* relaxed, both: only a measurement */
     peers_poll(g->peers, timeout_us, &(PeerReceiver){on_message, on_unreachable, g});
     g->now_us = os_monotonic_us();
+    atomic_store_explicit(&g->busy_since_us, g->now_us, memory_order_relaxed);
     if (atomic_load(&g->is_stopping)) {
         return;
     }

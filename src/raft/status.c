@@ -95,7 +95,7 @@ void raft_status_tick(RaftGroup *g, int64_t lost_us)
         *at_us = *at_us + lost_us < g->now_us ? *at_us + lost_us : g->now_us;
     }
     mutex_unlock(&g->mutex);
-    if (g->ticks % HEARTBEAT_TICKS == 1 || raft_is_resting(g)) {
+    if (g->ticks % HEARTBEAT_TICKS == 1 || lost_us > 0 || raft_is_resting(g)) {
         raft_status_broadcast(g, raft_is_resting(g) && g->role == RAFT_LEADER ? WIRE_REST : WIRE_STATE);
         keep_log(g);
     }
@@ -144,6 +144,8 @@ static void describe_locked(RaftGroup *g, uint32_t place, const RaftState *own, 
 
 void raft_status(RaftGroup *g, RaftStatus *out_status)
 {
+    const int64_t busy_since_us = atomic_load(&g->busy_since_us);
+    out_status->busy_us = busy_since_us != 0 ? os_monotonic_us() - busy_since_us : 0;
     out_status->state = raft_state(g);
     mutex_lock(&g->mutex);
     out_status->counts = g->shared.counts;

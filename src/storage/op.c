@@ -11,6 +11,7 @@
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
+#include "storage/pool/health.h"
 #include "storage/wal/checkpointer.h"
 #include "storage/follow/follow_int.h"
 #include "storage/object/unlogged.h"
@@ -170,6 +171,15 @@ static Status admission_wait(Ctx *cx, Store *s)
     mutex_unlock(&s->wal->wait_mutex);
     ctx_wait_end(cx);
     return ST_OK;
+}
+
+bool store_awaits_writes(Store *s)
+{
+    if (!mutex_try_lock(&s->space.grow_mutex)) {
+        return true;
+    }
+    mutex_unlock(&s->space.grow_mutex);
+    return throttle_holds(s) || (atomic_load(&s->wal->room_waiters) > 0 && !pool_admits(s));
 }
 
 typedef enum Admitted { ADMITTED, NO_DISK, NO_ROOM } Admitted;

@@ -584,6 +584,8 @@ static Status extend_over(Ctx *cx, Store *s, uint32_t from, uint32_t extent, uin
     }
     if (st == ST_OK) {
         *out_end = to;
+    } else if (st == ST_DISK_FULL) {
+        atomic_fetch_add(&s->refused_for_space, 1);
     }
     return st;
 }

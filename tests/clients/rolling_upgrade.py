@@ -149,6 +149,9 @@ TRIALS = {
     "ZONES": Trial(
         "CREATE VIEW {0}.nodes AS SELECT * FROM rustdb_nodes", "SELECT count(*) >= 3 FROM {0}.nodes",
         "SELECT zone FROM rustdb_zones", "42P01"),
+    "HEALTH": Trial(
+        "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
+        "SELECT health FROM rustdb_health", "42P01"),
     "VACANCIES": None,  # SQL does not show it. Each pass of the manager would read its table.
     "DUE_JOBS": Trial(
         "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('{0}', '1 seconds', 'SELECT 1')",

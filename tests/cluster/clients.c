@@ -68,7 +68,7 @@ void visit_adopt(Visit *v, Engine *engine)
     must(v->world, open_session(v, engine) ? ST_OK : v->err.status, &v->err, "opening a session");
 }
 
-bool visit_begin(Visit *v, Machine *m)
+bool visit_enter(Visit *v, Machine *m)
 {
     ASSERT(v->machine == NULL);
     if (m == NULL || m->engine == NULL) {
@@ -79,7 +79,12 @@ bool visit_begin(Visit *v, Machine *m)
     v->next = m->visits;
     m->visits = v;
     sched_enter_machine(m->number);
-    if (!open_session(v, m->engine)) {
+    return true;
+}
+
+bool visit_begin(Visit *v, Machine *m)
+{
+    if (visit_enter(v, m) && !open_session(v, m->engine)) {
         visit_end(v);
     }
     return v->machine != NULL;

@@ -47,12 +47,17 @@ static int64_t draw_time_us(World *w)
     return (int64_t)draw(w, scales_ms[draw(w, ARRAY_LEN(scales_ms))] * MS);
 }
 
-static void run_at_leader(World *w, const char *text)
+void run_at_leader(World *w, const char *text)
 {
     Visit v;
     visit_init(w, &v);
     (void)visit_once(&v, machine_that_leads(w), "%s", text);
     visit_done(&v);
+}
+
+void write_ballast(World *w)
+{
+    run_at_leader(w, BALLAST);
 }
 
 /* ---- the network ---- */
@@ -224,7 +229,7 @@ static void fill_disk(World *w)
     const Machine *m = victim(w);
     note(w, "the disk of m%u is full", m->number);
     simdisk_set_capacity(m->disk, simdisk_used_bytes(m->disk) + 1);
-    run_at_leader(w, BALLAST);
+    write_ballast(w);
     os_sleep_us(draw_time_us(w));
     simdisk_set_capacity(m->disk, 0);
 }
@@ -238,7 +243,7 @@ static void outrun_one(World *w)
     machine_stop(m, END_POWER_CUT);
     os_sleep_us(draw_time_us(w));
     for (unsigned i = 0; i < 2; i++) {
-        run_at_leader(w, BALLAST);
+        write_ballast(w);
         run_at_leader(w, "CHECKPOINT");
     }
     if (draw(w, 2) == 0) {
@@ -363,12 +368,11 @@ static void stall_disk(World *w)
     settle(w);
     if (count_members(w) >= 3) {
         const Machine *m = victim(w);
-        const bool hangs = draw(w, 2) == 0;
-        const int64_t sync_us = hangs ? 11 * SECONDS : (int64_t)draw(w, 150 * MS);
+        const int64_t sync_us = (int64_t)draw(w, 150 * MS);
         note(w, "a sync of m%u takes %" PRId64 " ms", m->number, sync_us / MS);
         w->idle_until_us = 0;
         simdisk_set_latency(m->disk, 0, 100, sync_us);
-        expect_progress(w, hangs ? m : NULL);
+        expect_progress(w, NULL);
         simdisk_set_latency(m->disk, 0, 20, w->sync_us);
         w->idle_until_us = os_monotonic_us() + sync_us;
         os_sleep_us(sync_us); /* for the syncs that have begun */
@@ -394,7 +398,10 @@ static const struct {
     {NAMED(fill_disk), 2},         {NAMED(move_shard), 3},
     {NAMED(send_clients_away), 2}, {NAMED(silence_connections), 4},
     {NAMED(change_address), 2},    {NAMED(lose_one_direction), 2},
-    {NAMED(stall_disk), 2},
+    {NAMED(stall_disk), 1},        {NAMED(hang_syncs), 1},
+    {NAMED(hang_reads), 1},        {NAMED(slow_leader), 1},
+    {NAMED(slow_all_disks), 1},    {NAMED(fill_follower), 1},
+    {NAMED(cut_link), 1},          {NAMED(long_reports), 1},
 };
 
 static size_t draw_fault(World *w)

@@ -6,7 +6,8 @@ foreach name : ['entry_log_append', 'entry_log_close', 'entry_log_commit', 'entr
                 'entry_log_sync', 'store_open']
   simulator_spies += '-Wl,--wrap=' + name
 endforeach
-simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'machines.c', 'main.c', 'progress.c', 'run.c', 'spies.c',
+simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'health.c', 'machines.c', 'main.c', 'progress.c',
+  'run.c', 'spies.c',
   dependencies: engine_dep,
   link_args: simulator_spies,
 )

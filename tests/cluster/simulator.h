@@ -136,6 +136,7 @@ void visit_init(World *w, Visit *v);
 void visit_done(Visit *v);
 /* False if the machine has no engine. The calling thread is on that machine until visit_end. */
 bool visit_begin(Visit *v, Machine *m);
+bool visit_enter(Visit *v, Machine *m);     /* the same without a session */
 void visit_adopt(Visit *v, Engine *engine); /* of a single server */
 void visit_end(Visit *v);
 /* Runs statements, and passes the gate as a reply does. */
@@ -159,6 +160,18 @@ void expect_progress(World *w, const Machine *cut_off);
 
 void inflict_fault(World *w);
 void ask_for_tokens(World *w);
+void run_at_leader(World *w, const char *text); /* it may fail */
+void write_ballast(World *w);
+
+/* ---- health.c: rows of faults.c ---- */
+
+void hang_syncs(World *w);
+void hang_reads(World *w);
+void slow_leader(World *w);
+void slow_all_disks(World *w);
+void fill_follower(World *w);
+void cut_link(World *w);
+void long_reports(World *w);
 
 /* ---- spies.c ---- */
 

@@ -171,6 +171,8 @@ test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_
 if not sanitized # their runtime must be the first library
   failing_disk = shared_module('failing_disk', 'failing_disk.c', name_prefix: '', dependencies: meson.get_compiler('c').find_library('dl'))
   test('wire/test_disk', python, args: [files('test_disk.py'), rustdb_program, failing_disk], suite: 'wire', protocol: 'tap', timeout: 300)
+  test('wire/test_cluster_health', python, args: [files('test_cluster_health.py'), rustdb_program], depends: machine_faults,
+    suite: 'wire', protocol: 'tap', timeout: 600)
 endif
 
 has_console = get_option('console') != ''

@@ -119,6 +119,11 @@ void replica_entry_free(ReplicaEntry *entry)
     }
 }
 
+ClusterNode *replica_entry_home(const ReplicaEntry *entry)
+{
+    return entry->groups->home;
+}
+
 bool replica_entry_shuns_lead(const ReplicaEntry *entry)
 {
     return atomic_load(&entry->groups->is_drained) || atomic_load(&entry->groups->is_stopping);

@@ -72,6 +72,7 @@ void replica_entry_close_channels(Peers *peers);
 /* ---- for a replica of a further group ---- */
 
 STATUS replica_entry_open_directory(const ReplicaEntry *entry, Budget *budget, Error *err, Vfs **out_vfs);
+ClusterNode *replica_entry_home(const ReplicaEntry *entry); /* its node's replica of home, which outlives it */
 /* Is the node drained, being removed, or stopping? */
 bool replica_entry_shuns_lead(const ReplicaEntry *entry);
 /* Does it refuse new clients, because its lead is to move or its group to retire? Any thread may ask, also about home's replica entry. */

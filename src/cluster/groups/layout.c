@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/planted.h"
+#include "cluster/health/health.h"
 
 typedef struct Host {
     const LayoutNode *node;
@@ -108,14 +109,15 @@ static bool is_ready(Planner *p, const Group *g, const StatusMember *m)
 {
     const ReplicaStatus *r = replica_on(host_at(p, m->node), g);
     return r != NULL && r->id == m->id && m->is_caught_up && (r->phase == NODE_FOLLOWING || r->leads) &&
-           (r->flags & (NODE_CANNOT_WRITE | NODE_IS_DAMAGED)) == 0;
+           !health_traits(health_of_report(r->phase, r->flags))->has_fault;
 }
 
 static bool may_lead(Planner *p, const Group *g, const StatusMember *m)
 {
     const Host *h = host_at(p, m->node);
-    return m->is_voter && h != g->leader && takes_work(h) && is_ready(p, g, m) &&
-           (replica_on(h, g)->flags & NODE_IS_STOPPING) == 0;
+    const ReplicaStatus *r = replica_on(h, g);
+    return m->is_voter && h != g->leader && takes_work(h) && is_ready(p, g, m) && (r->flags & NODE_IS_STOPPING) == 0 &&
+           health_of_report(r->phase, r->flags) == HEALTH_OK;
 }
 
 /* ---- zones ---- */
@@ -523,7 +525,8 @@ static bool is_in_motion(Planner *p, const Group *g)
     EACH_MEMBER (m, g) {
         const Host *h = host_at(p, m->node);
         const ReplicaStatus *r = replica_on(h, g);
-        moves |= r != NULL && r->phase != NODE_ENDED && (r->flags & NODE_CANNOT_WRITE) == 0 && !is_ready(p, g, m);
+        moves |= r != NULL && r->phase != NODE_ENDED && (r->flags & (NODE_CANNOT_WRITE | NODE_HANGS)) == 0 &&
+                 (!is_ready(p, g, m) || (r->flags & NODE_IS_CUT_OFF) != 0);
     }
     return moves;
 }

@@ -28,6 +28,7 @@ typedef struct ReplicaStatus {
     uint32_t flags; /* as in NodeReport */
     bool leads;     /* and takes channels */
     bool is_new;    /* Raft has never run under this id */
+    bool hangs;     /* its disk does; not sent */
     uint64_t term;
     Lsn flushed, replayed;
     uint32_t key_id, cipher; /* of its current data key; 0 = it is not encrypted */

@@ -3,6 +3,7 @@
  */
 #include "base/rng.h"
 #include "cluster/groups/groups_int.h"
+#include "cluster/health/health.h"
 
 static const ReplicaStatus *newest_list_locked(Groups *g, GroupId group)
 {
@@ -30,6 +31,7 @@ static GroupReplica describe_locked(Groups *g, GroupId group, const StatusMember
         out.flushed = r->flushed;
         out.replayed = r->replayed;
     }
+    out.health = health_for_survey(out.is_up ? health_of_replica(r->phase, r->flags, m->is_caught_up) : HEALTH_DOWN);
     return out;
 }
 

@@ -236,7 +236,7 @@ static void send_locked(Groups *g, const Neighbour *to, uint8_t kind, const StrB
 }
 
 /*
- * Has a leader on this node missed that it was replaced? That lasts only while its Raft waits for a stalled disk. Its
+ * Has a leader on this node been replaced, without having closed its engine? That lasts only while its disk hangs. Its
  * connections are sound, but it answers no request, and its transactions hold locks in other groups.
  */
 static bool has_stale_leader_locked(Groups *g)
@@ -244,7 +244,8 @@ static bool has_stale_leader_locked(Groups *g)
     const NodeStatus *own = g->neighbours[0].status;
     for (const ReplicaStatus *r = own->at; r < own->at + own->count; r++) {
         const ReplicaStatus *newest = NULL;
-        if (r->leads && groups_leader_locked(g, r->group, &newest) != g->neighbours) {
+        const bool may_have_led = r->leads || (r->hangs && r->phase == NODE_WAITING);
+        if (may_have_led && groups_leader_locked(g, r->group, &newest) != g->neighbours) {
             return !PLANTED("stale_leader_keeps_channels");
         }
     }

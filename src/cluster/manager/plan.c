@@ -30,7 +30,7 @@ bool plan_is_fit(const Situation *s, const SurveyMember *member)
 
 static bool is_ready(const Situation *s, const SurveyMember *member)
 {
-    return plan_is_fit(s, member) && member->is_caught_up && !member->is_stopping;
+    return plan_is_fit(s, member) && member->health.may_lead && member->is_caught_up && !member->is_stopping;
 }
 
 static bool is_given_up(const Situation *s, const SurveyMember *member)
@@ -70,12 +70,15 @@ static uint32_t zone_mates(const Situation *s, const SurveyMember *member)
 static bool is_better(const Situation *s, const SurveyMember *m, const SurveyMember *than)
 {
     const uint32_t mates = zone_mates(s, m), other_mates = zone_mates(s, than);
-    return !m->is_voter && mates != other_mates ? mates < other_mates : lsn_lt(than->replayed, m->replayed);
+    if (!m->is_voter && mates != other_mates) {
+        return mates < other_mates;
+    }
+    return m->health.is_ok != than->health.is_ok ? m->health.is_ok : lsn_lt(than->replayed, m->replayed);
 }
 
 /*
- * The ready voter or learner, other than the leader, that has replayed the most; NULL = none. A learner is taken from the zone
- * with the fewest voters.
+ * The ready voter or learner, other than the leader, that is healthy and has replayed the most; NULL = none. A learner is taken
+ * from the zone with the fewest voters.
  */
 static const SurveyMember *best_ready(const Situation *s, bool voter)
 {

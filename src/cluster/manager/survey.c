@@ -1,6 +1,7 @@
 /*
  * cluster/manager/survey.c: makes a ClusterSurvey from Raft's status and the nodes' reports.
  */
+#include "cluster/health/health.h"
 #include "cluster/manager/manager_int.h"
 #include "settings/settings.h"
 
@@ -9,7 +10,7 @@ STATIC_ASSERT((int)SURVEY_ADDRESS_BYTES == (int)RAFT_ADDRESS_BYTES, "and their a
 STATIC_ASSERT((int)SURVEY_VERSION_BYTES == (int)NODE_VERSION_BYTES, "and their versions");
 STATIC_ASSERT((int)SURVEY_ZONE_BYTES == (int)NODE_ZONE_BYTES, "and their zones");
 
-enum { DOWN_AFTER_TIMEOUTS = 2, PROBE_TIMEOUT_US = 1000 * 1000, PROBES_BEFORE_GIVING_UP = 4 };
+enum { PROBE_TIMEOUT_US = 1000 * 1000, PROBES_BEFORE_GIVING_UP = 4 };
 
 static int64_t setting(const Manager *m, SettingId id)
 {
@@ -56,7 +57,6 @@ static void add_report(const NodeReport *report, SurveyMember *out)
     out->serves = report->phase == NODE_FOLLOWING || report->phase == NODE_PROMOTING || report->phase == NODE_LEADING;
     out->is_copying |= report->phase == NODE_JOINING || report->phase == NODE_COPYING;
     out->is_stopping = (report->flags & NODE_IS_STOPPING) != 0;
-    out->cannot_write |= (report->flags & (NODE_CANNOT_WRITE | NODE_IS_DAMAGED)) != 0;
     out->is_encrypted = (report->flags & NODE_IS_ENCRYPTED) != 0;
     out->replayed = report->replayed;
     out->sessions = report->sessions;
@@ -72,20 +72,20 @@ static void add_report(const NodeReport *report, SurveyMember *out)
     }
 }
 
-static void survey_one(Manager *m, const RaftPeerStatus *peer, int64_t down_after_us, SurveyMember *out)
+static void survey_one(Manager *m, const RaftPeerStatus *peer, Health health, SurveyMember *out)
 {
     const bool is_self = peer->member.id == cluster_node_id(m->node);
-    const bool has_left = peer->condition != RAFT_RUNNING && peer->condition != RAFT_STALLED;
     NodeReport report;
     int64_t age_us;
     *out = (SurveyMember){.id = (uint32_t)peer->member.id,
                           .is_voter = peer->member.voter,
-                          .is_up = is_self || (peer->heard && !has_left && peer->silent_us < down_after_us),
+                          .is_up = is_self || health != HEALTH_DOWN,
                           .is_caught_up = is_self || peer->caught_up,
                           .silent_us = peer->silent_us,
                           .term = peer->term,
                           .flushed = peer->flushed,
-                          .cannot_write = peer->condition == RAFT_STALLED};
+                          .health = health_for_survey(health),
+                          .cannot_write = health_traits(health)->has_fault};
     memcpy(out->address, peer->member.address, sizeof out->address);
     if (cluster_node_report(m->node, peer->member.id, &report, &age_us)) {
         add_report(&report, out);
@@ -96,12 +96,14 @@ static void survey_one(Manager *m, const RaftPeerStatus *peer, int64_t down_afte
 
 void manager_survey(Manager *m, ClusterSurvey *out_survey)
 {
-    const int64_t down_after_us = DOWN_AFTER_TIMEOUTS * setting(m, SETTING_cluster_election_timeout);
     const PeerStats traffic = peers_stats(m->peers);
     RaftStatus status;
+    GroupHealth health;
     raft_status(m->group, &status);
+    cluster_node_judge(m->node, &status, &health);
     *out_survey = (ClusterSurvey){.self = (uint32_t)cluster_node_id(m->node),
                                   .leader = (uint32_t)status.state.leader,
+                                  .leads = health_leads(&health),
                                   .term = status.state.term,
                                   .committed = status.state.committed,
                                   .voters_wanted = (uint32_t)setting(m, SETTING_cluster_replicas),
@@ -115,7 +117,7 @@ void manager_survey(Manager *m, ClusterSurvey *out_survey)
                                   .count = status.count};
     memcpy(out_survey->cluster, peers_identity(m->peers)->cluster, sizeof out_survey->cluster);
     for (uint32_t i = 0; i < status.count; i++) {
-        survey_one(m, &status.at[i], down_after_us, &out_survey->at[i]);
+        survey_one(m, &status.at[i], health.at[i].health, &out_survey->at[i]);
     }
 }
 

@@ -3,15 +3,18 @@
  */
 #include <inttypes.h>
 
+#include "base/planted.h"
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cluster/node/node_int.h"
 #include "storage/pool/damage.h"
 #include "storage/pool/health.h"
+#include "txn/replay/replay.h"
 
 enum {
     COMPLAIN_EVERY_US = 10 * 1000 * 1000,
-    STABLE_US = 60 * 1000 * 1000, /* after an engine has lasted so long, earlier failures no longer lengthen pauses */
+    CATCH_UP_US = 2 * 1000 * 1000, /* for an elected node to replay the rest, if another has less to do */
+    STABLE_US = 60 * 1000 * 1000,  /* after an engine has lasted so long, earlier failures no longer lengthen pauses */
 };
 
 typedef struct EngineRun {
@@ -19,6 +22,7 @@ typedef struct EngineRun {
     uint64_t term;        /* in which the engine may write; 0 = it never could */
     uint64_t depositions; /* RaftState, at that time */
     uint64_t leader;      /* the last one that the server log has named */
+    int64_t elected_us;   /* when the phase last became NODE_PROMOTING */
     int64_t next_hand_over_us;
     bool is_served;  /* the hook `ready` has succeeded */
     bool has_failed; /* for another reason than the loss of the lead */
@@ -175,6 +179,26 @@ static bool follower_has_failed(EngineRun *t)
     return t->has_failed;
 }
 
+/* N8. Nobody can write until an elected node has replayed its log, so readers must not hold that up. */
+static void set_promoting(EngineRun *t, bool promotes)
+{
+    if (promotes && cluster_node_phase(t->node) != NODE_PROMOTING) {
+        t->elected_us = os_monotonic_us();
+    }
+    txn_hurry_replay(engine_txns(t->node->engine), promotes && !PLANTED("promotion_waits_for_readers"));
+    node_set_phase(t->node, promotes ? NODE_PROMOTING : NODE_FOLLOWING);
+}
+
+static void resign_if_behind(EngineRun *t)
+{
+    GroupHealth g;
+    node_report(t->node);
+    cluster_node_health(t->node, &g);
+    if (os_monotonic_us() - t->elected_us >= CATCH_UP_US && health_should_yield(&g)) {
+        node_resign(t->node, &g);
+    }
+}
+
 /* Leaves t->term 0 if the node is not to lead yet, or no longer. */
 static Status promote(EngineRun *t, const RaftState *state, Error *err)
 {
@@ -182,9 +206,10 @@ static Status promote(EngineRun *t, const RaftState *state, Error *err)
     Ctx cx;
     ASSERT(t->term == 0 && state->established); /* N2 */
     node_context(node, err, &cx);
-    node_set_phase(node, NODE_PROMOTING);
+    set_promoting(t, true);
     const Status st = engine_wait_replayed(&cx, node->engine, state->committed, NODE_REPORT_EVERY_US);
     if (st != ST_OK) {
+        resign_if_behind(t);
         return ST_OK; /* The caller looks at the stop and at the engine, and comes again. */
     }
     if (!raft_allow_writes(node->group, state->term)) {
@@ -223,7 +248,8 @@ static NodeStep follow(EngineRun *t)
         name_leader(t, &state);
         err_clear(&err);
         if (!state.established) {
-            node_set_phase(node, NODE_FOLLOWING);
+            set_promoting(t, false);
+            probe_reads(node);
             node_attend(node, seen);
         } else if (promote(t, &state, &err) != ST_OK) {
             log_error(node->log, LOG_ERROR, &err, "taking the lead");
@@ -253,6 +279,16 @@ static void try_hand_over(EngineRun *t, SwitchoverKind kind, const char *reason)
         log_error(node->log, LOG_WARNING, &err, "handing the lead over");
     }
     t->next_hand_over_us = os_monotonic_us() + NODE_RETRY_US;
+}
+
+/* The monitor resigns if this takes too long, and at once if the disk hangs. */
+static void hand_over_if_unfit(EngineRun *t)
+{
+    GroupHealth g;
+    cluster_node_health(t->node, &g);
+    if (os_monotonic_us() >= t->next_hand_over_us && health_should_yield(&g) && g.own.health != HEALTH_DISK_HANGS) {
+        try_hand_over(t, SWITCHOVER_URGENT, health_traits(g.own.health)->name);
+    }
 }
 
 static NodeStep lead(EngineRun *t)
@@ -285,9 +321,7 @@ static NodeStep lead(EngineRun *t)
             t->has_failed = !is_deposed(t) && os_monotonic_us() - begin_us < NODE_RETRY_US;
             return STEP_NEXT_ENGINE;
         }
-        if (os_monotonic_us() >= t->next_hand_over_us && (node->watch.report.flags & NODE_CANNOT_WRITE) != 0) {
-            try_hand_over(t, SWITCHOVER_URGENT, "this node cannot write");
-        }
+        hand_over_if_unfit(t);
         node_attend(node, seen);
     }
 }

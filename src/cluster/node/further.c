@@ -19,6 +19,7 @@ void node_tell_entry(ClusterNode *node, const RaftStatus *status)
         *own = (ReplicaStatus){.id = cluster_node_id(node)};
     }
     own->phase = cluster_node_phase(node);
+    own->hangs = status != NULL && (monitor_findings(node) & NODE_HANGS) != 0;
     own->is_new = node->mark.id != own->id;
     own->leads = status != NULL && own->phase == NODE_LEADING && status->state.role == RAFT_LEADER;
     own->replayed = status != NULL ? node->watch.report.replayed : LSN_NONE;
@@ -26,7 +27,7 @@ void node_tell_entry(ClusterNode *node, const RaftStatus *status)
         const KeyringStatus keys = keyring_status(entry_log_keyring(node->entry_log));
         const bool has_same_members =
             own->member_count == status->count && own->members_index == status->state.members_index;
-        own->flags = node->watch.report.flags;
+        own->flags = monitor_published_flags(node);
         own->term = status->state.term;
         own->flushed = status->state.flushed;
         own->key_id = keys.key_id;

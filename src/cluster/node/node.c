@@ -139,7 +139,11 @@ static void node_free(ClusterNode *node)
     server_settings_free(node->settings);
     if (node->vfs != NULL && node->options.engine.vfs == NULL) {
         vfs_free(node->vfs);
+    } else if (node->vfs != NULL) {
+        vfs_set_meter(node->vfs, NULL);
     }
+    mutex_done(&node->monitor.mutex);
+    mutex_done(&node->monitor.basis_mutex);
     cond_done(&node->switched);
     mutex_done(&node->mutex);
     budget_done(&node->budget);
@@ -173,6 +177,8 @@ static ClusterNode *node_new(const NodeOptions *options)
         node->log = options->engine.log;
         budget_init(&node->budget, "node", options->engine.budget, 0, 0);
         mutex_init(&node->mutex, RANK_LEAF);
+        mutex_init(&node->monitor.mutex, RANK_NONE);
+        mutex_init(&node->monitor.basis_mutex, RANK_LEAF);
         cond_init(&node->switched);
         err_clear(&node->failure);
         node->entry = options->entry;
@@ -204,6 +210,7 @@ static Status prepare(ClusterNode *node, Error *err)
     Ctx cx;
     node_context(node, err, &cx);
     TRY(open_directory(node, err));
+    vfs_set_meter(node->vfs, monitor_meter(node));
     TRY(node_await_own_name(node, err));
     TRY(make_groups(node, err));
     node->entry = node->groups != NULL ? groups_home_entry(node->groups) : node->entry;

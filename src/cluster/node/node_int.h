@@ -15,6 +15,7 @@
 #include "cluster/join/identity_file.h"
 #include "cluster/manager/manager.h"
 #include "cluster/node.h"
+#include "cluster/node/monitor.h"
 #include "cluster/route/route.h"
 #include "raft/group.h"
 #include "session/replica/replica.h"
@@ -44,7 +45,7 @@ typedef struct MemberMark {
 /* What report.c remembers from one report to the next. */
 typedef struct NodeWatch {
     NodeReport report;
-    int64_t published_us, measured_us, cpu_us;
+    int64_t published_us, measured_us, probed_us, cpu_us;
     uint64_t refused_for_space; /* StoreHealth, of the present engine */
     int64_t cannot_write_until_us;
     uint64_t audit_failures;  /* of the engine, at the last look */
@@ -104,6 +105,7 @@ struct ClusterNode {
     int64_t retry_us; /* the next pause after a failure */
     bool has_untried_copy; /* It has discarded damaged data, and no engine has been ready since. */
     NodeWatch watch;
+    NodeMonitor monitor;
 
     Mutex mutex; /* RANK_LEAF. Guards changes of the two below. */
     Cond switched;
@@ -207,7 +209,7 @@ STATUS node_await_admission(Ctx *cx, ClusterNode *node);
 
 /* ---- report.c ---- */
 
-/* Publishes the report, tells the engine what the others have reported, and tells Raft whether this node should lead. */
+/* Publishes the report, and tells the engine what the others have reported. */
 void node_report(ClusterNode *node);
 void node_watch_store(ClusterNode *node); /* takes note of the engine's StoreHealth */
 void node_note_damage(ClusterNode *node);
@@ -215,8 +217,8 @@ void node_note_damage(ClusterNode *node);
 bool node_should_leave(ClusterNode *node);
 /* The report of another member that was heard within so many election timeouts, and that takes part in Raft. */
 bool node_recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t timeouts, NodeReport *out_report);
-/* Could this member take the lead now? *out_report is its report then. */
-bool node_may_succeed(ClusterNode *node, const RaftPeerStatus *peer, NodeReport *out_report);
 uint64_t node_best_successor(ClusterNode *node); /* 0 = there is none */
+/* Gives up the lead at once, and logs this node's health as the reason. Any thread. */
+void node_resign(ClusterNode *node, const GroupHealth *g);
 
 #endif

@@ -9,6 +9,7 @@ static void on_raft_change(void *node, unsigned what)
 {
     if ((what & ~(unsigned)RAFT_CHANGED_REPORT) != 0) {
         node_wake(node);
+        monitor_wake(node);
     }
 }
 
@@ -52,12 +53,14 @@ static Status open_replica(Ctx *cx, ClusterNode *node)
     node->members_index = UINT64_MAX;
     ASSERT(node->mark.id == options.id); /* N4 */
     TRY(raft_start(&options, cx->err, &node->group));
+    TRY(monitor_start(node, cx->err));
     copy_source_resume(node->copy_source, NULL);
     return ST_OK;
 }
 
 static void close_replica(ClusterNode *node)
 {
+    monitor_stop(node);
     copy_source_close(node->copy_source);
     raft_free(node->group);
     entry_log_close(node->entry_log);

@@ -16,7 +16,6 @@ enum {
     MEASURE_EVERY_US = 1000 * 1000,
     CANNOT_WRITE_FOR_US = 30 * 1000 * 1000, /* after the last write that failed */
     ALIVE_TIMEOUTS = 3, /* a follower that is silent for so many election timeouts is not waited for */
-    SHOULD_NOT_LEAD = NODE_CANNOT_WRITE | NODE_IS_STOPPING | NODE_IS_DAMAGED,
 };
 
 /* ---- the others ---- */
@@ -38,31 +37,18 @@ bool node_recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t t
            node_report_decode(peer->report, peer->report_len, out_report);
 }
 
-bool node_may_succeed(ClusterNode *node, const RaftPeerStatus *peer, NodeReport *out_report)
-{
-    return peer->member.voter && node_recent_report(node, peer, 1, out_report) && out_report->phase == NODE_FOLLOWING &&
-           (out_report->flags & SHOULD_NOT_LEAD) == 0;
-}
-
-static uint64_t best_successor(ClusterNode *node, const RaftStatus *status)
-{
-    uint64_t best = 0;
-    Lsn furthest = LSN_NONE;
-    for (uint32_t i = 0; i < status->count; i++) {
-        NodeReport report;
-        if (node_may_succeed(node, &status->at[i], &report) && (best == 0 || lsn_lt(furthest, report.replayed))) {
-            best = status->at[i].member.id;
-            furthest = report.replayed;
-        }
-    }
-    return best;
-}
-
 uint64_t node_best_successor(ClusterNode *node)
 {
-    RaftStatus status;
-    raft_status(node->group, &status);
-    return best_successor(node, &status);
+    GroupHealth g;
+    cluster_node_health(node, &g);
+    const MemberHealth *best = health_best_successor(&g);
+    return best != NULL ? best->id : 0;
+}
+
+void node_resign(ClusterNode *node, const GroupHealth *g)
+{
+    log_line(node->log, LOG_NOTICE, "giving up the lead at once: %s", health_traits(g->own.health)->name);
+    raft_resign(node->group, g->state.term);
 }
 
 static void heed_followers(ClusterNode *node, const RaftStatus *status)
@@ -102,16 +88,12 @@ bool node_should_leave(ClusterNode *node)
     if (since_us == 0 || os_monotonic_us() - since_us < node_setting(node, SETTING_cluster_election_timeout)) {
         return false;
     }
-    RaftStatus status;
+    GroupHealth g;
     uint32_t voters = 0, sound = 0;
-    raft_status(node->group, &status);
-    for (uint32_t i = 0; i < status.count; i++) {
-        const RaftPeerStatus *peer = &status.at[i];
-        NodeReport report;
-        voters += peer->member.voter;
-        sound += peer->member.voter && node_recent_report(node, peer, 1, &report) &&
-                 (report.phase == NODE_FOLLOWING || report.phase == NODE_LEADING) &&
-                 (report.flags & (NODE_IS_DAMAGED | NODE_CANNOT_WRITE)) == 0;
+    cluster_node_health(node, &g);
+    for (const MemberHealth *m = g.at; m < g.at + g.count; m++) {
+        voters += m->is_voter;
+        sound += m->is_voter && m->id != g.own.id && health_traits(m->fitness)->may_lead;
     }
     return 2 * sound > voters;
 }
@@ -219,11 +201,8 @@ void node_report(ClusterNode *node)
         (void)snprintf(report->zone, sizeof report->zone, "%.*s", (int)zone.len, zone.p);
     }
 
-    uint8_t bytes[NODE_REPORT_BYTES];
-    raft_publish(node->group, bytes, node_report_encode(report, bytes), is_urgent(&before, report));
-    /* A node that would have to recover first leaves the election to one that need not. */
-    raft_set_eligible(node->group,
-                      (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));
+    monitor_publish(node, report, has_engine && store_awaits_writes(engine_store(node->engine)),
+                    is_urgent(&before, report));
     raft_allow_leases(node->group, server_setting(node->settings, SETTING_cluster_read_leases).i != 0 &&
                                        node->format.stored >= feature_format(FEATURE_LEASES));
     raft_allow_rest(node->group, node->format.stored >= feature_format(FEATURE_IDLE_GROUPS));

@@ -6,6 +6,7 @@
 enum {
     AT_PHASE = 0,
     AT_FLAGS = 4,
+    AT_DELAYS = 6,
     AT_REPLAYED = 8,
     AT_OLDEST_SNAPSHOT = 16,
     AT_SESSIONS = 24,
@@ -20,11 +21,34 @@ enum {
 };
 STATIC_ASSERT(AT_VERSION + NODE_VERSION_BYTES == AT_ZONE, "the version is the last field of fixed size");
 
+enum { DELAY_BITS = 4 };
+STATIC_ASSERT(DISK_DELAY_MAX == (1 << DELAY_BITS) - 1 && IO_CLASSES * DELAY_BITS <= 16, "the delays fit their field");
+
+static uint16_t pack_delays(DiskDelays delays)
+{
+    unsigned bits = 0;
+    for (IoClass c = 0; c < IO_CLASSES; c++) {
+        bits |= (unsigned)delays.of[c] << (c * DELAY_BITS);
+    }
+    return (uint16_t)bits;
+}
+
+static DiskDelays unpack_delays(unsigned bits)
+{
+    DiskDelays delays = {0};
+    for (IoClass c = 0; c < IO_CLASSES; c++) {
+        delays.of[c] = bits >> (c * DELAY_BITS) & DISK_DELAY_MAX;
+    }
+    return delays;
+}
+
 size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES])
 {
     memset(out_bytes, 0, NODE_REPORT_BYTES);
     store_u32(out_bytes + AT_PHASE, report->phase);
-    store_u32(out_bytes + AT_FLAGS, report->flags);
+    ASSERT(report->flags <= UINT16_MAX);
+    store_u16(out_bytes + AT_FLAGS, (uint16_t)report->flags);
+    store_u16(out_bytes + AT_DELAYS, pack_delays(report->delays));
     store_u64(out_bytes + AT_REPLAYED, report->replayed.v);
     store_u64(out_bytes + AT_OLDEST_SNAPSHOT, report->oldest_snapshot.v);
     store_u32(out_bytes + AT_SESSIONS, report->sessions);
@@ -60,7 +84,8 @@ bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report
         return false;
     }
     *out_report = (NodeReport){.phase = (NodePhase)load_u32(bytes + AT_PHASE),
-                               .flags = load_u32(bytes + AT_FLAGS),
+                               .flags = load_u16(bytes + AT_FLAGS),
+                               .delays = unpack_delays(load_u16(bytes + AT_DELAYS)),
                                .replayed = {load_u64(bytes + AT_REPLAYED)},
                                .oldest_snapshot = {load_u64(bytes + AT_OLDEST_SNAPSHOT)},
                                .sessions = load_u32(bytes + AT_SESSIONS),

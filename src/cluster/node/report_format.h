@@ -3,13 +3,14 @@
  *
  *     offset  size                       offset  size
  *          0     4  phase                    32     4  cpu_permille
- *          4     4  flags                    36     2  format
+ *          4     4  flags, delays            36     2  format
  *          8     8  replayed                 38     2  newest_format
  *         16     8  oldest_snapshot          40     8  memory_bytes
  *         24     4  sessions                 48     8  disk_free_bytes
  *         28     4  processors               56    16  version
  *                                          72        zone, and a zero; absent if it is empty
  *
+ * The flags have 16 bits, and each of the three delays that follow has 4.
  * A program of format 3 sends zero for both formats. A later version of the program may append fields, which this one ignores.
  */
 #ifndef RDB_CLUSTER_NODE_REPORT_FORMAT_H

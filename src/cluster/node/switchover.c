@@ -28,18 +28,19 @@ static Status not_leading(ClusterNode *node, Error *err)
 
 static Status target_position(ClusterNode *node, uint64_t target, Error *err, Lsn *out_replayed)
 {
-    RaftPeerStatus peer;
-    NodeReport report;
+    GroupHealth g;
     if (engine_state(node->engine, NULL) != ST_OK) {
         return not_leading(node, err);
     }
-    if (!raft_peer_status(node->group, target, &peer) || !node_may_succeed(node, &peer, &report)) {
+    cluster_node_health(node, &g);
+    const MemberHealth *member = health_member(&g, target);
+    if (member == NULL || !health_may_succeed(&g, member)) {
         const Status st =
             err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "node %" PRIu64 " cannot take the lead", target);
         err_detail(err, "The new leader must be a voter that is up, has recovered, and can write.");
         return st;
     }
-    *out_replayed = report.replayed;
+    *out_replayed = member->report.replayed;
     return ST_OK;
 }
 

@@ -1,18 +1,17 @@
 /*
  * cluster/route/balance.c: the load balancer: which node serves a client or a statement.
  *
- * It goes by Raft's status and the nodes' reports. Both can be out of date, which costs time and nothing else: the chosen node checks
+ * It goes by the nodes' health and load. Both can be out of date, which costs time and nothing else: the chosen node checks
  * its own role, and every read passes a fence there.
  */
 #include "cluster/groups/groups.h"
+#include "cluster/health/health.h"
 #include "cluster/route/route_int.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
-#include "settings/settings.h"
 
 enum {
-    LAG_BYTES_MAX = 64 << 20, /* of a follower that gets readers */
-    SESSION_PERMILLE = 100,   /* a session weighs as much as a tenth of a busy processor */
+    SESSION_PERMILLE = 100, /* a session weighs as much as a tenth of a busy processor */
     PICKS_US = 2 * NODE_REPORT_EVERY_US,
 };
 
@@ -21,21 +20,6 @@ STATIC_ASSERT((int)RAFT_MEMBERS_MAX <= (int)CLUSTER_VIEW_NODES_MAX, "a view has 
 bool balance_leads(Router *r)
 {
     return raft_state(r->group).role == RAFT_LEADER && !engine_is_follower(r->engine);
-}
-
-static int64_t election_timeout_us(Router *r)
-{
-    const SettingId id = SETTING_cluster_election_timeout;
-    return setting_scaled(id, server_setting(cluster_node_settings(r->node), id).i);
-}
-
-static bool is_fit(Router *r, const RaftStatus *status, const RaftPeerStatus *peer, NodeReport *out_report)
-{
-    int64_t age_us = 0;
-    return peer->member.id != status->state.leader && peer->silent_us < election_timeout_us(r) &&
-           peer->condition == RAFT_RUNNING && cluster_node_report(r->node, peer->member.id, out_report, &age_us) &&
-           out_report->phase == NODE_FOLLOWING && (out_report->flags & NODE_IS_STOPPING) == 0 &&
-           out_report->replayed.v + LAG_BYTES_MAX >= status->state.committed.v;
 }
 
 static Pick *pick_of_locked(Router *r, uint32_t member_index, uint64_t node)
@@ -53,7 +37,7 @@ static uint64_t load_of(const NodeReport *report, uint32_t picks)
     return report->cpu_permille + (uint64_t)SESSION_PERMILLE * (report->sessions + picks) / processors;
 }
 
-static uint64_t least_loaded(Router *r, const RaftStatus *status, const bool *fit, const NodeReport *reports)
+static uint64_t least_loaded(Router *r, const GroupHealth *g)
 {
     const int64_t now_us = os_monotonic_us();
     Pick *best = NULL;
@@ -63,10 +47,11 @@ static uint64_t least_loaded(Router *r, const RaftStatus *status, const bool *fi
         memset(r->picks, 0, sizeof r->picks);
         r->picks_since_us = now_us;
     }
-    for (uint32_t i = 0; i < status->count; i++) {
-        Pick *pick = pick_of_locked(r, i, status->at[i].member.id);
-        const uint64_t load = fit[i] ? load_of(&reports[i], pick->count) : UINT64_MAX;
-        if (load < best_load || (fit[i] && load == best_load && pick->node == r->self)) {
+    for (uint32_t i = 0; i < g->count; i++) {
+        Pick *pick = pick_of_locked(r, i, g->at[i].id);
+        const bool is_fit = health_takes_readers(g, &g->at[i]);
+        const uint64_t load = is_fit ? load_of(&g->at[i].report, pick->count) : UINT64_MAX;
+        if (load < best_load || (is_fit && load == best_load && pick->node == r->self)) {
             best = pick;
             best_load = load;
         }
@@ -81,17 +66,13 @@ static uint64_t least_loaded(Router *r, const RaftStatus *status, const bool *fi
 
 uint64_t balance_follower(Router *r, bool is_sticky)
 {
-    RaftStatus status;
-    NodeReport reports[RAFT_MEMBERS_MAX];
-    bool fit[RAFT_MEMBERS_MAX] = {false};
+    GroupHealth g;
     uint64_t sticky = 0; /* this node, or else the one with the lowest id */
-    raft_status(r->group, &status);
-    for (uint32_t i = 0; i < status.count; i++) {
-        const uint64_t id = status.at[i].member.id;
-        fit[i] = is_fit(r, &status, &status.at[i], &reports[i]);
-        sticky = fit[i] && (sticky == 0 || id == r->self) ? id : sticky;
+    cluster_node_health(r->node, &g);
+    for (const MemberHealth *m = g.at; m < g.at + g.count; m++) {
+        sticky = health_takes_readers(&g, m) && (sticky == 0 || m->id == r->self) ? m->id : sticky;
     }
-    return is_sticky ? sticky : least_loaded(r, &status, fit, reports);
+    return is_sticky ? sticky : least_loaded(r, &g);
 }
 
 bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target)
@@ -113,7 +94,7 @@ bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_st
                                                      : 0;
     if (node == 0) { /* the leader also stands in for a replica */
         node = raft_state(r->group).leader;
-        if (node == 0 || (node == r->self && !balance_leads(r))) {
+        if (node == 0 || cluster_node_is_stranded(r->node) || (node == r->self && !balance_leads(r))) {
             return false;
         }
     }
@@ -139,12 +120,16 @@ void balance_view(void *router, ClusterView *out_view)
 {
     Router *r = router;
     RaftStatus status;
-    NodeReport report;
-    int64_t age_us = 0;
+    GroupHealth g;
     raft_status(r->group, &status);
+    cluster_node_judge(r->node, &status, &g);
     *out_view = (ClusterView){.self = r->self,
                               .leader = status.state.leader,
-                              .is_leader = balance_leads(r),
+                              .hears_leader = g.has_contact,
+                              .is_leader = health_leads(&g) && !engine_is_follower(r->engine),
+                              .is_fit_replica = health_takes_readers(&g, &g.own),
+                              .hangs = (g.basis.flags & NODE_HANGS) != 0,
+                              .is_drained = (g.own.report.flags & NODE_IS_STOPPING) != 0,
                               .offloaded = atomic_load(&r->offloaded),
                               .offloads_failed = atomic_load(&r->offloads_failed)};
     for (uint32_t i = 0; i < status.count; i++) {
@@ -152,13 +137,5 @@ void balance_view(void *router, ClusterView *out_view)
         if (peer->silent_us < CLUSTER_PATIENCE_US) {
             out_view->alive[out_view->n_alive++] = peer->member.id;
         }
-        if (peer->member.id == status.state.leader) {
-            out_view->hears_leader = peer->silent_us < election_timeout_us(r);
-        }
-        if (peer->member.id == r->self) {
-            out_view->is_fit_replica = is_fit(r, &status, peer, &report);
-        }
     }
-    out_view->is_drained =
-        cluster_node_report(r->node, r->self, &report, &age_us) && (report.flags & NODE_IS_STOPPING) != 0;
 }

@@ -3,8 +3,10 @@
  *
  * The request is one piece of a stream to the service "query". Each piece of the answer begins with a byte: ROWS, END, or ALIVE while
  * the follower computes. So the leader notices a follower that is lost, and the follower a leader that has stopped listening.
+ * ALIVE proves no progress, so with each the leader also looks at the follower's health.
  */
 #include "base/try.h"
+#include "cluster/health/health.h"
 #include "cluster/route/route_int.h"
 #include "peer/peer.h"
 #include "session/replica/offload.h"
@@ -16,7 +18,18 @@ static const char QUERY_SERVICE[] = "query";
 
 /* ---- the leader ---- */
 
-static Status receive_rows(Ctx *cx, PeerStream *stream, OffloadSink *sink, void *sink_arg)
+static Status check_follower(Ctx *cx, Router *r, uint64_t node)
+{
+    GroupHealth g;
+    cluster_node_health(r->node, &g);
+    const MemberHealth *follower = health_member(&g, node);
+    if (follower == NULL || !health_computes(follower)) {
+        return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "the node that runs the statement makes no progress");
+    }
+    return ST_OK;
+}
+
+static Status receive_rows(Ctx *cx, Router *r, PeerStream *stream, OffloadSink *sink, void *sink_arg)
 {
     for (;;) {
         Str piece = {0};
@@ -27,6 +40,9 @@ static Status receive_rows(Ctx *cx, PeerStream *stream, OffloadSink *sink, void 
         }
         if (kind != PIECE_ROWS && kind != PIECE_ALIVE) {
             return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid answer from another node");
+        }
+        if (kind == PIECE_ALIVE) {
+            TRY(check_follower(cx, r, peer_stream_node(stream)));
         }
         TRY(sink(sink_arg, (Str){piece.p + 1, piece.len - 1}));
     }
@@ -42,7 +58,7 @@ static Status route_query(void *router, Ctx *cx, Str request, OffloadSink *sink,
     }
     Status st = peer_stream_open(cx, r->peers, node, QUERY_SERVICE, SILENCE_US, &stream);
     st = st == ST_OK ? peer_stream_send(cx, stream, &request, 1) : st;
-    st = st == ST_OK ? receive_rows(cx, stream, sink, sink_arg) : st;
+    st = st == ST_OK ? receive_rows(cx, r, stream, sink, sink_arg) : st;
     peer_stream_close(stream);
     atomic_fetch_add(st == ST_OK ? &r->offloaded : &r->offloads_failed, 1);
     return st;

@@ -128,6 +128,11 @@ static bool takes_clients(void *router)
     return !cluster_node_is_vacating(r->node) && !engine_is_held(r->engine);
 }
 
+static bool is_stranded(void *router)
+{
+    return cluster_node_is_stranded(((Router *)router)->node);
+}
+
 static bool leads_open_group(void *router, uint64_t node)
 {
     const Router *r = router;
@@ -239,6 +244,7 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .attach = attach,
                                     .confirm = confirm,
                                     .choose = balance_choose,
+                                    .is_stranded = is_stranded,
                                     .takes_clients = takes_clients,
                                     .leads_open_group = leads_open_group,
                                     .hand_back = hand_back,

@@ -14,7 +14,7 @@ static void write_leadership(Engine *e, const ClusterSurvey *s, StrBuf *out)
 {
     metrics_write_gauge(out, "rustdb_cluster_node_id", "The id of this node.", s->self);
     metrics_write_gauge(out, "rustdb_cluster_is_leader", "1 if this node takes writes.",
-                        s->leader == s->self && !engine_is_follower(e));
+                        s->leads && !engine_is_follower(e));
     metrics_write_gauge(out, "rustdb_cluster_has_leader", "1 if this node knows a leader.", s->leader != 0);
     metrics_write_gauge(out, "rustdb_cluster_term", "Raft's term.", (double)s->term);
     metrics_write_counter(out, "rustdb_cluster_elections_total", "Leaders that this node has seen come.",
@@ -23,10 +23,10 @@ static void write_leadership(Engine *e, const ClusterSurvey *s, StrBuf *out)
 
 static void write_majority(const ClusterSurvey *s, StrBuf *out)
 {
-    int voters = 0, voters_up = 0, up = 0;
+    int voters = 0, acknowledging = 0, up = 0;
     for (uint32_t i = 0; i < s->count; i++) {
         voters += s->at[i].is_voter;
-        voters_up += s->at[i].is_voter && s->at[i].is_up;
+        acknowledging += s->at[i].is_voter && s->at[i].health.acknowledges;
         up += s->at[i].is_up;
     }
     const int majority = voters / 2 + 1;
@@ -36,14 +36,15 @@ static void write_majority(const ClusterSurvey *s, StrBuf *out)
     metrics_write_gauge(out, "rustdb_cluster_voters", "Members that vote.", voters);
     metrics_write_gauge(out, "rustdb_cluster_voters_wanted", "The setting cluster_replicas.", s->voters_wanted);
     metrics_write_gauge(out, "rustdb_cluster_failure_tolerance",
-                        "How many more voters may fail; negative if there is no majority.", voters_up - majority);
+                        "How many more voters may fail; negative if there is no majority.", acknowledging - majority);
 }
 
 static void write_lag(const ClusterSurvey *s, StrBuf *out)
 {
-    enum { UP, BYTES, SECONDS, FAMILIES };
+    enum { UP, HEALTHY, BYTES, SECONDS, FAMILIES };
     static const char *const families[FAMILIES][2] = {
         [UP] = {"rustdb_cluster_member_up", "1 if the member answers."},
+        [HEALTHY] = {"rustdb_cluster_member_healthy", "1 if rustdb_health shows the member as ok."},
         [BYTES] = {"rustdb_cluster_replay_lag_bytes", "Committed log that the member has not replayed."},
         [SECONDS] = {"rustdb_cluster_replay_lag_seconds",
                      "Age of the oldest commit that the member has not replayed."}};
@@ -52,11 +53,12 @@ static void write_lag(const ClusterSurvey *s, StrBuf *out)
         for (uint32_t i = 0; i < s->count; i++) {
             const SurveyMember *m = &s->at[i];
             const double values[FAMILIES] = {[UP] = m->is_up,
+                                             [HEALTHY] = m->health.is_ok,
                                              [BYTES] = (double)(lsn_max(s->committed, m->replayed).v - m->replayed.v),
                                              [SECONDS] = (double)m->replay_lag_us / 1e6};
             char id[sizeof "4294967295"];
             (void)snprintf(id, sizeof id, "%u", m->id);
-            if (family == UP || (m->is_up && m->serves)) {
+            if (family == UP || family == HEALTHY || (m->is_up && m->serves)) {
                 metrics_write_sample(out, families[family][0], "node", id, values[family]);
             }
         }

@@ -1,5 +1,6 @@
 /*
- * distributed/roster/replicas.c: the replicas of all groups: the rows of rustdb_replicas, and the metrics of further groups.
+ * distributed/roster/replicas.c: the replicas of all groups: the rows of rustdb_replicas and rustdb_health, and the metrics of
+ * further groups.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +12,7 @@
 #include "session/core.h"
 #include "session/replica/replica.h"
 
-enum { OID_GET_REPLICAS = 15429 };
+enum { OID_GET_REPLICAS = 15429, OID_GET_HEALTH = 16291 };
 
 typedef struct Reading {
     GroupRows *take;
@@ -49,12 +50,13 @@ Status cluster_leader_address(Ctx *cx, const Engine *e, uint32_t group, Arena *h
     return st;
 }
 
-/* ---- rustdb_replicas ---- */
+/* ---- rustdb_replicas and rustdb_health ---- */
 
 typedef struct Listing {
     FnCtx *fx;
     SrfState *state;
     Engine *engine;
+    Status (*add)(const struct Listing *l, GroupId group, const GroupReplica *r);
 } Listing;
 
 static Status add_replica(const Listing *l, GroupId group, const GroupReplica *r)
@@ -70,14 +72,21 @@ static Status add_replica(const Listing *l, GroupId group, const GroupReplica *r
     return srf_add(l->fx, l->state, cells);
 }
 
+static Status add_health(const Listing *l, GroupId group, const GroupReplica *r)
+{
+    const StrView health = strview_make(r->health.name, (uint32_t)strlen(r->health.name));
+    const void *cells[] = {&group, r->node != 0 ? &r->node : NULL, &health};
+    return srf_add(l->fx, l->state, cells);
+}
+
 static Status add_home(const Listing *l)
 {
     ClusterSurvey survey;
     const uint32_t count = cluster_survey(l->engine, &survey) ? survey.count : 0;
     for (const SurveyMember *m = survey.at; m < survey.at + count; m++) {
         const GroupReplica r = {m->id, m->is_voter, m->id == survey.leader, m->is_up, m->term, m->flushed, m->replayed,
-                                0};
-        TRY(add_replica(l, GROUP_HOME, &r));
+                                0,     m->health};
+        TRY(l->add(l, GROUP_HOME, &r));
     }
     return ST_OK;
 }
@@ -93,30 +102,43 @@ static Status add_groups(void *arg, Ctx *cx, const CatGroup *rows, uint32_t coun
             cluster->groups->survey(cluster->groups_arg, rows[i].id, &survey);
         }
         for (uint32_t k = 0; k < survey.count; k++) {
-            TRY(add_replica(l, rows[i].id, &survey.at[k]));
+            TRY(l->add(l, rows[i].id, &survey.at[k]));
         }
     }
     return ST_OK;
 }
 
-static Status get_replicas(FnCtx *fx, SrfState *state, const void *const *values)
+static Status list_replicas(Listing l, const char *view)
 {
+    FnCtx *fx = l.fx;
     Session *s = fx->cx->session;
-    (void)values;
     if (s == NULL) {
         return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
                        fx->call->fn->name);
     }
-    Listing l = {fx, state, s->engine};
+    l.engine = s->engine;
     Reading reading = {add_groups, &l};
-    TRY(cluster_require_home(fx->cx, s->engine, "rustdb_replicas"));
+    TRY(cluster_require_home(fx->cx, s->engine, view));
     TRY(add_home(&l));
     return has_groups(s->engine) ? read_rows(&reading, fx->cx, &s->view) : ST_OK;
 }
 
+static Status get_replicas(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    (void)values;
+    return list_replicas((Listing){.fx = fx, .state = state, .add = add_replica}, "rustdb_replicas");
+}
+
+static Status get_health(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    (void)values;
+    return list_replicas((Listing){.fx = fx, .state = state, .add = add_health}, "rustdb_health");
+}
+
 void cluster_replicas_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = OID_GET_REPLICAS, .rows = get_replicas, .flags = FN_READS_SESSION}};
+    static const SrfDef srfs[] = {{.fn = OID_GET_REPLICAS, .rows = get_replicas, .flags = FN_READS_SESSION},
+                                  {.fn = OID_GET_HEALTH, .rows = get_health, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
 }
 
@@ -133,20 +155,20 @@ typedef struct GroupFigures {
 
 static void measure(const GroupSurvey *survey, uint64_t self, double out[FAMILIES])
 {
-    int voters = 0, voters_up = 0;
+    int voters = 0, acknowledging = 0;
     Lsn furthest = LSN_NONE, hindmost = LSN_MAX;
     for (const GroupReplica *r = survey->at; r < survey->at + survey->count; r++) {
         out[HAS_LEADER] += r->leads;
         out[IS_LEADER] += r->leads && r->node == self;
         out[AWAITED] += r->leads ? r->awaited_clients : 0;
         voters += r->is_voter;
-        voters_up += r->is_voter && r->is_up;
+        acknowledging += r->is_voter && r->health.acknowledges;
         furthest = lsn_max(furthest, r->replayed);
         hindmost = r->is_up && r->replayed.v != LSN_NONE.v ? lsn_min(hindmost, r->replayed) : hindmost;
     }
     const int majority = voters / 2 + 1;
     out[VOTERS] = voters;
-    out[TOLERANCE] = voters_up - majority;
+    out[TOLERANCE] = acknowledging - majority;
     out[LAG_BYTES] = lsn_lt(hindmost, furthest) ? (double)(furthest.v - hindmost.v) : 0;
 }
 

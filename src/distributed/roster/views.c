@@ -87,7 +87,7 @@ static Status capabilities_of(const Listing *l, const SurveyMember *member, StrV
     } all[] = {{m->serves, "read"},
                {m->serves && m->id == l->survey.leader && !m->cannot_write, "write"},
                {m->is_voter, "vote"},
-               {m->is_voter && m->serves && !m->is_stopping && !m->cannot_write, "lead"},
+               {m->is_voter && m->health.may_lead && !m->is_stopping, "lead"},
                {describes && m->is_encrypted, "encrypted"},
                {describes, processors},
                {describes, version},

@@ -37,9 +37,10 @@ typedef struct ClusterRead {
 typedef struct ClusterView {
     uint64_t self;
     uint64_t leader;     /* 0 = unknown */
-    bool hears_leader;   /* within the election timeout; a leader hears itself */
-    bool is_leader;      /* and takes writes */
-    bool is_fit_replica; /* it follows closely enough to be given readers */
+    bool hears_leader;   /* within the election timeout; a leader must hear a majority */
+    bool is_leader;      /* and could commit now */
+    bool is_fit_replica; /* it is a follower, and healthy enough to be given readers */
+    bool hangs;          /* its disk does */
     bool is_drained;
     uint64_t offloaded, offloads_failed; /* statements of this engine that a follower has computed, and has failed to */
     uint32_t n_alive;
@@ -75,6 +76,8 @@ typedef struct ServerCluster {
      * one for `route`. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
      */
     bool (*choose)(void *arg, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
+    /* True: this node has long been without a leader, so clients are refused without the usual wait. */
+    bool (*is_stranded)(void *arg);
     /* False: new clients must go to another server, and so should the sessions that can move. */
     bool (*takes_clients)(void *arg);
     /* Does that node lead a further group which would serve a client with CLUSTER_ROUTE_ANY? Only home's server asks. */
@@ -101,6 +104,8 @@ bool server_ends_pinned(const Server *s);
  * Otherwise why not, as a static string. A single server counts as a leader.
  */
 const char *server_why_unready(const Server *s, ClusterRoute route);
+/* Second descriptors of the listening sockets, as many as can be had. Closing them leaves the sockets open. */
+void server_share_listeners(const Server *s, Listeners *out_listeners);
 /* server_drain for the servers of the node's further groups, and the number of their connections. */
 void server_drain_groups(Server *s);
 uint32_t server_group_connection_count(Server *s);

@@ -155,7 +155,7 @@ Status fence_pass(Connection *c, Error *err)
         return ST_OK;
     }
     const int64_t now_us = os_monotonic_us();
-    if (now_us >= f->until_us) {
+    if (now_us >= f->until_us || (!f->read.has_lsn && ops->is_stranded(ops->arg))) {
         return refuse(c, err);
     }
     if (f->read.has_lsn) {

@@ -1,6 +1,8 @@
 /*
  * net/cluster/member.c: a server as a member of a cluster: what its clock looks at, and its end when the engine is deposed.
  */
+#include <fcntl.h>
+
 #include "base/metrics_text.h"
 #include "net/server_int.h"
 
@@ -35,12 +37,15 @@ const char *server_why_unready(const Server *s, ClusterRoute route)
     if (view.is_drained) {
         return "this node is drained";
     }
+    if (view.hangs && !view.is_leader) {
+        return "the disk of this node does not answer";
+    }
     if (!view.hears_leader) {
         return "the cluster has no leader that this node can reach";
     }
     return route == CLUSTER_ROUTE_LOCAL || view.is_fit_replica ? NULL
            : view.is_leader                                    ? "this node is not a replica"
-                            : "this node is too far behind the leader of the cluster";
+                            : "this node is too far behind the leader, or its disk is slow or full";
 }
 
 static void drain_group(void *arg, uint32_t group, Server *s)
@@ -180,6 +185,18 @@ void server_depose(Server *s)
     (void)member_depose(s);
     connections_each(s, poke, NULL);
     server_interrupt_all(s);
+}
+
+void server_share_listeners(const Server *s, Listeners *out_listeners)
+{
+    *out_listeners = (Listeners){.port = s->listen.port};
+    for (const NetListener *l = s->listen.v; l < s->listen.v + s->listen.n; l++) {
+        const int fd = fcntl(l->fd, F_DUPFD_CLOEXEC, 0);
+        if (fd >= 0) {
+            out_listeners->v[out_listeners->n++] =
+                (NetListener){.fd = fd, .lock_fd = -1, .fd_limit = l->fd_limit, .addr = l->addr};
+        }
+    }
 }
 
 void connection_abandon(Connection *c)

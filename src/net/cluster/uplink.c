@@ -297,7 +297,8 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         return ST_OK;
     }
     const int64_t now_us = os_monotonic_us();
-    if (order->waits_on || now_us < order->since_us + CLUSTER_PATIENCE_US) {
+    const bool has_hope = is_chosen || !ops->is_stranded(ops->arg);
+    if (order->waits_on || (has_hope && now_us < order->since_us + CLUSTER_PATIENCE_US)) {
         /* Clients that all woke at once would leave the turns unused in between. */
         const int64_t spread_us = DIAL_AGAIN_US * (int64_t)(c->slot % DIALS_MAX) / DIALS_MAX;
         task_wake_at(c, now_us + (is_chosen ? DIAL_AGAIN_US + spread_us : CHOOSE_AGAIN_US));

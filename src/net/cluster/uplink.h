@@ -38,7 +38,8 @@ typedef struct UplinkOrder {
 /*
  * Finds the node for the client's route. ST_OK: Connection.uplink leads to it, or is NULL if this server serves the client,
  * or the connection is closed because another server of this node has taken its socket.
- * ST_WOULD_BLOCK: SIGNAL_WAKE follows; call again then. Fails with 57P03 (cannot_connect_now) after CLUSTER_PATIENCE_US.
+ * ST_WOULD_BLOCK: SIGNAL_WAKE follows; call again then. Fails with 57P03 (cannot_connect_now) after CLUSTER_PATIENCE_US,
+ * or when the node is stranded.
  */
 STATUS uplink_find(Connection *c, const UplinkOrder *order, Error *err);
 /* Makes Connection.uplink lead to this server, in one attempt. */

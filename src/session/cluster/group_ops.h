@@ -16,6 +16,7 @@ typedef struct GroupReplica {
     uint64_t term;
     Lsn flushed, replayed;
     uint32_t awaited_clients; /* of a leader: those who must leave before its lead moves or its group retires */
+    SurveyHealth health;
 } GroupReplica;
 
 typedef struct GroupSurvey {

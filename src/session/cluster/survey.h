@@ -20,6 +20,13 @@ enum {
     SURVEY_ZONE_BYTES = 64,
 };
 
+/* The judgement of cluster/health, for the layers below it. */
+typedef struct SurveyHealth {
+    const char *name; /* static */
+    bool is_ok, may_lead;
+    bool acknowledges; /* it counts for the failure tolerance */
+} SurveyHealth;
+
 typedef struct SurveyMember {
     uint32_t id;
     char address[SURVEY_ADDRESS_BYTES];
@@ -27,6 +34,7 @@ typedef struct SurveyMember {
     bool is_up;        /* it has spoken within two election timeouts */
     bool is_caught_up; /* it has synced what was committed an election timeout ago */
     int64_t silent_us;
+    SurveyHealth health;
 
     /* The rest is what it has said last, and zero if it has said nothing since this node started. */
     uint64_t term;
@@ -36,7 +44,7 @@ typedef struct SurveyMember {
     bool serves;       /* it has an open engine */
     bool is_copying;   /* it receives a base copy */
     bool is_stopping;  /* or draining: it wants neither clients nor the lead */
-    bool cannot_write; /* its disk is full or fails, or it has met damage */
+    bool cannot_write; /* its disk is full, fails or hangs, or it has met damage */
     bool is_encrypted;
     uint32_t sessions, processors, cpu_permille;
     uint64_t memory_bytes, disk_free_bytes;
@@ -48,6 +56,7 @@ typedef struct SurveyMember {
 typedef struct ClusterSurvey {
     uint8_t cluster[SURVEY_CLUSTER_BYTES];
     uint32_t self, leader; /* leader: 0 = unknown */
+    bool leads;            /* this node does, and could commit now */
     uint64_t term;
     Lsn committed; /* as far as this node knows */
     uint32_t voters_wanted;

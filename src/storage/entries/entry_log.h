@@ -224,7 +224,7 @@ void entry_log_taken(EntryLog *log);
  * [Raft] This node no longer leads in `term`. To be called before anything of the Ready that says so is appended or committed.
  * No store can lead in this or an earlier term afterwards. One that does is stopped as by store_stop: its waiters learn that
  * their position is not durable, which here means that the outcome is unknown, and StoreHooks.failed is called on this thread.
- * A store that follows is not affected.
+ * A store that follows is not affected. Another thread may call it earlier; it waits for no I/O.
  */
 void entry_log_end_term(EntryLog *log, uint64_t term);
 

@@ -14,5 +14,7 @@ typedef struct StoreHealth {
 } StoreHealth;
 
 StoreHealth store_health(Store *s); /* any thread; takes no lock */
+/* Do operations wait for the disk: for clean frames, for a checkpoint, or for a file to grow? Any thread; does not wait. */
+bool store_awaits_writes(Store *s);
 
 #endif

@@ -128,7 +128,7 @@ void throttle_end(Store *s)
     atomic_store(&s->checkpointer.allowed_bytes, 0);
 }
 
-static bool is_too_long(Store *s)
+bool throttle_holds(Store *s)
 {
     const uint64_t allowed_bytes = atomic_load(&s->checkpointer.allowed_bytes);
     return allowed_bytes != 0 && wal_length_bytes(s) >= allowed_bytes;
@@ -136,13 +136,13 @@ static bool is_too_long(Store *s)
 
 Status throttle_wait(Ctx *cx, Store *s)
 {
-    while (is_too_long(s) && !writer_is_caller(cx, s)) {
+    while (throttle_holds(s) && !writer_is_caller(cx, s)) {
         TRY(store_state(s, cx->err));
         TRY(ctx_poll(cx));
         SYNC_POINT("checkpoint.throttled");
         ctx_wait_begin(cx, WAIT_CHECKPOINT);
         mutex_lock(&s->job_mutex);
-        if (is_too_long(s)) {
+        if (throttle_holds(s)) {
             (void)cond_wait_for(&s->checkpoint_cond, &s->job_mutex, INTERRUPT_LOOK_US);
         }
         mutex_unlock(&s->job_mutex);

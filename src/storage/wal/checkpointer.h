@@ -33,6 +33,7 @@ static inline bool throttle_is_on(const Store *s)
 {
     return atomic_load_explicit(&s->checkpointer.allowed_bytes, memory_order_relaxed) != 0;
 }
+bool throttle_holds(Store *s); /* would throttle_wait wait? */
 /* Returns when the log may grow. Heeds interrupts. */
 STATUS throttle_wait(Ctx *cx, Store *s);
 

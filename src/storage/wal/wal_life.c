@@ -156,11 +156,16 @@ void wal_tell(Wal *w)
     wal_run_waiters(w);
 }
 
+/*
+ * A store on a borrowed log must stop even while the Raft thread holds flush_mutex in a sync that hangs. Its durable LSN
+ * does not move under that mutex, so any other one serves to choose the first failure.
+ */
 Status wal_fail(Wal *w, const char *doing, Error *err)
 {
-    mutex_lock(&w->flush_mutex);
+    Mutex *mutex = w->entries != NULL ? &w->wait_mutex : &w->flush_mutex;
+    mutex_lock(mutex);
     const Status st = wal_fail_locked(w, doing, err);
-    mutex_unlock(&w->flush_mutex);
+    mutex_unlock(mutex);
     wal_tell(w);
     return st;
 }

@@ -63,6 +63,11 @@ void txn_set_replay_delay(TxnSystem *ts, int64_t delay_us)
     }
 }
 
+void txn_hurry_replay(TxnSystem *ts, bool hurries)
+{
+    atomic_store(&ts->replayer->promoting, hurries);
+}
+
 int64_t txn_replay_deadline_us(TxnSystem *ts)
 {
     Replayer *r = ts->replayer;

@@ -66,7 +66,7 @@ static Status take_over_locked(Ctx *cx, TxnSystem *ts)
 static Status replay_to(Ctx *cx, TxnSystem *ts, Lsn end)
 {
     Replayer *r = ts->replayer;
-    atomic_store(&r->promoting, true);
+    txn_hurry_replay(ts, true);
     TRY(r->started ? ST_OK : txn_replay_start(cx, ts));
     TRY(txn_wait_replayed(cx, ts, end, -1));
     replay_join(ts);

@@ -130,6 +130,8 @@ STATUS txn_wait_replayed(Ctx *cx, TxnSystem *ts, Lsn lsn, int64_t timeout_us);
  * still sees, replay waits so long and then cancels the snapshot: its next read fails with 40001. Any thread.
  */
 void txn_set_replay_delay(TxnSystem *ts, int64_t delay_us);
+/* While set, replay waits for no reader. For a node that has been elected, and must replay the rest. Any thread. */
+void txn_hurry_replay(TxnSystem *ts, bool hurries);
 /*
  * For a hook that has to wait for readers: the monotonic time at which it should cancel them; INT64_MAX is never. All
  * waits since replay last caught up share one delay, and a promotion ends it, so ask again while waiting.

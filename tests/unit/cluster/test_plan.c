@@ -33,7 +33,7 @@ static SurveyMember *member(World *w, uint32_t id)
 static void set_up(World *w, uint32_t id, bool is_up)
 {
     SurveyMember *m = member(w, id);
-    m->is_up = m->is_caught_up = is_up;
+    m->is_up = m->is_caught_up = m->health.may_lead = is_up;
     m->serves = m->has_report = true;
     m->silent_us = 0;
 }

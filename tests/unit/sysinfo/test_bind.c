@@ -52,6 +52,7 @@ static const SrfDef registered_above[] = {
     {.fn = 16165}, /* rustdb_get_zones */
     {.fn = 16260}, /* rustdb_get_subscriptions */
     {.fn = 16330}, /* rustdb_get_node_settings */
+    {.fn = 16291}, /* rustdb_get_health */
 };
 
 static void every_system_view_binds(void **state)

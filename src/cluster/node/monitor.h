@@ -1,0 +1,55 @@
+/*
+ * cluster/node/monitor.h: the thread that watches a replica's progress, and acts on its health (../health/README.md).
+ *
+ * The node's thread and the Raft thread both wait for the disk at times. The monitor never does, and it uses no engine.
+ */
+#ifndef RDB_CLUSTER_NODE_MONITOR_H
+#define RDB_CLUSTER_NODE_MONITOR_H
+
+#include "cluster/health/health.h"
+#include "os/thread.h"
+
+/* A part of its node. The thread runs as long as the node's RaftGroup. */
+typedef struct NodeMonitor {
+    IoMeter meter; /* that of home serves all replicas of the node */
+    OsThread *thread;
+    _Atomic uint32_t events, intr;
+    _Atomic bool is_left_out; /* health_is_left_out */
+    _Atomic bool is_stranded; /* that, or it has heard no leader for as long as a client would wait */
+
+    Mutex basis_mutex; /* RANK_LEAF */
+    HealthBasis basis; /* changes under both mutexes */
+
+    Mutex mutex;       /* guards the rest; held around raft_publish, so it has no rank */
+    NodeReport report; /* the last one of the node's thread */
+    int64_t reported_us;
+    bool awaits_writes;
+} NodeMonitor;
+
+/* ---- monitor.c ---- */
+
+IoMeter *monitor_meter(ClusterNode *node);
+STATUS monitor_start(ClusterNode *node, Error *err);
+void monitor_stop(ClusterNode *node); /* also if it has not started */
+void monitor_wake(ClusterNode *node); /* any thread */
+/* Publishes the report with the monitor's findings, now and whenever those change. `awaits_writes`: as in DiskSample. */
+void monitor_publish(ClusterNode *node, const NodeReport *report, bool awaits_writes, bool is_urgent);
+uint32_t monitor_published_flags(ClusterNode *node);
+uint32_t monitor_findings(ClusterNode *node); /* HealthBasis.flags */
+
+/* ---- probes.c ---- */
+
+typedef enum TermAnswer {
+    TERM_LASTS,
+    TERM_HAS_ENDED,
+    TERM_UNKNOWN, /* the voters that have not answered could have elected another leader */
+} TermAnswer;
+
+void probe_serve_terms(ClusterNode *node);
+void probe_withdraw_terms(ClusterNode *node);
+/* Asks the other voters, without the Raft thread. It waits up to a second for each. */
+TermAnswer probe_term(Ctx *cx, ClusterNode *node, const GroupHealth *g);
+/* On a follower's own thread: reads from the disk once a second, while its reads or those of the leader are slow. */
+void probe_reads(ClusterNode *node);
+
+#endif

@@ -1,0 +1,215 @@
+#!/usr/bin/python3
+"""Nodes that answer but make no progress: hung, slow and full disks, a cut link, and long reports. Speaks TAP.
+
+    tests/wire/test_cluster_health.py PROGRAM [all] [shards]
+
+It needs tests/isolation/machine_faults.so beside the program."""
+import contextlib
+import pathlib
+import re
+import struct
+import sys
+import time
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(TESTS), str(TESTS / "unit/build")]
+import tap  # noqa: E402
+import web  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+FOR_EVER = 10_000
+SETTINGS = ("buffer_pool_size=4MB", "io_uring=off", "freeze_after=-1", "max_standby_streaming_delay=-1")
+SCAN = "SELECT count(*) FROM wide WHERE filling <> ''"  # more than the buffer pool holds
+
+
+def set_disk(node, is_full=False, sync=0, data_sync=0, read=0):
+    """The delays are in seconds."""
+    with pathlib.Path(node.folder, "machine").open("r+b") as file:
+        file.write(struct.pack("5q", 0, is_full, *(int(seconds * 1e6) for seconds in (sync, data_sync, read))))
+
+
+@contextlib.contextmanager
+def disks(*nodes, **faults):
+    try:
+        for node in nodes:
+            set_disk(node, **faults)
+        yield
+    finally:
+        for node in nodes:
+            set_disk(node)
+
+
+class FaultyCluster(Cluster):
+    def __init__(self, program, *settings):
+        super().__init__(program, *(word for s in SETTINGS + settings for word in ("--set", s)), proxied=True)
+        self.preload = pathlib.Path(self.program).parent / "tests/isolation/machine_faults.so"
+        assert self.preload.exists(), f"{self.preload} is not built"
+
+    def new_node(self, *options, data=None):
+        node = super().new_node(*options, data=data)
+        node.id = len(self.nodes)
+        node.environment = {"LD_PRELOAD": str(self.preload), "MACHINE_FAULTS": f"{node.folder}/machine"}
+        pathlib.Path(node.folder, "machine").write_bytes(bytes(40))
+        return node
+
+    def make_tables(self, has_shards):
+        placement = "WITH (distributed_by = 'n', shards = 3)" if has_shards else ""
+        self.leader().rows(f"""CREATE TABLE t (n int) {placement}; CREATE TABLE reported (n int);
+            CREATE TABLE wide AS SELECT repeat(md5(g::text), 30) AS filling FROM generate_series(1, 7000) g""")
+
+
+def ready(node, role=None):
+    return web.request(node, "GET", "/ready" + (f"?role={role}" if role else ""), user=None).status == 200
+
+
+def metric(node, name):
+    return float(re.search(f"(?m)^rustdb_cluster_{name} (.*)", web.request(node, "GET", "/metrics").text)[1])
+
+
+def commit(node):
+    return node.rows("INSERT INTO t SELECT generate_series(1, 9) RETURNING n")
+
+
+def health(observer, node):
+    return observer.rows(f"SELECT health FROM rustdb_health WHERE group_id = 1 AND node = {node.id}")[0][0]
+
+
+def sqlstate(action):
+    try:
+        action()
+    except PgError as error:
+        return error.sqlstate
+    return None
+
+
+def healthy():
+    """The leader, and the two followers."""
+    node = cluster.nodes[0]
+    wait_until(lambda: commit(node) and not node.rows("SELECT FROM rustdb_health WHERE health <> 'ok'"), "health")
+    cluster.settle()
+    return cluster.leader(), *cluster.followers()
+
+
+def is_replaced(leader, *others):
+    return any(ready(node, "leader") for node in others) and not ready(leader, "leader") and commit(others[0])
+
+
+def a_leader_whose_wal_hangs_lets_its_clients_go():
+    leader, *others = healthy()
+    with contextlib.closing(leader.connect(timeout=90)) as client, disks(leader, sync=FOR_EVER):
+        assert sqlstate(lambda: client.query("INSERT INTO reported VALUES (1)")) == "08007"
+        wait_until(lambda: is_replaced(leader, *others), "another leader")
+
+
+def a_leader_whose_reads_hang_is_replaced():
+    leader, *others = healthy()
+    with contextlib.closing(leader.connect()) as client, disks(leader, read=FOR_EVER):
+        client.send_query(SCAN)
+        wait_until(lambda: is_replaced(leader, *others), "another leader")
+        assert health(others[0], leader) == "disk hangs"
+        assert sqlstate(leader.connect) == "57P03"
+
+
+def a_long_checkpoint_costs_the_lead_only_when_writers_wait():
+    leader, *others = healthy()
+    with contextlib.closing(leader.connect()) as first, contextlib.closing(leader.connect()) as second:
+        first.query("CHECKPOINT")
+        first.query("INSERT INTO reported VALUES (1)")
+        with disks(leader, data_sync=FOR_EVER):
+            first.send_query("CHECKPOINT")
+            time.sleep(8)
+            assert ready(leader, "leader")
+            second.send_query("CREATE TABLE never AS TABLE wide")
+            wait_until(lambda: is_replaced(leader, *others), "another leader")
+
+
+def a_slow_leader_hands_over():
+    leader, *others = healthy()
+    with disks(leader, sync=0.5):
+        wait_until(lambda: commit(others[0]) and is_replaced(leader, *others), "another leader")
+    assert "giving up the lead: slow disk" in leader.log()
+
+
+def equal_disks_keep_their_leader():
+    leader, *_ = healthy()
+    term = metric(leader, "term")
+    with disks(*cluster.nodes, sync=0.3):
+        for _ in range(20):
+            leader.rows("INSERT INTO reported VALUES (1)")
+    for seconds in 0.2, FOR_EVER:
+        with contextlib.closing(leader.connect()) as client:
+            with disks(*cluster.nodes, read=seconds):
+                client.send_query(f"{SCAN};" * 10)
+                time.sleep(7)
+            client.read_results()
+    assert metric(leader, "term") == term
+
+
+def the_leader_takes_a_statement_back_from_a_hung_follower():
+    leader, *others = healthy()
+    failed = metric(leader, "failed_offloads_total")
+    with disks(*others, read=FOR_EVER):
+        assert leader.rows(SCAN, cluster_offload_cost="1", timeout=90) == [("7000",)]
+        assert metric(leader, "failed_offloads_total") == failed + 1
+        assert not all(map(ready, others))
+
+
+def a_cut_follower_gets_no_clients():
+    leader, cut, sound = healthy()
+    cluster.network.separate([leader], [cut])
+    try:
+        wait_until(lambda: "health of this node: cut off" in cut.log(), "the node to notice")
+        wait_until(lambda: commit(sound) and metric(sound, "failure_tolerance") == 0, "the others to notice")
+        with contextlib.closing(sound.local()), contextlib.closing(sound.local()):
+            assert sound.rows("SELECT rustdb_node_id()", cluster_route="replica") == [(str(sound.id),)]
+        assert sqlstate(lambda: cut.connect(timeout=8)) == sqlstate(lambda: cut.local(timeout=8)) == "57P03"
+    finally:
+        cluster.network.heal()
+
+
+def fail_over_during_reports(leader, reporting):
+    """The new leader."""
+    with contextlib.ExitStack() as reports:
+        for node in reporting:
+            reports.enter_context(contextlib.closing(node.local())).query("BEGIN; TABLE reported")
+        leader.rows("TRUNCATE reported")
+        wait_until(lambda: all(health(leader, node) == "replay lags" and not ready(node, "replica")
+                               for node in reporting), "the lag")
+        assert metric(leader, "failure_tolerance") == 1
+        leader.kill()
+        successor = wait_until(lambda: [node for node in cluster.running() if ready(node, "leader")], "a leader")[0]
+        wait_until(lambda: commit(successor), "a commit")
+    leader.start()
+    return successor
+
+
+def a_promotion_ends_the_reports_in_its_way():
+    leader, *others = healthy()
+    assert fail_over_during_reports(leader, others) in others
+
+
+def a_current_follower_is_elected_before_one_that_lags():
+    leader, lagging, current = healthy()
+    assert fail_over_during_reports(leader, [lagging]) is current
+
+
+def a_full_follower_does_not_count():
+    leader, full, _ = healthy()
+    leader.rows("CREATE TABLE more (filling text)")
+    with disks(full, is_full=True):
+        wait_until(lambda: leader.rows("INSERT INTO more TABLE wide") or health(leader, full) == "cannot write",
+                   "a full disk")
+        assert metric(leader, "failure_tolerance") == 0
+
+
+CASES = [a_leader_whose_wal_hangs_lets_its_clients_go, a_leader_whose_reads_hang_is_replaced,
+         the_leader_takes_a_statement_back_from_a_hung_follower, a_cut_follower_gets_no_clients]
+MORE = [a_promotion_ends_the_reports_in_its_way, a_current_follower_is_elected_before_one_that_lags,
+        a_slow_leader_hands_over, equal_disks_keep_their_leader,
+        a_long_checkpoint_costs_the_lead_only_when_writers_wait, a_full_follower_does_not_count]
+
+if __name__ == "__main__":
+    with FaultyCluster(sys.argv[1], "cluster_election_timeout=2s") as cluster:
+        cluster.make_tables("shards" in sys.argv)
+        tap.run(*CASES, *(MORE if "all" in sys.argv else []))
