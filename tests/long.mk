@@ -91,9 +91,11 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log "$(LOGS)/history.log" || exit 1; done
 
-cluster-failover: plugin deps-test ## real nodes through restarts, base copies, damage and force; founding with a cut at every write
+cluster-failover: plugin deps-test ## real nodes through restarts, base copies, bad disks, damage and force; founding with a cut at every write
 	$(NINJA) -C $(BUILD) tests/cluster_test_founding tests/isolation/machine_faults.so
 	/usr/bin/python3 tests/wire/test_cluster_failover.py $(BUILD)/rustdb all
+	/usr/bin/python3 tests/wire/test_cluster_health.py $(BUILD)/rustdb all
+	/usr/bin/python3 tests/wire/test_cluster_health.py $(BUILD)/rustdb shards
 	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding
 
 cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels
@@ -124,7 +126,11 @@ cluster-plants: configure-test ## show that each planted bug of a cluster is fou
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 100 || exit 1; done
 	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100
-	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault stall_disk --plant stale_leader_keeps_channels --runs 100
+	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault hang_syncs --plant stale_leader_keeps_channels --runs 100
+	for pair in hang_syncs:hung_leader_keeps_clients hang_reads:hung_disk_is_healthy slow_leader:slow_disk_is_healthy \
+	        slow_all_disks:disks_are_not_compared fill_follower:all_members_acknowledge cut_link:cut_node_is_healthy \
+	        cut_link:cut_node_waits long_reports:lag_is_healthy long_reports:promotion_waits_for_readers; do \
+	    $(BUILD)-test/tests/cluster/cluster_simulator --fault $${pair%:*} --plant $${pair#*:} --runs 100 || exit 1; done
 	RDB_PLANT=slow_reader_is_silent RDB_CASE=slow_reader tests/wire/test_cluster_silence.py $(BUILD)-test/rustdb | grep -E '^not ok|SKIP'
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 	$(BUILD)-test/tests/raft_test_group # plants lease_outlives_pause, broken_promise and rest_outlives_leader

@@ -570,22 +570,43 @@ Status shared_page_is_allocated(Ctx *cx, Store *s, PageId page, bool *out_is_all
 
 /* ---- on a follower ---- */
 
+/* F8: a step of growth must not take the space of the log's next segments. */
+static bool has_room_to_spare(Store *s, uint64_t bytes)
+{
+    enum { SEGMENTS = 4 };
+    uint64_t free_bytes = 0;
+    return vfs_free_bytes(s->wal->files.vfs, NULL, &free_bytes) != ST_OK ||
+           free_bytes >= bytes + SEGMENTS * s->wal->files.segment_bytes;
+}
+
+/* F8. One segment goes for each length: if that has not helped, the log is on another disk. */
+static Status extend_on_full_disk(Ctx *cx, Store *s, uint32_t from, uint32_t to)
+{
+    const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
+    const uint64_t offset = from * extent_bytes, bytes = (to - from) * extent_bytes;
+    ASSERT(s->config.entry_log != NULL);
+    err_clear(cx->err);
+    if (s->following.traded_for != to && wal_trade_spare(cx, s->wal, s->data, offset, bytes)) {
+        s->following.traded_for = to;
+    }
+    atomic_fetch_add(&s->refused_for_space, 1);
+    return allocate_durably(cx, s, offset, bytes);
+}
+
 /* Allocates from extent `from` to one beyond `extent`, and to the next step of growth within its group if there is room. */
 static Status extend_over(Ctx *cx, Store *s, uint32_t from, uint32_t extent, uint32_t *out_end)
 {
     const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
     const uint32_t group_end = (extent / MAP_EXTENTS + 1) * MAP_EXTENTS;
     uint32_t to = extent + s->config.grow_extents < group_end ? extent + s->config.grow_extents : group_end;
+    to = has_room_to_spare(s, (to - from) * extent_bytes) ? to : extent + 1;
     Status st = allocate_durably(cx, s, from * extent_bytes, (to - from) * extent_bytes);
-    if (st == ST_DISK_FULL && to > extent + 1) {
-        err_clear(cx->err);
+    if (st == ST_DISK_FULL) {
         to = extent + 1;
-        st = allocate_durably(cx, s, from * extent_bytes, (to - from) * extent_bytes);
+        st = extend_on_full_disk(cx, s, from, to);
     }
     if (st == ST_OK) {
         *out_end = to;
-    } else if (st == ST_DISK_FULL) {
-        atomic_fetch_add(&s->refused_for_space, 1);
     }
     return st;
 }

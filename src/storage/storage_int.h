@@ -457,6 +457,7 @@ typedef struct Following {
     Restartpoint restart;         /* the last that was replayed; guarded by job_mutex */
     _Atomic uint64_t position;    /* no record before it is left to replay */
     uint32_t file_extents;        /* recovery: the file has at least so many */
+    uint32_t traded_for; /* the length in extents for which the log has last given up a segment (F8) */
     struct EntryReader *look_ahead; /* replay's own; NULL until its first miss */
 } Following;
 

@@ -5,10 +5,14 @@
 
 It needs tests/isolation/machine_faults.so beside the program."""
 import contextlib
+import os
 import pathlib
 import re
+import shutil
 import struct
+import subprocess
 import sys
+import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
@@ -64,7 +68,7 @@ def ready(node, role=None):
 
 
 def metric(node, name):
-    return float(re.search(f"(?m)^rustdb_cluster_{name} (.*)", web.request(node, "GET", "/metrics").text)[1])
+    return float(re.search(f"(?m)^rustdb_cluster_{name} (.*)", web.request(node, "GET", "/metrics").body.decode())[1])
 
 
 def commit(node):
@@ -203,11 +207,28 @@ def a_full_follower_does_not_count():
         assert metric(leader, "failure_tolerance") == 0
 
 
+def a_full_follower_replays_up_to_the_drop():
+    with tempfile.TemporaryDirectory(prefix="rustdb-full-") as folder, contextlib.ExitStack() as stack:
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", folder], check=False).returncode:
+            raise tap.Skip("no file system can be mounted here")
+        stack.callback(subprocess.run, ["umount", folder], check=False)
+        pair = stack.enter_context(Cluster(sys.argv[1], "--set", "cluster_election_timeout=5s", size=2, first=folder))
+        full, leader = pair.nodes
+        sqlstate(lambda: full.rows("SELECT rustdb_switchover(2)"))
+        wait_until(lambda: ready(leader, "leader") and ready(full, "replica"), "the switchover")
+        with open(f"{folder}/ballast", "wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(folder).free - 500_000)
+        leader.rows("CREATE TABLE bulk AS SELECT repeat(md5(g::text), 30) FROM generate_series(1, 8000) g")
+        leader.rows("DROP TABLE bulk")
+        wait_until(lambda: full.rows("SELECT 1", cluster_route="local"), "replay")
+
+
 CASES = [a_leader_whose_wal_hangs_lets_its_clients_go, a_leader_whose_reads_hang_is_replaced,
          the_leader_takes_a_statement_back_from_a_hung_follower, a_cut_follower_gets_no_clients]
 MORE = [a_promotion_ends_the_reports_in_its_way, a_current_follower_is_elected_before_one_that_lags,
         a_slow_leader_hands_over, equal_disks_keep_their_leader,
-        a_long_checkpoint_costs_the_lead_only_when_writers_wait, a_full_follower_does_not_count]
+        a_long_checkpoint_costs_the_lead_only_when_writers_wait, a_full_follower_does_not_count,
+        a_full_follower_replays_up_to_the_drop]
 
 if __name__ == "__main__":
     with FaultyCluster(sys.argv[1], "cluster_election_timeout=2s") as cluster:

@@ -45,7 +45,7 @@ typedef struct WalFiles {
 typedef struct WalOwner {
     void *arg;
     void (*synced_locked)(void *arg);                    /* before the durable LSN rises; under flush_mutex */
-    void (*failing_locked)(void *arg, const Error *err); /* once, before anybody learns of the failure; likewise */
+    void (*failing_locked)(void *arg, const Error *err); /* once, before anybody learns of the failure; under a lock */
     void (*failed)(void *arg);                           /* once, after that, under no lock */
     void (*segment_started)(void *arg);                  /* a spare segment was used up; under no lock */
 } WalOwner;
@@ -243,6 +243,11 @@ bool wal_wants_spare(Wal *w);
 STATUS wal_trim(Ctx *cx, Wal *w);
 /* The same for a log that will not grow before the next start. What was promised to prepared transactions stays. */
 STATUS wal_trim_for_stop(Ctx *cx, Wal *w);
+/*
+ * On a full disk: removes a spare segment, and tries to allocate a range of `file` in its place. The caller learns the
+ * outcome by allocating again. False: no segment can be spared. Clears cx->err.
+ */
+bool wal_trade_spare(Ctx *cx, Wal *w, File *file, uint64_t offset, uint64_t bytes);
 /* Begins another period if the present one has lasted period_us. */
 void wal_note_time(Wal *w);
 

@@ -83,9 +83,7 @@ static bool has_surplus(Wal *w)
 /* Hides the newest segment from admission and the flusher. The caller holds flush_mutex and prepare_mutex. */
 static bool withdraw_newest_locked(Wal *w)
 {
-    if (!has_surplus(w)) {
-        return false;
-    }
+    ASSERT(spare_count(w) > 0); /* W7 */
     atomic_fetch_sub_explicit(&w->disk_bytes, usable_bytes(w), memory_order_acq_rel);
     if (!promises_leave(w, 0)) {
         atomic_fetch_add_explicit(&w->disk_bytes, usable_bytes(w), memory_order_acq_rel);
@@ -113,7 +111,7 @@ static Status trim_one(Ctx *cx, Wal *w, bool *out_removed)
 {
     mutex_lock(&w->flush_mutex);
     const bool locked = mutex_try_lock(&w->prepare_mutex);
-    *out_removed = locked && withdraw_newest_locked(w);
+    *out_removed = locked && has_surplus(w) && withdraw_newest_locked(w);
     mutex_unlock(&w->flush_mutex);
     Status st = *out_removed ? remove_withdrawn_locked(cx, w) : ST_OK;
     if (locked) {
@@ -141,4 +139,19 @@ Status wal_trim_for_stop(Ctx *cx, Wal *w)
 {
     atomic_store(&w->recent_segment, atomic_load(&w->segment));
     return trim(cx, w, spare_count(w));
+}
+
+/* prepare_mutex keeps the recycler from taking the space back first. */
+bool wal_trade_spare(Ctx *cx, Wal *w, File *file, uint64_t offset, uint64_t bytes)
+{
+    mutex_lock(&w->flush_mutex);
+    mutex_lock(&w->prepare_mutex);
+    const bool has_spare = spare_count(w) > 0 && withdraw_newest_locked(w);
+    mutex_unlock(&w->flush_mutex);
+    if (has_spare && remove_withdrawn_locked(cx, w) == ST_OK) {
+        (void)!file_allocate(file, offset, bytes, cx->err);
+    }
+    mutex_unlock(&w->prepare_mutex);
+    err_clear(cx->err);
+    return has_spare;
 }
