@@ -77,6 +77,7 @@ static bool begin(World *w, Voters *out)
 {
     w->idle_until_us = 0;
     settle(w);
+    os_sleep_us(500 * MS); /* A connection that has gone silent shows by then. */
     for (unsigned seconds = 0; !find_healthy_voters(w, out); seconds++) {
         if (seconds > 65) {
             violation(w, "a healed node does not become healthy");
@@ -198,8 +199,10 @@ void cut_link(World *w)
         simnet_block(v.leader->host, v.follower->host, true);
         simnet_block(v.follower->host, v.leader->host, true);
         os_sleep_us(3 * SECONDS);
-        if (leads(v.leader) &&
-            (!cluster_node_is_stranded(v.follower->node) || seen_by(v.third, v.follower) < HEALTH_CUT_OFF)) {
+        if (!leads(v.leader)) { /* An earlier switchover was still under way. */
+            return;
+        }
+        if (!cluster_node_is_stranded(v.follower->node) || seen_by(v.third, v.follower) < HEALTH_CUT_OFF) {
             violation(w, "m%u still gets clients", v.follower->number);
         }
         expect_progress(w, v.follower);

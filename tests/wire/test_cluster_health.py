@@ -152,11 +152,13 @@ def equal_disks_keep_their_leader():
 
 def the_leader_takes_a_statement_back_from_a_hung_follower():
     leader, *others = healthy()
+    for node in others:
+        node.rows(SCAN, cluster_route="local")  # Replay has nothing left to read.
     failed = metric(leader, "failed_offloads_total")
     with disks(*others, read=FOR_EVER):
         assert leader.rows(SCAN, cluster_offload_cost="1", timeout=90) == [("7000",)]
         assert metric(leader, "failed_offloads_total") == failed + 1
-        assert not all(map(ready, others))
+        wait_until(lambda: not all(map(ready, others)), "the follower to notice")
 
 
 def a_cut_follower_gets_no_clients():

@@ -61,15 +61,18 @@ static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
     const int64_t mean_us = spent_us / (s->io.calls[c] - d->io.calls[c]);
     const uint8_t delay = delay_of(mean_us);
     const bool is_usual = s->has_majority && delay < s->of_majority.of[c] + DISK_DELAY_DISTANCE;
-    const bool is_busy = s->io.bytes - d->io.bytes >= BUSY_BYTES_PER_US * t->unused_us;
-    const bool counts = s->has_majority && !is_busy && (c != IO_CLASS_WRITES || s->awaits_writes);
+    const bool is_busy = t->bytes >= BUSY_BYTES_PER_US * t->unused_us;
+    const bool counts = s->has_majority && !is_busy && (c != IO_CLASS_WRITES || t->was_awaited);
+    if (mean_us < SLOW_CALL_US && s->io.pending_us[c] >= SLOW_CALL_US) {
+        return; /* The quick calls went to a cache, or to another disk. */
+    }
     if (mean_us < SLOW_CALL_US || is_usual || (!counts && !t->is_slow)) {
         add_slowness(t, -lesser(t->unused_us, SAMPLE_WEIGHT_US_MAX), s->limit_us);
     } else if (counts) {
         add_slowness(t, lesser(lesser(spent_us, t->unused_us), SAMPLE_WEIGHT_US_MAX), s->limit_us);
     }
     d->delays.of[c] = delay >= d->delays.of[c] ? delay : (uint8_t)((delay + d->delays.of[c]) / 2);
-    t->unused_us = 0;
+    *t = (DiskTrend){.slow_us = t->slow_us, .is_slow = t->is_slow};
 }
 
 void disk_judge(DiskState *io_state, const DiskSample *sample)
@@ -80,6 +83,8 @@ void disk_judge(DiskState *io_state, const DiskSample *sample)
     for (IoClass c = 0; c < IO_CLASSES; c++) {
         const uint8_t pending = delay_of(sample->io.pending_us[c]);
         d->trends[c].unused_us += sample->elapsed_us;
+        d->trends[c].bytes += sample->io.bytes - d->io.bytes;
+        d->trends[c].was_awaited |= sample->awaits_writes;
         if (sample->io.calls[c] > d->io.calls[c]) {
             note_calls(d, sample, c);
         } else if (d->trends[c].unused_us >= FORGET_AFTER_US) {

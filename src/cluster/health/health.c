@@ -92,7 +92,8 @@ static bool has_contact(const RaftStatus *status, const HealthBasis *basis)
         const bool is_recent = is_heard(status, peer, basis->election_timeout_us);
         voters += peer->member.voter;
         heard += peer->member.voter && is_recent && peer->condition == RAFT_RUNNING;
-        hears_leader |= is_recent && peer->member.id == status->state.leader;
+        /* The leader's state may come later than its first heartbeat. */
+        hears_leader |= peer->member.id == status->state.leader && (is_recent || !peer->heard);
     }
     return status->state.role == RAFT_LEADER ? 2 * heard > voters : hears_leader;
 }

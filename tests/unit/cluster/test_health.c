@@ -72,6 +72,22 @@ static void load_and_equal_disks_are_not_slow(void **state)
     assert_false(d.is_slow);
 }
 
+static void quick_calls_do_not_hide_a_slow_file(void **state)
+{
+    DiskState d = {0};
+    DiskSample s = beside_fast_disks();
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        s.awaits_writes = true;
+        s.io.pending_us[IO_CLASS_WRITES] = SECOND;
+        call(&d, &s, IO_CLASS_WRITES, 6, MS, 0);
+        s.awaits_writes = false;
+        s.io.pending_us[IO_CLASS_WRITES] = 0;
+        call(&d, &s, IO_CLASS_WRITES, 1, 2 * SECOND, 0);
+    }
+    assert_true(d.is_slow);
+}
+
 static bool hangs(IoClass c, int64_t pending_us, bool awaits_writes)
 {
     DiskState d = {0};
@@ -241,6 +257,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_disk_becomes_slow_and_recovers_only_over_time),
         cmocka_unit_test(load_and_equal_disks_are_not_slow),
+        cmocka_unit_test(quick_calls_do_not_hide_a_slow_file),
         cmocka_unit_test(a_long_write_hangs_sooner_if_it_is_awaited),
         cmocka_unit_test(a_follower_has_the_worst_health_that_applies),
         cmocka_unit_test(only_a_node_that_can_commit_leads),
