@@ -120,13 +120,14 @@ cluster-soak: plugin deps-test ## silent connections, one-way loss, new addresse
 	tests/cluster/soak.py $(BUILD)/rustdb --minutes $${CLUSTER_MINUTES:-30}
 
 cluster-plants: configure-test ## show that each planted bug of a cluster is found, by the simulator within 100 runs
-	$(NINJA) -C $(BUILD)-test rustdb tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers
+	$(NINJA) -C $(BUILD)-test rustdb tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers \
+	    tests/isolation/machine_faults.so
 	@$(call with_plugin,$(BUILD)-test)
 	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 100 || exit 1; done
 	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100
-	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault hang_syncs --plant stale_leader_keeps_channels --runs 100
+	RDB_PLANT=stale_leader_keeps_channels RDB_CASE=reads_hang tests/wire/test_cluster_health.py $(BUILD)-test/rustdb shards | grep '^not ok'
 	for pair in hang_syncs:hung_leader_keeps_clients hang_reads:hung_disk_is_healthy slow_leader:slow_disk_is_healthy \
 	        slow_all_disks:disks_are_not_compared fill_follower:all_members_acknowledge cut_link:cut_node_is_healthy \
 	        cut_link:cut_node_waits long_reports:lag_is_healthy long_reports:promotion_waits_for_readers; do \

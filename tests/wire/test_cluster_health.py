@@ -108,11 +108,14 @@ def a_leader_whose_wal_hangs_lets_its_clients_go():
 
 def a_leader_whose_reads_hang_is_replaced():
     leader, *others = healthy()
-    with contextlib.closing(leader.connect()) as client, disks(leader, read=FOR_EVER):
-        client.send_query(SCAN)
-        wait_until(lambda: is_replaced(leader, *others), "another leader")
-        assert health(others[0], leader) == "disk hangs"
-        assert sqlstate(leader.connect) == "57P03"
+    with contextlib.closing(leader.connect()) as client:
+        client.query("BEGIN; DELETE FROM t")
+        with disks(leader, read=FOR_EVER):
+            client.send_query(SCAN)
+            wait_until(lambda: is_replaced(leader, *others), "another leader")
+            assert health(others[0], leader) == "disk hangs"
+            assert sqlstate(leader.connect) == "57P03"
+            wait_until(lambda: others[0].rows("SELECT n FROM t FOR UPDATE NOWAIT"), "its locks in all groups", 40)
 
 
 def a_long_checkpoint_costs_the_lead_only_when_writers_wait():

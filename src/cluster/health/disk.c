@@ -66,7 +66,7 @@ static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
     if (mean_us < SLOW_CALL_US && s->io.pending_us[c] >= SLOW_CALL_US) {
         return; /* The quick calls went to a cache, or to another disk. */
     }
-    if (mean_us < SLOW_CALL_US || is_usual || (!counts && !t->is_slow)) {
+    if (mean_us < SLOW_CALL_US || is_usual || (is_busy && !t->is_slow)) {
         add_slowness(t, -lesser(t->unused_us, SAMPLE_WEIGHT_US_MAX), s->limit_us);
     } else if (counts) {
         add_slowness(t, lesser(lesser(spent_us, t->unused_us), SAMPLE_WEIGHT_US_MAX), s->limit_us);

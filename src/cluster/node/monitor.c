@@ -34,6 +34,7 @@ typedef struct Watch {
     int64_t contact_us;      /* when it last had contact, or the term changed */
     int64_t fit_to_lead_us;  /* when it last had no reason to yield */
     uint64_t abandoned_term; /* in which it has stopped the engine behind the Raft thread's back */
+    bool doubts_term;        /* the last look has ended with TERM_UNKNOWN */
     Health logged;
 } Watch;
 
@@ -183,7 +184,8 @@ static void mark_commits(Watch *w, HealthBasis *io_basis)
 static bool wal_hangs(const Watch *w)
 {
     const RaftState *state = &w->status.state;
-    return while_running_us(w, w->status.busy_us) >= w->limit_us ||
+    const int64_t limit_us = w->doubts_term ? w->group.basis.election_timeout_us : w->limit_us;
+    return while_running_us(w, w->status.busy_us) >= limit_us ||
            (state->role == RAFT_LEADER && state->term == w->abandoned_term);
 }
 
@@ -275,12 +277,13 @@ static void resign_if_unfit(Watch *w)
 }
 
 /* H7. While the Raft thread waits for the disk, it cannot learn that the others have elected another leader. */
-static bool has_lost_lead(const Watch *w)
+static bool has_lost_lead(Watch *w)
 {
     const GroupHealth *g = &w->group;
     const int64_t busy_us = while_running_us(w, w->status.busy_us);
     Error ignored;
     Ctx cx;
+    w->doubts_term = false;
     if (g->state.role != RAFT_LEADER || g->state.term == w->abandoned_term || busy_us < g->basis.election_timeout_us) {
         return false;
     }
@@ -288,7 +291,8 @@ static bool has_lost_lead(const Watch *w)
     ctx_init(&cx, &ignored, &w->node->budget, NULL);
     cx.intr = &w->node->monitor.intr;
     const TermAnswer answer = probe_term(&cx, w->node, g);
-    return answer == TERM_HAS_ENDED || (answer == TERM_UNKNOWN && busy_us >= UNCONFIRMED_LIMITS * w->limit_us);
+    w->doubts_term = answer == TERM_UNKNOWN;
+    return answer == TERM_HAS_ENDED || (w->doubts_term && busy_us >= UNCONFIRMED_LIMITS * w->limit_us);
 }
 
 static void abandon_term(Watch *w)
