@@ -53,20 +53,29 @@ static void add_slowness(DiskTrend *t, int64_t us, int64_t limit_us)
     t->is_slow = t->slow_us == limit_us || (t->is_slow && t->slow_us > 0);
 }
 
+/* The mean. But one sync of the data file decides how long a batch of many writes takes. */
+static int64_t typical_call_us(const DiskState *d, const DiskSample *s, IoClass c)
+{
+    const int64_t mean_us = (s->io.spent_us[c] - d->io.spent_us[c]) / (s->io.calls[c] - d->io.calls[c]);
+    const int64_t oldest_us = d->io.pending_us[c];
+    const bool has_oldest_returned = s->io.pending_us[c] < oldest_us;
+    return c == IO_CLASS_WRITES && has_oldest_returned && oldest_us > mean_us ? oldest_us : mean_us;
+}
+
 /* H2, H3. A disk that moves much data is busy, and that load would follow the lead to the next node. */
 static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
 {
     DiskTrend *t = &d->trends[c];
     const int64_t spent_us = s->io.spent_us[c] - d->io.spent_us[c];
-    const int64_t mean_us = spent_us / (s->io.calls[c] - d->io.calls[c]);
-    const uint8_t delay = delay_of(mean_us);
+    const int64_t call_us = typical_call_us(d, s, c);
+    const uint8_t delay = delay_of(call_us);
     const bool is_usual = s->has_majority && delay < s->of_majority.of[c] + DISK_DELAY_DISTANCE;
     const bool is_busy = t->bytes >= BUSY_BYTES_PER_US * t->unused_us;
     const bool counts = s->has_majority && !is_busy && (c != IO_CLASS_WRITES || t->was_awaited);
-    if (mean_us < SLOW_CALL_US && s->io.pending_us[c] >= SLOW_CALL_US) {
+    if (call_us < SLOW_CALL_US && s->io.pending_us[c] >= SLOW_CALL_US) {
         return; /* The quick calls went to a cache, or to another disk. */
     }
-    if (mean_us < SLOW_CALL_US || is_usual || (is_busy && !t->is_slow)) {
+    if (call_us < SLOW_CALL_US || is_usual || (is_busy && !t->is_slow)) {
         add_slowness(t, -lesser(t->unused_us, SAMPLE_WEIGHT_US_MAX), s->limit_us);
     } else if (counts) {
         add_slowness(t, lesser(lesser(spent_us, t->unused_us), SAMPLE_WEIGHT_US_MAX), s->limit_us);

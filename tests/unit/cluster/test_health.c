@@ -83,6 +83,7 @@ static void quick_calls_do_not_hide_a_slow_file(void **state)
         call(&d, &s, IO_CLASS_WRITES, 6, MS, 0);
         s.awaits_writes = false;
         s.io.pending_us[IO_CLASS_WRITES] = 0;
+        s.io.calls[IO_CLASS_WRITES] += 60;
         call(&d, &s, IO_CLASS_WRITES, 1, 2 * SECOND, 0);
     }
     assert_true(d.is_slow);
