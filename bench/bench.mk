@@ -42,11 +42,13 @@ bench-transactions: optimized deps-test $(PEER_18) ## only pgbench, sysbench, th
 	@tools/install-deps.sh bench
 	bench/transactions.py $(PRODUCTS) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 
+build_slow_disk = mkdir -p $(1)/bench && \
+    $(CC) -O2 -Wall -D_GNU_SOURCE -o $(1)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)
+
 .PHONY: bench-production
 bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 7 minutes: bench/PRODUCTION.md
 	@tools/install-deps.sh bench
-	@mkdir -p $(PRODUCTS)/bench
-	$(CC) -O2 -Wall -D_GNU_SOURCE -o $(PRODUCTS)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)
+	$(call build_slow_disk,$(PRODUCTS))
 	bench/production.py $(PRODUCTS) --pg18 "$(PG18)" $(BENCH)
 
 .PHONY: bench-schemas

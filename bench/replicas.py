@@ -17,6 +17,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 from figures import Figure, main, medians
+from replicas_soak import read_section, write_section
 from systems import BIN, PostgreSQL, RustDB, System, pgbench, run_as
 from cluster import wait_until
 from pgwire import PgError
@@ -229,5 +230,7 @@ def join(build: pathlib.Path) -> Iterator[Figure]:
 
 
 if __name__ == "__main__":
+    of_the_soak = read_section()
     main([throughput, failover, join], "A cluster of three nodes", "replicas",
          "All nodes share them too, and one disk. They talk over the loopback interface, with the default timeouts.")
+    write_section(of_the_soak)

@@ -1,11 +1,11 @@
 /*
  * bench/slow_disk.c: a FUSE file system that shows a directory with the latency of a network disk.
  *
- *     slow_disk DIRECTORY MOUNT_POINT READ_US SYNC_US
+ *     slow_disk DIRECTORY MOUNT_POINT READ_US SYNC_US [FAULTS]
  *
  * The delay lies below the system calls, so it reaches every way of reading, io_uring too. Any number of requests can be
  * under way. The kernel caches no data of the mount. A sync only waits: the directory stands for the device.
- * It runs until SIGTERM.
+ * It runs until SIGTERM. The file FAULTS holds a Faults, which a test may change at any time.
  */
 #define FUSE_USE_VERSION 31
 #include <dirent.h>
@@ -19,11 +19,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
 enum { WAITING_MAX = 16384, REQUEST_BYTES = 128, IDLE_US = 100000, US_PER_SECOND = 1000000 };
+
+typedef struct Faults {
+    _Atomic int64_t more_read_us, more_sync_us;
+    _Atomic int64_t is_full; /* It takes no write at all, as a full copy-on-write file system. */
+    _Atomic int64_t is_hung; /* It answers no request of any kind. */
+} Faults;
+
+static const Faults NO_FAULTS;
+static const Faults *faults = &NO_FAULTS;
 
 /* ---- files: the working directory, passed through ---- */
 
@@ -78,7 +88,7 @@ static int on_read(const char *path, char *out, size_t bytes, off_t at, struct f
 static int on_write(const char *path, const char *data, size_t bytes, off_t at, struct fuse_file_info *file)
 {
     (void)path;
-    return result(pwrite((int)file->fh, data, bytes, at));
+    return faults->is_full ? -ENOSPC : result(pwrite((int)file->fh, data, bytes, at));
 }
 
 static int on_sync(const char *path, int only_data, struct fuse_file_info *file)
@@ -95,7 +105,8 @@ static int on_truncate(const char *path, off_t bytes, struct fuse_file_info *fil
 static int on_fallocate(const char *path, int mode, off_t at, off_t bytes, struct fuse_file_info *file)
 {
     (void)path;
-    return result(fallocate((int)file->fh, mode, at, bytes));
+    return faults->is_full && !(mode & FALLOC_FL_PUNCH_HOLE) ? -ENOSPC
+                                                             : result(fallocate((int)file->fh, mode, at, bytes));
 }
 
 static int on_readdir(const char *path, void *list, fuse_fill_dir_t add, off_t at, struct fuse_file_info *file,
@@ -133,7 +144,11 @@ static int on_rename(const char *from, const char *to, unsigned flags)
 static int on_statfs(const char *path, struct statvfs *out)
 {
     (void)path;
-    return result(statvfs(".", out));
+    const int status = result(statvfs(".", out));
+    if (faults->is_full) {
+        out->f_bfree = out->f_bavail = 0;
+    }
+    return status;
 }
 
 static const struct fuse_operations OPERATIONS = {
@@ -179,26 +194,26 @@ static int64_t now_us(void)
     return now.tv_sec * US_PER_SECOND + now.tv_nsec / 1000;
 }
 
-static void delay(Queue *q, const struct fuse_buf *request)
+static void delay(Queue *q, int64_t more_us, const struct fuse_buf *request)
 {
     if (q->n_added - q->n_served == WAITING_MAX || request->size > REQUEST_BYTES) {
         (void)fputs("slow_disk: a request does not fit its queue\n", stderr);
         abort();
     }
     Request *r = &q->requests[q->n_added++ % WAITING_MAX];
-    r->due_us = now_us() + q->delay_us;
+    r->due_us = now_us() + q->delay_us + more_us;
     r->bytes = request->size;
     memcpy(r->message, request->mem, request->size);
 }
 
-/* Returns when the next request is due. */
+/* Returns when the next request is due, but at most IDLE_US from now. */
 static int64_t serve_due(struct fuse_session *session, Queue *q)
 {
     const int64_t now = now_us();
     for (; q->n_served < q->n_added; q->n_served++) {
         Request *r = &q->requests[q->n_served % WAITING_MAX];
         if (r->due_us > now) {
-            return r->due_us;
+            return r->due_us < now + IDLE_US ? r->due_us : now + IDLE_US;
         }
         fuse_session_process_buf(session, &(struct fuse_buf){.size = r->bytes, .mem = r->message});
     }
@@ -211,6 +226,10 @@ static void serve(struct fuse_session *session, Queue *reads, Queue *syncs)
     struct pollfd device = {.fd = fuse_session_fd(session), .events = POLLIN};
     (void)fcntl(device.fd, F_SETFL, O_NONBLOCK);
     while (!fuse_session_exited(session)) {
+        if (faults->is_hung) {
+            (void)usleep(IDLE_US);
+            continue;
+        }
         const int64_t read_due = serve_due(session, reads), sync_due = serve_due(session, syncs);
         const int received = fuse_session_receive_buf(session, &request);
         if (received <= 0) {
@@ -219,13 +238,24 @@ static void serve(struct fuse_session *session, Queue *reads, Queue *syncs)
             continue;
         }
         switch (((const struct fuse_in_header *)request.mem)->opcode) {
-        case FUSE_READ: delay(reads, &request); break;
+        case FUSE_READ: delay(reads, faults->more_read_us, &request); break;
         case FUSE_FSYNC:
-        case FUSE_FSYNCDIR: delay(syncs, &request); break;
+        case FUSE_FSYNCDIR: delay(syncs, faults->more_sync_us, &request); break;
         default: fuse_session_process_buf(session, &request);
         }
     }
     free(request.mem);
+}
+
+static int map_faults(const char *path)
+{
+    const int fd = open(path, O_RDONLY);
+    if (fd < 0) {
+        return -1;
+    }
+    faults = mmap(NULL, sizeof *faults, PROT_READ, MAP_SHARED, fd, 0);
+    (void)close(fd);
+    return faults == MAP_FAILED ? -1 : 0;
 }
 
 int main(int argc, char **argv)
@@ -234,8 +264,8 @@ int main(int argc, char **argv)
     char for_all_users[] = "-oallow_other"; /* under root, PostgreSQL runs as another user */
     char *options[] = {argv[0], for_all_users};
     struct fuse_args args = FUSE_ARGS_INIT(geteuid() == 0 ? 2 : 1, options);
-    if (argc != 5 || chdir(argv[1]) != 0) {
-        (void)fputs("usage: slow_disk DIRECTORY ABSOLUTE_MOUNT_POINT READ_US SYNC_US\n", stderr);
+    if (argc < 5 || argc > 6 || (argc == 6 && map_faults(argv[5]) != 0) || chdir(argv[1]) != 0) {
+        (void)fputs("usage: slow_disk DIRECTORY ABSOLUTE_MOUNT_POINT READ_US SYNC_US [FAULTS]\n", stderr);
         return 2;
     }
     reads.delay_us = strtol(argv[3], NULL, 10);

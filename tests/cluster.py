@@ -1,5 +1,6 @@
 """A cluster of RustDB processes for a test: private folders, free ports, stopped at the end."""
 import contextlib
+import http.client
 import os
 import pathlib
 import random
@@ -72,6 +73,18 @@ class Node(Server):
         (standby,), = self.rows("SELECT pg_is_in_recovery()", cluster_route="local", timeout=2)
         return "follower" if standby == "t" else "leader"
 
+    def page(self, path):
+        """The text of an answer with the status 200; None for any other, or if none comes within two seconds."""
+        with (contextlib.suppress(OSError, http.client.HTTPException),
+              contextlib.closing(http.client.HTTPConnection(self.host, self.port, timeout=2)) as connection):
+            connection.request("GET", path)
+            answer = connection.getresponse()
+            return answer.read().decode() if answer.status == 200 else None
+        return None
+
+    def is_ready(self, query=""):
+        return self.page("/ready" + query) is not None
+
     def node_id(self):
         (number,), = self.rows(f"SELECT id FROM rustdb_nodes WHERE address = '{self.address}'")
         return int(number)
@@ -84,6 +97,17 @@ class Node(Server):
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def reports_holding_replay(leader, followers, table):
+    """A reader on each follower keeps a lock for which replay waits, for up to max_standby_streaming_delay."""
+    with contextlib.ExitStack() as readers:
+        for node in followers:
+            reader = wait_until(lambda: node.local(timeout=PATIENCE_SECONDS), f"a login at {node}")
+            readers.enter_context(contextlib.closing(reader)).query(f"BEGIN; SELECT count(*) FROM {table}")
+        leader.rows(f"TRUNCATE {table}", timeout=PATIENCE_SECONDS)
+        yield
 
 
 class Cluster:

@@ -115,7 +115,12 @@ cluster-sim: configure-test ## whole clusters under the deterministic scheduler 
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 5 + 1)) --shards
 
-cluster-soak: plugin deps-test ## silent connections, one-way loss, new addresses and slow disks under a pool, for CLUSTER_MINUTES (30): no lost commit, no stall
+.PHONY: service-soak
+service-soak: plugin deps-test ## three nodes on slow disks under pg-boss, with faults, restarts and a restore from S3, for SERVICE_MINUTES (120)
+	$(call build_slow_disk,$(BUILD))
+	exec tests/soak/service.py $(BUILD) --minutes $${SERVICE_MINUTES:-120} $(SOAK)
+
+cluster-soak: plugin deps-test ## lost packets, cut links, new addresses, sick disks and long reports under a pool, for CLUSTER_MINUTES (30): no lost commit, no stall
 	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
 	tests/cluster/soak.py $(BUILD)/rustdb --minutes $${CLUSTER_MINUTES:-30}
 

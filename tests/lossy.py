@@ -88,6 +88,11 @@ class LossyCluster(Cluster):
         """All that `source` sends to `target` is lost, until unblock."""
         nft(f"add element ip lost paths {{ {self.ip(source)} . {self.ip(target)} }}")
 
+    def cut(self, node: Node, other: Node) -> None:
+        """Blocks both directions."""
+        self.block(node, other)
+        self.block(other, node)
+
     def unblock(self) -> None:
         nft("flush set ip lost paths")
 

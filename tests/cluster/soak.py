@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three real nodes with shards lose packets, change their addresses and get slow disks, under a pool. Speaks TAP.
+"""Three real nodes with shards lose packets, change their addresses and get sick disks, under a pool. Speaks TAP.
 
 No acknowledged commit may be lost. Ten seconds after a majority can talk, each of its clients must have ended its
 statement, and committed a new transaction.
@@ -18,15 +18,17 @@ import time
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "unit/build")]
 import tap  # noqa: E402
-from cluster import Node, wait_until  # noqa: E402
+from cluster import Node, reports_holding_replay, wait_until  # noqa: E402
 from lossy import LossyCluster, enter_own_network  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
 ACCOUNTS, PAUSE_SECONDS = 30, 0.3
 SCHEMA = f"""CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (distributed_by = 'id', shards = 6);
              CREATE TABLE receipts (id int, payer int, payee int) WITH (distributed_by = 'id', shards = 6);
+             CREATE TABLE rates (rate int);
              INSERT INTO accounts SELECT generate_series(0, {ACCOUNTS - 1}), 0"""
-EXCUSED = "08", "40", "57"  # the classes of SQLSTATE that these faults explain
+EXCUSED = "08", "40", "57", "53100"  # the SQLSTATEs, or their classes, that these faults explain
+DISK_TAKES_NO_WRITES = 2  # of machine_faults.c
 
 
 class Client(threading.Thread):
@@ -87,7 +89,7 @@ class Client(threading.Thread):
 
 class Soak(LossyCluster):
     def __init__(self, options: argparse.Namespace) -> None:
-        super().__init__(options.program, "--set", "buffer_pool_size=64MB")
+        super().__init__(options.program, "--set", "buffer_pool_size=64MB", "--set", "max_standby_streaming_delay=1min")
         self.preload = options.program.resolve().parent / "tests/isolation/machine_faults.so"
         assert self.preload.exists(), f"{self.preload} is not built"
         self.patience, self.random = options.patience, random.Random(options.seed)
@@ -161,31 +163,78 @@ def loss_between_two(soak: Soak, node: Node, others: list[Node]) -> None:
     soak.await_progress("the end of loss between two")
 
 
+def cut_link(soak: Soak, node: Node, others: list[Node]) -> None:
+    """A follower loses only its link to home's leader, and must hand over the groups that it leads."""
+    leader = soak.leader()
+    follower = others[0] if node is leader else node
+    soak.cut(leader, follower)
+    soak.await_progress("the cut of one link", cut_off=follower)
+    soak.unblock()
+    soak.await_progress("the repair of one link")
+
+
 def new_address(soak: Soak, node: Node, _: list[Node]) -> None:
     soak.move(node)
     soak.await_progress("a change of address")
 
 
-def delay_syncs(node: Node, delay_ms: int) -> None:
+def set_disk(node: Node, sync_ms: int = 0, room: int = 0) -> None:
     with pathlib.Path(node.folder, "machine").open("r+b") as file:
-        file.write(struct.pack("qqq", 0, 0, 1000 * delay_ms))  # the Faults of machine_faults.c
+        file.write(struct.pack("qqq", 0, room, 1000 * sync_ms))  # the Faults of machine_faults.c
 
 
 def slow_disk(soak: Soak, node: Node, _: list[Node]) -> None:
-    delay_syncs(node, soak.random.choice((20, 100, 240)))
+    set_disk(node, sync_ms=soak.random.choice((20, 100, 240)))
     soak.await_progress("the start of slow syncs")
-    delay_syncs(node, 0)
+    set_disk(node)
+
+
+def await_other_leader(soak: Soak, node: Node) -> None:
+    wait_until(lambda: not node.is_ready("?role=leader"), f"{node} to give up the lead", soak.patience)
+
+
+def very_slow_disk(soak: Soak, node: Node, _: list[Node]) -> None:
+    """Its syncs are too short for an election, so the node must give up the lead by itself."""
+    set_disk(node, sync_ms=600)
+    await_other_leader(soak, node)
+    soak.await_progress("the start of very slow syncs", cut_off=node)
+    set_disk(node)
+    soak.await_progress("the end of very slow syncs")
 
 
 def stalled_disk(soak: Soak, node: Node, _: list[Node]) -> None:
-    delay_syncs(node, 1_000_000)
+    set_disk(node, sync_ms=1_000_000)
     time.sleep(1)  # until a sync has begun
     soak.await_progress("the start of a disk's stall", cut_off=node)
-    delay_syncs(node, 0)
+    await_other_leader(soak, node)
+    set_disk(node)
     soak.await_progress("the end of a disk's stall")
 
 
-FAULTS = {f.__name__: f for f in (silence, one_way_loss, loss_between_two, new_address, slow_disk, stalled_disk)}
+def full_disk(soak: Soak, node: Node, _: list[Node]) -> None:
+    set_disk(node, room=DISK_TAKES_NO_WRITES)
+    time.sleep(1)  # until a write has failed
+    soak.await_progress("the start of a full disk", cut_off=node)
+    await_other_leader(soak, node)
+    set_disk(node)
+    wait_until(node.role, f"{node} to open its files again")
+    soak.await_progress("the end of a full disk")
+
+
+def long_report(soak: Soak, node: Node, others: list[Node]) -> None:
+    """Home's leader is killed and started again, while a report holds up the replay of a follower."""
+    leader = soak.leader()
+    follower = others[0] if node is leader else node
+    with reports_holding_replay(leader, [follower], "rates"):
+        time.sleep(soak.random.uniform(0, 5))
+        leader.kill()
+        leader.launch()
+        soak.await_progress("a failover during a report", cut_off=follower)
+    soak.await_progress("the end of a report")
+
+
+FAULTS = {f.__name__: f for f in (silence, one_way_loss, loss_between_two, cut_link, new_address, slow_disk,
+                                  very_slow_disk, stalled_disk, full_disk, long_report)}
 
 
 def no_commit_is_lost_and_nothing_stalls() -> None:
