@@ -56,5 +56,5 @@ def restored(cluster: Deployment, name: str, backup: str) -> Server:
 
 
 def oldest_backup(cluster: Deployment) -> str:
-    names = re.findall(r"^\S+Z-\S+", rustdb(cluster, "backup", "list", BACKUPS), re.MULTILINE)
+    names = re.findall(r"^(\S+) +full ", rustdb(cluster, "backup", "list", BACKUPS), re.MULTILINE)
     return f"{BACKUPS}/{min(names)}"
