@@ -22,6 +22,7 @@ typedef struct Serving {
     WaitingRoom *waiting; /* NULL while a server has the sockets, or after they were lost to a failure */
     Server *server;
     _Atomic bool is_stopping, has_ended;
+    int64_t stop_begin_us, stop_timeout_us; /* set before the node is told to stop */
     Status outcome;
     Error err;
 } Serving;
@@ -96,9 +97,9 @@ static void on_reloaded(void *arg, Engine *engine)
 }
 
 /* As on a single server, statements get three quarters of shutdown_timeout. */
-static void let_statements_end(Serving *s, Engine *engine)
+static void let_statements_end(Serving *s)
 {
-    const int64_t until_us = os_monotonic_us() + engine_setting(engine, "shutdown_timeout") / 4 * 3;
+    const int64_t until_us = s->stop_begin_us + s->stop_timeout_us / 4 * 3;
     server_drain(s->server);
     server_drain_groups(s->server);
     while (server_connection_count(s->server) + server_group_connection_count(s->server) > 0 &&
@@ -142,11 +143,12 @@ static void on_closing(void *arg, Engine *engine, NodeClosing how)
     Serving *s = arg;
     Listeners listeners;
     const bool listens_on = !atomic_load(&s->is_stopping);
+    (void)engine;
     if (listens_on) {
         server_take_listeners(s->server, &listeners);
     }
     if (how == NODE_CLOSING_STOP) {
-        let_statements_end(s, engine);
+        let_statements_end(s);
     } else {
         server_depose(s->server);
     }
@@ -183,6 +185,8 @@ static Status start_node(void *arg, Error *err)
 static void stop_node(void *arg)
 {
     Serving *s = arg;
+    cluster_node_depart(s->node, s->stop_timeout_us);
+    atomic_store(&s->is_stopping, true);
     s->outcome = cluster_node_stop(s->node, true, &s->err);
 }
 
@@ -234,8 +238,9 @@ static void stop(Serving *s)
     const int64_t timeout = server_setting(cluster_node_settings(s->node), SETTING_shutdown_timeout).i;
     /* A recovery cannot be interrupted, but it may be cut off anywhere. */
     const bool is_recovering = cluster_node_phase(s->node) == NODE_RECOVERING;
-    atomic_store(&s->is_stopping, true);
-    stop_within(&s->log->log, is_recovering ? 0 : setting_scaled(SETTING_shutdown_timeout, timeout), stop_node, s);
+    s->stop_begin_us = os_monotonic_us();
+    s->stop_timeout_us = setting_scaled(SETTING_shutdown_timeout, timeout);
+    stop_within(&s->log->log, is_recovering ? 0 : s->stop_timeout_us, stop_node, s);
 }
 
 /* A removal is no failure: a service manager must not start the node again. */

@@ -147,6 +147,12 @@ STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **
  */
 STATUS cluster_node_stop(ClusterNode *node, bool orderly, Error *err);
 
+/*
+ * For an orderly stop that must be over in `timeout_us`: sends the node's clients to other nodes, and waits for them for
+ * two thirds of that time at most. Returns at once if no other node serves. cluster_node_stop must follow.
+ */
+void cluster_node_depart(ClusterNode *node, int64_t timeout_us);
+
 /* Lets the stop begin, so that several nodes stop side by side. cluster_node_stop must follow. */
 void cluster_node_begin_stop(ClusterNode *node, bool orderly);
 
@@ -177,6 +183,7 @@ uint64_t cluster_node_id(ClusterNode *node);
 bool cluster_node_is_removed(ClusterNode *node);
 struct Groups *cluster_node_groups(ClusterNode *node);  /* NULL on a simulated disk, and for a further group */
 bool cluster_node_is_vacating(const ClusterNode *node); /* replica_entry_is_vacating; false without a replica entry */
+struct Departure *cluster_node_departure(ClusterNode *node);
 Log *cluster_node_log(const ClusterNode *node);
 Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */
 /* Read from the same files and options as an engine's, and valid as long as the node. For the settings `cluster_*`. */
@@ -212,8 +219,8 @@ typedef enum SwitchoverKind {
 } SwitchoverKind;
 
 /*
- * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for the target to catch up, holds back new
- * transactions, lets running ones end, and transfers. Returns ST_OK once this node has lost the lead, and its
+ * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for long transactions, a checkpoint and the
+ * target's replay, then holds back new transactions, lets running ones end, and transfers. Returns ST_OK once this node has lost the lead, and its
  * engine then closes with all its sessions; also at once if `target` is this node. Fails with 55000 if this node does not
  * lead or the target cannot, 55006 (object_in_use) during another switchover, and 57014 if the target did not take over in
  * time; the node then leads on. It heeds the interrupts of `cx`. For the manager's thread: a session that called it would be

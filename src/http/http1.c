@@ -327,6 +327,7 @@ static void put_head(Connection *c, HttpExchange *x)
     /* The rest of a request that is answered before its end is not read. */
     h->keeps_alive &=
         h->phase != PHASE_LAST && (h->phase == PHASE_ANSWER || !x->link.task_is_done) && !server_is_draining(c->server);
+    h->keeps_alive &= !server_dismisses_clients(c->server);
     put(c, !h->keeps_alive ? "\r\nconnection: close" : h->has_chunks ? "" : "\r\nconnection: keep-alive");
     put(c, "\r\n\r\n");
 }

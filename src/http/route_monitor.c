@@ -31,6 +31,9 @@ static Status answer_ready(HttpExchange *x)
     const char *why_not = server_why_unready(server, wants_leader    ? CLUSTER_ROUTE_LEADER
                                                      : wants_replica ? CLUSTER_ROUTE_REPLICA
                                                                      : CLUSTER_ROUTE_LOCAL);
+    if (why_not == NULL) {
+        server_note_passed_probe(server, wants_leader);
+    }
     return why_not == NULL ? answer_ok(x) : http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, "%s", why_not);
 }
 

@@ -3,6 +3,7 @@ net_sources = files(
   'admission.c',
   'batch_io.c',
   'choose.c',
+  'cluster/departure.c',
   'cluster/fence.c',
   'cluster/member.c',
   'cluster/parked.c',

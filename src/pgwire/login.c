@@ -610,8 +610,15 @@ static void begin_seeking(Connection *c)
     }
     read_asked(l, SETTING_cluster_route, &routing.route);
     read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
-    arena_reset(&c->scratch->arena);
     choose_route(c, &routing);
+    int64_t named_route = -1;
+    read_asked(l, SETTING_cluster_route, &named_route);
+    pg(c)->outlasts_drain = named_route == CLUSTER_ROUTE_LEADER;
+    arena_reset(&c->scratch->arena);
+    if (dismiss_login(c, l->from.route, err) != ST_OK) {
+        connection_end(c, err);
+        return;
+    }
     fence_raise(c, 1000 * routing.staleness_ms);
     pg(c)->seeks_node = true;
 }

@@ -1,6 +1,7 @@
 pgwire_sources = files(
   'call.c',
   'convert.c',
+  'dismiss.c',
   'login.c',
   'move.c',
   'order.c',

@@ -61,6 +61,12 @@ typedef struct PgState {
     int64_t next_look_us;    /* for a better server */
     uint64_t received_bytes; /* of the client's, in all */
 
+    /* For dismiss.c. */
+    bool outlasts_drain;   /* the login has asked for the route `leader` by name */
+    bool has_committed;    /* the last command tag was COMMIT */
+    uint64_t seen_bytes;   /* of the client's, at the last look */
+    int64_t idle_since_us; /* when a look first found that number */
+
     Work work;
     Portal *portal;    /* being run; NULL: the next statement is due */
     uint64_t rows_max; /* of this run; 0 = all */
@@ -124,6 +130,21 @@ bool move_is_behind_relay(const Connection *c); /* the socket leads to a relay, 
 bool move_park(Connection *c);
 Turn move_turn(Connection *c);
 void move_free(Connection *c);
+
+/* ---- dismiss.c; only in a cluster ---- */
+
+/* What is known of a client that has no transaction open, and no request that has been begun. */
+typedef struct IdleClient {
+    Str requests;            /* that have arrived since */
+    uint64_t received_bytes; /* in all */
+    bool has_committed;      /* its last statement was COMMIT */
+} IdleClient;
+
+/* 57P03 if a client that logs in with this route should try another node. */
+STATUS dismiss_login(const Connection *c, ClusterRoute route, Error *err);
+/* While server_dismisses_clients. True: the connection has been ended. */
+bool dismiss_if_due(Connection *c, const IdleClient *client);
+void dismiss_update_traits(Connection *c);
 
 /* ---- query.c ---- */
 

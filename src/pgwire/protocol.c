@@ -15,6 +15,7 @@ static void open_connection(Connection *c)
     pg(c)->order = order_start();
     wire_in_init(&pg(c)->in, server_budget(c->server));
     pg(c)->is_fenced = server_cluster(c->server) != NULL;
+    atomic_store(&c->traits, CLIENT_LOGS_IN);
 }
 
 static bool take_opening(Connection *c, Str opening, uint32_t parcel_bytes)
@@ -85,6 +86,7 @@ static void close_connection(Connection *c)
     pgwire_close_session(c, c->fd >= 0 ? SESSION_END_ABANDONED : SESSION_END_ASKED); /* else it has moved */
     relay_free(c);
     move_free(c);
+    atomic_store(&c->traits, 0);
     wire_in_done(&pg(c)->in);
 }
 
@@ -318,13 +320,19 @@ static bool serve_replication(Connection *c)
     return true;
 }
 
+static bool is_dismissed(Connection *c)
+{
+    return UNLIKELY(server_dismisses_clients(c->server)) &&
+           dismiss_if_due(c, &(IdleClient){wire_pending(&pg(c)->in), pg(c)->received_bytes, pg(c)->has_committed});
+}
+
 /* May the next message be taken? */
 static bool cluster_lets_on(Connection *c)
 {
     if (pg(c)->seeks_node && (!login_seek_node(c) || c->fd < 0 || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
-    if (is_idle(c) && session_status(pg(c)->session) == 'I' && move_if_due(c)) {
+    if (is_idle(c) && session_status(pg(c)->session) == 'I' && (move_if_due(c) || is_dismissed(c))) {
         return false;
     }
     return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
@@ -467,7 +475,7 @@ static bool has_answered_one_request(const Connection *c)
            outq_queued_bytes(&c->out) < SEND_BYTES;
 }
 
-static Turn turn(Connection *c, uint32_t bits)
+static Turn take_turn(Connection *c, uint32_t bits)
 {
     bool more = false;
     pg(c)->n_ready = 0;
@@ -509,6 +517,15 @@ static Turn turn(Connection *c, uint32_t bits)
         await_client(c, bits);
     }
     return more ? TURN_MORE : TURN_DONE;
+}
+
+static Turn turn(Connection *c, uint32_t bits)
+{
+    const Turn outcome = take_turn(c, bits);
+    if (outcome != TURN_HELD && UNLIKELY(pg(c)->is_fenced)) {
+        dismiss_update_traits(c);
+    }
+    return outcome;
 }
 
 const Protocol PGWIRE_PROTOCOL = {

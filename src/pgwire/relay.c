@@ -162,6 +162,20 @@ bool relay_last_words(const Connection *c, Error *out_problem)
     return true;
 }
 
+/* The other node is sent Terminate, so that it does not count the session as abandoned. */
+static bool is_dismissed(Connection *c, Str requests)
+{
+    const Relay *relay = pg(c)->relay;
+    if (LIKELY(!server_dismisses_clients(c->server)) || !relay_scan_is_idle(&relay->scan) ||
+        !dismiss_if_due(c, &(IdleClient){requests, relay->sent_bytes, relay->scan.has_committed})) {
+        return false;
+    }
+    pass_request(c, STR_LIT("X\0\0\0\4"));
+    (void)uplink_flush(c);
+    uplink_close(c);
+    return true;
+}
+
 /* False: there are none for now. */
 static bool move_requests(Connection *c, char *buffer)
 {
@@ -169,7 +183,7 @@ static bool move_requests(Connection *c, char *buffer)
         return false;
     }
     const size_t n = connection_read(c, buffer, READ_BYTES);
-    if (n > 0) {
+    if (n > 0 && !is_dismissed(c, (Str){buffer, n})) {
         pass_request(c, (Str){buffer, n});
         (void)uplink_flush(c);
     }
@@ -221,12 +235,12 @@ Turn relay_turn(Connection *c)
         if (c->fd < 0) {
             return TURN_DONE;
         }
-        has_more = (move_answers(c, buffer) || has_more) && !c->broken;
+        has_more = !c->ending && (move_answers(c, buffer) || has_more) && !c->broken;
         if (pg(c)->relay == NULL) {
             return TURN_MORE;
         }
     }
-    if (!c->ending &&
+    if (!c->ending && !is_dismissed(c, STR_LIT("")) &&
         (c->uplink->has_ended || c->terminated || (c->draining && !relay_scan_is_open(&pg(c)->relay->scan)))) {
         end(c);
     }

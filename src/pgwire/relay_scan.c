@@ -80,6 +80,10 @@ size_t relay_scan_answers(RelayScan *scan, Str bytes)
         if (start[0] == 'Z') {
             scan->n_unanswered -= scan->has_logged_in && scan->n_unanswered > 0;
             scan->has_logged_in = true;
+            scan->is_in_block = size > SCAN_HEAD_BYTES && start[SCAN_HEAD_BYTES] != 'I';
+        } else if (start[0] == 'C') {
+            scan->has_committed = size >= SCAN_KEPT_BYTES &&
+                                  memcmp(start + SCAN_HEAD_BYTES, "COMMIT", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
         } else if (start[0] == 'E' && size >= SCAN_KEPT_BYTES) {
             scan->is_over |= memcmp(start + SCAN_HEAD_BYTES, "SFATAL", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
         }

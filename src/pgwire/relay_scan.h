@@ -26,7 +26,9 @@ typedef struct RelayScan {
     bool is_unsynced;      /* extended-protocol messages have come since the last of those */
     bool last_was_sync;
     bool has_logged_in;
-    bool is_over; /* by Terminate or a FATAL error */
+    bool is_in_block;   /* by the last ReadyForQuery */
+    bool has_committed; /* the last command tag was COMMIT */
+    bool is_over;       /* by Terminate or a FATAL error */
 } RelayScan;
 
 /* Both return how many bytes they have scanned: all, but answers only up to RELAY_MARK. */
@@ -36,6 +38,13 @@ size_t relay_scan_answers(RelayScan *scan, Str bytes);
 static inline bool relay_scan_is_open(const RelayScan *scan)
 {
     return scan->n_unanswered > 0 || scan->is_unsynced || scan->requests.seen > 0;
+}
+
+/* Is the session between transactions, with no message under way in either direction? */
+static inline bool relay_scan_is_idle(const RelayScan *scan)
+{
+    return scan->has_logged_in && !scan->is_over && !scan->is_in_block && !relay_scan_is_open(scan) &&
+           scan->answers.seen == 0;
 }
 
 #endif

@@ -708,6 +708,8 @@ typedef struct TempTables {
     bool used;   /* the session's schema has been made, perhaps by a transaction that did not commit */
     bool ending; /* it is being dropped: nothing interrupts that */
     bool is_suspect; /* lowered code may have named an object in it (access/authors.h) */
+    bool has_objects;       /* as of the last commit */
+    bool will_have_objects; /* if the commit that is under way succeeds */
     VEC(TempEnd) ends;
 } TempTables;
 

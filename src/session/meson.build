@@ -132,6 +132,7 @@ session_sources = files(
   'stats/metrics.c',
   'stats/statement_file.c',
   'stats/statement_table.c',
+  'stats/transfer.c',
   'temp_file.c',
   'sys.c',
   'temp.c',

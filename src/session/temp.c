@@ -143,7 +143,7 @@ static Status end_one(Session *s, const TempEnd *end, bool *out_gone)
 }
 
 /* A transaction that wrote nothing has nothing to empty: the one before did. */
-Status temp_before_commit(Session *s)
+static Status run_on_commit(Session *s)
 {
     TempTables *t = &s->own->temp;
     size_t n = 0;
@@ -161,6 +161,42 @@ Status temp_before_commit(Session *s)
     }
     t->ends.n = n;
     return ST_OK;
+}
+
+static Status look_for_objects(Session *s, bool *out_has_any)
+{
+    char name[CAT_NAME_MAX + 1];
+    CatObject schema;
+    CatDependency *members = NULL;
+    uint32_t count = 0;
+    schema_name(s, name);
+    TRY(catalog_object_named(&s->cx, &s->view, CAT_SCHEMA, 0, str_from(name), &schema));
+    if (schema.oid != 0) {
+        const CatAddress address = {cat_table_defs[CAT_pg_namespace].oid, schema.oid, 0};
+        TRY(catalog_dependents(&s->cx, &s->view, address, &members, &count));
+    }
+    *out_has_any = count > 0;
+    return ST_OK;
+}
+
+/* Only a cluster asks whether objects are left: a session without any may move (cluster/carry.h). */
+Status temp_before_commit(Session *s)
+{
+    TempTables *t = &s->own->temp;
+    TRY(run_on_commit(s));
+    if (LIKELY(!t->used)) {
+        return ST_OK;
+    }
+    t->will_have_objects = t->has_objects;
+    if (!s->own->block.defined || s->txn == NULL || s->engine->replica == NULL) {
+        return ST_OK;
+    }
+    const ArenaMark mark = arena_mark(s->cx.arena);
+    CatReadSet *reads = catalog_record_reads(&s->view, NULL);
+    const Status st = look_for_objects(s, &t->will_have_objects);
+    catalog_record_reads(&s->view, reads);
+    arena_rewind(s->cx.arena, mark);
+    return st;
 }
 
 /* ---- the end ---- */

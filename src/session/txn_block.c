@@ -295,6 +295,7 @@ Status block_commit(Session *s, const Portal *keep)
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
     if (defines) {
+        own->temp.has_objects = own->temp.will_have_objects;
         engine_announce_definitions(s->engine, did);
         definer_leave(s->engine, defines);
         parts_definitions_changed(s->engine);

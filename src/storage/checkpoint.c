@@ -12,6 +12,8 @@
  * A follower logs nothing. It makes a *restartpoint* of the leader's checkpoint that it has replayed last: it writes its own
  * older pages, and then the control file.
  */
+#include "storage/checkpoint.h"
+
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/wal/checkpointer.h"
@@ -276,6 +278,11 @@ enum { INTERRUPT_LOOK_US = 20 * 1000 };
 
 Status store_checkpoint(Ctx *cx, Store *s)
 {
+    return store_checkpoint_until(cx, s, INT64_MAX);
+}
+
+Status store_checkpoint_until(Ctx *cx, Store *s, int64_t deadline_us)
+{
     if (writer_is_caller(cx, s)) {
         atomic_fetch_add_explicit(&s->checkpoint_wanted, 1, memory_order_acq_rel);
         return checkpoint_run(cx, s);
@@ -293,6 +300,9 @@ Status store_checkpoint(Ctx *cx, Store *s)
            !atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         (void)cond_wait_for(&s->checkpoint_cond, &s->job_mutex, INTERRUPT_LOOK_US);
         st = ctx_interrupted(cx); /* ends the wait; the checkpoint goes on */
+        if (st == ST_OK && os_monotonic_us() >= deadline_us) {
+            st = ST_WOULD_BLOCK;
+        }
     }
     bool done = atomic_load_explicit(&s->checkpoint_done, memory_order_acquire) >= mine;
     mutex_unlock(&s->job_mutex);

@@ -98,6 +98,7 @@ TRIALS = {
         "SELECT count(*) > 0 FROM {0}.staged",
         """CREATE TEMP TABLE staging (id int PRIMARY KEY); INSERT INTO staging SELECT generate_series(2, 5000);
            INSERT INTO {0}.staged TABLE staging; DROP TABLE staging""", None),
+    "MOVING_STATISTICS": None,  # it stores nothing: see try_drain
     "SAVED_MOVES": Trial(
         "CREATE TABLE {0}.moved (id int, n int) {1}; CREATE INDEX ON {0}.moved (n)",
         """SET LOCAL postgres_version = 17;
@@ -407,6 +408,18 @@ def refuses_old_program(node):
     node.start()
 
 
+def try_drain(cluster, leader):
+    """Under format 5 or below, a drained leader keeps its clients and its statistics."""
+    number = leader.node_id()
+    leader.rows(f"CREATE TABLE counted (); INSERT INTO counted DEFAULT VALUES; SELECT rustdb_drain_node({number})")
+    cluster.settle()
+    inserted = "SELECT pg_stat_get_tuples_inserted('counted'::regclass)"
+    assert (value(leader, inserted, cluster_route="local"), value(leader, inserted)) == ("1", "0")
+    assert "sending the statistics" not in leader.log()
+    leader.rows(f"SELECT rustdb_drain_node({number}, false)")
+    make_leader(cluster, leader)
+
+
 def an_encrypted_cluster_is_upgraded():
     with tempfile.NamedTemporaryFile("w") as key:
         print(os.urandom(32).hex(), file=key, flush=True)
@@ -427,6 +440,7 @@ def an_encrypted_cluster_is_upgraded():
                 prepare_features(second, "by_new")
                 try_features(second, are_active=False)
                 try_backup(second, OLD, key.name)
+                try_drain(cluster, second)
                 with contextlib.closing(first.connect()) as relayed:  # an old relay would pass its state to the client
                     restart(second, OLD, load)  # the way back is open
                     assert OLD_FORMAT >= 5 or relayed.buffer.read(1) == b"E"

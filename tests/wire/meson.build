@@ -22,6 +22,7 @@ wire_scripts = [
   'test_cluster_groups',
   'test_cluster_manager',
   'test_cluster_moves',
+  'test_cluster_restarts',
   'test_cluster_routing',
   'test_cluster_replicas',
   'test_cluster_settings',

@@ -154,7 +154,7 @@ def clients_coordinate_in_the_group_of_their_node():
         rules.write_text("host all all all trust\n")
         beside_the_nodes = f"hba_file=../../{rules.name}"
         c = stack.enter_context(Cluster(PROGRAM, *SMALL, "--set", "cluster_election_timeout=5s",
-                                        "--set", beside_the_nodes))
+                                        "--set", "cluster_drain_clients=off", "--set", beside_the_nodes))
 
         def is_served_by_home(node):
             return node.rows("SELECT rustdb_node_id()", cluster_route="any") == [(str(c.leader().node_id()),)]

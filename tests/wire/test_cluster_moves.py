@@ -72,15 +72,17 @@ def switch(cluster, front):
 
 
 @contextlib.contextmanager
-def held_by(call):
+def held_by(call, line="handing the lead to"):
     """The leader of `c` holds new transactions back for this call, and hands over after the block."""
     old = c.leader()
-    obstacle, handed = connect(old), old.log().count("handing the lead to")
-    obstacle.query("begin")
+    obstacle, handed = connect(old, cluster_route="leader"), old.log().count(line)
+    data = message(b"d", bytes(100))  # An open transaction would be awaited before the hold.
+    obstacle.sock.sendall(message(b"Q", b"copy missing from stdin\0") + data[:50])
+    assert sqlstate(obstacle.read_results) == "42P01"
     wait_until(lambda: old.rows(f"select {call}"), "a job")
-    wait_until(lambda: old.log().count("handing the lead to") > handed, "the hold")
+    wait_until(lambda: old.log().count(line) > handed, "the hold")
     yield
-    obstacle.query("commit")
+    obstacle.sock.sendall(data[50:] + message(b"c"))
 
 
 def the_state_follows_three_moves():
@@ -176,7 +178,7 @@ def a_running_cron_job_ends_and_is_recorded():
                   select cron.schedule('once', '1 seconds', $$select pg_advisory_lock(7), cron.unschedule('once')$$),
                          pg_advisory_lock(7)""")
     wait_until(lambda: target.rows("select from pg_locks where locktype = 'advisory' and not granted"), "the run")
-    with held_by(f"rustdb_switchover({target.node_id()})"):
+    with held_by(f"rustdb_switchover({target.node_id()})", "handing the lead"):
         gate.close()
     await_switch(c, target)
     assert target.rows("select status from cron.job_run_details") == [("succeeded",)]
@@ -236,10 +238,10 @@ def each_request_of_a_pipeline_runs_once():
 
 def a_transaction_that_has_only_begun_ends_first():
     front, leader = front_of(c), c.leader()
-    s, handed = connect(front), leader.log().count("handing the lead to")
+    s, handed = connect(front), leader.log().count("handing the lead")
     s.query("begin")
     target = begin_switch(c, front)
-    wait_until(lambda: leader.log().count("handing the lead to") > handed, "the hold")
+    wait_until(lambda: leader.log().count("handing the lead") > handed, "the hold")
     s.query("create table late as select 1")
     s.query("commit")
     assert one(s, "table late") == "1"
@@ -318,7 +320,7 @@ def a_removed_leader_ends_its_parked_clients():
     for node in set(c.nodes) - set(c.running()):
         node.start()
     old = c.leader()
-    waiting, gone = connect(old), connect(old)
+    waiting, gone = connect(old, cluster_route="leader"), connect(old)
     with held_by(f"rustdb_remove_node({old.node_id()})"):
         gone.close()
     assert sqlstate(waiting.read_results) == "57P01"

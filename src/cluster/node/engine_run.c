@@ -109,6 +109,7 @@ static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);
+    node_statistics_open(node);
     TRY(node_take_configuration(node, err));
     TRY(node->manager != NULL ? manager_start(node->manager, node->engine, err) : ST_OK);
     TRY(hooks->ready != NULL ? hooks->ready(hooks->arg, node->engine, err) : ST_OK);
@@ -144,6 +145,7 @@ static void close_engine(EngineRun *t, NodeClosing how)
         hooks->closing(hooks->arg, engine, how);
     }
     node_stop_upgrading(node);
+    node_statistics_close(node);
     replica_entry_close_channels(node->peers);
     manager_stop(node->manager);
     if (node->router != NULL) {
@@ -219,6 +221,7 @@ static Status promote(EngineRun *t, const RaftState *state, Error *err)
     }
     t->term = state->term;
     t->depositions = state->depositions;
+    node_statistics_inherit(node, t->term);
     if (node->entry != NULL) {
         replica_entry_set_term(node->entry, t->term);
     }

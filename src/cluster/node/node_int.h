@@ -17,6 +17,7 @@
 #include "cluster/node.h"
 #include "cluster/node/monitor.h"
 #include "cluster/route/route.h"
+#include "net/cluster/departure.h"
 #include "raft/group.h"
 #include "session/replica/replica.h"
 #include "settings/settings.h"
@@ -62,6 +63,21 @@ typedef struct NodeFormat {
     _Atomic uint32_t upgrader_intr;
 } NodeFormat;
 
+/* The state of departure.c. */
+typedef struct NodeDeparture {
+    Departure clients;
+    _Atomic int64_t stop_begin_us, stop_timeout_us; /* of cluster_node_depart; the first is 0 before it */
+    _Atomic bool has_other_host;                    /* another member serves clients, and does not stop */
+    _Atomic bool is_complete;                       /* the node stops, and has no client left to dismiss */
+} NodeDeparture;
+
+/* What a leader has sent to this node before a switchover (statistics.c). */
+typedef struct ReceivedStatistics {
+    StrBuf bytes;
+    uint64_t term; /* of that leader; 0 = there are none */
+    int64_t at_us;
+} ReceivedStatistics;
+
 /* All that is neither atomic nor under `mutex` belongs to the node's thread, or does not change. */
 struct ClusterNode {
     NodeOptions options;
@@ -88,6 +104,7 @@ struct ClusterNode {
     uint64_t sealed_generation; /* of the keyring, when the identity's seal was last compared with it; see identity.c */
     int64_t seal_retry_us;
     NodeFormat format;
+    NodeDeparture departure;
     bool is_lone_founder; /* see founder.c */
     Peers *peers;
     NodeId copy_from;
@@ -107,10 +124,11 @@ struct ClusterNode {
     NodeWatch watch;
     NodeMonitor monitor;
 
-    Mutex mutex; /* RANK_LEAF. Guards changes of the two below. */
+    Mutex mutex; /* RANK_LEAF. Guards changes of all below. */
     Cond switched;
     _Atomic NodePhase phase;
     bool is_switching; /* a switchover uses `engine`, which stays open until it has ended */
+    ReceivedStatistics statistics;
 };
 
 static inline bool node_is_further(const ClusterNode *node)
@@ -198,6 +216,21 @@ NodeStep node_run_replica(ClusterNode *node);
 /* What a stop, the removal, or Raft's condition asks for. */
 NodeStep node_check_group(ClusterNode *node);
 NodeStep node_run_engine(ClusterNode *node);
+
+/* ---- departure.c ---- */
+
+/* With each report, before it is published: begins or ends the dismissal of clients, and completes the report. */
+void node_tend_departure(ClusterNode *node, const RaftStatus *status, NodeReport *io_report);
+/* When so many percent of the time for the node's stop are over; INT64_MAX if there is no such limit. Any thread. */
+int64_t node_stop_deadline_us(const ClusterNode *node, int percent);
+
+/* ---- statistics.c ---- */
+
+void node_statistics_open(ClusterNode *node); /* for each engine */
+void node_statistics_close(ClusterNode *node);
+/* For a leader that holds transactions. Returns whether the target has them; a failure is logged. */
+bool node_statistics_send(Ctx *cx, ClusterNode *node, uint64_t target);
+void node_statistics_inherit(ClusterNode *node, uint64_t term); /* before the promotion in that term */
 
 /* ---- further.c ---- */
 

@@ -195,6 +195,7 @@ void node_report(ClusterNode *node)
     report->oldest_snapshot =
         report->phase == NODE_FOLLOWING ? txn_oldest_snapshot(engine_txns(node->engine)) : TS_NONE;
     report->sessions = has_engine ? engine_session_count(node->engine) : 0;
+    node_tend_departure(node, &status, report);
     (void)snprintf(report->version, sizeof report->version, "%s", RDB_VERSION);
     if (node->format.stored >= feature_format(FEATURE_ZONES) && !node_is_further(node)) {
         const Str zone = server_setting(node->settings, SETTING_cluster_zone).s;

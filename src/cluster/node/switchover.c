@@ -1,8 +1,8 @@
 /*
  * cluster/node/switchover.c: handing the lead to another node on purpose.
  *
- * Writes pause from the moment that transactions are held until the target is promoted. So the target first catches up with
- * replay while writes go on, and the pause ends as soon as the running transactions have. Sessions that can move
+ * Writes pause from the moment that transactions are held until the target is promoted. So all that may take long comes
+ * first, while writes go on: the end of long transactions, a checkpoint, and the target's replay. Sessions that can move
  * leave during the pause, and their nodes take them to the next leader.
  */
 #include <inttypes.h>
@@ -11,6 +11,8 @@
 #include "cluster/node/node_int.h"
 #include "cluster/route/route.h"
 #include "session/cluster/carry.h"
+#include "session/stats/transfer.h"
+#include "storage/checkpoint.h"
 
 enum {
     CATCH_UP_US_MAX = 5 * 1000 * 1000,
@@ -18,6 +20,14 @@ enum {
     LOOK_EVERY_US = 2 * 1000,
     URGENT_DRAIN_US = 200 * 1000,
     DRAIN_SLICE_US = 50 * 1000, /* between two looks at interrupts */
+    ROUNDS_MAX = 3,             /* of the preparation, and of the checkpoints in each */
+    SHORT_WAIT_US = 200 * 1000, /* for open transactions; after a longer one the preparation is out of date */
+    LOGINS_US = 300 * 1000,
+    REDO_BYTES_MAX = 1 << 20,
+    CHECKPOINTS_US_MAX = 30 * 1000 * 1000,
+    /* Of the time that a stop may take. */
+    PREPARED_PERCENT = 75,
+    DRAINED_PERCENT = 85,
 };
 
 static Status not_leading(ClusterNode *node, Error *err)
@@ -86,12 +96,21 @@ typedef struct Switchover {
     ClusterNode *node;
     uint64_t target;
     SwitchoverKind kind;
+    Lsn checkpointed;            /* the end of the log before its last checkpoint; LSN_NONE before the first */
+    int64_t checkpoints_left_us; /* of the time for all of them */
 } Switchover;
 
-static int64_t drain_deadline_us(const Switchover *s)
+/* A node that stops must hand over before its time is up. */
+static int64_t deadline_after(const Switchover *s, int64_t wait_us, int stop_percent)
 {
-    return os_monotonic_us() +
-           (s->kind == SWITCHOVER_URGENT ? URGENT_DRAIN_US : node_setting(s->node, SETTING_cluster_drain_timeout));
+    const int64_t now_us = os_monotonic_us(), left_us = node_stop_deadline_us(s->node, stop_percent) - now_us;
+    const int64_t allowed_us = left_us > URGENT_DRAIN_US ? left_us : URGENT_DRAIN_US;
+    return now_us + (wait_us < allowed_us ? wait_us : allowed_us);
+}
+
+static int64_t drain_timeout_us(const Switchover *s)
+{
+    return s->kind == SWITCHOVER_URGENT ? URGENT_DRAIN_US : node_setting(s->node, SETTING_cluster_drain_timeout);
 }
 
 static Status may_wait(Ctx *cx, const Switchover *s)
@@ -104,26 +123,102 @@ static Status refuse_long_transaction(Ctx *cx)
     return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "a transaction is open for longer than cluster_drain_timeout");
 }
 
-/*
- * An optional switchover first waits for the transactions that are open now. It holds new transactions back only if
- * these have ended in time.
- */
-static Status outwait(Ctx *cx, const Switchover *s)
+/* ---- before the pause ---- */
+
+static Status end_long_transactions(Ctx *cx, const Switchover *s)
 {
-    const int64_t deadline_us = drain_deadline_us(s);
+    uint64_t target = 0;
+    Lsn replayed;
+    if (s->kind == SWITCHOVER_OPTIONAL) {
+        return refuse_long_transaction(cx);
+    }
+    TRY(choose_target(s->node, s->target, cx->err, &target));
+    TRY(target_position(s->node, target, cx->err, &replayed));
+    const uint32_t count = engine_end_watched_transactions(s->node->engine);
+    log_line(s->node->log, LOG_WARNING, "ending %" PRIu32 " sessions whose transactions hold up the switchover", count);
+    return ST_OK;
+}
+
+/* Waits for the transactions that are open now, and holds no new one back. */
+static Status outwait(Ctx *cx, const Switchover *s, bool *out_was_long)
+{
+    const int64_t begin_us = os_monotonic_us(), deadline_us = deadline_after(s, drain_timeout_us(s), PREPARED_PERCENT);
+    bool is_long = false;
     engine_watch_transactions(s->node->engine);
     while (engine_has_watched_transactions(s->node->engine)) {
-        TRY(os_monotonic_us() < deadline_us ? may_wait(cx, s) : refuse_long_transaction(cx));
-        os_sleep_us(DRAIN_SLICE_US);
+        TRY(may_wait(cx, s));
+        if (os_monotonic_us() >= deadline_us) {
+            TRY(end_long_transactions(cx, s));
+            break;
+        }
+        if (!is_long && os_monotonic_us() - begin_us >= SHORT_WAIT_US) {
+            is_long = true;
+            log_line(s->node->log, LOG_NOTICE, "waiting for open transactions before handing the lead over");
+        }
+        os_sleep_us(is_long ? DRAIN_SLICE_US : LOOK_EVERY_US);
     }
+    *out_was_long = is_long;
     return ST_OK;
+}
+
+/*
+ * This node's next engine recovers from the last checkpoint, while the node's clients wait. Each further checkpoint
+ * writes only what has changed during the one before. A checkpoint that fails or is slow does not keep the lead here.
+ */
+static Status shorten_recovery(Ctx *cx, Switchover *s)
+{
+    Store *store = engine_store(s->node->engine);
+    const int64_t deadline_us = deadline_after(s, s->checkpoints_left_us, PREPARED_PERCENT);
+    for (unsigned i = 0; i < ROUNDS_MAX && wal_end(store).v - s->checkpointed.v > REDO_BYTES_MAX; i++) {
+        s->checkpointed = wal_end(store);
+        if (store_checkpoint_until(cx, store, deadline_us) != ST_OK) {
+            err_clear(cx->err);
+            break;
+        }
+    }
+    s->checkpoints_left_us = deadline_us - os_monotonic_us();
+    return may_wait(cx, s);
+}
+
+/* Under a steady stream of long transactions no round is short, and the pause lasts as long as they do. */
+static Status prepare(Ctx *cx, Switchover *s, uint64_t *out_target)
+{
+    if (s->kind == SWITCHOVER_URGENT) {
+        return await_catch_up(cx, s->node, s->target, out_target);
+    }
+    bool was_long = false;
+    TRY(outwait(cx, s, &was_long));
+    engine_save_last_logins(s->node->engine);
+    for (unsigned round = 1;; round++) {
+        TRY(shorten_recovery(cx, s));
+        TRY(await_catch_up(cx, s->node, s->target, out_target));
+        if (round == ROUNDS_MAX) {
+            return ST_OK;
+        }
+        TRY(outwait(cx, s, &was_long));
+        if (!was_long) {
+            return ST_OK;
+        }
+    }
+}
+
+/* ---- the pause ---- */
+
+/* Their sessions then move like any other. The wait is short, because anybody can begin a login. */
+static void await_logins(const Switchover *s)
+{
+    const int64_t deadline_us = os_monotonic_us() + LOGINS_US;
+    while (router_clients_with(cluster_node_router(s->node), CLIENT_LOGS_IN) > 0 && os_monotonic_us() < deadline_us) {
+        os_sleep_us(LOOK_EVERY_US);
+    }
 }
 
 /* The replies to the last commits should leave before the engine is deposed, or their clients are told 08007. */
 static Status drain(Ctx *cx, const Switchover *s)
 {
-    const int64_t deadline_us = drain_deadline_us(s);
+    const int64_t deadline_us = deadline_after(s, drain_timeout_us(s), DRAINED_PERCENT);
     router_wake_sessions(cluster_node_router(s->node), false);
+    await_logins(s);
     while (engine_has_mobile_sessions(s->node->engine) && os_monotonic_us() < deadline_us) {
         TRY(may_wait(cx, s));
         os_sleep_us(LOOK_EVERY_US);
@@ -143,16 +238,20 @@ static Status drain_and_transfer(Ctx *cx, const Switchover *s, uint64_t target)
     Lsn replayed;
     TRY(drain(cx, s));
     TRY(target_position(s->node, target, cx->err, &replayed)); /* It may have failed meanwhile. */
-    return raft_transfer(cx, s->node->group, target);
+    const bool has_sent = node_statistics_send(cx, s->node, target);
+    const Status st = raft_transfer(cx, s->node->group, target);
+    if (!has_sent && s->kind != SWITCHOVER_URGENT && raft_state(s->node->group).role != RAFT_LEADER) {
+        engine_keep_statistics(s->node->engine);
+    }
+    return st;
 }
 
-static Status hand_over(Ctx *cx, const Switchover *s)
+static Status hand_over(Ctx *cx, Switchover *s)
 {
     ClusterNode *node = s->node;
     uint64_t target = 0;
     TRY(choose_target(node, s->target, cx->err, &target));
-    TRY(s->kind == SWITCHOVER_OPTIONAL ? outwait(cx, s) : ST_OK);
-    TRY(await_catch_up(cx, node, s->target, &target));
+    TRY(prepare(cx, s, &target));
     log_line(node->log, LOG_NOTICE, "handing the lead to node %" PRIu64, target);
     engine_hold_transactions(node->engine);
     const Status st = drain_and_transfer(cx, s, target);
@@ -184,12 +283,13 @@ Status cluster_node_as_leader(Ctx *cx, ClusterNode *node, LeaderWork *work, void
 
 static Status switch_over(void *arg, Ctx *cx, Engine *engine)
 {
-    const Switchover *s = arg;
+    Switchover *s = arg;
     (void)engine;
     return s->target == cluster_node_id(s->node) ? ST_OK : hand_over(cx, s);
 }
 
 Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target, SwitchoverKind kind)
 {
-    return cluster_node_as_leader(cx, node, switch_over, &(Switchover){node, target, kind});
+    Switchover s = {.node = node, .target = target, .kind = kind, .checkpoints_left_us = CHECKPOINTS_US_MAX};
+    return cluster_node_as_leader(cx, node, switch_over, &s);
 }

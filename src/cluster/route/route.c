@@ -167,6 +167,14 @@ uint32_t router_client_count(Router *r)
     return count;
 }
 
+uint32_t router_clients_with(Router *r, unsigned trait)
+{
+    mutex_lock(&r->server_mutex);
+    const uint32_t count = r->server != NULL ? server_count_clients(r->server, trait) : 0;
+    mutex_unlock(&r->server_mutex);
+    return count;
+}
+
 /* The answer fits the buffer of a new socket, so the mutex is not held for long. */
 static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, ClusterRoute route, Str hello)
 {
@@ -241,6 +249,7 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
     r->peers = cluster_node_peers(node);
     r->for_server = (ServerCluster){.arg = r,
                                     .budget = cluster_node_budget(node),
+                                    .departure = cluster_node_departure(node),
                                     .attach = attach,
                                     .confirm = confirm,
                                     .choose = balance_choose,

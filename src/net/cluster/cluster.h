@@ -4,6 +4,7 @@
 #ifndef RDB_NET_CLUSTER_CLUSTER_H
 #define RDB_NET_CLUSTER_CLUSTER_H
 
+#include "net/cluster/departure.h"
 #include "net/server.h"
 
 enum {
@@ -64,6 +65,7 @@ typedef struct HandedClient {
 typedef struct ServerCluster {
     void *arg;
     Budget *budget; /* for TLS, which a handed client keeps after the server that accepted it has ended */
+    Departure *departure;
     /* From now on the router calls this server. With NULL it calls none, and no call is running on return. */
     void (*attach)(void *arg, Server *s);
     /*

@@ -124,12 +124,23 @@ static void check_link(void *arg, Connection *c)
     }
 }
 
+static void wake_dismissible(void *arg, Connection *c)
+{
+    (void)arg;
+    if ((atomic_load(&c->traits) & CLIENT_DISMISSIBLE) != 0) {
+        connection_poke(c, SIGNAL_WAKE);
+    }
+}
+
 void member_look(Server *s, int64_t now_us)
 {
     const ServerCluster *ops = s->cluster.ops;
     ClusterView view;
     ops->view(ops->arg, &view);
     connections_each(s, check_link, &view);
+    if (server_dismisses_clients(s)) {
+        connections_each(s, wake_dismissible, NULL);
+    }
     fences_expire(s, now_us);
     uplinks_expire(s, now_us);
 }

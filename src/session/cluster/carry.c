@@ -50,8 +50,8 @@ const char *session_why_pinned(const Session *s)
     if (!setting_on(s->settings, SETTING_cluster_move_sessions)) {
         return "The session has cluster_move_sessions = off.";
     }
-    if (own->temp.used || own->all_portals != NULL) {
-        return own->temp.used ? "The session has used temporary objects." : "The session has a cursor WITH HOLD.";
+    if (own->temp.has_objects || own->all_portals != NULL) {
+        return own->temp.has_objects ? "The session has temporary objects." : "The session has a cursor WITH HOLD.";
     }
     if (notify_each_channel(own->root_frame.session, stop_at_channel, NULL) != ST_OK) {
         return "The session listens for notifications.";

@@ -77,6 +77,33 @@ void table_counts_put(Engine *e, const TableCounts *saved)
     mutex_unlock(&e->tables_mutex);
 }
 
+static int64_t later(int64_t a_us, int64_t b_us)
+{
+    return a_us > b_us ? a_us : b_us;
+}
+
+void table_counts_inherit(Engine *e, const TableCounts *from)
+{
+    mutex_lock(&e->tables_mutex);
+    TableCounts *c = counts_locked(e, from->database, from->relation);
+    if (c != NULL) {
+        const TableCounts own = *c;
+        *c = *from;
+        for (RelationCount kind = 0; kind < RELATION_WORK_COUNTS; kind++) {
+            c->n[kind] += own.n[kind];
+        }
+        for (size_t i = 0; i < ARRAY_LEN(c->analyzed); i++) {
+            c->analyzed[i] += own.analyzed[i];
+            c->analyzed_us[i] = later(c->analyzed_us[i], own.analyzed_us[i]);
+        }
+        c->vacuumed += own.vacuumed;
+        c->vacuumed_us = later(c->vacuumed_us, own.vacuumed_us);
+        c->inserted_before_vacuum += own.n[RELATION_INSERTED];
+        c->inherited_scans += own.inherited_scans;
+    }
+    mutex_unlock(&e->tables_mutex);
+}
+
 void table_counts_forget(Engine *e, Oid database, Oid relation)
 {
     mutex_lock(&e->tables_mutex);

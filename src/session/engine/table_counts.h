@@ -59,6 +59,8 @@ void table_counts_done(Engine *e);
 typedef VEC(TableCounts) TableCountsVec;
 MUST_CHECK bool table_counts_busy(Engine *e, uint64_t changed, TableCountsVec *out);
 void table_counts_put(Engine *e, const TableCounts *saved);
+/* Adds the counts of the previous leader, whose number of live rows replaces this engine's. */
+void table_counts_inherit(Engine *e, const TableCounts *from);
 void table_counts_forget(Engine *e, Oid database, Oid relation);
 void table_counts_forget_database(Engine *e, Oid database);
 

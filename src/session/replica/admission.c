@@ -46,13 +46,14 @@ static ReplicaUse use_of(const Session *s)
 /*
  * The transactions that a switchover waits for may need other groups to call this one: for a cancel request, a
  * deadlock, a range of a sequence or the end of a part. So participants may log in and begin. A participant that is to
- * join a client's transaction asks engine_is_held. A session that is arriving, or is mobile, leaves again by itself
- * (cluster/carry.h).
+ * join a client's transaction asks engine_is_held. A session that logs in at a leader, is arriving, or is mobile, leaves
+ * again by itself (cluster/carry.h).
  */
 static bool passes_hold(const Session *s)
 {
     const SessionPrivate *own = s->own;
-    return is_in_series || session_is_participant(s) || (own->options.internal && !own->stats.is_logged_in) ||
+    return is_in_series || session_is_participant(s) ||
+           (!own->stats.is_logged_in && (own->options.internal || !engine_follows(s->engine))) ||
            own->options.carried.len > 0 || (atomic_load(&own->is_mobile) && own->mobile_at == own->block.n_ended);
 }
 
@@ -167,10 +168,17 @@ void session_forgo_drain(Session *s)
     change_use(s, USE_WATCHED, USE_NONE);
 }
 
+/* A block that has only begun, or has failed, has no transaction. It keeps its session from moving all the same. */
 static void watch(void *arg, Session *s)
 {
     (void)arg;
     change_use(s, USE_AS_LEADER, USE_WATCHED);
+    spin_lock(&s->own->activity_lock);
+    if (atomic_load(&s->own->is_mobile) && !s->own->activity.active &&
+        (s->own->activity.block == 'T' || s->own->activity.block == 'E')) {
+        change_use(s, USE_NONE, USE_WATCHED);
+    }
+    spin_unlock(&s->own->activity_lock);
 }
 
 void engine_watch_transactions(Engine *e)
@@ -188,6 +196,29 @@ bool engine_has_watched_transactions(Engine *e)
     bool any = false;
     sessions_each(e, note_watched, &any);
     return any;
+}
+
+typedef VEC(int32_t) Pids;
+
+/* A session that there is no memory to list ends with the engine. */
+static void list_watched(void *arg, Session *s)
+{
+    Pids *pids = arg;
+    if (atomic_load(&s->own->replica_use) == USE_WATCHED) {
+        (void)!VEC_PUSH(pids, s->pid);
+    }
+}
+
+uint32_t engine_end_watched_transactions(Engine *e)
+{
+    Pids pids = {.budget = &e->budget};
+    uint32_t count = 0;
+    sessions_each(e, list_watched, &pids);
+    for (size_t i = 0; i < pids.n; i++) {
+        count += engine_interrupt(e, pids.v[i], INTR_TERMINATE);
+    }
+    VEC_DONE(&pids);
+    return count;
 }
 
 static void note_block(void *arg, Session *s)

@@ -101,6 +101,8 @@ void engine_resume_transactions(Engine *e); /* the switchover is given up; it do
  */
 void engine_watch_transactions(Engine *e);
 bool engine_has_watched_transactions(Engine *e);
+/* Terminates the sessions of those that are, and returns their number. It does not wait. */
+uint32_t engine_end_watched_transactions(Engine *e);
 /*
  * A request may end its transaction before it is answered. Between these two calls a switchover waits for that answer. The
  * first must be made while the transaction is open.

@@ -18,6 +18,16 @@ DatabaseCounts database_counts_of(Engine *e, Oid database);
 /* Over all databases since the engine was opened. It never falls. */
 DatabaseCounts database_counts_total(Engine *e);
 void database_counts_put(Engine *e, Oid database, const DatabaseCounts *saved);
+/* Adds the counts of the previous leader, and takes over the time of their last reset. */
+void database_counts_inherit(Engine *e, Oid database, const DatabaseCounts *from);
+
+typedef struct DatabaseEntry {
+    uint64_t database;
+    DatabaseCounts counts;
+} DatabaseEntry;
+typedef VEC(DatabaseEntry) DatabaseEntries;
+/* Lists entries whose sums are the counts of each database. False: no memory. */
+MUST_CHECK bool database_counts_list(Engine *e, DatabaseEntries *out);
 
 extern const SysCounts SESSION_COUNTS; /* SysSession.counts */
 

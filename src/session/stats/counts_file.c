@@ -1,7 +1,7 @@
 /*
  * session/stats/counts_file.c: the counts of databases and relations, kept from a clean stop to the next start.
  *
- * A FileHead, a FileDatabase for each database, a TableCounts for each relation and a checksum, all as they lie in
+ * A FileHead, a DatabaseEntry for each database, a TableCounts for each relation and a checksum, all as they lie in
  * memory. Another layout needs another MAGIC. The start removes the file, so that after a crash all counts begin at
  * zero instead of lacking the last run.
  */
@@ -25,12 +25,7 @@ typedef struct FileHead {
     uint32_t n_databases, n_tables;
 } FileHead;
 
-typedef struct FileDatabase {
-    uint64_t database;
-    DatabaseCounts counts;
-} FileDatabase;
-
-STATIC_ASSERT(sizeof(FileHead) == 24 && sizeof(FileDatabase) == 192 && sizeof(TableCounts) == 192,
+STATIC_ASSERT(sizeof(FileHead) == 24 && sizeof(DatabaseEntry) == 192 && sizeof(TableCounts) == 192,
               "another layout needs another MAGIC");
 
 enum { MOVES_AT = offsetof(TableCounts, n[RELATION_MOVED]) };
@@ -51,7 +46,7 @@ static void encode(Engine *e, StrBuf *out)
     uint64_t key = 0, value = 0;
     strbuf_append(out, &head, sizeof head);
     for (size_t cursor = 0; u64map_next(&e->ended, &cursor, &key, &value);) {
-        const FileDatabase entry = {key, *(const DatabaseCounts *)(uintptr_t)value};
+        const DatabaseEntry entry = {key, *(const DatabaseCounts *)(uintptr_t)value};
         strbuf_append(out, &entry, sizeof entry);
     }
     for (size_t cursor = 0; u64map_next(&e->tables, &cursor, &key, &value);) {
@@ -93,7 +88,7 @@ static bool is_intact(Str bytes, FileHead *out_head)
     memcpy(out_head, bytes.p, sizeof *out_head);
     return (out_head->magic == MAGIC || out_head->magic == MAGIC_WITHOUT_MOVES) &&
            load_u64(bytes.p + len) == XXH3_64bits(bytes.p, len) &&
-           len == sizeof *out_head + out_head->n_databases * sizeof(FileDatabase) +
+           len == sizeof *out_head + out_head->n_databases * sizeof(DatabaseEntry) +
                       out_head->n_tables * (sizeof(TableCounts) - gap_of(out_head));
 }
 
@@ -101,8 +96,8 @@ static void decode(Engine *e, const FileHead *head, const char *entries)
 {
     const size_t rest_at = MOVES_AT + gap_of(head);
     e->stats.counted_since_us = head->counted_since_us;
-    for (uint32_t i = 0; i < head->n_databases; i++, entries += sizeof(FileDatabase)) {
-        FileDatabase entry;
+    for (uint32_t i = 0; i < head->n_databases; i++, entries += sizeof(DatabaseEntry)) {
+        DatabaseEntry entry;
         memcpy(&entry, entries, sizeof entry);
         database_counts_put(e, (Oid)entry.database, &entry.counts);
     }

@@ -119,6 +119,39 @@ void database_counts_put(Engine *e, Oid database, const DatabaseCounts *saved)
     mutex_unlock(&e->sessions_mutex);
 }
 
+void database_counts_inherit(Engine *e, Oid database, const DatabaseCounts *from)
+{
+    mutex_lock(&e->sessions_mutex);
+    DatabaseCounts *kept = kept_locked(e, database);
+    if (kept != NULL) {
+        for (unsigned i = 0; i < DATABASE_COUNTS; i++) {
+            kept->counts[i] += from->counts[i];
+        }
+        kept->since_us = from->since_us;
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+bool database_counts_list(Engine *e, DatabaseEntries *out)
+{
+    uint64_t key = 0, value = 0;
+    mutex_lock(&e->sessions_mutex);
+    const bool has_room = VEC_RESERVE(out, e->ended.count + e->sessions.count);
+    for (size_t cursor = 0; has_room && u64map_next(&e->ended, &cursor, &key, &value);) {
+        out->v[out->n++] = (DatabaseEntry){key, *(const DatabaseCounts *)(uintptr_t)value};
+    }
+    for (size_t cursor = 0; has_room && u64map_next(&e->sessions, &cursor, &key, &value);) {
+        Session *s = (Session *)(uintptr_t)value;
+        const DatabaseCounts *kept = peek_locked(e, s->own->login_database);
+        DatabaseEntry entry = {.database = s->own->login_database,
+                               .counts.since_us = kept != NULL ? kept->since_us : e->stats.counted_since_us};
+        add_session(&entry.counts, s, now_us());
+        out->v[out->n++] = entry;
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return has_room;
+}
+
 void sessions_forget_counts(Engine *e, Oid database)
 {
     uint64_t found = 0;

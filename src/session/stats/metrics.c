@@ -102,10 +102,11 @@ Status stats_open(Engine *e, Error *err)
 
 void stats_done(Engine *e, bool is_clean_stop)
 {
-    if (is_clean_stop && e->stats.durations != NULL && saves_statements(e)) {
+    const bool saves = (is_clean_stop || atomic_load(&e->stats.are_kept)) && e->stats.durations != NULL;
+    if (saves && saves_statements(e)) {
         save_statements(e);
     }
-    if (is_clean_stop && e->stats.durations != NULL) {
+    if (saves) {
         counts_save(e);
     }
     statement_table_done(&e->stats.statements);

@@ -24,6 +24,7 @@ typedef struct EngineStats {
     StatementTable statements;
     int64_t counted_since_us;          /* of the databases that were never reset */
     SharedCounts resets[SHARED_VIEWS]; /* under Engine.tables_mutex */
+    _Atomic bool are_kept;             /* engine_keep_statistics */
 } EngineStats;
 
 void stats_init(Engine *e);               /* allocates nothing */

@@ -18,13 +18,13 @@ const ORDERS = {
     title: (node: number) => `Drain node ${node}?`,
     query: 'select rustdb_drain_node($1)',
     effect:
-      'It gives up the lead, passes its vote to a learner if there is one, and gets no new readers. Its share of the shards moves to the other nodes.',
+      'It gives up the lead, passes its vote to a learner if there is one, and sends its clients to other nodes. Its share of the shards moves to the other nodes.',
   },
   resume: {
     verb: 'Resume',
     title: (node: number) => `Put node ${node} back in service?`,
     query: 'select rustdb_drain_node($1, false)',
-    effect: 'It gets readers again, and a vote if one is free.',
+    effect: 'It gets clients again, and a vote if one is free.',
   },
   remove: {
     verb: 'Remove',
