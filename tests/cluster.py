@@ -27,6 +27,16 @@ def wait_until(condition, what, seconds=PATIENCE_SECONDS):
     raise TimeoutError(f"waited {seconds} s for {what}" + (f"; last error: {last!r}" if last else ""))
 
 
+def prolong_hold(connection):
+    """A switchover holds new transactions back until this connection closes, because it is within a message.
+
+    An open transaction would not do: a switchover waits for that before it holds any."""
+    connection.send_query("COPY no_such_table FROM STDIN")
+    connection.sock.sendall(b"d\0\0\1\0the first bytes of CopyData")
+    with contextlib.suppress(PgError):
+        connection.read_results()
+
+
 class Node(Server):
     """Clients reach it at host and port, and its peers at `address`, which is a loopback address of its own."""
 

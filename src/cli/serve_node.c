@@ -149,6 +149,7 @@ static void on_closing(void *arg, Engine *engine, NodeClosing how)
     }
     if (how == NODE_CLOSING_STOP) {
         let_statements_end(s);
+        router_stop_accepting(cluster_node_router(s->node), true);
     } else {
         server_depose(s->server);
     }

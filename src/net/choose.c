@@ -36,6 +36,7 @@ bool connection_adopt_protocol(Connection *c, const Protocol *protocol)
         return false;
     }
     c->protocol = protocol;
+    atomic_store(&c->traits, 0);
     protocol->open(c);
     return true;
 }

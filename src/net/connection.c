@@ -348,6 +348,7 @@ static Connection *take_connection(Server *s, int fd, const NetAddr *peer, Error
         return NULL;
     }
     reset(c, fd, peer);
+    atomic_store(&c->traits, CLIENT_LOGS_IN);
     if (engine_setting(s->engine, "log_connections") != 0) {
         char host[SOCKET_ADDR_TEXT_BYTES];
         net_addr_text(peer, host);
@@ -586,6 +587,7 @@ static void release(Connection *c)
     if (c->tunnel != NULL) {
         c->tunnel->close(c);
     }
+    atomic_store(&c->traits, 0);
     connection_set_deadline(c, DEADLINE_NONE, 0);
     uplink_close(c);
     if (c->relayed == NULL) {

@@ -198,6 +198,9 @@ static void resume_accepting(Server *s)
 {
     Error err;
     err_clear(&err);
+    if (!atomic_load(&s->accept_paused) || os_monotonic_us() < atomic_load(&s->accept_from_us)) {
+        return;
+    }
     if (!atomic_exchange(&s->accept_paused, false) || atomic_load(&s->next_listeners) != NULL) {
         return;
     }
@@ -250,7 +253,7 @@ static void clock_main(void *arg)
         workers_check(s);
         const bool service_is_busy = s->service_state != NULL && s->service->tick(s->service_state);
         int64_t pause = look.next - os_monotonic_us();
-        if (server_connection_count(s) == 0 && !service_is_busy) {
+        if (server_connection_count(s) == 0 && !service_is_busy && !atomic_load(&s->accept_paused)) {
             atomic_store(&s->clock_next_us, INT64_MAX); /* the next connection's deadline wakes it */
             pause = server_connection_count(s) == 0 ? LOOK_WHEN_EMPTY_US : 0;
         }

@@ -143,6 +143,7 @@ struct Server {
     StartCheck start_check;
     Listeners *_Atomic next_listeners; /* of server_take_listeners */
     _Atomic bool accept_paused;   /* no descriptors: tried again by the clock */
+    _Atomic int64_t accept_from_us; /* but not before this time */
 
     Mutex table; /* down to `tls` */
     Connection **blocks;

@@ -86,7 +86,6 @@ static void close_connection(Connection *c)
     pgwire_close_session(c, c->fd >= 0 ? SESSION_END_ABANDONED : SESSION_END_ASKED); /* else it has moved */
     relay_free(c);
     move_free(c);
-    atomic_store(&c->traits, 0);
     wire_in_done(&pg(c)->in);
 }
 

@@ -11,7 +11,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+from cluster import Cluster, prolong_hold, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB"
@@ -76,7 +76,7 @@ with Cluster(PROGRAM, *OPTIONS, "--set", "cluster_drain_timeout=10min", size=2) 
     PLANTED.nodes[0].kill()
     with contextlib.closing(SWITCHING.leader().connect()) as obstacle:
         time.sleep(max(0, DUE - 5 - time.time()))
-        obstacle.query("BEGIN; TABLE bills")
+        prolong_hold(obstacle)
         SWITCHING.leader().rows("SELECT rustdb_switchover(2)")
         time.sleep(max(0, DUE + 1 - time.time()))
     tap.run(the_planted_job_that_stays_due_is_found, a_job_that_is_due_during_a_switchover_runs_once,

@@ -21,7 +21,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
 from answers import one, sqlstate  # noqa: E402
-from cluster import PATIENCE_SECONDS, Cluster, wait_until  # noqa: E402
+from cluster import PATIENCE_SECONDS, Cluster, prolong_hold, wait_until  # noqa: E402
 
 PROGRAM = sys.argv[1]
 SETTINGS = ("buffer_pool_size=16MB", "cluster_election_timeout=5s", "cluster_drain_timeout=1min")
@@ -76,13 +76,11 @@ def held_by(call, line="handing the lead to"):
     """The leader of `c` holds new transactions back for this call, and hands over after the block."""
     old = c.leader()
     obstacle, handed = connect(old, cluster_route="leader"), old.log().count(line)
-    data = message(b"d", bytes(100))  # An open transaction would be awaited before the hold.
-    obstacle.sock.sendall(message(b"Q", b"copy missing from stdin\0") + data[:50])
-    assert sqlstate(obstacle.read_results) == "42P01"
+    prolong_hold(obstacle)
     wait_until(lambda: old.rows(f"select {call}"), "a job")
     wait_until(lambda: old.log().count(line) > handed, "the hold")
     yield
-    obstacle.sock.sendall(data[50:] + message(b"c"))
+    obstacle.close()
 
 
 def the_state_follows_three_moves():

@@ -4,13 +4,16 @@
 """
 import concurrent.futures
 import contextlib
+import hashlib
 import pathlib
 import re
 import struct
 import subprocess
 import sys
+import tempfile
 import threading
 import time
+import unittest.mock
 
 import psycopg2
 
@@ -19,7 +22,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
 from answers import one, sqlstate  # noqa: E402
-from cluster import PATIENCE_SECONDS, Cluster, wait_until  # noqa: E402
+from cluster import PATIENCE_SECONDS, Cluster, prolong_hold, wait_until  # noqa: E402
 
 SETTINGS = ("buffer_pool_size=16MB", "cluster_election_timeout=5s", "shutdown_timeout=10min")
 PATIENT = {"cluster_drain_timeout": "5min", "cluster_client_wait": "1h", "cluster_drain_clients": "on"}
@@ -33,6 +36,10 @@ def configure(**changes):
             s.query("select pg_reload_conf()")
             wait_until(lambda s=s: all(one(s, f"show {name}") == value for name, value in (PATIENT | changes).items()),
                        "the reload")
+
+
+def framed(kind, body):
+    return kind + struct.pack("!i", len(body) + 4) + body
 
 
 def connect(node, sql="", **more):
@@ -137,6 +144,23 @@ def an_overdue_transaction_is_ended():
     assert not c.leader().rows("select from ledger where k = -1")
 
 
+def a_login_that_is_under_way_outlasts_the_hold():
+    """The leader waits for the password only briefly, but here another client keeps it from handing over."""
+    def hash_during_the_hold(*arguments):
+        with awaiting(old, "handing the lead to"):
+            order_switch()
+        return pbkdf2(*arguments)
+
+    old, (target, front), pbkdf2 = c.leader(), c.followers(), hashlib.pbkdf2_hmac
+    old.rows("create user slow password 'secret'")
+    with contextlib.closing(old.connect()) as obstacle, unittest.mock.patch("hashlib.pbkdf2_hmac", hash_during_the_hold):
+        prolong_hold(obstacle)
+        s = front.connect(user="slow", password="secret", timeout=PATIENCE_SECONDS)
+    await_switch(target)
+    assert one(s, "select rustdb_node_id()") == str(target.node_id())
+    s.close()
+
+
 # ---- drains ----
 
 @contextlib.contextmanager
@@ -169,7 +193,7 @@ def a_drained_node_answers_checks_and_logins_with_an_error():
         assert web.query(node, "select 1").rows == [[1]]
         for text, s in checks.items():
             assert one(s, "select 12") == "12" and sqlstate(s.query, text) == "57P01", text
-        extended.sock.sendall(b"P" + struct.pack("!i", 8) + bytes(4) + b"S" + struct.pack("!i", 4))
+        extended.sock.sendall(framed(b"P", bytes(4)) + framed(b"S", b""))
         assert sqlstate(extended.read_results) == "57P01"
         assert one(busy, "select 1") == one(local, "select 1") == "1"
         busy.close()
@@ -289,12 +313,16 @@ def a_rolling_restart_with_shards_fails_no_transaction():
     restart_under_a_pool("spread", "", "-ccluster_route=any", "-ccluster_key=spread:1")
 
 
-with Cluster(sys.argv[1], *(word for setting in SETTINGS for word in ("--set", setting))) as c, \
-        contextlib.ExitStack() as stack:
+with contextlib.ExitStack() as stack:
+    rules = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="rustdb-test-")), "rules")
+    rules.write_text("host all slow all scram-sha-256\nhost all all all trust\nlocal all all trust\n", encoding="ascii")
+    c = stack.enter_context(Cluster(sys.argv[1], *(word for setting in (*SETTINGS, f"hba_file={rules}")
+                                                   for word in ("--set", setting))))
     configure()
     c.leader().rows("create table ledger (k int)")
     tap.run(the_former_leader_replays_little, statistics_follow_the_lead_and_count_once,
             only_a_temporary_object_that_exists_pins, an_open_transaction_holds_nobody_up,
-            an_overdue_transaction_is_ended, a_drained_node_answers_checks_and_logins_with_an_error,
+            an_overdue_transaction_is_ended, a_login_that_is_under_way_outlasts_the_hold,
+            a_drained_node_answers_checks_and_logins_with_an_error,
             a_drained_node_closes_connections_only_between_transactions, a_leader_behind_a_balancer_hands_over_first,
             a_rolling_restart_fails_no_transaction, a_rolling_restart_with_shards_fails_no_transaction)

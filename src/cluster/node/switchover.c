@@ -22,7 +22,6 @@ enum {
     DRAIN_SLICE_US = 50 * 1000, /* between two looks at interrupts */
     ROUNDS_MAX = 3,             /* of the preparation, and of the checkpoints in each */
     SHORT_WAIT_US = 200 * 1000, /* for open transactions; after a longer one the preparation is out of date */
-    LOGINS_US = 300 * 1000,
     REDO_BYTES_MAX = 1 << 20,
     CHECKPOINTS_US_MAX = 30 * 1000 * 1000,
     /* Of the time that a stop may take. */
@@ -204,21 +203,12 @@ static Status prepare(Ctx *cx, Switchover *s, uint64_t *out_target)
 
 /* ---- the pause ---- */
 
-/* Their sessions then move like any other. The wait is short, because anybody can begin a login. */
-static void await_logins(const Switchover *s)
-{
-    const int64_t deadline_us = os_monotonic_us() + LOGINS_US;
-    while (router_clients_with(cluster_node_router(s->node), CLIENT_LOGS_IN) > 0 && os_monotonic_us() < deadline_us) {
-        os_sleep_us(LOOK_EVERY_US);
-    }
-}
-
 /* The replies to the last commits should leave before the engine is deposed, or their clients are told 08007. */
 static Status drain(Ctx *cx, const Switchover *s)
 {
     const int64_t deadline_us = deadline_after(s, drain_timeout_us(s), DRAINED_PERCENT);
     router_wake_sessions(cluster_node_router(s->node), false);
-    await_logins(s);
+    router_await_logins(cluster_node_router(s->node)); /* Their sessions then move like any other. */
     while (engine_has_mobile_sessions(s->node->engine) && os_monotonic_us() < deadline_us) {
         TRY(may_wait(cx, s));
         os_sleep_us(LOOK_EVERY_US);
@@ -238,7 +228,8 @@ static Status drain_and_transfer(Ctx *cx, const Switchover *s, uint64_t target)
     Lsn replayed;
     TRY(drain(cx, s));
     TRY(target_position(s->node, target, cx->err, &replayed)); /* It may have failed meanwhile. */
-    const bool has_sent = node_statistics_send(cx, s->node, target);
+    const bool has_sent = s->kind != SWITCHOVER_URGENT && node_statistics_send(cx, s->node, target);
+    router_stop_accepting(cluster_node_router(s->node), atomic_load(&s->node->stop) != STOP_NOT_ASKED);
     const Status st = raft_transfer(cx, s->node->group, target);
     if (!has_sent && s->kind != SWITCHOVER_URGENT && raft_state(s->node->group).role != RAFT_LEADER) {
         engine_keep_statistics(s->node->engine);

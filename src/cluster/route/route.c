@@ -17,6 +17,8 @@ enum {
     /* A dialer waits so long for an elected node's promotion, to save further handshakes. */
     PROMOTION_WAIT_US = 500 * 1000,
     PROMOTION_POLL_US = 2 * 1000,
+    LOGINS_WAIT_US = 200 * 1000,
+    LOGINS_POLL_US = 2 * 1000,
 };
 
 static const char RELAY_SERVICE[] = "relay";
@@ -173,6 +175,24 @@ uint32_t router_clients_with(Router *r, unsigned trait)
     const uint32_t count = r->server != NULL ? server_count_clients(r->server, trait) : 0;
     mutex_unlock(&r->server_mutex);
     return count;
+}
+
+void router_await_logins(Router *r)
+{
+    const int64_t until_us = os_monotonic_us() + LOGINS_WAIT_US;
+    while (router_clients_with(r, CLIENT_LOGS_IN) > 0 && os_monotonic_us() < until_us) {
+        os_sleep_us(LOGINS_POLL_US);
+    }
+}
+
+void router_stop_accepting(Router *r, bool is_final)
+{
+    mutex_lock(&r->server_mutex);
+    if (r->server != NULL) {
+        server_stop_accepting(r->server, is_final);
+    }
+    mutex_unlock(&r->server_mutex);
+    router_await_logins(r);
 }
 
 /* The answer fits the buffer of a new socket, so the mutex is not held for long. */

@@ -41,6 +41,9 @@ const struct ServerCluster *router_for_server(Router *r);
 /* The connections of that server. They include every client that another node has been told to relay. */
 uint32_t router_client_count(Router *r);
 uint32_t router_clients_with(Router *r, unsigned trait); /* server_count_clients; 0 without a server */
+/* Waits until that server has no login under way, for 200 ms at most, because anybody can begin one. */
+void router_await_logins(Router *r);
+void router_stop_accepting(Router *r, bool is_final); /* server_stop_accepting, and then the same wait */
 /* server_wake_sessions for that server, if there is one. */
 void router_wake_sessions(Router *r, bool ends_pinned);
 /* For the router of a further group, before its server starts: the node's groups, through which it reaches home's server. */

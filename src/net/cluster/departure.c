@@ -6,6 +6,8 @@
 #include "net/server_int.h"
 
 enum {
+    ACCEPT_PAUSE_US = 1000 * 1000,
+    QUEUED_MAX = 4096,
     PROBE_GAP_US_MIN = 200 * 1000,
     PROBE_GAP_US_MAX = 35 * 1000 * 1000,
     BALANCER_SERIES = 2, /* fewer are taken for a script that has waited for the node */
@@ -36,6 +38,30 @@ uint32_t server_count_clients(Server *s, unsigned trait)
     connections_each(s, count_client, &census);
     s->cluster.ops->each_group_server(s->cluster.ops->arg, count_in_group, &census);
     return census.count;
+}
+
+static void shut_listener(Server *s, const NetListener *listener)
+{
+    HeldClient client;
+    Error ignored;
+    err_clear(&ignored);
+    for (unsigned i = 0; i < QUEUED_MAX && net_accept(listener, &ignored, &client.fd, &client.peer) == ST_OK; i++) {
+        connection_take_held(s, &client);
+    }
+    net_listener_shutdown(listener);
+}
+
+void server_stop_accepting(Server *s, bool is_final)
+{
+    atomic_store(&s->accept_from_us, is_final ? INT64_MAX : os_monotonic_us() + ACCEPT_PAUSE_US);
+    for (unsigned i = 0; i < s->listen.n; i++) {
+        net_poller_remove(&s->poller, s->listen.v[i].fd);
+        if (is_final) {
+            shut_listener(s, &s->listen.v[i]);
+        }
+    }
+    atomic_store(&s->accept_paused, true);
+    clock_look(s, os_monotonic_us());
 }
 
 bool server_dismisses_clients(const Server *s)

@@ -32,6 +32,13 @@ enum {
 /* The connections that have this trait, with those of the node's further groups. It looks at all connections. */
 uint32_t server_count_clients(Server *s, unsigned trait);
 
+/*
+ * A client tries no other host if its connection breaks before the login is answered. So before a server ends, it stops
+ * accepting, and its caller waits for CLIENT_LOGS_IN. With `is_final` the system refuses further connections. Otherwise they
+ * wait in its queue, for the next server or for a second.
+ */
+void server_stop_accepting(Server *s, bool is_final);
+
 /* These two take a single server too. */
 bool server_dismisses_clients(const Server *s);
 void server_note_passed_probe(const Server *s, bool as_leader);

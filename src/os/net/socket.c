@@ -660,6 +660,11 @@ bool net_has_hung_up(int fd)
     return poll(&p, 1, 0) > 0;
 }
 
+void net_listener_shutdown(const NetListener *l)
+{
+    shutdown(l->fd, SHUT_RD);
+}
+
 void net_shutdown_write(int fd)
 {
     shutdown(fd, SHUT_WR);

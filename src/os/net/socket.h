@@ -77,6 +77,8 @@ typedef struct NetSocketAccess {
 STATUS net_listen_unix(const char *dir, uint16_t port, int backlog, const NetSocketAccess *access, Error *err,
                        NetListener *out_listener);
 void net_listener_close(NetListener *l); /* removes a Unix socket's files */
+/* The system refuses connections from now on, and resets those in the queue. The descriptor stays open. */
+void net_listener_shutdown(const NetListener *l);
 
 /*
  * The next connection, with TCP_NODELAY. ST_WOULD_BLOCK: none. ST_TOO_MANY_CONNECTIONS: the process has no descriptor
