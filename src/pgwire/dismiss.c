@@ -7,7 +7,7 @@
  *
  *     from the start     in answer to a check, or when it has been idle for W / 4
  *     after W            also behind a COMMIT, when it is likely to return to its pool
- *     after W + W / 4    whenever it is idle
+ *     after W + W / 4    behind any statement but an empty one, which is a check that was prepared earlier
  *
  * D1  No connection is dismissed within a transaction, or with a request that has been begun (IdleClient).
  */
@@ -128,8 +128,9 @@ static bool is_due(Connection *c, const IdleClient *client, int64_t since_us)
         state->seen_bytes = client->received_bytes;
         state->idle_since_us = now_us;
     }
+    const int64_t busy_us = wait_us + (client->last_answer == ANSWERED_COMMIT ? 0 : wait_us / IDLE_PART);
     return now_us - state->idle_since_us >= wait_us / IDLE_PART ||
-           now_us - since_us >= wait_us + (client->has_committed ? 0 : wait_us / IDLE_PART);
+           (now_us - since_us >= busy_us && client->last_answer != ANSWERED_EMPTY);
 }
 
 bool dismiss_if_due(Connection *c, const IdleClient *client)

@@ -12,6 +12,7 @@
 #include "net/protocol.h"
 #include "pgwire/order.h"
 #include "pgwire/pgwire.h"
+#include "pgwire/relay_scan.h"
 #include "pgwire/reply.h"
 #include "replication/replication.h"
 #include "session/client_text.h"
@@ -62,8 +63,8 @@ typedef struct PgState {
     uint64_t received_bytes; /* of the client's, in all */
 
     /* For dismiss.c. */
-    bool outlasts_drain;   /* the login has asked for the route `leader` by name */
-    bool has_committed;    /* the last command tag was COMMIT */
+    bool outlasts_drain; /* the login has asked for the route `leader` by name */
+    LastAnswer last_answer;
     uint64_t seen_bytes;   /* of the client's, at the last look */
     int64_t idle_since_us; /* when a look first found that number */
 
@@ -137,7 +138,7 @@ void move_free(Connection *c);
 typedef struct IdleClient {
     Str requests;            /* that have arrived since */
     uint64_t received_bytes; /* in all */
-    bool has_committed;      /* its last statement was COMMIT */
+    LastAnswer last_answer;
 } IdleClient;
 
 /* 57P03 if a client that logs in with this route should try another node. */

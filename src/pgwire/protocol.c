@@ -322,7 +322,7 @@ static bool serve_replication(Connection *c)
 static bool is_dismissed(Connection *c)
 {
     return UNLIKELY(server_dismisses_clients(c->server)) &&
-           dismiss_if_due(c, &(IdleClient){wire_pending(&pg(c)->in), pg(c)->received_bytes, pg(c)->has_committed});
+           dismiss_if_due(c, &(IdleClient){wire_pending(&pg(c)->in), pg(c)->received_bytes, pg(c)->last_answer});
 }
 
 /* May the next message be taken? */

@@ -84,7 +84,9 @@ static void send_tag(Connection *c, const char *tag)
 {
     Error *err = &c->scratch->err;
     Lsn gate = session_gate(pg(c)->session);
-    pg(c)->has_committed = tag[0] == 'C' && strcmp(tag, "COMMIT") == 0;
+    if (UNLIKELY(pg(c)->is_fenced)) {
+        pg(c)->last_answer = tag[0] == '\0' ? ANSWERED_EMPTY : strcmp(tag, "COMMIT") == 0 ? ANSWERED_COMMIT : ANSWERED_OTHER;
+    }
     connection_sent(c, tag[0] == '\0' ? reply_empty_query(&c->out, gate, err)
                                       : reply_command_complete(&c->out, gate, str_from(tag), err));
 }

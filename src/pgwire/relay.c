@@ -167,7 +167,7 @@ static bool is_dismissed(Connection *c, Str requests)
 {
     const Relay *relay = pg(c)->relay;
     if (LIKELY(!server_dismisses_clients(c->server)) || !relay_scan_is_idle(&relay->scan) ||
-        !dismiss_if_due(c, &(IdleClient){requests, relay->sent_bytes, relay->scan.has_committed})) {
+        !dismiss_if_due(c, &(IdleClient){requests, relay->sent_bytes, relay->scan.last_answer})) {
         return false;
     }
     pass_request(c, STR_LIT("X\0\0\0\4"));

@@ -82,8 +82,11 @@ size_t relay_scan_answers(RelayScan *scan, Str bytes)
             scan->has_logged_in = true;
             scan->is_in_block = size > SCAN_HEAD_BYTES && start[SCAN_HEAD_BYTES] != 'I';
         } else if (start[0] == 'C') {
-            scan->has_committed = size >= SCAN_KEPT_BYTES &&
-                                  memcmp(start + SCAN_HEAD_BYTES, "COMMIT", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
+            const bool is_commit = size >= SCAN_KEPT_BYTES &&
+                                   memcmp(start + SCAN_HEAD_BYTES, "COMMIT", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
+            scan->last_answer = is_commit ? ANSWERED_COMMIT : ANSWERED_OTHER;
+        } else if (start[0] == 'I') {
+            scan->last_answer = ANSWERED_EMPTY;
         } else if (start[0] == 'E' && size >= SCAN_KEPT_BYTES) {
             scan->is_over |= memcmp(start + SCAN_HEAD_BYTES, "SFATAL", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
         }

@@ -14,6 +14,9 @@ enum { SCAN_HEAD_BYTES = 5, SCAN_KEPT_BYTES = SCAN_HEAD_BYTES + 6 }; /* type, le
 /* In place of a message's type, from a server to a relay: what follows is not for the client. From FEATURE_MOVING_SESSIONS. */
 enum { RELAY_MARK = '>' };
 
+/* How the last statement of a session was answered. */
+typedef enum LastAnswer { ANSWERED_OTHER, ANSWERED_COMMIT, ANSWERED_EMPTY } LastAnswer;
+
 typedef struct ScanStream {
     uint8_t start[SCAN_KEPT_BYTES]; /* of the message in progress */
     uint64_t seen;                  /* bytes of it */
@@ -26,9 +29,9 @@ typedef struct RelayScan {
     bool is_unsynced;      /* extended-protocol messages have come since the last of those */
     bool last_was_sync;
     bool has_logged_in;
-    bool is_in_block;   /* by the last ReadyForQuery */
-    bool has_committed; /* the last command tag was COMMIT */
-    bool is_over;       /* by Terminate or a FATAL error */
+    bool is_in_block; /* by the last ReadyForQuery */
+    LastAnswer last_answer;
+    bool is_over; /* by Terminate or a FATAL error */
 } RelayScan;
 
 /* Both return how many bytes they have scanned: all, but answers only up to RELAY_MARK. */

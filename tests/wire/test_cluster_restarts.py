@@ -219,6 +219,28 @@ def a_drained_node_closes_connections_only_between_transactions():
     configure()
 
 
+def a_prepared_check_that_has_passed_keeps_the_connection():
+    """pgjdbc checks so. The test cannot tell anything if the machine keeps it idle for a second."""
+    configure(cluster_client_wait="4s")
+    node = c.followers()[0]
+    s = connect(node)
+    s.sock.sendall(framed(b"P", b"check" + bytes(4)) + framed(b"S", b""))
+    s.read_results()
+    s.query("begin")
+    with drained(node):
+        time.sleep(5.1)
+        began = time.monotonic()
+        s.sock.sendall(framed(b"Q", b"commit\0") + framed(b"B", b"\0check" + bytes(7)) + framed(b"E", bytes(5))
+                       + framed(b"S", b""))
+        s.read_results()
+        s.read_results()
+        if sqlstate(s.query, "select 2") is None:
+            assert sqlstate(s.read_results) == "57P01"
+        else:
+            assert time.monotonic() - began >= 1
+    configure()
+
+
 # ---- stops ----
 
 def is_ready(node, query=""):
@@ -324,5 +346,6 @@ with contextlib.ExitStack() as stack:
             only_a_temporary_object_that_exists_pins, an_open_transaction_holds_nobody_up,
             an_overdue_transaction_is_ended, a_login_that_is_under_way_outlasts_the_hold,
             a_drained_node_answers_checks_and_logins_with_an_error,
-            a_drained_node_closes_connections_only_between_transactions, a_leader_behind_a_balancer_hands_over_first,
+            a_drained_node_closes_connections_only_between_transactions,
+            a_prepared_check_that_has_passed_keeps_the_connection, a_leader_behind_a_balancer_hands_over_first,
             a_rolling_restart_fails_no_transaction, a_rolling_restart_with_shards_fails_no_transaction)
