@@ -96,7 +96,8 @@ class Node(Server):
         return self.page("/ready" + query) is not None
 
     def node_id(self):
-        (number,), = self.rows(f"SELECT id FROM rustdb_nodes WHERE address = '{self.address}'")
+        """It names the route, so that a drained node answers too."""
+        (number,), = self.rows(f"SELECT id FROM rustdb_nodes WHERE address = '{self.address}'", cluster_route="leader")
         return int(number)
 
     def pause(self):

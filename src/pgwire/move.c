@@ -381,6 +381,7 @@ static void collect(Connection *c)
         memmove(m->bytes.p, m->bytes.p + sizeof head, m->bytes.len + 1);
         m->parcel_bytes = head.parcel_bytes;
         m->phase = MOVE_SEEKING;
+        uplink_expect_refusals(c);
         uplink_close(c);
     } else if (c->uplink->has_ended || m->bytes.failed) {
         give_up(c);

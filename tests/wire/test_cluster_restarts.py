@@ -146,14 +146,14 @@ def an_overdue_transaction_is_ended():
 
 def a_login_that_is_under_way_outlasts_the_hold():
     """The leader waits for the password only briefly, but here another client keeps it from handing over."""
-    def hash_during_the_hold(*arguments):
+    def hash_in_the_hold(*arguments):
         with awaiting(old, "handing the lead to"):
             order_switch()
         return pbkdf2(*arguments)
 
     old, (target, front), pbkdf2 = c.leader(), c.followers(), hashlib.pbkdf2_hmac
     old.rows("create user slow password 'secret'")
-    with contextlib.closing(old.connect()) as obstacle, unittest.mock.patch("hashlib.pbkdf2_hmac", hash_during_the_hold):
+    with contextlib.closing(old.connect()) as obstacle, unittest.mock.patch("hashlib.pbkdf2_hmac", hash_in_the_hold):
         prolong_hold(obstacle)
         s = front.connect(user="slow", password="secret", timeout=PATIENCE_SECONDS)
     await_switch(target)
@@ -287,7 +287,7 @@ def restart_by_the_manual(after_each):
     def ask(sql):
         return c.leader().rows(sql)
 
-    section = (ROOT / "docs/cluster/CLUSTER.md").read_text(encoding="utf-8").split("## Rolling upgrades and restarts")[1]
+    section = (ROOT / "docs/cluster/CLUSTER.md").read_text(encoding="utf-8").split("## Rolling upgrades")[1]
     listing, check, commands = re.findall(r"```console\n(?:=> )?(.*?)```", section.split("###")[0], re.DOTALL)
     for address, in ask(listing):
         node = next(node for node in c.nodes if node.address == address)

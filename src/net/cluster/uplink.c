@@ -174,6 +174,17 @@ static Dialing *dialing_of_locked(ClusterState *cluster, ClusterTarget target)
     return spare;
 }
 
+void uplink_expect_refusals(Connection *c)
+{
+    ClusterState *cluster = &c->server->cluster;
+    mutex_lock(&cluster->mutex);
+    Dialing *d = dialing_of_locked(cluster, c->uplink->target);
+    if (d != NULL && d->failed_us == 0) {
+        d->failed_us = os_monotonic_us();
+    }
+    mutex_unlock(&cluster->mutex);
+}
+
 /* F7. ST_WOULD_BLOCK: it is not this client's turn. A last attempt does not wait for one. */
 static Status dial_in_turn(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err,
                            ClusterSocket *out_socket)

@@ -61,4 +61,7 @@ size_t uplink_read(Connection *c, char *p, size_t room);
 /* Sends what the socket takes. True: nothing is left. Bytes that cannot be sent any more are dropped. */
 bool uplink_flush(Connection *c);
 
+/* The uplink's server has given a session back. That counts as a failed dial, so that a pool wastes few handshakes on it. */
+void uplink_expect_refusals(Connection *c);
+
 #endif
