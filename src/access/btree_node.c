@@ -691,6 +691,20 @@ static uint32_t copy_cells(uint8_t *dst, const Node *src, uint32_t from, uint32_
     return from;
 }
 
+/* The entries from..to-1 of the shared leaf `src` have the last key of `dst`. */
+static bool extend_last_run(uint8_t *dst, const Node *src, uint32_t from, uint32_t to)
+{
+    enum { BATCH = 128 };
+    Tid tids[BATCH];
+    for (; from < to; from += BATCH) {
+        const uint32_t n = to - from < BATCH ? to - from : BATCH;
+        if (!shared_tids(src, from, from + n, tids) || !shared_extend(dst, tids, n)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool node_append_range(uint8_t *dst, const Node *src, uint32_t from, uint32_t to, const NodeKey *first_key)
 {
     const NodeForm form = node_form(header(dst));
@@ -723,9 +737,12 @@ bool node_append_range(uint8_t *dst, const Node *src, uint32_t from, uint32_t to
             e = carry_over(src, &c, prefix_len);
         }
         if (form == FORM_SHARED) {
-            if (!shared_insert(dst, slot, &e)) {
+            const uint32_t run_end = node_is_shared(src) ? shared_run_end(src, run) : i + 1;
+            const uint32_t end = run_end < to ? run_end : to;
+            if (!shared_insert(dst, slot, &e) || !extend_last_run(dst, src, i + 1, end)) {
                 return false;
             }
+            i = end - 1;
             continue;
         }
         if (NODE_SLOTS_AT + (slot + 1) * NODE_SLOT_BYTES + cell_bytes(src->h.level, form, &e) > header(dst)->heap_at) {
