@@ -308,8 +308,12 @@ static void abandon_term(Watch *w)
 
 static void look(Watch *w)
 {
+    HealthBasis basis = basis_of(w->node);
+    /* A starting node takes its cluster's settings after this thread has begun. */
+    basis.election_timeout_us = node_setting(w->node, SETTING_cluster_election_timeout);
+    w->limit_us = health_limit_us(basis.election_timeout_us);
     raft_status(w->node->group, &w->status);
-    cluster_node_judge(w->node, &w->status, &w->group);
+    health_judge(&w->status, &basis, &w->group);
     w->shares_health = shares_health(&w->group.own.report);
     if (w->now_us - w->sampled_us >= LOOK_EVERY_US / 2) {
         sample_disk(w);
@@ -328,9 +332,7 @@ static void monitor_main(void *arg)
 {
     ClusterNode *node = arg;
     NodeMonitor *m = &node->monitor;
-    Watch w = {.node = node,
-               .limit_us = health_limit_us(basis_of(node).election_timeout_us),
-               .disk.io = io_meter_read(monitor_meter(node))};
+    Watch w = {.node = node, .disk.io = io_meter_read(monitor_meter(node))};
     w.now_us = w.running_since_us = w.sampled_us = w.fit_to_lead_us = os_monotonic_us();
     for (uint32_t seen = atomic_load(&m->events); atomic_load(&m->intr) == 0; seen = atomic_load(&m->events)) {
         look(&w);
