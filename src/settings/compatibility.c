@@ -29,20 +29,20 @@ static int64_t place_of(Str level)
     return place;
 }
 
-static int64_t first_place_with(Behavior behavior)
+bool level_number_has_behavior(int64_t level, Behavior behavior)
 {
     ASSERT(behavior < BEHAVIOR_COUNT);
-    return place_of(str_from(behaviors[behavior].level));
+    return level >= place_of(str_from(behaviors[behavior].level));
 }
 
 bool setting_has_behavior(const SessionSettings *s, Behavior behavior)
 {
-    return setting_i64(s, SETTING_compatibility_level) >= first_place_with(behavior);
+    return level_number_has_behavior(setting_i64(s, SETTING_compatibility_level), behavior);
 }
 
 bool level_has_behavior(Str level, Behavior behavior)
 {
-    return place_of(level) >= first_place_with(behavior);
+    return level_number_has_behavior(place_of(level), behavior);
 }
 
 Behavior behavior_named(const char *name)

@@ -20,6 +20,7 @@ struct SessionSettings;
 bool setting_has_behavior(const struct SessionSettings *s, Behavior behavior);
 /* `level` is a value of the setting. An unknown or empty one has all behaviors. */
 bool level_has_behavior(Str level, Behavior behavior);
-Behavior behavior_named(const char *name); /* BEHAVIOR_COUNT: there is none */
+bool level_number_has_behavior(int64_t level, Behavior behavior); /* `level` as in SettingValue */
+Behavior behavior_named(const char *name);                        /* BEHAVIOR_COUNT: there is none */
 
 #endif

@@ -537,15 +537,15 @@ def definitions_wait_for_the_format_of_all_groups():
 
 
 def settings_are_shared_after_the_upgrade():
-    """Until then ALTER SYSTEM changes one node. The upgrade leaves each node its values."""
+    """Until then ALTER SYSTEM changes one node. The upgrade leaves each node its values and its host rules."""
     def alter(node, value, **more):
         notices = []
         for sql in f"ALTER SYSTEM SET lock_timeout = '{value}'", "SELECT pg_reload_conf()":
             node.rows(sql, on_notice=notices.append, **more)
         return notices
 
-    def await_values(*values):
-        query = "SELECT setting FROM rustdb_node_settings WHERE name = 'lock_timeout' ORDER BY node"
+    def await_values(*values, name="lock_timeout"):
+        query = f"SELECT setting FROM rustdb_node_settings WHERE name = '{name}' ORDER BY node"
         wait_until(lambda: new.rows(query) == [(value,) for value in values], f"the values {values}")
     with Cluster(OLD, *OPTIONS, size=1) as cluster:
         old, = cluster.nodes
@@ -556,10 +556,18 @@ def settings_are_shared_after_the_upgrade():
         assert alter(new, "72s")
         assert old.stop() == 0
         old.program = NEW
+        rules = pathlib.Path(old.data, "rules")
+        rules.write_text("host all all all trust\n")
+        old.options += ("--set", "hba_file=rules", "--set", "cluster_drain_clients=on")
         old.start()
+        await_values("on", "off", name="cluster_drain_clients")
         await_values("71s", "72s")
         assert not alter(new, "73s")
         await_values("73s", "73s")
+        rules.write_text("host all postgres all trust\n")
+        new.rows("SELECT pg_reload_conf()")
+        wait_until(lambda: "changed on this node only" in old.log(), "the edit of the host rules")
+        assert not new.rows("TABLE pg_hba_file_rules", cluster_route="local")
 
 
 def an_old_coordinator_keeps_a_superuser_exempt():

@@ -13,6 +13,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -179,6 +180,21 @@ def host_rules_are_edited_on_any_node():
     wait_until(lambda: "host_rules" not in raised("setting_differs"), "equal rules")
 
 
+def rules_of_one_node_stay_there():
+    def stays(text):
+        notice = "changed on this node only"
+        before = first.log().count(notice)
+        edit(first, "own_rules", text)
+        wait_until(lambda: first.log().count(notice) > before, "the edit")
+        alter(first)
+        return pathlib.Path(second.data, COPY).read_text() == rules("cy")
+    alter(first, "set compatibility_level = '0.4'")
+    all_show("compatibility_level", "0.4")
+    assert stays(rules("ann"))
+    alter(first, "reset compatibility_level")
+    assert stays(rules("bob")) and stays(rules("cy"))
+
+
 def an_operator_undoes_a_lockout():
     def is_closed(node):
         with contextlib.suppress(OSError):
@@ -228,11 +244,15 @@ def check_late_node(cluster):
     leader, late = cluster.leader(), cluster.invite()
     alter(leader, "set work_mem = '12MB'")
     pathlib.Path(leader.data, "rustdb.conf").write_text(
-        "nonsense\nstatement_timeout = never\nseq_page_cost = 2\nrandom_page_cost = 2")
+        "nonsense\nstatement_timeout = never\nseq_page_cost = 2\nrandom_page_cost = 2\ncluster_election_timeout = 60s")
     os.mkdir(late.data, 0o700)
     pathlib.Path(late.data, "rustdb.conf").write_text("seq_page_cost = 3\n")
     late.start()
     assert [shown(late, name) for name in ("work_mem", "seq_page_cost", "random_page_cost")] == ["12MB", "3", "2"]
+    wait_until(late.is_ready, "the new node")
+    leader.pause()
+    time.sleep(1.5)  # more than the default timeout, with which the node has started
+    wait_until(late.is_ready, "health by the cluster's election timeout", 20)
 
 
 def a_restore_takes_nothing_from_the_catalog():
@@ -308,7 +328,7 @@ with tempfile.TemporaryDirectory(prefix="rustdb-test-") as path:
         tap.run(new_nodes_start_with_the_files_of_the_leader, a_change_reaches_all_nodes_from_any,
                 a_signal_at_one_node_applies_a_change, a_local_session_changes_its_own_node,
                 some_settings_stay_with_a_node, a_node_that_was_down_catches_up_before_it_serves,
-                host_rules_are_edited_on_any_node, an_operator_undoes_a_lockout,
+                host_rules_are_edited_on_any_node, rules_of_one_node_stay_there, an_operator_undoes_a_lockout,
                 a_node_starts_again_once_its_bad_setting_is_reset, the_archive_outlasts_a_failover,
                 a_restore_takes_nothing_from_the_catalog, an_archive_that_ends_by_accident_raises_an_alert,
                 a_promotion_applies_what_nobody_has_reloaded, further_groups_follow,

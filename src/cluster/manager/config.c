@@ -280,7 +280,7 @@ void manager_config_tend(Manager *m)
     cx.intr = &m->interrupts;
     const Status st = with_arena(&cx, tend, &(Work){.m = m});
     const bool lacks_leader = st == ST_CANNOT_CONNECT_NOW || st == ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION ||
-                              st == ST_CONNECTION_FAILURE;
+                              st == ST_CONNECTION_FAILURE || st == ST_CRASH_SHUTDOWN;
     if (st != ST_OK && st != c->last_failure && !lacks_leader && atomic_load(&m->interrupts) == 0) {
         log_error(m->log, LOG_WARNING, &err, "sharing the configuration with the cluster");
     }

@@ -9,7 +9,9 @@
 #include "auth/hba.h"
 #include "base/text_file.h"
 #include "base/try.h"
+#include "session/engine/defaults.h"
 #include "session/engine/engine_int.h"
+#include "settings/compatibility.h"
 #include "settings/conf_file.h"
 #include "settings/scope.h"
 #include "settings/value.h"
@@ -253,10 +255,38 @@ Status config_files_note_rules(Ctx *cx, ConfigFiles *f, Str rules)
     return save_state(cx, f, state);
 }
 
+/* Before the edit. Until the first edit, the cluster's rules are those that its newest node has started with. */
+static bool had_rules_of_cluster(const ConfigFiles *f, const ConfigRows *rows)
+{
+    const ConfigRow *edited = config_find(rows, CONFIG_RULES, "");
+    if (edited != NULL) {
+        return edited->node == f->self || config_rules_digest(edited->value) == f->state.rules_digest;
+    }
+    const ConfigRow *first = config_find(rows, CONFIG_TEMPLATE, HBA_CLUSTER_FILE);
+    return first != NULL && config_rules_digest(first->value) == f->state.rules_digest;
+}
+
+/* C7 */
+static Status edit_is_shared(Ctx *cx, const ConfigFiles *f, const ConfigRows *rows, bool *out_is_shared)
+{
+    const SettingId id = SETTING_compatibility_level;
+    if (own_rules_name(f).len == 0) { /* A lost file must not open the other nodes. */
+        const ConfigRow *row = config_find(rows, CONFIG_RULES, "");
+        *out_is_shared = f->has_rules_file || (row != NULL && row->node == f->self);
+        return ST_OK;
+    }
+    int64_t level = server_setting(f->engine->settings, id).i;
+    if (server_setting_source(f->engine->settings, id) == SETTING_FROM_DEFAULT) {
+        TRY(engine_read_default(cx, f->engine, id, &level));
+    }
+    *out_is_shared = level_number_has_behavior(level, BEHAVIOR_shared_hba_file) && had_rules_of_cluster(f, rows);
+    return ST_OK;
+}
+
 Status config_files_find_edit(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, ConfigRow *out_edit)
 {
     const ConfigRow *row = config_find(rows, CONFIG_RULES, "");
-    bool are_valid = false;
+    bool are_valid = false, is_shared = false;
     TRY(refresh_rules(cx, f, &are_valid));
     const Str text = strbuf_str(&f->rules);
     const uint64_t digest = config_rules_digest(text);
@@ -264,11 +294,12 @@ Status config_files_find_edit(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, C
     if (!are_valid || digest == f->state.rules_digest) {
         return ST_OK;
     }
-    /* A lost file must not open the other nodes. */
-    const bool is_loss = !f->has_rules_file && (row == NULL || row->node != f->self);
-    if (text.len > CONFIG_VALUE_BYTES_MAX) {
+    TRY(edit_is_shared(cx, f, rows, &is_shared));
+    if (!is_shared) {
+        log_line(f->engine->log, LOG_NOTICE, "the host rules have changed on this node only");
+    } else if (text.len > CONFIG_VALUE_BYTES_MAX) {
         log_line(f->engine->log, LOG_WARNING, "the host rules are too long to be given to the other nodes");
-    } else if (!is_loss && (row == NULL || config_rules_digest(row->value) != digest)) {
+    } else if (row == NULL || config_rules_digest(row->value) != digest) {
         out_edit->value = (Str){arena_strndup(cx->arena, text.p, text.len), text.len};
         return out_edit->value.p != NULL ? ST_OK : ctx_nomem(cx, text.len);
     }

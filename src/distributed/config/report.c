@@ -7,6 +7,7 @@
 
 #include "base/metrics_text.h"
 #include "base/scrub.h"
+#include "catalog/upgrade/defaults.h"
 #include "distributed/roster/cluster_sql.h"
 #include "session/cluster/group_ops.h"
 #include "session/core.h"
@@ -129,8 +130,28 @@ static Status add_report(Ctx *cx, Comparison *c, ServerSettings *defaults, const
     return ST_OK;
 }
 
-static Status add_reports(Ctx *cx, Comparison *c, ServerSettings *defaults, const ClusterSurvey *survey)
+typedef struct Defaults {
+    ServerSettings *settings;
+    Error *err;
+} Defaults;
+
+static Status put_default(void *arg, Str name, Str value)
 {
+    const Defaults *d = arg;
+    if (setting_find(name) == SETTING_COUNT) {
+        return ST_OK;
+    }
+    return server_setting_set(d->settings, name, value, SETTING_FROM_DEFAULT, d->err);
+}
+
+static Status read_stored_defaults(void *settings, Ctx *cx, CatView *v)
+{
+    return catalog_each_default(cx, v, put_default, &(Defaults){settings, cx->err});
+}
+
+static Status add_reports(Ctx *cx, Engine *e, Comparison *c, ServerSettings *defaults, const ClusterSurvey *survey)
+{
+    TRY(engine_transact(cx, e, read_stored_defaults, defaults, &(Lsn){0}));
     for (uint32_t i = 0; i < survey->count; i++) {
         const ConfigRow *report = config_find(&c->rows, CONFIG_REPORT, config_node_name(survey->at[i].id).text);
         if (report != NULL) {
@@ -147,7 +168,7 @@ static Status compare(Ctx *cx, Engine *e, const ClusterSurvey *survey, Compariso
     TRY(config_load(cx, e, survey->cluster, &out->rows));
     TRY(server_settings_new(cx->budget, cx->err, &defaults));
     server_settings_default_to_auto(defaults);
-    const Status st = add_reports(cx, out, defaults, survey);
+    const Status st = add_reports(cx, e, out, defaults, survey);
     server_settings_free(defaults);
     return st;
 }

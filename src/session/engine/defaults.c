@@ -68,7 +68,7 @@ Status engine_read_default(Ctx *cx, Engine *e, SettingId id, int64_t *io_value)
 {
     Reading reading = {id, *io_value};
     Lsn gate = LSN_NONE;
-    ASSERT(setting_defs[id].type == SETTING_INTEGER || setting_defs[id].type == SETTING_BOOL);
+    ASSERT(setting_defs[id].type != SETTING_STRING && setting_defs[id].type != SETTING_REAL);
     TRY(engine_transact(cx, e, read_integer, &reading, &gate));
     *io_value = reading.value;
     return ST_OK;

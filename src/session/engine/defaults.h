@@ -13,8 +13,8 @@
 /* In a transaction, at the login and whenever the session's generation has changed (session/invalidation.h). */
 STATUS session_read_defaults(Session *s);
 /*
- * For code without a session. Replaces *io_value by the directory's default of a Boolean, or of an integer in bytes or
- * microseconds.
+ * For code without a session. Replaces *io_value by the directory's default of a Boolean, an enum, or an integer in
+ * bytes or microseconds.
  */
 STATUS engine_read_default(Ctx *cx, Engine *e, SettingId id, int64_t *io_value);
 
