@@ -182,11 +182,23 @@ static Status write_doublewrite(Ctx *cx, Store *s)
     return st == ST_OK ? file_sync(wr->dw, cx->err) : st;
 }
 
+/* Waits for all of them, and returns the first failure. */
+static Status await_requests(Ctx *cx, Writer *wr, uint32_t count)
+{
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < count; i++) {
+        IoReq *done = ioq_next(wr->io, true);
+        if (st == ST_OK && done->status != ST_OK) {
+            st = ioq_error(done, cx->err);
+        }
+    }
+    return st;
+}
+
 static Status write_in_place(Ctx *cx, Store *s)
 {
     Writer *wr = &s->writer;
     IoReq reqs[DW_PAGES];
-    Status st = ST_OK;
     for (uint32_t i = 0; i < wr->n; i++) {
         reqs[i] = (IoReq){.op = IO_WRITE,
                           .file = s->data,
@@ -195,12 +207,7 @@ static Status write_in_place(Ctx *cx, Store *s)
                           .offset = page_number(wr->ids[i]) * PAGE_BYTES};
         ioq_submit(wr->io, &reqs[i]);
     }
-    for (uint32_t i = 0; i < wr->n; i++) {
-        IoReq *done = ioq_next(wr->io, true);
-        if (st == ST_OK && done->status != ST_OK) {
-            st = ioq_error(done, cx->err);
-        }
-    }
+    Status st = await_requests(cx, wr, wr->n);
     SYNC_POINT("writer.before_sync");
     const int64_t began_us = os_monotonic_us();
     st = st == ST_OK ? file_sync(s->data, cx->err) : st;
@@ -372,6 +379,47 @@ Status store_help(Ctx *cx, Store *s)
 
 /* ---- after a crash ---- */
 
+/* Checks `count` pages of the last batch. All are read at once, because a former leader's clients wait for this. */
+static Status restore_pages(Ctx *cx, Store *s, const DwHeader *h, uint32_t first, uint32_t count, uint32_t *io_restored)
+{
+    Writer *wr = &s->writer;
+    IoReq reqs[DW_PAGES / 2];
+    PageId ids[DW_PAGES / 2];
+    uint32_t n = 0;
+    uint64_t data_bytes;
+    ASSERT(2 * count <= wr->max); /* The buffer takes the copies, and behind them the pages. */
+    TRY(file_size(s->data, cx->err, &data_bytes));
+    TRY(file_read(wr->dw, copy_of(s, 0), (size_t)count * PAGE_BYTES, batch_bytes(first), cx->err));
+    for (uint32_t i = 0; i < count; i++) {
+        const PageId id = {h->ids[first + i]};
+        const uint64_t at = page_number(id) * PAGE_BYTES;
+        uint8_t *copy = copy_of(s, i);
+        if (page_header_const(copy)->checksum == h->checksums[first + i] && page_valid(copy, id) &&
+            at + PAGE_BYTES <= data_bytes) {
+            s->marks.log_reached = lsn_max(s->marks.log_reached, (Lsn){page_header_const(copy)->lsn});
+            ids[n] = id;
+            reqs[n] = (IoReq){.op = IO_READ,
+                              .file = s->data,
+                              .buf = copy_of(s, count + i),
+                              .len = PAGE_BYTES,
+                              .offset = at,
+                              .user = copy};
+            ioq_submit(wr->io, &reqs[n++]);
+        }
+    }
+    TRY(await_requests(cx, wr, n));
+    for (uint32_t i = 0; i < n; i++) {
+        const uint8_t *page = reqs[i].buf, *copy = reqs[i].user;
+        /* All zero is not torn: freed and punched since, or never in place, then its first record is still in the log. */
+        const bool is_torn = !page_valid(page, ids[i]) && !page_all_zero(page);
+        if (is_torn || (!file_is_direct(s->data) && memcmp(page, copy, PAGE_BYTES) == 0)) {
+            TRY(file_write(s->data, copy, PAGE_BYTES, reqs[i].offset, cx->err));
+            *io_restored += is_torn;
+        }
+    }
+    return ST_OK;
+}
+
 /*
  * Puts the good copies of the last batch in the place of torn pages. Without direct I/O the whole ones are written again too: after a
  * failed sync the page cache shows them, and the disk may never get them.
@@ -394,44 +442,16 @@ Status dw_restore(Ctx *cx, Store *s)
         return ST_OK;
     }
     wr->sequence = h.sequence;
-    uint64_t data_bytes;
-    st = file_size(s->data, cx->err, &data_bytes);
-    uint8_t *page = vmem_alloc(s->budget, PAGE_BYTES);
-    if (page == NULL) {
-        return ctx_nomem(cx, PAGE_BYTES);
-    }
-    const bool may_be_cached = !file_is_direct(s->data);
+    const uint32_t n = size < batch_bytes(h.n) ? (uint32_t)((size - DW_HEAD_BYTES) / PAGE_BYTES) : h.n;
+    const uint32_t step = wr->max / 2;
     uint32_t restored = 0;
-    const uint8_t *copy = copy_of(s, 0);
-    for (uint32_t i = 0; i < h.n && st == ST_OK; i++) {
-        PageId id = {h.ids[i]};
-        uint64_t at = page_number(id) * PAGE_BYTES;
-        uint64_t copy_at = DW_HEAD_BYTES + (uint64_t)i * PAGE_BYTES;
-        if (copy_at + PAGE_BYTES > size) {
-            break;
-        }
-        st = file_read(wr->dw, copy_of(s, 0), PAGE_BYTES, copy_at, cx->err);
-        if (st != ST_OK) {
-            break;
-        }
-        if (page_header_const(copy)->checksum != h.checksums[i] || !page_valid(copy, id) ||
-            at + PAGE_BYTES > data_bytes) {
-            continue;
-        }
-        s->marks.log_reached = lsn_max(s->marks.log_reached, (Lsn){page_header_const(copy)->lsn});
-        st = file_read(s->data, page, PAGE_BYTES, at, cx->err);
-        /* All zero is not torn: freed and punched since, or never in place, then its first record is still in the log. */
-        const bool is_torn = st == ST_OK && !page_valid(page, id) && !page_all_zero(page);
-        if (is_torn || (st == ST_OK && may_be_cached && memcmp(page, copy, PAGE_BYTES) == 0)) {
-            st = file_write(s->data, copy, PAGE_BYTES, at, cx->err);
-            restored += is_torn;
-        }
+    for (uint32_t first = 0; first < n; first += step) {
+        TRY(restore_pages(cx, s, &h, first, n - first < step ? n - first : step, &restored));
     }
-    vmem_free(s->budget, page, PAGE_BYTES);
-    if (st == ST_OK && restored > 0) {
+    if (restored > 0) {
         log_line(s->log, LOG_INFO, "recovery: %u torn pages restored from the doublewrite area", restored);
     }
-    return st == ST_OK && (restored > 0 || may_be_cached) ? file_sync(s->data, cx->err) : st;
+    return restored > 0 || !file_is_direct(s->data) ? file_sync(s->data, cx->err) : ST_OK;
 }
 
 /* ---- the thread ---- */

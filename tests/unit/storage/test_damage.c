@@ -133,6 +133,30 @@ static void a_torn_page_is_restored_from_the_doublewrite_area(void **state)
     close_store(f, false);
 }
 
+/* Recovery reads a batch in several parts. */
+static void all_pages_of_a_large_batch_are_restored(void **state)
+{
+    enum { PAGES = DW_PAGES_LEAST - 9 };
+    Fixture *f = *state;
+    PageId ids[PAGES];
+    const ObjectRef ref = store_with_pages(f, PAGES);
+    for (unsigned i = 0; i < PAGES; i++) {
+        ids[i] = page_of(f, ref, i);
+    }
+    assert_true(PAGES > f->store->writer.max / 2);
+    close_store(f, true);
+    for (unsigned i = 0; i < PAGES; i++) {
+        OK(f, simdisk_corrupt(f->disk, "data", page_number(ids[i]) * PAGE_BYTES + 512, 512, &f->err));
+    }
+    open_store(f, false);
+    StoreObject *o = open_object(f, ref);
+    for (unsigned i = 0; i < PAGES; i++) {
+        assert_int_equal(get_cell(f, o, i, 0), i + 1);
+    }
+    object_close(o);
+    close_store(f, false);
+}
+
 static void one_damaged_control_slot_does_no_harm_two_do(void **state)
 {
     Fixture *f = *state;
@@ -386,6 +410,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_damaged_extent_map_is_not_taken_for_a_new_one, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_page_with_records_to_redo_stays_damaged, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_torn_page_is_restored_from_the_doublewrite_area, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(all_pages_of_a_large_batch_are_restored, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(one_damaged_control_slot_does_no_harm_two_do, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_failed_control_write_is_repeated_in_its_slot, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_new_doublewrite_file_survives_a_power_cut, setup_sim, teardown),
