@@ -4,6 +4,7 @@ import http.client
 import os
 import pathlib
 import random
+import re
 import signal
 import time
 
@@ -25,6 +26,12 @@ def wait_until(condition, what, seconds=PATIENCE_SECONDS):
             last = e
         time.sleep(0.02)
     raise TimeoutError(f"waited {seconds} s for {what}" + (f"; last error: {last!r}" if last else ""))
+
+
+def restart_steps():
+    """From the manual: the query for the nodes, the check, the check before format 6, and the shell's commands."""
+    page = (pathlib.Path(__file__).resolve().parents[1] / "docs/cluster/CLUSTER.md").read_text(encoding="utf-8")
+    return re.findall(r"```console\n(?:=> )?(.*?)```", page.split("## Rolling upgrades")[1].split("###")[0], re.DOTALL)
 
 
 def prolong_hold(connection):

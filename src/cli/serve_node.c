@@ -108,14 +108,18 @@ static void let_statements_end(Serving *s)
     }
 }
 
+static bool reopens_soon(void *node)
+{
+    return cluster_node_reopens_soon(node);
+}
+
 static void open_waiting_room(Serving *s, Listeners *listeners)
 {
-    const ServerOptions options = {.settings = cluster_node_settings(s->node),
-                                   .listeners = listeners,
-                                   .holds_clients = !cluster_node_awaits_disk(s->node)};
+    const ServerOptions options = {
+        .settings = cluster_node_settings(s->node), .listeners = listeners, .holds_clients = true, .arg = s->node};
     Error err;
     err_clear(&err);
-    if (waiting_open(&options, &err, &s->waiting) != ST_OK) {
+    if (waiting_open_with(&options, reopens_soon, &err, &s->waiting) != ST_OK) {
         log_error(&s->log->log, LOG_ERROR, &err, "listening for clients until the next recovery has ended");
     }
 }

@@ -210,6 +210,8 @@ void cluster_node_judge(ClusterNode *node, const struct RaftStatus *status, stru
 bool cluster_node_is_stranded(ClusterNode *node);
 /* Does its disk hang, or is it slow? Closing an engine and opening the next may then take any time. */
 bool cluster_node_awaits_disk(ClusterNode *node);
+/* For a node between two engines: is the next one worth a client's wait? Any thread may ask. */
+bool cluster_node_reopens_soon(ClusterNode *node);
 
 /* What becomes of the transactions that are running. */
 typedef enum SwitchoverKind {

@@ -10,6 +10,7 @@
  *     after W + W / 4    behind any statement but an empty one, which is a check that was prepared earlier
  *
  * D1  No connection is dismissed within a transaction, or with a request that has been begun (IdleClient).
+ * D2  A dismissal sets no time limit for earlier answers, which may wait for a slow commit or a slow reader.
  */
 #include "pgwire/pgwire_int.h"
 #include "session/replica/replica.h"
@@ -145,6 +146,10 @@ bool dismiss_if_due(Connection *c, const IdleClient *client)
     err_clear(&problem);
     (void)err_set(&problem, ST_ADMIN_SHUTDOWN, "terminating connection because %s", reason(c));
     err_hint(&problem, "No transaction was open. Connect to another node.");
+    const bool owes_answer = outq_queued_bytes(&c->out) > 0;
     connection_end(c, &problem);
+    if (owes_answer) { /* D2 */
+        connection_set_deadline(c, DEADLINE_NONE, 0);
+    }
     return true;
 }

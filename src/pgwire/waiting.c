@@ -7,7 +7,8 @@
  * It has few seats: when all are taken, who came first goes.
  *
  * A cluster's node is without an engine for a moment after it has lost the lead. So its room at first *holds* all clients but probes:
- * it reads nothing of them, and hands them to the next server. If none has come in time, they are answered like any other.
+ * it reads nothing of them, and hands them to the next server. If none has come in time, or the node expects none soon, they are
+ * answered like any other.
  */
 #include <stdlib.h>
 
@@ -21,7 +22,7 @@
 #include "settings/value.h"
 
 enum { SEATS = 32, PACKET_HEAD_BYTES = 8, GUEST_KEY = LISTENERS_MAX };
-enum { TLS_HANDSHAKE = 22, HTTP_REQUEST_BYTES_MAX = 1 << 20, HELD_MAX = 4096 };
+enum { TLS_HANDSHAKE = 22, HTTP_REQUEST_BYTES_MAX = 1 << 20, HELD_MAX = 4096, LOOK_EVERY_MS = 100 };
 
 typedef struct Guest {
     int fd;   /* -1: the seat is free */
@@ -43,7 +44,10 @@ struct WaitingRoom {
     bool tls_to_come; /* on, with a certificate that is yet to be made or to be complained of */
     bool serves_http;
     bool is_member;         /* of a cluster */
-    int64_t holds_until_us; /* 0: it holds no clients */
+    bool holds;             /* its clients, at the moment */
+    int64_t holds_until_us; /* at the latest */
+    bool (*expects_server)(void *arg); /* NULL: always */
+    void *arg;
     CidrSet deny, allow; /* of the firewall */
     OsThread *thread;
     _Atomic bool closing;
@@ -66,7 +70,7 @@ static void see_off(WaitingRoom *w, Guest *g)
 static bool hold(WaitingRoom *w, Guest *g)
 {
     Listeners *l = &w->listen;
-    if (g->fd < 0 || !g->is_untouched || w->holds_until_us == 0 || l->n_held == HELD_MAX) {
+    if (g->fd < 0 || !g->is_untouched || !w->holds || l->n_held == HELD_MAX) {
         return false;
     }
     net_poller_remove(&w->poller, g->fd);
@@ -220,7 +224,7 @@ static void look_after(WaitingRoom *w, unsigned seat, bool first)
     Guest *g = &w->guests[seat];
     Error err;
     err_clear(&err);
-    if (g->fd < 0 || (!first && g->is_untouched && w->holds_until_us != 0 && !is_probe(g) && hold(w, g))) {
+    if (g->fd < 0 || (!first && g->is_untouched && w->holds && !is_probe(g) && hold(w, g))) {
         return;
     }
     g->is_untouched = first;
@@ -244,17 +248,17 @@ static unsigned give_seat(WaitingRoom *w, int fd, const NetAddr *peer)
 /* How long the poller may wait. */
 static int end_holding_if_due(WaitingRoom *w)
 {
-    const int64_t left_us = w->holds_until_us - os_monotonic_us();
-    if (w->holds_until_us != 0 && left_us > 0) {
-        return (int)(left_us / 1000 + 1);
+    const bool has_time = os_monotonic_us() < w->holds_until_us;
+    w->holds = has_time && (w->expects_server == NULL || w->expects_server(w->arg));
+    if (w->holds) {
+        return LOOK_EVERY_MS;
     }
-    w->holds_until_us = 0;
     parked_release(&w->listen.parked, NULL);
     while (w->listen.n_held > 0) {
         const HeldClient *held = &w->listen.held[--w->listen.n_held];
         look_after(w, give_seat(w, held->fd, &held->peer), false);
     }
-    return -1;
+    return has_time ? LOOK_EVERY_MS : -1;
 }
 
 static void let_in(WaitingRoom *w, const NetListener *l)
@@ -316,6 +320,11 @@ static Status begin_holding(WaitingRoom *w, Error *err)
 
 Status waiting_open(const ServerOptions *o, Error *err, WaitingRoom **out_room)
 {
+    return waiting_open_with(o, NULL, err, out_room);
+}
+
+Status waiting_open_with(const ServerOptions *o, bool (*expects_server)(void *arg), Error *err, WaitingRoom **out_room)
+{
     WaitingRoom *w = calloc(1, sizeof *w); /* there is no engine yet whose budget it could be on */
     if (w == NULL) {
         if (o->listeners != NULL) {
@@ -324,6 +333,8 @@ Status waiting_open(const ServerOptions *o, Error *err, WaitingRoom **out_room)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     w->poller = (NetPoller){-1, -1};
+    w->expects_server = expects_server;
+    w->arg = o->arg;
     for (unsigned i = 0; i < SEATS; i++) {
         w->guests[i].fd = -1;
     }

@@ -18,7 +18,7 @@ import threading
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from cluster import Cluster, Node, wait_until  # noqa: E402
+from cluster import Cluster, Node, restart_steps, wait_until  # noqa: E402
 from cluster_ledger import Ledger  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
@@ -446,6 +446,7 @@ def an_encrypted_cluster_is_upgraded():
                     assert OLD_FORMAT >= 5 or relayed.buffer.read(1) == b"E"
                 try_features(cluster.leader(), are_active=False)
                 restart(second, NEW, load)
+                wait_until(lambda: value(first, restart_steps()[2]) == "t", "the manual's check before a restart")
                 restart(first, NEW, load)
                 assert third.stop() == 0
                 load.goes_on()

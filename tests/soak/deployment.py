@@ -8,7 +8,7 @@ import subprocess
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import Node, wait_until
+from cluster import Node, restart_steps, wait_until
 from installs import unpacked
 from lossy import LossyCluster
 from production_servers import READ_US, SYNC_US
@@ -16,10 +16,7 @@ from server import free_port
 
 MEMORY_LIMIT_MB, MAX_WAL_MB, RECOVERY_SECONDS = 256, 256, 180
 # The manual's condition for the next step of a rolling restart.
-ALL_CAUGHT_UP = """
-    select every(status = 'up' and coalesce(leader.replayed_lsn - r.replayed_lsn < 4e6, false))
-    from rustdb_nodes join rustdb_replicas r on r.node = id
-    left join rustdb_replicas leader on leader.group_id = r.group_id and leader.role = 'leader'"""
+ALL_CAUGHT_UP = restart_steps()[1]
 
 
 @contextlib.contextmanager

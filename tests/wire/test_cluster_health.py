@@ -4,6 +4,7 @@
     tests/wire/test_cluster_health.py PROGRAM [all] [shards]
 
 It needs tests/isolation/machine_faults.so beside the program."""
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -19,10 +20,10 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+from cluster import Cluster, restart_steps, wait_until  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
-FOR_EVER = 10_000
+FOR_EVER, TAKES_NO_WRITES = 10_000, 2
 SETTINGS = ("buffer_pool_size=4MB", "io_uring=off", "freeze_after=-1", "max_standby_streaming_delay=-1")
 SCAN = "SELECT count(*) FROM wide WHERE filling <> ''"  # more than the buffer pool holds
 
@@ -95,6 +96,10 @@ def healthy():
     return cluster.leader(), *cluster.followers()
 
 
+def restart_checks(node):
+    return [node.rows(check)[0][0] for check in restart_steps()[1:3]]
+
+
 def is_replaced(leader, *others):
     return any(ready(node, "leader") for node in others) and not ready(leader, "leader") and commit(others[0])
 
@@ -162,6 +167,8 @@ def the_leader_takes_a_statement_back_from_a_hung_follower():
         assert leader.rows(SCAN, cluster_offload_cost="1", timeout=90) == [("7000",)]
         assert metric(leader, "failed_offloads_total") == failed + 1
         wait_until(lambda: not all(map(ready, others)), "the follower to notice")
+        wait_until(lambda: restart_checks(leader) == ["f", "f"], "the manual to forbid a restart")
+    wait_until(lambda: restart_checks(leader) == ["t", "t"], "the manual to allow a restart")
 
 
 def a_cut_follower_gets_no_clients():
@@ -175,6 +182,41 @@ def a_cut_follower_gets_no_clients():
         assert sqlstate(lambda: cut.connect(timeout=8)) == sqlstate(lambda: cut.local(timeout=8)) == "57P03"
     finally:
         cluster.network.heal()
+
+
+def isolated_nodes_release_their_logins():
+    """A login would otherwise wait for 10 s. The nodes give up 6 s after the cut."""
+    leader, follower, _ = healthy()
+    cluster.network.separate(cluster.nodes, cluster.nodes)
+    try:
+        wait_until(lambda: not ready(follower) and not ready(leader), "the nodes to notice")
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            states = threads.map(lambda login: sqlstate(lambda: login(timeout=9)), (follower.connect, follower.local))
+            wait_until(lambda: not leader.page("/metrics"), "the leader's server to end")
+            assert [sqlstate(lambda: leader.connect(timeout=8)), *states] == ["57P03"] * 3
+    finally:
+        cluster.network.heal()
+
+
+def logins_outlast_an_election():
+    leader, *others = healthy()
+    leader.pause()
+    try:
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            for connection in threads.map(lambda node: node.local(), others):
+                connection.close()
+    finally:
+        leader.resume()
+
+
+def a_former_leader_that_cannot_reopen_releases_its_logins():
+    leader, other, _ = healthy()
+    with disks(leader, is_full=TAKES_NO_WRITES):
+        sqlstate(lambda: commit(other))
+        wait_until(lambda: not leader.page("/metrics"), "the leader's server to end")
+        assert sqlstate(lambda: leader.connect(timeout=8)) == "57P03"
+    leader.kill()  # It would count as full for 30 s.
+    leader.start()
 
 
 def fail_over_during_reports(leader, reporting):
@@ -210,6 +252,7 @@ def a_full_follower_does_not_count():
         wait_until(lambda: leader.rows("INSERT INTO more TABLE wide") or health(leader, full) == "cannot write",
                    "a full disk")
         assert metric(leader, "failure_tolerance") == 0
+        assert restart_checks(leader) == ["f", "f"]
 
 
 def a_full_follower_replays_up_to_the_drop():
@@ -229,9 +272,10 @@ def a_full_follower_replays_up_to_the_drop():
 
 
 CASES = [a_leader_whose_wal_hangs_lets_its_clients_go, a_leader_whose_reads_hang_is_replaced,
-         the_leader_takes_a_statement_back_from_a_hung_follower, a_cut_follower_gets_no_clients]
+         the_leader_takes_a_statement_back_from_a_hung_follower, a_cut_follower_gets_no_clients,
+         isolated_nodes_release_their_logins, a_former_leader_that_cannot_reopen_releases_its_logins]
 MORE = [a_promotion_ends_the_reports_in_its_way, a_current_follower_is_elected_before_one_that_lags,
-        a_slow_leader_hands_over, equal_disks_keep_their_leader,
+        logins_outlast_an_election, a_slow_leader_hands_over, equal_disks_keep_their_leader,
         a_long_checkpoint_costs_the_lead_only_when_writers_wait, a_full_follower_does_not_count,
         a_full_follower_replays_up_to_the_drop]
 

@@ -7,6 +7,7 @@ import contextlib
 import hashlib
 import pathlib
 import re
+import socket
 import struct
 import subprocess
 import sys
@@ -22,7 +23,8 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
 from answers import one, sqlstate  # noqa: E402
-from cluster import PATIENCE_SECONDS, Cluster, prolong_hold, wait_until  # noqa: E402
+from cluster import PATIENCE_SECONDS, Cluster, prolong_hold, restart_steps, wait_until  # noqa: E402
+from pgwire import Connection  # noqa: E402
 
 SETTINGS = ("buffer_pool_size=16MB", "cluster_election_timeout=5s", "shutdown_timeout=10min")
 PATIENT = {"cluster_drain_timeout": "5min", "cluster_client_wait": "1h", "cluster_drain_clients": "on"}
@@ -261,6 +263,22 @@ def a_leader_behind_a_balancer_hands_over_first():
     old.start()
 
 
+def a_dismissed_client_gets_its_last_answer():
+    """The answer exceeds the buffer of a Unix socket, and waits for longer than a last error message would."""
+    configure(cluster_client_wait="0")
+    node = c.leader()
+    with contextlib.closing(Connection(str(node.folder), node.port)) as s:
+        s.send_query("insert into ledger values (-4) returning repeat('x', 800000)")
+        s.sock.recv(1, socket.MSG_PEEK)
+        with awaiting(node, "sending clients to other nodes"):
+            node.process.terminate()
+        time.sleep(7)
+        assert s.read_results()[0].tag == "INSERT 0 1" and sqlstate(s.read_results) == "57P01"
+    assert node.process.wait(PATIENCE_SECONDS) == 0
+    node.start()
+    configure()
+
+
 class PooledClient:
     """Checks its connection before each transaction, and replaces it if that fails. Any other error is raised."""
 
@@ -287,8 +305,7 @@ def restart_by_the_manual(after_each):
     def ask(sql):
         return c.leader().rows(sql)
 
-    section = (ROOT / "docs/cluster/CLUSTER.md").read_text(encoding="utf-8").split("## Rolling upgrades")[1]
-    listing, check, commands = re.findall(r"```console\n(?:=> )?(.*?)```", section.split("###")[0], re.DOTALL)
+    listing, check, _, commands = restart_steps()
     for address, in ask(listing):
         node = next(node for node in c.nodes if node.address == address)
         wait_until(lambda: ask(check) == [("t",)], "sound nodes")
@@ -348,4 +365,5 @@ with contextlib.ExitStack() as stack:
             a_drained_node_answers_checks_and_logins_with_an_error,
             a_drained_node_closes_connections_only_between_transactions,
             a_prepared_check_that_has_passed_keeps_the_connection, a_leader_behind_a_balancer_hands_over_first,
-            a_rolling_restart_fails_no_transaction, a_rolling_restart_with_shards_fails_no_transaction)
+            a_dismissed_client_gets_its_last_answer, a_rolling_restart_fails_no_transaction,
+            a_rolling_restart_with_shards_fails_no_transaction)

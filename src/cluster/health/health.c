@@ -261,3 +261,27 @@ bool health_is_left_out(const GroupHealth *g, int64_t leaderless_us)
     }
     return others_follow && !g->has_contact && leaderless_us >= LEFT_OUT_AFTER_TIMEOUTS * g->basis.election_timeout_us;
 }
+
+/* H8. Contact is lost one election timeout after the last message. */
+bool health_is_isolated(const GroupHealth *g, int64_t leaderless_us)
+{
+    const int64_t timeout_us = g->basis.election_timeout_us;
+    uint32_t voters = 0, silent = 0;
+    for (const MemberHealth *m = g->at; m < g->at + g->count; m++) {
+        voters += m->is_voter;
+        silent += is_other_voter(g, m) && m->health == HEALTH_DOWN;
+    }
+    return 2 * silent > voters && leaderless_us >= LEFT_OUT_AFTER_TIMEOUTS * timeout_us &&
+           leaderless_us + timeout_us >= LIMIT_US_MIN;
+}
+
+bool health_has_other_host(const GroupHealth *g)
+{
+    for (const MemberHealth *m = g->at; m < g->at + g->count; m++) {
+        if (m->id != g->own.id && !is_stopping(m) && m->report.phase >= NODE_FOLLOWING &&
+            TRAITS[m->fitness].acknowledges) {
+            return true;
+        }
+    }
+    return false;
+}

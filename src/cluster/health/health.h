@@ -98,5 +98,9 @@ bool health_takes_readers(const GroupHealth *g, const MemberHealth *m);
 bool health_computes(const MemberHealth *m);
 /* Do other voters follow a leader that this member has not heard for `leaderless_us`, all in one term? */
 bool health_is_left_out(const GroupHealth *g, int64_t leaderless_us);
+/* Has it been without a leader for long, while the voters that it does not hear could have elected one? */
+bool health_is_isolated(const GroupHealth *g, int64_t leaderless_us);
+/* Could another member take the clients of this one? An election does not change the answer. */
+bool health_has_other_host(const GroupHealth *g);
 
 #endif

@@ -31,14 +31,9 @@ static bool serves_clients(NodePhase phase)
 
 static bool has_other_host(ClusterNode *node, const RaftStatus *status)
 {
-    for (uint32_t i = 0; i < status->count; i++) {
-        NodeReport report;
-        if (node_recent_report(node, &status->at[i], 2, &report) && serves_clients(report.phase) &&
-            (report.flags & NODE_IS_STOPPING) == 0) {
-            return true;
-        }
-    }
-    return false;
+    GroupHealth g;
+    cluster_node_judge(node, status, &g);
+    return health_has_other_host(&g);
 }
 
 /* The directory of an earlier release stores the default `off`. While that cannot be read, nothing changes. */

@@ -115,6 +115,7 @@ static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
     TRY(hooks->ready != NULL ? hooks->ready(hooks->arg, node->engine, err) : ST_OK);
     t->is_served = node->has_served = true;
     node->has_untried_copy = false;
+    atomic_store(&node->keeps_failing, false);
     return ST_OK;
 }
 

@@ -35,6 +35,7 @@ typedef struct Watch {
     int64_t fit_to_lead_us;  /* when it last had no reason to yield */
     uint64_t abandoned_term; /* in which it has stopped the engine behind the Raft thread's back */
     bool doubts_term;        /* the last look has ended with TERM_UNKNOWN */
+    bool has_had_contact;    /* until then the other nodes may be starting too */
     Health logged;
 } Watch;
 
@@ -135,6 +136,13 @@ bool cluster_node_awaits_disk(ClusterNode *node)
     return (monitor_findings(node) & (NODE_HANGS | NODE_DISK_IS_SLOW)) != 0;
 }
 
+bool cluster_node_reopens_soon(ClusterNode *node)
+{
+    return cluster_node_phase(node) >= NODE_WAITING && !atomic_load(&node->keeps_failing) &&
+           !atomic_load(&node->monitor.is_stalled) && !cluster_node_is_stranded(node) &&
+           !cluster_node_awaits_disk(node);
+}
+
 /* ---- measuring ---- */
 
 /* H6 */
@@ -199,8 +207,11 @@ static void note_contact(Watch *w)
     }
     const int64_t leaderless_us = while_running_us(w, w->now_us - w->contact_us);
     const bool is_left_out = health_is_left_out(g, leaderless_us) && !PLANTED("cut_node_waits");
-    const bool is_hopeless = g->state.role != RAFT_LEADER && leaderless_us + timeout_us >= CLUSTER_PATIENCE_US &&
-                             leaderless_us >= STRANDED_AFTER_TIMEOUTS * timeout_us;
+    const bool is_isolated = w->has_had_contact && health_is_isolated(g, leaderless_us);
+    const bool is_overdue =
+        leaderless_us + timeout_us >= CLUSTER_PATIENCE_US && leaderless_us >= STRANDED_AFTER_TIMEOUTS * timeout_us;
+    const bool is_hopeless = g->state.role != RAFT_LEADER && (is_isolated || is_overdue);
+    w->has_had_contact |= g->has_contact;
     atomic_store(&w->node->monitor.is_left_out, is_left_out);
     atomic_store(&w->node->monitor.is_stranded, is_left_out || is_hopeless);
 }
@@ -319,6 +330,7 @@ static void look(Watch *w)
         sample_disk(w);
     }
     note_contact(w);
+    atomic_store(&w->node->monitor.is_stalled, w->status.state.condition == RAFT_STALLED);
     judge(w);
     log_health(w);
     steer_elections(w);

@@ -69,6 +69,7 @@ int64_t node_next_pause_us(ClusterNode *node)
 {
     const int64_t doubled_us = node->retry_us > 0 ? 2 * node->retry_us : NODE_RETRY_US;
     node->retry_us = doubled_us < NODE_RETRY_US_MAX ? doubled_us : NODE_RETRY_US_MAX;
+    atomic_store(&node->keeps_failing, node->retry_us > NODE_RETRY_US);
     return node->retry_us;
 }
 

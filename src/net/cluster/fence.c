@@ -36,9 +36,19 @@ void server_round_ended(Server *s, uint64_t ticket)
     wake_waiters(s, ticket, 0);
 }
 
+/* The waiters of a stranded node stay in the list, because the node may have found a leader by their turn. */
 void fences_expire(Server *s, int64_t now_us)
 {
+    ClusterState *cluster = &s->cluster;
     wake_waiters(s, 0, now_us);
+    if (!cluster->ops->is_stranded(cluster->ops->arg)) {
+        return;
+    }
+    mutex_lock(&cluster->mutex);
+    for (size_t i = 0; i < cluster->waiters.n; i++) {
+        connection_wake(s, cluster->waiters.v[i].key, SIGNAL_WAKE);
+    }
+    mutex_unlock(&cluster->mutex);
 }
 
 static Status await_round(Connection *c)

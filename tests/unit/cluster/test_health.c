@@ -253,6 +253,36 @@ static void an_election_leaves_no_node_out(void **state)
     assert_false(health_is_left_out(at(&r, B), 4 * SECOND));
 }
 
+static void only_a_silent_majority_isolates(void **state)
+{
+    Rig r;
+    (void)state;
+    begin(&r);
+    r.status.at[A].silent_us = 5 * SECOND;
+    r.status.at[C].role = RAFT_CANDIDATE;
+    assert_false(health_is_isolated(at(&r, B), 4 * SECOND));
+    r.status.at[C].silent_us = 5 * SECOND;
+    assert_true(health_is_isolated(at(&r, B), 4 * SECOND));
+    assert_false(health_is_isolated(at(&r, B), SECOND));
+    r.status.at[C].member.voter = false;
+    assert_false(health_is_isolated(at(&r, B), 4 * SECOND));
+}
+
+static void clients_are_sent_only_to_a_sound_host(void **state)
+{
+    static const uint32_t obstacles[] = {NODE_IS_STOPPING, NODE_CANNOT_WRITE, NODE_DISK_HANGS, NODE_IS_DAMAGED};
+    Rig r;
+    (void)state;
+    begin(&r);
+    r.reports[B].phase = NODE_RECOVERING;
+    r.status.at[C].role = RAFT_CANDIDATE;
+    assert_true(health_has_other_host(at(&r, A)));
+    for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
+        r.reports[C].flags = obstacles[i];
+        assert_false(health_has_other_host(at(&r, A)));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +295,8 @@ int main(void)
         cmocka_unit_test(a_leader_yields_only_to_a_better_node),
         cmocka_unit_test(the_healthiest_survivor_campaigns),
         cmocka_unit_test(an_election_leaves_no_node_out),
+        cmocka_unit_test(only_a_silent_majority_isolates),
+        cmocka_unit_test(clients_are_sent_only_to_a_sound_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
