@@ -37,6 +37,11 @@ void io_call_finish(const IoCall *call, size_t bytes)
     if (!reads || !is_quick) {
         atomic_fetch_add(&meter->bytes, (int64_t)bytes);
     }
+    if (reads && !is_quick) {
+        atomic_fetch_add(&meter->disk_read_us, spent_us);
+        atomic_fetch_add(&meter->disk_read_bytes, (int64_t)bytes);
+        atomic_fetch_add(&meter->disk_reads, 1);
+    }
     if (call->slot != NULL) {
         atomic_store(call->slot, 0);
     }
@@ -45,7 +50,9 @@ void io_call_finish(const IoCall *call, size_t bytes)
 IoReading io_meter_read(IoMeter *meter)
 {
     const int64_t now_us = os_monotonic_us();
-    IoReading reading = {.bytes = atomic_load(&meter->bytes)};
+    IoReading reading = {.bytes = atomic_load(&meter->bytes),
+                         .disk_reads = {atomic_load(&meter->disk_reads), atomic_load(&meter->disk_read_us),
+                                        atomic_load(&meter->disk_read_bytes)}};
     for (IoClass c = 0; c < IO_CLASSES; c++) {
         reading.calls[c] = atomic_load(&meter->calls[c]);
         reading.spent_us[c] = atomic_load(&meter->spent_us[c]);

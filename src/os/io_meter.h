@@ -23,13 +23,20 @@ typedef struct IoMeter {
     _Atomic int64_t begun_us[IO_CLASSES][IO_METER_SLOTS]; /* 0 = free */
     _Atomic int64_t calls[IO_CLASSES], spent_us[IO_CLASSES];
     _Atomic int64_t bytes;
+    _Atomic int64_t disk_reads, disk_read_us, disk_read_bytes;
 } IoMeter;
+
+/* The reads that were too long for a cache. */
+typedef struct DiskReads {
+    int64_t calls, spent_us, bytes;
+} DiskReads;
 
 /* The sums only rise. */
 typedef struct IoReading {
     int64_t calls[IO_CLASSES], spent_us[IO_CLASSES]; /* without the quick writes, which a cache may have taken */
     int64_t pending_us[IO_CLASSES];                  /* the age of the oldest call that has not returned */
     int64_t bytes;                                   /* without the quick reads, which a cache may have served */
+    DiskReads disk_reads;
 } IoReading;
 
 /* Measures the I/O of `v` from now on; NULL ends that. No I/O may be running. Several directories may share a meter. */

@@ -9,6 +9,8 @@ enum {
     SLOW_CALL_US = 100 * 1000,
     SAMPLE_WEIGHT_US_MAX = 1000 * 1000, /* so a single long call makes no disk slow */
     BUSY_BYTES_PER_US = 4,
+    LONG_SYNC_US = 500 * 1000,
+    READS_PER_SYNC = 4, /* on a busy disk a sync waits in the queue a few times, and a read once */
     FORGET_AFTER_US = 60 * 1000 * 1000,
     AWAITED_WRITE_EXTRA_US = 1500 * 1000, /* a sync of the data file covers many pages */
     BACKGROUND_WRITE_LIMITS = 10,
@@ -62,6 +64,22 @@ static int64_t typical_call_us(const DiskState *d, const DiskSample *s, IoClass 
     return c == IO_CLASS_WRITES && has_oldest_returned && oldest_us > mean_us ? oldest_us : mean_us;
 }
 
+/* H3. Reads that are far quicker than a long sync of the WAL show that they are not what it waits for. */
+static int64_t competing_bytes(const DiskTrend *t, IoClass c, int64_t call_us)
+{
+    const bool outlasts_reads =
+        c == IO_CLASS_WAL && call_us >= LONG_SYNC_US && call_us * t->reads.calls > READS_PER_SYNC * t->reads.spent_us;
+    return outlasts_reads ? t->bytes - t->reads.bytes : t->bytes;
+}
+
+static void add_traffic(DiskTrend *t, const IoReading *before, const IoReading *now)
+{
+    t->bytes += now->bytes - before->bytes;
+    t->reads.calls += now->disk_reads.calls - before->disk_reads.calls;
+    t->reads.spent_us += now->disk_reads.spent_us - before->disk_reads.spent_us;
+    t->reads.bytes += now->disk_reads.bytes - before->disk_reads.bytes;
+}
+
 /* H2, H3. A disk that moves much data is busy, and that load would follow the lead to the next node. */
 static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
 {
@@ -70,7 +88,7 @@ static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
     const int64_t call_us = typical_call_us(d, s, c);
     const uint8_t delay = delay_of(call_us);
     const bool is_usual = s->has_majority && delay < s->of_majority.of[c] + DISK_DELAY_DISTANCE;
-    const bool is_busy = t->bytes >= BUSY_BYTES_PER_US * t->unused_us;
+    const bool is_busy = competing_bytes(t, c, call_us) >= BUSY_BYTES_PER_US * t->unused_us;
     const bool counts = s->has_majority && !is_busy && (c != IO_CLASS_WRITES || t->was_awaited);
     if (call_us < SLOW_CALL_US && s->io.pending_us[c] >= SLOW_CALL_US) {
         return; /* The quick calls went to a cache, or to another disk. */
@@ -92,7 +110,7 @@ void disk_judge(DiskState *io_state, const DiskSample *sample)
     for (IoClass c = 0; c < IO_CLASSES; c++) {
         const uint8_t pending = delay_of(sample->io.pending_us[c]);
         d->trends[c].unused_us += sample->elapsed_us;
-        d->trends[c].bytes += sample->io.bytes - d->io.bytes;
+        add_traffic(&d->trends[c], &d->io, &sample->io);
         d->trends[c].was_awaited |= sample->awaits_writes;
         if (sample->io.calls[c] > d->io.calls[c]) {
             note_calls(d, sample, c);

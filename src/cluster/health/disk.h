@@ -31,6 +31,7 @@ typedef struct DiskSample {
 typedef struct DiskTrend {
     int64_t unused_us; /* since a call has returned */
     int64_t bytes;     /* that the node has moved in that time */
+    DiskReads reads;   /* in that time */
     bool was_awaited;  /* DiskSample.awaits_writes, at some point of that time */
     int64_t slow_us;   /* rises with slow samples up to the limit, and falls with others */
     bool is_slow;      /* from when slow_us reaches the limit until it is 0 again */

@@ -53,6 +53,27 @@ static void a_disk_becomes_slow_and_recovers_only_over_time(void **state)
     assert_int_equal(disk_worst_delay(d.delays), 0);
 }
 
+static bool is_slow_beside_reads(int64_t sync_us, int64_t read_us)
+{
+    DiskState d = {0};
+    DiskSample s = beside_fast_disks();
+    for (int i = 0; i < 20; i++) {
+        s.io.disk_reads.calls += 16;
+        s.io.disk_reads.spent_us += 16 * read_us;
+        s.io.disk_reads.bytes += 16 << 20;
+        call(&d, &s, IO_CLASS_WAL, 1, sync_us, 16 << 20);
+    }
+    return d.is_slow;
+}
+
+static void a_backup_does_not_hide_slow_syncs(void **state)
+{
+    (void)state;
+    assert_true(is_slow_beside_reads(800 * MS, 40 * MS));
+    assert_false(is_slow_beside_reads(800 * MS, 300 * MS));
+    assert_false(is_slow_beside_reads(300 * MS, 40 * MS));
+}
+
 static void load_and_equal_disks_are_not_slow(void **state)
 {
     DiskState d = {0};
@@ -287,6 +308,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_disk_becomes_slow_and_recovers_only_over_time),
+        cmocka_unit_test(a_backup_does_not_hide_slow_syncs),
         cmocka_unit_test(load_and_equal_disks_are_not_slow),
         cmocka_unit_test(quick_calls_do_not_hide_a_slow_file),
         cmocka_unit_test(a_long_write_hangs_sooner_if_it_is_awaited),
