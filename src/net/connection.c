@@ -308,6 +308,7 @@ static bool takes_keepalive(const Connection *c)
 Status connection_watch(Connection *c, Error *err)
 {
     Server *s = c->server;
+    connection_share_socket(c, true);
     c->keepalive = (NetKeepalive){
         .idle_s = (int)(engine_setting(s->engine, "tcp_keepalives_idle") / 1000000),
         .interval_s = (int)(engine_setting(s->engine, "tcp_keepalives_interval") / 1000000),
@@ -603,6 +604,7 @@ void connection_close(Connection *c)
         return;
     }
     release(c);
+    connection_share_socket(c, false);
     net_poller_remove(&c->server->poller, c->fd);
     tls_free(c->tls);
     c->tls = NULL;
@@ -612,6 +614,7 @@ void connection_close(Connection *c)
 
 void connection_give_up(Connection *c)
 {
+    connection_share_socket(c, false);
     c->tls = NULL;
     c->fd = -1;
     release(c);

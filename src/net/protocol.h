@@ -83,6 +83,7 @@ typedef struct Connection {
     /* The protocol sets it: a hang-up ends the running statement of the session `pid`. */
     _Atomic bool needs_client;
     _Atomic uint8_t traits; /* the protocol sets them: CLIENT_* of cluster/departure.h */
+    bool shares_socket;     /* The clock may use `fd`. Guarded by ClusterState.mutex. */
 
     /* All else is the owner's. A protocol may read it, and writes only `out`, `cx` and `broken`. */
     Server *server; /* never changes, nor does `slot` */

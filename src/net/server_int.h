@@ -116,6 +116,7 @@ typedef struct Dialing {
 typedef struct ClusterState {
     const ServerCluster *ops; /* NULL on a single server */
     _Atomic bool is_deposed, ends_pinned;
+    int64_t hung_since_us; /* when the clock first found the engine stopped and the disk hung; 0 = it has not */
     Mutex mutex; /* RANK_WAL_WAIT; guards the rest */
     VEC(FenceWaiter) waiters;
     uint64_t ended_ticket;
@@ -275,6 +276,8 @@ Connection *connection_new_client(Server *s, int fd, const NetAddr *peer);  /* .
 STATUS connection_watch(Connection *c, Error *err);
 /* connection_close for a socket that the poller no longer watches, and that another server has taken with its Tls. */
 void connection_give_up(Connection *c);
+/* Lets the clock of a cluster's node shut the socket down. End that before the socket is closed or passed on. */
+void connection_share_socket(Connection *c, bool shares);
 /* Writes what the log has released up to `durable`. */
 void connection_write_ready(Connection *c, Lsn durable);
 void connections_free(Server *s);

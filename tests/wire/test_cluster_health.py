@@ -120,6 +120,8 @@ def a_leader_whose_reads_hang_is_replaced():
             wait_until(lambda: is_replaced(leader, *others), "another leader")
             assert health(others[0], leader) == "disk hangs"
             assert sqlstate(leader.connect) == "57P03"
+            client.sock.settimeout(30)
+            assert b"SELECT 1" not in client.buffer.read()  # The stream ends while the read still hangs.
             wait_until(lambda: others[0].rows("SELECT n FROM t FOR UPDATE NOWAIT"), "its locks in all groups", 40)
 
 

@@ -15,8 +15,9 @@ typedef struct NodeMonitor {
     OsThread *thread;
     _Atomic uint32_t events, intr;
     _Atomic bool is_left_out; /* health_is_left_out */
-    _Atomic bool is_stranded; /* that, health_is_isolated, or it has heard no leader for as long as a client would wait */
-    _Atomic bool is_stalled;  /* RAFT_STALLED */
+    _Atomic bool
+        is_stranded; /* that, health_is_isolated, or it has heard no leader for as long as a client would wait */
+    _Atomic bool is_stalled; /* RAFT_STALLED */
 
     Mutex basis_mutex; /* RANK_LEAF */
     HealthBasis basis; /* changes under both mutexes */

@@ -120,7 +120,7 @@ struct ClusterNode {
     EngineCluster table;
     bool has_served;  /* An engine has been ready. From then on the node outlasts failures, since its vote counts. */
     int64_t retry_us; /* the next pause after a failure */
-    bool has_untried_copy; /* It has discarded damaged data, and no engine has been ready since. */
+    bool has_untried_copy;      /* It has discarded damaged data, and no engine has been ready since. */
     _Atomic bool keeps_failing; /* It has paused after a repeated failure, and no engine has been ready since. */
     NodeWatch watch;
     NodeMonitor monitor;

@@ -6,6 +6,8 @@
 #include "base/metrics_text.h"
 #include "net/server_int.h"
 
+enum { STUCK_US = 1000 * 1000 };
+
 void member_init(Server *s, const ServerCluster *ops)
 {
     s->cluster.ops = ops;
@@ -132,6 +134,39 @@ static void wake_dismissible(void *arg, Connection *c)
     }
 }
 
+void connection_share_socket(Connection *c, bool shares)
+{
+    ClusterState *cluster = &c->server->cluster;
+    if (cluster->ops != NULL) {
+        mutex_lock(&cluster->mutex);
+        c->shares_socket = shares;
+        mutex_unlock(&cluster->mutex);
+    }
+}
+
+/* Only the owner of a connection can send an error, so the client just sees the end of the stream. */
+static void hang_up_if_stuck(void *now_us, Connection *c)
+{
+    ClusterState *cluster = &c->server->cluster;
+    mutex_lock(&cluster->mutex);
+    if (c->shares_socket && *(const int64_t *)now_us - c->since_us >= STUCK_US) {
+        ASSERT(c->fd >= 0); /* F8 */
+        net_shutdown_write(c->fd);
+    }
+    mutex_unlock(&cluster->mutex);
+}
+
+/* F8. The node's thread, which deposes the server otherwise, may wait for the disk too. */
+static void release_clients(Server *s, int64_t now_us)
+{
+    if (s->cluster.hung_since_us == 0) {
+        s->cluster.hung_since_us = now_us;
+        server_depose(s);
+    } else if (now_us - s->cluster.hung_since_us >= STUCK_US) {
+        connections_each(s, hang_up_if_stuck, &now_us);
+    }
+}
+
 void member_look(Server *s, int64_t now_us)
 {
     const ServerCluster *ops = s->cluster.ops;
@@ -140,6 +175,9 @@ void member_look(Server *s, int64_t now_us)
     connections_each(s, check_link, &view);
     if (server_dismisses_clients(s)) {
         connections_each(s, wake_dismissible, NULL);
+    }
+    if (view.hangs && engine_state(s->engine, NULL) != ST_OK) {
+        release_clients(s, now_us);
     }
     fences_expire(s, now_us);
     uplinks_expire(s, now_us);

@@ -264,6 +264,7 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
     put_hello(order, &hello);
     Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening}};
     net_poller_remove(&s->poller, c->fd);
+    connection_share_socket(c, false);
     if (!hello.failed && group == 0) {
         h.is_done = s->cluster.ops->hand_back(s->cluster.ops->arg, &h.client);
     } else if (!hello.failed) {
@@ -274,6 +275,7 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
         connection_give_up(c);
         return ST_OK;
     }
+    connection_share_socket(c, true);
     c->broken |= net_poller_watch(&s->poller, c->fd, connection_key(c), true, c->watch_write, NULL) != ST_OK;
     return err_set(err, ST_CANNOT_CONNECT_NOW, "group %u takes no clients now", group);
 }

@@ -139,6 +139,7 @@ static void all_pages_of_a_large_batch_are_restored(void **state)
     enum { PAGES = DW_PAGES_LEAST - 9 };
     Fixture *f = *state;
     PageId ids[PAGES];
+    f->config.pool_bytes = 8 * DW_PAGES_LEAST * PAGE_BYTES; /* No page is written before the end. */
     const ObjectRef ref = store_with_pages(f, PAGES);
     for (unsigned i = 0; i < PAGES; i++) {
         ids[i] = page_of(f, ref, i);
