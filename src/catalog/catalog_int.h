@@ -195,6 +195,11 @@ static inline uint64_t cat_column_key(Oid table, int attnum)
 }
 STATUS cat_changed_relation(Ctx *cx, CatView *v, Oid oid);
 STATUS cat_changed_name(Ctx *cx, CatView *v, Oid schema, Str name);
+/*
+ * Gives an existing row a new xmin by writing one column again, which cat_update skips if no value changes. GUI tools find
+ * changed definitions by the xmin of pg_class and pg_attribute.
+ */
+STATUS cat_renew(Ctx *cx, CatView *v, CatTableNo table, CatIndexNo index, const HeapValue *keys, unsigned n_keys, unsigned column);
 /* Key of a small object: `oid` of the object, or of the schema when there is a name. */
 CatKey object_key(const CatView *v, CatKind kind, Oid oid, Str name);
 void view_forget(CatView *v);

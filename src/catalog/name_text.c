@@ -213,6 +213,7 @@ static Status functions_among(Ctx *cx, CatView *v, Oid schema, Str name, const A
             continue;
         }
         Str types = cat_get_str(&r[pg_proc_proargtypes]);
+        types.len = r[pg_proc_pronargs].u16 > 0 ? types.len : 0; /* An empty oidvector has two stored forms. */
         bool again = *out_n > 0 && str_eq(types, last);
         if (!again || place < best) {
             *out_oid = cat_get_oid(&r[pg_proc_oid]);

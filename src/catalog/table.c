@@ -7,6 +7,7 @@
 #include "access/btree_fill.h"
 #include "catalog/extension/members.h"
 #include "base/guard.h"
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/narrow_key.h"
 #include "catalog/partition/referencing.h"
@@ -616,6 +617,19 @@ STATUS cat_set(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const CatS
         now[sets[i].column] = sets[i].value;
     }
     return cat_update(cx, v, no, row, now);
+}
+
+STATUS cat_renew(Ctx *cx, CatView *v, CatTableNo no, CatIndexNo index, const HeapValue *keys, unsigned n_keys, unsigned column)
+{
+    CatRow row;
+    HeapValue before[CAT_COLUMNS_MAX];
+    TRY(cat_find_one(cx, v, index, keys, n_keys, &row));
+    ASSERT(row.values != NULL && row.values[column].state != HEAP_NULL);
+    const HeapValue *values = row.values;
+    memcpy(before, values, v->catalog->columns[no].n * sizeof *before);
+    before[column].state = HEAP_NULL; /* so that the column counts as changed */
+    row.values = before;
+    return cat_update(cx, v, no, &row, values);
 }
 
 void cat_blank(const CatView *v, CatTableNo no, HeapValue *out_values)

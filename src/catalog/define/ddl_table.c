@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_text.h"
 #include "catalog/objects/collation.h"
@@ -444,8 +445,10 @@ STATUS catalog_set_attribute(Ctx *cx, CatView *v, Oid table, int16_t attnum, uns
 STATUS catalog_set_default(Ctx *cx, CatView *v, Oid table, int16_t attnum, Str text)
 {
     const CatSet set = {pg_attribute_atthasdef, cat_bool(text.len != 0)};
-    Status st = attribute_update(cx, v, table, attnum, &set, 1);
-    return st == ST_OK ? default_set(cx, v, table, attnum, text) : st;
+    const HeapValue key[] = {cat_oid(table), cat_int2(attnum)};
+    TRY(attribute_update(cx, v, table, attnum, &set, 1));
+    TRY(cat_renew(cx, v, CAT_pg_attribute, pg_attribute_relid_attnum_index, key, 2, pg_attribute_atthasdef));
+    return default_set(cx, v, table, attnum, text);
 }
 
 STATUS catalog_rename_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Str name)

@@ -74,6 +74,8 @@ STATUS catalog_replace_view(Ctx *cx, CatView *v, Oid oid, const CatViewNew *view
     }
     if (st == ST_OK && view->n_columns > had) {
         st = class_update(cx, v, oid, pg_class_relnatts, cat_int2((int16_t)view->n_columns));
+    } else if (st == ST_OK) {
+        st = cat_renew(cx, v, CAT_pg_class, pg_class_oid_index, (HeapValue[]){cat_oid(oid)}, 1, pg_class_relnatts);
     }
     if (st == ST_OK) {
         st = find_rule(cx, v, oid, &row);

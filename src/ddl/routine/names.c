@@ -151,6 +151,12 @@ static bool is_sought(const Sought *s, const HeapValue *row)
             lists_types(&row[pg_proc_proallargtypes], s->types, s->n));
 }
 
+/* An empty oidvector has two stored forms. */
+static Str input_types(const HeapValue *row)
+{
+    return row[pg_proc_pronargs].u16 > 0 ? cat_get_str(&row[pg_proc_proargtypes]) : STR_LIT("");
+}
+
 static Status search_among(Ddl *d, const Sought *s, bool newer, CatRow *out_row, bool *out_ambiguous)
 {
     const HeapValue key = cat_str(s->name);
@@ -165,8 +171,7 @@ static Status search_among(Ddl *d, const Sought *s, bool newer, CatRow *out_row,
             continue;
         }
         const HeapValue *best = out_row->values;
-        *out_ambiguous |= best != NULL && !str_eq(cat_get_str(&best[pg_proc_proargtypes]),
-                                                  cat_get_str(&row->values[pg_proc_proargtypes]));
+        *out_ambiguous |= best != NULL && !str_eq(input_types(best), input_types(row->values));
         if (best == NULL || place < place_of(d, s->schema, best)) {
             *out_row = *row;
         }
