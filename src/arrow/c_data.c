@@ -39,6 +39,33 @@ bool arrow_schema_new(const char *format, const char *name, size_t n_children, A
     return true;
 }
 
+static int32_t take_length(const char **io_at)
+{
+    int32_t length;
+    memcpy(&length, *io_at, sizeof length);
+    *io_at += sizeof length;
+    return length;
+}
+
+/* Metadata is a number of pairs, and then their keys and values, each behind its length. */
+const char *arrow_extension_name(const ArrowSchema *field, int32_t *out_length)
+{
+    static const char key[] = "ARROW:extension:name";
+    const char *at = field->metadata;
+    for (int32_t pairs = at != NULL ? take_length(&at) : 0; pairs > 0; pairs--) {
+        const int32_t length = take_length(&at);
+        const bool is_found = length == sizeof key - 1 && memcmp(at, key, sizeof key - 1) == 0;
+        at += length;
+        *out_length = take_length(&at);
+        if (is_found) {
+            return at;
+        }
+        at += *out_length;
+    }
+    *out_length = 0;
+    return "";
+}
+
 static void release_array(ArrowArray *array)
 {
     for (int64_t i = 0; i < array->n_children; i++) {

@@ -43,4 +43,7 @@ bool arrow_schema_new(const char *format, const char *name, size_t n_children, A
 /* The buffers are not initialized. The first one, of validity bits, is NULL if it has no bytes. */
 bool arrow_array_new(int64_t length, const size_t *buffer_bytes, size_t n_buffers, size_t n_children, ArrowArray *out);
 
+/* The name of a field's extension type, without a terminator. It is empty for a plain type. */
+const char *arrow_extension_name(const ArrowSchema *field, int32_t *out_length);
+
 #endif

@@ -131,6 +131,10 @@ static Status import_field(ArrowReader *r, Ctx *cx, const ArrowSchema *field, un
     if (depth > DEPTH_MAX || !read_format(field->format, &s->field) || field->n_children != (field->format[0] == '+')) {
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "Arrow's type \"%s\" is not supported", field->format);
     }
+    int32_t length = 0;
+    const char *extension = arrow_extension_name(field, &length);
+    s->field.is_uuid =
+        s->field.kind == ARROW_FIXED_BINARY && str_eq((Str){extension, (size_t)length}, STR_LIT("arrow.uuid"));
     s->is_exact = true;
     if (field->n_children == 0 && field->dictionary == NULL) {
         return ST_OK;

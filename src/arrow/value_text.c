@@ -181,11 +181,12 @@ Status source_bytes(Ctx *cx, const ArrowSource *s, size_t row, Str *out_bytes)
     return ST_OK;
 }
 
-static void put_hex(Str bytes, StrBuf *out)
+static void put_hex(Str bytes, bool is_uuid, StrBuf *out)
 {
     static const char DIGITS[] = "0123456789abcdef";
     for (size_t i = 0; i < bytes.len; i++) {
         const uint8_t byte = (uint8_t)bytes.p[i];
+        strbuf_append(out, "-", is_uuid && i >= 4 && i <= 10 && i % 2 == 0);
         strbuf_append(out, (char[]){DIGITS[byte >> 4], DIGITS[byte & 15]}, 2);
     }
 }
@@ -197,7 +198,7 @@ static Status put_bytes(Ctx *cx, const ArrowSource *s, size_t row, bool is_eleme
     TRY(source_bytes(cx, s, row, &bytes));
     if (kind != ARROW_UTF8 && kind != ARROW_LARGE_UTF8 && kind != ARROW_UTF8_VIEW) {
         strbuf_puts(out, s->field.is_uuid ? "" : is_element ? "\\\\x" : "\\x");
-        put_hex(bytes, out);
+        put_hex(bytes, s->field.is_uuid, out);
     } else if (!is_element) {
         strbuf_append(out, bytes.p, bytes.len);
     } else {

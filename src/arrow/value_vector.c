@@ -2,7 +2,8 @@
  * arrow/value_vector.c: values that have been read, as vectors of an SQL type.
  *
  * The text of a value defines the result. The functions `take_*` are short cuts to it: each returns false for whatever
- * is not plain, and the text then gives the value or the error.
+ * is not plain, and the text then gives the value or the error. They differ from the text in two cases: a whole float
+ * is an integer although its text has an exponent, and a UUID gives a bytea its 16 bytes.
  */
 #include "arrow/c_interface.h"
 #include "arrow/source.h"
@@ -29,6 +30,18 @@ static bool take_integer(int64_t value, const ValueType *type, void *out)
     case P_I32: return !__builtin_add_overflow(value, 0, (int32_t *)out);
     default: *(int64_t *)out = value; return true;
     }
+}
+
+static bool take_whole_float(const ArrowField *f, const char *p, const ValueType *type, void *out)
+{
+    union {
+        float narrow;
+        double wide;
+    } stored;
+    memcpy(&stored, p, f->width);
+    const double value = f->width == sizeof(float) ? (double)stored.narrow : stored.wide;
+    return value >= -0x1p63 && value < 0x1p63 && (double)(int64_t)value == value &&
+           take_integer((int64_t)value, type, out);
 }
 
 static bool take_microseconds(const ArrowField *f, const char *p, int64_t *out)
@@ -59,6 +72,13 @@ static bool take_value(Ctx *cx, const ArrowSource *s, size_t row, const ValueTyp
     case ARROW_INT:
         n = load_signed(p, f->width);
         return is_integer(type->oid) && (n >= 0 || !f->is_unsigned) && take_integer(n, type, out);
+    case ARROW_FLOAT: return is_integer(type->oid) && take_whole_float(f, p, type, out);
+    case ARROW_FIXED_BINARY:
+        if (!f->is_uuid || type->oid != OID_BYTEA) {
+            return false;
+        }
+        store_view(out, p, f->width);
+        return true;
     case ARROW_DECIMAL:
         n = load_signed(p, 4);
         return type->oid == OID_NUMERIC && type->phys == P_STR && f->scale >= 0 && f->width == sizeof(Int128) &&

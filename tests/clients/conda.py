@@ -21,4 +21,4 @@ def environment(folder, *packages):
 def for_python_package(build):
     """The libraries with which the Python package is tested and measured."""
     return environment(build / "conda-python", "python=3.12", "pip", "pytest", "psycopg2", "pyarrow", "pandas",
-                       "polars", "python-duckdb", "sqlalchemy=2.0")
+                       "polars", "python-duckdb", "sqlalchemy=2.0", "matplotlib-base")

@@ -140,6 +140,18 @@ def transactions_errors_and_changed_tables():
         a.cursor()
 
 
+def the_names_of_other_drivers_work():
+    assert subprocess.check_output([rustdb.native.PROGRAM, "--version"], text=True).split()[1] == rustdb.__version__
+    with ENGINE.connect(autocommit=True) as c:
+        c.execute("create temp table t(n int primary key)")
+        assert c.executemany("insert into t values (%s)", [[1], [2]]).rowcount == 2
+        try:
+            c.execute("insert into t values (1)")
+        except rustdb.IntegrityError as error:
+            diag = error.diag
+        assert (diag.sqlstate, diag.constraint_name, diag.message_hint) == ("23505", "t_pkey", None)
+
+
 def a_directory_is_shared_in_the_process_and_free_afterwards():
     with rustdb.connect(FOLDER / "d", settings={"work_mem": "5MB"}) as a:
         a.execute("create table t as select 1")
@@ -289,6 +301,12 @@ def sqlalchemy_maps_and_reflects():
             assert c.scalar(sa.select(sa.literal(value, kind))) == wanted, kind
         for kind in sa.Date, sa.DateTime(timezone=True), sa.Time:
             assert c.scalar(sa.select(sa.bindparam("a (b)", None, kind).is_(None))), kind
+    with engine.connect().execution_options(postgresql_readonly=True, postgresql_deferrable=True) as c:
+        assert c.scalar(sa.text("show transaction_deferrable")) == "on"
+        with raises(sa.exc.InternalError, "read-only"):
+            c.exec_driver_sql("delete from item")
+    with engine.connect() as c, engine.connect() as second:
+        assert {each.scalar(sa.text("show transaction_read_only")) for each in (c, second)} == {"off"}
     with sa.create_engine("rustdb://", paramstyle="format").connect() as c:
         assert c.scalar(sa.select(sa.literal(1))) == 1
     if hasattr(pg, "CITEXT"):
@@ -331,7 +349,7 @@ def a_server_branches_from_a_directory():
             assert branch.database("postgres").execute("update t set n = n + 1 returning n") == [[2]]
 
 
-run(values_come_back_as_they_went, a_server_branches_from_a_directory,
+run(values_come_back_as_they_went, a_server_branches_from_a_directory, the_names_of_other_drivers_work,
     chunks_with_filters_nulls_and_constants_are_read_whole,
     a_list_is_an_array_or_json_or_a_vector_as_its_place_needs, values_of_numpy_and_paths_are_parameters,
     a_result_may_have_no_columns_and_ends_with_its_cursor, wrong_parameters_are_refused_before_the_statement_runs,

@@ -13,7 +13,9 @@ import subprocess
 import sys
 import threading
 import time
+import tracemalloc
 import weakref
+from unittest import mock
 
 from python_package import BUILD, ENGINE, one, raises, run, rustdb
 
@@ -212,6 +214,24 @@ def rows_outlast_their_connection():
             endless.fetchall()
 
 
+def unread_rows_wait_in_an_encrypted_file():
+    c, count = ENGINE.connect(), 100000
+    cursor = c.execute("select n, repeat('secret', 30) from generate_series(1, %s) n", [count])
+    rows, descriptors = iter(cursor), set(os.listdir("/proc/self/fd"))
+    tracemalloc.start()
+    c.close()
+    assert tracemalloc.get_traced_memory()[1] < 50 * count
+    tracemalloc.stop()
+    (spool,) = (found for found in gc.get_objects() if isinstance(found, rustdb.spool.Spool) and found._end > 1e7)
+    assert b"secret" not in os.pread(spool._descriptor, spool._end, 0)
+    assert cursor.rowcount == count and [n for n, _ in rows] == list(range(1, count + 1))
+    del cursor, rows, spool
+    assert len(os.listdir("/proc/self/fd")) <= len(descriptors)
+    with mock.patch("tempfile.tempdir", "/nonexistent"), ENGINE.connect() as c:
+        cursor = c.execute("select generate_series(1, %s)", [LONG])
+    assert len(cursor.fetchall()) == LONG
+
+
 def a_cursor_can_be_subclassed_and_kept_in_its_connection():
     class Scalars(rustdb.Cursor):
         def __iter__(self):
@@ -299,4 +319,4 @@ run(a_handler_that_raises_cancels_any_call, a_handler_that_returns_cancels_nothi
     a_batch_is_repeated_only_for_an_error_of_its_rows, rows_outlast_their_connection,
     a_cursor_can_be_subclassed_and_kept_in_its_connection, threads_share_a_connection,
     the_interpreter_ends_with_calls_under_way, a_long_result_keeps_its_count_and_its_settings,
-    level_0_3_reads_all_rows_and_commits_each)
+    level_0_3_reads_all_rows_and_commits_each, unread_rows_wait_in_an_encrypted_file)

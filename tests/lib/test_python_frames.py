@@ -9,7 +9,7 @@ import warnings
 from decimal import Decimal
 from unittest import mock
 
-from python_package import ENGINE, one, optional, raises, run, rustdb
+from python_package import ENGINE, FOLDER, one, optional, raises, run, rustdb
 
 
 def a_result_loads_as_it_came():
@@ -85,6 +85,84 @@ def columns_go_by_name_into_the_types_of_a_table():
         c.rollback()
 
 
+def a_numeric_becomes_the_nearest_float():
+    with ENGINE.connect() as c:
+        for kind in "numeric", "numeric(38, 2)", "numeric(38, 19)", "numeric(70, 30)":
+            sql = (f"select v::{kind}, array[-v::{kind}] a from generate_series(-1500, 1500) n,"
+                   " nullif(round(n * 7.3 ^ (n % 16), 1 + abs(n) % 19), 0) v")
+            c.load(kind, rustdb.analysis.read(c._session, sql, None).stream, schema="pg_temp")
+            floats = [(None, [None]) if v is None else (float(v), [-float(v)]) for v, _ in c.execute(sql)]
+            assert c.execute(f'table "{kind}"').fetchall() == floats
+        with raises(rustdb.Warning, "15 digits"):
+            rustdb.analysis.read(c._session, "select 9007199254740993::numeric(20)", None)
+
+
+def frames_for_analyses_keep_their_types_and_show_notices():
+    optional("pandas"), optional("polars")
+    (FOLDER / "r.csv").write_text("name,mass\na,3750\nb,NA\n")
+    with ENGINE.connect() as c:
+        c.execute("create type pg_temp.size as enum ('small', 'big'); set timezone = 'UTC+3';"
+                  "set compatibility_level = '0.3'")
+        sql = "select 'NaN'::numeric a, date '0001-01-01' a, now(), null::size, interval '1 s' limit %s"
+        for rows in 0, 1:
+            assert list(map(str, c.df(sql, [rows]).dtypes)) == [
+                "float64", "datetime64[us]", "datetime64[us, UTC]", "category", "timedelta64[us]"]
+            assert [str(kind.base_type()) for kind in c.pl(sql, [rows]).dtypes] == [
+                "Float64", "Date", "Datetime", "Enum", "Duration"]
+        for read in c.df, c.pl, c.df:
+            with raises(rustdb.Warning, '{"null": "NA"}'):
+                read("select * from read_csv(%s)", [FOLDER / "r.csv"])
+            assert read("select 4.5 / 100 n")["n"][0] == 0.045
+
+
+def whole_floats_fill_integers():
+    with ENGINE.connect() as c:
+        c.execute("create domain pg_temp.key as int8; create temp table t(a int8, b int, c key)")
+        c.load("t", rustdb.frames.read(c._session, "select -(2 ^ 63) a, 1e7::real b, 1e15::float8 c", None, "pandas"))
+        assert c.execute("table t").fetchall() == [(-2**63, 10**7, 10**15)]
+        with raises(rustdb.DataError):
+            c.load("t", rustdb.frames.read(c._session, "select 2 ^ 63 a", None, "pandas"))
+        c.rollback()
+
+
+def loaded(frame, kind):
+    with ENGINE.connect() as c:
+        c.execute(f"create temp table t(a {kind})" if kind else "")
+        c.load("t", frame, schema="pg_temp")
+        return [value for value, in c.execute("table t")]
+
+
+def uuids_load_as_what_they_are():
+    pa, pd, pl = optional("pyarrow"), optional("pandas"), optional("polars")
+    key = uuid.uuid4()
+    keys = pa.array([key.bytes, None], pa.uuid())
+    for frame in pa.table({"a": keys}), pd.DataFrame({"a": [key, math.nan]}), pl.DataFrame({"a": [key, None]}):
+        for kind, value in ("", key), ("uuid", key), ("varchar(36)", str(key)), ("jsonb", str(key)):
+            assert loaded(frame, kind) == [value, None]
+    assert loaded(pa.table({"a": keys}), "bytea") == [key.bytes, None]
+    for frame in pa.table({"a": pa.ListArray.from_arrays([0, 2], keys)}), pd.DataFrame({"a": [[key, None]]}):
+        assert loaded(frame, "") == [[key, None]] and loaded(frame, "text[]") == [[str(key), None]]
+
+
+def dictionaries_and_lists_load_unchanged():
+    pa, pd, pl, np = map(optional, ("pyarrow", "pandas", "polars", "numpy"))
+    for items in ([{"a": 2**70}, {"b": {"ü\"": [1, None]}}, {"a": "x"}, {}], [[{"a": 1}], []], [[1, "a", True]],
+                  [[[1], [2, 3]]], [[1], 2, "three"], [[[]]], [[], [1, None]], [[[1, 2], [3, 4]]], [["a"], []]):
+        frame = pd.DataFrame({"a": [*items, None]}, index=[7] * (len(items) + 1))
+        for kind in "", "json", "jsonb":
+            assert loaded(frame, kind) == [*items, None] == list(frame["a"]), (kind, items)
+    odd = {1: np.int64(1), "n": math.nan, "t": pd.Timestamp(0), "v": np.array([True]), "d": Decimal("0.10")}
+    assert loaded(pd.DataFrame({"a": [odd]}), "text") == [
+        '{"1": 1, "n": null, "t": "1970-01-01T00:00:00", "v": [true], "d": 0.10}']
+    for make in pa.table, pl.DataFrame, pd.DataFrame:
+        for kind, items in (("", [{"a": 1, "b": ["x"]}, None] * 3000), ("jsonb[]", [[{"a": 'x"'}, None], []]),
+                            ("jsonb", [[[1], [2, 3]]])):
+            assert loaded(make({"a": items}), kind) == items
+    assert loaded(pa.table({"a": pa.array([[("k", 1)]], pa.map_(pa.string(), pa.int8()))}), "") == [{"k": 1}]
+    with raises(rustdb.DataError, 'column "a"'):
+        loaded(pd.DataFrame({"a": [{"k": object()}]}), "")
+
+
 def a_column_rounds_no_value():
     with ENGINE.connect(autocommit=True) as c:
         def load(value):
@@ -116,7 +194,7 @@ def a_load_that_fails_leaves_nothing():
         for name, values, cause in (("old", [1.0] * 3000 + [1.5], 'column "n"'), ("old", [2**31], "out of range"),
                                     ("new", pa.array([1], pa.timestamp("ns")), "nanoseconds"), ("new", ["\0"], "0x00"),
                                     ("new", pa.array([b"\xff"]).view(pa.string()), "0xff"),
-                                    ("new", [{"a": 1}], "struct")):
+                                    ("old", [2.0**31], "out of range"), ("old", [{"a": 1}], 'column "n"')):
             with raises(rustdb.DatabaseError, cause):
                 c.load(name, pa.table({"n": values}))
         with raises(rustdb.DataError, "middle"):
@@ -142,4 +220,6 @@ def level_0_3_has_the_types_of_the_ipc_stream():
 
 run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
     every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
+    a_numeric_becomes_the_nearest_float, frames_for_analyses_keep_their_types_and_show_notices,
+    whole_floats_fill_integers, uuids_load_as_what_they_are, dictionaries_and_lists_load_unchanged,
     a_column_rounds_no_value, older_libraries_get_the_ipc_stream, level_0_3_has_the_types_of_the_ipc_stream)

@@ -150,8 +150,8 @@ static PyObject *rename_column(Frame *f, PyObject *args)
 
 static PyObject *change_column(Frame *f, PyObject *args, Change (*change)(Batches *, int64_t, int))
 {
-    int column, option;
-    if (!PyArg_ParseTuple(args, "ii", &column, &option) || !has_column(f, column)) {
+    int column, option = 0;
+    if (!PyArg_ParseTuple(args, "i|i", &column, &option) || !has_column(f, column)) {
         return NULL;
     }
     PyThreadState *thread = PyEval_SaveThread();
@@ -169,6 +169,11 @@ static PyObject *to_numbers(Frame *f, PyObject *args)
     return change_column(f, args, column_to_numbers);
 }
 
+static PyObject *to_floats(Frame *f, PyObject *args)
+{
+    return change_column(f, args, column_to_floats);
+}
+
 static PyObject *to_durations(Frame *f, PyObject *args)
 {
     return change_column(f, args, column_to_durations);
@@ -184,6 +189,7 @@ static PyMethodDef methods[] = {
     {"__arrow_c_stream__", (PyCFunction)(void (*)(void))to_stream, METH_VARARGS | METH_KEYWORDS, NULL},
     {"rename", (PyCFunction)rename_column, METH_VARARGS, "(column, name)"},
     {"to_numbers", (PyCFunction)to_numbers, METH_VARARGS, "(column, most digits of a decimal) -> whether it is exact"},
+    {"to_floats", (PyCFunction)to_floats, METH_VARARGS, "(column) -> whether its integers are exact"},
     {"to_durations", (PyCFunction)to_durations, METH_VARARGS, "(column, also with months) -> whether it is exact"},
     {0},
 };

@@ -6,6 +6,7 @@
  */
 #include "core.h"
 
+#include <float.h>
 #include <stdio.h>
 
 enum { INT64_DIGITS = 18, DECIMAL128_DIGITS = 38, LIMBS = 4, WIDE_TEXT_BYTES = 96, FORMAT_BYTES = 32 };
@@ -16,14 +17,17 @@ typedef struct Column {
     Batches *batches;
     int64_t number;
     ArrowSchema *field; /* of the values, which may be the elements of lists */
-    int wide_scale;     /* of values that come as decimals of 256 bits; -1: they come as text */
+    int wide_scale;     /* of values that come as decimals; -1: they come as text */
+    int n_limbs;        /* of those decimals */
     /* What the first pass has found: */
     int64_t n_values;
     int whole_digits, scale;
     int needed_scale; /* without trailing zeros */
     bool has_special; /* NaN, an infinity, or months */
     bool is_too_long; /* for a duration */
-    size_t width;     /* of a converted value */
+    /* For the second pass: */
+    size_t width; /* of a converted value */
+    bool has_long_integer;
 } Column;
 
 /* `out` is the place of the converted value. In the first pass it has eight bytes, which are dropped. */
@@ -102,30 +106,35 @@ static void negate(uint64_t limbs[LIMBS])
     }
 }
 
-static Number wide_number(const void *value, int scale, char digits[WIDE_TEXT_BYTES])
+static Number wide_number(const uint64_t *value, int n_limbs, int scale, char digits[WIDE_TEXT_BYTES])
 {
     uint64_t limbs[LIMBS];
-    memcpy(limbs, value, sizeof limbs);
-    const bool is_negative = limbs[LIMBS - 1] > INT64_MAX;
+    const bool is_negative = value[n_limbs - 1] > INT64_MAX;
+    for (int i = 0; i < LIMBS; i++) {
+        limbs[i] = i < n_limbs ? value[i] : is_negative ? UINT64_MAX : 0;
+    }
     if (is_negative) {
         negate(limbs);
     }
     int n = 0;
-    do {
+    while ((limbs[1] | limbs[2] | limbs[3]) != 0) {
         unsigned __int128 rest = 0;
         for (int i = LIMBS; i-- > 0; rest %= 10) {
             rest = rest << 64 | limbs[i];
             limbs[i] = (uint64_t)(rest / 10);
         }
         digits[WIDE_TEXT_BYTES - ++n] = (char)('0' + rest);
-    } while (n <= scale || (limbs[0] | limbs[1] | limbs[2] | limbs[3]) != 0);
+    }
+    for (uint64_t low = limbs[0]; n <= scale || low != 0; low /= 10) {
+        digits[WIDE_TEXT_BYTES - ++n] = (char)('0' + low % 10);
+    }
     return (Number){is_negative, digits + WIDE_TEXT_BYTES - n, digits + WIDE_TEXT_BYTES - scale, n - scale, scale};
 }
 
 static Number number_at(const Column *c, const ArrowArray *a, int64_t row, char room[WIDE_TEXT_BYTES])
 {
     if (c->wide_scale >= 0) {
-        return wide_number((const uint64_t *)a->buffers[1] + row * LIMBS, c->wide_scale, room);
+        return wide_number((const uint64_t *)a->buffers[1] + row * c->n_limbs, c->n_limbs, c->wide_scale, room);
     }
     const int32_t *offsets = a->buffers[1];
     const char *text = (const char *)a->buffers[2] + offsets[row],
@@ -178,20 +187,40 @@ static void write_decimal(Column *c, const ArrowArray *a, int64_t row, void *out
 }
 
 /* strtod gets digits and an exponent, since a point would depend on the locale. */
-static void write_double(Column *c, const ArrowArray *a, int64_t row, void *out)
+static double long_magnitude(const Number *n)
 {
     enum { DIGITS = 60 };
-    char room[WIDE_TEXT_BYTES], text[DIGITS + FORMAT_BYTES];
-    const Number n = number_at(c, a, row, room);
+    char text[DIGITS + FORMAT_BYTES];
     int first = 0;
-    while (first < n.n_whole + n.n_fraction && digit_at(&n, first) == '0') {
+    while (first < n->n_whole + n->n_fraction && digit_at(n, first) == '0') {
         first++;
     }
     for (int i = 0; i < DIGITS; i++) {
-        text[i] = digit_at(&n, first + i);
+        text[i] = digit_at(n, first + i);
     }
-    (void)snprintf(text + DIGITS, FORMAT_BYTES, "e%d", n.n_whole - first - DIGITS);
-    *(double *)out = n.is_negative ? -strtod(text, NULL) : strtod(text, NULL);
+    (void)snprintf(text + DIGITS, FORMAT_BYTES, "e%d", n->n_whole - first - DIGITS);
+    return strtod(text, NULL);
+}
+
+/* Both operands are exact, so the quotient is the nearest double. */
+static double short_magnitude(const Number *n)
+{
+    int64_t digits = 0, divisor = 1;
+    for (int i = 0; i < n->n_whole + n->n_fraction; i++) {
+        digits = digits * 10 + (digit_at(n, i) - '0');
+        divisor *= i < n->n_whole ? 1 : 10;
+    }
+    return (double)digits / (double)divisor;
+}
+
+static void write_double(Column *c, const ArrowArray *a, int64_t row, void *out)
+{
+    char room[WIDE_TEXT_BYTES];
+    const Number n = number_at(c, a, row, room);
+    const bool is_short = n.n_whole + n.n_fraction <= DBL_DIG && n.whole[0] <= '9';
+    const double magnitude = is_short ? short_magnitude(&n) : long_magnitude(&n);
+    c->has_long_integer |= n.n_fraction == 0 && n.n_whole > DBL_DIG;
+    *(double *)out = n.is_negative ? -magnitude : magnitude;
 }
 
 /* A sum of integers would wrap around without an error. */
@@ -204,14 +233,31 @@ static bool sum_fits_int64(const Column *c)
     return c->scale == 0 && digits <= INT64_DIGITS;
 }
 
+/* Returns the precision, which is unbounded for text. */
+static long read_number_format(Column *c)
+{
+    char *rest = NULL;
+    const long precision = c->field->format[0] == 'd' ? PyOS_strtol(c->field->format + 2, &rest, 10) : LONG_MAX;
+    c->wide_scale = rest != NULL ? (int)PyOS_strtol(rest + 1, &rest, 10) : -1;
+    c->n_limbs = precision > DECIMAL128_DIGITS ? LIMBS : LIMBS / 2;
+    return precision;
+}
+
+Change column_to_floats(Batches *b, int64_t column, int Py_UNUSED(option))
+{
+    Column c = column_of(b, column);
+    (void)read_number_format(&c);
+    const Change outcome = convert(&c, write_double, "g", sizeof(double), CHANGE_EXACT);
+    return outcome == CHANGE_EXACT && c.has_long_integer ? CHANGE_ROUNDED : outcome;
+}
+
 Change column_to_numbers(Batches *b, int64_t column, int digits_max)
 {
     Column c = column_of(b, column);
-    char *rest = NULL, format[FORMAT_BYTES];
-    if (c.field->format[0] == 'd' && PyOS_strtol(c.field->format + 2, &rest, 10) <= digits_max) {
+    char format[FORMAT_BYTES];
+    if (read_number_format(&c) <= digits_max) {
         return CHANGE_EXACT;
     }
-    c.wide_scale = rest != NULL ? (int)PyOS_strtol(rest + 1, &rest, 10) : -1;
     survey(&c, measure_number);
     if (c.whole_digits + c.scale > DECIMAL128_DIGITS) {
         c.scale = larger(c.needed_scale, DECIMAL128_DIGITS - c.whole_digits);

@@ -5,7 +5,7 @@
  */
 #include "core.h"
 
-enum { READ_AHEAD_ROWS = 10000 };
+enum { READ_AHEAD_ROWS = 10000, SPOOLED_ROWS = 1000 };
 
 typedef struct Result {
     PyObject head;
@@ -14,6 +14,7 @@ typedef struct Result {
     PyObject *columns;
     PyObject *rows; /* a list, of which the first `given` have been fetched */
     Py_ssize_t given;
+    PyObject *spool;  /* a Spool with the rows that follow those, or NULL */
     PyObject *tag;    /* NULL: the statement has not come to its end */
     PyObject *handle; /* in session->paused. NULL without a tag: it has failed */
 } Result;
@@ -222,11 +223,69 @@ static bool make_ready(Result *r, Py_ssize_t wanted)
     return is_ready;
 }
 
+/* ---- rows that outlive the connection ---- */
+
+/* The rows before a failure are kept too. */
+static bool spool_batch(Result *part, PyObject *spool)
+{
+    part->rows = PyList_New(0);
+    if (part->rows == NULL) {
+        return false;
+    }
+    const bool is_read = read_rows(part, PyLong_AsVoidPtr(part->handle), SPOOLED_ROWS);
+    const Raised failure = raised_take();
+    PyObject *none = PyObject_CallMethod(spool, "put", "N", part->rows);
+    Py_XDECREF(none);
+    raised_restore(failure);
+    return is_read && none != NULL;
+}
+
+/* Another thread may be fetching, so `r` changes only at the end. */
+static PyObject *spool_rest(Result *r, PyObject *spool)
+{
+    if (r->handle == NULL) {
+        return Py_NewRef(Py_None);
+    }
+    if (!session_enter(r->session, NULL)) {
+        return NULL;
+    }
+    bool is_well = true;
+    if (r->handle != NULL) {
+        Result part = {.session = r->session, .columns = r->columns, .handle = r->handle};
+        while (is_well && part.tag == NULL) {
+            is_well = spool_batch(&part, spool);
+        }
+        r->spool = Py_NewRef(spool);
+        r->tag = is_well ? Py_NewRef(part.tag) : NULL;
+        Py_XDECREF(part.tag);
+        abandon(r);
+    }
+    session_leave(r->session);
+    return is_well ? Py_NewRef(Py_None) : NULL;
+}
+
+static bool unspool(Result *r)
+{
+    if (r->spool == NULL || rows_ready(r) > 0) {
+        return true;
+    }
+    PyObject *rows = PyObject_CallMethod(r->spool, "take", NULL);
+    if (rows != NULL) {
+        PyObject *fetched = r->rows;
+        r->rows = rows;
+        r->given = 0;
+        Py_DECREF(fetched);
+    }
+    return rows != NULL;
+}
+
 /* ---- methods ---- */
 
+/* The spool may appear while make_ready waits for its turn. */
 static PyObject *next_row(Result *r)
 {
-    return make_ready(r, 1) && rows_ready(r) > 0 ? Py_NewRef(PyList_GetItem(r->rows, r->given++)) : NULL;
+    const bool is_ready = unspool(r) && make_ready(r, 1) && unspool(r);
+    return is_ready && rows_ready(r) > 0 ? Py_NewRef(PyList_GetItem(r->rows, r->given++)) : NULL;
 }
 
 static PyObject *tag(Result *r, PyObject *reads_on)
@@ -275,6 +334,7 @@ static void dealloc(Result *r)
     }
     Py_XDECREF(r->columns);
     Py_XDECREF(r->rows);
+    Py_XDECREF(r->spool);
     Py_XDECREF(r->tag);
     Py_XDECREF(r->connection);
     Py_DECREF(&r->session->head);
@@ -285,6 +345,7 @@ static PyMethodDef methods[] = {
     {"tag", (PyCFunction)tag, METH_O, "(whether to read all rows for it) -> the command tag, or ''"},
     {"known_tag", (PyCFunction)known_tag, METH_NOARGS, "() -> the command tag if the statement has ended, or ''"},
     {"columns", (PyCFunction)columns, METH_NOARGS, "() -> (name, OID, name, OID, ...)"},
+    {"spool_rest", (PyCFunction)spool_rest, METH_O, "(Spool): reads the statement to its end"},
     {"keep_alive", (PyCFunction)keep_alive, METH_O, "(connection) -> itself"},
     {0},
 };

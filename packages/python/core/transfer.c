@@ -92,31 +92,6 @@ static ArrowArrayStream *stream_of(PyObject *capsule)
                : NULL;
 }
 
-static int32_t take_length(const char **io_at)
-{
-    int32_t length;
-    memcpy(&length, *io_at, sizeof length);
-    *io_at += sizeof length;
-    return length;
-}
-
-/* Metadata is a number of pairs, and then their keys and values, each behind its length. */
-static PyObject *extension_name(const char *at)
-{
-    static const char key[] = "ARROW:extension:name";
-    for (int32_t pairs = at != NULL ? take_length(&at) : 0; pairs > 0; pairs--) {
-        int32_t length = take_length(&at);
-        const bool is_found = length == sizeof key - 1 && memcmp(at, key, sizeof key - 1) == 0;
-        at += length;
-        length = take_length(&at);
-        if (is_found) {
-            return PyUnicode_FromStringAndSize(at, length);
-        }
-        at += length;
-    }
-    return PyUnicode_FromString("");
-}
-
 static PyObject *describe(const ArrowSchema *field)
 {
     const ArrowSchema *values = field->dictionary != NULL ? field->dictionary : field;
@@ -127,8 +102,10 @@ static PyObject *describe(const ArrowSchema *field)
             Py_CLEAR(children);
         }
     }
-    return children != NULL ? Py_BuildValue("ssNN", field->name != NULL ? field->name : "", values->format,
-                                            extension_name(field->metadata), children)
+    int32_t length = 0;
+    const char *extension = arrow_extension_name(field, &length);
+    return children != NULL ? Py_BuildValue("sss#N", field->name != NULL ? field->name : "", values->format, extension,
+                                            (Py_ssize_t)length, children)
                             : NULL;
 }
 

@@ -6,10 +6,10 @@ import io
 import sys
 import time
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import IO, Any, NamedTuple, Self
 
-from . import frames
+from . import analysis, frames, loading
 from .cursor import Cursor
 from .errors import DatabaseError, OperationalError, ProgrammingError
 from .statement import Parameters
@@ -60,14 +60,14 @@ class Connection:
     def close(self) -> None:
         """Rolls back what was not committed. A statement that another thread is running is cancelled.
 
-        Open cursors keep their rows. A long result is read to its end first, unless an exception has interrupted it.
+        Open cursors keep their rows. A long result goes to a temporary file first, unless an exception interrupted it.
         """
         try:
             for cursor in [] if self.closed else list(self._long_cursors.values()):
                 if sys.exception() is None or id(sys.exception()) == cursor._id_of_handled_exception:
                     self.cancel()  # or the read would wait for the other thread
                     with contextlib.suppress(DatabaseError):  # Its fetch raises.
-                        cursor._read_all()
+                        cursor._spool_rest()
         finally:
             self._close()
 
@@ -105,9 +105,22 @@ class Connection:
     def execute(self, sql: str, parameters: Parameters | None = None) -> Cursor:
         return Cursor(self).execute(sql, parameters)
 
+    def executemany(self, sql: str, sets_of_parameters: Iterable[Parameters]) -> Cursor:
+        return Cursor(self).executemany(sql, sets_of_parameters)
+
     def cancel(self) -> None:
         """From another thread: the statement that is running fails with 57014."""
         self._session.cancel()
+
+    def df(self, sql: str, parameters: Parameters | None = None) -> Any:
+        """Gives a pandas.DataFrame for analyses: a numeric is float64, and a date is datetime64."""
+        with analysis.showing(self.notices):
+            return analysis.to_pandas(self._session, sql, parameters)
+
+    def pl(self, sql: str, parameters: Parameters | None = None) -> Any:
+        """Gives a polars.DataFrame for analyses: a numeric is Float64."""
+        with analysis.showing(self.notices):
+            return analysis.to_polars(self._session, sql, parameters)
 
     def arrow_stream(self, sql: str, parameters: Parameters | None = None) -> bytes:
         """Gives the rows of a statement in Arrow's IPC stream format. It needs no other package."""
@@ -131,7 +144,7 @@ class Connection:
         return self._table(sql, parameters, "pandas").to_pandas(types_mapper=arrow_type)
 
     def polars(self, sql: str, parameters: Parameters | None = None) -> Any:
-        """Gives a polars.DataFrame."""
+        """Gives a polars.DataFrame in which a numeric is an exact decimal."""
         polars = importlib.import_module("polars")
         if not frames.has_c_stream(polars.DataFrame):
             return polars.read_ipc_stream(self.arrow_stream(sql, parameters))
@@ -142,7 +155,7 @@ class Connection:
 
         A missing table is created. Names count as they are written, with their case.
         """
-        return frames.load(self._session, table, frame, schema)
+        return loading.load(self._session, table, frame, schema)
 
     def copy(self, sql: str, file: IO[bytes]) -> int:
         """Runs COPY FROM STDIN or COPY TO STDOUT with a binary file, and gives the number of rows."""

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from .errors import InterfaceError, ProgrammingError
+from .spool import Spool
 from .statement import Parameters
 
 if TYPE_CHECKING:
@@ -84,9 +85,9 @@ class Cursor:
             self._id_of_handled_exception = id(sys.exception())
         return self
 
-    def _read_all(self) -> None:
+    def _spool_rest(self) -> None:
         if self._result is not None:
-            self._result.tag(True)
+            self._result.spool_rest(Spool())
 
     def executemany(self, sql: str, sets_of_parameters: Iterable[Parameters]) -> Self:
         """Runs the statement once for each set, and keeps no rows."""

@@ -1,9 +1,24 @@
 """The exceptions of DB-API 2. The class of an SQLSTATE chooses among them, as in psycopg."""
 import builtins
+from typing import NamedTuple
 
 
 class Warning(builtins.Warning):
-    """Issued through `warnings` when a value has to be rounded. What the engine warns of is in Connection.notices."""
+    """Issued through `warnings` when a value has to be rounded, and for the notices of `df` and `pl`."""
+
+
+class Diagnostic(NamedTuple):
+    """The attributes of an error under psycopg's names, and None where it has none."""
+
+    sqlstate: str | None
+    message_primary: str | None
+    message_detail: str | None
+    message_hint: str | None
+    statement_position: str | None
+    schema_name: str | None
+    table_name: str | None
+    column_name: str | None
+    constraint_name: str | None
 
 
 class Error(Exception):
@@ -23,6 +38,12 @@ class Error(Exception):
     def pgcode(self) -> str:
         """psycopg2's name for the SQLSTATE, which libraries look for."""
         return self.sqlstate
+
+    @property
+    def diag(self) -> Diagnostic:
+        texts = (self.sqlstate, self.message, self.detail, self.hint, str(self.position or ""), self.schema_name,
+                 self.table_name, self.column_name, self.constraint_name)
+        return Diagnostic(*(text or None for text in texts))
 
 
 class InterfaceError(Error):

@@ -110,6 +110,17 @@ class ExecutionContext(base.PGExecutionContext):
             self._is_server_side = False
 
 
+def run_alone(dbapi_connection: Any, sql: str) -> Any:
+    """Begins no transaction, so a later rollback does not undo the statement."""
+    connection = getattr(dbapi_connection, "dbapi_connection", dbapi_connection)
+    autocommit = connection.autocommit
+    connection.autocommit = autocommit or not connection.in_transaction
+    try:
+        return connection.execute(sql)
+    finally:
+        connection.autocommit = autocommit
+
+
 class Dialect(base.PGDialect):
     driver = "rustdb"
     default_paramstyle = "pyformat"
@@ -184,6 +195,21 @@ class Dialect(base.PGDialect):
         dbapi_connection.execute("")
         dbapi_connection.rollback()
         return True
+
+    def get_readonly(self, connection: Any) -> bool:
+        return bool(run_alone(connection, "SHOW default_transaction_read_only").fetchone() == ("on",))
+
+    def set_readonly(self, connection: Any, value: bool) -> None:
+        """SQLAlchemy resets a connection with False, which must not override the default of its role."""
+        connection.rollback()
+        run_alone(connection, f"SET default_transaction_read_only = {'on' if value else 'DEFAULT'}")
+
+    def get_deferrable(self, connection: Any) -> bool:
+        return bool(run_alone(connection, "SHOW default_transaction_deferrable").fetchone() == ("on",))
+
+    def set_deferrable(self, connection: Any, value: bool) -> None:
+        connection.rollback()
+        run_alone(connection, f"SET default_transaction_deferrable = {'on' if value else 'DEFAULT'}")
 
     def get_isolation_level_values(self, dbapi_connection: Any) -> tuple[str, ...]:
         return "AUTOCOMMIT", "READ COMMITTED", "READ UNCOMMITTED", "REPEATABLE READ", "SERIALIZABLE"

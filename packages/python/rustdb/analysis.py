@@ -1,0 +1,90 @@
+"""Frames for analyses, in the types with which pandas and polars compute. frames.py has the exact ones."""
+import collections
+import contextlib
+import importlib
+import itertools
+import warnings
+import zoneinfo
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from . import errors, frames
+from .statement import Parameters
+
+TIMESTAMPTZ, FIRST_USER_OID = 1184, 16384
+LABELS = "SELECT enumlabel FROM pg_catalog.pg_enum WHERE enumtypid = %s::pg_catalog.oid ORDER BY enumsortorder"
+
+
+class Result(NamedTuple):
+    stream: Any
+    zones: dict[str, str]  # of the columns of timestamptz
+    labels: dict[str, list[str]]  # of the columns of enums
+
+
+def library(name: str, frame_class: str, release: str) -> Any:
+    module = importlib.import_module(name)
+    if not frames.has_c_stream(getattr(module, frame_class)):
+        raise errors.NotSupportedError(f"this method needs {name} {release} or later")
+    return module
+
+
+def zone_of(session: Any) -> str:
+    """Arrow has no zones in POSIX's notation."""
+    (name,), = session.execute("SHOW TimeZone", None)
+    try:
+        return zoneinfo.ZoneInfo(name).key
+    except (KeyError, ValueError):
+        return "UTC"
+
+
+@contextlib.contextmanager
+def showing(notices: collections.deque[str]) -> Iterator[None]:
+    """Nobody looks at Connection.notices in a notebook, and a notice may say why a column of a file is text."""
+    last = notices[-1] if notices else None
+    yield
+    new = list(itertools.takewhile(lambda notice: notice is not last, reversed(notices.copy())))
+    for notice in dict.fromkeys(reversed(new)):
+        warnings.warn(notice, errors.Warning, 4)
+
+
+def read(session: Any, sql: str, parameters: Parameters | None) -> Result:
+    frame, columns = session.frame(sql, parameters)
+    result = Result(frame, {}, {})
+    for number, (name, oid) in enumerate(zip(frames.distinct(columns[::2]), columns[1::2])):
+        frame.rename(number, name)
+        if oid in frames.NUMERICS and not frame.to_floats(number):
+            warnings.warn(f'column "{name}" has integers of over 15 digits, which float64 may round', errors.Warning, 4)
+        elif oid in frames.INTERVALS and not frame.to_durations(number, True):
+            warnings.warn(f'column "{name}" has months, which count as 30 days', errors.Warning, 4)
+        elif oid == TIMESTAMPTZ:
+            result.zones[name] = zone_of(session)
+        elif oid >= FIRST_USER_OID and (labels := [label for label, in session.execute(LABELS, [oid])]):
+            result.labels[name] = labels
+    return result
+
+
+def to_pandas(session: Any, sql: str, parameters: Parameters | None) -> Any:
+    pandas, pyarrow = importlib.import_module("pandas"), library("pyarrow", "Table", "14")
+    # numpy has no NULL for these, and a float would round a key.
+    nullable = {pyarrow.bool_(): pandas.BooleanDtype(), pyarrow.int16(): pandas.Int16Dtype(),
+                pyarrow.int32(): pandas.Int32Dtype(), pyarrow.int64(): pandas.Int64Dtype(),
+                pyarrow.uint32(): pandas.UInt32Dtype()}
+    result = read(session, sql, parameters)
+
+    def series(name: str, column: Any) -> Any:
+        if name in result.zones or pyarrow.types.is_date(column.type):
+            column = column.cast(pyarrow.timestamp("us", result.zones.get(name)))
+        values = column.to_pandas(types_mapper=nullable.get if column.null_count else None)
+        return values.astype(pandas.CategoricalDtype(result.labels[name], True)) if name in result.labels else values
+
+    table = pyarrow.table(result.stream)
+    # Without the copy, columns that share Arrow's memory would be read-only.
+    return pandas.DataFrame({name: series(name, table[name]) for name in table.column_names}, copy=True)
+
+
+def to_polars(session: Any, sql: str, parameters: Parameters | None) -> Any:
+    polars = library("polars", "DataFrame", "1.3")
+    result = read(session, sql, parameters)
+    frame = polars.DataFrame(result.stream)
+    return frame.with_columns(*(frame[name].dt.convert_time_zone(zone) for name, zone in result.zones.items()),
+                              *(frame[name].cast(polars.Enum(labels)) for name, labels in result.labels.items()))
