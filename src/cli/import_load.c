@@ -122,6 +122,7 @@ static Status complete_options(Load *l)
     const Str level = st == ST_OK && t.n_rows == 1 && t.n_columns == 1 ? table_value(&t, 0, 0) : STR_LIT("");
     l->options = l->job->options;
     l->options.ignores_layout = !level_has_behavior(level, BEHAVIOR_sheet_layout);
+    l->options.loads_numbered_line = !level_has_behavior(level, BEHAVIOR_numbered_headings);
     l->options.ignores_pandas_index = !level_has_behavior(level, BEHAVIOR_pandas_index);
     table_done(&t);
     return st;

@@ -337,6 +337,7 @@ static Status import_file(HttpExchange *x, ImportState *s)
 {
     TRY(look_up_table(x, s));
     s->options.ignores_layout = !setting_has_behavior(s->session->settings, BEHAVIOR_sheet_layout);
+    s->options.loads_numbered_line = !setting_has_behavior(s->session->settings, BEHAVIOR_numbered_headings);
     s->options.ignores_pandas_index = !setting_has_behavior(s->session->settings, BEHAVIOR_pandas_index);
     TRY(run_work(x, survey, str_from(s->table.name)));
     return s->dry_run != NULL ? ST_OK : load(x, s);

@@ -41,6 +41,7 @@ static void add_traits(const Column *from, const char *file, Column *to)
     to->needs_other_files |= from->needs_other_files;
     to->is_text_alone |= from->is_text_alone;
     to->n_text += from->n_text;
+    to->n_null_words += from->n_null_words;
     to->n_typed += from->n_typed;
 }
 

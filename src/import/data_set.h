@@ -10,6 +10,8 @@
 
 /* The topic of a finding about a column that is text, although some file has only numbers, dates or the like in it. */
 #define IMPORT_TOPIC_TEXT "as text"
+/* That of a first line which is loaded, although it could be a header. */
+#define IMPORT_TOPIC_NUMBERED "as data"
 
 typedef struct ImportFiles {
     uint32_t n;

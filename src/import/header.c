@@ -444,6 +444,17 @@ static Status find_start(const Lines *lines, uint32_t *out_start)
     return ST_BAD_COPY_FILE_FORMAT;
 }
 
+static NumberingOdds judge_numbering(const Lines *lines, const Line *line)
+{
+    Numbering n = numbering_of(&line->record, lines->im->options);
+    for (const Line *below = line + 1; below < lines->v + lines->n && n.count > 0; below++) {
+        if (below->filled > 0) {
+            numbering_add_row(&n, &below->record, lines->im->options);
+        }
+    }
+    return line->marks & MARK_TABLE_DATA ? NUMBERING_NONE : numbering_odds(&n);
+}
+
 static Status decide_header(const Lines *lines, uint32_t start)
 {
     Import *im = lines->im;
@@ -454,6 +465,11 @@ static Status decide_header(const Lines *lines, uint32_t start)
     const Evidence e = weigh_line(lines, start);
     im->shape.is_clear_header = e.text_above_typed + e.labels + e.periods > 1;
     Verdict verdict = judge_first(lines, start);
+    const NumberingOdds odds = verdict == VERDICT_DATA ? judge_numbering(lines, &lines->v[start]) : NUMBERING_NONE;
+    if (odds == NUMBERING_LIKELY && !im->options->loads_numbered_line) {
+        verdict = VERDICT_UNCLEAR;
+    }
+    im->shape.may_be_numbered = odds != NUMBERING_NONE && verdict == VERDICT_DATA;
     if (verdict == VERDICT_UNCLEAR && !lines->malformed) {
         const Record *record = &lines->v[start].record;
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",

@@ -79,7 +79,7 @@ typedef struct ImportOptions {
     bool pad;            /* fields missing at the end of a row are NULL */
     bool coerce;         /* a column's type may round or shorten a value */
     /* By compatibility_level (settings/compatibility.def): */
-    bool ignores_pandas_index, ignores_layout;
+    bool ignores_pandas_index, ignores_layout, loads_numbered_line;
 } ImportOptions;
 
 /* The options as a user writes them. NULL: not given. A switch is on if it has any text. */
@@ -123,6 +123,7 @@ typedef struct ImportReport {
     const ImportFinding *findings;
     uint32_t n_findings;
     const ImportColumn *columns; /* those that are loaded */
+    const Str *null_words;       /* for each of them, a word such as NA that has made it text, or nothing */
     uint32_t n_columns;
 } ImportReport;
 

@@ -18,6 +18,7 @@ typedef struct Shape {
     bool has_header;
     bool is_clear_header; /* it was detected by more than one sign */
     uint64_t header_line;
+    bool may_be_numbered;            /* that line is loaded, but its consecutive numbers could be headings */
     uint64_t table_end;              /* the last line of the table, if a workbook declares it; otherwise 0 */
     Str units[IMPORT_UNIT_ROWS_MAX]; /* the rows below the header that are not data, as they stand in the file */
     uint32_t n_units;
@@ -109,6 +110,7 @@ typedef struct Column {
     /* What the survey has seen. */
     Traits traits;
     uint64_t n_text, n_typed;
+    uint64_t n_null_words;         /* among the text */
     bool needs_other_files;        /* in some file the values do not show their decimal mark or date order */
     bool is_text_alone;            /* some file alone would give it the type text */
     Example examples[TRAIT_COUNT]; /* the first value with each trait */
@@ -223,6 +225,8 @@ STATUS columns_name_part(Import *im);
 
 /* Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. */
 STATUS infer_types(Import *im, const Import *whole); /* `whole` is `im`, or has its values among others */
+/* The first value of a text column whose other values are mostly typed, if it may stand for NULL. Otherwise NULL. */
+const Example *infer_null_word(const Column *c);
 /* Sets the decimal mark and date order that each column of one file among several proves, or else needs_other_files. */
 STATUS infer_own_conventions(Import *im);
 
@@ -244,5 +248,19 @@ STATUS convert_row(Import *im, const Record *record, StrBuf *out); /* appends a 
 STATUS report_add(Import *im, const char *topic, const char *fmt, ...) PRINTF_LIKE(3, 4);
 STATUS report_file(Import *im);    /* what the survey has found */
 STATUS report_columns(Import *im); /* completes im->report */
+
+/* ---- numbering.c ---- */
+
+typedef struct Numbering {
+    uint32_t count; /* of the line's consecutive integers; 0 if it has any other number or date */
+    int32_t last;
+    uint32_t rows, numbered_rows, near_values, far_values; /* below it */
+} Numbering;
+
+typedef enum NumberingOdds { NUMBERING_NONE, NUMBERING_POSSIBLE, NUMBERING_LIKELY } NumberingOdds;
+
+Numbering numbering_of(const Record *record, const ImportOptions *options);
+void numbering_add_row(Numbering *n, const Record *record, const ImportOptions *options);
+NumberingOdds numbering_odds(const Numbering *n); /* that the numbers are headings */
 
 #endif

@@ -15,6 +15,8 @@
 #define GROUPS (HAS(COMMA_GROUPS) | HAS(POINT_GROUPS) | HAS(SPACE_GROUPS))
 #define DECIMALS (HAS(DECIMAL_POINT) | HAS(DECIMAL_COMMA) | HAS(EXPONENT) | EITHER_MARK)
 
+enum { NULL_WORD_BYTES_MAX = 20 };
+
 static Status add_remark(Import *im, Column *c, const char *fmt, ...) PRINTF_LIKE(3, 4);
 static Status add_remark(Import *im, Column *c, const char *fmt, ...)
 {
@@ -164,20 +166,39 @@ static Status infer_date(Import *im, Column *c)
     return ST_OK;
 }
 
+static bool is_mostly_typed(const Column *c)
+{
+    return (c->traits & CLASS_TRAITS & ~HAS(TEXT) & ~HAS(NOT_FINITE)) != 0 && c->n_typed >= c->n_text - c->n_null_words;
+}
+
+/* Each language has its own such words. So any short one counts that has no digit, and needs no escapes in an option. */
+const Example *infer_null_word(const Column *c)
+{
+    const Traits t = c->traits;
+    const Trait trait = t & HAS(NULL_WORD)              ? TRAIT_NULL_WORD
+                        : t & (HAS(TEXT) | HAS(NUMBER)) ? TRAIT_TEXT
+                                                        : TRAIT_NOT_FINITE;
+    const Example *e = &c->examples[trait];
+    bool is_word = is_mostly_typed(c) && !(t & HAS(NESTED)) && e->len > 0 && e->len <= NULL_WORD_BYTES_MAX;
+    for (size_t i = 0; i < e->len && trait == TRAIT_TEXT; i++) {
+        is_word &= (uint8_t)e->text[i] >= ' ' && strchr("0123456789'\"\\", e->text[i]) == NULL;
+    }
+    return is_word ? e : NULL;
+}
+
 static Status infer_mixed(Import *im, Column *c)
 {
+    const Example *word = infer_null_word(c);
     c->type = "text";
-    if (c->n_typed < c->n_text || (c->traits & CLASS_TRAITS) == HAS(NOT_FINITE)) {
+    if (word != NULL) {
+        TRY(keep_as_text(im, c, (Traits)1 << (word - c->examples), ""));
+        return add_remark(im, c, "--null '%.*s' reads that as NULL", (int)word->len, word->text);
+    }
+    if (!is_mostly_typed(c)) {
         return ST_OK;
     }
-    if (!(c->traits & HAS(TEXT))) {
-        return keep_as_text(im, c, CLASS_TRAITS, ", unlike the lines before");
-    }
-    const Example *odd = &c->examples[TRAIT_TEXT];
-    TRY(keep_as_text(im, c, HAS(TEXT), ""));
-    return looks_missing((Str){odd->text, odd->len})
-               ? add_remark(im, c, "--null '%.*s' reads that as NULL", (int)odd->len, odd->text)
-               : ST_OK;
+    return c->traits & HAS(TEXT) ? keep_as_text(im, c, HAS(TEXT), "")
+                                 : keep_as_text(im, c, CLASS_TRAITS, ", unlike the lines before");
 }
 
 static Status infer_type(Import *im, Column *c, Traits file)

@@ -24,6 +24,7 @@ import_sources = files(
   'legacy.c',
   'names.c',
   'number.c',
+  'numbering.c',
   'options.c',
   'parquet.c',
   'part_shape.c',

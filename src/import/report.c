@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "import/data_set.h"
 #include "import/import_int.h"
 
 Status report_add(Import *im, const char *topic, const char *fmt, ...)
@@ -64,6 +65,11 @@ static Status report_start(Import *im)
     if (im->is_json) {
         return ST_OK;
     }
+    if (shape->may_be_numbered) {
+        TRY(report_add(im, IMPORT_TOPIC_NUMBERED,
+                       "line %" PRIu64 " has consecutive numbers, which --header takes as headings",
+                       shape->header_line));
+    }
     return shape->has_header ? report_add(im, "header", "line %" PRIu64, shape->header_line)
                              : report_add(im, "header", "none");
 }
@@ -107,16 +113,22 @@ Status report_file(Import *im)
 Status report_columns(Import *im)
 {
     ImportColumn *columns = ARENA_ARRAY(&im->arena, ImportColumn, im->columns.n);
-    if (columns == NULL) {
+    Str *null_words = ARENA_ARRAY(&im->arena, Str, im->columns.n);
+    if (columns == NULL || null_words == NULL) {
         return ctx_nomem(im->cx, im->columns.n * sizeof *columns);
     }
     for (size_t i = 0; i < im->columns.n; i++) {
         const Column *c = &im->columns.v[i];
         if (!c->ignored) {
+            const bool is_inferred =
+                !c->type_given && !im->table->exists && !im->options->all_text && c->stated_type == NULL;
+            const Example *word = is_inferred ? infer_null_word(c) : NULL;
+            null_words[im->report.n_columns] = word != NULL ? (Str){word->text, word->len} : STR_LIT("");
             columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark};
         }
     }
     im->report.columns = columns;
+    im->report.null_words = null_words;
     im->report.findings = im->findings.v;
     im->report.n_findings = (uint32_t)im->findings.n;
     return ST_OK;

@@ -149,10 +149,15 @@ static void look_at_row(Import *im, const Record *record)
     const bool may_settle = !im->table->exists && !im->is_json && im->options->types.n == 0;
     for (uint32_t i = 0; i < record->n; i++) {
         Column *c = &im->columns.v[i];
-        if (may_settle && c->n_text > TEXT_VALUES_ENOUGH + c->n_typed) {
+        const bool is_mostly_text = c->n_text - c->n_null_words > TEXT_VALUES_ENOUGH + c->n_typed;
+        if (may_settle && is_mostly_text) {
             continue;
         }
         Traits traits = field_traits(&record->fields[i], im->options);
+        if ((traits & HAS(TEXT)) && !is_mostly_text && may_mean_null(record->fields[i].text)) {
+            traits |= HAS(NULL_WORD);
+            c->n_null_words++;
+        }
         if ((traits & ~c->traits) != 0) {
             keep_examples(c, traits & ~c->traits, &record->fields[i], record->line);
             c->traits |= traits;

@@ -18,6 +18,14 @@ bool looks_missing(Str text)
     return is_one_of(str_trim(text), "null \\N na n/a n.a. #n/a none nil - -- ? . ");
 }
 
+bool may_mean_null(Str text)
+{
+    text = str_trim(text);
+    return text.len <= strlen("undefined") &&
+           (looks_missing(text) || is_one_of(text, "nat <na> #na (null) <null> undefined missing unknown n.d. nd .. "
+                                                   "... : * x \u2013 \u2014 #value! #div/0! "));
+}
+
 bool field_is_null(const Field *field, const ImportOptions *options)
 {
     if (field->kind == FIELD_NULL) {

@@ -48,6 +48,8 @@ typedef enum Trait {
     TRAIT_NO_ZONE,
     TRAIT_NANOSECONDS,
 
+    TRAIT_NULL_WORD, /* text such as NA; only the survey sets it */
+
     TRAIT_COUNT
 } Trait;
 
@@ -67,6 +69,7 @@ static inline Trait lowest_trait(Traits traits)
 Traits field_traits(const Field *field, const ImportOptions *options);
 bool field_is_null(const Field *field, const ImportOptions *options); /* by its kind or by --null */
 bool looks_missing(Str text);                                         /* n/a, NULL, - and the like */
+bool may_mean_null(Str text); /* these and rarer words, which decide nothing but advice */
 /* Whether `word` is among the `words`, each of which is followed by a space. ASCII case does not matter. */
 bool is_one_of(Str word, const char *words);
 

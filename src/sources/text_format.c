@@ -98,6 +98,19 @@ static void announce(Session *s, const ImportReport *report)
             session_notice(s, "NOTICE", ST_OK, detail, "%s", f->text);
         } else if (strcmp(f->topic, "totals") == 0) {
             session_notice(s, "NOTICE", ST_OK, NULL, "totals: %s", f->text);
+        } else if (strcmp(f->topic, IMPORT_TOPIC_NUMBERED) == 0) {
+            session_notice(s, "NOTICE", ST_OK, "It is read as data. The option is written '{\"header\": true}'.", "%s",
+                           f->text);
+        }
+    }
+    for (uint32_t i = 0; s != NULL && i < report->n_columns; i++) {
+        const Str word = report->null_words[i];
+        if (word.len > 0) {
+            session_notice(s, "NOTICE", ST_OK, NULL,
+                           "column %s is text, because it has the value %.*s; the option '{\"null\": \"%s%.*s\"}' "
+                           "reads that as NULL",
+                           report->columns[i].name, (int)word.len, word.p, word.p[0] == '\\' ? "\\" : "", (int)word.len,
+                           word.p);
         }
     }
 }

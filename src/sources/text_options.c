@@ -85,6 +85,7 @@ Status text_read_options(FnCtx *fx, const char *format, Str object, TextOptions 
     TRY(import_options_read(&words, fx->cx->err, &io->import));
     const Session *s = fx->cx->session;
     io->import.ignores_layout = s != NULL && !setting_has_behavior(s->settings, BEHAVIOR_sheet_layout);
+    io->import.loads_numbered_line = s != NULL && !setting_has_behavior(s->settings, BEHAVIOR_numbered_headings);
     io->import.only_typed = io->declared.n > 0;
     return io->import.format != IMPORT_FORMAT_PARQUET ? ST_OK : refuse(fx, STR_LIT("format"), "cannot be parquet here");
 }

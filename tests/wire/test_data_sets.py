@@ -127,6 +127,38 @@ def a_doubt_names_its_file():
     says(read("", "\n"), "no data")
 
 
+def a_word_that_makes_a_column_text_is_named_with_its_option():
+    for word, value, count in (("NA", "950", 1), ("NA", "1.5", 5000), ("\\N", "true", 9), ("NaN", "2024-01-31", 9),
+                               ("k.A.", "7", 1), ("..", "7", 9)):
+        words, values = f"a,{word}\n" * count, f"b,{value}\n" * 2
+        for parts in [words + values], [values, words]:
+            path = folder(*("name,mass\n" + part for part in parts))
+            query = f"SELECT DISTINCT pg_typeof(mass) FROM read_csv('{path}', '%s')"
+            notices.clear()
+            assert answer(query % "{}") == ["text"]
+            option = re.fullmatch("column mass is text.*'(.*)'.*", notices[-1]["M"])[1]
+            notices.clear()
+            assert answer(query % option) in (["bigint"], ["numeric"], ["boolean"], ["date"]) and not notices
+            says(run_import(path), f"--null '{word}'")
+    assert read("country,n\nNA,1\nDE,2\n") == ["NA|1", "DE|2"]
+    assert read("name,n\na,NA\nb,2\n", options='{"all-text": true}') == ["a|NA", "b|2"] and not notices
+    assert read('{"n": 1}\n{"n": "NA"}\n', function="read_json") == ["1", "NA"] and notices
+
+
+def consecutive_numbers_are_not_data_in_silence():
+    for text in ("shop,1,2,3\na,10.5,2.5,7\nb,3,4.5,9\n", ",0,1,2\n0,57,31,20\n1,8,44,90\n", "03,02,01\n70,5,30\n",
+                 "1,2,3,4,5,6\n2,2,1,0,3,1\n"):
+        says(read(text), "--header")
+        notices.clear()
+        assert len(read(text, options='{"header": false}')) == text.count("\n") and not notices
+        assert len(answer(f"SET LOCAL compatibility_level = '0.4'; SELECT * FROM read_csv('{folder(text)}')")) < 4
+        says(notices[-1]["M"], "line 1", "--header")
+    for text, is_doubtful in ("a,1,2,3\nb,5,1,4\n", True), ("a,1,2\nb,9.5,30\n", True), ("1,2,3\n40,41,42\n", False):
+        notices.clear()
+        assert len(read(text)) == 2 and bool(notices) == is_doubtful
+    assert read("a,b,c\n50,9,70\n", "1,2,3\n50,9,70\n") == ["50|9|70", "1|2|3", "50|9|70"]
+
+
 def a_header_with_new_names_is_no_row():
     for first, second in ("a,b", "c,d"), ("2022,2023", "2024,2025"):
         assert read(f"{first}\n1,2\n", f"{second}\n3,4\n") == ["1|2|~|~", "~|~|3|4"]
@@ -284,6 +316,7 @@ with Server(sys.argv[1]) as server:
     db = server.connect(timezone="UTC", on_notice=notices.append)
     tap.run(a_file_that_is_cut_at_any_rows_reads_as_before, files_of_other_programs_keep_their_form,
             a_header_with_new_names_is_no_row, files_that_leave_no_doubt_may_contradict_each_other,
+            a_word_that_makes_a_column_text_is_named_with_its_option, consecutive_numbers_are_not_data_in_silence,
             a_doubt_names_its_file, a_folder_is_imported, parquet_types_widen, no_value_changes_in_silence,
             names_differ_in_case_only_where_both_are_used, the_metadata_of_arrow_and_pandas_is_read,
             exports_have_numbers, a_load_restores_the_scale_of_each_value, level_0_3_has_its_own_defaults)
