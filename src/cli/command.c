@@ -13,7 +13,7 @@
 
 /* Variables that psql obeys and this shell does not, and the value that changes nothing. */
 static const char *const WITHOUT_EFFECT[][2] = {
-    {"AUTOCOMMIT", "on"},       {"ECHO", "none"},         {"ECHO_HIDDEN", "off"},
+    {"AUTOCOMMIT", "on"},
     {"FETCH_COUNT", "0"},       {"SINGLELINE", "off"},    {"SINGLESTEP", "off"},
     {"SHOW_CONTEXT", "errors"}, {"PROMPT1", "%/%R%x%# "}, {"PROMPT2", "%/%R%x%# "},
 };
@@ -372,7 +372,7 @@ bool variable_has_effect(Shell *s, const char *name, const char *value)
             return false;
         }
     }
-    return true;
+    return echo_check_variable(s, name, value);
 }
 
 static void do_set(Shell *s, Args *a)
@@ -538,9 +538,9 @@ static void do_c(Shell *s, Args *a)
     say_wrong(s, "%s", err.message != NULL ? err.message : "out of memory");
     if (s->terminal != NULL) {
         fprintf(stderr, "Previous connection kept\n");
-        s->stopped = !is_typed(s);
+        s->stopped = true;
     } else {
-        s->quit = true;
+        s->quit = s->disconnected = true;
     }
 }
 
@@ -726,7 +726,7 @@ static const ShellCommand COMMANDS[] = {
     {"qecho", do_qecho, "[TEXT]", "writes it where results go"},
     {"warn", do_warn, "[TEXT]", "writes it to standard error"},
     {"d", do_elsewhere, "[NAME]",
-     "tables, views, sequences; or columns, indexes, constraints of one. Behind all \\d: + tells\n"
+     "tables, views, sequences; or the whole definition of one. Behind all \\d: + tells\n"
      "more, S shows the system's as well, names may have * and ?"},
     {"dt", do_elsewhere, "[NAME]",
      "tables; \\di indexes, \\dv views, \\dm materialized views, \\ds sequences, \\dtv tables and views"},
@@ -736,7 +736,8 @@ static const ShellCommand COMMANDS[] = {
     {"ds", do_elsewhere, "", NULL},
     {"dn", do_elsewhere, "[NAME]", "schemas"},
     {"du", do_elsewhere, "[NAME]", "roles"},
-    {"df", do_elsewhere, "[NAME]", "functions; \\da aggregates"},
+    {"df", do_elsewhere, "[NAME [TYPE ...]]",
+     "functions; \\dfn normal, \\dft trigger, \\dfw window functions, \\dfp procedures, \\da aggregates"},
     {"da", do_elsewhere, "", NULL},
     {"dT", do_elsewhere, "[NAME]", "types; \\dD domains"},
     {"dD", do_elsewhere, "", NULL},
@@ -744,14 +745,22 @@ static const ShellCommand COMMANDS[] = {
     {"z", do_elsewhere, "", NULL},
     {"dconfig", do_elsewhere, "[NAME]", "settings that are not as usual, or those named so"},
     {"ddp", do_elsewhere, "[NAME]", "privileges that new objects get"},
-    {"drds", do_elsewhere, "[NAME]", "settings of roles and databases"},
+    {"drds", do_elsewhere, "[ROLE [DATABASE]]", "settings of roles and databases"},
     {"do", do_elsewhere, "[NAME]", "operators; \\dO collations"},
     {"dO", do_elsewhere, "", NULL},
     {"dx", do_elsewhere, "[NAME]", "extensions; \\db tablespaces"},
     {"db", do_elsewhere, "", NULL},
+    {"dP", do_elsewhere, "[NAME]", "partitioned relations; \\dPt tables, \\dPi indexes, \\dPn also nested ones"},
+    {"dRp", do_elsewhere, "[NAME]", "publications"},
+    {"dRs", do_elsewhere, "[NAME]", "subscriptions"},
+    {"dX", do_elsewhere, "[NAME]", "extended statistics"},
+    {"dy", do_elsewhere, "[NAME]", "event triggers"},
+    {"dF", do_elsewhere, "[NAME]", "text search configurations; \\dFd dictionaries, \\dFt templates"},
+    {"dC", do_elsewhere, "[NAME]", "casts; \\dc conversions, \\dL languages, \\dA access methods, \\dl large objects"},
+    {"dd", do_elsewhere, "[NAME]", "comments on constraints, triggers, rules, operator classes and families"},
     {"l", do_elsewhere, "[NAME]", "databases"},
     {"list", do_elsewhere, "", NULL},
-    {"sv", do_elsewhere, "NAME", "the statement that would make a view; \\sf a function"},
+    {"sv", do_elsewhere, "NAME", "the statement that would make a view; \\sf a function; + numbers the lines"},
     {"sf", do_elsewhere, "", NULL},
     {"x", do_x, "[on|off|auto]", "a line for each value"},
     {"a", do_a, "", "columns aligned or not"},
@@ -760,7 +769,7 @@ static const ShellCommand COMMANDS[] = {
     {"C", do_title, "[TEXT]", "a title above results"},
     {"pset", do_pset, "[NAME [VALUE]]",
      "border, csv_fieldsep, expanded, fieldsep, footer, format, linestyle, null, pager, recordsep,\n"
-     "title, tuples_only; formats are aligned, unaligned, csv, json, markdown"},
+     "fieldsep_zero, recordsep_zero, title, tuples_only; formats are aligned, unaligned, csv, json, markdown"},
     {"timing", do_timing, "[on|off]", "how long statements take"},
     {"set", do_set, "[NAME [VALUE]]",
      "a variable, for :NAME, :'NAME' and :\"NAME\" in statements; ON_ERROR_STOP ends files,\n"
@@ -797,7 +806,7 @@ static void do_help(Shell *s, Args *a)
     }
 }
 
-/* Commands of describe.c and conditions.c, which run_command asks before it looks here. */
+/* Commands of describe/ and conditions.c, which run_command asks before it looks here. */
 static void do_elsewhere(Shell *s, Args *a)
 {
     (void)s;
@@ -814,7 +823,7 @@ const char *command_name(size_t i)
     return COMMANDS[i].name;
 }
 
-void run_command(Shell *s, Str line)
+static void dispatch(Shell *s, Str line)
 {
     Arena arena;
     arena_init(&arena, &s->budget, 1024);
@@ -848,4 +857,13 @@ void run_command(Shell *s, Str line)
     }
     fflush(stdout);
     arena_done(&arena);
+}
+
+void run_command(Shell *s, Str line)
+{
+    const bool failed_before = s->failed, stops = s->as_psql && stops_on_error(s);
+    s->failed = false;
+    dispatch(s, line);
+    s->stopped |= s->failed && stops && stops_on_error(s);
+    s->failed |= failed_before;
 }

@@ -14,6 +14,7 @@ typedef struct ConnectOptions {
     const char *data, *host, *port, *user, *database, *where, *key_file;
     const char *sslmode, *sslrootcert, *sslcert, *sslkey;
     bool replicates; /* a physical replication connection */
+    PasswordPrompt prompt;
 } ConnectOptions;
 
 /* Rows of a table of options, which store into the ConnectOptions `o`. CONNECT_ARGUMENT follows other arguments. */
@@ -47,5 +48,8 @@ typedef struct ConnectOptions {
  * EXIT_STOPPED after Ctrl-C.
  */
 int shell_run_job(const Command *command, const ConnectOptions *target, void (*job)(Shell *s));
+/* The same for a shell that may have a terminal. `prepare` runs before it connects; false: an error was reported. */
+int shell_start(const Command *c, const ConnectOptions *o, bool (*prepare)(Shell *s), bool typed,
+                void (*job)(Shell *s));
 
 #endif

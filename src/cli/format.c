@@ -142,6 +142,10 @@ static void tell(const Shell *s, const char *name)
         printf("Line style is %s.\n", f->unicode ? "unicode" : "ascii");
     } else if (strcmp(name, "null") == 0) {
         printf("Null display is \"%s\".\n", f->null);
+    } else if (strcmp(name, "fieldsep") == 0 && f->field_separator_zero) {
+        printf("Field separator is zero byte.\n");
+    } else if (strcmp(name, "recordsep") == 0 && f->record_separator_zero) {
+        printf("Record separator is zero byte.\n");
     } else if (strcmp(name, "fieldsep") == 0) {
         printf("Field separator is \"%s\".\n", f->field_separator);
     } else if (strcmp(name, "csv_fieldsep") == 0) {
@@ -178,10 +182,12 @@ static bool change(Shell *s, const char *name, const char *value)
     } else if (strcmp(name, "null") == 0) {
         return value == NULL || put_text(s, name, value, f->null);
     } else if (strcmp(name, "fieldsep") == 0) {
+        f->field_separator_zero &= value == NULL;
         return value == NULL || put_text(s, name, value, f->field_separator);
     } else if (strcmp(name, "csv_fieldsep") == 0) {
         return set_csv_separator(s, value);
     } else if (strcmp(name, "recordsep") == 0) {
+        f->record_separator_zero &= value == NULL;
         return value == NULL || put_text(s, name, value, f->record_separator);
     } else if (strcmp(name, "tuples_only") == 0) {
         return turn_bool(s, name, value, &f->tuples_only);
@@ -204,6 +210,14 @@ bool set_format(Shell *s, const char *name, const char *value)
             tell(s, OPTIONS[i]);
         }
         return true;
+    }
+    if (strcmp(name, "fieldsep_zero") == 0) {
+        s->format.field_separator_zero = true;
+        return set_format(s, "fieldsep", NULL);
+    }
+    if (strcmp(name, "recordsep_zero") == 0) {
+        s->format.record_separator_zero = true;
+        return set_format(s, "recordsep", NULL);
     }
     name = strcmp(name, "x") == 0 ? "expanded" : strcmp(name, "t") == 0 ? "tuples_only" : name;
     for (unsigned i = 0; i < ARRAY_LEN(OPTIONS); i++) {

@@ -36,6 +36,11 @@ static void make_prompt(const Shell *s, char out[PROMPT_BYTES])
     snprintf(out, PROMPT_BYTES, "%s%c%s%c ", s->database, underway, transaction, s->link->superuser ? '#' : '>');
 }
 
+static bool is_in_quotes(const Splitter *splitter)
+{
+    return strchr("'\"$*", splitter_prompt(splitter)) != NULL; /* or in a comment */
+}
+
 /* "exit", "quit" and "help" alone on a line, for those who do not know the backslash. */
 static bool is_plain_word(Shell *s, Str line)
 {
@@ -75,6 +80,13 @@ static void run_line(Shell *s, Str line)
         splitter_clear(splitter); /* an error's line number counts from the statement's first */
         line = without_mark(s, line);
     }
+    const Str bare = {line.p, line.len - (line.len > 0 && line.p[line.len - 1] == '\n')};
+    if (!is_typed(s) && (bare.len > 0 || is_in_quotes(splitter))) {
+        echo_text(s, ECHO_ALL, bare);
+    }
+    if (bare.len == 0 && s->as_psql && !is_in_quotes(splitter)) {
+        return; /* psql does not send empty lines */
+    }
     splitter_add(splitter, line);
     while (!s->quit && !s->stopped && (r = splitter_next(splitter, &text)) != SPLIT_MORE) {
         if (r == SPLIT_STATEMENT && is_active(s)) {
@@ -106,8 +118,12 @@ static void take_typed(Shell *s, LineResult r, Str line)
         return;
     }
     strbuf_append(&s->typed, line.p, line.len);
-    if (!is_plain_word(s, line)) {
+    if (is_in_quotes(&s->input->splitter) || !is_plain_word(s, line)) {
         run_line(s, line);
+    }
+    if (s->stopped) {
+        splitter_clear(&s->input->splitter);
+        terminal_discard(s->terminal);
     }
     remember_typed(s);
 }
@@ -147,7 +163,7 @@ void read_input(Shell *s, FILE *f, const char *name)
     s->input = input.before;
 }
 
-void read_file(Shell *s, const char *path)
+bool read_file(Shell *s, const char *path)
 {
     unsigned depth = 0;
     for (const Input *i = s->input; i != NULL; i = i->before) {
@@ -156,8 +172,9 @@ void read_file(Shell *s, const char *path)
     FILE *f = depth < INCLUDES_MAX ? open_named(path, "re") : NULL;
     if (f == NULL) {
         say_wrong(s, "%s: %s", path, depth < INCLUDES_MAX ? strerror(errno) : "included too deeply");
-        return;
+        return false;
     }
     read_input(s, f, path);
     fclose(f);
+    return true;
 }

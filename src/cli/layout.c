@@ -25,16 +25,39 @@ static Str shown(const Format *f, Str value)
 
 /* ---- unaligned: names and values with a separator between ---- */
 
+static Str field_separator(const Format *f)
+{
+    return f->field_separator_zero ? STR_LIT("\0") : str_from(f->field_separator);
+}
+
+static Str record_separator(const Format *f)
+{
+    return f->record_separator_zero ? STR_LIT("\0") : str_from(f->record_separator);
+}
+
+static bool has_unaligned_head(const Table *t, const Format *f)
+{
+    return !f->tuples_only && (f->expanded != SWITCH_ON || t->title.len > 0);
+}
+
+/* Expanded records have an empty one between them. */
+static void separate_records(const Format *f, FILE *out)
+{
+    put(out, record_separator(f));
+    put(out, f->expanded == SWITCH_ON ? record_separator(f) : STR_LIT(""));
+}
+
 static void unaligned_head(const Table *t, const Format *f, FILE *out)
 {
     if (f->tuples_only) {
         return;
     }
     if (t->title.len > 0) {
-        fprintf(out, "%.*s%s", (int)t->title.len, t->title.p, f->record_separator);
+        put(out, t->title);
+        put(out, f->expanded != SWITCH_ON ? record_separator(f) : STR_LIT(""));
     }
     for (uint32_t i = 0; i < t->n_columns && f->expanded != SWITCH_ON; i++) {
-        fputs(i > 0 ? f->field_separator : "", out);
+        put(out, i > 0 ? field_separator(f) : STR_LIT(""));
         put(out, t->columns[i].name);
     }
 }
@@ -42,15 +65,14 @@ static void unaligned_head(const Table *t, const Format *f, FILE *out)
 static void unaligned_row(const Table *t, const Format *f, FILE *out, const Str *values, size_t row)
 {
     bool expanded = f->expanded == SWITCH_ON;
-    if (row > 0 || (!f->tuples_only && !expanded)) {
-        fputs(f->record_separator, out);
-        fputs(expanded ? f->record_separator : "", out);
+    if (row > 0 || has_unaligned_head(t, f)) {
+        separate_records(f, out);
     }
     for (uint32_t i = 0; i < t->n_columns; i++) {
-        fputs(i == 0 ? "" : expanded ? f->record_separator : f->field_separator, out);
+        put(out, i == 0 ? STR_LIT("") : expanded ? record_separator(f) : field_separator(f));
         if (expanded) {
             put(out, t->columns[i].name);
-            fputs(f->field_separator, out);
+            put(out, field_separator(f));
         }
         put(out, shown(f, values[i]));
     }
@@ -58,14 +80,18 @@ static void unaligned_row(const Table *t, const Format *f, FILE *out, const Str 
 
 static void unaligned_foot(const Table *t, const Format *f, FILE *out)
 {
-    bool expanded = f->expanded == SWITCH_ON;
-    bool something = t->n_rows > 0 || (!f->tuples_only && !expanded);
     if (!f->tuples_only && t->notes.len > 0) {
-        fprintf(out, "%s%.*s", f->record_separator, (int)t->notes.len - 1, t->notes.p);
-    } else if (!f->tuples_only && !f->no_footer && !expanded) {
-        fprintf(out, "%s(%zu row%s)", f->record_separator, t->n_rows, t->n_rows == 1 ? "" : "s");
+        separate_records(f, out);
+        for (size_t i = 0; i + 1 < t->notes.len; i++) {
+            put(out, t->notes.p[i] == '\n' ? record_separator(f) : (Str){t->notes.p + i, 1});
+        }
+    } else if (!f->tuples_only && !f->no_footer && f->expanded != SWITCH_ON) {
+        separate_records(f, out);
+        fprintf(out, "(%zu row%s)", t->n_rows, t->n_rows == 1 ? "" : "s");
     }
-    fputs(something ? "\n" : "", out);
+    if (t->n_rows > 0 || has_unaligned_head(t, f)) {
+        putc(f->record_separator_zero ? '\0' : '\n', out);
+    }
 }
 
 /* ---- CSV ---- */

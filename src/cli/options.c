@@ -64,6 +64,7 @@ static OptionsResult put(const Command *c, const Option *o, const char *value)
         if (o->values->n == OPTION_VALUES_MAX) {
             return wrong(c, "too many of --", o->name);
         }
+        o->values->letters[o->values->n] = o->letter;
         o->values->v[o->values->n++] = value;
         return OPTIONS_OK;
     }

@@ -12,6 +12,7 @@ enum { OPTION_VALUES_MAX = 256 };
 /* What was given for an option, in order. */
 typedef struct OptionValues {
     const char *v[OPTION_VALUES_MAX];
+    char letters[OPTION_VALUES_MAX]; /* the short form of each, for options that share a list */
     unsigned n;
 } OptionValues;
 

@@ -493,9 +493,10 @@ static void link_lost(Shell *s, Error *err)
     say_failed(s->program, err);
     s->failed = true;
     if (s->terminal == NULL || s->data != NULL) {
-        s->quit = true;
+        s->quit = s->disconnected = true;
         return;
     }
+    terminal_discard(s->terminal);
     err_clear(err);
     if (connect_shell(s, err) == ST_OK) {
         fprintf(stderr, "Connected again: in a new session, and the statement was not run again.\n");
@@ -509,9 +510,16 @@ static void execute_values(Run *r)
     const Table *t = r->table;
     for (size_t i = 0; i < t->values.n && !r->s->stopped && !r->s->quit; i++) {
         if (t->values.v[i].p != NULL) {
+            echo_text(r->s, ECHO_ALL, t->values.v[i]);
             run_text(r->s, t->values.v[i], NULL);
         }
     }
+}
+
+bool stops_on_error(const Shell *s)
+{
+    const char *stop = variables_get(&s->variables, STR_LIT("ON_ERROR_STOP"));
+    return stop != NULL && strcmp(stop, "0") != 0 && strcasecmp(stop, "off") != 0 && strcasecmp(stop, "false") != 0;
 }
 
 static void after_run(Run *r, int64_t begin_us, bool is_own)
@@ -522,10 +530,7 @@ static void after_run(Run *r, int64_t begin_us, bool is_own)
         set_variable(s, "ERROR", STR_LIT("false"));
         set_variable(s, "SQLSTATE", STR_LIT("00000"));
     }
-    const char *stop = variables_get(&s->variables, STR_LIT("ON_ERROR_STOP"));
-    bool stops =
-        stop != NULL && strcmp(stop, "0") != 0 && strcasecmp(stop, "off") != 0 && strcasecmp(stop, "false") != 0;
-    s->stopped |= (r->failed && !is_own && stops) || atomic_exchange(&s->cancelled, false);
+    s->stopped |= (r->failed && !is_own && stops_on_error(s)) || atomic_exchange(&s->cancelled, false);
     if (s->timing && !is_own) {
         print_time(r->out, os_monotonic_us() - begin_us);
     }
@@ -565,6 +570,9 @@ static bool run_alone(Shell *s, Str text, const Fate *fate)
     r.out = r.fate->target != NULL ? r.fate->target->out : s->target.out;
     r.format.expanded = r.fate->expanded ? SWITCH_ON : r.format.expanded;
     r.table->columns = NULL;
+    if (!is_own) {
+        echo_text(s, ECHO_QUERIES, text);
+    }
     s->running = text;
     atomic_store(&s->rows, 0);
     statement_begin(s);
@@ -577,6 +585,9 @@ static bool run_alone(Shell *s, Str text, const Fate *fate)
     }
     const Target *target = r.fate->target != NULL ? r.fate->target : &s->target;
     r.failed |= target->child.pid == 0 && !output_arrived(s, r.out); /* a program may have read enough */
+    if (r.failed && !is_own) {
+        echo_text(s, ECHO_ERRORS, text);
+    }
     after_run(&r, begin_us, is_own);
     if (st != ST_OK) {
         link_lost(s, &err);
@@ -630,6 +641,9 @@ bool ask(Shell *s, Str sql, bool silent, Table *out)
     strbuf_puts(&text, CATALOG_PATH_COMMENT);
     strbuf_append(&text, sql.p, sql.len);
     out->failed |= text.failed;
+    if (!silent) {
+        echo_hidden(s, sql);
+    }
     const bool ran = !text.failed && run_text(s, strbuf_str(&text), &(Fate){.keep = out, .silent = silent});
     strbuf_done(&text);
     return ran && !out->failed;

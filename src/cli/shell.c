@@ -1,46 +1,18 @@
 /*
- * cli/shell.c: `rustdb shell`: its command line, its connection, its signals. Statements are read in input.c and run in run.c.
+ * cli/shell.c: the shell's connection and signals. Statements are read in input.c and run in run.c.
  */
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/try.h"
 #include "cli/cli_int.h"
 #include "cli/connect_options.h"
 #include "cli/shell_state.h"
 #include "os/signal.h"
 
 enum { CLOCK_US = 1000000 };
-
-static ConnectOptions connect_to;
-static const char *script, *quiet, *tuples_only, *unaligned, *expanded, *csv;
-static OptionValues texts, variables, formats;
-
-static const Option options[] = {
-    CONNECT_OPTIONS(connect_to),
-    {"command", 'c', "SQL", "runs it and ends; any number of times", NULL, &texts, false},
-    {"file", 'f', "FILE", "runs the statements of a file and ends; - = standard\ninput", &script, NULL, false},
-    {"set", 'v', "NAME=VALUE", "sets a variable, as \\set", NULL, &variables, false},
-    {"pset", 'P', "NAME=VALUE", "how results look, as \\pset: format=json", NULL, &formats, false},
-    {"tuples-only", 't', NULL, "rows alone, without names and their number", &tuples_only, NULL, false},
-    {"no-align", 'A', NULL, "columns are not aligned", &unaligned, NULL, false},
-    {"expanded", 'x', NULL, "a line for each value", &expanded, NULL, false},
-    {"csv", 0, NULL, "results as CSV", &csv, NULL, false},
-    {"quiet", 'q', NULL, "results alone, without what statements say they did", &quiet, NULL, false},
-    CONNECT_ARGUMENT(connect_to),
-};
-const Command shell_command = {
-    .name = "shell",
-    .summary = "Runs SQL statements, typed or from a file, on a server or a data directory.",
-    .more =
-        "\\? lists the commands of the shell itself; they are psql's. A password comes from $PGPASSWORD or ~/.pgpass, or is asked "
-        "for.\n"
-        "With -c, -f or input that is no terminal the exit status is 1 when a statement failed, 3 when ON_ERROR_STOP\n"
-        "(-v ON_ERROR_STOP=1) ended it there.",
-    .options = options,
-    .n_options = ARRAY_LEN(options),
-};
 
 void link_report(Link *l, Str name, Str value)
 {
@@ -59,6 +31,9 @@ static void end_at_once(Shell *s, int status)
     void (*clean_up)(void) = atomic_load(&s->clean_up);
     if (clean_up != NULL) {
         clean_up();
+    }
+    if (s->terminal != NULL) {
+        terminal_mark_pastes(s->terminal, false);
     }
     if (s->has_modes) {
         tcsetattr(STDIN_FILENO, TCSANOW, &s->modes);
@@ -180,8 +155,12 @@ static Status use_local_encoding(const Shell *s, Link *link, Error *err)
 /* The first connection chooses among the hosts, and later ones stay with that choice. */
 static Status open_wire(Shell *s, Error *err, Link **out_link)
 {
+    if (s->prompt == PASSWORD_FIRST && s->link == NULL) {
+        TRY(conninfo_set(&s->info, CONN_PASSWORD, getpass("Password: "), err));
+    }
     const ClientTarget target = {.host = s->host, .port = s->port, .tries_all = s->link == NULL, .user = s->user, .database = s->database,
-        .ask_password = ask_password, .info = &s->info, .encoding = shell_wanted_encoding(s), .replication = s->replicates ? "true" : NULL};
+        .ask_password = s->prompt == PASSWORD_NEVER ? NULL : ask_password,
+        .info = &s->info, .encoding = shell_wanted_encoding(s), .replication = s->replicates ? "true" : NULL};
     const Status st = link_open_wire(&target, &s->budget, err, out_link);
     if (st != ST_OK || !target.tries_all) {
         return st;
@@ -263,77 +242,6 @@ static bool take_target(Shell *s, const Command *c, const ConnectOptions *o)
     return s->host != NULL && s->user != NULL && s->database != NULL;
 }
 
-/* "NAME=VALUE" apart; NULL: without a value. */
-static const char *value_of(const char *pair, char name[80])
-{
-    size_t n = strcspn(pair, "=");
-    snprintf(name, 80, "%.*s", (int)n, pair);
-    return pair[n] == '=' ? pair + n + 1 : NULL;
-}
-
-/* False: one line was printed. */
-static bool take_options(Shell *s)
-{
-    const char *const switches[][3] = {{tuples_only, "tuples_only", "on"},
-                                       {unaligned, "format", "unaligned"},
-                                       {expanded, "expanded", "on"},
-                                       {csv, "format", "csv"}};
-    char name[80];
-    s->quiet = true; /* nothing is said about what was asked for */
-    for (unsigned i = 0; i < ARRAY_LEN(switches); i++) {
-        if (switches[i][0] != NULL) {
-            set_format(s, switches[i][1], switches[i][2]);
-        }
-    }
-    for (unsigned i = 0; i < formats.n; i++) {
-        const char *value = value_of(formats.v[i], name);
-        if (!set_format(s, name, value)) {
-            return false;
-        }
-    }
-    for (unsigned i = 0; i < variables.n; i++) {
-        const char *value = value_of(variables.v[i], name);
-        if (!variable_name_valid(str_from(name))) {
-            fprintf(stderr, "rustdb shell: invalid variable name: \"%s\"\n", name);
-            return false;
-        }
-        value = value != NULL ? value : "";
-        if (!variable_has_effect(s, name, value) || !variables_set(&s->variables, str_from(name), str_from(value))) {
-            return false;
-        }
-    }
-    s->quiet = quiet != NULL;
-    return true;
-}
-
-static void work(Shell *s)
-{
-    for (unsigned i = 0; i < texts.n && !s->quit && !s->stopped; i++) {
-        if (texts.v[i][0] == '\\') {
-            run_command(s, str_from(texts.v[i]));
-        } else {
-            run_text(s, str_from(texts.v[i]), NULL);
-        }
-    }
-    if (s->stopped || s->quit) {
-        return;
-    }
-    if (script != NULL && strcmp(script, "-") != 0) {
-        read_file(s, script);
-    } else if (texts.n == 0 || script != NULL) {
-        if (s->terminal != NULL && !s->quiet) {
-            printf("RustDB " RDB_VERSION ". Type \"help\" for help.\n");
-            tell_encryption(s);
-            printf("\n");
-        }
-        read_input(s, stdin, NULL);
-        if (s->terminal != NULL) {
-            printf(s->quit ? "" : "\\q\n");
-            s->failed = s->stopped = false;
-        }
-    }
-}
-
 static int shell(Shell *s, bool typed, void (*job)(Shell *s))
 {
     Error err;
@@ -399,8 +307,7 @@ static void shell_done(Shell *s)
     budget_done(&s->budget);
 }
 
-/* `is_shell`: the shell's own options apply, and somebody may type. */
-static int run_connected(const Command *c, const ConnectOptions *o, bool is_shell, void (*job)(Shell *s))
+int shell_start(const Command *c, const ConnectOptions *o, bool (*prepare)(Shell *s), bool typed, void (*job)(Shell *s))
 {
     static Shell s;
     if (o->data != NULL && (o->host != NULL || o->port != NULL)) {
@@ -417,22 +324,13 @@ static int run_connected(const Command *c, const ConnectOptions *o, bool is_shel
     s.key_file = o->key_file;
     s.replicates = o->replicates;
     s.program = c->name;
-    bool typed = is_shell && texts.n == 0 && script == NULL && isatty(STDIN_FILENO);
-    int status = !take_target(&s, c, o) || (is_shell && !take_options(&s)) ? EXIT_USAGE : shell(&s, typed, job);
+    s.prompt = o->prompt;
+    int status = !take_target(&s, c, o) || (prepare != NULL && !prepare(&s)) ? EXIT_USAGE : shell(&s, typed, job);
     shell_done(&s);
     return status;
 }
 
 int shell_run_job(const Command *command, const ConnectOptions *target, void (*job)(Shell *s))
 {
-    return run_connected(command, target, false, job);
-}
-
-int shell_main(int argc, char **argv)
-{
-    OptionsResult r = options_parse(&shell_command, argc, argv);
-    if (r != OPTIONS_OK) {
-        return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
-    }
-    return run_connected(&shell_command, &connect_to, true, work);
+    return shell_start(command, target, NULL, false, job);
 }

@@ -80,6 +80,7 @@ typedef struct Format {
     bool tuples_only, no_footer;
     char null[FORMAT_TEXT_BYTES];
     char field_separator[FORMAT_TEXT_BYTES], record_separator[FORMAT_TEXT_BYTES];
+    bool field_separator_zero, record_separator_zero; /* a zero byte takes the place of the text */
     char csv_separator;
     unsigned screen_columns; /* for auto; 0 = any */
 } Format;
@@ -136,6 +137,7 @@ bool variable_name_valid(Str name);
  */
 size_t variable_read(const Variables *v, Str text, StrBuf *out);
 void append_quoted(StrBuf *b, Str s, char quote); /* ' a literal, " an identifier */
+void append_quoted_in(Encoding encoding, StrBuf *b, Str s, char quote);
 /* Bytes to step over at the start of a text, so that no second byte of a character is taken for a backslash or quote. */
 static inline size_t step_bytes(Encoding encoding, Str text)
 {
@@ -194,6 +196,9 @@ typedef void Completer(void *arg, Str before, Completions *out);
 Terminal *terminal_open(Budget *budget, Completer *completer, void *completer_arg);
 void terminal_close(Terminal *t);
 LineResult terminal_line(Terminal *t, const char *prompt, Str *out); /* with its line end, valid until the next call */
+/* Lines that were entered together are returned one by one. This abandons those that are left. */
+void terminal_discard(Terminal *t);
+void terminal_mark_pastes(const Terminal *t, bool on); /* bracketed paste; any thread */
 /* For the arrow keys, and for the next shell in ~/.rustdb_history; not what has a password in it. */
 void terminal_remember(Terminal *t, Str text);
 bool terminal_sleep(Terminal *t, int64_t us); /* false: by Ctrl-C */

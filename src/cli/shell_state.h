@@ -43,6 +43,8 @@ typedef struct Input {
     struct Input *before; /* which has included this one */
 } Input;
 
+typedef enum PasswordPrompt { PASSWORD_IF_NEEDED, PASSWORD_NEVER, PASSWORD_FIRST } PasswordPrompt;
+
 typedef struct Shell {
     Budget budget;
     Link *link;
@@ -52,6 +54,7 @@ typedef struct Shell {
     char *host, *user, *database; /* \c changes these, not `info` */
     uint16_t port;
     bool replicates; /* ConnectOptions */
+    PasswordPrompt prompt;
     ConnInfo info;
     Converter converter; /* see shell_converter */
     char *restrict_key;  /* of \restrict; NULL: commands are allowed */
@@ -80,6 +83,8 @@ typedef struct Shell {
     bool failed;  /* something did */
     bool stopped; /* ON_ERROR_STOP, or Ctrl-C in a script: files are read no further */
     bool quit;
+    bool disconnected; /* it quits because the connection is lost, or \c has failed */
+    bool as_psql;      /* -X: what counts as a failure, and what that stops, is as in psql */
 
     Terminal *terminal;   /* NULL: nobody types */
     struct termios modes; /* the terminal's, as found */
@@ -122,6 +127,7 @@ void end_as_statement(Shell *s, const Error *error, uint64_t rows, int64_t begin
 void show_table(Shell *s, Table *t, const Format *f);             /* perhaps in a pager */
 void say_wrong(Shell *s, const char *fmt, ...) PRINTF_LIKE(2, 3); /* one line; the shell has failed */
 int verbosity_of(const char *name);                               /* a value of VERBOSITY; -1: it is none */
+bool stops_on_error(const Shell *s);                              /* ON_ERROR_STOP */
 void tell_last_error(Shell *s);
 FILE *open_named(const char *name, const char *mode);    /* fopen of what the user has named: ~/ is his home */
 bool output_arrived(Shell *s, FILE *out);                /* flushes; says so if anything written to it is lost */
@@ -139,7 +145,14 @@ void statement_end(Shell *s);   /* and from now on nothing can */
 LineResult read_line(Shell *s, const char *prompt, Str *out);
 bool is_typed(const Shell *s); /* the input underway */
 void read_input(Shell *s, FILE *f, const char *name);
-void read_file(Shell *s, const char *path); /* \i */
+bool read_file(Shell *s, const char *path); /* \i; false: it cannot be opened, which was reported */
+
+/* ---- echo.c ---- */
+
+typedef enum EchoMode { ECHO_ALL, ECHO_QUERIES, ECHO_ERRORS } EchoMode;
+void echo_text(Shell *s, EchoMode mode, Str text);                       /* prints it if ECHO has that mode */
+void echo_hidden(const Shell *s, Str query);                             /* prints it if ECHO_HIDDEN is on */
+bool echo_check_variable(Shell *s, const char *name, const char *value); /* false: an invalid value was reported */
 
 /* ---- script.c ---- */
 

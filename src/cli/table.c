@@ -331,7 +331,7 @@ static void print_table(const Paper *p)
 {
     const Table *t = p->t;
     if (!p->f->tuples_only) {
-        uint32_t title = screen_width(t->title), whole = whole_width(p);
+        uint32_t title = widest_line(t->title), whole = whole_width(p);
         if (title > 0) {
             repeat(p, " ", title < whole ? (whole - title) / 2 : 0);
             put(p, t->title);
@@ -408,7 +408,7 @@ static void print_records(Paper *p)
         uint32_t w = widest_line(shown(p, t->values.v[k]));
         p->values = w > p->values ? w : p->values;
     }
-    if (t->title.len > 0 && !p->f->tuples_only) {
+    if (t->title.len > 0 && t->n_rows > 0 && !p->f->tuples_only) {
         put(p, t->title);
         putc('\n', p->out);
     }

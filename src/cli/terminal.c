@@ -1,7 +1,7 @@
 /*
  * cli/terminal.c: lines typed at a terminal, edited and remembered by libedit.
  *
- * Key idea: libedit gets its characters from read_character, which waits for the terminal and for terminal_interrupt at once. So Ctrl-C,
+ * Key idea: libedit gets its characters through keys.c from read_byte, which waits for the terminal and for terminal_interrupt at once. So Ctrl-C,
  * which a thread of ours waits for like any signal (os/signal.h), abandons the line without code in a signal handler.
  */
 #include <errno.h>
@@ -14,13 +14,16 @@
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
+#include <termios.h>
 #include <unistd.h>
 
+#include "cli/keys.h"
 #include "cli/shell.h"
 
-enum { HISTORY_MAX = 2000, CHARACTER_BYTES_MAX = 4 };
+enum { HISTORY_MAX = 2000 };
 
 struct Terminal {
+    Keyboard keyboard; /* first */
     Budget *budget;
     EditLine *edit;
     History *history;
@@ -31,6 +34,10 @@ struct Terminal {
     int wake;             /* an eventfd: terminal_interrupt */
     int signals;          /* a signalfd: SIGCONT, SIGWINCH */
     _Atomic bool waiting; /* a line is being typed, or a sleep slept */
+    bool marks_pastes;    /* the terminal is asked for bracketed paste */
+    cc_t suspend_key;     /* Ctrl-Z */
+    Str entered;          /* the lines of libedit's buffer that were not returned yet */
+    _Atomic bool discard; /* they are abandoned */
 };
 
 #ifdef __SANITIZE_ADDRESS__
@@ -42,6 +49,42 @@ const char *__lsan_default_suppressions(void)
 }
 #endif
 
+/* ---- the terminal's modes: they are changed only while a line is edited ---- */
+
+void terminal_mark_pastes(const Terminal *t, bool on)
+{
+    if (t->marks_pastes) {
+        dprintf(STDOUT_FILENO, "\033[?2004%c", on ? 'h' : 'l');
+    }
+}
+
+/* Ctrl-Z and Ctrl-\ arrive as keys: their signals would leave the terminal in these modes. */
+static void begin_editing(Terminal *t)
+{
+    struct termios modes;
+    el_set(t->edit, EL_PREP_TERM, 1);
+    if (t->keyboard.edits && tcgetattr(STDIN_FILENO, &modes) == 0) {
+        t->suspend_key = modes.c_cc[VSUSP];
+        modes.c_cc[VSUSP] = modes.c_cc[VQUIT] = _POSIX_VDISABLE;
+        tcsetattr(STDIN_FILENO, TCSANOW, &modes);
+    }
+    terminal_mark_pastes(t, true);
+}
+
+static void end_editing(Terminal *t)
+{
+    fflush(stdout);
+    el_set(t->edit, EL_PREP_TERM, 0);
+    terminal_mark_pastes(t, false);
+}
+
+static void suspend(Terminal *t)
+{
+    end_editing(t);
+    kill(0, SIGTSTP);
+    begin_editing(t);
+}
+
 /* ---- characters ---- */
 
 /* The process was stopped and goes on: others have had the terminal meanwhile and set its modes. Or the window has another size. */
@@ -51,53 +94,39 @@ static void look_again(Terminal *t)
     while (read(t->signals, &signal, sizeof signal) > 0) {
         if (signal.ssi_signo == SIGCONT) {
             el_set(t->edit, EL_PREP_TERM, 0);
-            el_set(t->edit, EL_PREP_TERM, 1);
+            begin_editing(t);
         }
     }
     el_resize(t->edit);
     el_set(t->edit, EL_REFRESH);
 }
 
-/* A byte; 0 at the end, -1 when interrupted. */
-static int read_byte(Terminal *t, char *out)
+/* Only a wait without a timeout is interrupted. */
+static KeyResult read_byte(Keyboard *keyboard, int timeout_ms, char *out)
 {
+    Terminal *t = (Terminal *)keyboard;
     for (;;) {
         struct pollfd fds[] = {{.fd = STDIN_FILENO, .events = POLLIN},
-                               {.fd = t->wake, .events = POLLIN},
+                               {.fd = timeout_ms < 0 ? t->wake : -1, .events = POLLIN},
                                {.fd = t->signals, .events = POLLIN}};
-        if (poll(fds, ARRAY_LEN(fds), -1) < 0 && errno != EINTR) {
-            return 0;
+        int ready = poll(fds, ARRAY_LEN(fds), timeout_ms);
+        if (ready == 0 || (ready < 0 && errno != EINTR)) {
+            return ready == 0 ? KEY_TIMEOUT : KEY_END;
         }
         if (fds[1].revents != 0) {
-            errno = EINTR;
-            return -1;
+            return KEY_INTERRUPTED;
         }
         if (fds[2].revents != 0) {
             look_again(t);
         } else if (fds[0].revents != 0) {
             ssize_t n = read(STDIN_FILENO, out, 1);
-            if (n >= 0 || errno != EINTR) {
-                return n > 0;
+            if (n > 0 && t->suspend_key != _POSIX_VDISABLE && (cc_t)*out == t->suspend_key) {
+                suspend(t);
+            } else if (n >= 0 || errno != EINTR) {
+                return n > 0 ? KEY_READ : KEY_END;
             }
         }
     }
-}
-
-/* libedit's reader, which wants a character at a time. */
-static int read_character(EditLine *edit, wchar_t *out)
-{
-    Terminal *t;
-    char bytes[CHARACTER_BYTES_MAX] = {0};
-    el_get(edit, EL_CLIENTDATA, &t);
-    int n = read_byte(t, bytes);
-    unsigned char first = (unsigned char)bytes[0];
-    size_t wanted = first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    for (size_t i = 1; n == 1 && i < wanted; i++) {
-        n = read_byte(t, bytes + i);
-    }
-    unsigned used;
-    *out = utf8_valid(bytes, wanted, NULL) ? (wchar_t)utf8_decode(bytes, wanted, &used) : L'?';
-    return n;
 }
 
 static char *prompt_of(EditLine *edit)
@@ -258,6 +287,8 @@ Terminal *terminal_open(Budget *budget, Completer *completer, void *completer_ar
         return NULL;
     }
     t->budget = budget;
+    t->keyboard.read_byte = read_byte;
+    strbuf_init(&t->keyboard.pasted, budget);
     t->prompt = "";
     t->completer = completer;
     t->completer_arg = completer_arg;
@@ -273,11 +304,11 @@ Terminal *terminal_open(Budget *budget, Completer *completer, void *completer_ar
     el_set(t->edit, EL_PROMPT, prompt_of);
     el_set(t->edit, EL_EDITOR, "emacs");
     el_set(t->edit, EL_HIST, history, t->history);
-    el_set(t->edit, EL_GETCFN, read_character);
-    el_set(t->edit, EL_BIND, "^R", "em-inc-search-prev", NULL);
     el_set(t->edit, EL_ADDFN, "rustdb-complete", "Completes a word", complete);
     el_set(t->edit, EL_BIND, "^I", "rustdb-complete", NULL);
-    el_source(t->edit, NULL); /* ~/.editrc */
+    keys_bind(&t->keyboard, t->edit);
+    const char *kind = getenv("TERM");
+    t->marks_pastes = t->keyboard.edits && kind != NULL && strcmp(kind, "dumb") != 0;
     load_history(t);
     return t;
 }
@@ -299,6 +330,7 @@ void terminal_close(Terminal *t)
     if (t->signals >= 0) {
         close(t->signals);
     }
+    strbuf_done(&t->keyboard.pasted);
     free(t->history_path);
     mem_free(t->budget, t, sizeof *t);
 }
@@ -310,15 +342,16 @@ static bool was_interrupted(Terminal *t)
     return read(t->wake, &woken, sizeof woken) > 0;
 }
 
-LineResult terminal_line(Terminal *t, const char *prompt, Str *out)
+static LineResult edit_lines(Terminal *t, const char *prompt)
 {
     int n = 0;
     fflush(stdout);
     t->prompt = prompt;
     atomic_store(&t->waiting, true);
-    el_set(t->edit, EL_PREP_TERM,
-           1); /* el_gets does it only after the prompt: keys pressed in between would be the line discipline's */
+    begin_editing(t); /* el_gets does it only after the prompt: keys pressed in between would be the line discipline's */
     const char *line = el_gets(t->edit, &n);
+    end_editing(t);
+    atomic_store(&t->discard, false);
     atomic_store(&t->waiting, false);
     if (was_interrupted(t)) {
         printf("^C\n");
@@ -328,8 +361,27 @@ LineResult terminal_line(Terminal *t, const char *prompt, Str *out)
     if (line == NULL || n <= 0) {
         return LINE_END;
     }
-    *out = (Str){line, (size_t)n};
+    /* Enter adds no empty line to pasted lines: COPY would take it for a row. */
+    t->entered = (Str){line, (size_t)n - (n > 1 && line[n - 2] == '\n' && line[n - 1] == '\n')};
     return LINE_READ;
+}
+
+LineResult terminal_line(Terminal *t, const char *prompt, Str *out)
+{
+    LineResult r = t->entered.len == 0 ? edit_lines(t, prompt) : atomic_load(&t->discard) ? LINE_ABANDONED : LINE_READ;
+    if (r != LINE_READ) {
+        t->entered.len = 0;
+        return r;
+    }
+    const char *end = memchr(t->entered.p, '\n', t->entered.len);
+    *out = (Str){t->entered.p, end != NULL ? (size_t)(end + 1 - t->entered.p) : t->entered.len};
+    t->entered = (Str){out->p + out->len, t->entered.len - out->len};
+    return LINE_READ;
+}
+
+void terminal_discard(Terminal *t)
+{
+    atomic_store(&t->discard, true);
 }
 
 bool terminal_sleep(Terminal *t, int64_t us)
@@ -344,5 +396,6 @@ bool terminal_sleep(Terminal *t, int64_t us)
 bool terminal_interrupt(Terminal *t)
 {
     uint64_t one = 1;
+    terminal_discard(t);
     return atomic_load(&t->waiting) && write(t->wake, &one, sizeof one) > 0;
 }

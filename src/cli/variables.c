@@ -89,7 +89,7 @@ bool variable_name_valid(Str name)
     return name.len > 0;
 }
 
-static void append_quoted_in(Encoding encoding, StrBuf *b, Str s, char quote)
+void append_quoted_in(Encoding encoding, StrBuf *b, Str s, char quote)
 {
     if (quote == '\'' && memchr(s.p, '\\', s.len) != NULL) {
         strbuf_puts(b, " E"); /* right whatever standard_conforming_strings says */

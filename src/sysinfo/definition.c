@@ -8,6 +8,7 @@
 #include "bind/stored/change.h"
 #include "bind/stored/row_condition.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/publication.h"
 #include "catalog/objects/rule.h"
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
@@ -620,24 +621,15 @@ SYS_FN(get_serial_sequence)
 
 /* ---- what a relation allows ---- */
 
-static Status relation_kind(SysRow *r, char *out_kind)
+SYS_FN(is_publishable)
 {
     CatRelation *rel;
     Status st = catalog_relation(r->cx, r->view, sys_oid(r, 0), &rel);
-    *out_kind = '\0';
     if (st == ST_OK) {
-        *out_kind = rel->kind;
+        r->value.b = cat_is_publishable(rel);
         catalog_release(rel);
     }
-    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
-}
-
-SYS_FN(is_publishable)
-{
-    char kind;
-    TRY(relation_kind(r, &kind));
-    r->value.b = kind == 'r' && sys_oid(r, 0) >= OID_FIRST_NORMAL;
-    return kind == '\0' ? sys_null(r) : ST_OK;
+    return st == ST_UNDEFINED_TABLE ? sys_null(r) : st;
 }
 
 static Status updatable(SysRow *r, int16_t attribute, uint32_t *out_events)

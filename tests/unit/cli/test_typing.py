@@ -2,94 +2,21 @@
 
     tests/unit/cli/test_typing.py PROGRAM
 """
-import fcntl
 import os
 import pathlib
-import pty
-import re
-import select
-import shutil
 import signal
-import struct
-import subprocess
 import sys
 import tempfile
 import termios
-import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
+from typist import PROGRAM, Typist  # noqa: E402
 
-PROGRAM = os.path.abspath(sys.argv[1])
 shared = None
 UP, CTRL_A, CTRL_C, CTRL_D = "\x1b[A", "\x01", "\x03", "\x04"
-
-
-class Typist:
-    """with Typist("--data", DIR) as t: t.type("select 1;\\r"); t.see("1 row")"""
-
-    def __init__(self, *args, home=None):
-        self.home = home or tempfile.mkdtemp(prefix="rustdb-home-")
-        self.own_home = home is None
-        self.screen, self.at = "", 0
-        ours, theirs = pty.openpty()
-        env = {**os.environ, "HOME": self.home, "TERM": "xterm", "PAGER": "cat"}
-        self.process = subprocess.Popen([PROGRAM, "shell", *args], stdin=theirs, stdout=theirs, stderr=theirs, env=env,
-                                        start_new_session=True, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
-        fcntl.ioctl(ours, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
-        os.close(theirs)
-        self.fd = ours
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        if self.process.poll() is None:
-            self.process.kill()
-        self.process.wait()
-        os.close(self.fd)
-        if self.own_home:
-            shutil.rmtree(self.home)
-
-    def type(self, text):
-        os.write(self.fd, text.encode())
-
-    def see(self, what, seconds=60):
-        """Waits until the text, new since the last call, matches; returns it up to there."""
-        end = time.monotonic() + seconds
-        while True:
-            found = re.search(what, self.screen[self.at:])
-            if found:
-                text = self.screen[self.at:self.at + found.end()]
-                self.at += found.end()
-                return text
-            if not select.select([self.fd], [], [], max(0, end - time.monotonic()))[0]:
-                raise AssertionError(f"not seen: {what!r} in {self.screen[self.at:]!r}")
-            try:
-                more = os.read(self.fd, 65536).decode(errors="replace")
-            except OSError:  # the other side has ended
-                raise AssertionError(f"ended without {what!r}: {self.screen[self.at:]!r}") from None
-            self.screen += re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", more)
-
-    def ask(self, text, what):
-        """Types at an empty prompt."""
-        self.type(text + "\r")
-        return self.see(what)
-
-    def ends(self, status=0):
-        got = self.process.wait(60)
-        assert got == status, got
-
-
-    def tab(self, text, what):
-        """A Tab behind the text, once that is there: in one piece it would be taken for pasted."""
-        if text:
-            self.type(text)
-            self.see(re.escape(text[-1]))
-        self.type("\t")
-        return self.see(what)
 
 
 def on_server(*args, **more):
