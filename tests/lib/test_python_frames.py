@@ -163,6 +163,25 @@ def dictionaries_and_lists_load_unchanged():
         loaded(pd.DataFrame({"a": [{"k": object()}]}), "")
 
 
+def categories_keep_the_type_of_their_values():
+    pd, key = optional("pandas"), uuid.uuid4()
+    assert loaded(pd.DataFrame({"a": [key, None]}, dtype="category"), "") == [key, None]
+    with raises(rustdb.NotSupportedError, "pandas.period"):
+        loaded(pd.DataFrame({"a": [pd.Period("2024-01")]}, dtype="category"), "")
+
+
+def lists_keep_their_nulls_and_zones():
+    pd, np = optional("pandas"), optional("numpy")
+    for value, kind in ("x", "text[]"), (True, "bool[]"), (uuid.uuid4(), "uuid[]"):
+        assert loaded(pd.DataFrame({"a": [[value, math.nan], [math.nan]]}), kind) == [[value, None], [None]]
+    masked = np.ma.array([1, 7], "int32", mask=[False, True])
+    assert loaded(pd.DataFrame({"a": [masked, np.array([2], "int32")]}), "") == [[1, None], [2]]
+    with ENGINE.connect() as c:
+        c.execute("set timezone = 'Asia/Tokyo';"
+                  "create temp table t as select array[9007199254740993, null] a, array[now()] b")
+        assert c.load("t", c.df("table t")) == 1 == len(c.execute("select distinct * from t").fetchall())
+
+
 def a_column_rounds_no_value():
     with ENGINE.connect(autocommit=True) as c:
         def load(value):
@@ -222,4 +241,5 @@ run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_a
     every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
     a_numeric_becomes_the_nearest_float, frames_for_analyses_keep_their_types_and_show_notices,
     whole_floats_fill_integers, uuids_load_as_what_they_are, dictionaries_and_lists_load_unchanged,
+    categories_keep_the_type_of_their_values, lists_keep_their_nulls_and_zones,
     a_column_rounds_no_value, older_libraries_get_the_ipc_stream, level_0_3_has_the_types_of_the_ipc_stream)

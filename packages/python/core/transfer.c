@@ -104,6 +104,9 @@ static PyObject *describe(const ArrowSchema *field)
     }
     int32_t length = 0;
     const char *extension = arrow_extension_name(field, &length);
+    if (length == 0) {
+        extension = arrow_extension_name(values, &length);
+    }
     return children != NULL ? Py_BuildValue("sss#N", field->name != NULL ? field->name : "", values->format, extension,
                                             (Py_ssize_t)length, children)
                             : NULL;

@@ -71,7 +71,12 @@ def to_pandas(session: Any, sql: str, parameters: Parameters | None) -> Any:
                 pyarrow.uint32(): pandas.UInt32Dtype()}
     result = read(session, sql, parameters)
 
+    def changes_in_numpy(elements: Any) -> bool:
+        return bool(elements.null_count if elements.type in nullable else getattr(elements.type, "tz", None))
+
     def series(name: str, column: Any) -> Any:
+        if pyarrow.types.is_list(column.type) and any(changes_in_numpy(chunk.values) for chunk in column.chunks):
+            return pandas.Series(column.to_pylist(), dtype=object)
         if name in result.zones or pyarrow.types.is_date(column.type):
             column = column.cast(pyarrow.timestamp("us", result.zones.get(name)))
         values = column.to_pandas(types_mapper=nullable.get if column.null_count else None)

@@ -109,6 +109,7 @@ class Source:
     def from_pandas(self, frame: Any) -> Any:
         """Its own stream would add an index without a name as a column."""
         infer_dtype = importlib.import_module("pandas").api.types.infer_dtype
+        masked = importlib.import_module("numpy.ma").MaskedArray
         levels = [name for name in frame.index.names if name is not None and name not in frame.columns]
         frame = frame.reset_index(levels) if levels else frame.copy(deep=False)
         for name, column in list(frame.items()):
@@ -116,6 +117,8 @@ class Source:
                 items = [None if is_missing else item for item, is_missing in zip(column, column.isna())]
                 if texts := self.encode(str(name), items):
                     frame[name] = texts
+                elif any(isinstance(item, masked) for item in items):  # Arrow would ignore the masks of DuckDB's lists.
+                    frame[name] = list(map(values.plain, items))
         return importlib.import_module("pyarrow").Table.from_pandas(frame, preserve_index=False)
 
     def from_polars(self, frame: Any) -> Any:

@@ -3,6 +3,7 @@
 They are loaded as texts. Arrow would give each dictionary the keys of all others, and one type for each key.
 """
 import json
+import math
 import uuid
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -50,14 +51,28 @@ def json_texts(column: str, items: Iterable[Any], declared: str | None) -> Texts
         raise errors.DataError(f'a value of column "{column}" has no form in JSON: {error}') from None
 
 
+def is_missing(value: Any) -> bool:
+    """pandas writes NaN also among strings and UUIDs."""
+    return value is None or (isinstance(value, float) and math.isnan(value))
+
+
+def with_nulls(value: Any) -> Any:
+    if isinstance(value := values.plain(value), LISTS):
+        return list(map(with_nulls, value))
+    return None if is_missing(value) else value
+
+
 def dimensions(value: Any, out_types: set[type]) -> tuple[int, ...]:
     """Notes the types of the elements. What an array of SQL cannot hold counts as a dictionary."""
     if getattr(value, "ndim", 0) == 1 and value.dtype != object:  # an embedding
         return (len(value),)
     if not isinstance(value := values.plain(value), LISTS):
-        out_types.add(dict if isinstance(value, Mapping) else type(value))
+        if isinstance(value, Mapping):
+            out_types.add(dict)
+        elif not is_missing(value):
+            out_types.add(type(value))
         return ()
-    if (types := set(map(type, value))) <= {int, float, str}:
+    if (types := set(map(type, value))) <= {int, str} or (types <= {int, float} and not all(map(is_missing, value))):
         out_types |= types
         return (len(value),)
     inner = {dimensions(item, out_types) for item in value}
@@ -71,12 +86,12 @@ def encode(column: str, items: list[Any], declared: str | None) -> tuple[str, Te
     types: set[type] = set()
     shapes = {dimensions(item, types) for item in items if item is not None}
     depths = {len(shape) for shape in shapes - {(0,)}} or {1}
-    types.discard(type(None))
     if uuid.UUID in types and types <= {uuid.UUID, str} and len(depths) == 1 and declared != "bytea":
         def text(item: Any) -> str:
-            return str(item) if depths == {0} else values.array_text(list(item), set())
+            return str(item) if depths == {0} else values.array_text(with_nulls(item), set())
 
-        return ("text" if str in types else "uuid") + "[]" * max(depths), [None if i is None else text(i) for i in items]
+        element = "text" if str in types else "uuid"
+        return element + "[]" * max(depths), [None if item is None else text(item) for item in items]
     is_mixed = len(depths) > 1 or {(), (0,)} <= shapes or (len(types) > 1 and not types.isdisjoint({str, bool}))
     if dict in types or (is_mixed and (shapes != {()} or declared in JSON_NAMES)):
         return "jsonb", json_texts(column, items, declared)
