@@ -455,6 +455,18 @@ static NumberingOdds judge_numbering(const Lines *lines, const Line *line)
     return line->marks & MARK_TABLE_DATA ? NUMBERING_NONE : numbering_odds(&n);
 }
 
+/* A pivot table has captions or a title above its numbers. They pass for a header, but one with empty cells. */
+static void find_numbering_below(const Lines *lines, uint32_t head)
+{
+    Import *im = lines->im;
+    const Line *top = &lines->v[head];
+    const uint32_t next = head + 1 + (head + 1 < lines->n && top[1].filled == 0);
+    if (im->shape.has_header && !im->options->has_skip && top->filled < lines->width && next < lines->n &&
+        judge_numbering(lines, &lines->v[next]) == NUMBERING_LIKELY) {
+        im->shape.numbered_line = lines->v[next].record.line;
+    }
+}
+
 static Status decide_header(const Lines *lines, uint32_t start)
 {
     Import *im = lines->im;
@@ -469,7 +481,9 @@ static Status decide_header(const Lines *lines, uint32_t start)
     if (odds == NUMBERING_LIKELY && !im->options->loads_numbered_line) {
         verdict = VERDICT_UNCLEAR;
     }
-    im->shape.may_be_numbered = odds != NUMBERING_NONE && verdict == VERDICT_DATA;
+    if (odds != NUMBERING_NONE && verdict == VERDICT_DATA) {
+        im->shape.numbered_line = lines->v[start].record.line;
+    }
     if (verdict == VERDICT_UNCLEAR && !lines->malformed) {
         const Record *record = &lines->v[start].record;
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",
@@ -609,6 +623,7 @@ static Status detect(Lines *lines, const Sample *sample)
         im->shape.title = import_show(lines->v[0].filled == 1 ? cell(&lines->v[0], 0) : lines->v[0].record.raw);
     }
     TRY(decide_header(lines, start));
+    find_numbering_below(lines, start);
     TRY(find_units(lines, start));
     im->shape.width = im->shape.has_header && has_table_width(lines, start) ? lines->width : first->record.n;
     for (uint32_t i = 0; i < im->shape.width; i++) {

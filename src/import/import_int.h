@@ -18,7 +18,7 @@ typedef struct Shape {
     bool has_header;
     bool is_clear_header; /* it was detected by more than one sign */
     uint64_t header_line;
-    bool may_be_numbered;            /* that line is loaded, but its consecutive numbers could be headings */
+    uint64_t numbered_line;          /* a line that is loaded, although its numbers could be headings; or 0 */
     uint64_t table_end;              /* the last line of the table, if a workbook declares it; otherwise 0 */
     Str units[IMPORT_UNIT_ROWS_MAX]; /* the rows below the header that are not data, as they stand in the file */
     uint32_t n_units;

@@ -4,16 +4,21 @@
 #include "import/import_int.h"
 
 enum { DIGITS_MAX = 9, NEAR = 10, TELLING_COUNT = 3, UNMISTAKABLE_COUNT = 6 };
+enum { NO_INTEGER = 2000000000 }; /* far from every integer of DIGITS_MAX digits */
 
-/* -1 if the field has anything but a few digits. */
+/* pandas writes 1.0 for 1 if the column has had a missing value. */
 static int32_t small_integer(const Field *field)
 {
-    const Str text = str_trim(field->text);
-    int32_t value = text.len > 0 && text.len <= DIGITS_MAX ? 0 : -1;
-    for (size_t i = 0; i < text.len && value >= 0; i++) {
-        value = ascii_digit(text.p[i]) ? value * 10 + (text.p[i] - '0') : -1;
+    Str text = str_trim(field->text);
+    if (text.len > 2 && memcmp(text.p + text.len - 2, ".0", 2) == 0) {
+        text.len -= 2;
     }
-    return value;
+    const bool is_negative = text.len > 1 && text.p[0] == '-';
+    int32_t value = text.len > 0 && text.len <= DIGITS_MAX ? 0 : NO_INTEGER;
+    for (size_t i = is_negative; i < text.len && value != NO_INTEGER; i++) {
+        value = ascii_digit(text.p[i]) ? value * 10 + (text.p[i] - '0') : NO_INTEGER;
+    }
+    return is_negative && value != NO_INTEGER ? -value : value;
 }
 
 Numbering numbering_of(const Record *record, const ImportOptions *options)
@@ -23,8 +28,8 @@ Numbering numbering_of(const Record *record, const ImportOptions *options)
     for (uint32_t i = 0; i < record->n; i++) {
         const int32_t value = small_integer(&record->fields[i]);
         if ((field_traits(&record->fields[i], options) & CLASS_TRAITS & ~HAS(TEXT)) != 0) {
-            rises &= value >= 0 && (n.count == 0 || value == n.last + 1);
-            falls &= value >= 0 && (n.count == 0 || value == n.last - 1);
+            rises &= n.count == 0 || value == n.last + 1;
+            falls &= n.count == 0 || value == n.last - 1;
             n.last = value;
             n.count++;
         }
@@ -38,7 +43,7 @@ void numbering_add_row(Numbering *n, const Record *record, const ImportOptions *
     n->numbered_rows += numbering_of(record, options).count == n->count;
     for (uint32_t i = 0; i < record->n; i++) {
         const int32_t value = small_integer(&record->fields[i]);
-        const bool is_near = value >= 0 && value > n->last - NEAR && value < n->last + NEAR;
+        const bool is_near = value > n->last - NEAR && value < n->last + NEAR;
         n->near_values += is_near;
         n->far_values += !is_near && (field_traits(&record->fields[i], options) & CLASS_TRAITS & ~HAS(TEXT)) != 0;
     }

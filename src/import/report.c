@@ -65,10 +65,10 @@ static Status report_start(Import *im)
     if (im->is_json) {
         return ST_OK;
     }
-    if (shape->may_be_numbered) {
+    if (shape->numbered_line > 0) {
         TRY(report_add(im, IMPORT_TOPIC_NUMBERED,
-                       "line %" PRIu64 " has consecutive numbers, which --header takes as headings",
-                       shape->header_line));
+                       "line %" PRIu64 " has consecutive numbers, which --skip %" PRIu64 " --header takes as headings",
+                       shape->numbered_line, shape->numbered_line - 1));
     }
     return shape->has_header ? report_add(im, "header", "line %" PRIu64, shape->header_line)
                              : report_add(im, "header", "none");

@@ -23,7 +23,7 @@ bool may_mean_null(Str text)
     text = str_trim(text);
     return text.len <= strlen("undefined") &&
            (looks_missing(text) || is_one_of(text, "nat <na> #na (null) <null> undefined missing unknown n.d. nd .. "
-                                                   "... : * x \u2013 \u2014 #value! #div/0! "));
+                                                   "... : * x \u2013 \u2014 #value! #div/0! #num! #ref! #null! k.a. "));
 }
 
 bool field_is_null(const Field *field, const ImportOptions *options)

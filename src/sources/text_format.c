@@ -99,7 +99,8 @@ static void announce(Session *s, const ImportReport *report)
         } else if (strcmp(f->topic, "totals") == 0) {
             session_notice(s, "NOTICE", ST_OK, NULL, "totals: %s", f->text);
         } else if (strcmp(f->topic, IMPORT_TOPIC_NUMBERED) == 0) {
-            session_notice(s, "NOTICE", ST_OK, "It is read as data. The option is written '{\"header\": true}'.", "%s",
+            session_notice(s, "NOTICE", ST_OK,
+                           "It is read as data. The options are written '{\"skip\": N, \"header\": true}'.", "%s",
                            f->text);
         }
     }

@@ -129,7 +129,7 @@ def a_doubt_names_its_file():
 
 def a_word_that_makes_a_column_text_is_named_with_its_option():
     for word, value, count in (("NA", "950", 1), ("NA", "1.5", 5000), ("\\N", "true", 9), ("NaN", "2024-01-31", 9),
-                               ("k.A.", "7", 1), ("..", "7", 9)):
+                               ("s.o.", "7", 1), ("#NUM!", "7", 9), ("..", "7", 9)):
         words, values = f"a,{word}\n" * count, f"b,{value}\n" * 2
         for parts in [words + values], [values, words]:
             path = folder(*("name,mass\n" + part for part in parts))
@@ -147,7 +147,7 @@ def a_word_that_makes_a_column_text_is_named_with_its_option():
 
 def consecutive_numbers_are_not_data_in_silence():
     for text in ("shop,1,2,3\na,10.5,2.5,7\nb,3,4.5,9\n", ",0,1,2\n0,57,31,20\n1,8,44,90\n", "03,02,01\n70,5,30\n",
-                 "1,2,3,4,5,6\n2,2,1,0,3,1\n"):
+                 "1,2,3,4,5,6\n2,2,1,0,3,1\n", "shop,1.0,2.0,3.0\na,70.0,5.0,30.0\n", "lag,-1,0,1\na,70,5,30\n"):
         says(read(text), "--header")
         notices.clear()
         assert len(read(text, options='{"header": false}')) == text.count("\n") and not notices
@@ -156,6 +156,13 @@ def consecutive_numbers_are_not_data_in_silence():
     for text, is_doubtful in ("a,1,2,3\nb,5,1,4\n", True), ("a,1,2\nb,9.5,30\n", True), ("1,2,3\n40,41,42\n", False):
         notices.clear()
         assert len(read(text)) == 2 and bool(notices) == is_doubtful
+    for top, skip in ("Sum of sales,Column Labels,,", 1), (",sales,sales,sales", 1), ("Sales,,,\n,,,", 2):
+        text = top + "\nshop,1,2,3\na,70,5,30\n"
+        notices.clear()
+        assert len(read(text, options='{"header": true}')) == 2
+        says(notices.pop()["M"], f"--skip {skip} --header")
+        assert read(text, options=f'{{"skip": {skip}, "header": true}}') == ["a|70|5|30"] and not notices
+    assert len(read("shop,x,y,z\na,1,2,3\nb,70,5,30\n")) == 2 and not notices
     assert read("a,b,c\n50,9,70\n", "1,2,3\n50,9,70\n") == ["50|9|70", "1|2|3", "50|9|70"]
 
 
