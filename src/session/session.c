@@ -353,6 +353,10 @@ Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Sess
         session_free(s);
         return ctx_nomem(cx, SESSION_ARENA_BYTES);
     }
+    if (options->origin.protocol == CLIENT_WEBSOCKET) {
+        /* The console shows both. A query for them would replace the user's statement in pg_stat_activity. */
+        settings_report_role_and_path(s->settings);
+    }
     Status st = audit_login(s, options, open_session(s, options));
     if (st != ST_OK) {
         if (cx->err->status == ST_OK) {

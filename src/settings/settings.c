@@ -345,6 +345,7 @@ struct SessionSettings {
     uint64_t serial;
     uint64_t reported_serial; /* nothing to report while it equals serial */
     uint32_t report_at;
+    bool reports_role_and_path;
     uint32_t level;
     uint16_t slot[SETTING_COUNT]; /* subscript of the cell + 1 */
     VEC(Cell) cells;
@@ -968,6 +969,11 @@ static bool is_told(SessionSettings *s, SettingId id, uint64_t hash)
     return false;
 }
 
+void settings_report_role_and_path(SessionSettings *s)
+{
+    s->reports_role_and_path = true;
+}
+
 bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out_value)
 {
     if (LIKELY(s->reported_serial == s->serial)) {
@@ -975,7 +981,8 @@ bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out
     }
     for (; s->report_at < SETTING_COUNT; s->report_at++) {
         const SettingDef *d = &setting_defs[s->report_at];
-        if (!d->report) {
+        const bool is_role_or_path = s->report_at == SETTING_role || s->report_at == SETTING_search_path;
+        if (!d->report && !(is_role_or_path && s->reports_role_and_path)) {
             continue;
         }
         size_t before = out_value->len;

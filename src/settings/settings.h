@@ -167,6 +167,8 @@ void settings_commit(SessionSettings *s);                      /* SET LOCAL ends
 size_t settings_mark(const SessionSettings *s);
 void setting_end_local(SessionSettings *s, Str name, size_t mark);
 
+/* Adds role and search_path to the reported parameters. Call it before the first report. */
+void settings_report_role_and_path(SessionSettings *s);
 /* Reported parameters whose value differs from the last one told; false: no more. At first all of them are told. */
 bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out_value); /* appends the value */
 

@@ -64,9 +64,16 @@ export const button = (within: Page | Locator, name: string): Locator =>
 export const gridRow = (page: Page, n: number): Promise<string[]> =>
   page.locator(`[aria-rowindex="${n + 1}"] [role=gridcell]`).allTextContents();
 
+/** Replaces the text of a field, key by key. */
+export async function typeInto(field: Locator, text: string): Promise<void> {
+  await field.press('Control+a');
+  await field.press('Backspace');
+  await field.pressSequentially(text);
+}
+
 export async function signIn(page: Page, user: string, password = ''): Promise<void> {
-  await page.getByLabel('Role', { exact: true }).fill(user);
-  await page.getByLabel('Password').fill(password);
+  await typeInto(page.getByLabel('Role', { exact: true }), user);
+  await typeInto(page.getByLabel('Password'), password);
   await page.keyboard.press('Enter');
 }
 

@@ -1,7 +1,8 @@
 // The page Cluster, on three nodes. tests/wire/test_console_browser.py starts them and runs this.
 import assert from 'node:assert/strict';
-import { button, closeBrowser, consoleTest, eventually, sql } from './browser';
+import { button, closeBrowser, consoleTest, eventually, gridRow, post, sql, typeInto } from './browser';
 import { runCases } from './tap';
+import { editorTest, run, runAll } from './typing';
 
 consoleTest('nodes and jobs are shown, and a node is drained, added and removed', 'Cluster', '', async (page) => {
   const nodes = page.getByLabel('Nodes', { exact: true });
@@ -26,10 +27,10 @@ consoleTest('nodes and jobs are shown, and a node is drained, added and removed'
   await eventually(() => column(3), ['up', 'up', 'up']);
 
   await button(page, 'Add a node').click();
-  await dialog.getByLabel('Address').fill('<img src=x>');
+  await typeInto(dialog.getByLabel('Address'), '<img src=x>');
   await button(dialog, 'Make a token').click();
   await dialog.getByRole('alert').getByText('22023').waitFor();
-  await dialog.getByLabel('Address').fill('127.0.0.1:7');
+  await typeInto(dialog.getByLabel('Address'), '127.0.0.1:7');
   await button(dialog, 'Make a token').click();
   await dialog.getByText('--join token').waitFor();
   assert.match(await dialog.locator('pre').first().innerText(), /^\S{40,}$/);
@@ -64,6 +65,21 @@ consoleTest('the groups and shards of a distributed table are shown', 'Cluster',
 consoleTest('work that crosses groups gets advice', 'Cluster', '', async (page) => {
   await sql(`do $$ begin for i in 1..1500 loop perform count(*) from spread; commit; end loop; end $$`);
   await page.getByLabel('Locality', { exact: true }).getByText('Filter by the distribution key').waitFor();
+});
+
+editorTest('a tab loses its session with the leader, and its next one is relayed', '', async (page) => {
+  await run(page, 'select 1 into temp t');
+  await sql('select rustdb_switchover(min(id)) from rustdb_nodes where id <> rustdb_node_id()');
+  await button(page, 'Start a new session').click();
+  await eventually(async () => (await post('select from spread').catch(() => undefined))?.ok, true);
+  await runAll(page, "begin; set schema 'public'; delete from spread");
+  assert.deepEqual(await page.locator('.session-bar code').allTextContents(), ['postgres', 'public']);
+  await run(page, 'table spread', 'done', 'Control+Shift+E');
+  await run(page, 'insert into spread values (1), (2), (3) returning 7');
+  await eventually(() => gridRow(page, 3), ['7']);
+  await run(page, 'select pg_sleep(600)', 'running');
+  await page.keyboard.press('Escape');
+  await page.getByText('Transaction failed').waitFor();
 });
 
 void runCases(process.argv[2] ?? '').finally(closeBrowser);

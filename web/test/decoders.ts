@@ -1,42 +1,56 @@
 // The parts that read text, without a browser.
 import assert from 'node:assert/strict';
-import { Result } from '../src/api/result';
+import { encode, Message, MessageReader } from '../src/api/protocol';
+import { Reply, Result } from '../src/api/reply';
 import { delimited, inert } from '../src/grid/export';
+import { sortOrder } from '../src/grid/order';
 import { profileOf, sampleRows } from '../src/grid/profile';
-import { sortOrder } from '../src/grid/values';
 import { holdsPassword, spanOfPosition, statementAt, statements } from '../src/lib/sql';
 import { parseMetrics, quantile, rate } from '../src/monitor/prometheus';
 import { test } from './tap';
 
-const HEAD =
-  '{"columns":[{"name":"],\\"rows\\":[","type":"text"},{"name":"n","type":"numeric"},{"name":"j","type":"json"}]';
+/** A short message of the server. Each character of `body` is a byte. */
+const sent = (type: string, body: string) =>
+  Buffer.from(`${type}\0\0\0${String.fromCharCode(4 + body.length)}${body}`, 'latin1');
+const field = (name: string, oid: string) => `${name}\0${'\0'.repeat(9)}${oid}${'\xff'.repeat(6)}\0\0`;
+const ROW = sent('D', '\0\x03\0\0\0\x05\xef\xbb\xbf\xc3\xa9\xff\xff\xff\xff\0\0\0\x01t');
 
 test('a result is the same wherever its pieces end', () => {
-  const text = `${HEAD},"rows":[["a\\\\",1.10,{"k": ["]", 9007199254740993]}],["\\"],[",null,"s"]],"tag":"SELECT 2"}\n`;
-  for (let size = 1; size <= text.length; size++) {
-    const result = new Result();
-    for (let at = 0; at < text.length; at += size) result.push(text.slice(at, at + size));
-    assert.equal(result.end(), undefined);
+  const description = sent('T', `\0\x03${field('a', '\x19')}${field('b', '\x19')}${field('c', '\x10')}`);
+  const bytes = Buffer.concat([sent('C', 'SET\0'), description, ROW, ROW, sent('C', 'SELECT 2\0')]);
+  for (let size = 1; size <= bytes.length; size++) {
+    const reply = new Reply();
+    const reader = new MessageReader((message) => reply.take(message));
+    for (let at = 0; at < bytes.length; at += size) reader.push(bytes.subarray(at, at + size));
+    const { result } = reply;
     assert.deepEqual(
-      [result.tag, result.cells(0), result.cells(1)],
-      ['SELECT 2', ['a\\', '1.10', '{"k": ["]", 9007199254740993]}'], ['"],[', null, '"s"']],
+      [result.tag, result.cells(0), result.cells(1, 2)],
+      ['SELECT 2', ['\ufeffé', null, 'true'], ['true']],
     );
+  }
+  assert.throws(() => encode('Q', 'delete from t\0 where false'), /U\+0000/);
+});
+
+test('a result counts the rows beyond its limits', () => {
+  for (const result of [new Result([], 2), new Result([], 9, 2 * ROW.length)]) {
+    for (let i = 0; i < 3; i++) result.add(new Message(ROW, 0));
+    assert.deepEqual([result.keptCount, result.rowCount], [2, 3]);
   }
 });
 
-test('a result counts the rows beyond its limit, and reports a late error or an early end', () => {
-  const result = new Result(2);
-  result.push(`${HEAD},"rows":[[],[],[]`);
-  assert.match(result.end()?.message ?? '', /incomplete/);
-  result.push('],"error":{"code":"22012","message":"division by zero"}}');
-  assert.deepEqual([result.rows.length, result.rowCount, result.end()?.code], [2, 3, '22012']);
-});
-
-test('a semicolon ends a statement only outside strings, names and comments', () => {
+test('a semicolon ends a statement only outside strings, names, comments, rules and bodies of routines', () => {
   const parts = [
     `select ';', e'\\';', "a;""b"`,
     'do $x$ ; $$ ; $x$',
     'select /* /* ; */ ; */ 1 -- ;\n+ a$b$',
+    'CREATE OR REPLACE FUNCTION f() RETURNS int BEGIN /**/ ATOMIC select case when a then 1 end; select 1 end, t.case; END',
+    'create procedure p() begin atomic end',
+    'create procedure p() begin atomic; select begin atomic from t;; end',
+    'create function begin(begin atomic) returns int return case when a then 1 end',
+    'create or replace rule r as on insert to t do (insert into u values (1); delete from u;)',
+    'begin',
+    'select begin atomic, (1',
+    'end',
     "select 'open;",
   ];
   const text = parts.join(';\n');
@@ -60,8 +74,8 @@ test('a sample has no row twice', () => {
 
 test('numbers sort by all their digits', () => {
   const cells = [null, '9007199254740993', 'NaN', '-0.5', '9007199254740992.5', '-Infinity', '10'];
-  assert.deepEqual(sortOrder('number', cells, false), [5, 3, 6, 4, 1, 2, 0]);
-  const { min, max, median, distinct, nullShare, histogram } = profileOf('number', [
+  assert.deepEqual(sortOrder({ type: 'numeric' }, cells, false), [5, 3, 6, 4, 1, 2, 0]);
+  const { min, max, median, distinct, nullShare, histogram } = profileOf({ type: 'numeric' }, [
     '5',
     '1',
     '1',

@@ -2,23 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
-import { literal } from '../src/lib/sql';
-import { button, consoleTest, eventually, gridRow, ODD, sql } from './browser';
-
-const editorTest = (name: string, setup: string, body: (page: Page) => Promise<void>) =>
-  consoleTest(name, 'SQL editor', setup, body);
-
-async function write(page: Page, text: string): Promise<void> {
-  await button(page, 'Close tab').first().click();
-  await page.locator('.cm-placeholder').waitFor();
-  await page.keyboard.insertText(text);
-}
-
-async function run(page: Page, text: string, state = 'done', keys = 'Control+Enter'): Promise<void> {
-  await write(page, text);
-  await page.keyboard.press(keys);
-  await page.locator(`[data-state=${state}]`).waitFor();
-}
+import { ident, literal } from '../src/lib/sql';
+import { button, eventually, gridRow, ODD, sql } from './browser';
+import { editorTest, editorText, run, runAll, write } from './typing';
 
 async function exported(page: Page, format: string): Promise<string> {
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, format).click()]);
@@ -72,7 +58,7 @@ editorTest('errors are marked at their position, and notices are shown', '', asy
     await page.locator('.notices').textContent(),
     'NOTICE: table "é, 100%" does not exist, skipping\nNOTICE: table "b" does not exist, skipping',
   );
-  await run(page, 'select 1 / (300000 - n), n from generate_series(1, 300000) n', 'failed'); // after the first MiB
+  await run(page, 'select 1 / (300000 - n), n from generate_series(1, 300000) n', 'failed'); // after many rows
   await page.getByText('division by zero').waitFor();
   await run(page, 'copy (values (1, 2)) to stdout csv');
   await eventually(() => gridRow(page, 1), ['1,2']);
@@ -91,7 +77,7 @@ editorTest('Escape cancels the statement on the server', '', async (page) => {
 editorTest('completion knows new tables and their columns', '', async (page) => {
   await run(page, 'create table "Order Lines" ("Unit Price" int)');
   const complete = async (typed: string, option: string) => {
-    await page.keyboard.insertText(typed);
+    await page.keyboard.type(typed);
     await eventually(async () => {
       await page.keyboard.press('Control+Space');
       // Each press postpones the list, so give it time before the next.
@@ -109,6 +95,61 @@ editorTest('completion knows new tables and their columns', '', async (page) => 
   await complete(' o where o.', 'Unit Price');
   assert.equal(await page.locator('.cm-content').textContent(), 'select * from "Order Lines" o where o."Unit Price"');
 });
+
+editorTest('Enter only begins a line, and Tab completes', '', async (page) => {
+  await write(page, 'select 1 o');
+  await page.getByRole('option', { name: 'offset' }).waitFor();
+  // The list ignores keys at first. Once an arrow moves in it, it would take Enter too.
+  await eventually(async () => {
+    await page.keyboard.press('ArrowDown');
+    return page.getByRole('option').first().getAttribute('aria-selected');
+  }, null);
+  const rest = "\n  , (\n  'it''s \n'\n) limi";
+  await page.keyboard.type(rest);
+  assert.equal(await editorText(page), `select 1 o${rest}`);
+  await page.getByRole('option', { name: 'limit' }).waitFor();
+  await page.waitForTimeout(100); // for the same reason
+  await page.keyboard.press('Tab');
+  assert.equal(await editorText(page), `select 1 o${rest}t`);
+  await run(page, 'create function one() returns int begin atomic\nselect case when true then 1 end;\nend;');
+  assert.deepEqual(await sql('select one()'), [[1]]);
+});
+
+editorTest(
+  'columns have their types, for sorting and for the export as JSON',
+  `create type size as enum ('small', 'large');
+   create view typed as select unnest('{large,small}'::size[]) as size, 1.5::numeric(4, 2) as n, true as b,
+     '{{1,NULL},{3,4}}'::int[] as ints, array[${literal(ODD.text)}, 'NULL', ''] as texts, '{t}'::bool[] as bools,
+     array['{"a": [1]}'::jsonb] as docs, timestamptz '2020-01-02 03:04Z' as at, 'NaN'::real as f`,
+  async (page) => {
+    await runAll(page, 'select 1; table typed');
+    await page.getByRole('columnheader', { name: 'numeric(4,2)' }).waitFor();
+    await page.getByRole('columnheader').first().click();
+    const expected = await sql('select to_json(typed) from typed order by size');
+    assert.deepEqual(JSON.parse(await exported(page, 'JSON')), expected.flat());
+  },
+);
+
+editorTest(
+  'a line or scatter chart draws each series, and tells the row at the pointer',
+  `create view plotted as select date '2024-01-09' - n as day, (array['a', ${literal(ODD.text)}])[1 + n % 2] as kind, n,
+     nullif(n * n, 9) as ${ident(ODD.text)} from generate_series(1, 6) n`,
+  async (page) => {
+    const footer = page.locator('.result-chart footer');
+    const topLeft = async (expected: string) => {
+      await page.locator('.u-over').hover({ position: { x: 3, y: 3 } });
+      await eventually(() => footer.locator('p').textContent(), expected);
+    };
+    await run(page, 'table plotted');
+    await button(page, 'Chart').click();
+    await footer.getByText('5 rows drawn · 1 without finite values').waitFor();
+    await topLeft(`day 2024-01-03 · ${ODD.shown} 36`);
+    await button(page, 'Scatter').click();
+    await page.getByLabel('Series').selectOption('by kind');
+    assert.deepEqual(await footer.locator('b').allTextContents(), [` ${ODD.shown}`, ' a']);
+    await topLeft(`n 1 · kind ${ODD.shown} · ${ODD.shown} 1`);
+  },
+);
 
 editorTest('the history outlasts the page and holds no password', '', async (page) => {
   await run(page, 'select 6 * 7');

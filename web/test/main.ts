@@ -2,6 +2,9 @@
 import { closeBrowser } from './browser';
 import './decoders';
 import './editor';
+import './explorer';
+import './order';
+import './sessions';
 import './data';
 import './operations';
 import './origins';

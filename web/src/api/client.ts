@@ -1,7 +1,7 @@
-// All requests of the console. They go to the server's public routes, with the token of the user who has signed in.
+// The HTTP requests of the console. They go to the server's public routes, with the user's token.
 import { persistent, Store } from '../lib/store';
 import { EventReader } from './events';
-import { type Cell, type Column, type Problem, Result } from './result';
+import type { Cell, Column, Problem } from './result';
 
 export interface Login {
   user: string;
@@ -136,32 +136,6 @@ export async function select<Row>(query: string, params: Cell[] = [], signal?: A
   return rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])) as Row);
 }
 
-/** Fetch joins the headers by commas, which a notice may contain too. Each notice begins with its severity. */
-function noticesOf(response: Response): string[] {
-  const joined = response.headers.get('Rustdb-Notice');
-  return joined?.split(/, (?=(?:DEBUG|LOG|INFO|NOTICE|WARNING): )/).map(decodeURIComponent) ?? [];
-}
-
-/** Runs the user's text and fills `result` while the rows arrive. Aborting the signal cancels the statement. */
-export async function stream(
-  query: string,
-  result: Result,
-  signal: AbortSignal,
-  onNotices: (notices: string[]) => void,
-): Promise<void> {
-  const response = await post(query, [], signal);
-  onNotices(noticesOf(response));
-  const reader = (await accepted(response)).body?.pipeThrough(new TextDecoderStream()).getReader();
-  const isCopy = !response.headers.get('Content-Type')?.startsWith('application/json');
-  const lines = isCopy ? new CopyLines(result) : undefined;
-  for (let piece; (piece = await reader?.read()) && !piece.done;) {
-    (lines ?? result).push(piece.value);
-  }
-  lines?.end();
-  const problem = result.end();
-  if (problem) throw new ServerError(problem);
-}
-
 /** Hands the events of a live query to `onEvent`. It ends only by an error, or by aborting the signal. */
 export async function follow(query: string, signal: AbortSignal, onEvent: (name: string, data: string) => void) {
   const path = `${route('live')}&query=${encodeURIComponent(query)}`;
@@ -173,27 +147,6 @@ export async function follow(query: string, signal: AbortSignal, onEvent: (name:
   });
   for (let piece; (piece = await reader?.read().catch(() => undefined)) && !piece.done;) events.push(piece.value);
   throw new ServerError({ message: 'The connection to the server has ended.' });
-}
-
-/** Presents the output of COPY TO STDOUT as a result with a row for each line. */
-class CopyLines {
-  private rest = '';
-
-  constructor(private readonly result: Result) {
-    result.push('{"columns":[{"name":"line","type":"text"}],"rows":[');
-  }
-
-  push(piece: string): void {
-    const lines = piece.split('\n');
-    lines[0] = this.rest + (lines[0] ?? '');
-    this.rest = lines.pop() ?? '';
-    this.result.push(lines.map((line) => JSON.stringify([line])).join());
-  }
-
-  end(): void {
-    if (this.rest !== '') this.push('\n');
-    this.result.push('],"tag":"COPY"}');
-  }
 }
 
 /** Sends a file to the server's importer. Unlike fetch, XMLHttpRequest reports an upload's progress. */

@@ -1,14 +1,15 @@
-// The JSON answer of /query, read while it arrives and without JSON.parse, which would round bigint and numeric.
-//
-// A row is kept as its JSON text and is taken apart when somebody looks at it. That costs little more memory than the
-// answer has bytes.
+// The parts of a result, and rows in JSON. These are read without JSON.parse, which would round bigint and numeric.
 
 export interface Column {
   name: string;
   type: string;
+  /** Of an enum, in their order. */
+  labels?: string[];
+  /** Whether the session's DateStyle puts the day before the month. */
+  isDayFirst?: boolean;
 }
 
-/** The text of a value. Arrays and composite values are in JSON's notation. */
+/** The text of a value. */
 export type Cell = string | null;
 
 export interface Problem {
@@ -51,86 +52,4 @@ export function cellOf(json: string, type: string): Cell {
   if (json === 'null') return null;
   if (json.charCodeAt(0) !== QUOTE || type === 'json' || type === 'jsonb') return json;
   return json.includes('\\') ? (JSON.parse(json) as string) : json.slice(1, -1);
-}
-
-const ROWS_BEGIN = '],"rows":['; // It cannot occur within a string, where a quote is escaped.
-
-export class Result {
-  columns: Column[] = [];
-  readonly rows: string[] = [];
-  /** More than rows.length when the limits were reached: further rows are counted and dropped. */
-  rowCount = 0;
-  tag = '';
-
-  private part: 'head' | 'rows' | 'tail' = 'head';
-  private pending = '';
-  private depth = 0;
-  private inString = false;
-  private escaped = false;
-  private heldChars = 0;
-
-  constructor(
-    private readonly rowsMax = 2_000_000,
-    private readonly charsMax = 400_000_000,
-  ) {}
-
-  cells(index: number): Cell[] {
-    return splitRow(this.rows[index] ?? '[]').map((json, i) => cellOf(json, this.columns[i]?.type ?? ''));
-  }
-
-  /** Takes the next piece of the answer, which may end anywhere. */
-  push(piece: string): void {
-    if (this.part === 'rows') {
-      this.pushRows(piece);
-      return;
-    }
-    this.pending += piece;
-    const at = this.part === 'head' ? this.pending.indexOf(ROWS_BEGIN) : -1;
-    if (at >= 0) {
-      const text = this.pending;
-      this.columns = (JSON.parse(`${text.slice(0, at)}]}`) as { columns: Column[] }).columns;
-      this.part = 'rows';
-      this.pending = '';
-      this.pushRows(text.slice(at + ROWS_BEGIN.length));
-    }
-  }
-
-  /** Returns the error that the answer ends with, if any. */
-  end(): Problem | undefined {
-    if (this.part !== 'tail') return { message: 'The answer of the server is incomplete.' };
-    const tail = JSON.parse(`{${this.pending.slice(1)}`) as { tag?: string; error?: Problem };
-    this.tag = tail.tag ?? '';
-    return tail.error;
-  }
-
-  private pushRows(piece: string): void {
-    let from = 0;
-    for (let i = 0; i < piece.length; i++) {
-      const c = piece.charCodeAt(i);
-      if (this.inString) {
-        this.inString = this.escaped || c !== QUOTE;
-        this.escaped = !this.escaped && c === BACKSLASH;
-      } else if (c === QUOTE) {
-        this.inString = true;
-      } else if (opens(c)) {
-        if (this.depth++ === 0) from = i;
-      } else if (closes(c) && this.depth === 0) {
-        this.part = 'tail';
-        this.pending = piece.slice(i + 1);
-        return;
-      } else if (closes(c) && --this.depth === 0) {
-        this.keep(this.pending + piece.slice(from, i + 1));
-        this.pending = '';
-      }
-    }
-    if (this.depth > 0) this.pending += piece.slice(from);
-  }
-
-  private keep(row: string): void {
-    this.rowCount++;
-    if (this.rows.length < this.rowsMax && this.heldChars < this.charsMax) {
-      this.rows.push(row);
-      this.heldChars += row.length;
-    }
-  }
 }

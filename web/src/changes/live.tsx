@@ -4,10 +4,11 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { executeForUser, follow, login, OWN_MARK, problemOf } from '../api/client';
 import { LiveRows, members } from '../api/events';
 import { type Cell, cellOf, type Column, type Problem } from '../api/result';
+import { withLabels } from '../api/types';
 import { CodeEditor } from '../editor/code';
 import { Grid, type Place, type Sort } from '../grid/grid';
+import { sortOrder } from '../grid/order';
 import { ValueDialog } from '../grid/value_dialog';
-import { kindOf, sortOrder } from '../grid/values';
 import { clock, MODIFIER, plural } from '../lib/format';
 import { statementAt } from '../lib/sql';
 import { Store, useStore } from '../lib/store';
@@ -37,7 +38,7 @@ interface Shown {
 /** The events name no types, and an empty result names no columns. */
 async function columnsOf(query: string, signal: AbortSignal): Promise<Column[]> {
   const probe = `set transaction read only; ${OWN_MARK}select * from (${query}) live limit 0`;
-  return (await executeForUser(probe, [], signal)).columns;
+  return withLabels((await executeForUser(probe, [], signal)).columns, signal);
 }
 
 /** Ends only by an error or by the signal. */
@@ -67,7 +68,7 @@ function LiveGrid({ columns, rows }: Shown) {
   const cellsOf = (row = '{}') => members(row).map(([, json], i) => cellOf(json, columns[i]?.type ?? ''));
   const order = useMemo(() => {
     const keys = sort && rows.map((row) => cellsOf(row)[sort.column] ?? null);
-    return keys && sortOrder(kindOf(columns[sort.column]?.type ?? ''), keys, sort.descending);
+    return keys && sortOrder(columns[sort.column] ?? { type: '' }, keys, sort.descending);
   }, [rows, sort]);
   const cells = (row: number) => cellsOf(rows[order?.[row] ?? row]);
   const open = (place: Place) => {

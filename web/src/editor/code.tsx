@@ -2,8 +2,8 @@
 //
 // It lives in a shadow root: there it installs its styles as a constructed style sheet, which the content security
 // policy allows, while in the document it would need an inline style element.
-import { acceptCompletion, autocompletion, closeBrackets, closeBracketsKeymap } from '@codemirror/autocomplete';
-import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
+import { acceptCompletion, autocompletion, completionKeymap } from '@codemirror/autocomplete';
+import { defaultKeymap, history, historyKeymap, insertNewline } from '@codemirror/commands';
 import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
 import { EditorState, StateEffect, StateField } from '@codemirror/state';
 import {
@@ -20,6 +20,7 @@ import type { MutableRef } from 'preact/hooks';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { type Span, statementAt } from '../lib/sql';
 import { sqlLanguage } from './completion';
+import type { Session } from './session';
 
 const COLOURS = HighlightStyle.define([
   { tag: [tags.keyword, tags.bool, tags.null], color: 'var(--sql-keyword)' },
@@ -61,6 +62,13 @@ const THEME = EditorView.theme({
     borderRadius: '5px',
   },
   '.cm-tooltip.cm-tooltip-autocomplete > ul > li[aria-selected]': { background: 'var(--selection)', color: 'inherit' },
+  '.cm-tooltip-autocomplete::after': {
+    content: '"Tab completes"',
+    display: 'block',
+    padding: '4px 8px 2px',
+    font: '11px var(--sans)',
+    color: 'var(--muted)',
+  },
   '.cm-completionMatchedText': { textDecoration: 'none', color: 'var(--accent-text)' },
   '.cm-completionDetail': { marginLeft: 'auto', font: '12px var(--sans)', color: 'var(--muted)' },
 });
@@ -98,14 +106,33 @@ const statementBar = EditorView.decorations.compute(['doc', 'selection'], ({ doc
   return Decoration.set(Array.from({ length }, (_, i) => IN_STATEMENT.range(doc.line(first + i).from)));
 });
 
+// The text is what was typed: only Tab or a click takes a completion, and no bracket or indentation is added.
+const KEYS = keymap.of([
+  { key: 'Enter', run: insertNewline, shift: insertNewline },
+  { key: 'Tab', run: acceptCompletion },
+  ...completionKeymap,
+  ...defaultKeymap,
+  ...historyKeymap,
+]);
+
+/** Puts a name at the cursor, apart from a word before it. */
+export function insertName(view: EditorView, sql: string): void {
+  const { from } = view.state.selection.main;
+  const gap = /[^\s.(]/.test(view.state.sliceDoc(Math.max(0, from - 1), from)) ? ' ' : '';
+  view.dispatch(view.state.replaceSelection(gap + sql), { scrollIntoView: true });
+  view.focus();
+}
+
 interface Props {
   /** The text at first. */
   text: string;
   view: MutableRef<EditorView | undefined>;
+  /** Completion follows its search path. */
+  session?: Session;
   onChange: (text: string) => void;
 }
 
-export function CodeEditor({ text, view, onChange }: Props) {
+export function CodeEditor({ text, view, session, onChange }: Props) {
   const host = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const root = host.current?.attachShadow({ mode: 'open' });
@@ -115,15 +142,14 @@ export function CodeEditor({ text, view, onChange }: Props) {
       history(),
       drawSelection(),
       bracketMatching(),
-      closeBrackets(),
-      autocompletion({ icons: false }),
-      sqlLanguage,
+      autocompletion({ icons: false, defaultKeymap: false }),
+      sqlLanguage(session),
       syntaxHighlighting(COLOURS),
       THEME,
       failure,
       statementBar,
       placeholder('select …'),
-      keymap.of([{ key: 'Tab', run: acceptCompletion }, ...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap]),
+      KEYS,
       EditorView.contentAttributes.of({ 'aria-label': 'SQL' }),
       EditorView.updateListener.of((update) => {
         if (update.docChanged) onChange(update.state.doc.toString());

@@ -3,6 +3,8 @@ import type { Completion, CompletionContext, CompletionResult } from '@codemirro
 import { keywordCompletionSource, SQLDialect } from '@codemirror/lang-sql';
 import { catalog, KIND_NAMES, type Relation } from '../api/catalog';
 import { KEYWORDS, statementAt, tokens, TYPES } from '../lib/sql';
+import { bareName, NAME, seenFrom, unquoted } from './names';
+import type { Session } from './session';
 
 const FUNCTIONS = `abs array_agg avg ceil coalesce concat count current_date current_user date_trunc dense_rank extract
   floor format generate_series greatest json_agg json_build_object lag lead least length lower max min now nullif
@@ -19,15 +21,11 @@ const DIALECT = SQLDialect.define({
   specialVar: '',
 });
 
-const NAME = String.raw`(?:"(?:[^"]|"")+"|[\p{L}_][\p{L}\p{N}_$]*)`;
 const QUALIFIER = new RegExp(`(${NAME})\\.$`, 'u');
 const MENTION = new RegExp(
   String.raw`(?:\b(?:from|join|update|into|table)\s+|,\s*)(?:(${NAME})\.)?(${NAME})(?=(?:\s+(?:as\s+)?(${NAME}))?)`,
   'giu',
 );
-
-const unquoted = (name: string) =>
-  name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase();
 
 /** The relations that a statement names, by name and by alias. */
 function mentioned(statement: string, relations: Relation[]): Map<string, Relation> {
@@ -44,14 +42,14 @@ const columnOptions = (relation: Relation): Completion[] =>
   relation.columns.map(({ name, sql, type }) => ({ label: name, apply: sql, detail: type, boost: 20 }));
 
 function relationOption(relation: Relation, withSchema: boolean): Completion {
-  const apply = withSchema ? relation.sql : relation.sql.replace(new RegExp(`^${NAME}\\.`, 'u'), '');
+  const apply = withSchema ? relation.sql : bareName(relation);
   const detail = relation.isVisible ? KIND_NAMES[relation.kind] : `in ${relation.schema}`;
   return { label: relation.name, apply, detail, boost: relation.isSystem ? -20 : 10 };
 }
 
 const keywords = keywordCompletionSource(DIALECT, false, (label) => ({ label }));
 
-async function complete(context: CompletionContext): Promise<CompletionResult | null> {
+async function complete(context: CompletionContext, session?: Session): Promise<CompletionResult | null> {
   const text = context.state.doc.toString();
   const span = statementAt(text, context.pos) ?? { from: context.pos, to: context.pos };
   const from = context.matchBefore(/[\w$\u0080-\uffff]*/)?.from ?? context.pos;
@@ -61,7 +59,7 @@ async function complete(context: CompletionContext): Promise<CompletionResult | 
   const before = text.slice(Math.max(span.from, from - 200), from);
   const qualifier = QUALIFIER.exec(before)?.[1];
   if (from === context.pos && qualifier === undefined && !context.explicit) return null;
-  const relations = catalog.value.relations ?? [];
+  const relations = seenFrom(session?.state.value, catalog.value.relations ?? []);
   const inUse = mentioned(text.slice(span.from, span.to), relations);
   const result = (options: Completion[]) => ({ from, options, validFor: /^[\w$\u0080-\uffff]*$/ });
 
@@ -80,4 +78,7 @@ async function complete(context: CompletionContext): Promise<CompletionResult | 
   ]);
 }
 
-export const sqlLanguage = [DIALECT.language, DIALECT.language.data.of({ autocomplete: complete })];
+export const sqlLanguage = (session?: Session) => [
+  DIALECT.language,
+  DIALECT.language.data.of({ autocomplete: (context: CompletionContext) => complete(context, session) }),
+];

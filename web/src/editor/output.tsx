@@ -1,13 +1,13 @@
 // What a run gave: rows, a plan, an error, notices.
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { Result } from '../api/result';
-import { Bars, hasNumbers } from '../grid/bars';
+import type { Result } from '../api/reply';
+import { hasNumbers, ResultChart } from '../grid/chart';
 import { csvParts, download, jsonParts, spreadsheetParts } from '../grid/export';
 import { Grid, type Place, type Sort } from '../grid/grid';
+import { sortOrder } from '../grid/order';
 import { Profiles } from '../grid/profiles';
 import { ValueDialog } from '../grid/value_dialog';
-import { kindOf, sortOrder } from '../grid/values';
 import { count, duration, plural } from '../lib/format';
 import type { Span } from '../lib/sql';
 import { persistent, useStore } from '../lib/store';
@@ -15,18 +15,20 @@ import { PlanGraph } from '../plan/graph';
 import { type Plan, planOf } from '../plan/tree';
 import { Button, Segments } from '../ui/controls';
 import { Badge, Empty, Failure, Spinner } from '../ui/layout';
-import type { Run } from './workspace';
+import type { Run } from './run';
 
-const showsProfiles = persistent('localStorage', 'profiles', innerWidth > 1100);
+const showsProfiles = persistent('localStorage', 'profiles', innerWidth > 1200);
 
 function planIn(result: Result): Plan | undefined {
   const json = result.tag === 'EXPLAIN' && result.columns[0]?.type === 'json' && result.cells(0)[0];
   return json ? planOf(json) : undefined;
 }
 
-function orderOf(result: Result, sort: Sort): number[] {
-  const cells = result.rows.map((_, row) => result.cells(row)[sort.column] ?? null);
-  return sortOrder(kindOf(result.columns[sort.column]?.type ?? ''), cells, sort.descending);
+const keptRows = ({ keptCount }: Result) => Array.from({ length: keptCount }, (_, row) => row);
+
+function orderOf(result: Result, { column, descending }: Sort): number[] {
+  const cells = keptRows(result).map((row) => result.cells(row, column, column + 1)[0] ?? null);
+  return sortOrder(result.columns[column] ?? { type: '' }, cells, descending);
 }
 
 /** The line of the error, with the place marked. */
@@ -57,10 +59,8 @@ function Status({ run, plan }: { run: Run; plan: Plan | undefined }) {
           ? duration(run.elapsedMs)
           : `planning ${duration(plan.planningMs ?? 0)} · execution ${duration(plan.executionMs)}`}
       </span>
-      {result.rows.length < result.rowCount && (
-        <Badge tone="warn">the first {count(result.rows.length)} are kept</Badge>
-      )}
-      {state === 'canceled' && result.rows.length > 0 && <Badge tone="warn">incomplete: {rows}</Badge>}
+      {result.keptCount < result.rowCount && <Badge tone="warn">the first {count(result.keptCount)} are kept</Badge>}
+      {state === 'canceled' && result.keptCount > 0 && <Badge tone="warn">incomplete: {rows}</Badge>}
     </div>
   );
 }
@@ -103,15 +103,14 @@ function RowOutput({ run }: { run: Run }) {
   const { columns } = result;
   const [sort, setSort] = useState<Sort>();
   const [opened, setOpened] = useState<Place>();
-  const [asBars, setAsBars] = useState(false);
+  const [asChart, setAsChart] = useState(false);
   const withProfiles = useStore(showsProfiles);
   const order = useMemo(() => sort && orderOf(result, sort), [sort]);
 
-  const source = { columns, rowCount: result.rows.length, cells: (row: number) => result.cells(order?.[row] ?? row) };
+  const source = { columns, rowCount: result.keptCount, cells: (row: number) => result.cells(order?.[row] ?? row) };
   const hasEnded = run.state !== 'running';
   const openedColumn = opened && columns[opened.column];
-  const save = (name: string, parts: typeof csvParts) =>
-    download(name, parts(result, order ?? [...result.rows.keys()]));
+  const save = (name: string, parts: typeof csvParts) => download(name, parts(result, order ?? keptRows(result)));
   const actions = (
     <>
       {hasNumbers(source) && (
@@ -121,8 +120,8 @@ function RowOutput({ run }: { run: Run }) {
             [false, 'Rows'],
             [true, 'Chart'],
           ]}
-          value={asBars}
-          onChange={setAsBars}
+          value={asChart}
+          onChange={setAsChart}
         />
       )}
       <Button icon="download" kind="quiet" title="Export as CSV" onClick={() => save('result.csv', csvParts)}>
@@ -143,7 +142,8 @@ function RowOutput({ run }: { run: Run }) {
         icon="chart"
         kind="quiet"
         title="Column profiles"
-        pressed={withProfiles}
+        pressed={withProfiles && !asChart}
+        disabled={asChart}
         onClick={() => showsProfiles.set(!withProfiles)}
       />
     </>
@@ -152,12 +152,12 @@ function RowOutput({ run }: { run: Run }) {
     <>
       <Head run={run}>{hasEnded && actions}</Head>
       <div class="beside">
-        {asBars ? (
-          <Bars {...source} />
+        {asChart ? (
+          <ResultChart {...source} />
         ) : (
           <Grid {...source} sort={sort} onSort={hasEnded ? setSort : undefined} onOpen={setOpened} />
         )}
-        {withProfiles && hasEnded && source.rowCount > 1 && <Profiles {...source} />}
+        {withProfiles && !asChart && hasEnded && source.rowCount > 1 && <Profiles {...source} />}
       </div>
       {openedColumn && (
         <ValueDialog
@@ -175,12 +175,7 @@ function Outcome({ run }: { run: Run }) {
   return (
     <>
       <Head run={run} />
-      <Failure problem={problem}>
-        {failedAt && <Excerpt text={run.document} span={failedAt} />}
-        {problem?.code === '25001' && /^\s*(begin|start)\b/im.test(run.document) && (
-          <p>“Run all” runs a block from BEGIN to COMMIT.</p>
-        )}
-      </Failure>
+      <Failure problem={problem}>{failedAt && <Excerpt text={run.document} span={failedAt} />}</Failure>
       {state === 'running' && <Spinner />}
       {state === 'done' && <Empty icon="check" title={run.result.tag || 'Nothing to run'} />}
       {state === 'canceled' && (

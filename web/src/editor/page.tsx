@@ -1,26 +1,23 @@
 // The SQL editor: tabs, the text, and below it what the last run gave.
+import { closeCompletion } from '@codemirror/autocomplete';
 import type { EditorView } from '@codemirror/view';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { MODIFIER, oneLine } from '../lib/format';
+import { type MutableRef, useEffect, useRef, useState } from 'preact/hooks';
+import { MODIFIER } from '../lib/format';
 import { type Span, statementAt, statements } from '../lib/sql';
 import { persistent, useStore } from '../lib/store';
 import { Button } from '../ui/controls';
-import { Icon } from '../ui/icon';
-import { CodeEditor, showFailure } from './code';
+import { CodeEditor, insertName, showFailure } from './code';
+import { Explorer, showsExplorer } from './explorer';
 import { History } from './history';
 import { Output } from './output';
+import { runSpan, runText } from './run';
+import { SaveDialog } from './saved';
+import { LostSession, SessionBar } from './session_bar';
+import { TabStrip } from './tab_strip';
 import { Welcome } from './welcome';
-import { activeTab, closeTab, openTab, runSpan, setText, type Tab, tabs } from './workspace';
+import { activeTab, changeTab, type Tab, tabs } from './workspace';
 
 type Command = 'run' | 'runAll' | 'explain' | 'analyze';
-
-// A look at a plan must not change data, and ANALYZE executes the statement.
-const PREFIXES: Record<Command, string> = {
-  run: '',
-  runAll: '',
-  explain: 'explain (format json) ',
-  analyze: 'set transaction read only; explain (analyze, format json) ',
-};
 
 /** The editor's share of the height. */
 const split = persistent('localStorage', 'split', 0.36);
@@ -35,33 +32,11 @@ function spanFor(command: Command, view: EditorView): Span | undefined {
   return first && { from: from + first.from, to: from + first.to };
 }
 
-function commandOf(event: KeyboardEvent): Command | undefined {
+function commandOf(event: KeyboardEvent): Command | 'save' | undefined {
   if (!event.ctrlKey && !event.metaKey) return undefined;
   if (event.key === 'Enter') return event.shiftKey ? 'runAll' : 'run';
   if (event.key.toLowerCase() === 'e') return event.shiftKey ? 'analyze' : 'explain';
-  return undefined;
-}
-
-function titleOf({ text }: Tab): string {
-  const line = /\S.*/.exec(text)?.[0].replace(/^--\s*/, '');
-  return line ? oneLine(line, 28) : 'New query';
-}
-
-function TabStrip({ list, active }: { list: Tab[]; active: Tab }) {
-  return (
-    <div class="tab-strip">
-      {list.map((tab) => (
-        <div key={tab.id} class={`tab ${tab === active ? 'active' : ''}`}>
-          <button type="button" aria-current={tab === active} onClick={() => activeTab.set(tab.id)}>
-            {tab.run?.state === 'running' ? <span class="dot live" /> : <Icon name="editor" />}
-            {titleOf(tab)}
-          </button>
-          <Button icon="close" kind="quiet" title="Close tab" onClick={() => closeTab(tab.id)} />
-        </div>
-      ))}
-      <Button icon="plus" kind="quiet" title="New tab" onClick={() => openTab()} />
-    </div>
-  );
+  return event.key === 's' ? 'save' : undefined;
 }
 
 function Splitter({ share }: { share: number }) {
@@ -83,17 +58,31 @@ function Splitter({ share }: { share: number }) {
   );
 }
 
-function Workbench({ tab, list }: { tab: Tab; list: Tab[] }) {
-  const view = useRef<EditorView>();
+function Workbench({ tab, view }: { tab: Tab; view: MutableRef<EditorView | undefined> }) {
   const share = useStore(split);
   const [showsHistory, setShowsHistory] = useState(false);
-  const { run } = tab;
+  const [isSaving, setIsSaving] = useState(false);
+  const { run, session } = tab;
+  const state = useStore(session.state);
   const isRunning = run?.state === 'running';
+  const isLost = state.phase === 'lost';
 
+  /** The tab as it is now, which may be newer than what is drawn, if it can run something. */
+  const readyTab = () => tabs.value.find((other) => other.id === tab.id && other.run?.state !== 'running' && !isLost);
   const perform = (command: Command) => {
-    const span = view.current && spanFor(command, view.current);
-    const current = tabs.value.find(({ id }) => id === tab.id);
-    if (span && current && current.run?.state !== 'running') void runSpan(current, span, PREFIXES[command]);
+    const current = readyTab();
+    if (!view.current || !current) return;
+    const span = spanFor(command, view.current);
+    closeCompletion(view.current);
+    if (span) void runSpan(current, span, command === 'runAll' ? 'run' : command);
+  };
+  const finish = (command: string) => {
+    if (readyTab()) void runText(tab, command);
+    view.current?.focus();
+  };
+  const renew = () => {
+    session.renew();
+    view.current?.focus();
   };
 
   useEffect(() => {
@@ -103,29 +92,31 @@ function Workbench({ tab, list }: { tab: Tab; list: Tab[] }) {
 
   // In the capture phase, before the editor's own bindings.
   const onKeyDown = (event: KeyboardEvent) => {
+    if (isSaving) return;
     const command = commandOf(event);
     if (event.key === 'Escape' && isRunning) run.cancel();
     if (!command) return;
     event.preventDefault();
     event.stopPropagation();
-    perform(command);
+    if (command === 'save') setIsSaving(true);
+    else perform(command);
   };
 
   return (
     <div class="workbench" onKeyDownCapture={onKeyDown}>
-      <TabStrip list={list} active={tab} />
       <div class="bar">
         <Button
           icon={isRunning ? 'stop' : 'play'}
           kind="primary"
+          disabled={isLost}
           title={isRunning ? 'Escape' : `The selection, or the statement at the cursor (${MODIFIER}+Enter)`}
           onClick={isRunning ? run.cancel : () => perform('run')}
         >
           {isRunning ? 'Cancel' : 'Run'}
         </Button>
         <Button
-          title={`As one transaction (${MODIFIER}+Shift+Enter)`}
-          disabled={isRunning}
+          title={`The whole text (${MODIFIER}+Shift+Enter)`}
+          disabled={isRunning || isLost}
           onClick={() => perform('runAll')}
         >
           Run all
@@ -134,7 +125,7 @@ function Workbench({ tab, list }: { tab: Tab; list: Tab[] }) {
           icon="plan"
           kind="quiet"
           title={`The estimated plan (${MODIFIER}+E)`}
-          disabled={isRunning}
+          disabled={isRunning || isLost}
           onClick={() => perform('explain')}
         >
           Explain
@@ -143,25 +134,39 @@ function Workbench({ tab, list }: { tab: Tab; list: Tab[] }) {
           icon="pulse"
           kind="quiet"
           title={`Runs the statement read-only and shows its actual rows and times (${MODIFIER}+Shift+E)`}
-          disabled={isRunning}
+          disabled={isRunning || isLost}
           onClick={() => perform('analyze')}
         >
           Analyze
         </Button>
         <div class="actions">
+          <Button
+            icon="bookmark"
+            kind="quiet"
+            title={`Save the query (${MODIFIER}+S)`}
+            onClick={() => setIsSaving(true)}
+          >
+            Save
+          </Button>
           <Button icon="clock" kind="quiet" pressed={showsHistory} onClick={() => setShowsHistory(!showsHistory)}>
             History
           </Button>
         </div>
       </div>
+      {isLost ? (
+        <LostSession state={state} onRenew={renew} />
+      ) : (
+        <SessionBar state={state} isRunning={isRunning} onFinish={finish} />
+      )}
       <div class="beside">
         <div class="stack" style={{ gridTemplateRows: `minmax(0, ${share}fr) auto minmax(0, ${1 - share}fr)` }}>
-          <CodeEditor text={tab.text} view={view} onChange={(text) => setText(tab.id, text)} />
+          <CodeEditor text={tab.text} view={view} session={session} onChange={(text) => changeTab(tab.id, { text })} />
           <Splitter share={share} />
           {run ? <Output key={run.startedAt} run={run} /> : <Welcome />}
         </div>
         {showsHistory && <History />}
       </div>
+      {isSaving && <SaveDialog tab={tab} onClose={() => setIsSaving(false)} />}
     </div>
   );
 }
@@ -170,5 +175,16 @@ export function EditorPage() {
   const list = useStore(tabs);
   const active = useStore(activeTab);
   const tab = list.find(({ id }) => id === active);
-  return tab ? <Workbench key={tab.id} tab={tab} list={list} /> : null;
+  const view = useRef<EditorView>();
+  const withExplorer = useStore(showsExplorer);
+  if (!tab) return null;
+  return (
+    <>
+      <TabStrip list={list} active={tab} />
+      <div class="beside">
+        {withExplorer && <Explorer onInsert={(sql) => view.current && insertName(view.current, sql)} />}
+        <Workbench key={tab.id} tab={tab} view={view} />
+      </div>
+    </>
+  );
 }

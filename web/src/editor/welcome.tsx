@@ -2,7 +2,8 @@
 import { MODIFIER } from '../lib/format';
 import { Icon, type IconName } from '../ui/icon';
 import { Empty } from '../ui/layout';
-import { openTab, runSpan } from './workspace';
+import { runText } from './run';
+import { openTab } from './workspace';
 
 const EXAMPLES: { icon: IconName; title: string; note: string; text: string }[] = [
   {
@@ -38,7 +39,7 @@ limit 20;`,
 ];
 
 export function Welcome() {
-  const start = (text: string) => void runSpan(openTab(`-- ${text}`), { from: 0, to: text.length + 3 });
+  const start = (text: string) => void runText(openTab(text), text);
   return (
     <div class="output">
       <Empty
@@ -52,7 +53,7 @@ export function Welcome() {
       >
         <div class="examples">
           {EXAMPLES.map(({ icon, title, note, text }) => (
-            <button key={title} type="button" onClick={() => start(`${title}\n${text}`)}>
+            <button key={title} type="button" onClick={() => start(`-- ${title}\n${text}`)}>
               <Icon name={icon} />
               <b>{title}</b>
               <span class="muted">{note}</span>

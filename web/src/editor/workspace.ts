@@ -1,30 +1,26 @@
-// The editor's tabs, their runs and the history. They outlive the page, so a statement runs on while the user looks at
-// another one.
-import { reloadCatalog } from '../api/catalog';
-import { login, problemOf, stream } from '../api/client';
-import { type Problem, Result } from '../api/result';
-import { holdsPassword, type Span, spanOfPosition } from '../lib/sql';
+// The editor's tabs with their sessions, and the history. They outlive the page, so a statement runs on while the user
+// looks at another one.
+import { login, loginEnd } from '../api/client';
+import { holdsPassword } from '../lib/sql';
 import { load, save, Store } from '../lib/store';
 import { navigate } from '../shell/router';
-
-export interface Run {
-  /** The whole text of the tab when the run began. */
-  document: string;
-  state: 'running' | 'done' | 'failed' | 'canceled';
-  startedAt: number;
-  elapsedMs: number;
-  result: Result;
-  notices: string[];
-  problem?: Problem;
-  /** Where in `document` the error is. */
-  failedAt?: Span;
-  cancel: () => void;
-}
+import type { Run } from './run';
+import { Session, type SessionState } from './session';
 
 export interface Tab {
   id: number;
   text: string;
+  /** Of the saved query that it shows. */
+  name?: string;
+  session: Session;
   run?: Run;
+}
+
+/** What is stored beside the text of a tab. */
+interface TabDetails {
+  name?: string;
+  isActive?: boolean;
+  state?: SessionState;
 }
 
 export interface HistoryEntry {
@@ -38,96 +34,110 @@ export interface HistoryEntry {
 
 const HISTORY_ENTRIES_MAX = 200;
 const HISTORY_CHARS_MAX = 10_000;
-const REDRAW_MS = 100;
+const PAGE_LEFT = { message: 'The page was reloaded or closed, or the session belongs to another window.' };
 
 export const tabs = new Store<Tab[]>([]);
 export const activeTab = new Store(0);
 export const history = new Store<HistoryEntry[]>([]);
 
 let owner: string | undefined;
+let database: string | undefined;
 let lastId = 0;
 
-/** Each role has its own tabs and history. */
+function newTab(text: string, { name, state }: TabDetails = {}): Tab {
+  const session = new Session(state?.phase === 'open' ? { ...state, phase: 'lost', reason: PAGE_LEFT } : state);
+  session.state.subscribe(storeTabs);
+  return { id: ++lastId, text, name, session };
+}
+
+function endSession({ session, run }: Tab, why: string): void {
+  session.end(why);
+  run?.cancel();
+}
+
+function loadTabs(user: string): void {
+  const texts = load<string[]>('localStorage', `tabs.${user}`, []);
+  const details = load<TabDetails[]>('localStorage', `tabDetails.${user}`, []);
+  const list = (texts.length > 0 ? texts : ['']).map((text, i) => newTab(text, details[i]));
+  tabs.set(list);
+  activeTab.set((list.find((_, i) => details[i]?.isActive) ?? list[0])?.id ?? 0);
+}
+
+function storeTabs(): void {
+  const list = tabs.value.filter(({ text }) => !holdsPassword(text));
+  const texts = list.map(({ text }) => text);
+  const details = list.map(({ id, name, session, run }): TabDetails => {
+    const state = { wasRunning: run?.state === 'running', ...session.state.value };
+    return { name, isActive: id === activeTab.value, state };
+  });
+  if (save('localStorage', `tabs.${owner ?? ''}`, texts)) save('localStorage', `tabDetails.${owner ?? ''}`, details);
+}
+
+/** Each role has its own tabs and history, and a session ends with its login. */
 function followLogin(): void {
-  if (login.value?.user === owner) return;
-  for (const tab of tabs.value) tab.run?.cancel();
-  owner = login.value?.user;
-  const texts = owner === undefined ? [] : load<string[]>('localStorage', `tabs.${owner}`, []);
-  tabs.set((texts.length > 0 ? texts : ['']).map((text) => ({ id: ++lastId, text })));
-  activeTab.set(tabs.value[0]?.id ?? 0);
+  const next = login.value;
+  if (next?.user === owner && next?.database === database) return;
+  const why = loginEnd.value ? 'The login has expired or was revoked.' : 'You have signed out.';
+  for (const tab of tabs.value) endSession(tab, next ? `You have left the database ${database ?? ''}.` : why);
+  database = next?.database;
+  if (next?.user === owner) return;
+  owner = next?.user;
+  if (owner === undefined) tabs.set([]);
+  else loadTabs(owner);
   history.set(owner === undefined ? [] : load('localStorage', `history.${owner}`, []));
 }
 
 followLogin();
 login.subscribe(followLogin);
-
-function setTabs(list: Tab[]): void {
-  tabs.set(list);
-  const texts = list.map(({ text }) => text).filter((text) => !holdsPassword(text));
-  save('localStorage', `tabs.${owner ?? ''}`, texts);
-}
+addEventListener('beforeunload', (event) => {
+  if (tabs.value.some(({ session }) => session.inTransaction)) event.preventDefault();
+});
+// A browser may keep a page that was left, with its sockets, for its Back button.
+addEventListener('pagehide', () => tabs.value.forEach((tab) => endSession(tab, 'The page was reloaded or closed.')));
 
 export function setHistory(entries: HistoryEntry[]): void {
   history.set(entries.slice(0, HISTORY_ENTRIES_MAX));
   save('localStorage', `history.${owner ?? ''}`, history.value);
 }
 
-export function setText(id: number, text: string): void {
-  setTabs(tabs.value.map((tab) => (tab.id === id ? { ...tab, text } : tab)));
+export function changeTab(id: number, change: Partial<Pick<Tab, 'text' | 'name'>>): void {
+  tabs.set(tabs.value.map((tab) => (tab.id === id ? { ...tab, ...change } : tab)));
+  storeTabs();
 }
 
-/** A text takes the place of an empty tab. */
-export function openTab(text = ''): Tab {
-  const tab = { id: ++lastId, text };
-  setTabs([...tabs.value.filter((other) => text === '' || other.text !== '' || other.run), tab]);
-  activeTab.set(tab.id);
+export function setRun(id: number, run: Run): void {
+  const before = tabs.value.find((tab) => tab.id === id);
+  tabs.set(tabs.value.map((tab) => (tab === before ? { ...tab, run } : tab)));
+  if (before && before.run?.state !== run.state) storeTabs();
+}
+
+export function selectTab(id: number): void {
+  activeTab.set(id);
+  storeTabs();
+}
+
+/** A text takes the place of an empty tab that has run nothing. */
+export function openTab(text = '', name?: string): Tab {
+  const tab = newTab(text, { name });
+  tabs.set([...tabs.value.filter((other) => text === '' || other.text !== '' || other.run), tab]);
+  selectTab(tab.id);
   navigate('editor');
   return tab;
 }
 
-export function closeTab(id: number): void {
-  const at = tabs.value.findIndex((tab) => tab.id === id);
-  tabs.value[at]?.run?.cancel();
-  setTabs(tabs.value.filter((tab) => tab.id !== id));
+export function closeTab(tab: Tab): void {
+  const at = tabs.value.findIndex(({ id }) => id === tab.id);
+  endSession(tab, 'The tab was closed.');
+  tabs.set(tabs.value.filter(({ id }) => id !== tab.id));
   const neighbour = tabs.value[Math.max(0, at - 1)];
-  if (!neighbour) openTab();
-  else if (activeTab.value === id) activeTab.set(neighbour.id);
+  if (neighbour) selectTab(activeTab.value === tab.id ? neighbour.id : activeTab.value);
+  else openTab();
 }
 
-function remember(text: string, database: string, run: Run): void {
+export function remember(text: string, database: string, run: Run): void {
   if (holdsPassword(text) || text.length > HISTORY_CHARS_MAX) return;
   const outcome = run.problem?.code ?? (run.state === 'done' ? run.result.tag : run.state);
   const entry = { text, database, time: Date.now(), elapsedMs: run.elapsedMs, outcome, failed: run.state !== 'done' };
   const stored = load('localStorage', `history.${owner ?? ''}`, history.value); // with those of other windows
   setHistory([entry, ...stored.filter((other) => other.text !== text)]);
-}
-
-/** Runs `prefix` and a part of the tab's text. `prefix` is ASCII. */
-export async function runSpan({ id, text: document }: Tab, span: Span, prefix = ''): Promise<void> {
-  const { user, database = '' } = login.value ?? {};
-  const text = document.slice(span.from, span.to);
-  const controller = new AbortController();
-  const startedAt = performance.now();
-  const cancel = () => controller.abort();
-  let run: Run = { document, state: 'running', startedAt, elapsedMs: 0, result: new Result(), notices: [], cancel };
-  const publish = (change: Partial<Run>) => {
-    run = { ...run, ...change, elapsedMs: performance.now() - startedAt };
-    tabs.set(tabs.value.map((tab) => (tab.id === id ? { ...tab, run } : tab)));
-  };
-
-  publish({});
-  const ticker = setInterval(() => publish({}), REDRAW_MS);
-  try {
-    await stream(prefix + text, run.result, controller.signal, (notices) => publish({ notices }));
-    publish({ state: 'done' });
-  } catch (error) {
-    const problem = problemOf(error);
-    const at = problem.position === undefined ? undefined : spanOfPosition(text, problem.position - prefix.length);
-    const failedAt = at && { from: span.from + at.from, to: span.from + at.to };
-    publish(controller.signal.aborted ? { state: 'canceled' } : { state: 'failed', problem, failedAt });
-  }
-  clearInterval(ticker);
-  if (user !== owner) return;
-  if (prefix === '') remember(text, database, run);
-  if (run.state === 'done' && /\b(create|alter|drop|grant|revoke)\b/i.test(text)) await reloadCatalog();
 }

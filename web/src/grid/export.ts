@@ -1,5 +1,7 @@
 // A result as a file.
-import { type Cell, type Result, splitRow } from '../api/result';
+import type { Result } from '../api/reply';
+import type { Cell } from '../api/result';
+import { arrayElements, type Elements } from './literals';
 import { kindOf } from './values';
 
 /** As COPY writes CSV: NULL is nothing, and an empty string has quotes. */
@@ -47,11 +49,24 @@ export function spreadsheetParts(result: Result, order: number[]): string[] {
   return ['\ufeff', header, ...order.map((row) => line(result.cells(row).map(marked)))];
 }
 
+/** As to_json writes a value, except that a row stays text. */
+function jsonOf(value: Cell | Elements, type: string): string {
+  if (value === null) return 'null';
+  if (Array.isArray(value)) return `[${value.map((element) => jsonOf(element, type)).join()}]`;
+  if (type.endsWith('[]')) return jsonOf(arrayElements(value, type === 'box[]' ? ';' : ','), type.slice(0, -2));
+  const kind = kindOf(type);
+  if (type === 'json' || type === 'jsonb' || (kind === 'number' && type !== 'oid' && /\d$/.test(value))) return value;
+  if (kind === 'boolean') return String(value.startsWith('t'));
+  if (kind !== 'time') return JSON.stringify(value);
+  return JSON.stringify(value.replace(/^([\d-]+) (?=\d)/, '$1T').replace(/T[\d:.]+[+-]\d\d(?!:)/, '$&:00'));
+}
+
 /** An array of objects. The values are the server's own text, so numbers keep every digit. */
 export function jsonParts(result: Result, order: number[]): string[] {
   const keys = distinctNames(result.columns.map(({ name }) => name)).map((name) => JSON.stringify(name));
+  const types = result.columns.map(({ type }) => type);
   const object = (row: number, n: number) => {
-    const members = splitRow(result.rows[row] ?? '[]').map((json, i) => `${keys[i] ?? ''}:${json}`);
+    const members = result.cells(row).map((cell, i) => `${keys[i] ?? ''}:${jsonOf(cell, types[i] ?? '')}`);
     return `${n === 0 ? '' : ','}\n{${members.join(',')}}`;
   };
   return ['[', ...order.map(object), '\n]\n'];

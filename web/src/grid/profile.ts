@@ -1,6 +1,7 @@
 // What a column holds, in a few figures.
 import type { Cell } from '../api/result';
-import { magnitude, sortOrder, type ValueKind } from './values';
+import { sortOrder, type ValueType } from './order';
+import { magnitudeFor } from './values';
 
 export interface Profile {
   nullShare: number;
@@ -30,7 +31,7 @@ function histogramOf(sortedPlaces: number[], isWhole: boolean): number[] {
   return counts;
 }
 
-export function profileOf(kind: ValueKind, cells: Cell[]): Profile {
+export function profileOf(type: ValueType, cells: Cell[]): Profile {
   const values = cells.filter((cell) => cell !== null);
   const frequency = new Map<string, number>();
   for (const value of values) frequency.set(value, (frequency.get(value) ?? 0) + 1);
@@ -40,9 +41,10 @@ export function profileOf(kind: ValueKind, cells: Cell[]): Profile {
     distinct: frequency.size,
     top: top.map(([value, n]) => ({ value, share: n / cells.length })),
   };
-  if ((kind !== 'number' && kind !== 'time') || frequency.size <= TOP_VALUES) return profile;
-  const sorted = sortOrder(kind, values, false).map((i) => values[i] ?? '');
-  const places = sorted.map((value) => magnitude(kind, value)).filter((place) => Math.abs(place) < 1e300);
+  const magnitude = magnitudeFor(type);
+  if (!magnitude || frequency.size <= TOP_VALUES) return profile;
+  const sorted = sortOrder(type, values, false).map((i) => values[i] ?? '');
+  const places = sorted.map(magnitude).filter((place) => Math.abs(place) < 1e300);
   const histogram = histogramOf(places, places.every(Number.isInteger));
   return { ...profile, min: sorted[0], max: sorted.at(-1), median: sorted[(sorted.length - 1) >> 1], histogram };
 }

@@ -5,7 +5,6 @@ import { count, oneLine, percent, plural } from '../lib/format';
 import { Meter, Spinner } from '../ui/layout';
 import type { Source } from './grid';
 import { type Profile, profileOf, sampleRows } from './profile';
-import { kindOf } from './values';
 
 const SAMPLED_CELLS_MAX = 200_000;
 
@@ -62,7 +61,7 @@ export function Profiles({ columns, rowCount, cells }: Source) {
   useEffect(() => {
     const rows = sampleRows(rowCount, size).map(cells);
     const valuesOf = (column: number) => rows.map((row) => row[column] ?? null);
-    setProfiles(columns.map(({ type }, i) => profileOf(kindOf(type), valuesOf(i))));
+    setProfiles(columns.map((column, i) => profileOf(column, valuesOf(i))));
   }, [columns, rowCount]);
   return (
     <aside class="side profiles" aria-label="Column profiles">

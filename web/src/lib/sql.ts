@@ -71,15 +71,54 @@ export interface Span {
   to: number;
 }
 
+/**
+ * Follows the tokens of a statement. The grammar has semicolons within one in two places: between the parentheses of a
+ * rule, and in the BEGIN ATOMIC body of a routine. Elsewhere an open parenthesis does not swallow what follows.
+ */
+class Nesting {
+  private created = '';
+  private previous = '';
+  private parentheses = 0;
+  private inBody = false;
+
+  get isOpen(): boolean {
+    return this.inBody || (this.created === 'rule' && this.parentheses > 0);
+  }
+
+  /** Takes the next token, in lower case. */
+  take(token: string): void {
+    const { previous } = this;
+    const mayBeginBody = this.parentheses === 0 && (this.created === 'function' || this.created === 'procedure');
+    this.previous = token;
+    if (previous === 'create' && (token === 'or' || token === 'replace')) this.previous = previous;
+    else if (previous === 'create') this.created ||= token;
+    if (token === '(') this.parentheses++;
+    else if (token === ')') this.parentheses--;
+    else if (token === 'atomic' && previous === 'begin' && mayBeginBody && !this.inBody) {
+      this.inBody = true;
+      this.previous = ';';
+    } else if (token === 'end' && previous === ';') {
+      this.inBody = false; // The END of a CASE, or a column of that name, never stands where a statement would begin.
+    }
+  }
+}
+
 /** Each statement from its first token to its last, without the semicolon. */
 export function statements(text: string): Span[] {
   const spans: Span[] = [];
-  let open: Span | undefined;
+  let open: { span: Span; nesting: Nesting } | undefined;
   for (const { kind, from, to } of tokens(text)) {
-    if (kind === 'sign' && text[from] === ';') open = undefined;
-    else if (kind === 'space' || kind === 'comment') continue;
-    else if (open) open.to = to;
-    else spans.push((open = { from, to }));
+    if (kind === 'space' || kind === 'comment') continue;
+    if (text[from] === ';' && !open?.nesting.isOpen) {
+      open = undefined;
+      continue;
+    }
+    if (!open) {
+      open = { span: { from, to }, nesting: new Nesting() };
+      spans.push(open.span);
+    }
+    open.span.to = to;
+    open.nesting.take(kind === 'word' || kind === 'sign' ? text.slice(from, to).toLowerCase() : '');
   }
   return spans;
 }

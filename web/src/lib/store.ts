@@ -39,11 +39,13 @@ export function load<T>(area: Area, key: string, fallback: T): T {
   }
 }
 
-export function save(area: Area, key: string, value: unknown): void {
+/** Returns whether the browser has taken it. */
+export function save(area: Area, key: string, value: unknown): boolean {
   try {
     window[area].setItem(`rustdb.${key}`, JSON.stringify(value));
+    return true;
   } catch {
-    // See load.
+    return false;
   }
 }
 

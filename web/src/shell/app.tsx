@@ -4,13 +4,14 @@ import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
 import { reloadCatalog } from '../api/catalog';
 import { type Login, login, problemOf, signOut, switchDatabase } from '../api/client';
 import { useRows } from '../api/hooks';
+import { ConfirmEnd, confirmEnd } from '../editor/confirm';
 import { MODIFIER } from '../lib/format';
 import { useStore } from '../lib/store';
 import { collectMetrics } from '../monitor/metrics';
 import { Button } from '../ui/controls';
 import { Icon, Logo } from '../ui/icon';
 import { Failure, Page } from '../ui/layout';
-import { Toast, toastError } from '../ui/toast';
+import { Toast } from '../ui/toast';
 import { PAGES } from './pages';
 import { Palette, Shortcuts } from './palette';
 import { href, navigate, route } from './router';
@@ -25,7 +26,7 @@ function DatabaseSwitcher({ current, names, onOpen }: { current: string; names: 
   const choose = (select: HTMLSelectElement) => {
     const chosen = select.value;
     select.value = current; // until the server has let the user in
-    switchDatabase(chosen).catch(toastError);
+    confirmEnd('Change the database', () => switchDatabase(chosen));
   };
   return (
     <label class="database">
@@ -109,7 +110,7 @@ function Shell({ user, database }: Login) {
             title={isDark ? 'Light theme' : 'Dark theme'}
             onClick={toggleTheme}
           />
-          <Button icon="leave" kind="quiet" title="Sign out" onClick={() => void signOut().catch(toastError)} />
+          <Button icon="leave" kind="quiet" title="Sign out" onClick={() => confirmEnd('Sign out', signOut)} />
         </footer>
       </div>
       <main>
@@ -126,6 +127,7 @@ export function App() {
   return (
     <>
       {current ? <Shell {...current} /> : <SignIn />}
+      <ConfirmEnd />
       <Toast />
     </>
   );

@@ -1,14 +1,14 @@
 // The list that reaches every page, table and database from the keyboard, and the list of shortcuts.
 import { useState } from 'preact/hooks';
 import { catalog, KIND_NAMES } from '../api/catalog';
-import { switchDatabase } from '../api/client';
+import { login, switchDatabase } from '../api/client';
+import { confirmEnd } from '../editor/confirm';
 import { openTab } from '../editor/workspace';
 import { MODIFIER, oneLine } from '../lib/format';
 import { useStore } from '../lib/store';
 import { matches, Search } from '../ui/controls';
 import { Dialog, Modal } from '../ui/dialog';
 import { Icon, type IconName } from '../ui/icon';
-import { toastError } from '../ui/toast';
 import { PAGES } from './pages';
 import { navigate } from './router';
 import { toggleTheme } from './theme';
@@ -30,7 +30,7 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
     relations
       .filter(({ isSystem }) => isSystem === ofSystem)
       .map(({ schema, name, kind }): Entry => ({
-        icon: kind === 'r' ? 'table' : 'view',
+        icon: kind === 'v' || kind === 'm' ? 'view' : 'table',
         title: name,
         note: `${KIND_NAMES[kind]} in ${schema}`,
         act: () => navigate('schema', schema, name),
@@ -44,7 +44,9 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
       icon: 'database',
       title,
       note: 'database',
-      act: () => void switchDatabase(title).catch(toastError),
+      act: () => {
+        if (title !== login.value?.database) confirmEnd('Change the database', () => switchDatabase(title));
+      },
     })),
     ...(filter.length > 2 ? relationEntries(true) : []),
   ];
@@ -102,7 +104,9 @@ const SHORTCUTS: [string, ...string[]][] = [
   ['Show the estimated plan', MODIFIER, 'E'],
   ['Show the plan with actual rows', MODIFIER, 'Shift', 'E'],
   ['Cancel the running statement', 'Esc'],
-  ['Complete a name', 'Ctrl', 'Space'],
+  ['Save the query', MODIFIER, 'S'],
+  ['Suggest names', 'Ctrl', 'Space'],
+  ['Take the suggestion', 'Tab'],
   ['Comment lines out', MODIFIER, '/'],
   ['Select cells in a grid', 'Shift', 'Arrows'],
   ['Copy the selected cells', MODIFIER, 'C'],

@@ -1,0 +1,133 @@
+// What the server answers to a query of a session, collected while it arrives.
+//
+// A row stays in the bytes that brought it and is decoded when somebody looks at it. That costs little more memory than
+// the answer has bytes, and no number is rounded.
+import { type Field, Message } from './protocol';
+import type { Cell, Column, Problem } from './result';
+
+const BOOLEAN = 16;
+const TEXT = 25;
+const NOTICES_MAX = 1000;
+
+/** The types whose names need no request. */
+export const COMMON_TYPES: Record<number, string | undefined> = {
+  [BOOLEAN]: 'boolean',
+  19: 'name',
+  20: 'bigint',
+  21: 'smallint',
+  23: 'integer',
+  [TEXT]: 'text',
+  114: 'json',
+  700: 'real',
+  701: 'double precision',
+  1043: 'character varying',
+  1082: 'date',
+  1114: 'timestamp without time zone',
+  1184: 'timestamp with time zone',
+  1186: 'interval',
+  1700: 'numeric',
+  2950: 'uuid',
+  3802: 'jsonb',
+};
+
+/** Of one statement. */
+export class Result {
+  columns: Column[];
+  /** More than keptCount when the limits were reached: further rows are counted and dropped. */
+  rowCount = 0;
+  tag = '';
+
+  private readonly buffers: Uint8Array[] = [];
+  private readonly starts: number[] = [];
+  private keptBytes = 0;
+
+  constructor(
+    readonly fields: Field[] = [],
+    private readonly rowsMax = 2_000_000,
+    private readonly bytesMax = 400_000_000,
+  ) {
+    this.columns = fields.map(({ name, oid, isBinary }) => ({
+      name,
+      type: isBinary ? 'bytea' : (COMMON_TYPES[oid] ?? `type ${oid}`),
+    }));
+  }
+
+  get keptCount(): number {
+    return this.starts.length;
+  }
+
+  /** Takes a DataRow or a CopyData. */
+  add({ bytes, start, end }: Message): void {
+    this.rowCount++;
+    if (this.keptCount >= this.rowsMax || this.keptBytes >= this.bytesMax) return;
+    this.buffers.push(bytes);
+    this.starts.push(start);
+    this.keptBytes += end - start;
+  }
+
+  /** The values of a row, by default in all columns. */
+  cells(row: number, from = 0, to = this.fields.length): Cell[] {
+    const bytes = this.buffers[row];
+    if (!bytes) return [];
+    const message = new Message(bytes, this.starts[row] ?? 0);
+    if (message.type === 'd') return this.fields.map(({ isBinary }) => message.line(isBinary));
+    message.integer(2); // the number of values
+    for (let i = 0; i < from; i++) message.skipValue();
+    return this.fields.slice(from, to).map(({ oid, isBinary }) => {
+      const value = message.value(isBinary);
+      return oid === BOOLEAN && !isBinary && value !== null ? String(value === 't') : value;
+    });
+  }
+}
+
+export class Reply {
+  /** Of the last statement so far. */
+  result = new Result();
+  problem?: Problem;
+  private readonly kept: string[] = [];
+  private dropped = 0;
+
+  get notices(): string[] {
+    return this.dropped > 0 ? [...this.kept, `… and ${this.dropped} more`] : this.kept;
+  }
+
+  take(message: Message): void {
+    switch (message.type) {
+      case 'T': // RowDescription
+        this.result = new Result(message.fields());
+        break;
+      case 'H': // CopyOutResponse
+        this.result = new Result([{ name: 'line', oid: TEXT, modifier: -1, isBinary: message.integer(1) === 1 }]);
+        break;
+      case 'D': // DataRow
+      case 'd': // CopyData
+        this.result.add(message);
+        break;
+      case 'C': // CommandComplete
+        if (this.result.tag !== '') this.result = new Result();
+        this.result.tag = message.string();
+        break;
+      case 'N': // NoticeResponse
+        this.note(noticeText(message));
+        break;
+      case 'A': // NotificationResponse
+        this.note(`NOTIFY from session ${message.integer(4)} on "${message.string()}": ${message.string()}`);
+        break;
+    }
+  }
+
+  fail(problem: Problem): void {
+    this.problem = problem;
+    if (this.result.tag !== '') this.result = new Result(); // it was that of an earlier statement
+  }
+
+  private note(text: string): void {
+    if (this.kept.length < NOTICES_MAX) this.kept.push(text);
+    else this.dropped++;
+  }
+}
+
+function noticeText(notice: Message): string {
+  const { severity, message, detail, hint } = notice.problem();
+  return [`${severity}: ${message}`, detail && `DETAIL: ${detail}`, hint && `HINT: ${hint}`].filter(Boolean).join('\n');
+}

@@ -1,0 +1,144 @@
+// The server session of a tab.
+//
+//   new --first run--> open --any end--> lost --the user goes on--> new
+//
+// A lost session runs nothing, because the tab's text may rely on a SET or a BEGIN that went with it. What the tab shows
+// of a session is what the server reports by itself: no statement is sent to find it out.
+import { login, problemOf, select, ServerError } from '../api/client';
+import { Connection, type Transaction } from '../api/connection';
+import type { Reply } from '../api/reply';
+import type { Problem } from '../api/result';
+import { Store } from '../lib/store';
+
+export interface SessionState {
+  phase: 'new' | 'open' | 'lost';
+  /** In a lost session, these are as they last were. */
+  transaction: Transaction;
+  pid?: number;
+  role?: string;
+  searchPath?: string;
+  /** Why it was lost, and whether a statement had no answer yet. */
+  reason?: Problem;
+  wasRunning?: boolean;
+}
+
+const NEW: SessionState = { phase: 'new', transaction: 'none' };
+const MINUTE_MS = 60_000;
+/** The server ignores a cancel request that overtakes its statement. */
+const CANCEL_AGAIN_MS = 1000;
+
+/** The server enforces these, so they hold while the browser sleeps. Each is in its setting's unit. */
+const LIMITS = {
+  idle_in_transaction_session_timeout: 10 * MINUTE_MS,
+  idle_session_timeout: 60 * MINUTE_MS,
+  tcp_user_timeout: 10 * MINUTE_MS,
+  tcp_keepalives_idle: 60,
+  client_connection_check_interval: 1000,
+};
+
+/** A stricter limit of the server, the database or the role stays. */
+const STRICTEST_LIMITS = `
+  select name, least(nullif(setting::int, 0), value::int)::text as value
+  from pg_settings join json_each_text($1::json) on key = name`;
+
+/** What surrounds a statement that must leave no trace. In a failed transaction it cannot run at all. */
+const ROLLED_BACK: Record<Transaction, [before: string, after: string]> = {
+  none: ['begin', 'rollback'],
+  open: ['savepoint console_plan', 'rollback to console_plan; release console_plan'],
+  failed: ['', ''],
+};
+
+export interface Request {
+  text: string;
+  /** Neither its effects nor its error reach the user's transaction. */
+  isRolledBack: boolean;
+  /** Aborting it cancels the statement, and keeps the session. */
+  signal: AbortSignal;
+  onStart: (reply: Reply) => void;
+}
+
+export class Session {
+  readonly state: Store<SessionState>;
+  private connection?: Connection;
+  private isRunning = false;
+
+  constructor(state = NEW) {
+    this.state = new Store(state);
+  }
+
+  get inTransaction(): boolean {
+    return this.state.value.phase === 'open' && this.state.value.transaction !== 'none';
+  }
+
+  get dateStyle(): string | undefined {
+    return this.connection?.settings.get('DateStyle');
+  }
+
+  /** One at a time. Throws the statement's error, or the signal's reason if the statement was never sent. */
+  async run(request: Request): Promise<void> {
+    const { reason } = this.state.value;
+    if (reason) throw new ServerError(reason);
+    const connection = this.connection ?? (await this.connect(request.signal));
+    const [before, after] = request.isRolledBack ? ROLLED_BACK[connection.transaction] : [];
+    try {
+      if (before) await connection.query(before);
+      await this.send(connection, request).finally(async () => {
+        if (after) await connection.query(after).catch((error: unknown) => connection.close(problemOf(error)));
+      });
+    } finally {
+      this.show(connection);
+    }
+  }
+
+  end(message: string): void {
+    this.connection?.close({ message });
+  }
+
+  /** The user has seen the loss, and goes on. */
+  renew(): void {
+    if (this.state.value.phase === 'lost') this.state.set(NEW);
+  }
+
+  private async connect(signal: AbortSignal): Promise<Connection> {
+    const limits = await select<{ name: string; value: string }>(STRICTEST_LIMITS, [JSON.stringify(LIMITS)], signal);
+    signal.throwIfAborted();
+    if (!login.value) throw new Error('Sign in again.');
+    const settings = { ...Object.fromEntries(limits.map((row) => [row.name, row.value])), application_name: 'console' };
+    const connection = (this.connection = new Connection(login.value, settings, (reason) => this.lose(reason)));
+    const giveUp = () => connection.close({ message: 'Canceled.', code: '57014' });
+    signal.addEventListener('abort', giveUp);
+    await connection.ready.finally(() => signal.removeEventListener('abort', giveUp));
+    this.show(connection);
+    return connection;
+  }
+
+  private async send(connection: Connection, { text, signal, onStart }: Request): Promise<void> {
+    signal.throwIfAborted();
+    let timer: number | undefined;
+    const cancel = () => {
+      connection.cancel();
+      timer = window.setTimeout(cancel, CANCEL_AGAIN_MS);
+    };
+    signal.addEventListener('abort', cancel);
+    this.isRunning = true;
+    try {
+      await connection.query(text, onStart);
+    } finally {
+      this.isRunning = false;
+      signal.removeEventListener('abort', cancel);
+      clearTimeout(timer);
+    }
+  }
+
+  private show({ ended, pid, transaction, settings }: Connection): void {
+    const role = settings.get(settings.get('role') === 'none' ? 'session_authorization' : 'role');
+    if (!ended) this.state.set({ phase: 'open', pid, transaction, role, searchPath: settings.get('search_path') });
+  }
+
+  /** A session whose login has failed had nothing to lose. */
+  private lose(reason: Problem): void {
+    const last = this.state.value;
+    this.connection = undefined;
+    if (last.phase === 'open') this.state.set({ ...last, phase: 'lost', reason, wasRunning: this.isRunning });
+  }
+}
