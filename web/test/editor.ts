@@ -113,6 +113,7 @@ editorTest('Enter only begins a line, and Tab completes', '', async (page) => {
   assert.equal(await editorText(page), `select 1 o${rest}t`);
   await run(page, 'create function one() returns int begin atomic\nselect case when true then 1 end;\nend;');
   assert.deepEqual(await sql('select one()'), [[1]]);
+  await sql('drop function one');
 });
 
 editorTest(
@@ -127,6 +128,7 @@ editorTest(
     await page.getByRole('columnheader').first().click();
     const expected = await sql('select to_json(typed) from typed order by size');
     assert.deepEqual(JSON.parse(await exported(page, 'JSON')), expected.flat());
+    await sql('drop type size cascade');
   },
 );
 
@@ -148,6 +150,7 @@ editorTest(
     await page.getByLabel('Series').selectOption('by kind');
     assert.deepEqual(await footer.locator('b').allTextContents(), [` ${ODD.shown}`, ' a']);
     await topLeft(`n 1 · kind ${ODD.shown} · ${ODD.shown} 1`);
+    await sql('drop view plotted');
   },
 );
 

@@ -1,4 +1,5 @@
 // One session of the server: PostgreSQL's protocol through the WebSocket /v2. It never reconnects.
+// It sends no heartbeat either, since any frame restarts the server's idle timeouts.
 import { type Login, ServerError } from './client';
 import { cancelRequest, encode, type Message, MessageReader, startupMessage } from './protocol';
 import { Reply } from './reply';
@@ -8,8 +9,6 @@ export type Transaction = 'none' | 'open' | 'failed';
 
 const TRANSACTIONS: Record<string, Transaction | undefined> = { I: 'none', T: 'open', E: 'failed' };
 const CLEARTEXT_PASSWORD = 3;
-/** An empty frame keeps a proxy from closing the connection, and reveals a dead one. The session stays idle. */
-const HEARTBEAT_MS = 25_000;
 
 const NO_WEBSOCKET: Problem = {
   message: 'The editor could not open a WebSocket to the server.',
@@ -34,7 +33,6 @@ export class Connection {
   readonly ready: Promise<void>;
 
   private readonly socket: WebSocket;
-  private readonly heartbeat: number;
   private secret = 0;
   /** Between queries it collects notifications, which the next query then shows. */
   private reply = new Reply();
@@ -53,7 +51,6 @@ export class Connection {
     this.socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => reader.push(new Uint8Array(data));
     this.socket.onclose = () =>
       this.close(this.pid ? { message: 'The connection to the server broke.' } : NO_WEBSOCKET);
-    this.heartbeat = window.setInterval(() => this.send(new Uint8Array()), HEARTBEAT_MS);
   }
 
   /** Runs one text at a time, and throws its error. `onStart` gets the reply that is then filled. */
@@ -81,7 +78,6 @@ export class Connection {
   close(reason: Problem): void {
     if (this.ended) return;
     this.ended = reason;
-    clearInterval(this.heartbeat);
     if (this.pid) this.cancel(); // while a statement runs, the server does not read the closing frame
     if (!this.waiter) this.send(encode('X'));
     this.socket.close();

@@ -1,5 +1,5 @@
 // The SQL editor: tabs, the text, and below it what the last run gave.
-import { closeCompletion } from '@codemirror/autocomplete';
+import { closeCompletion, completionStatus } from '@codemirror/autocomplete';
 import type { EditorView } from '@codemirror/view';
 import { type MutableRef, useEffect, useRef, useState } from 'preact/hooks';
 import { MODIFIER } from '../lib/format';
@@ -94,7 +94,8 @@ function Workbench({ tab, view }: { tab: Tab; view: MutableRef<EditorView | unde
   const onKeyDown = (event: KeyboardEvent) => {
     if (isSaving) return;
     const command = commandOf(event);
-    if (event.key === 'Escape' && isRunning) run.cancel();
+    const isCompleting = view.current && completionStatus(view.current.state) === 'active';
+    if (event.key === 'Escape' && isRunning && !isCompleting) run.cancel();
     if (!command) return;
     event.preventDefault();
     event.stopPropagation();

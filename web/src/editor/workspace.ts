@@ -46,7 +46,7 @@ let lastId = 0;
 
 function newTab(text: string, { name, state }: TabDetails = {}): Tab {
   const session = new Session(state?.phase === 'open' ? { ...state, phase: 'lost', reason: PAGE_LEFT } : state);
-  session.state.subscribe(storeTabs);
+  session.state.subscribe(() => storeTabs(false));
   return { id: ++lastId, text, name, session };
 }
 
@@ -55,22 +55,29 @@ function endSession({ session, run }: Tab, why: string): void {
   run?.cancel();
 }
 
+/** After a reload a window has its own tabs again. A new window gets those that were edited last. */
 function loadTabs(user: string): void {
-  const texts = load<string[]>('localStorage', `tabs.${user}`, []);
-  const details = load<TabDetails[]>('localStorage', `tabDetails.${user}`, []);
+  const area = load<string[] | null>('sessionStorage', `tabs.${user}`, null) ? 'sessionStorage' : 'localStorage';
+  const texts = load<string[]>(area, `tabs.${user}`, []);
+  const details = load<TabDetails[]>(area, `tabDetails.${user}`, []);
   const list = (texts.length > 0 ? texts : ['']).map((text, i) => newTab(text, details[i]));
   tabs.set(list);
   activeTab.set((list.find((_, i) => details[i]?.isActive) ?? list[0])?.id ?? 0);
 }
 
-function storeTabs(): void {
+/** Only an edit replaces what another window has stored: the end of an idle session must not. */
+function storeTabs(isEdit = true): void {
   const list = tabs.value.filter(({ text }) => !holdsPassword(text));
   const texts = list.map(({ text }) => text);
   const details = list.map(({ id, name, session, run }): TabDetails => {
     const state = { wasRunning: run?.state === 'running', ...session.state.value };
     return { name, isActive: id === activeTab.value, state };
   });
-  if (save('localStorage', `tabs.${owner ?? ''}`, texts)) save('localStorage', `tabDetails.${owner ?? ''}`, details);
+  const key = `tabs.${owner ?? ''}`;
+  const mayShare = isEdit || JSON.stringify(load('localStorage', key, texts)) === JSON.stringify(texts);
+  for (const area of mayShare ? (['sessionStorage', 'localStorage'] as const) : (['sessionStorage'] as const)) {
+    if (save(area, key, texts)) save(area, `tabDetails.${owner ?? ''}`, details);
+  }
 }
 
 /** Each role has its own tabs and history, and a session ends with its login. */
@@ -108,7 +115,7 @@ export function changeTab(id: number, change: Partial<Pick<Tab, 'text' | 'name'>
 export function setRun(id: number, run: Run): void {
   const before = tabs.value.find((tab) => tab.id === id);
   tabs.set(tabs.value.map((tab) => (tab === before ? { ...tab, run } : tab)));
-  if (before && before.run?.state !== run.state) storeTabs();
+  if (before && before.run?.state !== run.state) storeTabs(false);
 }
 
 export function selectTab(id: number): void {
