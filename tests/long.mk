@@ -1,7 +1,7 @@
 # The long runs, which CI leaves out. The top Makefile includes this file; `make help-all` lists its targets.
 
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes kill-copies subscriber \
-        restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
+        metrics-week restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
         oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves cluster-soak tsan-programs fuzzers
 
@@ -86,6 +86,9 @@ mixed-pages: all deps-test ## repair MIX_ROUNDS (1000) random mixes of older and
 
 long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
 	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
+
+metrics-week: all deps-test ## more samples of the metrics than a server keeps
+	/usr/bin/python3 tests/wire/test_metrics_history.py $(BUILD)/rustdb --week
 
 history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
 	for level in serializable "repeatable read"; do \

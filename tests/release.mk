@@ -38,7 +38,7 @@ RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings plugin bench-release optimize
     $(HOSTILE_STEPS) $(TSAN_STEPS) fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
     test-via-follower cluster-sim cluster-soak cluster-plants $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \
-    shard-plants corpus coverage litmus $(if $(filter x86_64,$(MACHINE)),$(ARM64_STEPS))
+    shard-plants metrics-week corpus coverage litmus $(if $(filter x86_64,$(MACHINE)),$(ARM64_STEPS))
 
 .PHONY: optimized-tests
 optimized-tests: plugin optimized deps-test ## the SQL and isolation tests on the optimised program and libraries

@@ -130,6 +130,8 @@ OWN = [
      '7776000', 0, 2147483647, None),
 
     ('metrics_allow', 'string', 'sighup', '', SECURITY, 'Lists the networks that may read /metrics without a login.', '127.0.0.0/8,::1', 0, 0, None),
+    ('metrics_history_interval', 'integer', 'postmaster', 'ms', STATISTICS,
+     'Sets the time between samples of the metrics and top statements; 0 takes none.', '60000', 0, 3600000, None),
     ('pg_stat_statements.max', 'integer', 'sighup', '', STATISTICS, 'Sets how many entries pg_stat_statements keeps.', '5000', 100, 2**30 - 1, None),
     ('pg_stat_statements.save', 'bool', 'sighup', '', STATISTICS, 'Keeps pg_stat_statements from a clean stop to the next start.', 'off', 0, 0, None),
     ('pg_stat_statements.track', 'enum', 'suset', '', STATISTICS,

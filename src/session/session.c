@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/samples/samples.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/cluster_key.h"
@@ -96,7 +97,7 @@ const Error *session_error(const Session *s)
 static void begin_running(Session *s)
 {
     s->facts.statement_us = os_wall_us() - EPOCH_2000_US;
-    stats_request_begins(&s->own->stats, s->facts.statement_us);
+    stats_request_begins(&s->own->stats);
     interrupts_statement_begins(s);
 }
 
@@ -151,6 +152,7 @@ static bool begin_with_text(Session *s, Str text, bool may_have_password)
     a->is_cut = text.len > QUERY_TEXT_BYTES;
     note_active(s, a);
     spin_unlock(&own->activity_lock);
+    sampler_note_request(s);
     return hide;
 }
 
@@ -171,6 +173,7 @@ void session_running_prepared(Session *s, Statement *st)
     spin_lock(&own->activity_lock);
     note_active(s, &own->activity);
     spin_unlock(&own->activity_lock);
+    sampler_note_request(s);
 }
 
 void session_busy(Session *s)
@@ -181,6 +184,7 @@ void session_busy(Session *s)
         change_state(a, true, os_wall_us() - EPOCH_2000_US);
     }
     spin_unlock(&s->own->activity_lock);
+    sampler_note_request(s);
 }
 
 void session_idle(Session *s)

@@ -86,6 +86,7 @@ storage_sources = files(
   'seal/logged_keys.c',
   'seal/master_keys.c',
   'seal/page_seal.c',
+  'seal/sample_slots.c',
   'seal/seal.c',
   'seal/side_seal.c',
   'space.c',

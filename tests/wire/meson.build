@@ -175,6 +175,8 @@ if not sanitized # their runtime must be the first library
   test('wire/test_cluster_health', python, args: [files('test_cluster_health.py'), rustdb_program], depends: machine_faults,
     suite: 'wire', protocol: 'tap', timeout: 600)
 endif
+test('wire/test_metrics_history', python, args: [files('test_metrics_history.py'), rustdb_program, sanitized ? [] : machine_faults],
+  suite: 'wire', protocol: 'tap', timeout: 300)
 
 has_console = get_option('console') != ''
 test('wire/test_console', python, args: [files('test_console.py'), rustdb_program, has_console ? 'with' : 'without'],

@@ -156,6 +156,16 @@ def refused_logins_are_recorded_and_pooled_ones_once():
     assert 1 <= new("class").count(("login",)) < 10
 
 
+def a_token_over_http_has_one_login_for_each_database():
+    tokens = [web.request(shared, "POST", "/login").json()["token"] for _ in range(2)]
+    new = Since(shared)
+    for _ in range(3):  # a temporary table keeps the session out of the pool
+        for login in ({"token": tokens[0]}, {"token": tokens[1]}, {"token": tokens[0], "database": "template1"}, {}):
+            assert web.query(shared, "create temp table once ()", **login).status == 200
+    got = new("class")
+    assert (got.count(("login",)), got.count(("ddl",))) == (3 + 3, 12), got
+
+
 def the_firewall_tokens_and_settings_are_recorded():
     c = shared.connect()
     configure(shared, c, firewall_deny="127.0.0.1")
@@ -438,6 +448,7 @@ def the_manual_is_right():
 
 with server.Server(PROGRAM, "--set", "max_prepared_transactions=2") as shared:
     tap.run(the_default_classes_leave_out_rows, every_class_on_every_protocol,
+            a_token_over_http_has_one_login_for_each_database,
             refused_logins_are_recorded_and_pooled_ones_once, the_firewall_tokens_and_settings_are_recorded,
             nested_statements_are_classified, failures_and_rollbacks_are_recognisable,
             values_and_passwords_stay_out, a_body_in_another_language_stays_out, names_stay_text,

@@ -26,7 +26,7 @@ on_cluster = sys.argv[2:3] == ["--cluster"]
 entry, names = ("cluster.ts", sys.argv[3:]) if on_cluster else ("main.ts", sys.argv[2:])
 with contextlib.ExitStack() as stack:
     server = (stack.enter_context(Cluster(sys.argv[1], "--set", "cluster_election_timeout=5s")).leader() if on_cluster
-              else stack.enter_context(Server(sys.argv[1])))
+              else stack.enter_context(Server(sys.argv[1], "--set", "metrics_history_interval=500ms")))
     script = f"{server.folder}/console_tests.cjs"
     subprocess.run([MODULES / ".bin/esbuild", ROOT / "web/test" / entry, "--bundle", "--platform=node",
                     "--packages=external", "--sourcemap=inline", "--log-level=warning", f"--outfile={script}"],

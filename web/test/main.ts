@@ -7,6 +7,7 @@ import './order';
 import './sessions';
 import './data';
 import './operations';
+import './timeline';
 import './origins';
 import './dashboard';
 import './history';

@@ -42,4 +42,8 @@ STATUS advice_put_name(const Advisor *a, Oid schema, const char *name, StrBuf *o
 STATUS advise_on_surplus(const Advisor *a);
 STATUS advise_on_missing(const Advisor *a);
 
+/* ---- statement_plan.c ---- */
+
+STATUS statement_plan_rows(FnCtx *fx, SrfState *state, const void *const *args);
+
 #endif

@@ -194,6 +194,26 @@ static bool type_another_param(Session *s, Status st, Rewrite *r)
     return true;
 }
 
+/* A string has no type either, so what generate_series($1, $2) or `d > current_date - $1` has lost was a number's. */
+static bool type_param_of_call(Session *s, Status st, Rewrite *r)
+{
+    if ((st != ST_AMBIGUOUS_FUNCTION && st != ST_UNDEFINED_FUNCTION) || s->error.position == 0) {
+        return false;
+    }
+    const size_t call_at = utf8_prefix_bytes(r->text.p, r->text.len, (size_t)s->error.position - 1);
+    const Str rest = {r->text.p + call_at, r->text.len - call_at};
+    Scanner scanner = scan_begin(rest.p, rest.len);
+    for (ScanToken token = scan_next(&scanner); token.kind != SCAN_END; token = scan_next(&scanner)) {
+        const uint32_t number = token.kind == SCAN_PARAM ? param_number(rest, token) : 0;
+        if (number != 0 && number <= r->n_params && r->types[number - 1] == 0) {
+            r->types[number - 1] = OID_INT4;
+            err_clear(&s->error);
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status bind_tree(Trial *t, AstNode *tree, Rewrite *r)
 {
     Session *s = t->s;
@@ -210,7 +230,7 @@ static Status bind_tree(Trial *t, AstNode *tree, Rewrite *r)
                          .policy_view = &s->view,
                          .user = t->role};
     Status st = bind_statement(&s->cx, &env, tree, &t->statement);
-    for (unsigned i = 0; i < UNTYPED_PARAMS_MAX && type_another_param(s, st, r); i++) {
+    for (unsigned i = 0; i < UNTYPED_PARAMS_MAX && (type_another_param(s, st, r) || type_param_of_call(s, st, r)); i++) {
         st = bind_statement(&s->cx, &env, tree, &t->statement);
     }
     return st;
@@ -281,10 +301,14 @@ static Status bind_text(Trial *t, void *arg)
     const char *text = arena_strndup(&t->arena, r->text.p, r->text.len); /* the tree points into it */
     TRY(text != NULL && !r->text.failed ? ST_OK : ctx_nomem(&t->s->cx, r->text.len));
     TRY(parse_sql(&(ParseEnv){0}, &t->s->cx, text, r->text.len, &list));
-    if (list->count != 1 || !tree_is_planned(list->items[0].stmt)) {
+    AstNode *tree = list->count == 1 ? list->items[0].stmt : NULL;
+    if (tree != NULL && tree->tag == AST_PREPARE_STMT) { /* EXECUTE counts under this text */
+        tree = ((AstPrepareStmt *)tree)->query;
+    }
+    if (tree == NULL || !tree_is_planned(tree)) {
         return ST_OK;
     }
-    TRY(bind_tree(t, list->items[0].stmt, r));
+    TRY(bind_tree(t, tree, r));
     TRY(check_privileges(t));
     link_partitions(t);
     return list_columns(t);
@@ -434,12 +458,17 @@ static void note_tree(const Trial *t, const Physical *root, TrialPlan *plan)
     note_node(t, root, plan);
 }
 
+static Status make_plan(Trial *t, PhysicalPlan **out_plan)
+{
+    return t->is_viewers_role ? session_plan_fragment(t->s, t->statement, NULL, out_plan)
+                              : session_plan_without_values(t->s, t->statement, out_plan); /* A6 */
+}
+
 static Status plan_and_note(Trial *t, void *arg)
 {
     TrialPlan *out = arg;
     PhysicalPlan *plan = NULL;
-    const Status st = t->is_viewers_role ? session_plan_fragment(t->s, t->statement, NULL, &plan)
-                                         : session_plan_without_values(t->s, t->statement, &plan); /* A6 */
+    const Status st = make_plan(t, &plan);
     if (st == ST_OK) {
         *out = (TrialPlan){0};
         note_tree(t, plan->root, out);
@@ -469,4 +498,32 @@ Status trial_plan(Trial *t, const Candidate *supposed, uint32_t n, bool forces_i
     settings->enable_seqscan = enables_seqscan;
     arena_rewind(&t->arena, mark);
     return st;
+}
+
+/* ---- showing a plan ---- */
+
+typedef struct Showing {
+    ExplainOptions options;
+    StrBuf *out;
+} Showing;
+
+static Status plan_and_show(Trial *t, void *arg)
+{
+    const Showing *showing = arg;
+    PhysicalPlan *plan = NULL;
+    Status st = make_plan(t, &plan);
+    if (st == ST_OK) {
+        st = plan_explain(&t->s->cx, plan, &showing->options, showing->out);
+    }
+    plan_release(plan);
+    return st;
+}
+
+Status trial_explain(Trial *t, ExplainFormat format, StrBuf *out)
+{
+    if (t->statement == NULL) {
+        return err_set(&t->s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "only SELECT, INSERT, UPDATE, DELETE and MERGE have a plan");
+    }
+    return as_its_role(t, plan_and_show, &(Showing){{.facts = &t->s->facts, .format = format, .costs = true}, out});
 }

@@ -4,6 +4,7 @@
 #ifndef RDB_SESSION_ADVICE_TRIAL_H
 #define RDB_SESSION_ADVICE_TRIAL_H
 
+#include "plan/explain/explain.h"
 #include "session/advice/advice_int.h"
 
 enum { CANDIDATE_KEYS_MAX = 3, TRIAL_USED_MAX = 16 };
@@ -50,6 +51,8 @@ typedef struct TrialPlan {
 STATUS trial_begin(Trial *t, Session *s, const StatementRow *row);
 /* `forces_indexes`: the plan avoids sequential scans, and its cost means nothing. */
 STATUS trial_plan(Trial *t, const Candidate *supposed, uint32_t n, bool forces_indexes, TrialPlan *out_plan);
+/* Appends the plan with the real indexes. It must come before any trial_plan (A3). 0A000 if the statement has no plan. */
+STATUS trial_explain(Trial *t, ExplainFormat format, StrBuf *out);
 void trial_end(Trial *t);
 
 #endif

@@ -99,6 +99,7 @@ static Status get_index_advice(FnCtx *fx, SrfState *state, const void *const *va
 
 void advice_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = 16080, .rows = get_index_advice, .flags = FN_READS_SESSION}};
+    static const SrfDef srfs[] = {{.fn = 16080, .rows = get_index_advice, .flags = FN_READS_SESSION},
+                                  {.fn = 16322, .rows = statement_plan_rows, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
 }

@@ -16,6 +16,8 @@
 #define AUDIT_CHANGES (AUDIT_DURABLE | AUDIT_BIT(AUDIT_WRITE))
 #define AUDIT_REFUSED_LOGIN (AUDIT_BIT(AUDIT_LOGIN) | AUDIT_BIT(AUDIT_DENIED))
 
+enum { AUDITED_TOKENS_MAX = 1024 }; /* of Engine.audited_tokens */
+
 typedef struct PortalAudit {
     AuditClasses due;    /* its record is yet to be written, under the first of these */
     AuditClasses events; /* of session_audit_action and session_audit_change while it ran */

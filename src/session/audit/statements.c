@@ -140,13 +140,36 @@ static void texts_done(Texts *texts)
 
 /* ---- logins ---- */
 
+/*
+ * A client that polls over HTTP outlasts its pooled sessions. Its token stands for one login, so the same record is
+ * written at most once an hour. The first use from each address and in each database is always recorded.
+ */
+static Status append_token_login(Session *s, const SessionOrigin *origin, const AuditRecord *record)
+{
+    static const int64_t repeat_us = INT64_C(3600) * 1000 * 1000;
+    Memo *audited = &s->engine->audited_tokens;
+    const Str parts[] = {{(const char *)origin, sizeof *origin}, record->role, record->address, record->database};
+    const MemoKey key = memo_key(audited, parts, ARRAY_LEN(parts));
+    const int64_t now_us = os_monotonic_us();
+    uint64_t seq = 0;
+    if (memo_get(audited, key, 0, now_us, &seq) != 0) {
+        return ST_OK;
+    }
+    TRY(append(s, record, &seq));
+    if (seq != 0) {
+        memo_put(audited, key, 0, now_us + repeat_us, &seq);
+    }
+    return ST_OK;
+}
+
 Status audit_login(Session *s, const SessionOptions *o, Status st)
 {
     const AuditClasses classes = o->internal ? 0 : engine_audit_classes(s->engine);
     uint64_t seq;
     if (st == ST_OK && (classes & AUDIT_BIT(AUDIT_LOGIN)) != 0) {
         const AuditRecord record = record_of(o, AUDIT_BIT(AUDIT_LOGIN), succeeded);
-        return append(s, &record, &seq);
+        return o->origin.by_token && o->origin.protocol == CLIENT_HTTP ? append_token_login(s, &o->origin, &record)
+                                                                       : append(s, &record, &seq);
     }
     if (st != ST_OK && (classes & AUDIT_REFUSED_LOGIN) != 0) {
         /* The message could quote the value of a setting from the start-up packet. */

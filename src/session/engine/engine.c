@@ -19,6 +19,7 @@
 #include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
 #include "session/core.h"
+#include "session/samples/samples.h"
 
 #include "audit/audit.h"
 #include "auth/password.h"
@@ -631,6 +632,7 @@ static Status register_functions(Ctx *cx, Engine *e)
     feed_functions_register(&e->registry);
     undo_register(&e->registry);
     advice_register(&e->registry);
+    samples_register(&e->registry);
     encryption_view_register(&e->registry);
     TRY(paused_work_register(&e->registry, cx->err));
     TRY(routines_register(&e->registry, cx->err));
@@ -791,6 +793,7 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
     notify_hub_init(&e->notify, &e->budget);
     table_counts_init(e);
     stats_init(e);
+    memo_init(&e->audited_tokens, &e->budget, AUDITED_TOKENS_MAX, sizeof(uint64_t));
     statement_firewall_init(&e->firewall, &e->budget);
     last_logins_init(&e->last_logins, &e->budget);
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
@@ -865,6 +868,7 @@ void engine_close(Engine *e, bool checkpoint)
     if (e->owns_vfs) {
         vfs_free(e->vfs);
     }
+    memo_done(&e->audited_tokens);
     credentials_done(e);
     sessions_done(e);
     notify_hub_done(&e->notify);

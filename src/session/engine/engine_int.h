@@ -11,6 +11,7 @@
 #define RDB_SESSION_ENGINE_INT_H
 
 #include "audit/record.h"
+#include "auth/memo.h"
 #include "base/map.h"
 #include "bind/bind.h"
 #include "catalog/catalog.h"
@@ -107,6 +108,7 @@ struct Engine {
 
     struct AuditLog *audit;
     _Atomic AuditClasses audit_classes; /* of the setting `audit` */
+    Memo audited_tokens;                /* the recent logins by token over HTTP -> the numbers of their records */
 
     void (*reload_asked)(void); /* EngineOptions */
     Mutex reload_mutex;         /* one engine_reload or ALTER SYSTEM at a time */

@@ -13,6 +13,7 @@
 #include "session/engine/paused_work.h"
 #include "session/engine/stale_indexes.h"
 #include "session/feed/engine_feed.h"
+#include "session/stats/census.h"
 #include "session/stats/counts.h"
 #include "txn/prepared/prepared.h"
 
@@ -71,11 +72,6 @@ static void write_tallies(Engine *e, StrBuf *out)
                           n[COUNT_PAGES_READ]);
 }
 
-typedef struct Census {
-    unsigned active, idle, idle_in_transaction, waiting_for_lock;
-    int64_t oldest_transaction_us; /* when it began */
-} Census;
-
 static void count_session(void *arg, Session *s)
 {
     Census *census = arg;
@@ -88,6 +84,7 @@ static void count_session(void *arg, Session *s)
     census->active += is_active;
     census->idle_in_transaction += !is_active && is_in_block;
     census->idle += !is_active && !is_in_block;
+    census->has_working_client |= (is_active || is_in_block) && !own->options.internal;
     /* Relaxed: a moment's value. */
     census->waiting_for_lock += wait_is_for_lock(atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed));
     if (begin_us != 0 && begin_us < census->oldest_transaction_us) {
@@ -95,17 +92,23 @@ static void count_session(void *arg, Session *s)
     }
 }
 
-static void write_sessions(Engine *e, StrBuf *out)
+Census sessions_census(Engine *e)
 {
     const int64_t now_us = os_wall_us() - EPOCH_2000_US;
-    Census census = {.oldest_transaction_us = now_us};
+    Census census = {.now_us = now_us, .oldest_transaction_us = now_us};
     sessions_each(e, count_session, &census);
+    return census;
+}
+
+static void write_sessions(Engine *e, StrBuf *out)
+{
+    const Census census = sessions_census(e);
     metrics_write_family(out, METRIC_GAUGE, "rustdb_sessions", "Sessions, as pg_stat_activity lists them.");
     metrics_write_sample(out, "rustdb_sessions", "state", "active", census.active);
     metrics_write_sample(out, "rustdb_sessions", "state", "idle", census.idle);
     metrics_write_sample(out, "rustdb_sessions", "state", "idle_in_transaction", census.idle_in_transaction);
     metrics_write_gauge(out, "rustdb_oldest_transaction_seconds", "Age of the oldest transaction of a session.",
-                        seconds(now_us - census.oldest_transaction_us));
+                        seconds(census.now_us - census.oldest_transaction_us));
     metrics_write_gauge(out, "rustdb_lock_waiting_sessions", "Sessions that wait for a lock.", census.waiting_for_lock);
 }
 

@@ -2,7 +2,7 @@
  * session/stats/measure.c: what each statement has used, for the histogram of durations and for pg_stat_statements.
  *
  * A statement is charged with all that the session has used since its mark, which then moves on. So a statement costs
- * one reading of the clock and of the counters, at its end.
+ * one reading of the counters, at its end. Times are monotonic, so setting the system's clock does not change them.
  */
 #include <stdlib.h>
 
@@ -46,8 +46,8 @@ void stats_session_rest(Session *s)
 /* Fills all but the rows with what was used since the mark, and moves the mark to now. */
 static inline void advance(const Session *s, StatsMark *mark, StatementUsage *out_usage)
 {
-    const int64_t now_us = os_wall_us() - EPOCH_2000_US;
-    out_usage->us = now_us > mark->us ? (uint64_t)(now_us - mark->us) : 0; /* the clock may be set back */
+    const int64_t now_us = os_monotonic_us();
+    out_usage->us = now_us > mark->us ? (uint64_t)(now_us - mark->us) : 0; /* stats_planned moves the mark */
     mark->us = now_us;
 #pragma GCC unroll 8
     for (unsigned i = 0; i < USAGE_COUNTS; i++) {

@@ -17,7 +17,8 @@ enum {
 typedef struct StatementEntry {
     StatementKey key;
     StatementSums sums;
-    double heat; /* executions, of which each eviction forgets a part */
+    StatementSums recent; /* the part of them since statement_table_take_top */
+    double heat;          /* executions, of which each eviction forgets a part */
     size_t text_len;
     char text[];
 } StatementEntry;
@@ -72,13 +73,21 @@ static void merge_times(StatementTimes *to, const StatementTimes *from)
     }
 }
 
-static void merge(StatementEntry *entry, const StatementSums *sums)
+static void merge_sums(StatementSums *to, const StatementSums *from)
 {
-    merge_times(&entry->sums.executions, &sums->executions);
-    merge_times(&entry->sums.plans, &sums->plans);
-    entry->sums.rows += sums->rows;
+    merge_times(&to->executions, &from->executions);
+    merge_times(&to->plans, &from->plans);
+    to->rows += from->rows;
     for (unsigned i = 0; i < USAGE_COUNTS; i++) {
-        entry->sums.counts[i] += sums->counts[i];
+        to->counts[i] += from->counts[i];
+    }
+}
+
+static void merge(StatementEntry *entry, const StatementSums *sums, bool is_recent)
+{
+    merge_sums(&entry->sums, sums);
+    if (is_recent) {
+        merge_sums(&entry->recent, sums);
     }
     entry->heat += (double)sums->executions.n;
 }
@@ -110,7 +119,7 @@ static void drain_locked(StatementBuffer *b, bool drops_places)
 {
     spin_lock(&b->lock);
     for (size_t i = 0; i < b->places.n; i++) {
-        merge(b->places.v[i].entry, &b->places.v[i].sums);
+        merge(b->places.v[i].entry, &b->places.v[i].sums, true);
         b->places.v[i].sums = (StatementSums){0};
     }
     if (drops_places) {
@@ -169,6 +178,33 @@ void statement_buffer_release(StatementTable *t, StatementBuffer *b)
     u64map_init(&b->by_key, b->places.budget);
 }
 
+/* ---- ranking ---- */
+
+/* Any client can begin a text as the console does (OWN_MARK in web/), so the mark hides no statement that takes time. */
+static bool is_polling(const StatementEntry *entry)
+{
+    enum { POLLING_US_MAX = 1000 * 1000 };
+    const Str mark = STR_LIT("with console as (select) ");
+    return entry->recent.executions.total_us < POLLING_US_MAX && entry->text_len > mark.len &&
+           memcmp(entry->text, mark.p, mark.len) == 0;
+}
+
+/* Returns the entry that is left without a place, which may be the given one, or NULL. */
+static StatementEntry *rank(TopEntries *top, StatementEntry *entry)
+{
+    if (entry->recent.executions.n == 0 || is_polling(entry)) {
+        return entry;
+    }
+    for (size_t i = 0; i < TOP_STATEMENTS && entry != NULL; i++) {
+        StatementEntry *other = top->v[i];
+        if (other == NULL || other->recent.executions.total_us < entry->recent.executions.total_us) {
+            top->v[i] = entry;
+            entry = other;
+        }
+    }
+    return entry;
+}
+
 /* ---- removing entries ---- */
 
 static size_t bytes_of(const StatementEntry *entry)
@@ -179,7 +215,18 @@ static size_t bytes_of(const StatementEntry *entry)
 static void free_entry_locked(StatementTable *t, StatementEntry *entry)
 {
     t->entry_bytes -= bytes_of(entry);
-    mem_free(t->budget, entry, bytes_of(entry));
+    StatementEntry *unranked = rank(&t->removed, entry);
+    if (unranked != NULL) {
+        mem_free(t->budget, unranked, bytes_of(unranked));
+    }
+}
+
+static void free_removed_locked(StatementTable *t)
+{
+    for (size_t i = 0; i < TOP_STATEMENTS && t->removed.v[i] != NULL; i++) {
+        mem_free(t->budget, t->removed.v[i], bytes_of(t->removed.v[i]));
+        t->removed.v[i] = NULL;
+    }
 }
 
 static void remove_locked(StatementTable *t, StatementEntry *entry)
@@ -292,6 +339,7 @@ void statement_table_done(StatementTable *t)
 {
     ASSERT(t->buffers == NULL);
     remove_all_locked(t);
+    free_removed_locked(t);
     ASSERT(t->entry_bytes == 0);
     mutex_done(&t->mutex);
 }
@@ -348,7 +396,7 @@ void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementK
         spare = NULL;
     }
     if (entry != NULL && memcmp(&entry->key, key, sizeof *key) == 0) { /* else another key has the same hash */
-        merge(entry, sums);
+        merge(entry, sums, b != NULL);
         if (b != NULL) {
             add_place_locked(t, b, entry);
         }
@@ -388,6 +436,50 @@ Status statement_table_read(Ctx *cx, StatementTable *t, bool with_texts, Stateme
     }
     *out_rows = rows;
     return ST_OK;
+}
+
+Status statement_table_take_top(Ctx *cx, StatementTable *t, StatementRows *out_rows)
+{
+    StatementRows rows = {.v = ARENA_ARRAY(cx->arena, StatementRow, TOP_STATEMENTS)};
+    bool copied = rows.v != NULL;
+    uint64_t hash = 0, value = 0;
+    mutex_lock(&t->mutex);
+    drain_all_locked(t, false);
+    TopEntries top = t->removed;
+    for (size_t cursor = 0; u64map_next(&t->entries, &cursor, &hash, &value);) {
+        (void)rank(&top, entry_at(value));
+    }
+    while (copied && rows.n < TOP_STATEMENTS && top.v[rows.n] != NULL) {
+        const StatementEntry *entry = top.v[rows.n];
+        const Str text = {arena_strndup(cx->arena, entry->text, entry->text_len), entry->text_len};
+        rows.v[rows.n++] = (StatementRow){.key = entry->key, .sums = entry->recent, .text = text};
+        copied = text.p != NULL;
+    }
+    for (size_t cursor = 0; u64map_next(&t->entries, &cursor, &hash, &value);) {
+        entry_at(value)->recent = (StatementSums){0};
+    }
+    free_removed_locked(t);
+    mutex_unlock(&t->mutex);
+    if (!copied) {
+        return ctx_nomem(cx, STATEMENT_TEXT_BYTES_MAX);
+    }
+    *out_rows = rows;
+    return ST_OK;
+}
+
+bool statement_table_find_text(StatementTable *t, StatementKey key, StrBuf *out)
+{
+    bool found = false;
+    mutex_lock(&t->mutex);
+    for (key.is_nested = 0; key.is_nested <= 1 && !found; key.is_nested++) {
+        const StatementEntry *entry = find_locked(t, &key);
+        found = entry != NULL && memcmp(&entry->key, &key, sizeof key) == 0;
+        if (found) {
+            strbuf_append(out, entry->text, entry->text_len);
+        }
+    }
+    mutex_unlock(&t->mutex);
+    return found;
 }
 
 StatementTableInfo statement_table_info(StatementTable *t)

@@ -17,7 +17,7 @@
 #include "os/thread.h"
 #include "sysinfo/statements.h"
 
-enum { STATEMENT_TEXT_BYTES_MAX = 8192 };
+enum { STATEMENT_TEXT_BYTES_MAX = 8192, TOP_STATEMENTS = 20 };
 
 /* Of one execution. */
 typedef struct StatementUsage {
@@ -36,12 +36,18 @@ typedef struct StatementBuffer {
     bool is_listed;                      /* only its session writes this */
 } StatementBuffer;
 
+/* The entries that have taken the most time since statement_table_take_top, in descending order; then NULLs. */
+typedef struct TopEntries {
+    struct StatementEntry *v[TOP_STATEMENTS];
+} TopEntries;
+
 /* `mutex` (RANK_PLAN_CACHE) guards all of it. */
 typedef struct StatementTable {
     Budget *budget;
     Mutex mutex;
     U64Map entries; /* key_hash -> StatementEntry */
     size_t entry_bytes;
+    TopEntries removed; /* by an eviction or a reset; they are kept for the next sample */
     StatementBuffer *buffers;
     StatementTableInfo info;
 } StatementTable;
@@ -61,12 +67,17 @@ void statement_times_add(StatementTimes *times, uint64_t us);
 /*
  * Adds sums to the entry of a key and gives `b`, which may be NULL, a place for it. A new entry gets the normalized
  * form of `text`, and evicts others when there are `entries_max`. Without memory the sums are lost, and nothing else.
+ * Sums without a buffer are those of an earlier run or of another node, which statement_table_take_top leaves out.
  */
 void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, Str text,
                          const StatementSums *sums, size_t entries_max);
 
 /* A copy of all entries in cx->arena. Their texts are empty unless `with_texts`. */
 STATUS statement_table_read(Ctx *cx, StatementTable *t, bool with_texts, StatementRows *out_rows);
+/* The TOP_STATEMENTS that have taken the most time since the last call, with their sums since then, in cx->arena. */
+STATUS statement_table_take_top(Ctx *cx, StatementTable *t, StatementRows *out_rows);
+/* Appends the text of the entry with this key, at any nesting. False: there is none. */
+MUST_CHECK bool statement_table_find_text(StatementTable *t, StatementKey key, StrBuf *out);
 StatementTableInfo statement_table_info(StatementTable *t);
 /* Removes the entries that match; a field that is 0 matches all. */
 void statement_table_reset(StatementTable *t, const StatementKey *filter, int64_t now_us);

@@ -25,6 +25,8 @@ typedef struct EngineStats {
     int64_t counted_since_us;          /* of the databases that were never reset */
     SharedCounts resets[SHARED_VIEWS]; /* under Engine.tables_mutex */
     _Atomic bool are_kept;             /* engine_keep_statistics */
+    struct Sampler *sampler;           /* samples/samples.h; NULL = none */
+    _Atomic uint32_t sampler_state;
 } EngineStats;
 
 void stats_init(Engine *e);               /* allocates nothing */
@@ -71,10 +73,10 @@ void stats_session_rest(Session *s);
 /* What the session has used until now belongs to no statement. */
 void stats_logged_in(Session *s);
 
-static inline void stats_request_begins(SessionStats *stats, int64_t now_us)
+static inline void stats_request_begins(SessionStats *stats)
 {
     stats->is_due = true;
-    stats->mark.us = now_us;
+    stats->mark.us = os_monotonic_us();
     atomic_store_explicit(&stats->query_id, 0, memory_order_relaxed); /* relaxed: shown, no more */
 }
 /* The client has a portal run for the first time. */

@@ -2,7 +2,7 @@
  * storage/seal/convert.c: the phases that take a store from "converting" to "on".
  *
  * From the moment a key is current, all writes use it. What is left are the bytes that were written before: in temporary
- * files, pages (free ones too), the doublewrite area, copies of damaged pages, and segments of the log (spare ones too).
+ * files, pages (free ones too), the doublewrite area, copies of damaged pages, samples, and segments of the log (spare ones too).
  * Nothing is logged, and every phase can be repeated. After a restart all are, except for the pages that the keyring
  * records as done.
  *
@@ -80,6 +80,19 @@ static Status reseal_saved_pages(Ctx *cx, Store *s, Outcome *out_outcome)
 {
     (void)out_outcome;
     return convert_saved_pages(cx, s);
+}
+
+/* The page writer does not wait for the sampler's disk. */
+static Status reseal_sample_slots(Ctx *cx, Store *s, Outcome *out_outcome)
+{
+    if (!mutex_try_lock(&s->conversion->slot_mutex)) {
+        *out_outcome = PHASE_WAITS;
+        return ST_OK;
+    }
+    const Status st = convert_sample_slots_locked(cx, s);
+    mutex_unlock(&s->conversion->slot_mutex);
+    *out_outcome = st == ST_END ? PHASE_DONE : PHASE_GOES_ON;
+    return st == ST_END ? ST_OK : st;
 }
 
 /* ---- the log ---- */
@@ -183,6 +196,7 @@ static PhaseStep *const PHASES[CONVERSION_PHASES] = {
     [CONVERT_PAGES] = convert_pages,
     [CONVERT_DOUBLEWRITE] = wipe_doublewrite,
     [CONVERT_SAVED_PAGES] = reseal_saved_pages,
+    [CONVERT_SAMPLE_SLOTS] = reseal_sample_slots,
     [CONVERT_STOP_RECYCLING] = stop_recycling,
     [CONVERT_WIPE_SPARES] = wipe_spare,
     [CONVERT_SWITCH_SEGMENT] = switch_segment,
@@ -196,6 +210,7 @@ static Status begin(Ctx *cx, Store *s, const KeyringStatus *keys)
     TRY(convert_pages_begin(cx, s, keys->extents_converted));
     c->key_id = keys->key_id;
     c->phase = CONVERT_TEMP_FILES;
+    c->slot = 0;
     show_progress(c);
     log_line(s->log, LOG_INFO, "encryption: converting %u MB to key %u (%s)", c->n_extents - c->extent, c->key_id,
              seal_cipher_name(keys->cipher));

@@ -18,6 +18,7 @@ Status encryption_open(Ctx *cx, Store *s, bool is_new)
         return ctx_nomem(cx, sizeof *s->conversion);
     }
     mutex_init(&s->conversion->watch_mutex, RANK_SERVER);
+    mutex_init(&s->conversion->slot_mutex, RANK_SERVER);
     mutex_init(&s->conversion->key_mutex, RANK_PLAN_CACHE);
     TRY(is_new ? vfs_exists(s->vfs, KEYRING_FILE, cx->err, &left_over) : ST_OK);
     TRY(left_over ? vfs_unlink(s->vfs, KEYRING_FILE, cx->err) : ST_OK);
@@ -71,6 +72,7 @@ void encryption_close(Store *s)
     }
     if (s->conversion != NULL) {
         mutex_done(&s->conversion->watch_mutex);
+        mutex_done(&s->conversion->slot_mutex);
         mutex_done(&s->conversion->key_mutex);
         mem_free(s->budget, s->conversion, sizeof *s->conversion);
     }

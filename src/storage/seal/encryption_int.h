@@ -15,6 +15,7 @@ typedef enum ConversionPhase {
     CONVERT_PAGES,
     CONVERT_DOUBLEWRITE,
     CONVERT_SAVED_PAGES,
+    CONVERT_SAMPLE_SLOTS,
     CONVERT_STOP_RECYCLING,
     CONVERT_WIPE_SPARES,
     CONVERT_SWITCH_SEGMENT,
@@ -29,6 +30,7 @@ typedef struct Conversion {
     ConversionPhase phase;
     uint32_t extent, n_extents; /* the next to convert; the size of the file at the beginning */
     uint64_t spare, last_spare; /* the next segment to wipe; the last that may hold old bytes */
+    uint32_t slot;              /* the next of sample_slots.h to convert */
     uint64_t first_new_segment;
     int64_t checkpoint_due_us, checkpoint_pause_us; /* while old segments are awaited */
     int64_t worked_us, rests_until_us;              /* pacing */
@@ -39,6 +41,7 @@ typedef struct Conversion {
     _Atomic int64_t rotation_us;
     bool master_changed_at_start; /* fixed when the store is open */
     Mutex key_mutex;              /* RANK_PLAN_CACHE: a leader logs one key at a time */
+    Mutex slot_mutex;             /* RANK_SERVER: held from sealing a sample slot until its file is replaced */
     Mutex watch_mutex;            /* RANK_SERVER: the two below */
     KeyRotated *on_rotation;
     void *on_rotation_arg;
@@ -60,6 +63,9 @@ STATUS encryption_replay_key(void *store, Ctx *cx, const WalRecord *rec);       
 
 /* convert.c */
 STATUS conversion_step(Ctx *cx, Store *s, const KeyringStatus *keys, bool *out_more);
+
+/* sample_slots.c: converts the next slot that has a file. ST_END: none is left. */
+STATUS convert_sample_slots_locked(Ctx *cx, Store *s);
 
 /* convert_pages.c */
 STATUS convert_pages_begin(Ctx *cx, Store *s, uint32_t first_extent);

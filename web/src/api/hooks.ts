@@ -25,22 +25,32 @@ export function poll(step: (signal: AbortSignal) => Promise<void>, everyMs?: num
   };
 }
 
-export function useRows<Row>(query: string, params: Cell[] = [], everyMs?: number): Loaded<Row> {
+/** Loads again when one of `inputs` changes. It stops polling when it is denied: each refusal is in the audit log. */
+export function useLoaded<Row>(
+  load: (signal: AbortSignal) => Promise<Row[]>,
+  inputs: unknown[],
+  everyMs?: number,
+): Loaded<Row> {
   const [state, setState] = useState<{ rows?: Row[]; problem?: Problem }>({});
   const [round, setRound] = useState(0);
-  useEffect(
-    () =>
-      poll(async (signal) => {
-        try {
-          const rows = await select<Row>(query, params, signal);
-          if (!signal.aborted) setState({ rows });
-        } catch (error) {
-          if (!signal.aborted) setState({ problem: problemOf(error) });
-        }
-      }, everyMs),
-    [query, JSON.stringify(params), everyMs, round],
-  );
+  useEffect(() => {
+    const stop = poll(async (signal) => {
+      try {
+        const rows = await load(signal);
+        if (!signal.aborted) setState({ rows });
+      } catch (error) {
+        const problem = problemOf(error);
+        if (!signal.aborted) setState({ problem });
+        if (problem.code === '42501') stop();
+      }
+    }, everyMs);
+    return stop;
+  }, [...inputs, everyMs, round]);
   return { ...state, reload: () => setRound((n) => n + 1) };
+}
+
+export function useRows<Row>(query: string, params: Cell[] = [], everyMs?: number): Loaded<Row> {
+  return useLoaded((signal) => select<Row>(query, params, signal), [query, JSON.stringify(params)], everyMs);
 }
 
 /** The state of something that the user has started. */

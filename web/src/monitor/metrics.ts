@@ -1,4 +1,4 @@
-// The readings of /metrics since the user signed in. The server keeps no history, so the console does.
+// The readings of /metrics since the user signed in. They are finer than the server's own samples.
 import { metricsText, problemOf } from '../api/client';
 import { poll } from '../api/hooks';
 import type { Problem } from '../api/result';

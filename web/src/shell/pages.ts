@@ -11,6 +11,7 @@ import { IndexesPage } from '../monitor/indexes';
 import { OverviewPage } from '../monitor/overview';
 import { SessionsPage } from '../monitor/sessions';
 import { StatementsPage } from '../monitor/statements';
+import { TimelinePage } from '../monitor/timeline';
 import { BackupsPage } from '../protect/backups';
 import { EncryptionPage } from '../protect/encryption';
 import { SchemaPage } from '../schema/page';
@@ -29,6 +30,7 @@ export const PAGES: [PageEntry, ...PageEntry[]] = [
   { path: 'schema', title: 'Tables', group: 'Data', icon: 'table', component: SchemaPage },
   { path: 'import', title: 'Import', group: 'Data', icon: 'upload', component: ImportPage },
   { path: 'overview', title: 'Overview', group: 'Monitor', icon: 'pulse', component: OverviewPage },
+  { path: 'timeline', title: 'Timeline', group: 'Monitor', icon: 'clock', component: TimelinePage },
   { path: 'statements', title: 'Statements', group: 'Monitor', icon: 'bars', component: StatementsPage },
   { path: 'indexes', title: 'Index advice', group: 'Monitor', icon: 'search', component: IndexesPage },
   { path: 'sessions', title: 'Sessions', group: 'Monitor', icon: 'plug', component: SessionsPage },

@@ -1,0 +1,21 @@
+/*
+ * storage/seal/sample_slots.h: the side files "samples/0", "samples/1" and so on, whose content belongs to session/samples.
+ *
+ * They stay while the data key changes, so a conversion seals them again. Backups and copies of a node leave them out.
+ */
+#ifndef RDB_STORAGE_SEAL_SAMPLE_SLOTS_H
+#define RDB_STORAGE_SEAL_SAMPLE_SLOTS_H
+
+#include "storage/storage.h"
+
+#define SAMPLE_DIRECTORY "samples"
+enum { SAMPLE_SLOTS = 7 * 24 + 1, SAMPLE_SLOT_BYTES_MAX = 512 * 1024 };
+
+/* Replaces *out with the clear content, and takes no lock. ST_END: the slot is empty. ST_CORRUPTED: it cannot be unsealed. */
+STATUS sample_slot_read(Ctx *cx, Store *s, uint32_t slot, StrBuf *out);
+/* Seals the content in place, and replaces the file atomically and durably. */
+STATUS sample_slot_write(Ctx *cx, Store *s, uint32_t slot, StrBuf *io_content);
+/* Does nothing if the file cannot be removed. */
+void sample_slot_remove(Store *s, uint32_t slot);
+
+#endif
