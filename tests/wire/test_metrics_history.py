@@ -157,7 +157,8 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
     shared.connect().query("create database shop owner bob")
     admin, bob = shared.connect(database="shop"), shared.connect("bob", "shop")
     admin.query("""create table t (a int primary key, b int); insert into t select n, n from generate_series(1, 3000) n;
-        analyze t; grant all on t to bob; alter table t enable row level security; create policy p on t using (b <> 77)""")
+        analyze t; grant all on t to bob; alter table t enable row level security;
+        create policy p on t using (b <> 77)""")
     function = "create or replace function f() returns int immutable language plpgsql as 'begin {}; end'"
     bob.query(function.format("return 1"))
     bob.query("""select b as keyed from t where a = 5 and now() > date '2000-01-01'; select f() as folded;
@@ -179,6 +180,11 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
         admin.query("select pg_stat_statements_reset()")
     assert failure(shared.connect(), plan("keyed")) == "42704"
     assert failure(admin, plan("keyed", "xml")) == "22023" and failure(admin, plan("^analyze")) == "0A000"
+    pathlib.Path(shared.folder, "f.csv").write_text("a\n1\n")
+    admin.query(f"create view f as select * from read_csv('{shared.folder}/f.csv')")
+    admin.query("select from f as filed")
+    wait_until(lambda: calls(admin, "filed") == 1, "it is sampled")
+    assert failure(admin, plan("as filed")) == "0A000"
     admin.query("revoke all on t from bob")
     assert failure(admin, plan("keyed")) == "42501"
 

@@ -74,6 +74,10 @@ static Status describe(Binder *b, const Expr *call, const RecordFields *declared
     FnCtx fx = {.cx = b->cx, .arena = b->c.b.arena, .facts = b->c.facts};
     ASSERT(call->nargs <= FN_CALL_ARGS);
     TRY(check_privilege(b, call));
+    if (b->cx->session == NULL) { /* nothing would audit the read, and the privilege may not be the caller's */
+        return bind_error(b, call->location, ST_FEATURE_NOT_SUPPORTED,
+                          "a call of %s can be planned only by its own session", name_of(call));
+    }
     for (uint32_t i = 0; i < call->nargs; i++) {
         TRY(constant_argument(b, call, call->args[i], &args[i]));
     }

@@ -230,7 +230,8 @@ static Status bind_tree(Trial *t, AstNode *tree, Rewrite *r)
                          .policy_view = &s->view,
                          .user = t->role};
     Status st = bind_statement(&s->cx, &env, tree, &t->statement);
-    for (unsigned i = 0; i < UNTYPED_PARAMS_MAX && (type_another_param(s, st, r) || type_param_of_call(s, st, r)); i++) {
+    for (unsigned i = 0; i < UNTYPED_PARAMS_MAX && (type_another_param(s, st, r) || type_param_of_call(s, st, r));
+         i++) {
         st = bind_statement(&s->cx, &env, tree, &t->statement);
     }
     return st;

@@ -8,7 +8,7 @@
 
 typedef struct Census {
     unsigned active, idle, idle_in_transaction, waiting_for_lock;
-    bool has_working_client;               /* a session that is not internal is active or in a transaction */
+    bool has_working_client;               /* active or in a transaction; no worker or replication stream */
     int64_t now_us, oldest_transaction_us; /* the latter is when it began */
 } Census;
 

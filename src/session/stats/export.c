@@ -84,7 +84,8 @@ static void count_session(void *arg, Session *s)
     census->active += is_active;
     census->idle_in_transaction += !is_active && is_in_block;
     census->idle += !is_active && !is_in_block;
-    census->has_working_client |= (is_active || is_in_block) && !own->options.internal;
+    census->has_working_client |=
+        (is_active || is_in_block) && !own->options.internal && own->options.origin.replication == REPLICATION_NONE;
     /* Relaxed: a moment's value. */
     census->waiting_for_lock += wait_is_for_lock(atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed));
     if (begin_us != 0 && begin_us < census->oldest_transaction_us) {

@@ -6,6 +6,7 @@
 #ifndef RDB_STORAGE_SEAL_SAMPLE_SLOTS_H
 #define RDB_STORAGE_SEAL_SAMPLE_SLOTS_H
 
+#include "base/str.h"
 #include "storage/storage.h"
 
 #define SAMPLE_DIRECTORY "samples"
