@@ -370,14 +370,17 @@ static Dt current(Parser *p, int days, bool time)
     if (utc_to_local(NULL, facts->timezone, facts->transaction_us, &local, &east, &zone) != ST_OK) {
         return DT_OVERFLOW;
     }
+    const DateParts given = p->out->parts;
     timestamp_split(local + (int64_t)days * US_PER_DAY, &p->out->parts);
-    p->seen |= HAS_DATE | HAS_TIME;
+    p->seen |= HAS_DATE;
     if (time) {
-        p->seen |= HAS_ZONE;
+        p->seen |= HAS_TIME | HAS_ZONE;
         p->out->zone_west_s = -east;
     } else {
-        p->out->parts.hour = p->out->parts.minute = p->out->parts.second = 0;
-        p->out->parts.us = 0;
+        p->out->parts.hour = given.hour;
+        p->out->parts.minute = given.minute;
+        p->out->parts.second = given.second;
+        p->out->parts.us = given.us;
     }
     return DT_OK;
 }
