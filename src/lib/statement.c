@@ -52,6 +52,18 @@ void stmt_detach(rdb_stmt *t)
     t->columns = NULL;
 }
 
+static Status find_type(rdb_conn *c, Oid oid, ValueType *out)
+{
+    if (type_by_oid(oid) != NULL) {
+        return value_type(oid, -1, &c->err, out);
+    }
+    const Status st = IN_C_LOCALE(session_value_type(c->session, oid, out));
+    if (st != ST_OK) {
+        err_copy(&c->err, session_error(c->session));
+    }
+    return st;
+}
+
 static Status make_params(rdb_stmt *t, const Oid *types, uint32_t n)
 {
     Budget *budget = conn_budget(t->conn);
@@ -69,7 +81,7 @@ static Status make_params(rdb_stmt *t, const Oid *types, uint32_t n)
         arena_init(&t->params[i].heap, budget, PARAM_BYTES);
         t->values[i].native = true;
         if (st == ST_OK) {
-            st = value_type(types[i], -1, &t->conn->err, &t->params[i].type);
+            st = find_type(t->conn, types[i], &t->params[i].type);
         }
     }
     return st;
@@ -183,7 +195,7 @@ int rdb_parameter_count(const rdb_stmt *stmt)
 
 uint32_t rdb_parameter_type(const rdb_stmt *stmt, int parameter)
 {
-    return parameter > 0 && parameter <= rdb_parameter_count(stmt) ? stmt->params[parameter - 1].type.oid : 0;
+    return parameter > 0 && parameter <= rdb_parameter_count(stmt) ? type_declared(&stmt->params[parameter - 1].type) : 0;
 }
 
 /* The place of a parameter's value, empty; NULL: there is none. */

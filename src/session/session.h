@@ -185,6 +185,8 @@ void session_close_portal(Session *s, const char *name);
 typedef struct Statement Statement;
 STATUS session_statement_new(Session *s, const char *text, size_t len, Statement **out);
 void session_statement_free(Session *s, Statement *st);
+/* For the type of a parameter that only the catalog knows, such as a composite type. */
+STATUS session_value_type(Session *s, Oid oid, ValueType *out);
 /* What was found when it was prepared; columns NULL: it returns no rows. */
 void session_statement_shape(const Statement *st, const Oid **out_params, uint32_t *out_n_params,
                              const LogicalColumns **out_columns);

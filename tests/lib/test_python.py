@@ -140,6 +140,21 @@ def transactions_errors_and_changed_tables():
         a.cursor()
 
 
+def a_parameter_may_have_a_composite_type():
+    with ENGINE.connect() as c:
+        c.execute("create type pair as (n int, t text); create domain small as int check (value < 5);"
+                  "create table t(p pair, ps pair[], s small[])")
+        row = '(1,"a b")', '{"(2,c)"}', "{4}"
+        c.execute("insert into t values (%s, %s, %s)", row)
+        c.executemany("insert into t values (%s, %s, %s)", [row] * 2)
+        c.load("t", rustdb.frames.read(c._session, "table t", None, "pandas"))
+        found = c.execute("select (p).t, ps[1].n, s[1] from t where p = %s::pair", row[:1])
+        assert found.fetchall() == [("a b", 2, 4)] * 6
+        with raises(rustdb.IntegrityError):
+            c.execute("insert into t(s) values (%s)", ["{5}"])
+        c.rollback()
+
+
 def the_names_of_other_drivers_work():
     assert subprocess.check_output([rustdb.native.PROGRAM, "--version"], text=True).split()[1] == rustdb.__version__
     with ENGINE.connect(autocommit=True) as c:
@@ -350,6 +365,7 @@ def a_server_branches_from_a_directory():
 
 
 run(values_come_back_as_they_went, a_server_branches_from_a_directory, the_names_of_other_drivers_work,
+    a_parameter_may_have_a_composite_type,
     chunks_with_filters_nulls_and_constants_are_read_whole,
     a_list_is_an_array_or_json_or_a_vector_as_its_place_needs, values_of_numpy_and_paths_are_parameters,
     a_result_may_have_no_columns_and_ends_with_its_cursor, wrong_parameters_are_refused_before_the_statement_runs,

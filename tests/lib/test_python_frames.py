@@ -132,6 +132,12 @@ def loaded(frame, kind):
         return [value for value, in c.execute("table t")]
 
 
+def a_date_takes_no_time_from_the_values_below_it():
+    noon = datetime.datetime(2024, 1, 2, 12)
+    frame = optional("pandas").DataFrame({"a": [noon.date(), None, noon]})
+    assert loaded(frame, "") == [noon.replace(hour=0), None, noon]
+
+
 def uuids_load_as_what_they_are():
     pa, pd, pl = optional("pyarrow"), optional("pandas"), optional("polars")
     key = uuid.uuid4()
@@ -242,4 +248,5 @@ run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_a
     a_numeric_becomes_the_nearest_float, frames_for_analyses_keep_their_types_and_show_notices,
     whole_floats_fill_integers, uuids_load_as_what_they_are, dictionaries_and_lists_load_unchanged,
     categories_keep_the_type_of_their_values, lists_keep_their_nulls_and_zones,
+    a_date_takes_no_time_from_the_values_below_it,
     a_column_rounds_no_value, older_libraries_get_the_ipc_stream, level_0_3_has_the_types_of_the_ipc_stream)

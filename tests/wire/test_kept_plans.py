@@ -229,7 +229,8 @@ def short_lists_become_parameters():
 
 def a_partition_key_or_a_page_key_needs_no_custom_plan():
     c.query("""create table job (queue text, id int, body text, primary key (queue, id)) partition by list (queue);
-        create table job_a partition of job for values in ('a'); create table job_b partition of job for values in ('b');
+        create table job_a partition of job for values in ('a');
+        create table job_b partition of job for values in ('b');
         insert into job select q, id, body from note, unnest('{a,b}'::text[]) q; analyze job;
         prepare of_queue as select count(body) from job where queue = $1;
         set enable_seqscan = off; set cpu_tuple_cost = 1;

@@ -1,5 +1,6 @@
 """Connection.load: a frame of pyarrow, pandas or polars as the rows of one INSERT."""
 import contextlib
+import datetime
 import importlib
 import itertools
 import re
@@ -108,12 +109,15 @@ class Source:
 
     def from_pandas(self, frame: Any) -> Any:
         """Its own stream would add an index without a name as a column."""
-        infer_dtype = importlib.import_module("pandas").api.types.infer_dtype
+        pandas = importlib.import_module("pandas")
         masked = importlib.import_module("numpy.ma").MaskedArray
         levels = [name for name in frame.index.names if name is not None and name not in frame.columns]
         frame = frame.reset_index(levels) if levels else frame.copy(deep=False)
         for name, column in list(frame.items()):
-            if column.dtype == object and infer_dtype(column) in ("mixed", "mixed-integer"):
+            kind = pandas.api.types.infer_dtype(column) if column.dtype == object else None
+            if kind == "date" and any(isinstance(item, datetime.datetime) for item in column.dropna()):
+                frame[name] = pandas.to_datetime(column)  # After a date, Arrow would drop the times.
+            elif kind in ("mixed", "mixed-integer"):
                 items = [None if is_missing else item for item, is_missing in zip(column, column.isna())]
                 if texts := self.encode(str(name), items):
                     frame[name] = texts

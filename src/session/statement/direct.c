@@ -80,6 +80,19 @@ void session_statement_shape(const Statement *st, const Oid **out_params, uint32
     *out_columns = st->columns;
 }
 
+static Status find_value_type(Session *s, Oid oid, ValueType *out)
+{
+    TRY(session_prepare(s));
+    return catalog_value_type(&s->cx, &s->view, oid, -1, out);
+}
+
+Status session_value_type(Session *s, Oid oid, ValueType *out)
+{
+    session_enter(s);
+    const Status st = SESSION_GUARDED(s, find_value_type(s, oid, out));
+    return session_leave(s, st == ST_OK ? end_implicit(s) : st);
+}
+
 Status session_read_value(Session *s, const ValueType *type, const SessionValue *value, Arena *heap, void *out_value)
 {
     FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
