@@ -1,6 +1,6 @@
 // The choices of an import. The server reads the file: once as a dry run for each set of choices, and once to load it.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { catalog, type Relation, reloadCatalog } from '../api/catalog';
+import { catalog, isTable, type Relation, reloadCatalog } from '../api/catalog';
 import { importFile, problemOf } from '../api/client';
 import { poll, useAction, useSettled } from '../api/hooks';
 import type { Problem } from '../api/result';
@@ -44,7 +44,7 @@ interface DestinationProps {
 }
 
 function Destination({ value, proposed, onChange }: DestinationProps) {
-  const tables = (useStore(catalog).relations ?? []).filter(({ kind, isSystem }) => kind === 'r' && !isSystem);
+  const tables = (useStore(catalog).relations ?? []).filter((table) => isTable(table) && !table.isSystem);
   const choose = (isIt: (table: Relation) => boolean) => onChange(tables.find(isIt) ?? tables[0] ?? '');
   const kinds = tables.length > 0 && (
     <Segments

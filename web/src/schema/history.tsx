@@ -38,7 +38,7 @@ const CHANGES = `
 
 const WINDOW = `
   select substr(o, length('history=') + 1) as span from pg_class c, unnest(c.reloptions) o
-  where c.oid = $1 and o like 'history=%'`;
+  where c.oid in (select $1::oid union select relid::oid from pg_partition_ancestors($1::oid)) and o like 'history=%'`;
 
 const TONES: Record<string, Tone> = { insert: 'good', update: 'info', delete: 'bad', truncate: 'bad' };
 const SPANS = ['1 hour', '1 day', '7 days', '30 days'].map((text) => [text, text] as const);

@@ -12,27 +12,53 @@ import { Icon } from '../ui/icon';
 import { Await, Card, Empty, Failure, Meter, Page, Spinner } from '../ui/layout';
 import { Table, type TableColumn } from '../ui/table';
 import { RelationView } from './relation';
+import { ancestorsOf, RelationLink, useRelations } from './relations';
+import { matchOf } from './rows/links';
+import type { Viewer } from './rows/read';
+import { ROW_ESTIMATE } from './summary';
 
 const LISTED_MAX = 500;
+const ICONS = { r: 'table', p: 'partitions', v: 'view', m: 'view' } as const;
+
+interface Entry {
+  relation: Relation;
+  /** The heading that it is listed under. */
+  schema: string;
+  depth: number;
+}
 
 function RelationList({ relations, chosen }: { relations: Relation[]; chosen: Relation | undefined }) {
   const [filter, setFilter] = useState('');
   const [withSystem, setWithSystem] = useState(chosen?.isSystem ?? false);
+  const byOid = useRelations();
+  const expanded = new Set(chosen && [chosen, ...ancestorsOf(chosen, byOid)]);
+  // Partitions are listed below the chosen table, or by a search.
+  const entries = (relation: Relation, schema: string, depth: number): Entry[] => [
+    { relation, schema, depth },
+    ...(filter === '' && expanded.has(relation) ? relations : [])
+      .filter(({ parent }) => parent === relation.oid)
+      .flatMap((partition) => entries(partition, schema, depth + 1)),
+  ];
   const listed = relations
-    .filter((r) => (withSystem || !r.isSystem) && matches(filter, r.name, r.schema))
-    .sort((a, b) => Number(a.isSystem) - Number(b.isSystem));
+    .filter(
+      (r) => (withSystem || !r.isSystem) && (filter === '' ? r.parent === null : matches(filter, r.name, r.schema)),
+    )
+    .sort((a, b) => Number(a.isSystem) - Number(b.isSystem))
+    .flatMap((relation) => entries(relation, relation.schema, 0));
   return (
     <aside class="relations" aria-label="Relations">
       <Search label="Find a table" value={filter} onChange={setFilter} />
       <div>
-        {listed.slice(0, LISTED_MAX).map((relation, i) => (
+        {listed.slice(0, LISTED_MAX).map(({ relation, schema, depth }, i) => (
           <Fragment key={relation.oid}>
-            {relation.schema !== listed[i - 1]?.schema && <h3>{oneLine(relation.schema)}</h3>}
+            {schema !== listed[i - 1]?.schema && <h3>{oneLine(schema)}</h3>}
             <a
               href={href('schema', relation.schema, relation.name)}
+              style={{ marginLeft: 12 * depth }}
+              title={relation.name}
               aria-current={relation === chosen ? 'page' : undefined}
             >
-              <Icon name={relation.kind === 'r' ? 'table' : 'view'} />
+              <Icon name={ICONS[relation.kind]} />
               <span>{oneLine(relation.name)}</span>
             </a>
           </Fragment>
@@ -52,9 +78,9 @@ interface Size {
 }
 
 const SIZES = `
-  select c.oid, case when s.n_live_tup + s.n_tup_del > 0 or c.reltuples >= 0 then s.n_live_tup end as rows,
-         pg_table_size(c.oid) as table, pg_indexes_size(c.oid) as indexes
-  from pg_class c join pg_stat_user_tables s on s.relid = c.oid`;
+  select coalesce(pg_partition_root(c.oid)::oid, c.oid) as oid, ${ROW_ESTIMATE} as rows,
+         sum(pg_table_size(c.oid)) as table, sum(pg_indexes_size(c.oid)) as indexes
+  from pg_class c join pg_stat_user_tables s on s.relid = c.oid group by 1`;
 
 function SizeTable({ relations, sizes }: { relations: Relation[]; sizes: Size[] }) {
   const byOid = new Map(sizes.map((size) => [size.oid, size]));
@@ -84,9 +110,7 @@ function SizeTable({ relations, sizes }: { relations: Relation[]; sizes: Size[] 
           title: 'Name',
           kind: 'wide',
           value: (r) => r.sql,
-          show: (r) => (
-            <a href={href('schema', r.schema, r.name)}>{oneLine(r.isVisible ? r.name : `${r.schema}.${r.name}`)}</a>
-          ),
+          show: (r) => <RelationLink relation={r} />,
         },
         { title: 'Kind', value: (r) => KIND_NAMES[r.kind] },
         { title: 'Columns', kind: 'number', value: (r) => r.columns.length },
@@ -134,7 +158,8 @@ function AllRelations({ relations }: { relations: Relation[] }) {
 }
 
 export function SchemaPage() {
-  const [, schema, name] = useStore(route);
+  const [, schema, name, ...rest] = useStore(route);
+  const [viewer, setViewer] = useState<Viewer>();
   const { relations, problem } = useStore(catalog);
   if (!relations) return problem ? <Failure problem={problem} /> : <Spinner />;
   const chosen = relations.find((relation) => relation.schema === schema && relation.name === name);
@@ -142,9 +167,9 @@ export function SchemaPage() {
     <div class="schema">
       <RelationList relations={relations} chosen={chosen} />
       {chosen ? (
-        <RelationView key={chosen.oid} relation={chosen} />
+        <RelationView key={chosen.oid} relation={chosen} match={matchOf(rest)} viewer={viewer} onViewer={setViewer} />
       ) : (
-        <AllRelations relations={relations.filter((r) => !r.isSystem)} />
+        <AllRelations relations={relations.filter((r) => !r.isSystem && r.parent === null)} />
       )}
     </div>
   );

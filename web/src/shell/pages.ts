@@ -14,6 +14,8 @@ import { StatementsPage } from '../monitor/statements';
 import { TimelinePage } from '../monitor/timeline';
 import { BackupsPage } from '../protect/backups';
 import { EncryptionPage } from '../protect/encryption';
+import { DiagramPage } from '../schema/diagram/page';
+import { ObjectsPage } from '../schema/objects/page';
 import { SchemaPage } from '../schema/page';
 import type { IconName } from '../ui/icon';
 
@@ -29,6 +31,8 @@ export const PAGES: [PageEntry, ...PageEntry[]] = [
   { path: 'editor', title: 'SQL editor', group: 'Data', icon: 'editor', component: EditorPage },
   { path: 'schema', title: 'Tables', group: 'Data', icon: 'table', component: SchemaPage },
   { path: 'import', title: 'Import', group: 'Data', icon: 'upload', component: ImportPage },
+  { path: 'objects', title: 'Schema objects', group: 'Data', icon: 'braces', component: ObjectsPage },
+  { path: 'diagram', title: 'Diagram', group: 'Data', icon: 'diagram', component: DiagramPage },
   { path: 'overview', title: 'Overview', group: 'Monitor', icon: 'pulse', component: OverviewPage },
   { path: 'timeline', title: 'Timeline', group: 'Monitor', icon: 'clock', component: TimelinePage },
   { path: 'statements', title: 'Statements', group: 'Monitor', icon: 'bars', component: StatementsPage },

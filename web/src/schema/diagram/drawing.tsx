@@ -1,0 +1,81 @@
+// Draws a scene. Only the tables in view are elements, and from afar they show only their names.
+import { useMemo, useState } from 'preact/hooks';
+import type { Relation } from '../../api/catalog';
+import { oneLine, plural } from '../../lib/format';
+import { href } from '../../shell/router';
+import { Icon } from '../../ui/icon';
+import { shortName } from '../relations';
+import { boundsOf, type Box, overlap } from './layout';
+import type { Scene, TableCard } from './scene';
+import { Viewport } from './viewport';
+
+const READABLE_SCALE = 0.45;
+
+function Columns({ card: { relation, columns, referencing, referenced } }: { card: TableCard }) {
+  const omitted = relation.columns.length - columns.length;
+  return (
+    <>
+      {columns.map(({ name, type }) => (
+        <div key={name}>
+          {referencing.has(name) ? <Icon name="outgoing" /> : referenced.has(name) ? <Icon name="key" /> : <i />}
+          <span>{oneLine(name)}</span>
+          <small>{type}</small>
+        </div>
+      ))}
+      {omitted > 0 && (
+        <div class="muted">
+          <i />
+          {plural(omitted, 'more column')}
+        </div>
+      )}
+    </>
+  );
+}
+
+/** Lets a line end between the words of a name. */
+const breakable = (name: string) => name.replace(/[_.]|[a-z](?=[A-Z])/g, '$&\u200b');
+
+const paths = (arrows: Scene['arrows']) => arrows.map(({ key, path }) => <path key={key.oid} d={path} />);
+
+export function Drawing({ scene, marked }: { scene: Scene; marked: ReadonlySet<Relation> }) {
+  const [pointed, setPointed] = useState<TableCard>();
+  const bounds = useMemo(() => boundsOf(scene.cards.map(([, box]) => box)), [scene]);
+  const arrows = useMemo(() => <g>{paths(scene.arrows)}</g>, [scene]);
+  const oid = pointed?.relation.oid;
+
+  const draw = (card: TableCard, { x, y, width, height }: Box, isReadable: boolean) => {
+    const { relation } = card;
+    const isLit = card === pointed || pointed?.neighbours.has(card);
+    return (
+      <a
+        key={relation.oid}
+        class={`table-card ${isReadable ? '' : 'far'} ${isLit ? 'lit' : ''} ${marked.has(relation) ? 'marked' : ''}`}
+        style={{ left: x, top: y, width, height }}
+        href={href('diagram', relation.schema, relation.name)}
+        title={shortName(relation)}
+        onPointerEnter={() => setPointed(card)}
+        onPointerLeave={() => setPointed(undefined)}
+      >
+        <b>{isReadable ? shortName(relation) : breakable(shortName(relation))}</b>
+        {isReadable && <Columns card={card} />}
+      </a>
+    );
+  };
+  return (
+    <Viewport label="Foreign keys" bounds={bounds}>
+      {(visible, scale) => (
+        <>
+          <svg class="arrows" style={{ strokeWidth: 1.2 / Math.sqrt(scale) }}>
+            {arrows}
+          </svg>
+          {scene.cards
+            .filter(([, box]) => overlap(box, visible))
+            .map(([card, box]) => draw(card, box, scale >= READABLE_SCALE))}
+          <svg class="arrows lit" style={{ strokeWidth: 1.5 / Math.min(1, scale) }}>
+            {paths(scene.arrows.filter(({ key }) => key.from === oid || key.to === oid))}
+          </svg>
+        </>
+      )}
+    </Viewport>
+  );
+}

@@ -1,0 +1,84 @@
+// Reads the rows and columns of a relation that a role may see.
+import { isTable, type Relation } from '../../api/catalog';
+import { execute, executeForUser, OWN_MARK } from '../../api/client';
+import type { Cell } from '../../api/result';
+import { ident, literal, qualified } from '../../lib/sql';
+import type { Attribute } from '../attributes';
+import { type Match, type RowShape, type Selection, selectRows } from './statements';
+
+/** Another role, with the settings that its application would make. */
+export interface Viewer {
+  role: string;
+  settings: [string, string][];
+}
+
+interface Access {
+  /** The names of the columns that the role may not read. */
+  hidden: string[];
+  /** The policies that apply to the role's SELECT, or null if row-level security does not restrict the role. */
+  policies: string[] | null;
+  mayReadSystemColumns: boolean;
+  /** By INHERITS. A primary key is not unique among those. */
+  hasChildren: boolean;
+  /** Distributed or a reference table. A ctid means another row in each group. */
+  isSharded: boolean;
+}
+
+export interface Contents extends RowShape, Access {
+  rows: Cell[][];
+  /** Whether a statement can find exactly one of these rows again. */
+  isEditable: boolean;
+}
+
+const accessQuery = (oid: string) => `
+  select to_json(access) from (
+    select array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
+                 and not has_column_privilege(attrelid, attnum, 'select') order by attnum) as hidden,
+           case when row_security_active(c.oid) then
+             array(select polname from pg_policy where polrelid = c.oid and polcmd in ('r', '*')
+                   and exists (select from unnest(polroles) r where case r when 0 then true else pg_has_role(r, 'usage') end)
+                   order by 1) end as policies,
+           has_table_privilege(c.oid, 'select') as "mayReadSystemColumns", relkind = 'r' and relhassubclass as "hasChildren",
+           exists (select from pg_class p, unnest(p.reloptions) o
+                   where p.oid = coalesce(pg_partition_root(c.oid), c.oid) and o ~ '^(distributed_by|reference)=') as "isSharded"
+    from pg_class c where c.oid = ${literal(oid)}) access`;
+
+/** All of it ends with the request's transaction. The settings come first, so that none can undo the rest. */
+function prologue(viewer: Viewer | undefined): string {
+  const settings = (viewer?.settings ?? []).map(
+    ([name, value]) => `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `,
+  );
+  return `${settings.join('')}${viewer ? `set local role ${ident(viewer.role)}; ` : ''}set transaction read only; ${OWN_MARK}`;
+}
+
+/** Undefined if a row cannot be found again. */
+function locatorsOf(attributes: Attribute[], access: Access): RowShape['locators'] | undefined {
+  const key = attributes.filter(({ isKey }) => isKey);
+  if (key.length > 0 && !access.hasChildren && !key.some(({ name }) => access.hidden.includes(name))) return [];
+  return access.mayReadSystemColumns && !access.isSharded ? ['tableoid', 'ctid'] : undefined;
+}
+
+export interface RowSource {
+  relation: Relation;
+  attributes: Attribute[];
+  match: Match;
+  viewer: Viewer | undefined;
+}
+
+export const isWritable = ({ relation, viewer }: RowSource): boolean =>
+  isTable(relation) && !relation.isSystem && !viewer;
+
+export async function readRows(source: RowSource, selection: Selection, signal: AbortSignal): Promise<Contents> {
+  const { relation, attributes, match, viewer } = source;
+  const answer = await execute(prologue(viewer) + accessQuery(relation.oid), [], signal);
+  const access = answer.rows[0]?.[0] as Access | undefined;
+  if (!access) throw new Error('This relation has been dropped.');
+  const locators = isWritable(source) ? locatorsOf(attributes, access) : undefined;
+  const shape = {
+    table: qualified(relation.schema, relation.name),
+    columns: attributes.filter(({ name }) => !access.hidden.includes(name)),
+    locators: locators ?? [],
+  };
+  const { rows } = await executeForUser(prologue(viewer) + selectRows(shape, match, selection), [], signal);
+  return { ...access, ...shape, rows: rows as Cell[][], isEditable: locators !== undefined };
+}
