@@ -1,4 +1,4 @@
-// Draws a scene. Only the tables in view are elements, and from afar they show only their names.
+// Draws a scene. From afar the tables show only their names. From near, only those in view are elements.
 import { useMemo, useState } from 'preact/hooks';
 import type { Relation } from '../../api/catalog';
 import { oneLine, plural } from '../../lib/format';
@@ -61,6 +61,7 @@ export function Drawing({ scene, marked }: { scene: Scene; marked: ReadonlySet<R
       </a>
     );
   };
+  const distant = useMemo(() => scene.cards.map(([card, box]) => draw(card, box, false)), [scene, marked, pointed]);
   return (
     <Viewport label="Foreign keys" bounds={bounds}>
       {(visible, scale) => (
@@ -68,9 +69,9 @@ export function Drawing({ scene, marked }: { scene: Scene; marked: ReadonlySet<R
           <svg class="arrows" style={{ strokeWidth: 1.2 / Math.sqrt(scale) }}>
             {arrows}
           </svg>
-          {scene.cards
-            .filter(([, box]) => overlap(box, visible))
-            .map(([card, box]) => draw(card, box, scale >= READABLE_SCALE))}
+          {scale < READABLE_SCALE
+            ? distant
+            : scene.cards.filter(([, box]) => overlap(box, visible)).map(([card, box]) => draw(card, box, true))}
           <svg class="arrows lit" style={{ strokeWidth: 1.5 / Math.min(1, scale) }}>
             {paths(scene.arrows.filter(({ key }) => key.from === oid || key.to === oid))}
           </svg>

@@ -13,7 +13,7 @@ interface Camera extends Point {
 const SCALE_MAX = 2;
 const ZOOM_STEP = 1.4;
 const PAN_STEP_PX = 100;
-const MARGIN = 120;
+const MARGIN = 160;
 /** A pointer that has moved less has clicked. */
 const DRAG_PX_MIN = 4;
 
@@ -78,8 +78,11 @@ export function Viewport({ label, bounds, children }: Props) {
       }}
     >
       {scale > 0 && (
-        <div class="drawing" style={{ transform: `scale(${scale}) translate(${-visible.x}px, ${-visible.y}px)` }}>
-          {children(visible, scale)}
+        <div
+          class="drawing"
+          style={{ transform: `translate(${Math.round(-visible.x * scale)}px, ${Math.round(-visible.y * scale)}px)` }}
+        >
+          <div style={{ transform: `scale(${scale})` }}>{children(visible, scale)}</div>
         </div>
       )}
       <div class="viewport-tools">
