@@ -650,7 +650,9 @@ static Status alter_sequence(Ddl *d, const CatRelation *rel, const AstList *comm
         if (cmd->kind != AST_ALTER_CHANGE_OWNER) {
             return ddl_refuse_action(d, rel, cmd->kind);
         }
-        if (owner.type != '\0') { /* it has its table's */
+        Oid new_owner;
+        TRY(ddl_role(d, cmd->new_owner, &new_owner));
+        if (owner.type != '\0' && new_owner != rel->owner) { /* it has its table's */
             const CatRelation *table = NULL;
             TRY(ddl_again(d, owner.object.oid, &table));
             Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot change owner of sequence \"%s\"", rel->name);
