@@ -259,14 +259,14 @@ static void a_copy_survives_every_cut(void **state)
     write_cell(&from, ref, 1);
     copy_and_install(p, peers, source, p->a->store);
     assert_true(peers_is_removed(peers, 9));
-    node_resign(&from, false);
+    node_step_down(&from, false);
     node_open(&to);
     OK(p->b, entry_log_set_vote(&p->b->cx, to.log, VOTE));
     node_close(&to);
     const uint64_t voted_at = simdisk_io_count(p->b->disk);
     OK(p->b, base_copy_fetch(&p->b->cx, peers, 1, p->b->vfs, NULL, NULL)); /* J5: it does not wait for the source */
     write_cell(&from, ref, 2);
-    node_resign(&from, false);
+    node_step_down(&from, false);
     copy_and_install(p, peers, source, NULL); /* J4 */
 
     const SimDisk *recorded = p->b->disk;

@@ -49,7 +49,7 @@ void node_open(Node *n)
 
 void node_close(Node *n)
 {
-    node_resign(n, false);
+    node_step_down(n, false);
     entry_log_close(n->log);
     n->log = n->f->config.entry_log = NULL;
 }
@@ -128,7 +128,7 @@ void node_lead(Node *n)
     OK(n->f, os_thread_start("raft", raft_main, n, &n->f->err, &n->raft));
 }
 
-void node_resign(Node *n, bool checkpoint)
+void node_step_down(Node *n, bool checkpoint)
 {
     close_store(n->f, checkpoint);
     if (n->raft != NULL) {

@@ -36,7 +36,7 @@ uint64_t node_propose(Node *n);
 /* node_elect, and starts the thread. */
 void node_lead(Node *n);
 /* Closes the store, and ends the thread. */
-void node_resign(Node *n, bool checkpoint);
+void node_step_down(Node *n, bool checkpoint);
 
 /* Gives `to`, whose fixture is empty, a base copy of the closed store of `from`, and opens its log. */
 void node_copy(Node *from, Node *to);

@@ -91,7 +91,7 @@ static bool acknowledges_replaced_record(Fixture *f)
     entry_log_commit(n.log, other.index);
     assert_int_equal(waiter.answers, 1);
     FAILS(f, ST_CRASH_SHUTDOWN, store_state(f->store, &f->err));
-    node_resign(&n, true);
+    node_step_down(&n, true);
     node_open_store(&n);
     FAILS(f, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, entry_log_lead(n.log, n.term, &f->err));
     assert_int_equal(read_cell(f, ref), 1);
@@ -124,7 +124,7 @@ static void recovery_ends_where_it_is_told(void **state)
     const Lsn first = write_cell(f, ref, 2);
     OK(f, wal_wait(&f->cx, f->store, first));
     OK(f, wal_wait(&f->cx, f->store, write_cell(f, ref, 3)));
-    node_resign(&n, false);
+    node_step_down(&n, false);
     f->config.recovery_end = first;
     open_store(f, false);
     assert_int_equal(read_cell(f, ref), 2);
@@ -132,7 +132,7 @@ static void recovery_ends_where_it_is_told(void **state)
     close_store(f, true);
     node_lead(&n);
     assert_int_equal(read_cell(f, ref), 3);
-    node_resign(&n, true);
+    node_step_down(&n, true);
     f->config.recovery_end = first; /* the data file is beyond it now */
     FAILS(f, ST_CORRUPTED, try_open(f, false));
     node_close(&n);
@@ -160,7 +160,7 @@ static void a_copy_goes_on_from_its_checkpoint(void **state)
         OK(f, wal_wait(&f->cx, f->store, write_cell(f, ref, value)));
         OK(f, value == 80 ? store_checkpoint(&f->cx, f->store) : ST_OK);
     }
-    node_resign(&first, false);
+    node_step_down(&first, false);
     assert_true(entry_log_bounds(first.log).base.index > 50);
     assert_int_equal(setup_sim(&other), 0);
     node_init(&second, other);
@@ -169,7 +169,7 @@ static void a_copy_goes_on_from_its_checkpoint(void **state)
     node_lead(&second);
     assert_int_equal(read_cell(other, ref), 100);
     (void)write_cell(other, ref, 101);
-    node_resign(&second, true);
+    node_step_down(&second, true);
     node_replicate(&second, &first);
     node_open_store(&first);
     assert_int_equal(read_cell(f, ref), 101);

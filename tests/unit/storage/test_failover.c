@@ -89,7 +89,7 @@ static void become_cluster(Site *site)
 
 static void fail_over(Node *from, Node *to)
 {
-    node_resign(from, false);
+    node_step_down(from, false);
     node_replicate(from, to);
     node_lead(to);
 }
@@ -150,7 +150,7 @@ static void a_replica_needs_the_master_key_that_seals_a_new_key(void **state)
     MasterKeys *both = parse_keys(a, NEW_KEY "\n" OLD_KEY);
     OK(a, keyring_set_masters(&a->cx, store_keyring(a->store), both, &rotated));
     assert_int_equal(encrypt(a), 1);
-    node_resign(&site.a, false);
+    node_step_down(&site.a, false);
     node_replicate(&site.a, &site.b);
     b->config.entry_log = site.b.log;
     FAILS(b, ST_CONFIG_FILE_ERROR, try_open(b, false));
@@ -419,7 +419,7 @@ static void a_change_that_does_not_fit_stops_the_replica(void **state)
     site_open(&site, *state);
     become_cluster(&site);
     Fixture *b = site.b.f;
-    node_resign(&site.a, false);
+    node_step_down(&site.a, false);
     node_replicate(&site.a, &site.b);
     node_open_store(&site.b);
     StoreObject *o = open_object(b, site.ref);
