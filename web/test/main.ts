@@ -5,6 +5,7 @@ import './editor';
 import './explorer';
 import './order';
 import './sessions';
+import './sessionless';
 import './data';
 import './rows';
 import './schema';

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { ident } from '../src/lib/sql';
 import { button, eventually, gridRow, newPage, ODD, OTHER_HOST, PORT, signIn, sql } from './browser';
+import { withSetting } from './settings';
 import { test } from './tap';
 import { editorTest, run, runAll, write } from './typing';
 
@@ -23,7 +24,7 @@ editorTest(
    create role ${ident(`r${ODD.text}`)}`,
   async (page) => {
     await eventually(() => identity(page), ['postgres', '"$user", public']);
-    await runAll(page, 'set search_path = staging; select 3 into temp t');
+    await runAll(page, 'set search_path = staging; create temp table t as select 3'); // DDL reloads the catalog
     await button(page, 'New tab').click();
     await run(page, 'table item');
     await eventually(() => gridRow(page, 1), ['2']);
@@ -90,6 +91,22 @@ editorTest('a lost session runs nothing until the user goes on', 'create sequenc
   await goOn(page, /client_encoding/);
 });
 
+editorTest('a session does not run with another search path than the tab shows', 'select', async (page) => {
+  await eventually(() => identity(page), ['postgres', '"$user", public']);
+  await sql('alter role postgres set search_path = public');
+  try {
+    await run(page, 'select', 'failed');
+    assert.deepEqual(await identity(page), ['postgres', 'public']);
+    await run(page, 'select');
+  } finally {
+    await sql('alter role postgres reset search_path');
+  }
+  await button(page, 'New tab').click();
+  await run(page, 'select');
+  await withSetting('search_path', 'other', () => run(page, 'show search_path'));
+  await eventually(() => gridRow(page, 1), ['"$user", public']);
+});
+
 test('a session ends with its idle limit, its database, its token and its window', async () => {
   await sql('create database elsewhere');
   await sql(`create role sleeper login password 'pw'; alter role sleeper set idle_session_timeout = '2h';
@@ -118,6 +135,7 @@ test('a session ends with its idle limit, its database, its token and its window
 
   await run(page, 'select');
   await sql("select rustdb_revoke_token(id) from rustdb_tokens where role = 'sleeper'");
+  await loss(page, /login has expired/);
   await eventually(sessions, []);
   await page.reload();
   await signIn(page, 'sleeper', 'pw');

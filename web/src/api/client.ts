@@ -52,7 +52,7 @@ async function send(path: string, authorization: string, init: RequestInit): Pro
   }
 }
 
-async function accepted(response: Response): Promise<Response> {
+export async function accepted(response: Response): Promise<Response> {
   if (!response.ok) throw refusal(response.status, await response.text());
   return response;
 }
@@ -106,7 +106,7 @@ const statement = (query: string, params: Cell[]): RequestInit => ({
   headers: { 'Content-Type': 'application/json' },
 });
 
-const post = (query: string, params: Cell[], signal?: AbortSignal) =>
+export const post = (query: string, params: Cell[], signal?: AbortSignal) =>
   request(route('query'), { ...statement(query, params), signal });
 
 /** By the user's password, because a token that the console's token has created would end with it. */

@@ -10,10 +10,11 @@ export type Transaction = 'none' | 'open' | 'failed';
 const TRANSACTIONS: Record<string, Transaction | undefined> = { I: 'none', T: 'open', E: 'failed' };
 const CLEARTEXT_PASSWORD = 3;
 
-const NO_WEBSOCKET: Problem = {
-  message: 'The editor could not open a WebSocket to the server.',
-  hint: 'The setting "protocols" must list websocket, and a proxy must pass the Upgrade header on.',
-};
+const NO_WEBSOCKET: Problem = { message: '"protocols" must list websocket, and a proxy must pass Upgrade on.' };
+
+/** Whether a login that works over HTTP has failed because of the WebSocket. Host rules refuse with class 28. */
+export const refusesWebSocket = (problem: Problem): boolean =>
+  problem === NO_WEBSOCKET || problem.code?.startsWith('28') === true;
 
 function openSocket(firstMessage: Uint8Array): WebSocket {
   const socket = new WebSocket(new URL('v2', location.href).href.replace(/^http/, 'ws'));

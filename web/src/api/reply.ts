@@ -58,11 +58,17 @@ export class Result {
 
   /** Takes a DataRow or a CopyData. */
   add({ bytes, start, end }: Message): void {
-    this.rowCount++;
-    if (this.keptCount >= this.rowsMax || this.keptBytes >= this.bytesMax) return;
+    if (!this.countRow(end - start)) return;
     this.buffers.push(bytes);
     this.starts.push(start);
-    this.keptBytes += end - start;
+  }
+
+  /** Returns whether the row is to be kept. */
+  protected countRow(bytes: number): boolean {
+    this.rowCount++;
+    if (this.keptCount >= this.rowsMax || this.keptBytes >= this.bytesMax) return false;
+    this.keptBytes += bytes;
+    return true;
   }
 
   /** The values of a row, by default in all columns. */
@@ -121,7 +127,7 @@ export class Reply {
     if (this.result.tag !== '') this.result = new Result(); // it was that of an earlier statement
   }
 
-  private note(text: string): void {
+  note(text: string): void {
     if (this.kept.length < NOTICES_MAX) this.kept.push(text);
     else this.dropped++;
   }

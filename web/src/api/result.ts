@@ -4,7 +4,7 @@ export interface Column {
   name: string;
   type: string;
   /** Of an enum, in their order. */
-  labels?: string[];
+  labels?: string[] | null;
   /** Whether the session's DateStyle puts the day before the month. */
   isDayFirst?: boolean;
 }
@@ -21,11 +21,11 @@ export interface Problem {
   position?: number;
 }
 
-const QUOTE = 0x22;
+export const QUOTE = 0x22;
 const COMMA = 0x2c;
-const BACKSLASH = 0x5c;
-const opens = (c: number) => c === 0x5b || c === 0x7b;
-const closes = (c: number) => c === 0x5d || c === 0x7d;
+export const BACKSLASH = 0x5c;
+export const opens = (c: number) => c === 0x5b || c === 0x7b;
+export const closes = (c: number) => c === 0x5d || c === 0x7d;
 
 /** The JSON texts of the values of a row. */
 export function splitRow(row: string): string[] {

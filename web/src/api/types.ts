@@ -24,12 +24,15 @@ export async function withLabels(columns: Column[], signal: AbortSignal): Promis
 
 /** A type that is not found, as one that is not committed yet, keeps its OID for a name. */
 export async function describedColumns({ fields, columns }: Result): Promise<Column[]> {
-  const areCommon = fields.every(({ oid }) => oid in COMMON_TYPES);
-  if (fields.every(({ modifier, isBinary }) => isBinary || (areCommon && modifier < 0))) return columns;
+  const areCommon = columns.every(({ type }) => Object.values(COMMON_TYPES).includes(type));
+  // A result of /query has names of types and no fields.
+  const areNamed = fields.every(({ modifier, isBinary }) => isBinary || (areCommon && modifier < 0));
   const signal = AbortSignal.timeout(LOOKUP_MS_MAX);
   const array = (part: 'oid' | 'modifier') => `{${fields.map((field) => field[part]).join()}}`;
   try {
-    const names = await select<{ type: string | null }>(NAMES, [array('oid'), array('modifier')], signal);
+    const names = areNamed
+      ? []
+      : await select<{ type: string | null }>(NAMES, [array('oid'), array('modifier')], signal);
     const named = columns.map(({ name, type }, i) => ({ name, type: names[i]?.type ?? type }));
     return areCommon ? named : await withLabels(named, signal);
   } catch {

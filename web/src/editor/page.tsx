@@ -157,7 +157,7 @@ function Workbench({ tab, view }: { tab: Tab; view: MutableRef<EditorView | unde
       {isLost ? (
         <LostSession state={state} onRenew={renew} />
       ) : (
-        <SessionBar state={state} isRunning={isRunning} onFinish={finish} />
+        <SessionBar session={session} state={state} isRunning={isRunning} onFinish={finish} />
       )}
       <div class="beside">
         <div class="stack" style={{ gridTemplateRows: `minmax(0, ${share}fr) auto minmax(0, ${1 - share}fr)` }}>

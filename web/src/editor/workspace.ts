@@ -34,7 +34,6 @@ export interface HistoryEntry {
 
 const HISTORY_ENTRIES_MAX = 200;
 const HISTORY_CHARS_MAX = 10_000;
-const PAGE_LEFT = { message: 'The page was reloaded or closed, or the session belongs to another window.' };
 
 export const tabs = new Store<Tab[]>([]);
 export const activeTab = new Store(0);
@@ -45,7 +44,7 @@ let database: string | undefined;
 let lastId = 0;
 
 function newTab(text: string, { name, state }: TabDetails = {}): Tab {
-  const session = new Session(state?.phase === 'open' ? { ...state, phase: 'lost', reason: PAGE_LEFT } : state);
+  const session = new Session(state);
   session.state.subscribe(() => storeTabs(false));
   return { id: ++lastId, text, name, session };
 }

@@ -1,6 +1,7 @@
 // A result as a file.
 import type { Result } from '../api/reply';
 import type { Cell } from '../api/result';
+import { JsonResult } from '../api/sessionless';
 import { arrayElements, type Elements } from './literals';
 import { kindOf } from './values';
 
@@ -66,7 +67,11 @@ export function jsonParts(result: Result, order: number[]): string[] {
   const keys = distinctNames(result.columns.map(({ name }) => name)).map((name) => JSON.stringify(name));
   const types = result.columns.map(({ type }) => type);
   const object = (row: number, n: number) => {
-    const members = result.cells(row).map((cell, i) => `${keys[i] ?? ''}:${jsonOf(cell, types[i] ?? '')}`);
+    const values =
+      result instanceof JsonResult
+        ? result.jsonValues(row)
+        : result.cells(row).map((cell, i) => jsonOf(cell, types[i] ?? ''));
+    const members = values.map((json, i) => `${keys[i] ?? ''}:${json}`);
     return `${n === 0 ? '' : ','}\n{${members.join(',')}}`;
   };
   return ['[', ...order.map(object), '\n]\n'];
