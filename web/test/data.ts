@@ -86,6 +86,23 @@ consoleTest('a CSV file is imported into a new and into an existing table', 'Imp
   await button(page, 'Choose another file').click();
 });
 
+const READINGS = `
+  create table readings (day date, n int) partition by range (day);
+  create table readings_old partition of readings for values from (minvalue) to ('2025-01-01');
+  create table readings_new partition of readings default`;
+
+consoleTest('a file is imported into a partitioned table', 'Import', READINGS, async (page) => {
+  await page.reload();
+  await chooseFile(page, 'readings.csv', Buffer.from('day,n\n2024-12-31,1\n2025-01-01,2\n'));
+  await page.getByRole('alert').getByText('exists already').waitFor();
+  await button(page, 'Existing table').click();
+  await button(page, 'Import').click();
+  await page.getByText('2 rows imported').waitFor();
+  assert.deepEqual(await sql('select o.n, n.n from readings_old o, readings_new n'), [[1, 2]]);
+  await button(page, 'Choose another file').click();
+  await sql('drop table readings');
+});
+
 consoleTest('the import asks where the command asks, and loads what the command loads', 'Import', '', async (page) => {
   const file = 'Shops\n\nshop;lat;price;n\n;deg;EUR;\nNorth;52.520;12,50;1\n<img src=x>;48.137;8,90;2\n';
   await chooseFile(page, 'shops.csv', Buffer.from(file));
@@ -118,6 +135,18 @@ consoleTest('the keyboard reaches pages and databases', 'Tables', 'create databa
   await page.getByLabel('Page, table or database').fill('postgres');
   await page.keyboard.press('Enter');
   await eventually(() => page.title(), 'Import · postgres · RustDB');
+});
+
+consoleTest('the navigation fits a laptop, and pages keep their digits', 'Tables', '', async (page) => {
+  for (const height of [660, 800]) {
+    await page.setViewportSize({ width: 1280, height });
+    await eventually(() => page.getByRole('navigation').evaluate((nav) => nav.scrollHeight - nav.clientHeight), 0);
+  }
+  const paths = ['editor', 'schema', 'import', 'overview', 'statements', 'indexes', 'sessions', 'roles', 'audit'];
+  for (const [i, path] of paths.entries()) {
+    await page.keyboard.press(`Alt+${i + 1}`);
+    await page.waitForURL(`**/#/${path}`);
+  }
 });
 
 const PLANTED = `

@@ -3,14 +3,10 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { ident } from '../src/lib/sql';
 import { type Sample, stepsOf } from '../src/monitor/samples';
-import { button, consoleTest, eventually, newPage, ODD, ORIGIN, signIn, sql } from './browser';
+import { button, consoleTest, eventually, newPage, ODD, ORIGIN, signIn, sql, typeInto } from './browser';
 import { test } from './tap';
 
-async function typeInto(page: Page, label: string, text: string): Promise<void> {
-  await page.getByLabel(label, { exact: true }).click();
-  await page.keyboard.press('Control+a');
-  await page.keyboard.type(text);
-}
+const field = (page: Page, label: string) => page.getByLabel(label, { exact: true });
 
 const sampled = (word: string) =>
   eventually(() => sql(`select count(*) > 0 from rustdb_statement_history() where query ~ '${word}'`), [[true]]);
@@ -33,12 +29,14 @@ consoleTest(
   'Timeline',
   'select pg_sleep(0.1) as at_night',
   async (page) => {
-    const time = async (label: string) => Date.parse(await page.getByLabel(label, { exact: true }).inputValue());
+    const time = async (label: string) => Date.parse(await field(page, label).inputValue());
     const minutes = async () => Math.round(((await time('To')) - (await time('From'))) / 60_000);
     await sampled('at_night');
+    await button(page, 'Refresh').click();
+    await eventually(async () => (await minutes()) < 24 * 60, true); // the server is younger than a day
     await button(page, '1 hour').click();
     await eventually(minutes, 60);
-    await typeInto(page, 'Search statements', 'AT_NIGHT');
+    await typeInto(field(page, 'Search statements'), 'AT_NIGHT');
     await eventually(() => page.locator('td code').allTextContents(), ['select pg_sleep($1) as at_night']);
     await eventually(() => page.locator('.chart canvas').count(), 12);
     await eventually(() => page.locator('.legend', { hasText: '–' }).allTextContents(), []);
@@ -54,12 +52,12 @@ consoleTest(
     await page.goBack();
     await eventually(minutes, 60);
 
-    await typeInto(page, 'From', '2020-02-30 22:00\n');
+    await typeInto(field(page, 'From'), '2020-02-30 22:00\n');
     await page.getByText('Write times like').waitFor();
-    await typeInto(page, 'From', '2020-02-03 22:00');
-    await typeInto(page, 'To', '2020-02-03\n');
+    await typeInto(field(page, 'From'), '2020-02-03 22:00');
+    await typeInto(field(page, 'To'), '2020-02-03\n');
     await page.getByText('The end must be after the start.').waitFor();
-    await typeInto(page, 'To', '2020-02-04\n');
+    await typeInto(field(page, 'To'), '2020-02-04\n');
     await page.getByText('Nothing was recorded in this time').waitFor();
     assert.equal(await minutes(), 120);
   },
@@ -81,10 +79,11 @@ consoleTest(
     assert.equal(response.status, 200, await response.text());
     await sampled('as elsewhere');
     await button(page, 'Refresh').click();
-    await typeInto(page, 'Search statements', 'as elsewhere');
+    await typeInto(field(page, 'Search statements'), 'as elsewhere');
     await page.locator('td code', { hasText: 'as elsewhere' }).click();
-    await page.locator('dialog').getByText('does not exist').waitFor();
-    await typeInto(page, 'Search path', 'app');
+    await page.locator('dialog').getByText('give the search path').waitFor();
+    await page.getByText('It ran in another database').waitFor();
+    await typeInto(field(page, 'Search path'), 'app');
     await page.locator('.plan-node', { hasText: '<img src=x' }).waitFor();
     assert.equal(await page.locator('img[src]').count(), 0);
     await button(page, 'Text').click();

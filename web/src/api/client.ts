@@ -101,9 +101,9 @@ export interface Answer {
   error?: Problem;
 }
 
-const statement = (query: string, params: Cell[]): RequestInit => ({
+const statement = (query: string, params: Cell[], headers: Record<string, string> = {}): RequestInit => ({
   body: JSON.stringify({ query, params }),
-  headers: { 'Content-Type': 'application/json' },
+  headers: { 'Content-Type': 'application/json', ...headers },
 });
 
 export const post = (query: string, params: Cell[], signal?: AbortSignal) =>
@@ -116,11 +116,18 @@ export async function createToken(role: string, lifetime: string, password: stri
   return String(((await response.json()) as Answer).rows[0]?.[0]);
 }
 
-/** Runs a statement that contains the user's SQL, whose names mean what the user's search path says. */
-export async function executeForUser(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> {
-  const answer = (await (await accepted(await post(query, params, signal))).json()) as Answer;
+async function answerOf(response: Response): Promise<Answer> {
+  const answer = (await (await accepted(response)).json()) as Answer;
   if (answer.error) throw new ServerError(answer.error);
   return answer;
+}
+
+const objectsOf = ({ columns, rows }: Answer): unknown[] =>
+  rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])));
+
+/** Runs a statement that contains the user's SQL, whose names mean what the user's search path says. */
+export async function executeForUser(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> {
+  return answerOf(await post(query, params, signal));
 }
 
 /**
@@ -130,10 +137,21 @@ export async function executeForUser(query: string, params: Cell[] = [], signal?
 export const execute = (query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> =>
   executeForUser(CATALOG_PATH + query, params, signal);
 
-/** The same for a SELECT without a WITH of its own, with each row as an object. */
+export interface Place {
+  database?: string;
+  /** On the node that has served the page, and not on the leader. */
+  isLocal?: boolean;
+}
+
+/** As `select`, but elsewhere. A refusal does not end the login, since host rules may refuse only that database. */
+export async function selectAt<Row>(place: Place, query: string, params: Cell[], signal: AbortSignal): Promise<Row[]> {
+  const init = statement(CATALOG_PATH + OWN_MARK + query, params, place.isLocal ? { 'Rustdb-Cluster-Route': 'local' } : {});
+  return objectsOf(await answerOf(await send(route('query', place.database), bearer(), { ...init, signal }))) as Row[];
+}
+
+/** As `execute`, for a SELECT without a WITH of its own, with each row as an object. */
 export async function select<Row>(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Row[]> {
-  const { columns, rows } = await execute(OWN_MARK + query, params, signal);
-  return rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])) as Row);
+  return objectsOf(await execute(OWN_MARK + query, params, signal)) as Row[];
 }
 
 /** Hands the events of a live query to `onEvent`. It ends only by an error, or by aborting the signal. */

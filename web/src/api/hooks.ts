@@ -26,18 +26,14 @@ export function poll(step: (signal: AbortSignal) => Promise<void>, everyMs?: num
 }
 
 /** Loads again when one of `inputs` changes. It stops polling when it is denied: each refusal is in the audit log. */
-export function useLoaded<Row>(
-  load: (signal: AbortSignal) => Promise<Row[]>,
-  inputs: unknown[],
-  everyMs?: number,
-): Loaded<Row> {
-  const [state, setState] = useState<{ rows?: Row[]; problem?: Problem }>({});
+export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: unknown[], everyMs?: number) {
+  const [state, setState] = useState<{ value?: T; problem?: Problem }>({});
   const [round, setRound] = useState(0);
   useEffect(() => {
     const stop = poll(async (signal) => {
       try {
-        const rows = await load(signal);
-        if (!signal.aborted) setState({ rows });
+        const value = await load(signal);
+        if (!signal.aborted) setState({ value });
       } catch (error) {
         const problem = problemOf(error);
         if (!signal.aborted) setState({ problem });
@@ -47,6 +43,11 @@ export function useLoaded<Row>(
     return stop;
   }, [...inputs, everyMs, round]);
   return { ...state, reload: () => setRound((n) => n + 1) };
+}
+
+export function useLoaded<Row>(...args: Parameters<typeof useLoad<Row[]>>): Loaded<Row> {
+  const { value: rows, ...rest } = useLoad(...args);
+  return { rows, ...rest };
 }
 
 export function useRows<Row>(query: string, params: Cell[] = [], everyMs?: number): Loaded<Row> {

@@ -92,7 +92,7 @@ function optionsOf(latest: { current: Props }, onCursor: (index: number | undefi
       {
         ...axis,
         size: 28,
-        space: 60,
+        space: 70,
         grid: { show: false },
         values: (_plot, ticks, _axis, _space, stepMs) => ticks.map((tick) => tickText(tick, stepMs)),
       },

@@ -1,8 +1,10 @@
 // A table of statements with their figures, and the dialog that shows one with its plan.
 import { useState } from 'preact/hooks';
+import { login } from '../api/client';
 import type { Loaded } from '../api/hooks';
 import { openTab } from '../editor/workspace';
 import { count, duration, percent } from '../lib/format';
+import { navigate } from '../shell/router';
 import { Button } from '../ui/controls';
 import { Dialog } from '../ui/dialog';
 import { Await, Facts, Meter } from '../ui/layout';
@@ -44,6 +46,7 @@ const HAS_PLAN = /^[\s(]*(select|with|table|values|insert|update|delete|merge|pr
 const hitRatio = ({ hits, reads }: Statement) => (hits + reads > 0 ? percent(hits / (hits + reads)) : '–');
 
 function Details({ statement: s, isLocal, onClose }: { statement: Statement; isLocal?: boolean; onClose: () => void }) {
+  const isElsewhere = s.database !== login.value?.database;
   return (
     <Dialog wide title="Statement" onClose={onClose}>
       <div class="dialog-body">
@@ -67,7 +70,11 @@ function Details({ statement: s, isLocal, onClose }: { statement: Statement; isL
         )}
       </div>
       <footer>
-        <Button icon="editor" onClick={() => openTab(s.query ?? '')}>
+        {isElsewhere && <span class="muted">It ran in another database than the current one.</span>}
+        <Button icon="search" disabled={isElsewhere} onClick={() => navigate('indexes')}>
+          Index advice
+        </Button>
+        <Button icon="editor" disabled={s.queryid === null} onClick={() => openTab(s.query ?? '')}>
           Open in the editor
         </Button>
       </footer>

@@ -1,6 +1,6 @@
 // The plan of a statement that has run. The server looks its text up and plans it as its role; the console never sends it.
 import { useMemo, useState } from 'preact/hooks';
-import { type Place, selectAt } from '../api/place';
+import { type Place, selectAt } from '../api/client';
 import { useLoaded, useSettled } from '../api/hooks';
 import { PlanGraph } from '../plan/graph';
 import { planOf } from '../plan/tree';
@@ -16,6 +16,16 @@ const FORMATS = [
 const PLAN = `
   select $3::text as format, line from rustdb_statement_plan($1::oid, $2::bigint, $3 ||
     case when $4 = '' then '' else left(set_config('search_path', $4, true), 0) end) line`;
+
+const CONSTANTS_LOST =
+  'Constants are not recorded, so a repeated expression is not recognized. Open the statement in the editor, fill them in, and press Explain.';
+
+/** By SQLSTATE, why a statement that has run may fail to be planned. */
+const HINTS: Record<string, string> = {
+  '42P01': 'If the table is in another schema, give the search path above.',
+  '42803': CONSTANTS_LOST,
+  '42P10': CONSTANTS_LOST,
+};
 
 interface PlanLine {
   format: string;
@@ -37,6 +47,7 @@ export function StatementPlan({ userid, queryid, place }: { userid: string; quer
   const [path, setPath] = useState('');
   const params = [userid, queryid, format, useSettled(path).trim()];
   const data = useLoaded((signal) => selectAt<PlanLine>(place, PLAN, params, signal), params);
+  const problem = data.problem && { ...data.problem, hint: HINTS[data.problem.code ?? ''] ?? data.problem.hint };
   return (
     <>
       <div class="plan-head">
@@ -50,7 +61,7 @@ export function StatementPlan({ userid, queryid, place }: { userid: string; quer
           <Segments label="Form of the plan" options={FORMATS} value={format} onChange={setFormat} />
         </div>
       </div>
-      <Await data={data}>{(lines) => <Shown lines={lines} />}</Await>
+      <Await data={{ ...data, problem }}>{(lines) => <Shown lines={lines} />}</Await>
     </>
   );
 }

@@ -1,6 +1,6 @@
 // What happened at an earlier time: the metrics and top statements that the server has kept.
 import { useMemo, useState } from 'preact/hooks';
-import { selectAt } from '../api/place';
+import { selectAt } from '../api/client';
 import { useLoaded, useSettled } from '../api/hooks';
 import { bytes, compact, duration, percent } from '../lib/format';
 import { useStore } from '../lib/store';
@@ -187,8 +187,11 @@ function TopStatements({ period }: { period: Period }) {
 export function TimelinePage() {
   const parts = useStore(route);
   const [round, setRound] = useState(0);
-  const period = useMemo(() => periodOf(parts, Date.now()), [parts, round]);
-  const data = useHistory<Sample>(SAMPLES, period);
+  const asked = useMemo(() => periodOf(parts, Date.now()), [parts, round]);
+  const data = useHistory<Sample>(SAMPLES, asked);
+  // Until a time is chosen, the charts begin with the first sample. A new server's would be a sliver of the day.
+  const from = parts[1] ? asked.from : Math.max(asked.from, data.rows?.[0]?.from ?? 0);
+  const period = useMemo(() => (from === asked.from ? asked : { from, to: asked.to }), [asked, from]);
   return (
     <Page
       title="Timeline"
@@ -224,7 +227,7 @@ export function TimelinePage() {
           )
         }
       </Await>
-      <TopStatements period={period} />
+      <TopStatements period={asked} />
       {data.rows?.[0] && <Charts charts={OTHER_CHARTS} samples={data.rows} period={period} />}
     </Page>
   );

@@ -70,7 +70,7 @@ function Shell({ user, database }: Login) {
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       // With Option a Mac types characters such as # and [, which `key` then names.
-      const numbered = event.altKey && !event.ctrlKey && PAGES[Number(event.key) - 1];
+      const numbered = event.altKey && !event.ctrlKey && PAGES.find(({ digit }) => digit === event.key);
       if ((event.ctrlKey || event.metaKey) && !event.shiftKey && event.key === 'k') setDialog('palette');
       else if (numbered) navigate(numbered.path);
       else return;
@@ -94,7 +94,7 @@ function Shell({ user, database }: Login) {
           {PAGES.map((entry, i) => (
             <Fragment key={entry.path}>
               {entry.group !== PAGES[i - 1]?.group && <h2>{entry.group}</h2>}
-              <a href={href(entry.path)} aria-label={entry.title} aria-current={entry === page ? 'page' : undefined}>
+              <a href={href(entry.path)} title={entry.digit ? `${entry.title} (Alt+${entry.digit})` : entry.title} aria-label={entry.title} aria-current={entry === page ? 'page' : undefined}>
                 <Icon name={entry.icon} />
                 <span>{entry.title}</span>
               </a>

@@ -36,7 +36,7 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
         act: () => navigate('schema', schema, name),
       }));
   const all: Entry[] = [
-    ...PAGES.map(({ icon, title, path }) => ({ icon, title, note: 'page', act: () => navigate(path) })),
+    ...PAGES.map(({ icon, title, path, digit }) => ({ icon, title, note: digit ? `page · Alt+${digit}` : 'page', act: () => navigate(path) })),
     { icon: 'plus', title: 'New query', note: 'action', act: () => openTab() },
     { icon: 'moon', title: 'Switch between light and dark', note: 'action', act: toggleTheme },
     ...relationEntries(false),
@@ -98,7 +98,7 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
 
 const SHORTCUTS: [string, ...string[]][] = [
   ['Go to a page, table or database', MODIFIER, 'K'],
-  ['Open a page by its number', 'Alt', '1…9'],
+  ['Open a page by the number that Go to shows', 'Alt', '1…9'],
   ['Run the selection or the statement at the cursor', MODIFIER, 'Enter'],
   ['Run the whole text', MODIFIER, 'Shift', 'Enter'],
   ['Show the estimated plan', MODIFIER, 'E'],

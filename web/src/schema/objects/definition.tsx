@@ -1,11 +1,11 @@
 // The DDL of an object, to read, copy or take to the editor.
 import { execute, OWN_MARK } from '../../api/client';
+import { useLoad } from '../../api/hooks';
 import { openTab } from '../../editor/workspace';
 import { Button } from '../../ui/controls';
 import { Card, Failure, Spinner } from '../../ui/layout';
 import { SqlScript } from '../../ui/sql_text';
 import { copyText } from '../../ui/toast';
-import { useLoad } from '../load';
 import { DDL_SETTINGS, ddlQuery, type ObjectClass } from './ddl';
 
 export function Definition({ objectClass, oid }: { objectClass: ObjectClass; oid: string }) {

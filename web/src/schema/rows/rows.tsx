@@ -1,6 +1,7 @@
 // The rows of a relation, filtered and sorted by the server.
 import { useState } from 'preact/hooks';
 import { isTable } from '../../api/catalog';
+import { useLoad } from '../../api/hooks';
 import type { Cell } from '../../api/result';
 import { Grid, type Place } from '../../grid/grid';
 import { ValueDialog } from '../../grid/value_dialog';
@@ -10,7 +11,6 @@ import { href } from '../../shell/router';
 import { Button, Input } from '../../ui/controls';
 import { Icon } from '../../ui/icon';
 import { Empty, Failure, Spinner } from '../../ui/layout';
-import { useLoad } from '../load';
 import { RowLinks } from './links';
 import { type Contents, isWritable, readRows, type RowSource, type Viewer } from './read';
 import { DeleteDialog, RowDialog } from './row_dialog';
