@@ -169,6 +169,10 @@ consoleTest('a table is viewed as another role, and other requests are not', 'Ta
   await retype(page.getByLabel('Condition'), `id = 1 and user = 'postgres' and subject() is null`);
   await page.keyboard.press('Enter');
   await eventually(cells(page), ['1', 'a', '10']);
+  await retype(page.getByLabel('Condition'), `id = 2 and current_setting('transaction_read_only')::bool`);
+  await page.keyboard.press('Enter');
+  await eventually(cells(page), ['2', "o'b", '20']);
+  assert.deepEqual(await sql(`select query from pg_stat_statements where query ~ '^set local role unrelated'`), []);
 
   const other = await newPage();
   await other.goto(`${ORIGIN}/#/schema/public/invoice`);

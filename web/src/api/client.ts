@@ -145,7 +145,11 @@ export interface Place {
 
 /** As `select`, but elsewhere. A refusal does not end the login, since host rules may refuse only that database. */
 export async function selectAt<Row>(place: Place, query: string, params: Cell[], signal: AbortSignal): Promise<Row[]> {
-  const init = statement(CATALOG_PATH + OWN_MARK + query, params, place.isLocal ? { 'Rustdb-Cluster-Route': 'local' } : {});
+  const init = statement(
+    CATALOG_PATH + OWN_MARK + query,
+    params,
+    place.isLocal ? { 'Rustdb-Cluster-Route': 'local' } : {},
+  );
   return objectsOf(await answerOf(await send(route('query', place.database), bearer(), { ...init, signal }))) as Row[];
 }
 

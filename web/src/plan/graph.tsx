@@ -29,7 +29,12 @@ function Edge({ from, to }: { from: PlanNode; to: PlanNode }) {
 
 function Rows({ node }: { node: PlanNode }) {
   const estimate = <span class="muted">{compact(node.estimatedRows)} estimated</span>;
-  if (node.actualRows === undefined) return <span>{compact(node.estimatedRows)} {node.estimatedRows === 1 ? 'row' : 'rows'} estimated</span>;
+  if (node.actualRows === undefined)
+    return (
+      <span>
+        {compact(node.estimatedRows)} {node.estimatedRows === 1 ? 'row' : 'rows'} estimated
+      </span>
+    );
   if (node.loops === 0) return <span class="muted">never executed</span>;
   return (
     <>

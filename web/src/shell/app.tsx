@@ -68,6 +68,9 @@ function Shell({ user, database }: Login) {
     document.title = `${page.title} · ${database} · RustDB`;
   }, [page, database]);
   useEffect(() => {
+    document.querySelector('nav [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+  }, [page]);
+  useEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       // With Option a Mac types characters such as # and [, which `key` then names.
       const numbered = event.altKey && !event.ctrlKey && PAGES.find(({ digit }) => digit === event.key);
@@ -94,7 +97,12 @@ function Shell({ user, database }: Login) {
           {PAGES.map((entry, i) => (
             <Fragment key={entry.path}>
               {entry.group !== PAGES[i - 1]?.group && <h2>{entry.group}</h2>}
-              <a href={href(entry.path)} title={entry.digit ? `${entry.title} (Alt+${entry.digit})` : entry.title} aria-label={entry.title} aria-current={entry === page ? 'page' : undefined}>
+              <a
+                href={href(entry.path)}
+                title={entry.digit ? `${entry.title} (Alt+${entry.digit})` : entry.title}
+                aria-label={entry.title}
+                aria-current={entry === page ? 'page' : undefined}
+              >
                 <Icon name={entry.icon} />
                 <span>{entry.title}</span>
               </a>

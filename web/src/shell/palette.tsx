@@ -36,7 +36,12 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
         act: () => navigate('schema', schema, name),
       }));
   const all: Entry[] = [
-    ...PAGES.map(({ icon, title, path, digit }) => ({ icon, title, note: digit ? `page · Alt+${digit}` : 'page', act: () => navigate(path) })),
+    ...PAGES.map(({ icon, title, path, digit }) => ({
+      icon,
+      title,
+      note: digit ? `page · Alt+${digit}` : 'page',
+      act: () => navigate(path),
+    })),
     { icon: 'plus', title: 'New query', note: 'action', act: () => openTab() },
     { icon: 'moon', title: 'Switch between light and dark', note: 'action', act: toggleTheme },
     ...relationEntries(false),

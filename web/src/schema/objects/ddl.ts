@@ -355,8 +355,8 @@ const STEPS = {
 export type ObjectClass = keyof typeof STEPS;
 
 /** Precedes `ddlQuery` in its transaction, so that the statements mean the same under any settings. */
-export const DDL_SETTINGS = `set local search_path = ''; set local datestyle = iso; set local intervalstyle = postgres;
-  set local extra_float_digits = 1; `;
+export const DDL_SETTINGS = `select set_config('search_path', '', true), set_config('datestyle', 'iso', true),
+  set_config('intervalstyle', 'postgres', true), set_config('extra_float_digits', '1', true); `;
 
 /** Gives one text, which is NULL if the object does not exist. */
 export function ddlQuery(objectClass: ObjectClass, oid: string): string {

@@ -11,7 +11,7 @@ import { DDL_SETTINGS, ddlQuery, type ObjectClass } from './ddl';
 export function Definition({ objectClass, oid }: { objectClass: ObjectClass; oid: string }) {
   const { value: text, problem } = useLoad(
     async (signal) => {
-      const { rows } = await execute(DDL_SETTINGS + OWN_MARK + ddlQuery(objectClass, oid), [], signal);
+      const { rows } = await execute(OWN_MARK + DDL_SETTINGS + OWN_MARK + ddlQuery(objectClass, oid), [], signal);
       const ddl = rows[0]?.[0];
       if (typeof ddl !== 'string') throw new Error('This object has been dropped.');
       return ddl;

@@ -2,7 +2,7 @@
 import { isTable, type Relation } from '../../api/catalog';
 import { execute, executeForUser, OWN_MARK } from '../../api/client';
 import type { Cell } from '../../api/result';
-import { ident, literal, qualified } from '../../lib/sql';
+import { literal, qualified } from '../../lib/sql';
 import type { Attribute } from '../attributes';
 import { type Match, type RowShape, type Selection, selectRows } from './statements';
 
@@ -43,12 +43,16 @@ const accessQuery = (oid: string) => `
                    where p.oid = coalesce(pg_partition_root(c.oid), c.oid) and o ~ '^(distributed_by|reference)=') as "isSharded"
     from pg_class c where c.oid = ${literal(oid)}) access`;
 
+/** Does what SET LOCAL does. That could not bear the mark, and would be listed among the users' statements. */
+const setLocal = (name: string, value: string): string =>
+  `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `;
+
 /** All of it ends with the request's transaction. The settings come first, so that none can undo the rest. */
 function prologue(viewer: Viewer | undefined): string {
-  const settings = (viewer?.settings ?? []).map(
-    ([name, value]) => `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `,
+  const settings: Viewer['settings'] = viewer ? [...viewer.settings, ['role', viewer.role]] : [];
+  return (
+    settings.map(([name, value]) => setLocal(name, value)).join('') + setLocal('transaction_read_only', 'on') + OWN_MARK
   );
-  return `${settings.join('')}${viewer ? `set local role ${ident(viewer.role)}; ` : ''}set transaction read only; ${OWN_MARK}`;
 }
 
 /** Undefined if a row cannot be found again. */
