@@ -163,6 +163,9 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
     bob.query(function.format("return 1"))
     bob.query("""select b as keyed from t where a = 5 and now() > date '2000-01-01'; select f() as folded;
         select 1 + 2 as "numérals" from generate_series(1, 3) where now() > current_date - 7;
+        select date_trunc('day', to_timestamp(a)) as daily, b / 9, count(*) from t
+            group by date_trunc('day', to_timestamp(a)), b / 9, extract(year from now()) order by 1;
+        select distinct substr(b::text, 1, 2) as prefix from t order by substr(b::text, 1, 2) limit 3;
         update t as changed set b = -b; prepare q (int) as select b as prepared from t where a = $1; execute q (1)""")
     bob.query(function.format("raise division_by_zero"))
     wait_until(lambda: calls(admin, "prepared") == 1, "they are sampled")
@@ -174,6 +177,7 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
         assert re.search(r"Index Scan using t_pkey.*a = \$1.*b <> 77", " ".join(rows(admin, plan("keyed"))))
         assert "t_pkey" in rows(admin, plan("as prepared"))[0]
         assert "generate_series" in " ".join(rows(admin, plan("numérals")))
+        assert all(" on t" in " ".join(rows(admin, plan(name))) for name in ("daily", "prefix"))
         assert "Result" in rows(admin, plan("folded"))[0]
         assert json.loads(rows(admin, plan("changed", "json"))[0])[0]["Plan"]["Operation"] == "Update"
         assert rows(admin, "select b from t where a = 1") == ["-1"]

@@ -4,6 +4,8 @@
 #include "session/advice/trial.h"
 
 #include <stdlib.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "bind/range/hierarchy.h"
 #include "catalog/method/method.h"
@@ -99,6 +101,35 @@ static void rewrite_text(Str text, Rewrite *r)
         }
     }
     strbuf_append(&r->text, text.p + copied, text.len - copied);
+}
+
+/*
+ * Each constant has become a parameter of its own, so GROUP BY date_trunc($2, x) does not repeat date_trunc($1, x). After
+ * a BY, a parameter takes the number of the first one that follows the same two tokens. False: no memory.
+ */
+static bool unite_params(Str text, U64Map *first_after, Rewrite *r)
+{
+    StrBuf *out = &r->text;
+    Scanner scanner = scan_begin(text.p, text.len);
+    uint64_t context = 0; /* a hash of each of the last two tokens */
+    size_t copied = 0;
+    bool may_repeat = false;
+    for (ScanToken token = scan_next(&scanner); token.kind != SCAN_END; token = scan_next(&scanner)) {
+        const uint32_t own = token.kind == SCAN_PARAM ? param_number(text, token) : 0;
+        uint64_t first = own;
+        if (own != 0 && !u64map_get(first_after, context, &first) && !u64map_put(first_after, context, own)) {
+            return false;
+        }
+        if (may_repeat && first != own) {
+            strbuf_printf(out, "%.*s$%u", (int)(token.begin - copied), text.p + copied, (unsigned)first);
+            copied = token.begin + token.len;
+            r->types[own - 1] = OID_TEXT; /* The binder needs a type for an unused one too. */
+        }
+        may_repeat |= is_word(text, token, "by");
+        context = context << 32 | (own != 0 ? first : XXH3_64bits(text.p + token.begin, token.len) >> 33);
+    }
+    strbuf_append(out, text.p + copied, text.len - copied);
+    return !out->failed;
 }
 
 /* ---- the catalog that the binder sees ---- */
@@ -315,6 +346,19 @@ static Status bind_text(Trial *t, void *arg)
     return list_columns(t);
 }
 
+static Status bind_united(Trial *t, Rewrite *r)
+{
+    StrBuf separate = r->text;
+    U64Map first_after;
+    err_clear(&t->s->error);
+    strbuf_init(&r->text, &t->s->budget);
+    u64map_init(&first_after, &t->s->budget);
+    const bool is_united = unite_params(strbuf_str(&separate), &first_after, r);
+    u64map_done(&first_after);
+    strbuf_done(&separate);
+    return is_united ? as_its_role(t, bind_text, r) : ctx_nomem(&t->s->cx, r->text.len);
+}
+
 Status trial_begin(Trial *t, Session *s, const StatementRow *row)
 {
     Rewrite r = {.n_params = count_params(row->text)};
@@ -328,7 +372,10 @@ Status trial_begin(Trial *t, Session *s, const StatementRow *row)
     }
     strbuf_init(&r.text, &s->budget);
     rewrite_text(row->text, &r);
-    const Status st = as_its_role(t, bind_text, &r);
+    Status st = as_its_role(t, bind_text, &r);
+    if (st == ST_GROUPING_ERROR || st == ST_INVALID_COLUMN_REFERENCE) {
+        st = bind_united(t, &r);
+    }
     strbuf_done(&r.text);
     return st;
 }
