@@ -126,16 +126,33 @@ static void resume(Connection *c)
     }
 }
 
+/* The pieces make one message, since a browser takes long for each. */
+static Status queue_message(Connection *c, const struct iovec *iov, unsigned n, Error *err)
+{
+    WebSocket *w = c->tunnel_state;
+    StrBuf joined;
+    Status st = ST_OK;
+    strbuf_init(&joined, server_budget(c->server));
+    for (unsigned i = 0; n > 1 && i < n && joined.len + iov[i].iov_len <= FRAMED_BYTES_MAX; i++) {
+        strbuf_append(&joined, iov[i].iov_base, iov[i].iov_len);
+    }
+    const Str bytes = joined.len > 0 && !joined.failed ? strbuf_str(&joined) : (Str){iov->iov_base, iov->iov_len};
+    const struct wslay_event_msg message = {WSLAY_BINARY_FRAME, (const uint8_t *)bytes.p, bytes.len};
+    if (wslay_event_queue_msg(w->frames, &message) == 0) {
+        w->carried = bytes.len;
+    } else {
+        st = err_set(err, ST_CONNECTION_FAILURE, "the WebSocket is closed");
+    }
+    strbuf_done(&joined);
+    return st;
+}
+
 static Status write_payload(Connection *c, const struct iovec *iov, unsigned n, Error *err, size_t *out_bytes)
 {
     WebSocket *w = c->tunnel_state;
     const bool is_retry = w->carried > 0;
-    for (unsigned i = 0; !is_retry && i < n && w->carried < FRAMED_BYTES_MAX; i++) {
-        const struct wslay_event_msg message = {WSLAY_BINARY_FRAME, iov[i].iov_base, iov[i].iov_len};
-        if (wslay_event_queue_msg(w->frames, &message) != 0) {
-            return err_set(err, ST_CONNECTION_FAILURE, "the WebSocket is closed");
-        }
-        w->carried += iov[i].iov_len;
+    if (!is_retry && n > 0) {
+        TRY(queue_message(c, iov, n, err));
     }
     TRY(write_all_frames(c, err));
     *out_bytes = w->carried;
