@@ -28,7 +28,7 @@ QUERIES = {
     "plan_first_of_each": "select distinct on (kind) kind, id from t order by kind, note, id",
     "keyed_scan_lookup": "select id, (select max(b.id) from few b where b.note = a.note) from few a",
     "loop_changes_to_sorted": "select a.id, b.id from few a join few b on b.id between a.id and a.id + 1",
-    "limit_fetches_late": "select * from parts order by -id limit 3",
+    "limit_fetches_late": "select id, kind from parts order by -id limit 3",
     "runtime_top_bound": "select kind from t order by kind limit 3",
 }
 
