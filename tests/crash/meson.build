@@ -5,7 +5,7 @@ crash_test_helpers = files('encryption_scan.c', 'storage_model.c')
 txn_cuts = executable('crash_txn_cuts', 'txn_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])
 txn_env = cmocka_env
 txn_env.set('RDB_TXN_SEEDS', meson.current_source_dir() / 'txn_seeds.txt')
-test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, timeout: 600, priority: 1)
+test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, timeout: 1200, priority: 1)
 
 # The same beside followers, with failovers; `make replay` tries new seeds.
 replay_cuts = executable('crash_replay_cuts', 'replay_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])

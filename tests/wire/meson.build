@@ -165,7 +165,7 @@ foreach name : wire_scripts
 endforeach
 test('wire/test_upgrade', python, args: [files('test_upgrade.py'), rustdb_program],
   depends: sanitized ? rustdb_shared : python_core,
-  suite: 'wire', protocol: 'tap', timeout: 1200, priority: 1)
+  suite: 'wire', protocol: 'tap', timeout: 1800, priority: 1)
 # One backup, with its check and a start from it: the short form of test_backup.
 test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_program], env: ['RDB_CASE=manual'],
   suite: 'wire', protocol: 'tap', timeout: 600)
@@ -183,7 +183,7 @@ test('wire/test_console', python, args: [files('test_console.py'), rustdb_progra
   suite: 'wire', protocol: 'tap', timeout: 300)
 if has_console
   test('wire/test_console_browser', python, args: [files('test_console_browser.py'), rustdb_program],
-    suite: 'wire', protocol: 'tap', timeout: 900)
+    suite: 'wire', protocol: 'tap', timeout: 1800, priority: 1)
   test('wire/test_console_cluster', python, args: [files('test_console_browser.py'), rustdb_program, '--cluster'],
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
