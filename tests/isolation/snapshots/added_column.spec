@@ -9,7 +9,7 @@ step a_constant: ALTER TABLE t ADD n int NOT NULL DEFAULT 7
 
 session b
 setup: BEGIN; SELECT 1
-step b_read: TABLE t
+step b_read: TABLE t ORDER BY k
 step b_insert: INSERT INTO t VALUES (2)
 step b_add: ALTER TABLE t ADD m serial
 step b_again: ROLLBACK; TABLE t
