@@ -56,8 +56,7 @@ void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, struct S
 
 GroupId replica_entry_group(const ReplicaEntry *entry);
 PeerHub *replica_entry_hub(const ReplicaEntry *entry);
-ClusterNode *replica_entry_home(const ReplicaEntry *entry); /* the node that it is a part of */
-uint32_t replica_entry_tenant(const ReplicaEntry *entry);   /* PeersConfig.tenant */
+uint32_t replica_entry_tenant(const ReplicaEntry *entry); /* PeersConfig.tenant */
 const ShardLinks *replica_entry_links(const ReplicaEntry *entry);
 void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table);
 void replica_entry_tell(ReplicaEntry *entry, const ReplicaStatus *status);
