@@ -9,8 +9,8 @@ import random
 from python_package import ENGINE, FOLDER, optional, run
 
 SALES = FOLDER / "sales.csv"
-SETUP = (f"create type size as enum ('small', 'medium', 'large'); create table sale as select * from read_csv('{SALES}');"
-         "set TimeZone = 'America/New_York'")
+SETUP = ("create type size as enum ('small', 'medium', 'large');"
+         f"create table sale as select * from read_csv('{SALES}'); set TimeZone = 'America/New_York'")
 ROWS = "select *, fit::size as size, paid - day::timestamptz as delay from sale order by id"
 SUMS = "select shop, sum(items) items, avg(percent) mean, sum(price * items) total from sale group by 1 order by 1"
 
@@ -24,7 +24,8 @@ def write_sales():
             day = datetime.date(2024, 4, 1) + datetime.timedelta(rng.randrange(180))
             gaps = [rng.randrange(9999) / 100, rng.randrange(99) / 10, rng.randrange(1, 9), rng.random() < 0.3]
             writer.writerow([2**60 + n, rng.choice("aaabbc"), day, f"{day} {rng.randrange(24):02}:30:00+00",
-                             rng.choice(["small", "medium", "large"]), *(v if rng.random() < 0.9 else "" for v in gaps)])
+                             rng.choice(["small", "medium", "large"]),
+                             *(v if rng.random() < 0.9 else "" for v in gaps)])
 
 
 def both(method, sql):
