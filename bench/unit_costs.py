@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures the unit costs of src/plan/cost_model.h, on one thread and in memory.
+"""Measures the unit costs of src/plan/cost/cost_model.h, on one thread and in memory.
 
     bench/unit_costs.py BUILD_FOLDER
 

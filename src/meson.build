@@ -8,7 +8,7 @@ include_dirs = include_directories('.')
 # The header that most files of a module include. It is precompiled, because reading it takes a quarter of the time of
 # compiling a file. All files of the module then see its names; the linter checks that each includes what it uses.
 precompiled = {
-  'access': 'access/heap.h',
+  'access': 'access/heap/heap.h',
   'bind': 'bind/bind_int.h',
   'catalog': 'catalog/catalog_int.h',
   'cluster': 'cluster/groups/groups.h',

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator
 
 Mapping = dict[int, int]
 
-TABLE = pathlib.Path(__file__).resolve().parent.parent / "src/base/encoding_name.c"
+TABLE = pathlib.Path(__file__).resolve().parent.parent / "src/base/text/encoding_name.c"
 ATTEMPT = """
 create function pg_temp.attempt(bytes bytea, source name, target name) returns bytea language plpgsql as
 'begin return convert(bytes, source, target); exception when data_exception then return null; end';

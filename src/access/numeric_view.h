@@ -13,7 +13,7 @@
 #ifndef RDB_ACCESS_NUMERIC_VIEW_H
 #define RDB_ACCESS_NUMERIC_VIEW_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 enum {
     DENSE_DIGITS_MAX = 26,

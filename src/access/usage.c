@@ -3,8 +3,8 @@
  */
 #include "access/usage.h"
 
-#include "access/btree_node.h"
-#include "access/heap_int.h"
+#include "access/btree/btree_node.h"
+#include "access/heap/heap_int.h"
 #include "base/try.h"
 #include "storage/object/shrink.h"
 

@@ -4,7 +4,7 @@
 #ifndef RDB_ACCESS_VALUE_FILTER_H
 #define RDB_ACCESS_VALUE_FILTER_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 /*
  * Clears in `io_words` the bits of those among n <= HEAP_SLOTS_MAX values that fail the predicate. `nulls` may be NULL.

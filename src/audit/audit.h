@@ -8,7 +8,7 @@
 #define RDB_AUDIT_AUDIT_H
 
 #include "audit/record.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "os/file.h"
 
 #define AUDIT_DIRECTORY "audit"

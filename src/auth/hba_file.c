@@ -7,7 +7,7 @@
 
 #include "auth/hba.h"
 #include "base/check.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "os/file.h"
 #include "os/process.h"
 

@@ -4,7 +4,7 @@
 #include "backup/record.h"
 
 #include "backup/checksum.h"
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "os/thread.h"
 #include "storage/archive/side_file.h"
 

@@ -13,7 +13,7 @@
 
 #include "base/mem.h"
 #include "base/status.h"
-#include "base/tally.h"
+#include "base/observe/tally.h"
 
 /* Reasons to stop, a bit set; the highest-ranking one decides the error. Set from other threads. */
 enum {

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/backtrace.h"
+#include "base/observe/backtrace.h"
 
 enum { CAUSE_BYTES = 1024 };
 

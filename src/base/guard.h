@@ -26,7 +26,7 @@
 #include <setjmp.h>
 
 #include "base/ctx.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 
 /* Where an assertion stands. The strings are static. */
 typedef struct GuardFailure {
@@ -41,7 +41,7 @@ typedef struct GuardOwner {
     Log *log;              /* NULL = none */
     const char *statement; /* the text that runs, with its passwords hidden */
     const uint32_t *statement_len;
-    struct CodePaths *paths; /* of its engine (base/code_paths.h); NULL = nobody counts */
+    struct CodePaths *paths; /* of its engine (base/testing/code_paths.h); NULL = nobody counts */
     bool is_protocol;        /* it stands for a connection or a request, and has no statement (net/protocol_guard.h) */
     bool contains;           /* false: every failure aborts */
     bool failed;             /* a failure has been contained, */

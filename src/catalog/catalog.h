@@ -19,8 +19,8 @@
 #ifndef RDB_CATALOG_CATALOG_H
 #define RDB_CATALOG_CATALOG_H
 
-#include "access/btree.h"
-#include "access/heap.h"
+#include "access/btree/btree.h"
+#include "access/heap/heap.h"
 #include "base/ctx.h"
 #include "base/map.h"
 #include "catalog/facts.h"

@@ -5,7 +5,7 @@
  *
  * In every state an UPDATE of a column that the index reads moves the row (I11), and purge removes the entries of deleted rows. So an
  * invalid index may lack entries, but has no wrong ones. The caller commits each step and waits for the transactions that may still act on
- * the previous state (ddl/ddl_concurrent.c); it holds SHARE UPDATE EXCLUSIVE or more on the table.
+ * the previous state (ddl/index/ddl_concurrent.c); it holds SHARE UPDATE EXCLUSIVE or more on the table.
  */
 #ifndef RDB_CATALOG_INDEX_STATE_H
 #define RDB_CATALOG_INDEX_STATE_H

@@ -5,7 +5,7 @@
  * truncated: nothing to purge. Purge passes come one at a time, so the relation that `shape` answered may be kept for
  * the `purge_keys` that follows.
  */
-#include "access/long_borrowed.h"
+#include "access/long/long_borrowed.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"

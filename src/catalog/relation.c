@@ -1,7 +1,7 @@
 /*
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
-#include "access/btree_fill.h"
+#include "access/btree/btree_fill.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/vectors.h"

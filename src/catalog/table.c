@@ -4,7 +4,7 @@
  * Everything reads by a snapshot of now (txn_fresh_begin), so that a lookup never finds an index entry whose row has moved
  * away meanwhile: both are judged at the same moment.
  */
-#include "access/btree_fill.h"
+#include "access/btree/btree_fill.h"
 #include "catalog/extension/members.h"
 #include "base/guard.h"
 #include "base/try.h"

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "cli/cli.h"
 #include "cli/options.h"
 #include "client/password_file.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/cli_int.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "base/encoding_name.h"
+#include "base/text/encoding_name.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/status.h"

@@ -9,7 +9,7 @@
 
 #include <termios.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "cli/child.h"
 #include "cli/options.h"
 #include "cli/shell.h"

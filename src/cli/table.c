@@ -6,8 +6,8 @@
 #include <string.h>
 #include <wchar.h>
 
-#include "base/distinct_names.h"
-#include "base/scrub.h"
+#include "base/text/distinct_names.h"
+#include "base/text/scrub.h"
 #include "cli/shell.h"
 
 const Format format_default = {.border = 1, .field_separator = "|", .record_separator = "\n", .csv_separator = ','};

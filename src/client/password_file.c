@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "auth/password.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "client/client_int.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };

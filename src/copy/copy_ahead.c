@@ -12,9 +12,9 @@
  *  A3  While lines are ahead, in.rows is empty.
  */
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/helper_ctx.h"
-#include "base/threshold.h"
+#include "base/testing/threshold.h"
 #include "copy/copy_int.h"
 #include "os/crew.h"
 #include "types/datetime/timezone.h"

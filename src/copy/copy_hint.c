@@ -7,7 +7,7 @@
  */
 #include <stdio.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "copy/copy_int.h"
 
 enum { TITLE_LINES_MAX = 30, ADVICE_BYTES = 320 };

@@ -6,8 +6,8 @@
 #include "ddl/maintain/renew_keys.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/named.h"
-#include "ddl/collation.h"
-#include "ddl/database_locale.h"
+#include "ddl/locale/collation.h"
+#include "ddl/locale/database_locale.h"
 #include "ddl/ddl.h"
 #include "ddl/index/operator_class.h"
 #include "ddl/maintain/statistics_define.h"
@@ -15,10 +15,10 @@
 #include "ddl/publication/publication.h"
 #include "ddl/publication/subscription.h"
 #include "ddl/trigger/table_part.h"
-#include "ddl/range_type.h"
+#include "ddl/type/range_type.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/steps.h"
-#include "ddl/text_search.h"
+#include "ddl/locale/text_search.h"
 
 /* ---- names that depend on clauses ---- */
 

@@ -5,14 +5,14 @@
  * listed as active (login.c). DROP and RENAME take ACCESS EXCLUSIVE, and then look for sessions. A copy takes SHARE, which lets logins
  * in, and keeps out work that must reach all databases: that takes ROW EXCLUSIVE.
  */
-#include "base/encoding_name.h"
+#include "base/text/encoding_name.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/subscription.h"
 #include "catalog/other_database.h"
 #include "catalog/shard/groups.h"
 #include "catalog/shard/oid_tape.h"
-#include "ddl/collation.h"
-#include "ddl/database_locale.h"
+#include "ddl/locale/collation.h"
+#include "ddl/locale/database_locale.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"

@@ -12,9 +12,9 @@
 #include "catalog/partition/partition.h"
 #include "os/thread.h"
 #include "ddl/object_class.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "ddl/partition/hierarchy.h"
-#include "ddl/stored_records.h"
+#include "ddl/type/stored_records.h"
 #include "session/engine/table_counts.h"
 #include "session/trigger/event_trigger.h"
 

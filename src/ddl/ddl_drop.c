@@ -3,7 +3,7 @@
  */
 #include "base/sort.h"
 #include "ddl/ddl_int.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/engine/table_counts.h"

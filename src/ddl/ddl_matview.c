@@ -15,7 +15,7 @@
 #include "catalog/objects/projection.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "incremental/projection/projection.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"

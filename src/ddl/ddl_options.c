@@ -11,7 +11,7 @@
 
 #include "catalog/shard/oid_tape.h"
 #include "ddl/index/index.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "ddl/shard/place.h"
 #include "incremental/projection/projection.h"
 #include "types/array/array.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "catalog/extension/members.h"
-#include "ddl/collation.h"
+#include "ddl/locale/collation.h"
 #include "ddl/wrong_kind.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"

@@ -18,7 +18,7 @@
  */
 #include "exec/aggregate.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/final_groups.h"
 #include "exec/parallel/partial_groups.h"

@@ -1,7 +1,7 @@
 /*
  * exec/classes.c: which operator runs which kind of node.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/exec_int.h"
 #include "exec/nearest/nearest.h"
 #include "exec/parallel/gather.h"
@@ -71,7 +71,7 @@ void op_class_count_run(const OpClass *class)
     static const OpClass *const counted[CODE_PATH_COUNT] = {
 #define OPERATOR(name) [CODE_PATH_op_##name] = &op_##name,
 #define PATH(name)
-#include "base/code_paths.def"
+#include "base/testing/code_paths.def"
     };
     CodePath path = 0;
     while (path < CODE_PATH_COUNT && counted[path] != class) {

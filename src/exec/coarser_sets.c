@@ -8,7 +8,7 @@
  *  S1  While `defers_sets`, the table has groups of the finest set only, and no row is spilled. So the sets are made before
  *      memory runs out, and later rows are looked up once for each set.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "types/agg/agg_batch.h"

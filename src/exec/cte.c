@@ -18,7 +18,7 @@
  */
 #include "exec/collect.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/cte_rows.h"
 #include "exec/resting.h"

@@ -4,7 +4,7 @@
  * While the keys fit into work_mem, new ones are passed on at once. After that rows with keys that are not among those known are
  * written to files by hash, with their numbers in the input; what is left of them, part by part, is sorted by these numbers.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
 
 /* Columns of rows that are put aside: hash, number, the child's columns, keys. */

@@ -7,7 +7,7 @@
  */
 #include "exec/exec_int.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"

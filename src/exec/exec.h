@@ -78,7 +78,7 @@ typedef struct ExecEnv {
     size_t work_mem_bytes;
     size_t work_mem_sure_bytes;          /* of those; more is taken only while memory is plentiful. 0 = all */
     uint32_t vector_size;                /* VECTOR_SIZE; 2 in hostile tests */
-    uint32_t threshold_divisor;          /* base/threshold.h */
+    uint32_t threshold_divisor;          /* base/testing/threshold.h */
     bool all_hashes_equal, spill_always; /* hostile tests */
     Vfs *vfs;                            /* for spill files, in directory "temp", which exists */
     struct TempQuota *temp_quota;        /* what they are charged to (os/temp.h); NULL = no limit */
@@ -86,7 +86,7 @@ typedef struct ExecEnv {
     const struct ExecTriggers *triggers; /* write/row_hooks.h; NULL: none fire */
     const struct ExecCapture *capture;   /* write/capture_hooks.h; NULL: no change is recorded */
     uint64_t capture_serial;             /* differs when other tables may be captured; read after they were locked */
-    struct RelationTally *tally;         /* base/relation_tally.h; NULL = nobody counts */
+    struct RelationTally *tally;         /* base/observe/relation_tally.h; NULL = nobody counts */
     /*
      * WHERE CURRENT OF: the address of the row of `rel` that the cursor stands on, as it was read. Asked whenever a scan by it begins. NULL: there
      * are no cursors.

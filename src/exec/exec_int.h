@@ -17,8 +17,8 @@
 #ifndef RDB_EXEC_EXEC_INT_H
 #define RDB_EXEC_EXEC_INT_H
 
-#include "base/relation_tally.h"
-#include "base/threshold.h"
+#include "base/observe/relation_tally.h"
+#include "base/testing/threshold.h"
 #include "exec/exec.h"
 #include "expr/long_ref.h"
 #include "txn/serial/serial.h"
@@ -325,7 +325,7 @@ void exec_ctes_end(Exec *e);
 
 /* The class that runs a node (classes.c); NULL = not built. */
 const OpClass *op_class(const Physical *node);
-void op_class_count_run(const OpClass *class);                   /* base/code_paths.h */
+void op_class_count_run(const OpClass *class);                   /* base/testing/code_paths.h */
 extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */

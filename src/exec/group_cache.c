@@ -19,7 +19,7 @@
  *      table is emptied when a field is widened.
  *  G3  What the table has are groups that exist: it is emptied with them, and GROUP_NONE is never noted.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 #include "exec/key_dictionary.h"

@@ -10,7 +10,7 @@
  * first of them makes the group and all others find it.
  */
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/collect.h"

@@ -8,7 +8,7 @@
  * Invariant K1: each run has at least twice as many keys as the next one. Whoever writes the table takes in the runs that would
  * break this. So there are never more than log2 of them, and a key is written no more often than that.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
 
 #include <stdlib.h>

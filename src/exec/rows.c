@@ -12,7 +12,7 @@
  *  W1  Only the last page is written to, and it is in memory until rows_finish.
  *  W2  A page has at most env->vector_size rows.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/collect.h"
 
 enum { PAGE_ROWS_FIRST = 64, PAGE_GROWTH = 4, STRINGS_CHUNK_BYTES = 4096 };

@@ -7,7 +7,7 @@
  * Left rows that find no room are written to files by hash, and then the right rows that are not found as well: these parts are worked
  * off afterwards, as the inputs were.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/collect.h"
 #include "exec/parallel/shared_counts.h"
 

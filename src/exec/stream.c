@@ -4,7 +4,7 @@
  * Key idea: nothing is copied. The output chunk looks at the vectors of the input; what is left of its rows is a selection. That is
  * allowed because an input stays valid until the next one is asked for.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 #include "exec/scan/late_rows.h"

@@ -16,11 +16,11 @@
  */
 #include "exec/collect.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/repeat/answers.h"
 #include "exec/resting.h"
-#include "plan/cost_model.h"
+#include "plan/cost/cost_model.h"
 #include "plan/subplan/reserve.h"
 #include "types/agg/agg.h"
 #include "types/array/array.h"

@@ -4,7 +4,7 @@
  * Key idea: AND and OR are one algorithm. A row is *decided* by the first part that is false (AND) or true (OR); the
  * selection shrinks to the rows not decided. A row that met a NULL stays: a later part may still decide it.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/eval_int.h"
 #include "types/array/record.h"
 

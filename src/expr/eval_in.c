@@ -4,7 +4,7 @@
  * Key idea: the array's distinct values are taken out once per execution. Few are compared one after the other, more are
  * looked up by hash, with the hash and the equality of the type's default operator classes.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/eval_int.h"
 #include "types/array/array.h"
 #include "types/ops.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_EXPR_EVAL_INT_H
 #define RDB_EXPR_EVAL_INT_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "expr/eval.h"
 #include "expr/expr_int.h"
 #include "expr/failure.h"

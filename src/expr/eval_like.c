@@ -4,7 +4,7 @@
  * Key idea: the pattern is compiled with the program, by the code that also tests it on table pages, so a filter
  * cannot depend on where it runs. Patterns that are a literal with % at its ends need no matcher at all.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/eval_int.h"
 
 /* The first four bytes of a value as a number, zero padded (V1 of value.h). */

@@ -5,8 +5,8 @@
 
 #include <pthread.h>
 
-#include "access/long_compress.h"
-#include "access/rows_ahead.h"
+#include "access/long/long_compress.h"
+#include "access/heap/rows_ahead.h"
 #include "base/try.h"
 #include "os/thread.h"
 #include "txn/long_read.h"

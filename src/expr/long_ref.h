@@ -11,7 +11,7 @@
 #define RDB_EXPR_LONG_REF_H
 
 #include "base/map.h"
-#include "base/relation_tally.h"
+#include "base/observe/relation_tally.h"
 #include "expr/eval.h"
 #include "txn/txn.h"
 

@@ -19,7 +19,7 @@
 #ifndef RDB_EXPR_PRED_H
 #define RDB_EXPR_PRED_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "expr/expr.h"
 
 /*

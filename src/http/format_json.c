@@ -2,7 +2,7 @@
  * http/format_json.c: a result as one JSON document, or as NDJSON with an object on each line. Values are as to_json
  * writes them.
  */
-#include "base/distinct_names.h"
+#include "base/text/distinct_names.h"
 #include "base/try.h"
 #include "http/row_format.h"
 #include "session/reuse.h"

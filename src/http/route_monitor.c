@@ -1,7 +1,7 @@
 /*
  * http/route_monitor.c: GET /health, /ready and /metrics. While the engine opens, pgwire/waiting.c answers instead.
  */
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "http/http_int.h"
 #include "http/routes.h"

@@ -5,7 +5,7 @@
 #ifndef RDB_IMPORT_INPUT_INT_H
 #define RDB_IMPORT_INPUT_INT_H
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "import/import.h"
 #include "types/text/encoding.h"
 

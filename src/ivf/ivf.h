@@ -16,7 +16,7 @@
 #ifndef RDB_IVF_IVF_H
 #define RDB_IVF_IVF_H
 
-#include "access/btree.h"
+#include "access/btree/btree.h"
 #include "access/copy/tid_map.h"
 #include "base/map.h"
 #include "types/func.h"

@@ -5,8 +5,8 @@
  * before them. So a reader that finds the mark after it has read the parts has read them all, and a crash leaves at
  * most some parts without a mark.
  */
-#include "access/btree_payloads.h"
-#include "access/btree_remove.h"
+#include "access/btree/btree_payloads.h"
+#include "access/btree/btree_remove.h"
 #include "ivf/ivf_int.h"
 
 enum { SECTION_VERSION, SECTION_MARKS, SECTION_LISTS };

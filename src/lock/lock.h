@@ -29,7 +29,7 @@
 
 #include "base/ctx.h"
 #include "base/ids.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "base/mem.h"
 #include "base/status.h"
 #include "os/thread.h"

@@ -1,7 +1,7 @@
 /*
  * logical/views.c: slots and their streams in the system views and in the metrics.
  */
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "distributed/roster/cluster_sql.h"
 #include "session/feed/feeds.h"

@@ -23,7 +23,7 @@
  */
 #include <limits.h>
 
-#include "base/tally.h"
+#include "base/observe/tally.h"
 #include "net/server_int.h"
 #include "os/crash_watch.h"
 #include "os/stack.h"

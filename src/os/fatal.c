@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/backtrace.h"
+#include "base/observe/backtrace.h"
 #include "base/guard.h"
 #include "os/crash_watch.h"
 

@@ -9,7 +9,7 @@
 #ifndef RDB_OS_FATAL_H
 #define RDB_OS_FATAL_H
 
-#include "base/log.h"
+#include "base/observe/log.h"
 
 /* Installs the handler. For the main thread of a program, once. `log` must live until os_fatal_signals_done. */
 void os_fatal_signals_take(Log *log);

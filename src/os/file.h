@@ -24,7 +24,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "base/mem.h"
 #include "base/status.h"
 

@@ -4,7 +4,7 @@
  * Key idea: every repeated element is first made a list of itself. A group that is annotated as a list or map then takes the
  * place of that list. This covers the older forms too, by the rules for backward compatibility in LogicalTypes.md.
  */
-#include "base/distinct_names.h"
+#include "base/text/distinct_names.h"
 #include "parquet/reader_int.h"
 
 typedef struct Schema {

@@ -1,7 +1,7 @@
 /*
  * parquet/writer.c: row groups and the footer.
  */
-#include "base/distinct_names.h"
+#include "base/text/distinct_names.h"
 #include "parquet/writer_int.h"
 
 enum { ARENA_BYTES = 8192 };

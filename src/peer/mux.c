@@ -5,7 +5,7 @@
  */
 #include <limits.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "peer/mux_int.h"
 

@@ -4,7 +4,7 @@
  * All idle workers poll the link, and an event wakes one of them. The last idle worker starts another before it serves a
  * mux stream (M2), and a worker that has had nothing to do for a while ends. The handler's own thread only supervises.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "peer/mux_int.h"
 

@@ -4,7 +4,7 @@
  * A piece travels in parts. A large part waits until the connection's queue is short, and a small one does not. So
  * small pieces overtake the large pieces of other mux streams.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "peer/mux_int.h"
 

@@ -22,7 +22,7 @@
 #define RDB_PEER_PEER_H
 
 #include "base/ctx.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "base/str.h"
 #include "os/file.h"
 #include "peer/identity.h"

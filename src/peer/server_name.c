@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "peer/wire.h"
 
 enum { CLUSTER_DIGITS = 16 };

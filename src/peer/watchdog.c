@@ -5,7 +5,7 @@
 
 #include <sys/queue.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "os/thread.h"
 
 enum { SECOND_US = 1000 * 1000 };

@@ -5,7 +5,7 @@
 
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
 #include "plan/equal_values.h"

@@ -4,7 +4,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/build.h"
 #include "plan/carried_keys.h"
 #include "plan/order.h"

@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/pred.h"
 #include "parse/ast.h"
 #include "plan/nearest.h"

@@ -6,7 +6,7 @@
  */
 #include "plan/cte_conditions.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "bind/derive/walk.h"
 #include "expr/fold.h"
 #include "plan/equal_values.h"

@@ -2,7 +2,7 @@
  * plan/either.c: conditions with OR. What stands in each of their arms is a condition of its own: (a = b AND x) OR (a = b AND y) joins a and b. And
  * each arm that says something of a table says, with the others, something of it alone, which can be tested before it is joined.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"
 

@@ -12,7 +12,7 @@ plan_sources = files(
   'scan/computed.c',
   'scan/distance_form.c',
   'conditions.c',
-  'cost.c',
+  'cost/cost.c',
   'cte_conditions.c',
   'ctid/convert.c',
   'ctid/forms.c',

@@ -6,7 +6,7 @@
  * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare. Where only an estimate
  * depends on the values, a few kept plans serve them all (guards.h).
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/guards.h"
 #include "plan/joint.h"
 #include "plan/plan_int.h"

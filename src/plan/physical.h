@@ -541,7 +541,7 @@ typedef struct PhysicalPlan {
 typedef struct PlanSettings {
     double seq_page_cost, random_page_cost, cpu_tuple_cost, cpu_index_tuple_cost, cpu_operator_cost;
     double estimate_scale; /* debug_estimate_scale */
-    uint32_t threshold_divisor; /* base/threshold.h */
+    uint32_t threshold_divisor; /* base/testing/threshold.h */
     float cursor_tuple_fraction;
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,

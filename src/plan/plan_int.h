@@ -17,11 +17,11 @@
 #ifndef RDB_PLAN_PLAN_INT_H
 #define RDB_PLAN_PLAN_INT_H
 
-#include "base/threshold.h"
+#include "base/testing/threshold.h"
 #include "base/try.h"
 #include "catalog/statistics/statistics.h"
 #include "expr/pred.h"
-#include "plan/cost_model.h"
+#include "plan/cost/cost_model.h"
 #include "plan/physical.h"
 
 /* A growing array in the plan's arena. */

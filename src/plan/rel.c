@@ -5,7 +5,7 @@
  * nothing that an earlier time has left.
  */
 #include "bind/derive/walk.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"

@@ -6,7 +6,7 @@
  * where it is written if it is volatile, if it would not become NULL above an outer join, or if it has grown too large.
  * A costly call also stays below a join that may repeat the rows of a LIMIT or of groups.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/build.h"
 
 /* ---- size ---- */

@@ -6,7 +6,7 @@
  */
 #include "plan/sample.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "expr/fold.h"
 #include "plan/facts.h"
 #include "types/search/search.h"

@@ -1,7 +1,7 @@
 /*
  * raft/group.c: the life of the Raft thread, its clock, and the state that it shows to other threads.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "raft/group_int.h"
 

@@ -16,7 +16,7 @@
 
 #include "base/ctx.h"
 #include "base/ids.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 
 typedef struct RaftGroup RaftGroup;
 struct EntryLog;

@@ -8,7 +8,7 @@
  * Both times are constants and are measured by clocks, not in ticks. So pauses, hurried ticks and differing election timeouts do not
  * matter. The one assumption is that no voter's clock runs a quarter faster than the leader's.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "raft/group_int.h"
 
 enum { PROMISE_US = 250 * 1000, LEASE_US = 200 * 1000 };

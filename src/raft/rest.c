@@ -5,7 +5,7 @@
  * That message stands for a heartbeat. A follower that misses it makes up for the ticks that it has left out, so a dead
  * leader is replaced no later than otherwise. Raft's safety does not depend on ticks, and so not on this file.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "raft/group_int.h"
 
 enum {

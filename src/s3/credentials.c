@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "s3/s3_int.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };

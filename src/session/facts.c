@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/rng.h"
-#include "base/threshold.h"
+#include "base/testing/threshold.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/features.h"
 #include "session/access/code_privileges.h"

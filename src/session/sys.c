@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "base/scrub.h"
+#include "base/text/scrub.h"
 #include "expr/failure.h"
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"

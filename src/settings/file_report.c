@@ -4,7 +4,7 @@
 #include "settings/file_report.h"
 
 #include "base/map.h"
-#include "base/scrub.h"
+#include "base/text/scrub.h"
 #include "base/try.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"

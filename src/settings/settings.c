@@ -10,7 +10,7 @@
  *  G2  Strings of cells and of the undo list are owned by them.
  *  G3  Levels in the undo list never fall from its start to its end.
  */
-#include "base/scrub.h"
+#include "base/text/scrub.h"
 #include "base/map.h"
 #include "base/rng.h"
 #include "base/try.h"

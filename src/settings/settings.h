@@ -14,7 +14,7 @@
 #ifndef RDB_SESSION_SETTINGS_H
 #define RDB_SESSION_SETTINGS_H
 
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "base/mem.h"
 #include "base/status.h"
 #include "base/str.h"

@@ -4,8 +4,8 @@
  * Time zones are checked by who sets them: that takes the engine's cache of zones (set.c).
  */
 #include "audit/record.h"
-#include "base/encoding_name.h"
-#include "base/schedule.h"
+#include "base/text/encoding_name.h"
+#include "base/text/schedule.h"
 #include "os/net/cidr.h"
 #include "settings/value.h"
 

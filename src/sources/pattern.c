@@ -7,7 +7,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 
-#include "base/scrub.h"
+#include "base/text/scrub.h"
 #include "base/sort.h"
 #include "sources/store_int.h"
 

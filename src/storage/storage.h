@@ -26,7 +26,7 @@
 
 #include "base/ctx.h"
 #include "base/ids.h"
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "os/file.h"
 #include "os/thread.h"
 #include "storage/page.h"

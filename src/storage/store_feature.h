@@ -11,7 +11,7 @@
 typedef enum StoreFeature {
     STORE_OBJECT_SLOTS,  /* object_create makes slots (object/object_slot.h) */
     STORE_PATCHES,       /* deletes of frozen rows thaw no page (frozen/patch.h) */
-    STORE_CHAIN_TAGS,    /* new chains of overflow pages get a tag (access/overflow_int.h) */
+    STORE_CHAIN_TAGS,    /* new chains of overflow pages get a tag (access/long/overflow_int.h) */
     STORE_COMPACT_PAGES, /* NULLs take no room in table pages */
     STORE_SHARED_KEYS,   /* a B+tree leaf stores a repeated key once */
     STORE_SHARED_VALUES, /* a row that moves keeps its long values */

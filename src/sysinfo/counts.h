@@ -6,7 +6,7 @@
 #ifndef RDB_SYSINFO_COUNTS_H
 #define RDB_SYSINFO_COUNTS_H
 
-#include "base/relation_tally.h"
+#include "base/observe/relation_tally.h"
 
 /* Of one table or index. It has no padding. */
 typedef struct TableCounts {

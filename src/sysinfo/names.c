@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "base/encoding_name.h"
+#include "base/text/encoding_name.h"
 #include "catalog/type_text.h"
 #include "sysinfo/sysinfo_int.h"
 

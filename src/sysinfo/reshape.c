@@ -1,5 +1,5 @@
 /*
- * sysinfo/reshape.c: rustdb_reshaped, by which ALTER TYPE and ALTER TABLE rewrite stored composite values (ddl/stored_records.h).
+ * sysinfo/reshape.c: rustdb_reshaped, by which ALTER TYPE and ALTER TABLE rewrite stored composite values (ddl/type/stored_records.h).
  */
 #include "catalog/objects/layout.h"
 #include "sysinfo/sysinfo_int.h"

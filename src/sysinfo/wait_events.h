@@ -4,7 +4,7 @@
 #ifndef RDB_SYSINFO_WAIT_EVENTS_H
 #define RDB_SYSINFO_WAIT_EVENTS_H
 
-#include "base/tally.h"
+#include "base/observe/tally.h"
 
 typedef struct SysWaitEvent {
     const char *type, *event, *description; /* NULL: the session does not wait */

@@ -6,7 +6,7 @@
  * K2  A pointer to a purged record ends the walk: everything from there on is committed before every snapshot. What is
  *     purged but still needed below it (locks of running transactions) was linked past it before (purge.c).
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/carry.h"
 

@@ -5,8 +5,8 @@
  */
 #include "txn/deferred.h"
 
-#include "access/btree_ahead.h"
-#include "access/entry_list.h"
+#include "access/btree/btree_ahead.h"
+#include "access/btree/entry_list.h"
 #include "base/try.h"
 #include "txn/txn_int.h"
 

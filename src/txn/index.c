@@ -5,7 +5,7 @@
  *     the row's slot is freed: so under an index latch every entry's TID names a row in use. An entry that does not is
  *     counted (stale_tids) and is a bug.
  */
-#include "access/btree_ahead.h"
+#include "access/btree/btree_ahead.h"
 #include "base/try.h"
 #include "txn/foreign_key.h"
 #include "txn/index_merge.h"

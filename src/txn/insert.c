@@ -2,7 +2,7 @@
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
 #include "access/copy/long_copy.h"
-#include "access/heap_packed.h"
+#include "access/heap/heap_packed.h"
 #include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"

@@ -7,7 +7,7 @@
 #ifndef RDB_TXN_LEARNT_GROWTH_H
 #define RDB_TXN_LEARNT_GROWTH_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 enum { LEARNT_GROWTH_TABLES = 127 };
 

@@ -3,7 +3,7 @@
  */
 #include "txn/long_read.h"
 
-#include "access/long_value.h"
+#include "access/long/long_value.h"
 #include "txn/txn_int.h"
 
 Status txn_read_long_value(Ctx *cx, Txn *t, ObjId table, PageId ref, uint32_t len, uint32_t wanted, char *out_bytes)

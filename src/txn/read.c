@@ -9,8 +9,8 @@
  * meets a marked transaction (shared/README.md) lets go of the page, waits, and begins again.
  */
 #include "access/copy/private_page.h"
-#include "access/heap_packed.h"
-#include "access/long_borrowed.h"
+#include "access/heap/heap_packed.h"
+#include "access/long/long_borrowed.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"

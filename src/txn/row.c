@@ -11,7 +11,7 @@
  * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
 #include "access/encoded/deletes.h"
-#include "access/long_borrowed.h"
+#include "access/long/long_borrowed.h"
 #include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/object/page_owner.h"

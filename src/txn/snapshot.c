@@ -9,7 +9,7 @@
  */
 #include "txn/snapshot.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "txn/distributed.h"
 #include "txn/foreign_key.h"
 #include "txn/replay/replay_int.h"

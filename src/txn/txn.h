@@ -18,9 +18,9 @@
 #ifndef RDB_TXN_TXN_H
 #define RDB_TXN_TXN_H
 
-#include "access/btree.h"
-#include "access/heap.h"
-#include "access/long_value.h"
+#include "access/btree/btree.h"
+#include "access/heap/heap.h"
+#include "access/long/long_value.h"
 #include "base/ctx.h"
 #include "base/ids.h"
 #include "storage/storage.h"
@@ -62,7 +62,7 @@ typedef struct TxnPurgeRow {
     Tid tid;
     const HeapValue *values;
     uint16_t n_columns;
-    Ts deleted_at; /* TS_NONE: not known, after a restart; borrowed values (access/long_borrowed.h) may then be gone */
+    Ts deleted_at; /* TS_NONE: not known, after a restart; borrowed values (access/long/long_borrowed.h) may then be gone */
 } TxnPurgeRow;
 /*
  * `computed`: the row must have an entry; if none has this key, it was computed otherwise or is damaged. key.p NULL: it cannot be

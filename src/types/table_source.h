@@ -12,7 +12,7 @@
 #ifndef RDB_TYPES_TABLE_SOURCE_H
 #define RDB_TYPES_TABLE_SOURCE_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "types/func.h"
 
 enum { SOURCE_COLUMNS_MAX = 1600, SOURCE_NAME_BYTES_MAX = 63 };

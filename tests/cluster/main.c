@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "os/sim/sched.h"
 #include "os/thread.h"
 #include "simulator.h"

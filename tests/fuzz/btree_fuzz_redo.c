@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/btree_redo.h"
+#include "access/btree/btree_redo.h"
 
 static void start_page(uint8_t *page, size_t choice)
 {

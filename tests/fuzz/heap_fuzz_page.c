@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 static const HeapColumn columns[] = {
     {.width = HEAP_W8, .fill = {.state = HEAP_NULL}},     {.width = HEAP_STRING, .fill = {.state = HEAP_NULL}},

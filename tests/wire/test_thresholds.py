@@ -52,7 +52,7 @@ def small_tables_reach_the_paths() -> None:
 
 
 def every_listed_path_is_counted_somewhere() -> None:
-    listed = (ROOT / "src/base/code_paths.def").read_text()
+    listed = (ROOT / "src/base/testing/code_paths.def").read_text()
     source = "".join(path.read_text() for path in (ROOT / "src").rglob("*.c"))
     assert set(re.findall(r"^PATH\((\w+)", listed, re.M)) == set(re.findall(r"COUNT_PATH(?:_IF)?\(\s*(\w+)", source))
     assert set(re.findall(r"^OPERATOR\((\w+)", listed, re.M)) == set(re.findall(r"OpClass op_(\w+) =", source))

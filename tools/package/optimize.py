@@ -20,13 +20,13 @@ from target import Target
 
 # Where short statements spend most of their instructions, by callgrind on the works of bench/transactions.py.
 HOT_FILES = {
-    "base": "arena map mem metrics relation_tally str",
+    "base": "arena map mem observe/metrics observe/relation_tally str",
     "os": "clock epoch lock net/socket thread",
     "lock": "lock lock_fast lock_owner lock_table",
     "settings": "settings",
     "storage": "buf latch object op wal wal/store_wal",
-    "access": "btree btree_node btree_scan btree_write heap_page heap_place heap_read heap_redo heap_redo_insert "
-              "heap_value heap_write sparse/tuple",
+    "access": "btree/btree btree/btree_node btree/btree_scan btree/btree_write heap/heap_page heap/heap_place "
+              "heap/heap_read heap/heap_redo heap/heap_redo_insert heap/heap_value heap/heap_write sparse/tuple",
     "txn": "index insert read row snapshot txn undo/undo undo/versions",
     "types": "func io registry vector",
     "expr": "eval",

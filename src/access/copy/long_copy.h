@@ -4,7 +4,7 @@
 #ifndef RDB_ACCESS_COPY_LONG_COPY_H
 #define RDB_ACCESS_COPY_LONG_COPY_H
 
-#include "access/long_value.h"
+#include "access/long/long_value.h"
 
 /*
  * In place of long_value_write_begin: reads the value at `ref`, partly into cx->arena. After the last step, w->head is

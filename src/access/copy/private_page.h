@@ -6,7 +6,7 @@
 #ifndef RDB_ACCESS_COPY_PRIVATE_PAGE_H
 #define RDB_ACCESS_COPY_PRIVATE_PAGE_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 STATUS private_page_free(uint8_t *page, uint16_t slot, uint8_t *buf, Error *err);
 STATUS private_page_undelete(uint8_t *page, uint16_t slot, uint32_t stamp, uint8_t *buf, Error *err);

@@ -7,7 +7,7 @@
 #ifndef RDB_ACCESS_COPY_TID_MAP_H
 #define RDB_ACCESS_COPY_TID_MAP_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "base/map.h"
 
 typedef struct MappedPage {

@@ -3,8 +3,8 @@
  */
 #include "access/copy/tree_copy.h"
 
-#include "access/btree_builder.h"
-#include "access/btree_int.h"
+#include "access/btree/btree_builder.h"
+#include "access/btree/btree_int.h"
 #include "base/try.h"
 
 enum { BATCH_ENTRIES = 8192, BATCH_BYTES = 256 << 10 };

@@ -10,7 +10,7 @@
 #ifndef RDB_ACCESS_COPY_TREE_COPY_H
 #define RDB_ACCESS_COPY_TREE_COPY_H
 
-#include "access/btree.h"
+#include "access/btree/btree.h"
 #include "access/copy/tid_map.h"
 
 /*

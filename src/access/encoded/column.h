@@ -9,7 +9,7 @@
 #ifndef RDB_ACCESS_ENCODED_COLUMN_H
 #define RDB_ACCESS_ENCODED_COLUMN_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 enum {
     COLUMN_ROWS_MAX = 64 * HEAP_SLOTS_MAX,

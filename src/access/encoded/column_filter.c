@@ -6,7 +6,7 @@
  */
 #include "access/encoded/column_int.h"
 
-#include "access/heap_range.h"
+#include "access/heap/heap_range.h"
 #include "access/key_filter.h"
 #include "base/try.h"
 

@@ -7,7 +7,7 @@
 #ifndef RDB_ACCESS_ENCODED_DELETES_H
 #define RDB_ACCESS_ENCODED_DELETES_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "storage/frozen/patch.h"
 
 /* A change by heap_mark_build, or by heap_free_build of marked rows. Its operation needs patch_wal_bytes more. */

@@ -6,7 +6,7 @@
 #ifndef RDB_ACCESS_ENCODED_ROW_GROUP_H
 #define RDB_ACCESS_ENCODED_ROW_GROUP_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "storage/frozen/frozen.h"
 
 /* ---- making one ---- */

@@ -3,7 +3,7 @@
  */
 #include "access/encoded/read_map.h"
 
-#include "access/heap_width.h"
+#include "access/heap/heap_width.h"
 #include "base/try.h"
 
 enum { FETCH_ARENA_BYTES = 8 * 1024 };

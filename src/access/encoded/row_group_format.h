@@ -15,7 +15,7 @@
 
 #include "access/encoded/column.h"
 #include "access/encoded/row_group.h"
-#include "access/heap_int.h"
+#include "access/heap/heap_int.h"
 
 enum { ROW_GROUP_FORMAT = 1, GROUP_EXTRA_COLUMNS = 2 };
 /* Skipping less of a column does not pay for a further read from the disk. */

@@ -6,7 +6,7 @@
 #include "access/encoded/row_group_format.h"
 
 #include "access/encoded/deletes.h"
-#include "access/heap_width.h"
+#include "access/heap/heap_width.h"
 #include "access/sparse/tuple_rebuild.h"
 #include "base/try.h"
 

@@ -6,8 +6,8 @@
  */
 #include "access/encoded/row_group_format.h"
 
-#include "access/heap_width.h"
-#include "base/code_paths.h"
+#include "access/heap/heap_width.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 
 enum { SCAN_ARENA_BYTES = 256 * 1024, SMALL_ARENA_BYTES = 16 * 1024, EXTREME_ROWS = 2 };

@@ -5,7 +5,7 @@
 #ifndef RDB_ACCESS_SPARSE_PAGE_PLAN_H
 #define RDB_ACCESS_SPARSE_PAGE_PLAN_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 enum { SAMPLE_ROWS = 16 };
 

@@ -10,7 +10,7 @@
 #ifndef RDB_ACCESS_SPARSE_TUPLE_H
 #define RDB_ACCESS_SPARSE_TUPLE_H
 
-#include "access/heap_int.h"
+#include "access/heap/heap_int.h"
 
 enum { TUPLE_TAG_BITS = 3, TUPLE_TAG_MASK = 7, TUPLE_GAP_MAX = 31 };
 

@@ -6,7 +6,7 @@
 #ifndef RDB_ACCESS_SPARSE_TUPLE_REBUILD_H
 #define RDB_ACCESS_SPARSE_TUPLE_REBUILD_H
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 
 typedef struct TupleRebuild {
     uint8_t *page;

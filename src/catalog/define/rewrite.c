@@ -6,7 +6,7 @@
  */
 #include "catalog/define/rewrite.h"
 
-#include "access/heap_width.h"
+#include "access/heap/heap_width.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"

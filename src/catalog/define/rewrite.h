@@ -12,7 +12,7 @@
  */
 STATUS catalog_renew_objects(Ctx *cx, CatView *v, Oid table);
 
-/* Gives the column the width of its new type in the table's layouts. No page changes (access/heap_width.h). */
+/* Gives the column the width of its new type in the table's layouts. No page changes (access/heap/heap_width.h). */
 STATUS catalog_widen_column(Ctx *cx, CatView *v, Oid table, const CatColumn *was, const CatColumn *now);
 /* After columns have got their new types: the keys of the index stay as wide as they were in `old` (narrow_key.h). */
 STATUS catalog_keep_index_keys(Ctx *cx, CatView *v, Oid table, const CatIndex *old);

@@ -3,7 +3,7 @@
  */
 #include "catalog/method/covering.h"
 
-#include "access/heap_width.h"
+#include "access/heap/heap_width.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
 #include "catalog/narrow_key.h"

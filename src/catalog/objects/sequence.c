@@ -10,7 +10,7 @@
  * Q2  There is one SequenceState of an object in memory; it is dropped only when nobody can hold it, and then the header is exact.
  * Q3  A follower reads the header anew each time, because replay changes it. So no state is loaded when it comes to lead.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
 #include "catalog/objects/sequence_range.h"

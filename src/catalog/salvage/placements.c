@@ -5,7 +5,7 @@
  * the table is recognised by its row about itself. A lost row is put together from the table's two indexes, which have
  * the relation and the object under the same row address.
  */
-#include "access/btree_root.h"
+#include "access/btree/btree_root.h"
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"

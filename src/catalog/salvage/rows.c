@@ -1,7 +1,7 @@
 /*
  * catalog/salvage/rows.c: reading a table's rows from whichever pages say that they belong to it.
  */
-#include "access/heap_packed.h"
+#include "access/heap/heap_packed.h"
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 

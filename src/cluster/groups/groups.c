@@ -49,7 +49,7 @@ static void replica_entry_init(ReplicaEntry *entry, Groups *g, GroupId group)
 
 /* ---- replica entries of further groups ---- */
 
-/* Names the group: in JSON as the first field, and in text after the time and the level (base/log.c). */
+/* Names the group: in JSON as the first field, and in text after the time and the level (base/observe/log.c). */
 static void write_line(void *arg, const char *line, size_t len)
 {
     enum { TEXT_HEAD_BYTES = sizeof "2026-01-02 03:04:05.678901 UTC WARNING  " - 1, LINE_BYTES = 8192 + 32 };

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "cluster/health/health.h"
 
 typedef struct Host {

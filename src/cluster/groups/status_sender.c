@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
 

@@ -3,7 +3,7 @@
  */
 #include "cluster/health/health.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "cluster/node/report_format.h"
 
 enum {

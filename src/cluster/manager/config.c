@@ -1,7 +1,7 @@
 /*
  * cluster/manager/config.c: when a node takes the cluster's configuration, and what it tells the cluster of its own.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
 #include "distributed/config/report.h"

@@ -6,7 +6,7 @@
  */
 #include "cluster/manager/plan.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 
 /* A switchover that has been held up for so long, by a failover for instance, would come as a surprise. */
 #define SWITCHOVER_US_MAX INT64_C(60000000)

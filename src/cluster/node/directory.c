@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 #include "backup/groups.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/try.h"
 #include "boot/boot.h"
 #include "catalog/upgrade/features.h"

@@ -3,7 +3,7 @@
  */
 #include <inttypes.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cluster/node/node_int.h"

@@ -1,7 +1,7 @@
 /*
  * cluster/node/monitor.c: see monitor.h.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
 #include "cluster/node/report_format.h"

@@ -4,7 +4,7 @@
  * An orchestrator publishes a name only after it has started the process. Until then the name is unknown, or still has the
  * address of the previous process.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/node/node_int.h"
 #include "os/net/dial.h"

@@ -5,7 +5,7 @@
  * other node answers with one byte if it serves that route now. Both then hand the connection to their servers. A client's bytes
  * follow only after that, so a dial that fails can be repeated.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/groups/groups.h"
 #include "cluster/route/route_int.h"

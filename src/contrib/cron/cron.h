@@ -16,7 +16,7 @@
 #define RDB_CONTRIB_CRON_CRON_H
 
 #include "base/map.h"
-#include "base/schedule.h"
+#include "base/text/schedule.h"
 #include "base/try.h"
 #include "os/thread.h"
 #include "session/engine/part.h"

@@ -4,7 +4,7 @@
  * Once a minute it stores that minute and the jobs that are due, in one transaction, and only then starts them. A run removes its
  * job before the command begins. So the next leader starts the stored jobs and those of the later minutes, and no others.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "contrib/cron/cron.h"
 #include "session/engine/engine_int.h"

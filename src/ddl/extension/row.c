@@ -8,7 +8,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
 #include "ddl/shard/steps.h"
-#include "ddl/text_search.h"
+#include "ddl/locale/text_search.h"
 
 /* extconfig and extcondition as they lie in the row; empty for NULL. */
 typedef struct Configuration {

@@ -13,7 +13,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "access/rows_ahead.h"
+#include "access/heap/rows_ahead.h"
 #include "base/sort.h"
 #include "catalog/statistics/page_counts.h"
 #include "catalog/statistics/row_sample.h"

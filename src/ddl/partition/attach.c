@@ -7,10 +7,10 @@
  */
 #include "ddl/partition/hierarchy.h"
 #include "catalog/shard/rules.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "ddl/shard/steps.h"
 #include "ddl/trigger/table_part.h"
-#include "ddl/typed_table.h"
+#include "ddl/table/typed_table.h"
 #include "lock/lock_holders.h"
 #include "parse/parse.h"
 

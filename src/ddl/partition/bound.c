@@ -4,7 +4,7 @@
 #include "bind/stored/partition.h"
 #include "catalog/rights/authorship.h"
 #include "ddl/partition/hierarchy.h"
-#include "ddl/proof.h"
+#include "ddl/table/proof.h"
 #include "expr/fold.h"
 #include "session/access/code_privileges.h"
 

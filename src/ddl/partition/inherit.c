@@ -3,7 +3,7 @@
  */
 #include "catalog/objects/trigger.h"
 #include "ddl/partition/hierarchy.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "parse/parse.h"
 
 static Status text_of_copy(Ddl *d, const CatRelation *table, const char *text, Str *out)

@@ -8,7 +8,7 @@
 #include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/routine.h"
-#include "ddl/collation.h"
+#include "ddl/locale/collation.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/support_objects.h"
 #include "types/portable_hash.h"

@@ -13,7 +13,7 @@
 #include "catalog/shard/rules.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
-#include "ddl/history.h"
+#include "ddl/table/history.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
 #include "distributed/move/rows.h"

@@ -1,7 +1,7 @@
 /*
  * distributed/call/send.c: the coordinator's side of a shipped call.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/call/call_int.h"
 #include "distributed/link/callback.h"

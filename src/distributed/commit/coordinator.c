@@ -7,7 +7,7 @@
  * It keeps C1, C3, C4, C7, C8 of the invariants in README.md.
  */
 #include "base/guard.h"
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
 #include "distributed/link/confirm.h"

@@ -4,7 +4,7 @@
  * It keeps C2 of the invariants in README.md.
  */
 #include "catalog/prepared.h"
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 
 enum { WORKER_ARENA_BYTES = 16 * 1024 };

@@ -1,7 +1,7 @@
 /*
  * distributed/commit/parts.c: a participant's side of a commit. Its *part* is a marked, prepared transaction, whose gid names the decision.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
 #include "session/two_phase.h"

@@ -7,7 +7,7 @@
 #include <xxhash.h>
 
 #include "auth/hba.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/try.h"
 #include "session/engine/defaults.h"
 #include "session/engine/engine_int.h"

@@ -5,8 +5,8 @@
 
 #include <inttypes.h>
 
-#include "base/metrics_text.h"
-#include "base/scrub.h"
+#include "base/observe/metrics_text.h"
+#include "base/text/scrub.h"
 #include "catalog/upgrade/defaults.h"
 #include "distributed/roster/cluster_sql.h"
 #include "session/cluster/group_ops.h"

@@ -3,7 +3,7 @@
  */
 #include "distributed/events/events.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/link/link_int.h"

@@ -1,7 +1,7 @@
 /*
  * distributed/home/client.c: the side of a client's session (see home.h).
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home_int.h"

@@ -1,7 +1,7 @@
 /*
  * distributed/link/callback_send.c: the participant's side of a callback (see callback.h).
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/call/call.h"
 #include "distributed/link/callback.h"

@@ -3,7 +3,7 @@
  */
 #include "distributed/link/confirm.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "plan/shard/split.h"
 #include "txn/distributed.h"

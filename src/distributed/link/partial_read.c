@@ -3,7 +3,7 @@
  */
 #include "distributed/partial_read.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/rng.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/link/link_int.h"

@@ -4,7 +4,7 @@
  * Key idea: a run is like a cursor. It keeps the snapshot and the command number of its statement, and goes on under them for one
  * piece of rows at a time, in a frame like the one that the coordinator is in.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/link/confirm.h"
 #include "distributed/link/participant_int.h"

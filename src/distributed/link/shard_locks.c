@@ -3,7 +3,7 @@
  */
 #include "distributed/link/shard_locks.h"
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "distributed/link/participant_int.h"
 
 /* ---- barriers ---- */

@@ -5,7 +5,7 @@
  * snapshot is the greatest of those. A group learns the result with the first run that it gets. A statement at READ COMMITTED that
  * reads one group needs no round: that group takes its own snapshot, and keeps it for the statement's other runs.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "distributed/link/aligned.h"
 #include "distributed/link/follower.h"
 #include "plan/shard/split.h"

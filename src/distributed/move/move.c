@@ -7,7 +7,7 @@
  */
 #include <stdio.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/link/wire.h"
 #include "distributed/move/partitioner_int.h"

@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "session/audit/audit.h"
 #include "distributed/move/partitioner_int.h"
 #include "session/worker.h"

@@ -6,8 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/planted.h"
-#include "base/scrub.h"
+#include "base/testing/planted.h"
+#include "base/text/scrub.h"
 
 /* A later release may store kinds and states that this one does not know. */
 const char *job_kind_name(JobKind kind)

@@ -3,7 +3,7 @@
  */
 #include "exec/join/fallback.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 

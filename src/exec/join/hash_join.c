@@ -13,7 +13,7 @@
  *   PART        left side of a part against a slice               REST
  *   REST        right rows of the table without a partner         next slice, next part, or end
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"

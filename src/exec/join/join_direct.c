@@ -4,7 +4,7 @@
  * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
  */
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"

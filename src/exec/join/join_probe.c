@@ -9,7 +9,7 @@
  * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"

@@ -6,7 +6,7 @@
  */
 #include "exec/join/merge.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 
 struct Merge {
     Op *op;

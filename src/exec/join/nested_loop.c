@@ -18,7 +18,7 @@
 #include <float.h>
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
@@ -26,7 +26,7 @@
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/scan/lookup_ahead.h"
-#include "plan/cost_model.h"
+#include "plan/cost/cost_model.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
 enum { MATCH_PAIRS = 8 };    /* where one pair of so many matches, no other method is faster */

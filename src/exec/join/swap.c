@@ -7,10 +7,10 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
-#include "plan/cost_model.h"
+#include "plan/cost/cost_model.h"
 
 enum {
     ROWS_MIN = 1 << 15, /* a smaller table is built sooner than the join could change */

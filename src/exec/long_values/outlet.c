@@ -3,7 +3,7 @@
  */
 #include "exec/long_values/outlet.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/receivers.h"
 

@@ -3,7 +3,7 @@
  */
 #include "exec/method/key_search.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "catalog/method/method.h"

@@ -3,7 +3,7 @@
  */
 #include "exec/method/source.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/method/key_search.h"
 #include "plan/scan/scan_method.h"

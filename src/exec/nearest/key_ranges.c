@@ -5,7 +5,7 @@
  * distance. The first is read if it has few entries, and else is halved at the first bit in which its keys differ. For
  * points, whose keys are in Z-order, the ranges are the cells of a quadtree. All keys of the class have one length.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"

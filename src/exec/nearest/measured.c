@@ -6,7 +6,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"

@@ -3,7 +3,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/vectors.h"
 #include "exec/method/key_search.h"

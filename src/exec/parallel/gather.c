@@ -10,7 +10,7 @@
  */
 #include "exec/parallel/gather.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"

@@ -19,7 +19,7 @@
  */
 #include "exec/parallel/partial_groups.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "exec/parallel/duplicates.h"

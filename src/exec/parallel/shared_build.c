@@ -17,7 +17,7 @@
 #include <math.h>
 
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"

@@ -6,7 +6,7 @@
  */
 #include "exec/parallel/shared_sort.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/shared_tasks.h"
 

@@ -7,7 +7,7 @@
  */
 #include "exec/parallel/sifted_groups.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "exec/parallel/pipeline.h"

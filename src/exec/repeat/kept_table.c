@@ -5,13 +5,13 @@
 
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
 #include "exec/repeat/row_hash.h"
 #include "exec/scan/scan_reads.h"
-#include "plan/cost_model.h"
+#include "plan/cost/cost_model.h"
 
 enum { WORTH_COST = 4000, PREDICATES_MAX = 16 };
 

@@ -3,7 +3,7 @@
  */
 #include "exec/repeat/keyed_scan.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/repeat/row_hash.h"

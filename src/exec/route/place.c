@@ -4,7 +4,7 @@
  * A move is a DELETE and an INSERT, and fires their row triggers after the BEFORE UPDATE ones. For foreign keys and
  * transition tables it stays an UPDATE.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/route/route.h"
 #include "exec/shard/placed_rows.h"

@@ -6,7 +6,7 @@
  */
 #include "exec/route/route.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "txn/deferred.h"

@@ -3,7 +3,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/runtime/filter.h"

@@ -6,7 +6,7 @@
  */
 #include "exec/runtime/filter.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/scan/scan_reads.h"
 

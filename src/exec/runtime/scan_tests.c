@@ -7,7 +7,7 @@
  */
 #include "exec/runtime/filter.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/scan/source_scan.h"
 
 enum {

@@ -6,7 +6,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/runtime/filter.h"
 #include "exec/sort/max_heap.h"
 #include "expr/pred.h"

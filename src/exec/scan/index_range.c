@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"

@@ -13,7 +13,7 @@
 #ifndef RDB_EXEC_INDEX_RANGE_H
 #define RDB_EXEC_INDEX_RANGE_H
 
-#include "access/rows_ahead.h"
+#include "access/heap/rows_ahead.h"
 #include "exec/exec_int.h"
 
 typedef struct IndexRanges {

@@ -11,8 +11,8 @@
  *
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
-#include "access/btree_place.h"
-#include "base/code_paths.h"
+#include "access/btree/btree_place.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/long_key.h"
 #include "exec/repeat/kept_table.h"

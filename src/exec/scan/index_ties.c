@@ -3,7 +3,7 @@
  */
 #include "exec/scan/index_ties.h"
 
-#include "access/btree_place.h"
+#include "access/btree/btree_place.h"
 #include "base/try.h"
 #include "catalog/method/long_key.h"
 #include "exec/scan/scan.h"

@@ -3,7 +3,7 @@
  */
 #include "exec/scan/index_values.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "catalog/method/covering.h"
 
 struct IndexValues {

@@ -3,8 +3,8 @@
  */
 #include "exec/scan/key_tests.h"
 
-#include "access/btree_place.h"
-#include "base/code_paths.h"
+#include "access/btree/btree_place.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/long_key.h"
 #include "catalog/narrow_key.h"

@@ -6,7 +6,7 @@
  */
 #include "exec/scan/late_rows.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/scan/lookup_ahead.h"
 #include "plan/scan/late_fetch.h"

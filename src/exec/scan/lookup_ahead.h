@@ -4,7 +4,7 @@
 #ifndef RDB_EXEC_SCAN_LOOKUP_AHEAD_H
 #define RDB_EXEC_SCAN_LOOKUP_AHEAD_H
 
-#include "access/rows_ahead.h"
+#include "access/heap/rows_ahead.h"
 #include "exec/scan/scan.h"
 
 static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMap *map)

@@ -4,7 +4,7 @@
  * The operator of a member's scan is made when the scan is first read. Once the execution holds much memory, each further
  * one gets an arena of its own and is freed when it has ended, so a scan of a thousand partitions needs the memory of few.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"

@@ -19,7 +19,7 @@
  *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
  */
 #include "access/ctid.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"

@@ -3,7 +3,7 @@
  */
 #include "exec/scan/tid_set.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "txn/snapshot.h"

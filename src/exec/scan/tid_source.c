@@ -4,7 +4,7 @@
 #include "exec/scan/tid_source.h"
 
 #include "access/ctid.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/method/source.h"
 #include "exec/scan/key_tests.h"

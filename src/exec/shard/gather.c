@@ -6,7 +6,7 @@
  */
 #include "exec/shard/gather.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
 #include "exec/shard/call.h"

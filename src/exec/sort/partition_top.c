@@ -7,7 +7,7 @@
  */
 #include "exec/sort/partition_top.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 
 enum { TRIAL_ROWS = 1 << 18, TRIAL_ROWS_MIN = 1 << 15, DROPPED_PART_MIN = 32, WORK_MEM_PART = 2 };

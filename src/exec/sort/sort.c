@@ -7,7 +7,7 @@
  * A *page sort* has all of its keys presorted, but only approximately (plan/build_nearest.c). Its two batches are the rows that the OFFSET
  * skips and the rows of the LIMIT, so no row moves to another page.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/runtime/filter.h"
 #include "exec/sort/partition_top.h"

@@ -9,7 +9,7 @@
 
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/sort/max_heap.h"
 
 enum { KEY_BITS = 96 };

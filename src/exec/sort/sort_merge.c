@@ -7,7 +7,7 @@
  * Runs that are too many to be read at a time are merged into fewer first; when very many wait, while rows still come. That bounds
  * the pages in memory, and the open files.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
 
 enum { RUN_PAGE_BYTES = 32 * 1024, MERGE_MIN = 4, MERGE_MAX = 64, HOSTILE_MERGE = 3, MERGES_WAITING = 4 };

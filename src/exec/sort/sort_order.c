@@ -7,7 +7,7 @@
  * BORROWED_BYTES_MAX is merged, comparing the bytes.
  */
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/sort/sorter.h"

@@ -8,7 +8,7 @@
 
 #include "base/allocator.h"
 #include "base/cache.h"
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/parallel/shared_sort.h"
 #include "os/thread.h"
 

@@ -18,7 +18,7 @@
  */
 #include "exec/window/window.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "parse/ast.h"

@@ -4,7 +4,7 @@
  * A RowStore only grows. So when most of its rows are not needed any more, the others move to a second one: each row moves less than once
  * on average, and a window that looks back a few rows needs memory for a few.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "exec/window/window.h"
 
 enum { FORGET_CHUNKS = 4 }; /* fewer rows than so many chunks are not worth it */

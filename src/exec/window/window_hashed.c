@@ -6,7 +6,7 @@
  */
 #include "exec/window/window_hashed.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 

@@ -5,7 +5,7 @@
  * each. So whatever conditions and expressions the plan has are applied to the newest version, and nothing here knows them. What the
  * row was joined with is pinned too (plan/partners.c): a table by its TID, anything else by its values.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/exec_int.h"
 

@@ -1,7 +1,7 @@
 /*
  * exec/write/batch_ahead.c: reading the index leaves of a batch whose rows enter the indexes one by one.
  */
-#include "access/rows_ahead.h"
+#include "access/heap/rows_ahead.h"
 #include "exec/write/batch.h"
 
 static bool has_keys_at_hand(const Writer *w, const HeapValue *row)

@@ -14,7 +14,7 @@
  */
 #include "exec/write/build.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
 #include "catalog/method/covering.h"

@@ -5,7 +5,7 @@
  * parts as it loads the tree. Expressions and predicates may need the session, so an index that has any is left to the leader,
  * as is the whole table if a worker fails.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/team.h"
 #include "exec/write/build.h"

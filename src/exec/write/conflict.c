@@ -8,7 +8,7 @@
  * DO UPDATE locks the row it met, which may be newer than the snapshot (READ COMMITTED; at REPEATABLE READ that is 40001), and changes
  * its newest version. A row that this very command has inserted or changed is not changed again: 21000.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/write/modify.h"
 

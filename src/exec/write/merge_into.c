@@ -11,7 +11,7 @@
  *  M1  Rows are written in the order of the join, whichever clauses take them: one may free a unique key for the next.
  *  M2  A row is looked at again once at most: it is locked by then.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
 #include "exec/route/route.h"

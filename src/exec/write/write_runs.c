@@ -10,9 +10,9 @@
  */
 #include <stdlib.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/sort.h"
-#include "base/threshold.h"
+#include "base/testing/threshold.h"
 #include "base/try.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/vectors.h"

@@ -3,7 +3,7 @@
  */
 #include "exec/write/writer.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/long_key.h"

@@ -1,7 +1,7 @@
 /*
  * http/subscribe/subscription.c: see subscription.h.
  */
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "http/http_int.h"
 #include "http/subscribe/source.h"
 #include "session/feed/subscriber.h"

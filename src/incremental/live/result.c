@@ -1,7 +1,7 @@
 /*
  * incremental/live/result.c: the rows of a live query's events, and what it remembers between them (live_int.h).
  */
-#include "base/distinct_names.h"
+#include "base/text/distinct_names.h"
 #include "incremental/live/live_int.h"
 #include "types/json/json.h"
 

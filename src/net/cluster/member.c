@@ -3,7 +3,7 @@
  */
 #include <fcntl.h>
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "net/server_int.h"
 
 enum { STUCK_US = 1000 * 1000 };

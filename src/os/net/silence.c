@@ -7,7 +7,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "os/net/socket.h"
 
 /*

@@ -9,7 +9,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/join/join.h"
 #include "plan/nearest.h"
 #include "plan/order.h"

@@ -4,7 +4,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
 

@@ -7,7 +7,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "base/work.h"
 #include "os/thread.h"
 #include "plan/join/join.h"

@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
 #include "plan/sample.h"

@@ -6,7 +6,7 @@
  */
 #include <math.h>
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "os/thread.h"
 #include "plan/join/join.h"
 #include "plan/scan/member_scan.h"

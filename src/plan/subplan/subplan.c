@@ -3,7 +3,7 @@
  */
 #include "plan/subplan/subplan.h"
 
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/subplan/reserve.h"
 
 bool subplan_may_hash(const Physical *root, const Expr *link)

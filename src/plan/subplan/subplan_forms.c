@@ -1,7 +1,7 @@
 /*
  * plan/subplan/subplan_forms.c: other forms of a subquery (see subplan.h). Each plans the subquery once more, so it must have no effects.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/subplan/subplan.h"
 
 #include <math.h>

@@ -7,7 +7,7 @@
  * value's rows in a hash table (exec/repeat/keyed_scan.h). The aggregate still runs for each value, so it sees the rows that it would
  * have seen, also when there are none.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "plan/join/join.h"
 #include "plan/subplan/subplan.h"
 

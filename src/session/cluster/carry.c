@@ -14,7 +14,7 @@
 
 #include <stdio.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "session/cluster/links.h"
 #include "session/core.h"

@@ -14,7 +14,7 @@
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
 #include "access/numeric_view.h"
-#include "access/rows_ahead.h"
+#include "access/heap/rows_ahead.h"
 #include "catalog/method/long_key.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/partition/key_parts.h"

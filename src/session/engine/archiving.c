@@ -5,7 +5,7 @@
 
 #include "backup/groups.h"
 #include "backup/packed/packed.h"
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "catalog/rights/credentials.h"
 #include "s3/location.h"

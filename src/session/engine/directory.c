@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/branch.h"
 #include "session/engine/engine_int.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "os/process.h"
 #include "os/shell.h"

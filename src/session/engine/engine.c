@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "backup/record.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "catalog/define/template.h"
 #include "os/overlay.h"
 #include "session/access/authors.h"

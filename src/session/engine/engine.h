@@ -7,7 +7,7 @@
 #ifndef RDB_SESSION_ENGINE_H
 #define RDB_SESSION_ENGINE_H
 
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "base/status.h"
 #include "base/str.h"
 #include "os/file.h"

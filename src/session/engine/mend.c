@@ -9,7 +9,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
 #include "session/engine/format.h"
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "settings/conf_file.h"
 
 typedef struct Mending {

@@ -9,7 +9,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "catalog/other_database.h"
 #include "session/audit/audit.h"
 #include "session/cluster/links.h"

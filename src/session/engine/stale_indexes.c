@@ -3,7 +3,7 @@
  */
 #include "session/engine/stale_indexes.h"
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "catalog/objects/stale_indexes.h"
 #include "session/engine/engine_int.h"

@@ -5,7 +5,7 @@
  * Key idea: a session counts in a RelationTally of its own and tells nobody. Whoever reads the sums first collects from all sessions. So a
  * short transaction takes no lock, and what an idle session has done is seen.
  *
- * Engine.tables_mutex guards the sums, and is the lock of C3 in base/relation_tally.h. It is taken after Engine.sessions_mutex.
+ * Engine.tables_mutex guards the sums, and is the lock of C3 in base/observe/relation_tally.h. It is taken after Engine.sessions_mutex.
  */
 #ifndef RDB_SESSION_TABLE_COUNTS_H
 #define RDB_SESSION_TABLE_COUNTS_H

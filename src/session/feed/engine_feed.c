@@ -3,7 +3,7 @@
  */
 #include "session/feed/engine_feed.h"
 
-#include "base/metrics_text.h"
+#include "base/observe/metrics_text.h"
 #include "feed/limit.h"
 #include "os/usage.h"
 #include "session/core.h"

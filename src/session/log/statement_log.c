@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "base/log_long.h"
+#include "base/observe/log_long.h"
 #include "base/rng.h"
 #include "parse/connection_secrets.h"
 #include "session/core.h"

@@ -7,7 +7,7 @@
 #ifndef RDB_SESSION_LOG_STATEMENT_LOG_H
 #define RDB_SESSION_LOG_STATEMENT_LOG_H
 
-#include "base/log.h"
+#include "base/observe/log.h"
 #include "parse/ast.h"
 #include "session/session.h"
 

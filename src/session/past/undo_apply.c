@@ -6,7 +6,7 @@
  * The steps fire no trigger, since what triggers did is undone with the rest. If a table is guarded, a *trial* goes first:
  * the same steps with triggers, which are then rolled back. It shows that the caller gains nothing by passing the triggers.
  */
-#include "base/relation_tally.h"
+#include "base/observe/relation_tally.h"
 #include "session/past/undo_int.h"
 #include "types/portable_hash.h"
 

@@ -1,7 +1,7 @@
 /*
  * session/replica/basics.c: what a node needs of a data directory while it has no engine.
  */
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/try.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/replica.h"

@@ -3,7 +3,7 @@
  *
  * A lock tag in a note has its kind (1 byte) and its three fields (8 bytes each, little-endian).
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "session/replica/replica_int.h"
 #include "txn/prepared/prepared.h"
 

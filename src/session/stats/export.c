@@ -3,8 +3,8 @@
  * here when somebody asks. docs/operate/MONITORING.md lists them.
  */
 #include "backup/record.h"
-#include "base/code_paths.h"
-#include "base/metrics_text.h"
+#include "base/testing/code_paths.h"
+#include "base/observe/metrics_text.h"
 #include "os/process.h"
 #include "os/usage.h"
 #include "session/core.h"

@@ -1,7 +1,7 @@
 /*
  * session/stats/metrics.c: the life of an engine's statistics, and the events that it counts itself.
  */
-#include "base/code_paths.h"
+#include "base/testing/code_paths.h"
 #include "session/core.h"
 #include "session/samples/samples.h"
 #include "session/stats/counts.h"

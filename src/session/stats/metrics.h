@@ -5,7 +5,7 @@
 #define RDB_SESSION_STATS_METRICS_H
 
 #include "auth/origin.h"
-#include "base/metrics.h"
+#include "base/observe/metrics.h"
 #include "session/engine/engine.h"
 
 /* What is registered here is exported by /metrics. It lives until engine_close. */

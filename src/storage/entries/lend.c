@@ -7,7 +7,7 @@
  * The ring, the waiters and the failure of the Wal belong to the store of the moment, and are reset for the next. A thread of
  * the log that calls into the store is a *visitor*, for which closing waits.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "storage/archive/backup_label.h"
 #include "storage/entries/entry_int.h"

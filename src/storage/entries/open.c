@@ -1,7 +1,7 @@
 /*
  * storage/entries/open.c: opening and closing the log of a node.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "storage/archive/side_file.h"
 #include "storage/control.h"

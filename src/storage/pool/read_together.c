@@ -3,7 +3,7 @@
  */
 #include "storage/pool/read_together.h"
 
-#include "base/relation_tally.h"
+#include "base/observe/relation_tally.h"
 #include "storage/object/page_owner.h"
 #include "storage/storage_int.h"
 

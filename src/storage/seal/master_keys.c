@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/text_file.h"
+#include "base/text/text_file.h"
 #include "base/try.h"
 #include "os/thread.h"
 

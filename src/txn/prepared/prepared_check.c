@@ -2,7 +2,7 @@
  * txn/prepared/prepared_check.c: what prepared transactions have put into the pages. The verifier proves that the pages hold what is committed and
  * nothing else; with this it can do so exactly while transactions are in doubt.
  */
-#include "access/heap_packed.h"
+#include "access/heap/heap_packed.h"
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/prepared/prepared_rows.h"

@@ -7,7 +7,7 @@
  * G3  Where a key that must be there is not found or cannot be made any more, the row is unsure, and that index is searched
  *     for its address before its slot is freed.
  */
-#include "access/btree_remove.h"
+#include "access/btree/btree_remove.h"
 #include "base/try.h"
 #include "storage/pool/damage.h"
 #include "txn/purge/dead_rows.h"

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 
 #include "access/encoded/deletes.h"
-#include "access/heap_packed.h"
-#include "access/long_borrowed.h"
+#include "access/heap/heap_packed.h"
+#include "access/long/long_borrowed.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_TXN_RANGE_SET_H
 #define RDB_TXN_RANGE_SET_H
 
-#include "access/btree_place.h"
+#include "access/btree/btree_place.h"
 
 enum { RANGE_KEY_MAX = 116, RANGES_MAX = 256 };
 

@@ -5,7 +5,7 @@
  * the pages: deleted rows, their index entries, long values and dropped objects. The leader logs a HORIZON before that (R3). To
  * make conflicts rare it also counts the followers' oldest snapshot as one of its own.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
 

@@ -4,7 +4,7 @@
  *
  * A record's undo is pushed, or popped, before the page is latched. Nobody finds it before it is linked under the latch (X2).
  */
-#include "access/piece.h"
+#include "access/long/piece.h"
 #include "storage/object/shrink.h"
 #include "txn/purge/purge.h"
 #include "txn/repair/damaged.h"

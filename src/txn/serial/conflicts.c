@@ -4,7 +4,7 @@
  * Key idea: the undo records of a transaction are its write set, and they are there as long as an older snapshot is. The headers of
  * serializable commits form a list, newest first; validation walks it back to where it stopped the last time, or to the snapshot.
  */
-#include "access/heap_packed.h"
+#include "access/heap/heap_packed.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 #include "txn/undo/versions_spill.h"

@@ -6,7 +6,7 @@
  */
 #include "txn/serial/read_set.h"
 
-#include "access/btree_root.h"
+#include "access/btree/btree_root.h"
 #include "base/try.h"
 #include "txn/prepared/prepared.h"
 

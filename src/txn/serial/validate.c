@@ -5,7 +5,7 @@
  *     before all that have changed its reads, and behind all that have read what it changes.
  * S3  A prepared transaction always has such a place: a transaction that would leave it none fails.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 

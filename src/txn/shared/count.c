@@ -6,7 +6,7 @@
  *
  * D1  Whoever has been told that the group has reached a timestamp, after the gate, never meets a later commit or mark at or below it.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/distributed.h"
 #include "txn/replay/replay_int.h"

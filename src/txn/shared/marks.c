@@ -8,7 +8,7 @@
  */
 #include <limits.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/distributed.h"
 #include "txn/prepared/prepared_int.h"

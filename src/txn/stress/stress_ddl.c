@@ -4,8 +4,8 @@
  * What tables there are stands in a catalog, a table like the others, so that it is transactional and found after a crash. A row
  * of it: a = slot and part, b = layouts, c = object, d = header page, the seed of s = root page, unless the object has a slot.
  */
-#include "access/long_borrowed.h"
-#include "access/btree_root.h"
+#include "access/long/long_borrowed.h"
+#include "access/btree/btree_root.h"
 #include "storage/object/object_slot.h"
 #include "storage/object/shrink.h"
 #include "txn/objects.h"

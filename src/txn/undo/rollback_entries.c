@@ -8,7 +8,7 @@
  */
 #include "txn/undo/rollback_entries.h"
 
-#include "access/btree_remove.h"
+#include "access/btree/btree_remove.h"
 #include "base/try.h"
 
 typedef struct IndexEntries {

@@ -9,7 +9,7 @@
 #define RDB_TYPES_TEXT_ENCODING_H
 
 #include "base/ctx.h"
-#include "base/encoding_name.h"
+#include "base/text/encoding_name.h"
 
 /*
  * Converts between one encoding and UTF-8, in both directions. One thread at a time may use it. A zeroed Converter may

@@ -3,7 +3,7 @@
  *
  * The server's encoding is UTF8, which PostgreSQL does not know here; a caller may name another one, and its bytes are then taken for that.
  */
-#include "base/encoding_name.h"
+#include "base/text/encoding_name.h"
 #include "types/kernels.h"
 #include "types/text/text_part.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "access/btree_node.h"
+#include "access/btree/btree_node.h"
 #include "btree_model.h"
 
 void bt_expect_ok(Status st, const Error *err, const char *what, const char *file, int line)

@@ -5,7 +5,7 @@
 #ifndef RDB_TEST_BTREE_MODEL_H
 #define RDB_TEST_BTREE_MODEL_H
 
-#include "access/btree.h"
+#include "access/btree/btree.h"
 #include "base/rng.h"
 #include "os/sim/simdisk.h"
 

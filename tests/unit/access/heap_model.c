@@ -1,6 +1,6 @@
 #include "heap_model.h"
 
-#include "access/heap_int.h"
+#include "access/heap/heap_int.h"
 
 static unsigned below(Model *m, unsigned n)
 {

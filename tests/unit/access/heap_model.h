@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "access/heap.h"
+#include "access/heap/heap.h"
 #include "base/rng.h"
 
 enum { MODEL_COLUMNS = 24, MODEL_LAYOUTS = 16, MODEL_TXNS = 4, MODEL_UNDO = 4096 };

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "access/btree_node.h"
+#include "access/btree/btree_node.h"
 #include "btree_model.h"
 #include "storage/store_feature.h"
 

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "access/btree_redo.h"
+#include "access/btree/btree_redo.h"
 #include "btree_model.h"
 
 static StoreRegistry registry;

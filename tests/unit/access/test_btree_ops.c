@@ -12,9 +12,9 @@
 
 #include <cmocka.h>
 
-#include "access/btree_redo.h"
-#include "access/btree_remove.h"
-#include "access/btree_root.h"
+#include "access/btree/btree_redo.h"
+#include "access/btree/btree_remove.h"
+#include "access/btree/btree_root.h"
 #include "btree_model.h"
 #include "os/thread.h"
 #include "storage/object/object_slot.h"

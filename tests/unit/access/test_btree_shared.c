@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "access/btree_shared.h"
+#include "access/btree/btree_shared.h"
 #include "btree_model.h"
 #include "storage/store_feature.h"
 

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "access/btree_node.h"
-#include "access/entry_list.h"
+#include "access/btree/btree_node.h"
+#include "access/btree/entry_list.h"
 #include "base/rng.h"
 
 /* Few different bytes, zero among them, make long common prefixes and keys that differ only in their length. */

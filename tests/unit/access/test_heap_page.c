@@ -4,8 +4,8 @@
  */
 #include "heap_model.h"
 
-#include "access/heap_int.h"
-#include "access/heap_packed.h"
+#include "access/heap/heap_int.h"
+#include "access/heap/heap_packed.h"
 
 static void rows_survive_random_transactions(void **state)
 {

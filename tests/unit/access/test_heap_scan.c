@@ -6,8 +6,8 @@
 
 #include <math.h>
 
-#include "access/heap_int.h"
-#include "access/heap_range.h"
+#include "access/heap/heap_int.h"
+#include "access/heap/heap_range.h"
 
 /* ---- naive evaluation ---- */
 

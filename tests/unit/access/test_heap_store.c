@@ -4,10 +4,10 @@
  */
 #include "heap_model.h"
 
-#include "access/heap_int.h"
-#include "access/long_value.h"
-#include "access/overflow_int.h"
-#include "access/piece.h"
+#include "access/heap/heap_int.h"
+#include "access/long/long_value.h"
+#include "access/long/overflow_int.h"
+#include "access/long/piece.h"
 #include "access/sparse/page_plan.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "base/schedule.h"
+#include "base/text/schedule.h"
 
 static void assert_same_minutes(const char *text, const char *plain)
 {

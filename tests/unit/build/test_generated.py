@@ -86,7 +86,7 @@ def settings():
 
 def encoding_exceptions():
     check("encoding_exceptions.py", "src/types/gen/encoding_exceptions.def", prints=True,
-          reads=["src/base/encoding_name.c"])
+          reads=["src/base/text/encoding_name.c"])
 
 
 tap.run(catalog, types, extracted_views_mean_the_same, settings, encoding_exceptions)

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/rng.h"
 #include "cluster/groups/layout.h"
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "cluster/manager/plan.h"
 
 #define MINUTE_US INT64_C(60000000)

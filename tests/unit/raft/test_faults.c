@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "helper_group.h"
 
 enum { VOTERS = 4, FAULTS = 16 };

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "helper_group.h"
 
 static RaftCounts counts_of(const Replica *r)

@@ -1,7 +1,7 @@
 /*
  * The counters that can reach their end in a server's life (docs/reference/LIMITS.md), each put shortly before it.
  */
-#include "access/piece.h"
+#include "access/long/piece.h"
 #include "catalog/catalog_int.h"
 #include "session/core.h"
 #include "session/engine/engine_int.h"

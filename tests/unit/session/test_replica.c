@@ -1,7 +1,7 @@
 /*
  * An engine as a follower: what it refuses, what replay keeps right in its caches, who gives way, and promotion.
  */
-#include "base/planted.h"
+#include "base/testing/planted.h"
 #include "base/rng.h"
 #include "replica_fixture.h"
 #include "session/engine/engine_int.h"

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "access/btree_node.h"
+#include "access/btree/btree_node.h"
 #include "os/sim/simdisk.h"
 #include "txn/stress/stress_int.h"
 

@@ -1,0 +1,33 @@
+/*
+ * ddl/locale/database_locale.h: the locale of a new database.
+ */
+#ifndef RDB_DDL_DATABASE_LOCALE_H
+#define RDB_DDL_DATABASE_LOCALE_H
+
+#include "ddl/ddl_int.h"
+#include "types/text/collator.h"
+
+/* The options of CREATE DATABASE that concern it; p NULL = not given. */
+typedef struct LocaleOptions {
+    Str locale, collate, ctype, provider, icu_locale, builtin_locale, icu_rules, version;
+} LocaleOptions;
+
+/* Where an option of this name goes; NULL if it is none of them. */
+Str *locale_option(LocaleOptions *options, Str name);
+
+/* The columns of pg_database that say the locale. */
+enum { LOCALE_COLUMNS = 5 };
+/*
+ * Decides them from the options and the template. `is_empty`: nothing but built-in objects is copied. Fails with 42809
+ * for an unknown locale, and with 22023 if the template has tables and another locale.
+ */
+STATUS database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
+                              CatSet out_columns[LOCALE_COLUMNS]);
+
+/* catalog_database_version as the value of a column. */
+STATUS database_version(Ddl *d, const CollatorSpec *spec, Str claimed, HeapValue *out_version);
+
+/* ALTER DATABASE ... REFRESH COLLATION VERSION (database.c) */
+STATUS database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q);
+
+#endif

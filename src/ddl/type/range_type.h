@@ -1,0 +1,11 @@
+/*
+ * ddl/type/range_type.h: CREATE TYPE ... AS RANGE. Private.
+ */
+#ifndef RDB_DDL_RANGE_TYPE_H
+#define RDB_DDL_RANGE_TYPE_H
+
+#include "ddl/ddl_int.h"
+
+STATUS ddl_create_range(Ddl *d, const AstCreateRangeStmt *q);
+
+#endif
