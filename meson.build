@@ -163,7 +163,7 @@ import('pkgconfig').generate(rustdb_shared,
 
 # The program: src/cli/meson.build sets cli_main to the file with main().
 if is_variable('cli_main')
-  rustdb_program = executable('rustdb', get_variable('cli_main'), covered == [] ? [] : files('tests/counted_kill.c'),
+  rustdb_program = executable('rustdb', get_variable('cli_main'), covered == [] ? [] : files('tests/support/counted_kill.c'),
     dependencies: [engine_dep, jemalloc_dep],
     install: true,
   )

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs analytical queries on RustDB and on DuckDB, compares the answers and the times, and writes bench/ANALYTICS.md.
+"""Runs analytical queries on RustDB and on DuckDB, compares the answers and the times, and writes reports/ANALYTICS.md.
 
     bench/analytics.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 
@@ -24,8 +24,9 @@ from dataclasses import dataclass
 
 import tpch
 from bench import SCANS
-from duckdb_peer import FOLDER, Answer, DuckDB, agree
-from systems import RustDB
+from harness import REPORTS
+from harness.duckdb_peer import FOLDER, Answer, DuckDB, agree
+from harness.systems import RustDB
 from pgwire import PgError
 
 QUERY_SECONDS_MAX = int(os.environ.get("BENCH_QUERY_SECONDS", "30"))  # of elapsed time, so more on a busy machine
@@ -253,7 +254,7 @@ def main() -> int:
                     if not options.headlines or "**" in line or line.startswith("#"):
                         print(line, flush=True)
     if not (options.only or options.queries or options.one_thread or options.headlines):
-        pathlib.Path(__file__).with_name("ANALYTICS.md").write_text("\n".join([
+        (REPORTS / "ANALYTICS.md").write_text("\n".join([
             "# Analytical queries beside DuckDB", "",
             f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with default settings.",
             f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, the "
@@ -262,7 +263,7 @@ def main() -> int:
             f"and the table that is grouped and joined {ROWS['groups'] * options.size:,.0f}.",
             method_of(options), "RustDB's runs on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",
-            "[README.md](README.md) explains the queries that are slowest beside DuckDB.",
+            "[README.md](../README.md) explains the queries that are slowest beside DuckDB.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))
 

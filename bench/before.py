@@ -21,10 +21,10 @@ import bulk
 import tpch
 import vectors
 from bench import SCANS
-from figures import medians
+from harness.figures import medians
+from harness.systems import RustDB, pgbench, timed_query
 from replicas import fill
-from systems import RustDB, pgbench, timed_query
-from vector_sets import SETS, exact
+from workloads.vector_sets import SETS, exact
 
 RATIO_MAX = 1.1
 PGBENCH_SCALE, CLIENTS, TPCH_SCALE, ROLLBACK_ROWS, VECTOR_ROWS = 5, 8, "0.2", 100_000, 30_000

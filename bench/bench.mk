@@ -18,7 +18,7 @@ $(BUILD)/postgresql-18:
 	@command -v micromamba >/dev/null || { echo "PostgreSQL 18 is installed with micromamba, which is missing. Or set PG18 to its folder, or to none." >&2; exit 1; }
 	micromamba create -q -y -p "$(abspath $@)" -c conda-forge postgresql=18 pgvector=0.8
 
-bench: plugin optimized deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, over two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+bench: plugin optimized deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, over two hours: bench/reports/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/embedded bench/tpch_data)
 	$(if $(BENCH),,bench/transactions.py $(PRODUCTS) --pg18 "$(PG18)")
@@ -38,96 +38,96 @@ bench-short: optimized deps-test $(PEER_18) ## the headline ratios of it on less
 	bench/analytics.py $(PRODUCTS) $(KEPT_DATA) --size 0.2 --rounds 3 --headlines
 
 .PHONY: bench-transactions
-bench-transactions: optimized deps-test $(PEER_18) ## only pgbench, sysbench, the TPC-C mix and single-row writes of it, 5 minutes: bench/TRANSACTIONS.md
+bench-transactions: optimized deps-test $(PEER_18) ## only pgbench, sysbench, the TPC-C mix and single-row writes of it, 5 minutes: bench/reports/TRANSACTIONS.md
 	@tools/install-deps.sh bench
 	bench/transactions.py $(PRODUCTS) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 
 build_slow_disk = mkdir -p $(1)/bench && \
-    $(CC) -O2 -Wall -D_GNU_SOURCE -o $(1)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)
+    $(CC) -O2 -Wall -D_GNU_SOURCE -o $(1)/bench/slow_disk bench/harness/slow_disk.c $$(pkg-config --cflags --libs fuse3)
 
 .PHONY: bench-production
-bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 7 minutes: bench/PRODUCTION.md
+bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 7 minutes: bench/reports/PRODUCTION.md
 	@tools/install-deps.sh bench
 	$(call build_slow_disk,$(PRODUCTS))
 	bench/production.py $(PRODUCTS) --pg18 "$(PG18)" $(BENCH)
 
 .PHONY: bench-schemas
-bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 10 minutes: bench/SCHEMAS.md
+bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 10 minutes: bench/reports/SCHEMAS.md
 	bench/schemas/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
 .PHONY: bench-apps
-bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of eight real programs, beside PostgreSQL 18, 15 minutes: bench/APPS.md
+bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of eight real programs, beside PostgreSQL 18, 15 minutes: bench/reports/APPS.md
 	@tools/install-deps.sh bench-apps
 	bench/apps/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
-bench-serving: optimized deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
+bench-serving: optimized deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/reports/SERVING.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
 	bench/serving.py $(PRODUCTS) $(BENCH)
 
-bench-features: optimized deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
+bench-features: optimized deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/reports/FEATURES.md
 	bench/features.py $(PRODUCTS) $(BENCH)
 
-bench-bulk: optimized deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
+bench-bulk: optimized deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/reports/BULK.md
 	bench/bulk.py $(PRODUCTS) $(BENCH)
 
-bench-history: optimized deps-test ## only encryption, backup, feeds and projections of it, 10 minutes: bench/HISTORY.md
+bench-history: optimized deps-test ## only encryption, backup, feeds and projections of it, 10 minutes: bench/reports/HISTORY.md
 	bench/history.py $(PRODUCTS) $(BENCH)
 
-bench-replicas: plugin optimized deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
+bench-replicas: plugin optimized deps-test ## only the cluster of it, 6 minutes: bench/reports/REPLICAS.md
 	bench/replicas.py $(PRODUCTS) $(BENCH)
 
-bench-shards: plugin optimized deps-test ## only the shards of it, 20 minutes: bench/SHARDS.md
+bench-shards: plugin optimized deps-test ## only the shards of it, 20 minutes: bench/reports/SHARDS.md
 	$(call beside_products,bench/tpch_data)
 	bench/shards.py $(PRODUCTS) $(BENCH)
 
 .PHONY: bench-vectors
-bench-vectors: optimized deps-test $(PEER_18) ## vector indexes beside pgvector and Faiss, 30 minutes: bench/VECTORS.md
+bench-vectors: optimized deps-test $(PEER_18) ## vector indexes beside pgvector and Faiss, 30 minutes: bench/reports/VECTORS.md
 	@tools/install-deps.sh bench
 	$(VECTOR_BENCH) $(BENCH)
 
 .PHONY: bench-vector-forms
-bench-vector-forms: optimized deps-test $(PEER_18) ## the ways to write a vector search, beside pgvector, 3 minutes: bench/VECTOR_FORMS.md
+bench-vector-forms: optimized deps-test $(PEER_18) ## the ways to write a vector search, beside pgvector, 3 minutes: bench/reports/VECTOR_FORMS.md
 	@tools/install-deps.sh bench
 	bench/vector_forms.py $(PRODUCTS) --pgvector "$(abspath $(PG18))" $(KEPT_DATA) $(BENCH)
 
 .PHONY: bench-small
-bench-small: optimized deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/SMALL.md
+bench-small: optimized deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/reports/SMALL.md
 	@tools/install-deps.sh bench
 	bench/small.py $(PRODUCTS) $(BENCH)
 
 .PHONY: bench-moving
-bench-moving: optimized deps-test $(PEER_18) ## only subscribing and `rustdb migrate` of it, beside PostgreSQL 18: bench/MOVING.md
+bench-moving: optimized deps-test $(PEER_18) ## only subscribing and `rustdb migrate` of it, beside PostgreSQL 18: bench/reports/MOVING.md
 	@tools/install-deps.sh bench
 	PG18="$(PG18)" bench/moving.py $(PRODUCTS) $(BENCH)
 
-bench-analytics: optimized deps-test ## only the queries beside DuckDB of it, 15 to 60 minutes: bench/ANALYTICS.md
+bench-analytics: optimized deps-test ## only the queries beside DuckDB of it, 15 to 60 minutes: bench/reports/ANALYTICS.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
 	bench/analytics.py $(PRODUCTS) $(KEPT_DATA) $(BENCH)
 
 .PHONY: bench-cliffs
-bench-cliffs: optimized deps-test ## only frozen rows beyond the pool, many partitions and single kernels of it, 3 minutes: bench/CLIFFS.md
+bench-cliffs: optimized deps-test ## only frozen rows beyond the pool, many partitions and single kernels of it, 3 minutes: bench/reports/CLIFFS.md
 	bench/cliffs.py $(PRODUCTS) $(BENCH)
 
 .PHONY: bench-files
-bench-files: optimized deps-test ## only Parquet files beside DuckDB of it, 3 minutes: bench/FILES.md
+bench-files: optimized deps-test ## only Parquet files beside DuckDB of it, 3 minutes: bench/reports/FILES.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
 	bench/files.py $(PRODUCTS) $(BENCH)
 
 .PHONY: bench-python
-bench-python: optimized deps-test ## the Python package beside sqlite3 and DuckDB, 2 minutes: bench/PYTHON.md
+bench-python: optimized deps-test ## the Python package beside sqlite3 and DuckDB, 2 minutes: bench/reports/PYTHON.md
 	$(call beside_products,rustdb_core.abi3.so)
 	bench/python.py $(PRODUCTS) $(BENCH)
 
 .PHONY: bench-estimates
-bench-estimates: optimized deps-test ## the same queries with all estimates 10 to 1,000 times too low and too high: bench/ESTIMATES.md
+bench-estimates: optimized deps-test ## the same queries with all estimates 10 to 1,000 times too low and too high: bench/reports/ESTIMATES.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
 	bench/estimates.py $(PRODUCTS) $(KEPT_DATA) $(BENCH)
 
-bench-large: optimized deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/LARGE.md
+bench-large: optimized deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/reports/LARGE.md
 	@tools/install-deps.sh bench
 	$(call beside_products,bench/tpch_data)
 	bench/large.py $(PRODUCTS) $(KEPT_DATA) $(BENCH)
@@ -135,7 +135,7 @@ bench-large: optimized deps-test ## only TPC-H at scale 10 with a pool of 2 GB o
 # A Valgrind tool is a static program at a fixed address, in a folder with the core's library. This one is for x86-64.
 SHARING = $(PRODUCTS)/bench/sharing
 .PHONY: bench-sharing
-bench-sharing: optimized deps-test ## writes to shared cache lines, and the CPU time of background threads, 1 minute: bench/SHARING.md
+bench-sharing: optimized deps-test ## writes to shared cache lines, and the CPU time of background threads, 1 minute: bench/reports/SHARING.md
 	@tools/install-deps.sh bench
 	@mkdir -p $(SHARING)
 	ln -sf "$$(pkg-config --variable=prefix valgrind)/libexec/valgrind/vgpreload_core-amd64-linux.so" $(SHARING)

@@ -23,16 +23,10 @@ import zlib
 from dataclasses import dataclass, field
 from typing import Callable
 
-import cancel
-import conflicts
-import mixed
-import pools
-import report
-import scaling
-import tpcc
-import tpcc_procedures
 import tpch
-from systems import PostgreSQL, PostgreSQL18, RustDB, pgbench, timed_query
+from harness import REPORTS, report
+from harness.systems import PostgreSQL, PostgreSQL18, RustDB, pgbench, timed_query
+from workloads import cancel, conflicts, mixed, pools, scaling, tpcc, tpcc_procedures
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -412,7 +406,7 @@ def main():
         lines = [*(report.table_of_figures(cases) if cases else []), *(report.tables_of_pools(of_pools) if of_pools else [])]
         print(*lines or ["no case has that in its name"], sep="\n")
     else:
-        report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")
+        report.write(results, build / "bench-quick.md" if options.quick else REPORTS / "REPORT.md")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Measures large changes of an indexed table, a queue under an old snapshot and a cold index scan beside PostgreSQL,
-and writes bench/BULK.md.
+and writes bench/reports/BULK.md.
 
     bench/bulk.py BUILD_FOLDER [--only TEXT]
 
@@ -13,8 +13,8 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from figures import Figure, main
-from systems import POOL_MB, PostgreSQL, RustDB, System
+from harness.figures import Figure, main
+from harness.systems import POOL_MB, PostgreSQL, RustDB, System
 
 ROWS = int(os.environ.get("BULK_ROWS", "1000000"))
 SECONDS = int(os.environ.get("BULK_SECONDS", "600"))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures frozen rows beyond the pool, many partitions and single kernels, and writes bench/CLIFFS.md.
+"""Measures frozen rows beyond the pool, many partitions and single kernels, and writes bench/reports/CLIFFS.md.
 
     bench/cliffs.py BUILD_FOLDER [--only TEXT]
 
@@ -14,8 +14,8 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 
 from bulk import Ours, Theirs
-from figures import Figure, main, medians
-from systems import POOL_MB
+from harness.figures import Figure, main, medians
+from harness.systems import POOL_MB
 
 SMALL_POOL_MB = int(os.environ.get("CLIFFS_POOL_MB", "32"))
 ROWS = SMALL_POOL_MB * 20000

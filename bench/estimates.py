@@ -3,7 +3,7 @@
 
     bench/estimates.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 
-A run without --queries and --set writes bench/ESTIMATES.md.
+A run without --queries and --set writes bench/reports/ESTIMATES.md.
 The exit status tells whether an answer differs, or a query misses the aim.
 """
 import argparse
@@ -15,7 +15,8 @@ import time
 from collections.abc import Iterator
 
 from analytics import SUITES, Ours, Suite, loaded, medians_of, method_of
-from duckdb_peer import agree
+from harness import REPORTS
+from harness.duckdb_peer import agree
 
 ERRORS = {"1/1000": 0.001, "1/100": 0.01, "1/10": 0.1, "10": 10, "100": 100, "1000": 1000}
 SCALES = (1, *ERRORS.values())
@@ -45,7 +46,7 @@ def run_suite(suite: Suite, ours: Ours, options: argparse.Namespace) -> Iterator
 def write_report(options: argparse.Namespace, chosen: list[Suite], failed: int, lines: list[str]) -> None:
     count = sum(len(suite.queries) for suite in chosen)
     left_out = [suite.title for suite in SUITES if suite not in chosen]
-    pathlib.Path(__file__).with_name("ESTIMATES.md").write_text("\n".join([
+    (REPORTS / "ESTIMATES.md").write_text("\n".join([
         "# Analytical queries under wrong estimates", "",
         f"Written by `make bench-estimates` on {time.strftime('%F')}, on one thread, with the queries of "
         f"[ANALYTICS.md](ANALYTICS.md) at size {options.size:g}.",

@@ -15,7 +15,7 @@ import sys
 from dataclasses import dataclass
 from typing import Any
 
-from systems import PostgreSQL, RustDB, thread_seconds
+from harness.systems import PostgreSQL, RustDB, thread_seconds
 from pgwire import Connection
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -45,13 +45,13 @@ class Outcome:
 
 
 def statements() -> list[Statement]:
-    text = (HERE / "everyday.sql").read_text(encoding="utf-8")
+    text = (HERE / "workloads/everyday.sql").read_text(encoding="utf-8")
     found = re.findall(r"^-- ([^:\n]+)(?:: (.*))?\n(\w[^;]*);", text, flags=re.M)
     return [Statement(name, sql, values) for name, values, sql in found]
 
 
 def load(connection: Connection, users: int) -> None:
-    text = (HERE / "everyday_schema.sql").read_text(encoding="utf-8")
+    text = (HERE / "workloads/everyday_schema.sql").read_text(encoding="utf-8")
     connection.query("set timezone = 'UTC'")
     connection.query(re.sub(r"(?<!:):n\b", str(users), text))
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures PL/pgSQL, triggers, jsonb, GIN, ICU and long values beside PostgreSQL, and writes bench/FEATURES.md.
+"""Measures PL/pgSQL, triggers, jsonb, GIN, ICU and long values beside PostgreSQL, and writes bench/reports/FEATURES.md.
 
     bench/features.py BUILD_FOLDER [--only TEXT]
 """
@@ -9,8 +9,8 @@ import pathlib
 from collections.abc import Iterator
 from typing import Any
 
-from figures import Figure, main, medians
-from systems import PostgreSQL, RustDB, System, timed_query
+from harness.figures import Figure, main, medians
+from harness.systems import PostgreSQL, RustDB, System, timed_query
 
 TURNS = 3
 

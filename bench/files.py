@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Parquet files beside DuckDB, into bench/FILES.md: bench/files.py BUILD_FOLDER [--only TEXT]
+"""Parquet files beside DuckDB, into bench/reports/FILES.md: bench/files.py BUILD_FOLDER [--only TEXT]
 
 DuckDB writes the TPC-H tables with its defaults, and both systems read those files.
 SCALE in the environment sets the size.
@@ -18,8 +18,8 @@ from collections.abc import Iterator
 
 import tpch
 from analytics import TEXT_FORMAT, Ours, medians_of
-from duckdb_peer import Answer, DuckDB, agree
-from figures import TURNS, Figure, main, medians
+from harness.duckdb_peer import Answer, DuckDB, agree
+from harness.figures import TURNS, Figure, main, medians
 
 SCALE = os.environ.get("SCALE", "0.2")
 

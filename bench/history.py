@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures encryption, backup, change capture, feeds and projections, and writes bench/HISTORY.md.
+"""Measures encryption, backup, change capture, feeds and projections, and writes bench/reports/HISTORY.md.
 
     bench/history.py BUILD_FOLDER [--only TEXT]
 
@@ -23,8 +23,8 @@ import urllib.parse
 from collections.abc import Callable, Iterator, Sequence
 from typing import IO, Any
 
-from figures import Figure, main, medians
-from systems import BIN, PostgreSQL, RustDB, System, pgbench, thread_seconds
+from harness.figures import Figure, main, medians
+from harness.systems import BIN, PostgreSQL, RustDB, System, pgbench, thread_seconds
 from pgwire import Connection
 
 TINY = "BENCH_TINY" in os.environ

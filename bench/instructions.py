@@ -14,8 +14,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 import tpch
+from harness.systems import RustDB, pgbench
 from replicas import fill
-from systems import RustDB, pgbench
 
 TPCH_SCALE, TRANSACTIONS = "0.05", 3000
 SCRIPTS = ("select-only", "prepared"), ("select-only", "simple"), ("tpcb-like", "prepared")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs TPC-H at scale 1 and at scale 10 with the same pool of 2 GB, and writes bench/LARGE.md.
+"""Runs TPC-H at scale 1 and at scale 10 with the same pool of 2 GB, and writes bench/reports/LARGE.md.
 
     bench/large.py BUILD_FOLDER [--queries 1,5] [--size 10] [--keep FOLDER]
 
@@ -17,8 +17,9 @@ from dataclasses import dataclass
 
 import tpch
 from analytics import QUERY_SECONDS_MAX, loaded, median_of
-from duckdb_peer import Answer, agree
-from systems import POOL_MB
+from harness import REPORTS
+from harness.duckdb_peer import Answer, agree
+from harness.systems import POOL_MB
 
 THREADS = 2
 AIM = 1.2  # times the growth of the data
@@ -80,7 +81,7 @@ def main() -> int:
     lines = table(measure(options, 1), measure(options, options.size), options.size)
     print(*lines, sep="\n")
     if not options.queries:
-        pathlib.Path(__file__).with_name("LARGE.md").write_text("\n".join([
+        (REPORTS / "LARGE.md").write_text("\n".join([
             "# TPC-H on more data than the pool holds", "",
             f"Written by `make bench-large` on {time.strftime('%F')}, on two threads, with the default settings but "
             f"{', '.join(f'`{setting}`' for setting in options.set)}.",

@@ -19,9 +19,8 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-import figures
-import systems
-from figures import Figure
+from harness import figures, systems
+from harness.figures import Figure
 from pgwire import Connection
 
 SCALE = int(os.environ.get("RDB_SCALE", "100"))

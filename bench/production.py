@@ -8,10 +8,11 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from production_loads import CLIENTS, DATA_SETS, DataSet, Work
-from production_report import Interval, Result, Total, plot, speed_row, tables
-from production_servers import READ_US, SYNC_US, Gauges, Own, Peer, Server, Sizes
+from harness import REPORTS
+from harness.production_report import Interval, Result, Total, plot, speed_row, tables
+from harness.production_servers import READ_US, SYNC_US, Gauges, Own, Peer, Server, Sizes
 from transactions import BUSY_SHARE, BUSY_WARNING, seconds_of_others
+from workloads.production_loads import CLIENTS, DATA_SETS, DataSet, Work
 
 DATA_OVER_POOL, POOL_MB_LEAST, WAL_MB_LEAST = 10, 16, 256
 INTERVALS_MOST, INTERVAL_SECONDS_LEAST, READ_SECONDS_MOST = 60, 2, 16
@@ -103,13 +104,13 @@ def parse_options() -> argparse.Namespace:
 
 def write_report(results: list[Result], options: argparse.Namespace, busy: float) -> None:
     name = "PRODUCTION" if options.scale == 1 else f"PRODUCTION_{options.scale:g}"
-    plot(results, pathlib.Path(__file__).with_name(f"{name}.svg"))
-    pathlib.Path(__file__).with_name(f"{name}.md").write_text("\n".join([
+    plot(results, REPORTS / f"{name}.svg")
+    (REPORTS / f"{name}.md").write_text("\n".join([
         f"# Data beyond memory, on a slow disk (scale {options.scale:g})", "",
         f"Written by `make bench-production` on {time.strftime('%F')}. {CLIENTS} clients use a disk that takes "
         f"{READ_US / 1000:g} ms for a read and {SYNC_US / 1000:g} ms for a sync.",
         f"Workloads that write ran for {options.seconds} s. Other processes took {100 * busy:.0f} % of the machine.",
-        "[README.md](README.md#a-slow-disk) has the method." + (BUSY_WARNING if busy > BUSY_SHARE else ""), "",
+        "[README.md](../README.md#a-slow-disk) has the method." + (BUSY_WARNING if busy > BUSY_SHARE else ""), "",
         tables(results), "## Over time", "", f"![Both systems over time]({name}.svg)", ""]), encoding="utf-8")
 
 

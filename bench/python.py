@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The Python package beside sqlite3 and DuckDB, into bench/PYTHON.md: bench/python.py BUILD_FOLDER [--only TEXT]
+"""The Python package beside sqlite3 and DuckDB, into reports/PYTHON.md: bench/python.py BUILD_FOLDER [--only TEXT]
 
 It runs itself in an environment from conda-forge, unless its interpreter has DuckDB, pandas, polars and pyarrow.
 """
@@ -17,7 +17,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from figures import Figure, main, medians
+from harness.figures import Figure, main, medians
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(ROOT / "packages/python"), str(ROOT / "tests/clients")]

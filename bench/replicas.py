@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures a cluster of three nodes, and writes bench/REPLICAS.md.
+"""Measures a cluster of three nodes, and writes bench/reports/REPLICAS.md.
 
     bench/replicas.py BUILD_FOLDER [--only TEXT]
 
@@ -16,11 +16,11 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from figures import Figure, main, medians
-from replicas_soak import read_section, write_section
-from systems import BIN, PostgreSQL, RustDB, System, pgbench, run_as
 from cluster import wait_until
+from harness.figures import Figure, main, medians
+from harness.systems import BIN, PostgreSQL, RustDB, System, pgbench, run_as
 from pgwire import PgError
+from replicas_soak import read_section, write_section
 from server import free_port
 
 TURNS, SECONDS, SCALE = 3, 4, 10

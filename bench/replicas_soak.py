@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes the last section of bench/REPLICAS.md from the results of `make service-soak`, and keeps the rest.
+"""Writes the last section of bench/reports/REPLICAS.md from the results of `make service-soak`, and keeps the rest.
 
     bench/replicas_soak.py build/service-soak/results.json
 """
@@ -11,7 +11,9 @@ import textwrap
 from collections.abc import Iterator
 from typing import Any
 
-REPORT = pathlib.Path(__file__).with_name("REPLICAS.md")
+from harness import REPORTS
+
+REPORT = REPORTS / "REPLICAS.md"
 HEADING = "\n## Data beyond memory\n"
 Record = dict[str, Any]
 
@@ -46,7 +48,7 @@ def lines(run: Record) -> Iterator[str]:
         f"{run['processors']} processors, with seed {run['seed']}. Each node has {run['data_mb']} MB of data on a slow "
         f"disk, a buffer pool of {run['pool_mb']} MB and a `max_wal_size` of {run['max_wal_mb']} MB. "
         f"{run['commits']:,} commits were acknowledged. {verdict}", 120)
-    yield "\nTimes are seconds: the median / the worst. [The method](README.md#a-cluster-beyond-memory) explains them."
+    yield "\nTimes are seconds: median / worst. [The method](../README.md#a-cluster-beyond-memory) explains them."
     yield "\n| event | runs | pause of the cluster | pause of the pool | target | failed | replay lag | met |"
     yield "| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |"
     for name in "calm", *run["events"]:

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures the server's protocols, monitoring and resources, and writes bench/SERVING.md.
+"""Measures the server's protocols, monitoring and resources, and writes bench/reports/SERVING.md.
 
     bench/serving.py BUILD_FOLDER [--only TEXT]
 
@@ -22,11 +22,11 @@ import time
 from collections.abc import Callable, Iterator
 
 import tpch
-from figures import Figure, main, medians
-from systems import RustDB, pgbench, thread_seconds, timed_query
+from harness.figures import Figure, main, medians
+from harness.systems import RustDB, pgbench, thread_seconds, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "tests"))
+sys.path.insert(0, str(HERE.parent / "tests/support"))
 from web import websocket  # noqa: E402
 
 SECONDS, CLIENTS = 2, 8

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures distributed tables on 1, 3 and 5 nodes, and writes bench/SHARDS.md.
+"""Measures distributed tables on 1, 3 and 5 nodes, and writes bench/reports/SHARDS.md.
 
     bench/shards.py BUILD_FOLDER [--only TEXT]
 
@@ -21,13 +21,13 @@ import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-import shard_tpcc
 import tpch
-from figures import Case, Figure, main, medians
-from growing import Growing
-from replicas import Node, fill, value
-from systems import RustDB, pgbench
+from harness.figures import Case, Figure, main, medians
+from harness.growing import Growing
+from harness.systems import RustDB, pgbench
 from pgwire import Connection
+from replicas import Node, fill, value
+from workloads import shard_tpcc
 
 TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 2, 4, 16
 TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
@@ -311,6 +311,7 @@ if __name__ == "__main__":
     main([one_shard, tpcc_on_three, tpcc_on_five, tpch_queries], "Shards", "shards",
          "All nodes share them too, and one disk. Leases are off unless a row names them. "
          "From 3 nodes on, each group has three replicas.\n"
-         "TPC-C ([shard_tpcc.py](shard_tpcc.py)) gives the busiest node's CPU time over that of the leader of three "
+         "TPC-C ([shard_tpcc.py](../workloads/shard_tpcc.py)) gives the busiest node's CPU time "
+         "over that of the leader of three "
          "nodes without shards.\nIn parentheses, for a transaction: that time and the time of all nodes; the machine's "
          "context switches, disk flushes and TCP segments.")

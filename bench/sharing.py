@@ -9,7 +9,8 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 
-from systems import RustDB, pgbench
+from harness import REPORTS
+from harness.systems import RustDB, pgbench
 
 SESSIONS, ROUNDS, ROWS_APART = 4, 40, 40  # a page has fewer rows than that
 SCALE, CLIENTS, SECONDS = 10, 8, 10
@@ -76,14 +77,14 @@ def report(build: pathlib.Path) -> Iterator[str]:
     yield f"""# What cores share
 
 Written by `make bench-sharing` on {time.strftime("%Y-%m-%d")}. These are counts and shares, not throughput.
-[README.md](README.md#many-cores) tells what is left.
+[README.md](../README.md#many-cores) tells what is left.
 
 ## Writes to shared cache lines, for one statement
 
 {SESSIONS} sessions of the library, each on its own thread, take turns after every statement under a
-[Valgrind tool](sharing/counter.c). A line *moves* when a session writes it and another wrote it last. *Locked* counts
-atomic instructions on lines that have ever moved. Commits are asynchronous. Reads, background threads and the server's
-network layer are not counted.
+[Valgrind tool](../sharing/counter.c). A line *moves* when a session writes it and another wrote it last. *Locked*
+counts atomic instructions on lines that have ever moved. Commits are asynchronous. Reads, background threads and the
+server's network layer are not counted.
 
 | statement | lines moved | target | locked | moved in |
 | --- | ---: | ---: | ---: | --- |"""
@@ -104,7 +105,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
     text = "\n".join(report(parser.parse_args().build)) + "\n"
-    pathlib.Path(__file__).with_name("SHARING.md").write_text(text, encoding="utf-8")
+    (REPORTS / "SHARING.md").write_text(text, encoding="utf-8")
     print(text)
 
 

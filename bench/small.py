@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures small databases beside PostgreSQL and PGlite: first answer, fresh copies, size. Writes bench/SMALL.md.
+"""Measures small databases beside PostgreSQL and PGlite: first answer, fresh copies, size. Writes reports/SMALL.md.
 
     bench/small.py BUILD_FOLDER [--only TEXT]
 """
@@ -9,8 +9,8 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 
-from figures import Figure, main, medians
-from systems import PostgreSQL, RustDB, System, thread_seconds
+from harness.figures import Figure, main, medians
+from harness.systems import PostgreSQL, RustDB, System, thread_seconds
 
 PEER = pathlib.Path(__file__).resolve().with_name("small")
 TURNS = 7

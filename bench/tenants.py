@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-import systems
+from harness import systems
 
 FEW_TABLES = 1000
 STATEMENTS = 50000

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-from systems import PostgreSQL, RustDB, timed_query
+from harness.systems import PostgreSQL, RustDB, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
 MONEY = "numeric(15, 2) not null"
@@ -41,7 +41,7 @@ INDEXES = ["lineitem (l_partkey, l_suppkey)", "orders (o_custkey)", "partsupp (p
 
 def queries():
     """{1: text, ...}"""
-    text = (HERE / "tpch.sql").read_text(encoding="utf-8")
+    text = (HERE / "workloads/tpch.sql").read_text(encoding="utf-8")
     parts = re.split(r"^-- Q(\d+)\n", text, flags=re.M)
     return {int(parts[i]): parts[i + 1].strip() for i in range(1, len(parts), 2)}
 
@@ -53,7 +53,7 @@ def copy(db, table, folder):
 
 def generate(scale: str, folder: str) -> None:
     generator = f"{folder}/tpch_data"
-    subprocess.run(["cc", "-O2", pathlib.Path(__file__).with_name("tpch_data.c"), "-o", generator], check=True)
+    subprocess.run(["cc", "-O2", HERE / "workloads/tpch_data.c", "-o", generator], check=True)
     subprocess.run([generator, scale, folder], check=True)
 
 

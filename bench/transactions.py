@@ -19,10 +19,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import NamedTuple
 
-import sysbench
-import tpcc
-import writes
-from systems import TICK, PostgreSQL, PostgreSQL18, RustDB, System, pgbench
+from harness import REPORTS
+from harness.systems import TICK, PostgreSQL, PostgreSQL18, RustDB, System, pgbench
+from workloads import sysbench, tpcc, writes
 
 CLIENTS, SCALE, SYSBENCH_ROWS, WAREHOUSES = 8, 10, 200000, 4
 TURN_SECONDS_LEAST = 0.5
@@ -180,7 +179,8 @@ def report(names: list[str], results: list[tuple[Work, list[Turn]]], method: str
         "Server and clients share two processors.",
         f"pgbench has scale {SCALE}, sysbench {SYSBENCH_ROWS:,} rows and the TPC-C mix {WAREHOUSES} warehouses. "
         "Each ratio is to the better peer.",
-        "[transactions.py](transactions.py) has the method, and [README.md](README.md) tells what limits the results.",
+        "[transactions.py](../transactions.py) has the method, and [README.md](../README.md) "
+        "tells what limits the results.",
         "", "## The server's CPU time for a transaction, in microseconds", "", *head, *(cpu_row(*r) for r in results),
         "", "## Throughput, per second", "", *head, *(rate_row(*r) for r in results), ""])
 
@@ -226,7 +226,7 @@ def main() -> None:
         method = (f"Written by `make bench-transactions` on {time.strftime('%F')}. Medians of {options.turns} turns of "
                   f"about a second. Other processes took {100 * busy:.0f} % of the machine meanwhile.")
         method += BUSY_WARNING if busy > BUSY_SHARE else ""
-        pathlib.Path(__file__).with_name("TRANSACTIONS.md").write_text(
+        (REPORTS / "TRANSACTIONS.md").write_text(
             report([db.name for db in systems], results, method), encoding="utf-8")
 
 

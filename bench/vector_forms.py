@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Times the searches of tests/search_forms.py beside pgvector. Writes bench/VECTOR_FORMS.md.
+"""Times the searches of tests/support/search_forms.py beside pgvector. Writes bench/reports/VECTOR_FORMS.md.
 
     bench/vector_forms.py BUILD_FOLDER --pgvector FOLDER [--keep FOLDER] [--only TEXT]
 
@@ -14,10 +14,11 @@ import time
 from collections.abc import Iterator, Sequence
 
 import numpy as np
-from figures import Figure, medians
-from systems import RustDB
-from vector_sets import Floats, VectorSet, manifold
+from harness import REPORTS
+from harness.figures import Figure, medians
+from harness.systems import RustDB
 from vectors import Pgvector, Table, ratio
+from workloads.vector_sets import Floats, VectorSet, manifold
 
 forms = importlib.import_module("search_forms")
 
@@ -28,8 +29,9 @@ METHOD = """\
 Written by `make bench-vector-forms` on {date}, on two processors with a load average of {load:.0f}.
 Times are the server's CPU time, as medians of three turns, and ratios are RustDB's to pgvector's. Both get `USING hnsw`
 with its defaults, prepared statements and no parallel workers. Where pgvector takes several milliseconds, it reads the
-table. [search_forms.py](../tests/search_forms.py) has the statements. About 3 rows are within the distance `near`, and
-300 within `far`. A radius and a cursor are exact in RustDB, while pgvector's index ends after about 40 rows.
+table. [search_forms.py](../../tests/support/search_forms.py) has the statements. About 3 rows are within the distance
+`near`, and 300 within `far`. A radius and a cursor are exact in RustDB, while pgvector's index ends after about
+40 rows.
 """
 
 
@@ -79,7 +81,7 @@ def main() -> None:
                 print(lines[-1], flush=True)
         lines.append("")
     if not options.only:
-        pathlib.Path(__file__).with_name("VECTOR_FORMS.md").write_text("\n".join(lines), encoding="utf-8")
+        (REPORTS / "VECTOR_FORMS.md").write_text("\n".join(lines), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures vector indexes beside pgvector's HNSW and Faiss. Writes bench/VECTORS.md and bench/VECTORS.svg.
+"""Measures vector indexes beside pgvector's HNSW and Faiss. Writes reports/VECTORS.md and reports/VECTORS.svg.
 
     bench/vectors.py BUILD_FOLDER --pgvector FOLDER [--keep FOLDER] [--only TEXT] [--rows N]
 
@@ -17,10 +17,10 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from figures import Figure, medians
-from systems import PostgreSQL18, RustDB, System, thread_seconds
-from vector_report import RECALL_AIM, Curve, time_at_aim, write_report
-from vector_sets import NEAREST, SETS, Floats, Ids, VectorSet, binary, copy_blocks, drift, exact
+from harness.figures import Figure, medians
+from harness.systems import PostgreSQL18, RustDB, System, thread_seconds
+from harness.vector_report import RECALL_AIM, Curve, time_at_aim, write_report
+from workloads.vector_sets import NEAREST, SETS, Floats, Ids, VectorSet, binary, copy_blocks, drift, exact
 
 psycopg = importlib.import_module("psycopg")
 

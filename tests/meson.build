@@ -9,9 +9,9 @@ stack_env = cmocka_env
 stack_env.prepend('ASAN_OPTIONS', 'detect_stack_use_after_return=1')
 cmocka_dep = declare_dependency(
   dependencies: dependency('cmocka'),
-  link_whole: static_library('pick_case', 'pick_case.c', dependencies: dependency('cmocka')),
+  link_whole: static_library('pick_case', 'support/pick_case.c', dependencies: dependency('cmocka')),
 )
-cmocka_tap = find_program('cmocka_tap.sh')
+cmocka_tap = find_program('support/cmocka_tap.sh')
 test_include_dirs = include_directories('.')
 
 subdir('unit/build')

@@ -16,7 +16,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/unit/types"), str(ROOT / "tests")]  # the last has an oracle.py too
+sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/unit/types"), str(ROOT / "tests/support")]  # the last has an oracle.py too
 import oracle  # noqa: E402
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from systems import System
+from harness.systems import System
 
 from apps.program import DATABASE, Command, Program
 from apps.servers import Theirs, address, create_database

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Records real programs on PostgreSQL 18, replays them there and on RustDB, and writes bench/APPS.md.
+"""Records real programs on PostgreSQL 18, replays them there and on RustDB, and writes bench/reports/APPS.md.
 
 With --only, --clients or --control it prints the report instead. It fails if the servers' answers differ.
 """
@@ -12,7 +12,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(ROOT / folder) for folder in ("bench", "tests", "tools")]
+sys.path[:1] = [str(ROOT / folder) for folder in ("bench", "tests", "tests/support", "tools")]
 from apps.programs import PROGRAMS  # noqa: E402
 from apps.recording import Recording  # noqa: E402
 from apps.report import Measured, Replay, report  # noqa: E402
@@ -86,7 +86,7 @@ def main() -> None:
     if options.only or options.clients or options.control:
         print(text)
     else:
-        (ROOT / "bench/APPS.md").write_text(text, encoding="utf-8")
+        (ROOT / "bench/reports/APPS.md").write_text(text, encoding="utf-8")
     print(f"the statements and plans are in {options.reports}", file=sys.stderr)
     if any(result.differences for result in results):
         sys.exit("the servers' answers differ")

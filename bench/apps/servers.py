@@ -2,7 +2,7 @@
 import pathlib
 import subprocess
 
-from systems import PostgreSQL18, RustDB, System
+from harness.systems import PostgreSQL18, RustDB, System
 
 from apps.program import DATABASE, Program
 

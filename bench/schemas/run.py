@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Fills the schemas of applications on RustDB and PostgreSQL 18, measures each table, and writes bench/SCHEMAS.md.
+"""Fills the schemas of applications on RustDB and PostgreSQL 18, measures each table, and writes reports/SCHEMAS.md.
 
 With --scale, --only or --sizes it prints the report instead. It fails if the servers' answers differ.
 """
@@ -13,12 +13,13 @@ from itertools import repeat
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent), str(HERE.parents[1] / "tools")]
+from harness import REPORTS  # noqa: E402
+from harness.systems import PostgreSQL18, RustDB, System  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from schema_costs import CHANGED_PART, Meter, works  # noqa: E402
 from schema_report import Measured, Run, all_figures, report  # noqa: E402
 from schema_rows import UnknownType, rows_of  # noqa: E402
 from schema_tables import Table, load_schema, preparation, read_tables  # noqa: E402
-from systems import PostgreSQL18, RustDB, System  # noqa: E402
 
 CORPUS = HERE.parents[2] / "shared/corpus/schemas"
 ROWS = 1000  # of each table at scale 1
@@ -131,7 +132,7 @@ def main() -> None:
     if options.scale or options.only or options.sizes:
         print(text)
     else:
-        (HERE.parent / "SCHEMAS.md").write_text(text, encoding="utf-8")
+        (REPORTS / "SCHEMAS.md").write_text(text, encoding="utf-8")
     if any(run.differences for run in runs):
         sys.exit("the servers' answers differ")
 

@@ -4,9 +4,9 @@ import random
 import time
 from dataclasses import dataclass, field
 
+from harness.systems import RustDB, System, processes
 from schema_rows import NULL
 from schema_tables import Column, Table
-from systems import RustDB, System, processes
 
 CHANGED_PART = 20  # Each kind of change meets one row in so many.
 PAGES = 5

@@ -1,10 +1,10 @@
-"""The text of bench/SCHEMAS.md."""
+"""The text of bench/reports/SCHEMAS.md."""
 import statistics
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from figures import Figure
+from harness.figures import Figure
 
 WORST = 10
 TABLE_AIM, TOTAL_AIM, OTHER_AIM = 1.5, 0.8, 2.0
@@ -90,7 +90,7 @@ def report(schemas: list[str], runs: list[Run]) -> str:
         f"Written by `make bench-schemas` on {time.strftime('%F')}. Ratios are RustDB's figure to PostgreSQL 18's.",
         '"All" is a table with its indexes. WAL and CPU time are for one statement, with its share of the deferred',
         "work: a `VACUUM` after each batch vacuums on PostgreSQL and completes purge on RustDB, and counts with what",
-        "it takes more than a second one. [The method](README.md#the-tables-of-applications) has the rest.\n",
+        "it takes more than a second one. [The method](../README.md#the-tables-of-applications) has the rest.\n",
         f"Schemas: {', '.join(schemas)}.\n", *(line for run in runs for line in section(run))])
 
 

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from harness.systems import BIN, System
 from pgwire import Connection
-from systems import BIN, System
 
 TEXTS = ("text", "varchar", "bpchar", "citext")
 TIMES = ("timestamp", "timestamptz")

@@ -12,7 +12,7 @@ import tempfile
 import conda
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
+sys.path.insert(0, str(HERE.parent / "support"))
 from server import Server  # noqa: E402
 
 

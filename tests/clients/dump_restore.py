@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent), str(HERE.parent / "unit/build")]
+sys.path += [str(HERE.parent / "support"), str(HERE.parent / "unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
 

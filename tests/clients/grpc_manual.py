@@ -13,7 +13,7 @@ import sys
 import conda
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
+sys.path.insert(0, str(ROOT / "tests/support"))
 import manual  # noqa: E402
 import web  # noqa: E402
 from server import Server  # noqa: E402

@@ -16,7 +16,7 @@ import tempfile
 import threading
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster, Node, restart_steps, wait_until  # noqa: E402
 from cluster_ledger import Ledger  # noqa: E402

@@ -14,7 +14,7 @@ import tempfile
 import conda
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
+sys.path.insert(0, str(HERE.parent / "support"))
 from server import Server  # noqa: E402
 
 with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder, Server(sys.argv[1]) as server:

@@ -14,7 +14,7 @@ import random
 import sys
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from damage import PAGE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 

@@ -18,7 +18,7 @@ import threading
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import cluster  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402

@@ -16,7 +16,7 @@ import sys
 import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 SCHEMAS = pathlib.Path(os.environ.get("RDB_SCHEMAS", TESTS.parents[1] / "shared/corpus/schemas"))
 if not SCHEMAS.is_dir():
     print(f"1..0 # SKIP {SCHEMAS} is missing")

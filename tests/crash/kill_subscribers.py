@@ -22,7 +22,7 @@ import time
 import traceback
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import subscribers  # noqa: E402
 import web  # noqa: E402
 from server import Server  # noqa: E402

@@ -18,7 +18,7 @@ import threading
 from typing import Any, Iterator, Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
 import tap  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from restoring import Archiving, rustdb, until  # noqa: E402

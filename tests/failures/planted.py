@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 from server import Server  # noqa: E402
 
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))

@@ -16,7 +16,7 @@ import random
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests")]
+sys.path += [str(ROOT / "tests/support")]
 import server  # noqa: E402
 from sweep_client import UNBUILT, Client  # noqa: E402
 from sweep_extremes import EXTREMES, STAND_INS, SYNTAX, WORDS  # noqa: E402

@@ -10,7 +10,8 @@ import sys
 import textwrap
 import time
 
-sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:1] = [str(TESTS), str(TESTS / "support")]
 import oracle  # noqa: E402,F401 (it runs this program anew beside a PostgreSQL server)
 from hunt import companions  # noqa: E402
 from hunt.grammar import rounds  # noqa: E402

@@ -13,7 +13,7 @@ import pathlib
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parents[1] / "tools")]
+sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parents[1] / "tools")]
 import schedule  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from via_follower import suite_server  # noqa: E402

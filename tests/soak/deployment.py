@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from cluster import Node, restart_steps, wait_until
+from harness.production_servers import READ_US, SYNC_US
 from installs import unpacked
 from lossy import LossyCluster
-from production_servers import READ_US, SYNC_US
 from server import free_port
 
 MEMORY_LIMIT_MB, MAX_WAL_MB, RECOVERY_SECONDS = 256, 256, 180

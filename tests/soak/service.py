@@ -19,16 +19,16 @@ from collections.abc import Iterator
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("tests", "tests/clients", "tools", "bench")]
+sys.path += [str(ROOT / folder) for folder in ("tests/support", "tests/clients", "tools", "bench")]
 import backups  # noqa: E402
 import seaweed  # noqa: E402
 from deployment import MAX_WAL_MB, MEMORY_LIMIT_MB, Deployment, balancer, files_of, haproxy_command  # noqa: E402
 from events import EVENTS  # noqa: E402
+from harness.production_servers import disk_mb  # noqa: E402
 from installs import node_modules  # noqa: E402
 from load import Load  # noqa: E402
 from lossy import enter_own_network  # noqa: E402
 from monitor import Monitor  # noqa: E402
-from production_servers import disk_mb  # noqa: E402
 
 FAULT_PAUSE_SECONDS, PLANNED_PAUSE_SECONDS, TWO_LEADERS_SECONDS, ARCHIVE_AGE_SECONDS = 10, 1, 5, 60
 BALANCER_SECONDS = 7  # in which HAProxy's checks notice any change

@@ -11,7 +11,7 @@ import random
 import re
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from server import Server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 

@@ -19,7 +19,7 @@ import sys
 import uuid
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
+sys.path.insert(0, str(ROOT / "tests/support"))
 from random_json import quoted  # noqa: E402
 from server import Server  # noqa: E402
 

@@ -10,7 +10,7 @@ import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from random_json import answer, quoted  # noqa: E402
 from server import Server  # noqa: E402
 from pgwire import Connection  # noqa: E402

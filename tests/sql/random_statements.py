@@ -21,7 +21,7 @@ import re
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from random_schema import Schema  # noqa: E402

@@ -14,7 +14,7 @@ import random
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/sql")]
+sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/sql")]
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from random_sql import VALUES  # noqa: E402

@@ -23,7 +23,7 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import server  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from random_sql import VALUES  # noqa: E402

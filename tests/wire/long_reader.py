@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import server  # noqa: E402
 
 STATE = """select (select count(*) from pgbench_history), (select sum(delta) from pgbench_history), (select sum(abalance) from pgbench_accounts),

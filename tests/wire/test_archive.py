@@ -11,7 +11,7 @@ import sys
 from typing import Any, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import manual  # noqa: E402
 import tap  # noqa: E402
 import web  # noqa: E402

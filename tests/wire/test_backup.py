@@ -18,7 +18,7 @@ import time
 from typing import Any, Callable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import manual  # noqa: E402
 import tap  # noqa: E402
 from damage import OBJECT_HEADER, PAGE, TABLE, Directory  # noqa: E402

@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tests/isolation/history")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tests/isolation/history")]
 import faults  # noqa: E402
 import tap  # noqa: E402
 from cluster import Cluster, Node, wait_until  # noqa: E402

@@ -17,7 +17,7 @@ import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS), str(TESTS / "unit/build")]
+sys.path[:0] = [str(TESTS / "support"), str(TESTS / "unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
 from cluster import Cluster, restart_steps, wait_until  # noqa: E402

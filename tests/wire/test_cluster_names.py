@@ -8,7 +8,7 @@ import pathlib
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import names  # noqa: E402
 import tap  # noqa: E402
 from cluster import Node, wait_until  # noqa: E402

@@ -8,7 +8,7 @@ import sys
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS), str(TESTS / "unit/build")]
+sys.path[:0] = [str(TESTS / "support"), str(TESTS / "unit/build")]
 import tap  # noqa: E402
 from cluster import wait_until  # noqa: E402
 from lossy import LossyCluster, enter_own_network  # noqa: E402

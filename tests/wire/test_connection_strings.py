@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import certificates  # noqa: E402
 import oracle  # noqa: E402
 import server  # noqa: E402

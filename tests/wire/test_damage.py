@@ -13,7 +13,7 @@ import sys
 import time
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from damage import EXTENT_MAP, INDEX, OBJECT_HEADER, OVERFLOW, TABLE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 

@@ -9,7 +9,7 @@ import sys
 import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster, wait_until  # noqa: E402
 from flight_client import SERVICE, Flight, descriptor, first_column, flight, sealed, state_of  # noqa: E402

@@ -21,7 +21,7 @@ import h2.events
 from google.protobuf import descriptor_pb2
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
 from grpc_client import (Client, Code, Failure, QueryRequest, QueryResponse, message_type, request,  # noqa: E402

@@ -7,7 +7,7 @@ import pathlib
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
 from streams import refusal, rows, value, wait_until  # noqa: E402

@@ -10,7 +10,7 @@ import re
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import manual  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402

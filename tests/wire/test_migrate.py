@@ -18,7 +18,7 @@ import tempfile
 import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import manual  # noqa: E402
 import oracle  # noqa: E402
 import tap  # noqa: E402

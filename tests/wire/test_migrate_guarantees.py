@@ -13,7 +13,7 @@ import tempfile
 import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 os.environ["LOCPATH"] = "."  # PostgreSQL then finds a locale in its data directory
 import certificates  # noqa: E402
 import oracle  # noqa: E402

@@ -13,7 +13,7 @@ import time
 import urllib.request
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import tap  # noqa: E402
 from server import Server  # noqa: E402
 

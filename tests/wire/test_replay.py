@@ -15,7 +15,7 @@ import sys
 import psycopg2
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import certificates  # noqa: E402
 import manual  # noqa: E402
 import replays  # noqa: E402

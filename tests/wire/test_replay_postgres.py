@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 os.environ["RDB_ORACLE_OPTIONS"] = "-c logging_collector=on -c log_destination=csvlog,jsonlog -c log_filename=all"
 import oracle  # noqa: E402
 import replays  # noqa: E402

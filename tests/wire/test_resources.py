@@ -14,7 +14,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import manual  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402

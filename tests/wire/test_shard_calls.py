@@ -10,7 +10,7 @@ import tempfile
 from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from answers import expect, fails, one  # noqa: E402
 from shard_twins import outcome, twins  # noqa: E402

@@ -13,7 +13,7 @@ import select
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import PATIENCE_SECONDS, Cluster, wait_until  # noqa: E402
 from commit_steps import Steps  # noqa: E402

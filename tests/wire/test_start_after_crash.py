@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import tap  # noqa: E402
 from server import Server  # noqa: E402
 

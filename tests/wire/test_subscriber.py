@@ -10,7 +10,7 @@ import sys
 import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import certificates  # noqa: E402
 import cluster  # noqa: E402
 import manual  # noqa: E402

@@ -12,7 +12,7 @@ import threading
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "unit/build")]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
 from pgwire import PgError  # noqa: E402

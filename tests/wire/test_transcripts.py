@@ -24,7 +24,7 @@ import struct
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parents[1] / "tools")]
+sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parents[1] / "tools")]
 from pgwire import Connection  # noqa: E402
 from server import Server  # noqa: E402
 

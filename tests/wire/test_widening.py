@@ -10,7 +10,7 @@ import sys
 from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from damage import INDEX, Directory  # noqa: E402

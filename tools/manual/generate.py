@@ -16,7 +16,7 @@ from collections.abc import Iterable
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tools/package"), str(ROOT / "tests")]
+sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tools/package"), str(ROOT / "tests/support")]
 import from_help  # noqa: E402
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from target import Target
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tools"), str(ROOT / "tests")]
+sys.path += [str(ROOT / "tools"), str(ROOT / "tests/support")]
 from server import Server  # noqa: E402
 
 CLIENTS, ROUNDS, LIBRARY_ROUNDS, ROWS_OF_CLIENT = 6, 100, 400, 2000

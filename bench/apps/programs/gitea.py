@@ -2,7 +2,7 @@
 import os
 import shutil
 
-from systems import run_as
+from harness.systems import run_as
 
 from apps.program import DATABASE, Command, Program
 from apps.user import HOST, PASSWORD, USERS, User

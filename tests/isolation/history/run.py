@@ -21,7 +21,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tools")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools")]
 import checker  # noqa: E402
 import commit_steps  # noqa: E402
 import workload  # noqa: E402

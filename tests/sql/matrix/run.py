@@ -18,7 +18,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tools")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools")]
 import kinds  # noqa: E402
 import structures  # noqa: E402
 from judge import Judge  # noqa: E402

@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server  # noqa: E402
 from server import Server  # noqa: E402

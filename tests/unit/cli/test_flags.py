@@ -8,7 +8,7 @@ import shlex
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server  # noqa: E402
 from server import Server  # noqa: E402

@@ -10,7 +10,7 @@ import termios
 import threading
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from server import Server  # noqa: E402
 from typist import PROGRAM, Typist  # noqa: E402

@@ -1,0 +1,1 @@
+"""The data and the statements that the benchmarks run."""
