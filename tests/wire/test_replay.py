@@ -251,8 +251,7 @@ def extended_messages_keep_their_meaning():
         return b"P", b"\0" + sql + bytes(3)
 
     def exchange(*messages, until=b"Z"):
-        for message in messages:
-            c._send(*message)
+        c.sock.sendall(b"".join(kind + (len(body) + 4).to_bytes(4, "big") + body for kind, body in messages))
         replies = {}
         while until not in replies:
             replies.update([c._receive()])
@@ -263,6 +262,8 @@ def extended_messages_keep_their_meaning():
         c = server.Connection(port=recording.port, database=live.split("=")[-1], password="own-secret")
         exchange(parse(b"copy part from stdin"), bind, execute, sync, until=b"G")
         exchange((b"d", b"1\t2\n"), (b"c", b""), sync)
+        exchange(bind, execute, until=b"G")  # The server asks for the data before the Sync arrives.
+        exchange(sync, (b"d", b"2\t3\n"), sync, (b"c", b""), sync)
         exchange(parse(b"insert into item default values returning code, made"), (b"D", b"S\0"), sync)
         row = exchange((b"B", bytes(6) + b"\0\1\0\1"), execute, sync)[b"D"]
         exchange(parse(b"update item set kind = 9 where code = $1 and made = $2"),
@@ -272,8 +273,8 @@ def extended_messages_keep_their_meaning():
             exchange(bind, execute, sync)
         c.close()
     assert counts(replay(recording.file, a, b)["answers"]) == {"equal": 2}
-    assert counts(replay(recording.file, a, b, "--allow-writes")["answers"]) == {"equal": 4, "generated": 1}
-    assert run(b, "select count(*) from item, part where kind = 9") == [(1,)]
+    assert counts(replay(recording.file, a, b, "--allow-writes")["answers"]) == {"equal": 5, "generated": 1}
+    assert run(b, "select count(*) from item, part where kind = 9") == [(2,)]
 
 
 def a_session_that_waits_for_a_lock_holds_up_no_other():

@@ -26,7 +26,7 @@ struct WireCapture {
     unsigned n_recorded_early;        /* ReadyForQuery messages that belong to no pending request */
 
     /* About the oldest pending request. */
-    bool is_copying, is_query_recorded;
+    bool is_copying, has_failed, is_query_recorded;
     unsigned flags;
     size_t n_keys;
     uint64_t keys[REPLY_VALUES_MAX];
@@ -142,11 +142,21 @@ static void keep_message(WireCapture *c, ClientMessage m)
     c->last_types[0] = m.type;
 }
 
+/* The server ignores the rest of a COPY that has failed, and a Flush or Sync while it waits for the data of one. */
+static bool is_ignored(const WireCapture *c, char type)
+{
+    if (is_type_in(type, "dcf")) {
+        return !c->is_copying && unrecorded(c).len == 0;
+    }
+    if (type == 'S') {
+        return c->is_copying && !c->has_failed && c->n_unanswered == 0 && is_type_in(c->last_types[0], "Ed");
+    }
+    return type == 'H' ? c->is_copying : !is_type_in(type, "QPBDECF");
+}
+
 static void take_from_client(WireCapture *c, ClientMessage m)
 {
-    /* The server ignores the rest of a COPY that has failed. */
-    if (is_type_in(m.type, "dcf") ? !c->is_copying && unrecorded(c).len == 0
-                                  : !is_type_in(m.type, "QPBDECHSF") || (m.type == 'H' && c->is_copying)) {
+    if (is_ignored(c, m.type)) {
         return;
     }
     keep_message(c, m);
@@ -199,13 +209,14 @@ static void end_reply(WireCapture *c)
         c->n_unanswered--;
         record_request(c, c->flags);
     }
-    c->is_copying = false;
+    c->is_copying = c->has_failed = false;
     c->flags = TRAFFIC_ALL_KEYS;
     c->n_keys = 0;
 }
 
 static void take_from_server(WireCapture *c, ClientMessage m)
 {
+    c->has_failed |= m.type == 'E';
     if (is_type_in(m.type, "DVd") && (c->flags & TRAFFIC_ALL_KEYS) != 0) {
         take_row(c, m);
     } else if (m.type == 'E' && is_word_in(messages_error_field(m.body, 'C'), "57014 40p01 55p03")) {
