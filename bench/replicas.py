@@ -16,9 +16,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from cluster import wait_until
 from harness.figures import Figure, main, medians
 from harness.systems import BIN, PostgreSQL, RustDB, System, pgbench, run_as
+from cluster import wait_until
 from pgwire import PgError
 from replicas_soak import read_section, write_section
 from server import free_port

@@ -16,14 +16,13 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 os.environ["RDB_SMALL_WAREHOUSES"] = "1"
-from cluster import wait_until  # noqa: E402
 from harness.figures import Figure  # noqa: E402
 from harness.growing import Growing  # noqa: E402
 from harness.systems import System  # noqa: E402
+from cluster import wait_until  # noqa: E402
 from pgwire import Connection  # noqa: E402
 from replicas import Node, three_nodes, three_postgres, value  # noqa: E402
-from workloads import tpcc  # noqa: E402
-from workloads import tpcc_procedures  # noqa: E402
+from workloads import tpcc, tpcc_procedures  # noqa: E402
 
 WAREHOUSES, CLIENTS = 4, 2  # of each group; of each warehouse
 TURNS, SECONDS, WARM_TRANSACTIONS = 5, 1.5, 120  # the last for each client
