@@ -55,8 +55,7 @@ typedef struct ExecSubplan ExecSubplan;
 
 enum {
     STRINGS_BYTES = 1024,
-    REMEMBERED_COST = 20, /* of a run, from which looking for an earlier answer costs next to nothing */
-    MISSES_BEFORE_TRIAL = 8, /* a cheaper one keeps its answers after so many runs */
+    MISSES_BEFORE_TRIAL = 8, /* a subquery below WORTH_KEPT_ANSWERS keeps its answers after so many runs */
     MISSES_ON_TRIAL = 1024,  /* and for so many, and MISSES_FOR_HIT more for each answer that is found */
     MISSES_FOR_HIT = 4,
 };
@@ -657,7 +656,7 @@ static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector 
 /* The estimate of a run may be far too low, so a cheap one is judged by how often its parameters repeat. */
 static bool is_worth_remembering(const ExecSubplan *s)
 {
-    return s->plan->root->cost.total >= op_threshold(s->root, REMEMBERED_COST) ||
+    return s->plan->root->cost.total >= op_threshold(s->root, WORTH_KEPT_ANSWERS) ||
            (s->misses >= MISSES_BEFORE_TRIAL &&
             s->misses < op_threshold(s->root, MISSES_ON_TRIAL) + MISSES_FOR_HIT * s->hits);
 }

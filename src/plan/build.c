@@ -486,7 +486,6 @@ static Status prepare_query(Planner *p, const LogicalQuery *q, Rel **out);
 /* The rows that a cursor is expected to fetch. *io_limit stays if the plan for all rows starts soon enough. */
 static Status guess_cursor_limit(Planner *p, const Rel *r, double *io_limit)
 {
-    enum { WORTH_STARTUP_COST = 100 };
     const double fraction = (double)p->settings->cursor_tuple_fraction;
     PhysicalCost all;
     r = r->kind == LOGICAL_LOCK ? r->left : r;
@@ -494,7 +493,7 @@ static Status guess_cursor_limit(Planner *p, const Rel *r, double *io_limit)
         return ST_OK;
     }
     TRY(trial_price(p, r, &(Exprs){0}, NULL, &all, &(uint32_t){0}));
-    if (all.startup >= plan_threshold(p, WORTH_STARTUP_COST)) {
+    if (all.startup >= plan_threshold(p, WORTH_CURSOR_PLAN)) {
         COUNT_PATH(plan_cursor_first_rows);
         *io_limit = fmax(1, fraction * all.rows);
         p->limit_is_guess = true;

@@ -10,8 +10,6 @@
 #include "plan/facts.h"
 #include "types/user_fn.h"
 
-/* In calls of a built-in function, which is the unit of pg_proc.procost. */
-static const double ROUTINE_COST = 100, RERUN_COST = 1e6;
 enum { HASHED_LIST_MIN = 9 };
 
 /* ---- kinds of conditions ---- */
@@ -157,7 +155,7 @@ static double call_cost(const Expr *e)
 {
     const UserFn *routine = routine_of(e);
     if (routine != NULL) {
-        return routine->cost > 0 ? routine->cost : ROUTINE_COST;
+        return routine->cost > 0 ? routine->cost : COST_ROUTINE;
     }
     if (e->u.call->relabel || e->op == EXPR_FORM_REP) {
         return 0;
@@ -167,7 +165,7 @@ static double call_cost(const Expr *e)
 
 static ExprVisit find_costly(void *found, const Expr *e)
 {
-    *(bool *)found |= routine_of(e) != NULL && (e->facts & EXPR_HAS_COLUMN) && call_cost(e) >= ROUTINE_COST;
+    *(bool *)found |= routine_of(e) != NULL && (e->facts & EXPR_HAS_COLUMN) && call_cost(e) >= COST_ROUTINE;
     return e->facts & EXPR_HAS_COLUMN ? EXPR_DESCEND : EXPR_SKIP;
 }
 
@@ -190,7 +188,7 @@ static double own_cost(const Planner *p, const Expr *e)
         return expr_is_const(e->args[1]) && length >= HASHED_LIST_MIN ? 2 : length / 2;
     }
     /* Subqueries that run for each row stay as written among each other, whatever their estimates are. */
-    case EXPR_SUBPLAN: return e->nargs == 0 || p->subplans.v[e->u.number].hashed ? e->nargs : RERUN_COST;
+    case EXPR_SUBPLAN: return e->nargs == 0 || p->subplans.v[e->u.number].hashed ? e->nargs : COST_RERUN;
     default: return 0;
     }
 }
@@ -202,7 +200,7 @@ static ExprVisit add_cost(void *arg, const Expr *e)
         return EXPR_SKIP;
     }
     priced->cost += own_cost(priced->p, e);
-    priced->cost = priced->cost < RERUN_COST ? priced->cost : RERUN_COST;
+    priced->cost = priced->cost < COST_RERUN ? priced->cost : COST_RERUN;
     return EXPR_DESCEND;
 }
 

@@ -13,9 +13,6 @@
 #include "plan/scan/member_scan.h"
 #include "plan/subplan/subplan.h"
 
-/* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */
-enum { WORTH_PAGES_COST = 100, WORTH_INDEX_COST = 1000 };
-
 /* ---- putting values in ---- */
 
 static Status put_param(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
@@ -113,7 +110,7 @@ static Status look_at_condition(void *arg, const Expr *e)
         return ST_OK;
     }
     /* A LIMIT ends the scan early, by an estimate that a guard keeps true. */
-    if (l->p->plan->root->cost.total <= plan_threshold(l->p, WORTH_PAGES_COST) && guards_cover(l->p, e)) {
+    if (l->p->plan->root->cost.total <= plan_threshold(l->p, WORTH_REPLAN_SEQ_SCAN) && guards_cover(l->p, e)) {
         return ST_OK;
     }
     return !l->matters && (e->facts & EXPR_HAS_PARAM) ? expr_uses_columns(e, is_indexed, l, l->p->cx->err, &l->matters)
@@ -134,7 +131,8 @@ static Status look_at(Look *l, const Physical *n, bool joined)
     }
     TRY(plan_deeper(l->p));
     if (physical_is_scan(n) &&
-        n->cost.total > plan_threshold(l->p, n->kind == PHYSICAL_SEQ_SCAN ? WORTH_PAGES_COST : WORTH_INDEX_COST)) {
+        n->cost.total >
+            plan_threshold(l->p, n->kind == PHYSICAL_SEQ_SCAN ? WORTH_REPLAN_SEQ_SCAN : WORTH_REPLAN_INDEX)) {
         const PhysicalScan *s = &n->u.scan;
         l->scan = n;
         TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_filter, l, l->p->cx->err) : ST_OK);

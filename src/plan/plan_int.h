@@ -348,8 +348,6 @@ void cost_note_barriers(const Planner *p, const Logical *l, const Logical *barri
 bool cost_is_hidden(const Planner *p, ColumnId id);
 /* The rows of the table or source that the expression is a column of; 0 = it is none such. */
 double cost_base_rows(const Planner *p, const Expr *e);
-/* What a method costs more that a setting turns off, as in PostgreSQL: it is taken only when there is no other. */
-#define COST_DISABLED 1e10
 /* The shares of a table's pages that a scan reads encoded, and that a look-up must rebuild. */
 double cost_frozen_share(const CatRelation *r);
 double cost_rebuilt_share(const CatRelation *r);

@@ -7,7 +7,7 @@
 #include "plan/subplan/subplan.h"
 #include "plan/walk.h"
 
-enum { ROWS_MAX = 2 * VECTOR_SIZE, COST_MAX = 300 };
+enum { ROWS_MAX = 2 * VECTOR_SIZE };
 
 /* Their rows come from outside in whole vectors, or their estimates mean little. */
 static bool needs_whole_vectors(const Physical *n)
@@ -27,7 +27,7 @@ static bool needs_whole_vectors(const Physical *n)
 /* `ends_early`: a LIMIT above it takes few of its rows. */
 static bool is_short(const Planner *p, const Physical *n, bool ends_early)
 {
-    const bool is_cheap = n->cost.total <= plan_threshold(p, COST_MAX);
+    const bool is_cheap = n->cost.total <= plan_threshold(p, WORTH_FULL_VECTORS);
     const bool has_few_rows = n->cost.rows <= plan_threshold(p, ROWS_MAX) && (is_cheap || n->kind != PHYSICAL_SEQ_SCAN);
     bool is = (ends_early || has_few_rows) && !needs_whole_vectors(n) && os_stack_ok(OS_STACK_RESERVE);
     for (uint32_t i = 0; is && physical_child(n, i) != NULL; i++) {

@@ -17,7 +17,6 @@ enum {
     FULL_ROWS_MIN = 64,
     TABLE_ROWS_FOR_ONE = 8, /* that is read ahead, */
     FULL_ROWS_FOR_ONE = 2,  /* and when the table is about to go to files */
-    ROWS_PER_COST = 20,     /* about half of those that a scan reads, for when its own estimate is in doubt */
 };
 
 struct JoinSwap {
@@ -58,7 +57,7 @@ static double rows_to_read_ahead(const JoinState *s)
 {
     const PhysicalCost *left = &s->op->node->left->cost, *right = &s->op->node->right->cost;
     const double have = s->table.count;
-    const double expected = s->doubts_sides ? fmax(have, fmax(right->rows, right->total * ROWS_PER_COST)) : have;
+    const double expected = s->doubts_sides ? fmax(have, fmax(right->rows, right->total * UNIT_SCANNED_ROWS)) : have;
     const bool pays =
         s->doubts_sides || have > COST_FAR_MORE * right->rows || left->startup * TABLE_ROWS_FOR_ONE < right->total;
     return expected >= op_threshold(s->op, ROWS_MIN) && pays ? expected / TABLE_ROWS_FOR_ONE : 0;

@@ -15,6 +15,7 @@
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/runtime/filter.h"
+#include "plan/cost/cost_model.h"
 
 enum {
     ROUND_MORSELS_MAX = 64, /* for each worker */
@@ -22,9 +23,6 @@ enum {
     MORSEL_BYTES_MAX =
         16 << 20, /* a pipeline that multiplies its rows so much is left to the leader, which keeps none */
 };
-
-/* Of keeping a row and reading it back, in the planner's unit. */
-static const double ROW_COST = 0.02;
 
 typedef enum Phase { FIRST, ROUNDS, ALONE } Phase;
 
@@ -282,7 +280,7 @@ static Status begin(Op *op)
     Gather *g = op->state;
     const Physical *consumer = narrowing_consumer(op);
     const bool pays = consumer != NULL || op->exec->env->parallel.forced ||
-                      pipeline_work(op->node) > 2 * ROW_COST * op->node->cost.rows;
+                      pipeline_work(op->node) > 2 * COST_GATHER_ROW * op->node->cost.rows;
     g->phase = ALONE;
     TRY(pays && op->wanted == UINT32_MAX ? make_team(op, consumer, &g->team) : ST_OK);
     if (g->team == NULL) {

@@ -13,7 +13,7 @@
 #include "exec/scan/scan_reads.h"
 #include "plan/cost/cost_model.h"
 
-enum { WORTH_COST = 4000, PREDICATES_MAX = 16 };
+enum { PREDICATES_MAX = 16 };
 
 typedef struct KeptRows {
     RowHash table; /* TupleHead.hash is address_hash */
@@ -183,7 +183,7 @@ static double work_so_far(const KeptTable *k)
 Status kept_table_consider(KeptTable *k, Op *scan, const ScanMap *map)
 {
     const double work = work_so_far(k);
-    if (LIKELY(work < op_threshold(scan, WORTH_COST)) || work < k->work_max) {
+    if (LIKELY(work < op_threshold(scan, WORTH_KEPT_TABLE)) || work < k->work_max) {
         return ST_OK;
     }
     StoreObject *table = txn_table_object(scan->node->u.scan.relation->table);

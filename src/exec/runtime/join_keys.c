@@ -7,12 +7,11 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/runtime/filter.h"
+#include "plan/cost/cost_model.h"
 
 enum {
-    BLOOM_KEYS_PER_WORD = 6,  /* at most */
-    EXACT_WORDS_PER_COST = 4, /* a bitmap may have a word for each key, and so many for each unit of the scans' cost, */
-    EXACT_WORDS_SPARE_MAX = 1 << 18, /* as long as it stays in the processor's cache */
-    KEYS_PER_COST_MAX = 100,         /* more keys than the scans have rows are not worth collecting */
+    BLOOM_KEYS_PER_WORD = 6,         /* at most */
+    EXACT_WORDS_SPARE_MAX = 1 << 18, /* of a bitmap, beyond one for each key: they stay in the processor's cache */
 };
 
 /* Values of these forms are equal if their bits are. */
@@ -49,7 +48,7 @@ void key_range_add(KeyRange *r, const Tuples *t, uint32_t column, uint32_t first
 
 static void choose_form(KeyFilter *keys, uint32_t count, double scan_cost)
 {
-    const double spare = scan_cost * EXACT_WORDS_PER_COST;
+    const double spare = scan_cost * UNIT_FILTER_WORDS;
     const uint64_t words = ((uint64_t)keys->max - (uint64_t)keys->min) / 64 + 1;
     keys->is_exact = words <= count + (spare < EXACT_WORDS_SPARE_MAX ? (uint64_t)spare : EXACT_WORDS_SPARE_MAX);
     keys->n_words = keys->is_exact ? words : 1;
@@ -76,7 +75,7 @@ static void free_words(KeyFilter *keys, Budget *budget)
 
 bool runtime_keys_pay(const RuntimeFilter *f, uint32_t count)
 {
-    return count < f->scan_cost * KEYS_PER_COST_MAX;
+    return count < f->scan_cost * UNIT_FILTER_KEYS;
 }
 
 Status runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *t, uint32_t column, KeyRange range)

@@ -9,9 +9,7 @@
 #include "exec/parallel/pipeline.h"
 #include "exec/runtime/filter.h"
 #include "os/thread.h"
-
-/* A cheaper scan has a few pages at most. */
-static const uint32_t SCAN_COST_MIN = 25;
+#include "plan/cost/cost_model.h"
 
 typedef struct Way {
     RuntimeLink link;
@@ -81,17 +79,16 @@ static Status add_link(Way *w, Op *scan, uint32_t column, double cost)
 static Status arrive(Way *w, Op *scan, uint32_t column)
 {
     const double cost = scan->node->cost.total - scan->node->cost.startup;
-    return cost < op_threshold(scan, SCAN_COST_MIN) ? ST_OK : add_link(w, scan, column, cost);
+    return cost < op_threshold(scan, WORTH_SCAN_FILTER) ? ST_OK : add_link(w, scan, column, cost);
 }
 
 /* A loop keeps a join's link for the large scan that may replace its look-ups. That is rare, so it is worth only a small filter. */
 static Status wait_for_fallback(Way *w, Op *loop, uint32_t column)
 {
-    enum { FALLBACK_COST_MIN = 1000, COUNTED_COST = 100 };
     const PhysicalJoin *j = &loop->node->u.join;
     const bool pays = w->widens && j->restarts && j->fallback != NULL &&
-                      j->fallback->right->cost.total >= op_threshold(loop, FALLBACK_COST_MIN);
-    return pays ? add_link(w, loop, column, COUNTED_COST) : ST_OK;
+                      j->fallback->right->cost.total >= op_threshold(loop, WORTH_FALLBACK_FILTER);
+    return pays ? add_link(w, loop, column, COST_FALLBACK_SCAN) : ST_OK;
 }
 
 static Status follow_join(Way *w, Op *op, uint32_t column)

@@ -9,11 +9,9 @@
 #include "base/try.h"
 #include "exec/parallel/team.h"
 #include "exec/write/build.h"
+#include "plan/cost/cost_model.h"
 
 enum { KEYS_BYTES = 64 * 1024 };
-
-/* Of making and sorting the entries of one page, in the planner's unit. */
-static const double PAGE_COST = 25;
 
 typedef struct BuildParts {
     Build *leader;
@@ -177,7 +175,7 @@ static Status make_parts(Build *b)
 {
     Arena *arena = &b->exec->arena;
     Team *team;
-    b->scan.cost.total = (double)b->progress.pages_total * PAGE_COST;
+    b->scan.cost.total = (double)b->progress.pages_total * COST_BUILD_PAGE;
     TRY(team_new(b->exec->root, b->exec->root, NULL, &team));
     if (team == NULL) {
         return ST_OK;

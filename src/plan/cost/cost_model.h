@@ -1,5 +1,5 @@
 /*
- * plan/cost/cost_model.h: the unit costs of joins, scans and subqueries, beside PostgreSQL's five in PlanSettings. The
+ * plan/cost/cost_model.h: all costs of the planner and the executor, beside PostgreSQL's five in PlanSettings. The
  * planner writes limits into the plan, and an operator that may change its method counts its work at the same prices.
  *
  * A *unit* is that of EXPLAIN: about 0.5 us of a scan in memory. "Measured" is what bench/unit_costs.py printed for a
@@ -9,27 +9,66 @@
 #define RDB_PLAN_COST_MODEL_H
 
 /* In units. */
-#define COST_LOOKUP 4.0      /* starting an index scan or a subquery for an outer row; measured 2.8 to 5.3 */
-#define COST_FETCH 2.0       /* a row that it finds on a page of its own; measured 2.0 to 2.1 */
-#define COST_PAIR 0.01       /* a pair that a loop over kept rows tests; measured 0.009 to 0.012 */
-#define COST_HASH_ROW 0.16   /* a row that enters or probes a hash table; measured 0.16 to 0.17 */
-#define COST_HASHED_PAIR 0.1 /* a pair with equal keys that a hash join tests */
-#define COST_TURN 0.3        /* starting over the kept rows for a left row */
-#define COST_SORT_ROW 0.4    /* a kept row that is sorted */
-#define COST_ENTRY_ROW 0.1   /* a row that is made from an index entry */
-#define COST_ENTRY_TEST 0.04 /* an index entry that is read and fails a test of its later keys */
-#define COST_CHANGE 500      /* making the operators of another join method */
-#define COST_COLD_SCAN 10.0  /* a plain page beyond the pool that a scan reads */
-#define COST_COLD_FETCH 20.0 /* a page that a fetch reads or rebuilds */
-#define COST_DECODE 2.0      /* each further page of a row group that a fetch decodes its row from */
+#define COST_LOOKUP 4.0        /* starting an index scan or a subquery for an outer row; measured 2.8 to 5.3 */
+#define COST_FETCH 2.0         /* a row that it finds on a page of its own; measured 2.0 to 2.1 */
+#define COST_PAIR 0.01         /* a pair that a loop over kept rows tests; measured 0.009 to 0.012 */
+#define COST_HASH_ROW 0.16     /* a row that enters or probes a hash table; measured 0.16 to 0.17 */
+#define COST_HASHED_PAIR 0.1   /* a pair with equal keys that a hash join tests */
+#define COST_TURN 0.3          /* starting over the kept rows for a left row */
+#define COST_SORT_ROW 0.4      /* a kept row that is sorted */
+#define COST_ENTRY_ROW 0.1     /* a row that is made from an index entry */
+#define COST_ENTRY_TEST 0.04   /* an index entry that is read and fails a test of its later keys */
+#define COST_CHANGE 500        /* making the operators of another join method */
+#define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
+#define COST_COLD_FETCH 20.0   /* a page that a fetch reads or rebuilds */
+#define COST_DECODE 2.0        /* each further page of a row group that a fetch decodes its row from */
+#define COST_GATHER_ROW 0.02   /* a row that a worker keeps and the leader reads back */
+#define COST_BUILD_PAGE 25.0   /* making and sorting the index entries of a table's page */
+#define COST_FALLBACK_SCAN 100 /* the large scan that may replace a loop's look-ups, weighed by how rarely it does */
+#define COST_ROUND_TRIP 10.0   /* a request to another group of shards */
+#define COST_DISABLED 1e10     /* a method that a setting turns off: it is taken only when there is no other */
 /* In multiples of another price. */
-#define COST_FROZEN_SCAN 0.25    /* a frozen page in a scan, of a plain one; measured 0.26 to 0.29 */
-#define COST_REBUILT_LOOKUP 8.0  /* what a look-up costs more in frozen pages beyond the pool, of one in the pool */
-#define COST_REBUILD_PAGE 100.0  /* rebuilding a frozen page, of seq_page_cost */
-#define COST_REBUILD_COLUMN 20.0 /* opening a column of a row group for one row, of seq_page_cost */
-#define COST_UNBOUNDED 100.0     /* the risk that a serializable scan of all rows is retried, of random_page_cost */
-#define COST_DESCENT 100.0       /* finding a leaf of a B+tree, of cpu_operator_cost */
-#define COST_BITMAP_ROW 4.0      /* a row of a bitmap scan, of cpu_tuple_cost */
-#define COST_FAR_MORE 4.0        /* the work that proves an estimate wrong, of the planned work */
+#define COST_FROZEN_SCAN 0.25      /* a frozen page in a scan, of a plain one; measured 0.26 to 0.29 */
+#define COST_REBUILT_LOOKUP 8.0    /* what a look-up costs more in frozen pages beyond the pool, of one in the pool */
+#define COST_REBUILD_PAGE 100.0    /* rebuilding a frozen page, of seq_page_cost */
+#define COST_REBUILD_COLUMN 20.0   /* opening a column of a row group for one row, of seq_page_cost */
+#define COST_UNBOUNDED 100.0       /* the risk that a serializable scan of all rows is retried, of random_page_cost */
+#define COST_DESCENT 100.0         /* finding a leaf of a B+tree, of cpu_operator_cost */
+#define COST_BITMAP_ROW 4.0        /* a row of a bitmap scan, of cpu_tuple_cost */
+#define COST_FAR_MORE 4.0          /* the work that proves an estimate wrong, of the planned work */
+#define COST_FILE_ROW 2            /* decoding a row of a file, of cpu_tuple_cost */
+#define COST_SENT_ROW 2.0          /* a row that travels between groups, of cpu_tuple_cost */
+#define COST_REQUEST 500           /* a request to a group, of a row that travels */
+#define COST_UNSENT_ROW 0.1        /* a row that a group only reads, of one that travels */
+#define COST_LATE_FETCH 8          /* fetching a row's other columns after a sort, of decoding them in the scan */
+#define COST_LATE_FROZEN 50        /* what that costs more if its page may have to be rebuilt once */
+#define COST_LATE_COLD 500         /* what it costs more if the page is rebuilt each time */
+#define COST_JOIN_WITHOUT_KEY 1000 /* the risk that a join without an equality is quadratic, of cpu_tuple_cost */
+#define COST_RISKED_ROW 0.2        /* a row that only the cautious estimate expects, of cpu_tuple_cost */
+#define COST_RISKED_LOOKUP 200     /* a look-up for such a row, of the row */
+#define COST_UNLIKELY_LOOKUP 20    /* the same where only several wrong estimates together explain the row */
+#define COST_ROUTINE 100.0         /* a user's function without a COST, of a built-in one (the unit of procost) */
+#define COST_RERUN 1e6             /* a subquery that runs for each row, of a built-in function */
+
+/* The work, in units, from which something pays. Each is a threshold (base/testing/threshold.h). */
+#define WORTH_LISTS 20             /* of a scan: offering an OR with IN (SELECT ...) to its indexes */
+#define WORTH_SAMPLE 50            /* of a scan: testing its conditions on a sample */
+#define WORTH_SCAN_FILTER 25       /* of a scan: a run-time filter. A cheaper scan has a few pages at most */
+#define WORTH_FALLBACK_FILTER 1000 /* of the scan that may replace a loop's look-ups: the same */
+#define WORTH_REPLAN_SEQ_SCAN 100  /* of a scan: planning for the parameters' values, which takes a fraction of it */
+#define WORTH_REPLAN_INDEX 1000    /* the same for an index scan, whose cost is mostly for pages that are in memory */
+#define WORTH_REPLAN_REMOTE 2000   /* the same for a fragment that runs on all groups */
+#define WORTH_FIRST_ROWS 30        /* of a whole join: looking for an order that gives its first rows sooner */
+#define WORTH_CURSOR_PLAN 100      /* before a cursor's first row: planning for a part of its rows */
+#define WORTH_FULL_VECTORS 300     /* of an operator: vectors of full length */
+#define WORTH_KEPT_ANSWERS 20      /* of a subquery's run: looking for an earlier answer */
+#define WORTH_JOINED_SUBQUERY 100  /* of a subquery's run: computing its join once for all runs */
+#define WORTH_HASHED_SUBQUERY 160  /* of all its runs: a hash table in their place */
+#define WORTH_KEPT_TABLE 4000      /* of repeated look-ups: keeping the table's rows in memory */
+
+/* What goes with each unit of a scan's cost. */
+#define UNIT_SCANNED_ROWS 20 /* about half of the rows that it reads, for when its estimate is in doubt */
+#define UNIT_FILTER_KEYS 100 /* keys of a join's filter: more than the scan has rows are not worth collecting */
+#define UNIT_FILTER_WORDS 4  /* spare words in the bitmap of such a filter */
 
 #endif

@@ -15,7 +15,6 @@
 #include "plan/order.h"
 
 enum {
-    WORTH_COST = 30, /* a join that costs less for all of its rows is left as it is */
     LEADERS_MAX = 6, /* tried when no order tells which leaf must lead */
     CAUTION = 2,     /* rows that pass are rarely spread evenly, so more are read than the estimates say */
 };
@@ -149,7 +148,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
 {
     const JoinTree *all = *io;
     if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop ||
-        all->cost.total < plan_threshold(g->p, WORTH_COST)) {
+        all->cost.total < plan_threshold(g->p, WORTH_FIRST_ROWS)) {
         return ST_OK;
     }
     Lead best = {.price = cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};

@@ -704,9 +704,9 @@ static double band_total(const Choice *c)
  */
 static double risk_of_all_pairs(const Choice *c)
 {
-    enum { PAIRS = 1000 };
     const bool has_choice = c->g->n > 2 && c->tie.kind == LOGICAL_INNER;
-    return has_choice && c->tie.n_keys == 0 && c->tie.n_others > 0 ? PAIRS * c->g->p->settings->cpu_tuple_cost : 0;
+    const bool lacks_key = c->tie.n_keys == 0 && c->tie.n_others > 0;
+    return has_choice && lacks_key ? COST_JOIN_WITHOUT_KEY * c->g->p->settings->cpu_tuple_cost : 0;
 }
 
 /* A row has one partner at most if the equalities bind a unique key of a leaf whose rows the other side does not repeat. */

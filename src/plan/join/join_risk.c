@@ -15,7 +15,6 @@ enum {
     WORTH_ROWS = 10000, /* of the largest leaf */
     ERROR_MAX = 1000,   /* of one leaf's estimate */
 };
-static const double RISK_WEIGHT = 0.2; /* of a row that is expected */
 
 double join_unfiltered_rows(const Planner *p, const Leaf *leaf)
 {
@@ -68,7 +67,7 @@ double join_key_values(const Group *g, const Edge *e)
 
 static double price_of_excess(const Group *g, double cautious, double rows)
 {
-    return cautious > rows ? (cautious - rows) * RISK_WEIGHT * g->p->settings->cpu_tuple_cost : 0;
+    return cautious > rows ? (cautious - rows) * COST_RISKED_ROW * g->p->settings->cpu_tuple_cost : 0;
 }
 
 double join_risk(const Group *g, const JoinTree *side)
@@ -82,11 +81,11 @@ double join_risk(const Group *g, const JoinTree *side)
  */
 static double risk_of_lookups(const Group *g, const JoinTree *keys)
 {
-    enum { LOOKUP_ROWS = 200, COST_PARTS = 50, COMPOUND_ROWS = 20 };
-    const double risk = LOOKUP_ROWS * price_of_excess(g, keys->cautious, keys->cost.rows);
-    const double limit = keys->cost.total / COST_PARTS;
+    enum { SPENT_PARTS = 50 };
+    const double risk = COST_RISKED_LOOKUP * price_of_excess(g, keys->cautious, keys->cost.rows);
+    const double limit = keys->cost.total / SPENT_PARTS;
     return (risk < limit ? risk : limit) +
-           COMPOUND_ROWS * price_of_excess(g, keys->cautious, ERROR_MAX * keys->cost.rows);
+           COST_UNLIKELY_LOOKUP * price_of_excess(g, keys->cautious, ERROR_MAX * keys->cost.rows);
 }
 
 /* A hash table copies its rows. */

@@ -12,10 +12,6 @@
 enum {
     COLUMNS_MIN = 3, /* of a fixed width; one string is enough */
     DISCARDED_ROWS_MIN = 16,
-    /* What fetching a row costs, in rows that a sequential scan decodes: */
-    FETCH_COST = 8,
-    FROZEN_FETCH_COST = 50, /* more if its page may have to be rebuilt once, */
-    COLD_FETCH_COST = 500,  /* or each time */
     /* A count that is not known is taken for that of a page of results, where a large one would do little harm. */
     GUESSED_COUNT = 50,
     GUESSED_PAGES_MAX = 4096,
@@ -69,7 +65,7 @@ static bool suits(const Choice *c, Physical *source, double rows)
             plan_table_size(c->p, table, &pages, &table_rows);
             all_pages += pages;
             cold = fmax(cold, cost_rebuilt_share(table));
-            const double cost = FETCH_COST + cost_frozen_share(table) * FROZEN_FETCH_COST + cold * COLD_FETCH_COST;
+            const double cost = COST_LATE_FETCH + cost_frozen_share(table) * COST_LATE_FROZEN + cold * COST_LATE_COLD;
             fetch_cost = fmax(fetch_cost, plan_threshold(c->p, (uint32_t)cost));
         }
     }

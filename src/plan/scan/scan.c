@@ -103,11 +103,10 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
 /* An OR with IN (SELECT ...) is offered once more, in a form that indexes serve. It follows from the other, which the filter still tests. */
 static Status choose_bitmap(Scan *s, const Exprs *written, double best, Match *io)
 {
-    enum { LISTS_FROM_COST = 20 };
     Exprs conds = *s->conds;
     Scan wider = *s;
     Match m;
-    for (uint32_t i = 0; i < written->n && best > plan_threshold(s->p, LISTS_FROM_COST) && s->relation->n_indexes > 0;
+    for (uint32_t i = 0; i < written->n && best > plan_threshold(s->p, WORTH_LISTS) && s->relation->n_indexes > 0;
          i++) {
         const Expr *listed;
         TRY(subplan_as_lists(s->p, written->v[i], &listed));
@@ -149,9 +148,8 @@ static Status choose_by_guesses(Scan *s, const Exprs *written, Match *out)
 /* A sample takes about as long as reading a few thousand rows. It is of no use to a scan on its own that an index bounds anyway. */
 static bool is_worth_sampling(const Scan *s, const Match *m)
 {
-    enum { WORTH_COST = 50 };
     const bool is_bounded = m->source != NULL || m->n_used > 0 || m->skips;
-    return m->cost.total > plan_threshold(s->p, WORTH_COST) && s->rare == NULL && s->common == NULL &&
+    return m->cost.total > plan_threshold(s->p, WORTH_SAMPLE) && s->rare == NULL && s->common == NULL &&
            (s->p->in_join || !is_bounded);
 }
 

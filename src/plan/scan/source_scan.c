@@ -96,7 +96,7 @@ static double rows_left(const Planner *p, const Exprs *conds, double rows)
 
 Status build_source_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out)
 {
-    enum { WIDTH_GUESS = 32, DECODING = 2 }; /* which columns are read is not known yet */
+    enum { WIDTH_GUESS = 32 }; /* which columns are read is not known yet */
     const double rows = fmax(1, (double)r->l->u.source->table->n_rows);
     PhysicalSource *source = ARENA_NEW(p->b.arena, PhysicalSource);
     Division d = {0};
@@ -114,7 +114,7 @@ Status build_source_scan(Planner *p, const Rel *r, const Exprs *conds, Physical 
     source->deferred = (PhysicalExprs){.exprs = d.deferred.v, .n = d.deferred.n};
     TRY(d.tested.n > 0 ? expr_and(&p->b, d.tested.v, d.tested.n, &source->condition) : ST_OK);
     (*out)->u.source = source;
-    (*out)->cost = (PhysicalCost){.total = rows * DECODING * p->settings->cpu_tuple_cost,
+    (*out)->cost = (PhysicalCost){.total = rows * COST_FILE_ROW * p->settings->cpu_tuple_cost,
                                   .rows = rows_left(p, &d.tested, rows),
                                   .width = WIDTH_GUESS};
     if (d.rest.n == 0) {

@@ -12,11 +12,9 @@
 
 enum {
     UNKNOWN_ROWS = 100,
-    REQUEST_ROWS = 500, /* that travel in the time of one request */
     FEW_OUTER_ROWS = 10,
     KEPT_ROW_BYTES = 64,
 };
-static const double SPARED_ROW_COST = 0.1; /* of a row that is only read, beside one that travels */
 
 double split_table_scale(const CatRelation *rel, GroupId here)
 {
@@ -253,7 +251,7 @@ Status estimate_repeating_pays(Cutter *c, const Part *outer, const LogicalQuery 
     const bool reads_little = is_pinned || p.looked_up >= p.rows || runs <= FEW_OUTER_ROWS;
     const bool can_keep = is_joined || pulled * KEPT_ROW_BYTES <= (double)c->p.settings->work_mem_bytes;
     *out = runs <= 1 ||
-           (reads_little && requests * plan_threshold(&c->p, REQUEST_ROWS) < pulled + p.spared * SPARED_ROW_COST) ||
+           (reads_little && requests * plan_threshold(&c->p, COST_REQUEST) < pulled + p.spared * COST_UNSENT_ROW) ||
            !can_keep;
     return ST_OK;
 }

@@ -8,9 +8,6 @@
 #include "plan/build.h"
 #include "types/user_fn.h"
 
-static const double ROUND_TRIP_COST = 10;
-static const double ROW_TRAVEL_TUPLES = 2; /* a row that travels costs as much as so many that are scanned */
-
 bool logical_changes_rows(const Logical *l)
 {
     return l->kind == LOGICAL_MODIFY || l->kind == LOGICAL_ROUTE ||
@@ -136,8 +133,8 @@ Status build_remote(Planner *p, const Rel *r, Physical **out)
     TRY(build_node(p, PHYSICAL_REMOTE, otherwise, NULL, out));
     const double rows = ceil(own->rows * l->times);
     (*out)->u.remote = remote;
-    (*out)->cost = (PhysicalCost){ROUND_TRIP_COST + own->startup,
-                                  ROUND_TRIP_COST + own->total + rows * ROW_TRAVEL_TUPLES * p->settings->cpu_tuple_cost,
+    (*out)->cost = (PhysicalCost){COST_ROUND_TRIP + own->startup,
+                                  COST_ROUND_TRIP + own->total + rows * COST_SENT_ROW * p->settings->cpu_tuple_cost,
                                   rows, own->width};
     return build_delivers(p, *out, &r->l->columns, NULL);
 }

@@ -195,9 +195,9 @@ static Status find_remotes(Planner *p, const Physical *n, Nodes *to)
 /* Between several fragments, the values of parameters decide which rows should travel. */
 static bool is_worth_cutting_anew(const Planner *p, const Physical *n)
 {
-    enum { WORTH_COST = 2000 };
     return n->kind == PHYSICAL_REMOTE && n->u.remote->logical->groups == REMOTE_ALL &&
-           n->u.remote->call.fragment->statement->n_params > 0 && n->cost.total > plan_threshold(p, WORTH_COST);
+           n->u.remote->call.fragment->statement->n_params > 0 &&
+           n->cost.total > plan_threshold(p, WORTH_REPLAN_REMOTE);
 }
 
 static Status list_remotes(Planner *p, PhysicalPlan *plan, SplitStatement *io)

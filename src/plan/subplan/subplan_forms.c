@@ -189,15 +189,15 @@ static bool is_no_parameter(void *arg, ColumnId id)
 Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
                              const Expr **out, const Expr **out_reserve)
 {
-    enum { WORTH_COST = 160, CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
+    enum { CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
     const LogicalQuery *q = query_of(link);
     /* The rows of a join are the least certain estimate, and a dear subquery is worth a hash table that costs little more than one run. */
-    const bool is_in_doubt = p->in_join && each->total >= plan_threshold(p, WORTH_COST);
+    const bool is_in_doubt = p->in_join && each->total >= plan_threshold(p, WORTH_HASHED_SUBQUERY);
     const double calls = fmax(p->calls * p->loops, is_in_doubt ? CALLS_IN_DOUBT : 0);
     Exprs lifted = {0};
     Pairs pairs = {0};
     Rel *r;
-    bool pays = calls * each->total >= plan_threshold(p, WORTH_COST) && (calls >= CALLS_MIN || is_in_doubt);
+    bool pays = calls * each->total >= plan_threshold(p, WORTH_HASHED_SUBQUERY) && (calls >= CALLS_MIN || is_in_doubt);
     *out = *out_reserve = NULL;
     if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || !subplan_may_plan_again(p, link) ||
         !(pays || may_run_often(p, written))) {

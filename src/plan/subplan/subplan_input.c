@@ -12,7 +12,6 @@
 #include "plan/subplan/subplan.h"
 
 enum {
-    WORTH_COST = 100, /* of one run as written */
     CALLS_MIN = 32,
     RUNS_PAID_MAX = 8, /* the whole join may cost as much as so many runs */
 };
@@ -129,7 +128,7 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     Rel *r;
     *out = NULL;
     if (link->op != EXPR_SUBLINK_SCALAR || q->n_outer == 0 || q->n_ctes > 0 ||
-        each->total < plan_threshold(p, WORTH_COST) || !subplan_may_plan_again(p, link) ||
+        each->total < plan_threshold(p, WORTH_JOINED_SUBQUERY) || !subplan_may_plan_again(p, link) ||
         !p->plan->statement->read_only || p->settings->narrow_reads) {
         return ST_OK;
     }
