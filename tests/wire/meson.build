@@ -76,6 +76,7 @@ wire_scripts = [
   'test_login',
   'test_long_values',
   'test_manual',
+  'test_differences',
   'test_memory',
   'test_metrics',
   'test_named_keys',
@@ -195,6 +196,8 @@ endforeach
 foreach name : ['test_connection_strings', 'test_hosted_schemas', 'test_replay', 'test_replay_postgres']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
+test('wire/test_differences_postgres', python, args: [files('test_differences.py'), 'postgres'], protocol: 'tap',
+  suite: 'wire', timeout: 300)
 test('wire/test_role_setups', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('test_role_setups.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
