@@ -146,7 +146,7 @@ That shows whether it is implemented. [Types, operators and functions](../sql/SQ
 
 ## Missing for some argument types
 
-{names(f"{function.name}({', '.join(function.arguments)})" for function in direct if function.name in partly)}
+{names(f"{function.name}({', '.join(function.arguments)})" for function in direct if function.name in partly) or "None."}
 
 ## Support functions
 
@@ -224,7 +224,9 @@ def commands_page(program: str) -> str:
     return page
 
 
-def with_behaviors(page: str) -> str:
+def compatibility_page() -> str:
+    """Only the table of behaviors is generated."""
+    page = (ROOT / "docs/reference/COMPATIBILITY.md").read_text(encoding="utf-8")
     table = (ROOT / "src/settings/compatibility.def").read_text(encoding="utf-8")
     behaviors = re.findall(r'(?m)^BEHAVIOR\((\w+), "(.*?)",\s+"(.*?)",\s+"(.*?)"\)', table)
     assert len(behaviors) == table.count("\nBEHAVIOR(")
@@ -234,10 +236,10 @@ def with_behaviors(page: str) -> str:
     return before + head + rows + rest[rest.index("\n\n") + 1:]
 
 
-def upgrade_page() -> str:
-    """Only the table of behaviors and the last section are generated."""
+def formats_page() -> str:
+    """Only the last section is generated."""
     heading = "\n## What each format introduces\n"
-    written = with_behaviors((ROOT / "docs/operate/UPGRADE.md").read_text(encoding="utf-8")).partition(heading)[0]
+    written = (ROOT / "docs/reference/FORMATS.md").read_text(encoding="utf-8").partition(heading)[0]
     table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
     features = re.findall(r'(?m)^FEATURE\(\w+, (\d+), (?:NULL|"[^"]*"),\s+"([^"]*)"\)', table)
     assert len(features) == table.count("\nFEATURE(")
@@ -260,7 +262,8 @@ def main() -> int:
                  "docs/reference/MISSING_FUNCTIONS.md": functions_page(running.connect()),
                  "docs/reference/FUNCTIONS_AND_VIEWS.md": own_objects_page(running.connect()),
                  "docs/reference/COMMANDS.md": commands_page(running.program),
-                 "docs/operate/UPGRADE.md": upgrade_page()}
+                 "docs/reference/COMPATIBILITY.md": compatibility_page(),
+                 "docs/reference/FORMATS.md": formats_page()}
     if not options.check:
         for name, text in pages.items():
             (ROOT / name).write_text(text, encoding="utf-8")

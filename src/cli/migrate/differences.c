@@ -1,5 +1,5 @@
 /*
- * cli/migrate/differences.c: the entries of docs/reference/DIFFERENCES.md and KNOWN_FAULTS.md that a schema can show.
+ * cli/migrate/differences.c: the manual's differences from PostgreSQL and known issues that a schema can show.
  *
  * The queries run in the temporary server of `check`, so they serve a dump and every version of PostgreSQL alike.
  */
@@ -106,7 +106,7 @@ static const struct Difference {
 
 Status differences_warn(Migration *m)
 {
-    static const char advice[] = "See \"Differences from PostgreSQL\" and \"Known faults\" in the manual.";
+    static const char advice[] = "See \"Differences from PostgreSQL\" and \"Known issues\" in the manual.";
     TRY(RUN(&m->target, "BEGIN; SET LOCAL search_path = ''; %s", VIEWS));
     for (const struct Difference *d = differences; d < differences + ARRAY_LEN(differences); d++) {
         ClientRows objects;

@@ -89,7 +89,7 @@ def reaction(q: Queries, table: Table) -> str:
     row, trigger = "old" if event == "delete" else "new", f"create or replace trigger t{dice.randrange(3)}"
     if table.cover in ("view", "barrier") and event == "insert":
         return f"{trigger} instead of insert on {table.name} for each row execute function note()"
-    # For a row that MERGE moves to another partition, transition tables differ (docs/reference/DIFFERENCES.md).
+    # For a row that MERGE moves to another partition, transition tables differ (docs/sql/TRIGGERS.md).
     whole = "execute function note()" if table.partitions else (
         f"referencing {row} table changed execute function note_all()")
     return dice.one(

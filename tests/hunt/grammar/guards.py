@@ -60,7 +60,7 @@ def guards(q: Queries) -> str:
     both = dice.one(f"{guard} and {test}", f"{guard} and {test}", f"{test} and {guard}")
     safe = dice.one(f"case when {guard} then {test} end", f"(not ({guard}) or {test})",
                     f"({guard} and {test} or x.id = 2)")
-    # A subquery runs too early in a window's argument and in a view of shards (docs/reference/KNOWN_FAULTS.md).
+    # A subquery runs too early in a window's argument and in a view of shards (docs/reference/KNOWN_ISSUES.md).
     plain = "x.id" if "select" in risk else risk
     view = f"(select x.*, {plain if table.placement == 'distributed' else risk} risk from {rows}) x"
     is_late = table.placement == "distributed" and "in (select" in guard  # a known fault too
