@@ -4,7 +4,8 @@
     tests/wire/test_differences.py postgres     # what the pages say of PostgreSQL
 
 An item is a row of a table. Its second cell has examples, or one of NEEDS if SQL in one session cannot show it. Each
-example gets a new session and the objects of the page's ```sql block. All its statements but the last must succeed.
+example gets a new session and the objects of the page's ```sql block. All its statements but the last must succeed,
+unless they say /* fails */.
 """
 import contextlib
 import dataclasses
@@ -20,12 +21,12 @@ import server  # noqa: E402
 import tap  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
-NEEDS = {f"*needs {what}*" for what in ("two sessions", "a restart", "a cluster", "an interrupted build", "a file",
-                                        "a library", "pg_dump", "protocol messages")}
+NEEDS = {f"*needs {what}*" for what in ("two sessions", "a restart", "a cluster", "a library", "protocol messages")}
 ROW = re.compile(r"^\| (.*)\|$(?!\n\|-)", re.MULTILINE)  # not the head of a table
 STATEMENT = re.compile(r"(?:\$\$.*?\$\$|'[^']*'|[^;])+")
 RESET = """DROP SCHEMA public CASCADE; DROP ROLE IF EXISTS ann;
            CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC;"""
+STDIN = "3,é\n".encode()
 ANY_SUCCESS = "no error"
 
 
@@ -51,7 +52,7 @@ def outcome_of(connection: Connection, sql: str) -> str:
     """In the words of the pages."""
     messages: list[object] = []
     connection.on_notice = messages.append
-    (result,) = connection.query(sql)
+    (result,) = connection.query(sql, STDIN)
     if not result.columns:
         return "a message" if messages else "works"
     values = ["NULL" if value is None else f"`{value.decode()}`" for row in result.rows for value in row]
@@ -60,11 +61,12 @@ def outcome_of(connection: Connection, sql: str) -> str:
 
 def mismatch(connection: Connection, sql: str, expected: str) -> str | None:
     *first, last = STATEMENT.findall(sql)
-    try:
-        for statement in first:
-            connection.query(statement)
-    except PgError as error:
-        return f"{error}, before the last statement"
+    for statement in first:
+        try:
+            connection.query(statement, STDIN)
+        except PgError as error:
+            if "/* fails */" not in statement:
+                return f"{error}, before the last statement"
     try:
         outcome = outcome_of(connection, last)
     except PgError as error:

@@ -26,7 +26,7 @@ WRITTEN = "`tools/manual/generate.py` writes this page"
 
 def names(items: Iterable[str]) -> str:
     listed = ", ".join(f"`{name}`".replace(" ", "\0") for name in sorted(set(items)))
-    return textwrap.fill(listed, 120, break_on_hyphens=False).replace("\0", " ")
+    return textwrap.fill(listed, 120, break_on_hyphens=False).replace("\0", " ") or "None."
 
 
 def is_supported(connection: Connection, sql: str) -> bool:
@@ -146,7 +146,7 @@ That shows whether it is implemented. [Types, operators and functions](../sql/SQ
 
 ## Missing for some argument types
 
-{names(f"{function.name}({', '.join(function.arguments)})" for function in direct if function.name in partly) or "None."}
+{names(f"{function.name}({', '.join(function.arguments)})" for function in direct if function.name in partly)}
 
 ## Support functions
 
