@@ -79,6 +79,7 @@ static Status run_plan(Copy *c, bool end)
             return row_error(c, c->in.buffer.p, c->in.row_at, c->in.rows.count, st);
         }
         if (answer == EXEC_DONE) {
+            c->in.plan_ended = true;
             return references_settle(c->s);
         }
         if (answer == EXEC_BLOCKED && !end) {
@@ -112,19 +113,28 @@ static Status wait_for_sent(Copy *c)
     return st != ST_OK ? row_error(c, sent->lines.p, sent->row_at, sent->n_rows, st) : ST_OK;
 }
 
+/* NULL ends the input. A plan whose condition holds for no row ends without asking for any. */
+static Status give_to_plan(Copy *c, const Chunk *rows)
+{
+    if (!c->in.asked) {
+        TRY(run_plan(c, false));
+        c->in.asked = true;
+    }
+    if (c->in.plan_ended) {
+        return ST_OK;
+    }
+    TRY(wait_for_sent(c));
+    exec_feed(c->exec, rows);
+    return run_plan(c, rows == NULL);
+}
+
 Status copy_feed(Copy *c)
 {
     CopyFrom *in = &c->in;
     if (in->rows.count == 0) {
         return ST_OK;
     }
-    if (!in->asked) {
-        TRY(run_plan(c, false));
-        in->asked = true;
-    }
-    TRY(wait_for_sent(c));
-    exec_feed(c->exec, &in->rows);
-    TRY(run_plan(c, false));
+    TRY(give_to_plan(c, &in->rows));
     TRY(in->sent.row_at != NULL ? note_sent(c) : ST_OK);
     c->rows = exec_rows_changed(c->exec);
     c->rows_filtered += in->rows.count;
@@ -438,12 +448,7 @@ Status copy_finish(Copy *c)
                                      : take_lines(c, true));
     TRY(copy_ahead_catch_up(c));
     TRY(copy_feed(c));
-    if (!c->in.asked) {
-        TRY(run_plan(c, false));
-    }
-    TRY(wait_for_sent(c));
-    exec_feed(c->exec, NULL);
-    TRY(run_plan(c, true));
+    TRY(give_to_plan(c, NULL));
     c->rows = exec_rows_changed(c->exec);
     copy_inspect_end(c);
     copy_skip_report(c);

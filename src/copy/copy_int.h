@@ -152,6 +152,7 @@ typedef struct CopyFrom {
     CopyRowAt *row_at; /* by row of the chunk */
     CopySent sent;
     bool asked;        /* the plan has asked for rows */
+    bool plan_ended;
     Arena batch;       /* scratch of type_in */
     struct CopyAhead *ahead;  /* NULL: no line has been read ahead */
     uint64_t ahead_from_line; /* UINT64_MAX: none is to be */

@@ -117,6 +117,8 @@ copy cw (a, c) from stdin where a > 1 and b = 'def' and d is not null
 select * from cw order by a
 copy cw (a) from stdin where b is distinct from 'def' or c is null
 < 7\n
+copy cw (a) from stdin where false
+copy cw (a) from stdin where a > 1 and now() < '2000-01-01'
 copy cw (a, c) from stdin where (select true)
 copy cw (a, c) from stdin where sum(a) > 1
 copy cw (a, c) from stdin where nosuch
