@@ -15,7 +15,7 @@ project('rustdb', 'c',
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in docs/internals/CONTRIBUTING.md.
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
-  'parse', 'types', 'ivf', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
+  'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'distributed', 'logical', 'incremental', 'ddl', 'arrow', 'parquet', 'import', 'sources', 'copy', 'plpgsql', 'contrib',
   'replication', 'boot', 'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]

@@ -20,12 +20,14 @@ subdir('parse')
 # Unit tests: tests/unit/<module>/meson.build sets <module>_tests = files('test_x.c', ...), each a cmocka program,
 # linked with the module and those below it. <module>_test_helpers are sources that all of them share.
 # The session's tests run SQL, so they also get the modules that add statements to it.
-foreach module, dep : module_deps
+# The catalog's tests need the method btree, whose code is the executor's.
+linked_up_to = {'session': 'boot', 'catalog': 'exec'}
+foreach module, _ : module_deps
   if fs.exists('unit' / module / 'meson.build')
     subdir('unit' / module)
     how = {
       'include_directories': test_include_dirs,
-      'dependencies': [module == 'session' ? module_deps['boot'] : dep, cmocka_dep],
+      'dependencies': [module_deps[linked_up_to.get(module, module)], cmocka_dep],
     }
     helpers = get_variable(module + '_test_helpers', [])
     if helpers.length() > 0

@@ -7,6 +7,7 @@
 #include "copy/copy.h"
 #include "ddl/ddl.h"
 #include "distributed/distributed.h"
+#include "exec/method/methods.h"
 #include "incremental/incremental.h"
 #include "logical/logical.h"
 #include "plpgsql/plpgsql.h"
@@ -21,12 +22,15 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     static const EnginePart *const parts[] = {
         &LOGICAL_PART,           &INCREMENTAL_PART, &DISTRIBUTED_PART, &CRON_PART,         &SUBSCRIBER_PART,
         &SCHEDULED_BACKUPS_PART, &SOURCES_PART,     &TS_STAT_PART,     &SEALED_FILES_PART, &TABLE_XML_PART};
+    static const IndexMethods methods = {{&BTREE_METHOD, &HASH_METHOD, &GIST_METHOD, &GIN_METHOD, &BRIN_METHOD,
+                                          &SPGIST_METHOD, &BLOOM_METHOD, &HNSW_METHOD, &IVFFLAT_METHOD}};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,
                                            .languages = languages,
                                            .parts = parts,
                                            .n_parts = sizeof parts / sizeof *parts,
+                                           .index_methods = &methods,
                                            .distribution = &DISTRIBUTION};
     return engine_open_with(o, &modules, err, out_engine);
 }

@@ -22,7 +22,7 @@
 #include "catalog/objects/publication.h"
 
 #include "base/rng.h"
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "catalog/read_set.h"
 #include "storage/object/shrink.h"
 
@@ -496,7 +496,7 @@ static void allow_shrinking(const CatEntry *e)
 {
     const CatRelation *rel = &e->rel;
     if (e->kind == ENTRY_RELATION && rel->table != NULL) {
-        object_allow_shrinking(txn_table_object(rel->table), rel->oid >= OID_FIRST_NORMAL && !vector_is_indexed(rel));
+        object_allow_shrinking(txn_table_object(rel->table), rel->oid >= OID_FIRST_NORMAL && !indexes_need_vacuum(rel));
     }
 }
 

@@ -41,11 +41,16 @@ enum { METHOD_HEAP = 2 };
 
 /* ---- the engine's catalog ---- */
 
+enum { INDEX_METHODS_MAX = 12 };
+typedef struct IndexMethods {
+    const struct IndexMethod *v[INDEX_METHODS_MAX]; /* method/method.h; the unused ones at the end are NULL */
+} IndexMethods;
+
 /*
  * The Catalog is made before txn_open, because the transaction system needs its hooks for purge, and attached afterwards:
  *     catalog_new; catalog_hooks -> txn_open; catalog_bootstrap (fresh directory) or nothing; catalog_open; txn_sweep
  */
-STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog);
+STATUS catalog_new(Budget *budget, Vfs *vfs, const IndexMethods *methods, Error *err, Catalog **out_catalog);
 /* After txn_close, before which no view and no relation may be left (it closes the catalog through its hooks). NULL is allowed. */
 void catalog_free(Catalog *c);
 TxnHooks catalog_hooks(Catalog *c);
@@ -268,7 +273,7 @@ typedef struct CatIndex {
     int32_t stale_icu; /* the other release of ICU that made its keys: it must be rebuilt (collation.h); 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
-    bool has_payloads;  /* its entries hold the INCLUDE columns (method/covering.h) */
+    bool has_payloads;  /* of a btree: its entries hold the INCLUDE columns (method/covering.h) */
     bool replica_identity; /* REPLICA IDENTITY USING INDEX names it */
     uint16_t n_keys;    /* key columns */
     uint16_t n_columns; /* with INCLUDE ones */
@@ -278,6 +283,7 @@ typedef struct CatIndex {
     char *predicate;       /* SQL; NULL = not partial */
     CatComputed *computed; /* NULL: all rows, by columns */
     Oid method;
+    const struct IndexOps *ops;
     const struct CatSections *sections; /* NULL under btree; otherwise keys are not the columns in order (method/method.h) */
     const OperRow **exclusion;          /* [n_keys]: no two rows may satisfy all of these; NULL = no such constraint */
 } CatIndex;

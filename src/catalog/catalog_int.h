@@ -113,6 +113,7 @@ typedef struct Stamps {
 } Stamps;
 
 struct Catalog {
+    IndexMethods methods;
     Budget *budget;
     Vfs *vfs;
     Log *log; /* NULL = none */

@@ -10,13 +10,12 @@
  */
 #include "catalog/database_copy.h"
 
-#include "access/copy/tree_copy.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/define/template_hold.h"
 #include "catalog/index_state.h"
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "catalog/objects/collation.h"
 #include "txn/copy_table.h"
 #include "txn/snapshot.h"
@@ -93,13 +92,10 @@ static Status copy_entries(Ctx *cx, const Copy *c, const CatIndex *index, CatSto
     Store *store = txn_store(c->v->catalog->ts);
     BTree *from = NULL, *to = NULL;
     TRY(catalog_check_index_version(cx, index));
-    if (tid_map_is_empty(moved) && !index_is_vector(index)) {
-        return ST_OK;
-    }
     TRY(btree_open(cx, store, (BTreeRef){stored.object, stored.root}, &from));
     Status st = btree_open(cx, store, ref, &to);
     if (st == ST_OK) {
-        st = index_is_vector(index) ? vector_copy(cx, index, from, moved, to) : tree_copy(cx, from, moved, to);
+        st = index->ops->copy(cx, index, from, moved, to);
     }
     btree_close(to);
     btree_close(from);

@@ -36,7 +36,6 @@ catalog_sources = files(
   'method/long_key.c',
   'method/entries.c',
   'method/methods.c',
-  'method/vectors.c',
   'statistics/joint_statistics.c',
   'objects/large_object.c',
   'objects/layout.c',

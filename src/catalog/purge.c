@@ -229,7 +229,7 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
         const bool computed = x->computed != NULL || x->sections != NULL, optional = may_lack_row(x, row);
         /* Purge may have removed the entries of a row of the last run already. */
         const bool must_be_found = !optional && (computed || row->deleted_at.v != TS_NONE.v);
-        st = t != NULL && !index_is_vector(x) ? fetch_inputs(cx, rel, x, t, row, whole) : ST_OK;
+        st = t != NULL && x->ops->row_keys != NULL ? fetch_inputs(cx, rel, x, t, row, whole) : ST_OK;
         if (st == ST_OK) {
             st = catalog_index_entries(cx, &c->purge_keys, i, values, keys);
         } else if (st != ST_NOT_FOUND && st != ST_OUT_OF_MEMORY) {
@@ -289,7 +289,7 @@ static Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, 
     const CatRelation *rel = ((Catalog *)arg)->purge_rel;
     Status st = ST_OK;
     for (unsigned i = 0; st == ST_OK && rel != NULL && i < rel->n_indexes; i++) {
-        st = index_is_vector(&rel->indexes[i]) ? ST_OK : index(index_arg, cx, rel->indexes[i].tree);
+        st = rel->indexes[i].ops->row_keys == NULL ? ST_OK : index(index_arg, cx, rel->indexes[i].tree);
     }
     return st;
 }

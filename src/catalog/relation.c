@@ -4,7 +4,6 @@
 #include "access/btree/btree_fill.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/method/vectors.h"
 #include "catalog/objects/collation.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
@@ -366,7 +365,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
     st = st == ST_OK ? index_load_earlier_keys(l->cx, l->v, l->arena, l->rel, &s, x) : st;
     st = st == ST_OK ? index_load_version(l->cx, x, s.icu_version) : st;
-    return st == ST_OK ? index_load_sections(l->cx, l->v, l->arena, x) : st;
+    return st == ST_OK ? index_load_method(l->cx, l->v, l->arena, &class_row.values[pg_class_reloptions], x) : st;
 }
 
 /* No count of a CatRelation wraps round. A definition that goes too far fails when it loads the relation again. */

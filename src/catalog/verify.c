@@ -14,7 +14,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/covering.h"
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "catalog/salvage/salvage_int.h"
 #include "storage/object/unlogged.h"
 #include "txn/prepared/prepared_rows.h"
@@ -271,14 +271,15 @@ static Status read_index(TableUnderCheck *t, Ctx *cx)
     return btree_check(cx, t->index->tree, &bc);
 }
 
-/* Codes of rows that are gone are no fault (ivf/ivf.h). */
-static Status check_vectors(TableUnderCheck *t, Ctx *cx, unsigned index)
+/* Entries of rows that are gone are no fault here: they stay until IndexOps.vacuum. */
+static Status check_by_method(TableUnderCheck *t, Ctx *cx, unsigned index)
 {
     const IndexUnderCheck *x = t->index = &t->indexes[index];
     BTreeCheck bc = {.arg = t, .report = pass_on, .quiescent = true};
     uint64_t rows = 0, lacking = 0;
     TRY(btree_check(cx, x->tree, &bc));
-    Status st = vector_verify(cx, (VectorTable){.txn = t->txn, .keys = &t->keys, .index = index}, &rows, &lacking);
+    const IndexUse use = {.txn = t->txn, .keys = &t->keys, .index = index};
+    Status st = t->rel->indexes[index].ops->verify(cx, use, &rows, &lacking);
     if (st == ST_INDEX_CORRUPTED) {
         pass_on(t, cx->err->message);
         err_clear(cx->err);
@@ -387,8 +388,8 @@ static Status check_table(TableUnderCheck *t, Ctx *cx, Oid database)
                 (unsigned long long)hc.overflow_pages, (unsigned long long)hc.chain_pages);
     }
     for (unsigned i = 0; st == ST_OK && i < t->n_indexes; i++) {
-        const bool is_vector = t->rel != NULL && index_is_vector(&t->rel->indexes[i]);
-        st = is_vector ? check_vectors(t, cx, i) : check_index(t, cx, &t->indexes[i]);
+        st = t->rel != NULL && t->rel->indexes[i].ops->verify != NULL ? check_by_method(t, cx, i)
+                                                                      : check_index(t, cx, &t->indexes[i]);
     }
     check->tables++;
     check->indexes += t->n_indexes;

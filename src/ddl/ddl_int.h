@@ -462,7 +462,7 @@ STATUS database_change_owner(Ddl *d, Oid database, Oid owner);
 /* Statistics of the table and of the columns named (none: of all). */
 STATUS analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns);
 /* Takes the codes of purged rows out of the vector indexes. ANALYZE does so too, since it runs by itself. */
-STATUS maintain_vectors(Ddl *d, const CatRelation *rel, bool thorough);
+STATUS maintain_indexes(Ddl *d, const CatRelation *rel, bool thorough);
 
 STATUS maintain_vacuum(Ddl *d, const AstVacuumStmt *q); /* also ANALYZE */
 

@@ -93,7 +93,7 @@ static Status check_name_in_method(Ddl *d, AstObjectKind kind, const HeapValue *
     return other == 0 ? ST_OK
                       : ddl_fail(d, -1, ST_DUPLICATE_OBJECT,
                                  "%s \"%s\" for access method \"%s\" already exists in schema \"%s\"",
-                                 ast_object_name(kind), name.p, index_method(method)->name, schema_name.p);
+                                 ast_object_name(kind), name.p, index_method(d->v->catalog, method)->name, schema_name.p);
 }
 
 static Status check_class_name(Ddl *d, const HeapValue *row, Str name, Oid schema)

@@ -58,6 +58,11 @@ typedef struct ExecParallel {
     bool forced;                /* whatever the costs are: for tests */
 } ExecParallel;
 
+/* The value of each IndexMethod.effort_setting. A cursor keeps those that it was opened with. */
+typedef struct ExecEfforts {
+    uint16_t by_method[INDEX_METHODS_MAX];
+} ExecEfforts;
+
 /*
  * What an execution is given; copied. What it points to lives as long as the run. Parallel workers inherit every field, so
  * worker_env (parallel/team.c) must withhold a new one that only the session's thread may use.
@@ -66,7 +71,7 @@ typedef struct ExecEnv {
     Ctx *cx;
     Txn *txn;           /* txn_statement has been called */
     bool records_reads; /* for SERIALIZABLE (txn/serial/serial.h) */
-    uint16_t ef_search, probes; /* hnsw.ef_search and ivfflat.probes */
+    ExecEfforts efforts;
     const Registry *registry;
     const SessionFacts *facts;
     CatView

@@ -89,6 +89,7 @@ typedef struct SessionModules {
     const struct Language *const *languages; /* of routines (routine.h); ends with NULL, and may be NULL */
     const struct EnginePart *const *parts;   /* engine/part.h */
     size_t n_parts;
+    const IndexMethods *index_methods;
     const struct Distribution *distribution; /* cluster/distribution.h */
 } SessionModules;
 

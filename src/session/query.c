@@ -1,6 +1,7 @@
 /*
  * session/query.c: services for definitions and COPY (services.h).
  */
+#include "catalog/method/method.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
@@ -36,6 +37,18 @@ static ExecParallel parallel_of(const Session *s)
     return p;
 }
 
+static ExecEfforts efforts_of(const Session *s)
+{
+    const IndexMethod *const *methods = s->engine->modules->index_methods->v;
+    ExecEfforts efforts = {0};
+    for (size_t i = 0; i < INDEX_METHODS_MAX && methods[i] != NULL; i++) {
+        if (methods[i]->ops->is_approximate) {
+            efforts.by_method[i] = (uint16_t)setting_i64(s->settings, (SettingId)methods[i]->effort_setting);
+        }
+    }
+    return efforts;
+}
+
 ExecEnv session_exec_env(Session *s)
 {
     enum { FEW_ROWS = 2 };
@@ -44,8 +57,7 @@ ExecEnv session_exec_env(Session *s)
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
                      .records_reads = records_reads(s),
-                     .ef_search = (uint16_t)setting_i64(s->settings, SETTING_hnsw_ef_search),
-                     .probes = (uint16_t)setting_i64(s->settings, SETTING_ivfflat_probes),
+                     .efforts = efforts_of(s),
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,

@@ -28,7 +28,7 @@ static Status answer(SysRow *r, const Property *properties, size_t n)
 
 SYS_FN(method_property)
 {
-    const IndexMethod *m = index_method(sys_oid(r, 0));
+    const IndexMethod *m = index_method(r->view->catalog, sys_oid(r, 0));
     if (m == NULL) {
         return sys_null(r);
     }
@@ -45,7 +45,7 @@ static Status method_of_index(SysRow *r, const IndexMethod **out_method)
 {
     CatRow row;
     TRY(sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
-    *out_method = row.values != NULL ? index_method(cat_get_oid(&row.values[pg_class_relam])) : NULL;
+    *out_method = row.values != NULL ? index_method(r->view->catalog, cat_get_oid(&row.values[pg_class_relam])) : NULL;
     return ST_OK;
 }
 
@@ -59,7 +59,7 @@ SYS_FN(index_property)
     const Property properties[] = {
         {"clusterable", true, m->clusterable},
         {"index_scan", true, m->index_scan},
-        {"bitmap_scan", true, !m->is_vector},
+        {"bitmap_scan", true, m->ops->row_keys != NULL},
         {"backward_scan", true, m->backward_scan},
     };
     return answer(r, properties, ARRAY_LEN(properties));

@@ -16,7 +16,7 @@ static Status check_index(SysRow *r, const char *method, const char *shown)
         return err_set(r->cx->err, ST_UNDEFINED_TABLE, "relation with OID %u does not exist", sys_oid(r, 0));
     }
     const Str name = cat_get_str(&row.values[pg_class_relname]);
-    const IndexMethod *its = index_method(cat_get_oid(&row.values[pg_class_relam]));
+    const IndexMethod *its = index_method(r->view->catalog, cat_get_oid(&row.values[pg_class_relam]));
     if (its == NULL) {
         return err_set(r->cx->err, ST_WRONG_OBJECT_TYPE, "\"%.*s\" is not an index", (int)name.len, name.p);
     }

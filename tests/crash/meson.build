@@ -22,6 +22,7 @@ test('crash/kill_loop', python,
   args: [files('kill_loop.py'), rustdb_program, '--rounds', '3', '--scale', '1', '--clients', '8', '--seconds', '4', '--tap'],
   suite: 'crash', protocol: 'tap', timeout: 600)
 
+test('crash/index_methods', python, args: [files('index_methods.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_vectors', python, args: [files('kill_vectors.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_indexes', python, args: [files('kill_indexes.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 

@@ -58,7 +58,7 @@ static Status no_default_class(Ctx *cx, Oid method, Oid type)
     type_name_text(type, text);
     Status st =
         err_set(cx->err, ST_UNDEFINED_OBJECT, "data type %s has no default operator class for access method \"%s\"",
-                text, index_method(method)->name);
+                text, index_method(v->catalog, method)->name);
     err_hint(cx->err,
              "You must specify an operator class for the index or define a default operator class for the data type.");
     return st;

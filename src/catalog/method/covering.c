@@ -7,7 +7,6 @@
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
 #include "catalog/narrow_key.h"
-#include "catalog/upgrade/features.h"
 #include "types/key_decode.h"
 
 enum { FIELD_ABSENT, FIELD_NULL, FIELD_SHORT, FIELD_LONG = 255, FIELD_HEAD_BYTES_MAX = 3 };
@@ -19,10 +18,8 @@ const Shape *index_new_shape(const Catalog *c, Oid method, unsigned n_included)
     static uint32_t id = 1; /* neither is ever written */
     static uint16_t no_columns;
     static const Shape marked = {.n_layouts = 1, .layout_ids = &id, .layout_columns = &no_columns};
-    if (index_method(method) != NULL && index_method(method)->is_vector) { /* see vector_has_irregular */
-        return feature_is_active(c, FEATURE_IRREGULAR_VECTORS) ? &marked : NULL;
-    }
-    return method == METHOD_BTREE && n_included > 0 && feature_is_active(c, FEATURE_INDEX_PAYLOADS) ? &marked : NULL;
+    const IndexOps *ops = index_method(c, method)->ops;
+    return ops->gets_payloads != NULL && ops->gets_payloads(c, n_included) ? &marked : NULL;
 }
 
 void index_holds_columns(const CatRelation *rel, const CatIndex *x, bool *io_physical)

@@ -6,8 +6,8 @@
 #include "catalog/catalog_int.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/method.h"
+#include "types/array/array.h"
 
-enum { LISTS_DEFAULT = 100 };
 enum { SCRATCH_BYTES = 4096, JOINT_HEAD_BYTES_MAX = 2 + JOINT_LEADS_MAX * INDEX_KEY_STORED_MAX };
 STATIC_ASSERT(JOINT_HEAD_BYTES_MAX + INDEX_KEY_STORED_MAX <= BTREE_ENTRY_MAX, "no key is too long for the tree");
 
@@ -31,9 +31,31 @@ static void choose_joint(const CatIndex *x, CatSections *s)
     }
 }
 
-Status index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x)
+static Status load_options(Ctx *cx, Arena *a, const HeapValue *stored, CatSections *s)
 {
-    const IndexMethod *method = index_method(x->method);
+    ArrayView options = {0};
+    if (stored->state == HEAP_PRESENT) {
+        array_view((const StrView *)(const void *)&stored->view, &options);
+    }
+    s->options = ARENA_ARRAY(a, char *, options.n + 1);
+    for (uint32_t i = 0; s->options != NULL && i < options.n; i++) {
+        StrView option;
+        array_element(&options, i, &option);
+        s->options[i] = arena_strndup(a, strview_ptr(&option), option.len);
+        if (s->options[i] == NULL) {
+            return ctx_nomem(cx, option.len);
+        }
+    }
+    return s->options != NULL ? ST_OK : ctx_nomem(cx, options.n * sizeof *s->options);
+}
+
+Status index_load_method(Ctx *cx, CatView *v, Arena *a, const HeapValue *options, CatIndex *x)
+{
+    const IndexMethod *method = index_method(v->catalog, x->method);
+    if (method == NULL) {
+        return err_set(cx->err, ST_CORRUPTED, "index \"%s\" has the unknown method %u", x->name, x->method);
+    }
+    x->ops = method->ops;
     if (x->method == METHOD_BTREE) {
         return ST_OK;
     }
@@ -44,7 +66,7 @@ Status index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x)
     for (unsigned k = 0; k < x->n_keys; k++) {
         CatOpclass opclass;
         TRY(catalog_opclass(cx, v, x->columns[k].opclass, &opclass));
-        if (method == NULL || opclass.method != x->method) {
+        if (opclass.method != x->method) {
             return err_set(cx->err, ST_CORRUPTED, "index \"%s\" names operator class %u, which its method lacks",
                            x->name, x->columns[k].opclass);
         }
@@ -52,13 +74,14 @@ Status index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x)
         const IndexClass *class = opclass_code(&opclass, x->columns[k].type.oid);
         s->classes[k] = class != NULL ? class : &INDEX_CLASS_SCALAR;
     }
-    if (method != NULL && method->joint) {
+    if (method->joint) {
         choose_joint(x, s);
     }
+    while (v->catalog->methods.v[s->method_number] != method) {
+        s->method_number++;
+    }
     x->sections = s;
-    s->is_vector = method != NULL && method->is_vector;
-    s->lists = LISTS_DEFAULT;
-    return s->is_vector ? index_option(cx, v, x->oid, "lists", &s->lists) : ST_OK;
+    return load_options(cx, a, options, s);
 }
 
 /* ---- collecting ---- */
@@ -149,8 +172,9 @@ static int compare_keys(const void *a, const void *b, void *arg)
     return str_cmp((Str){(const char *)x->p, x->len}, (Str){(const char *)y->p, y->len});
 }
 
-static Status sort_keys(Ctx *cx, CatEntries *e)
+Status inverted_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e)
 {
+    TRY(catalog_index_collect(cx, k, index, row, e));
     const size_t n = e->keys.spans.n;
     bool ascending = true;
     if (!VEC_RESERVE(&e->sorted, n)) {
@@ -172,15 +196,14 @@ static Status sort_keys(Ctx *cx, CatEntries *e)
 
 Status catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e)
 {
+    const IndexOps *ops = k->rel->indexes[index].ops;
     e->sorted.n = 0;
-    if (index_is_vector(&k->rel->indexes[index])) {
-        e->kind = CAT_KEY_ABSENT;
-        return ST_OK;
-    }
-    if (k->rel->indexes[index].sections != NULL) {
-        TRY(catalog_index_collect(cx, k, index, row, e));
-        return sort_keys(cx, e);
-    }
+    e->kind = CAT_KEY_ABSENT;
+    return ops->row_keys != NULL ? ops->row_keys(cx, k, index, row, e) : ST_OK;
+}
+
+Status btree_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e)
+{
     TRY(catalog_index_key(cx, k, index, row, &e->keys.bytes, &e->kind));
     const BTreeBytes key = {(const uint8_t *)e->keys.bytes.p, (uint32_t)e->keys.bytes.len};
     return e->kind == CAT_KEY_ABSENT || VEC_PUSH(&e->sorted, key) ? ST_OK : ctx_nomem(cx, sizeof key);

@@ -1,7 +1,7 @@
 /*
  * catalog/method/method.h: index methods, their operator classes, and the entries that a row has in an index.
  *
- * Key idea: every index is a B+tree. Under btree a row has one key, in the order of its columns. Under the other methods
+ * Key idea: every index is a B+tree. Under btree a row has one key, in the order of its columns. In an inverted index
  * each column has an IndexClass (types/opclass/opclass.h) and a section of the tree, and a row has any number of keys:
  *
  *     section, KEY_MARK, a key of the class     for each key of the column's value
@@ -14,28 +14,83 @@
 #ifndef RDB_CATALOG_METHOD_H
 #define RDB_CATALOG_METHOD_H
 
+#include "access/copy/tid_map.h"
 #include "catalog/catalog.h"
 #include "types/opclass/opclass.h"
 
 /* ---- methods (methods.c) ---- */
 
+struct Build;    /* exec/write/build.h */
+struct Writer;   /* exec/write/writer.h */
+struct Measured; /* exec/nearest/nearest.h */
+typedef struct CatEntries CatEntries;
+
+/* keys->rel->indexes[index], as one thread uses it. */
+typedef struct IndexUse {
+    Txn *txn;
+    CatKeys *keys;
+    unsigned index;
+    TxnTable *table; /* this and `tree` are the new storage of a repair; NULL: that of the relation */
+    BTree *tree;
+} IndexUse;
+
+typedef struct IndexVacuum {
+    bool is_thorough;          /* false: only where a sample finds many dead entries */
+    Status (*poll)(void *arg); /* called between steps; a failure ends the work */
+    void *arg;
+} IndexVacuum;
+
+/* The searches by distance that an index serves. Each includes those before it. */
+typedef enum IndexSearches {
+    SEARCHES_NEAREST,    /* ORDER BY distance with LIMIT */
+    SEARCHES_SIMILARITY, /* descending orders too: it finds the rows whose distance is NULL or NaN */
+    SEARCHES_RADIUS      /* exact searches without LIMIT too */
+} IndexSearches;
+
+/* The code of one or more methods. Rows are as for catalog_index_key, and are in the table already. */
+typedef struct IndexOps {
+    Status (*check)(Ctx *cx, const CatIndex *x); /* refuses a definition; may be NULL */
+    /* CatIndex.has_payloads of storage that is created now; NULL: false. */
+    bool (*gets_payloads)(const Catalog *c, unsigned n_included);
+    Status (*build)(struct Build *b); /* under CONCURRENTLY, writers insert meanwhile */
+    Status (*insert)(struct Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+    Status (*copy)(Ctx *cx, const CatIndex *x, BTree *from, TidMap *moved, BTree *to); /* as tree_copy */
+
+    /* As catalog_index_entries. Purge, check and repair work by these keys. NULL: the next three do their work. */
+    Status (*row_keys)(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+    Status (*vacuum)(Ctx *cx, Txn *txn, const CatRelation *rel, unsigned index, const IndexVacuum *how);
+    /* Counts the visible rows that must have an entry, and those of them that lack it. ST_INDEX_CORRUPTED. */
+    Status (*verify)(Ctx *cx, IndexUse use, uint64_t *out_rows, uint64_t *out_lacking);
+    Status (*refill)(Ctx *cx, IndexUse use, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+
+    /* Adds the rows up to m->bound, which falls meanwhile. ST_END, or a bound that stays infinite: the index cannot. */
+    Status (*search_ordered)(struct Measured *m);
+    void (*search_free)(void *searcher);          /* a Measured.searcher that is not NULL */
+    bool is_approximate;                          /* a search may miss rows, unless Measured.is_exact */
+    IndexSearches (*searches)(const CatIndex *x); /* NULL: SEARCHES_NEAREST */
+    /* For SEARCHES_RADIUS: the share of the table's rows that a search measures. `query` is a physical value. */
+    Status (*estimate)(Ctx *cx, const CatIndex *x, const void *query, double radius, double *out_share);
+} IndexOps;
+
 /* What PostgreSQL's method of the name can do, and so what a definition may ask for. */
 typedef struct IndexMethod {
     const char *name;
     Oid oid;
-    char options; /* names its storage parameters in ddl/ddl_options.c */
+    const IndexOps *ops;
+    const IndexOption *options; /* its storage parameters */
     bool can_order, can_unique, can_multi_col, can_exclude, can_include;
     bool clusterable, index_scan, backward_scan, search_nulls, returnable;
-    bool joint;     /* its indexes have a joint section */
-    bool is_vector; /* its trees hold lists of codes, and no keys (vectors.h) */
+    bool joint;              /* its indexes have a joint section */
+    unsigned effort_setting; /* if it is approximate: the SettingId of the integer that trades time for recall */
 } IndexMethod;
 
 enum { CLASS_OPERATOR_CLASS = 2616 }; /* pg_opclass */
 
-const IndexMethod *index_method(Oid oid); /* NULL: there is none */
-const IndexMethod *index_method_named(Str name);
-/* Replaces *io_value by the index's integer storage parameter of this name, if it is set. */
-STATUS index_option(Ctx *cx, CatView *v, Oid index, const char *name, uint32_t *io_value);
+const IndexMethod *index_method(const Catalog *c, Oid oid); /* NULL: there is none */
+/* The index's integer storage parameter of this name. Not for btree. */
+uint32_t index_option(const CatIndex *x, const char *name, uint32_t if_unset);
+/* Such a table frees its empty pages only after IndexOps.vacuum, or dead entries would name its next rows. */
+bool indexes_need_vacuum(const CatRelation *rel);
 
 /* ---- operator classes (classes.c) ---- */
 
@@ -68,31 +123,28 @@ typedef struct CatSections {
     const IndexClass *classes[CAT_INDEX_COLUMNS_MAX];
     uint8_t n_leads; /* 0: there is no joint section */
     uint8_t leads[JOINT_LEADS_MAX], joined;
-    bool is_vector; /* as of its method: rows have no keys */
-    uint32_t lists; /* the option of ivfflat */
+    uint8_t method_number; /* in the list that catalog_new was given */
+    char **options;        /* each is name=value; ends with NULL */
 } CatSections;
 
-static inline bool index_is_vector(const CatIndex *x)
-{
-    return x->sections != NULL && x->sections->is_vector;
-}
-
-/* Sets x->sections, on `a`, once the types of the keys are known. */
-STATUS index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x);
+/* Sets x->ops and x->sections, on `a`, once the types of the keys are known. `options` is pg_class.reloptions. */
+STATUS index_load_method(Ctx *cx, CatView *v, Arena *a, const HeapValue *options, CatIndex *x);
 
 /* The keys of one row in one index. */
-typedef struct CatEntries {
+struct CatEntries {
     IndexKeys keys;
     VEC(BTreeBytes) sorted;
     BTreeBytes payload; /* of each of them */
     CatKeyKind kind;
     Arena scratch;
-} CatEntries;
+};
 
 void cat_entries_init(CatEntries *e, Budget *budget);
 void cat_entries_done(CatEntries *e); /* also of a zeroed one */
 /* As catalog_index_key, for an index of any method: e->sorted gets the keys, ascending and each once. */
 STATUS catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+STATUS btree_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+STATUS inverted_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
 /* The same with e->payload, for a row that has the columns of index_holds_columns. */
 STATUS catalog_index_whole_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
 /* Fills only e->keys, in any order and with repetitions. Not for btree. */

@@ -16,7 +16,7 @@
 #include "txn/give_up.h"
 
 
-STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
+STATUS catalog_new(Budget *budget, Vfs *vfs, const IndexMethods *methods, Error *err, Catalog **out_catalog)
 {
     Catalog *c = mem_alloc0(budget, sizeof *c);
     if (c == NULL) {
@@ -24,6 +24,7 @@ STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
     }
     c->budget = budget;
     c->vfs = vfs;
+    c->methods = *methods;
     cache_init(c);
     mutex_init(&c->databases_mutex, RANK_LEAF);
     mutex_init(&c->oid_mutex, RANK_CATALOG_CACHE);

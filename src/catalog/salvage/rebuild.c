@@ -4,7 +4,7 @@
  * A salvage need not be atomic, so the work is committed and purged in batches and takes bounded memory.
  */
 #include "base/try.h"
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "catalog/index_state.h"
 #include "catalog/salvage/salvage_int.h"
 
@@ -54,10 +54,9 @@ static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
         if (b->indexes[i].tree == NULL || !b->rel->indexes[i].valid || b->indexes[i].unfilled) {
             continue;
         }
-        if (index_is_vector(&b->rel->indexes[i])) {
-            const VectorTable t = {
-                .txn = b->txn, .keys = &b->keys, .index = i, .table = b->table, .tree = b->indexes[i].tree};
-            TRY(vector_insert(cx, t, &row, &tid, 1));
+        const IndexOps *ops = b->rel->indexes[i].ops;
+        if (ops->refill != NULL) {
+            TRY(ops->refill(cx, (IndexUse){b->txn, &b->keys, i, b->table, b->indexes[i].tree}, &row, &tid, 1));
             continue;
         }
         const Status st = catalog_index_whole_entries(cx, &b->keys, i, row, &b->entries);

@@ -71,7 +71,7 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
     TRY(catalog_create_index(d->cx, d->v, table, x, out_oid));
     table_counts_index_made(d->s, *out_oid);
     TRY(ddl_set_options(d, *out_oid, 'i', options, false));
-    TRY(x->method != 0 && index_method(x->method)->is_vector ? ddl_check_method(d, table, *out_oid) : ST_OK);
+    TRY(ddl_check_method(d, table, *out_oid, x->method != 0 ? x->method : METHOD_BTREE));
     TRY(x->unique ? ddl_check_placement(d, table) : ST_OK);
     return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;
 }

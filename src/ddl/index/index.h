@@ -12,7 +12,7 @@
 /* The statement's method, which can do all that the statement asks for: 42704, 0A000. */
 STATUS ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const IndexMethod **out_method);
 /* What the method demands of the key's type and of the options together, once the index is in the catalog. */
-STATUS ddl_check_method(Ddl *d, Oid table, Oid index);
+STATUS ddl_check_method(Ddl *d, Oid table, Oid index, Oid method);
 /* The operator class that a key names, for values of the type; 0 if it names none. */
 STATUS ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key, Oid type, Oid *out_class);
 /* Checks and stores the options of the operator classes of a new index. */

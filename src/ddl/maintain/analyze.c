@@ -7,7 +7,7 @@
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
  * most, each row with the same chance. The sample of a distributed table has rows of all groups.
  */
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "ddl/maintain/analyze.h"
 
 #include <math.h>
@@ -593,9 +593,15 @@ Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
     return st;
 }
 
-/* ---- vector indexes ---- */
+/* ---- indexes ---- */
 
-Status maintain_vectors(Ddl *d, const CatRelation *rel, bool thorough)
+Status maintain_indexes(Ddl *d, const CatRelation *rel, bool thorough)
 {
-    return vector_vacuum(d->cx, d->v->txn, rel, &(IvfVacuum){thorough, poll_table, &(Polling){d, rel}});
+    const IndexVacuum how = {thorough, poll_table, &(Polling){d, rel}};
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        if (rel->indexes[i].ops->vacuum != NULL) {
+            TRY(rel->indexes[i].ops->vacuum(d->cx, d->v->txn, rel, i, &how));
+        }
+    }
+    return ST_OK;
 }

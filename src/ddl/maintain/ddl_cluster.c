@@ -38,7 +38,7 @@ STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const Ca
         return ddl_unsupported(d, -1, "clustering a partitioned table");
     }
     TRY(ddl_index_of(d, table, name, out));
-    if (!index_method((*out)->method)->clusterable) {
+    if (!index_method(d->v->catalog, (*out)->method)->clusterable) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                         "cannot cluster on index \"%s\" because access method does not support clustering", name.p);
     }

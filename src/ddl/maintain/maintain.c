@@ -7,7 +7,7 @@
  */
 #include <stdlib.h>
 
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "ddl/ddl_int.h"
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
@@ -223,12 +223,12 @@ static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, c
     return definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, columns->count + 2);
 }
 
-/* Vector indexes lose their old codes first. Then the pages go that were empty before that. */
+/* Indexes lose their dead entries first. Then the pages go that were empty before that. */
 static Status give_back_space(const Maintenance *m, const CatRelation *rel)
 {
     const Lsn since = wal_end(txn_store(catalog_txns(m->d->v->catalog)));
-    TRY(maintain_vectors(m->d, rel, m->vacuum));
-    if (!cat_is_table(rel) || rel->oid < OID_FIRST_NORMAL || !(m->vacuum || vector_is_indexed(rel))) {
+    TRY(maintain_indexes(m->d, rel, m->vacuum));
+    if (!cat_is_table(rel) || rel->oid < OID_FIRST_NORMAL || !(m->vacuum || indexes_need_vacuum(rel))) {
         return ST_OK;
     }
     TRY(txn_shrink_object(m->d->cx, txn_table_object(rel->table), since));

@@ -551,7 +551,7 @@ static Status retype_indexes(Retype *r)
             continue;
         }
         TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, keeps_entries(r, x)));
-        TRY(index_is_vector(x) ? ddl_check_method(d, r->old->oid, x->oid) : ST_OK);
+        TRY(ddl_check_method(d, r->old->oid, x->oid, x->method));
         if (keeps_entries(r, x)) {
             TRY(catalog_keep_index_keys(d->cx, d->v, r->old->oid, x));
         } else if (!r->rewrites) {

@@ -11,7 +11,6 @@
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
 #include "exec/scan/scan_reads.h"
-#include "ivf/ivf.h"
 #include "storage/prefetch.h"
 
 enum { STRINGS_CHUNK_BYTES = 256 * 1024, CONDITION_BYTES = 4096, SEEN_AT_FIRST = 180 };
@@ -56,7 +55,9 @@ static void free_rows(Measured *m)
         VEC_DONE(&m->waiting[kind]);
     }
     VEC_DONE(&m->best);
-    ivf_searcher_free(m->searcher);
+    if (m->searcher != NULL) {
+        m->index->ops->search_free(m->searcher);
+    }
     m->searcher = NULL;
     u64map_done(&m->seen);
     arena_done(&m->strings);
@@ -217,7 +218,7 @@ static bool is_table_cheaper(const Measured *m)
 {
     enum { REJECTED_MIN = 4096, TABLE_ROWS_FOR_ONE = 6, REJECTED_FOR_A_KEPT = 16, FORECAST_MAX = 8 };
     const double rejected = (double)m->n_rejected, kept = (double)m->seen.count - rejected;
-    if (m->is_exact && index_is_vector(m->index)) { /* its bounds may rule out no row at all */
+    if (m->is_exact && m->index->ops->is_approximate) { /* its bounds may rule out no row at all */
         return rejected + kept > op_threshold(m->op, REJECTED_MIN) + m->plan->table_rows / TABLE_ROWS_FOR_ONE;
     }
     const double expected = rejected * fmin(FORECAST_MAX, fmax(1, 2 * (double)m->k / (kept + 1)));
@@ -234,6 +235,11 @@ Status measured_add(Measured *m, const Tid *tids, size_t n, double *out_distance
         store_u64(&out_distances[i], bits);
     }
     return is_table_cheaper(m) ? ST_END : ST_OK;
+}
+
+Status measured_sink(void *measured, const Tid *tids, size_t n)
+{
+    return measured_add(measured, tids, n, NULL);
 }
 
 /* ---- the pass over the table ---- */

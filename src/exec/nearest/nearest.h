@@ -1,5 +1,5 @@
 /*
- * exec/nearest/nearest.h: what a scan by distance and its searches share. Private.
+ * exec/nearest/nearest.h: what a scan by distance and the searches of index methods share.
  */
 #ifndef RDB_EXEC_NEAREST_H
 #define RDB_EXEC_NEAREST_H
@@ -25,7 +25,7 @@ typedef struct Measured {
     bool is_exact;                   /* no row may be missed */
     uint64_t n_given;                /* of DISTANCE_NUMBER */
     MinHeap waiting[DISTANCE_KINDS]; /* the TIDs of the rows that count and were not given, by distance */
-    struct IvfSearcher *searcher;
+    void *searcher;                  /* the method's state between searches for one query; at first NULL */
     ScanMap map;
     ScanFilter filter;
     Arena strings;          /* of op->out */
@@ -52,13 +52,13 @@ STATUS measured_want(Measured *m, uint64_t k);
  * not count. ST_END: so many did not that a pass over the table is cheaper.
  */
 STATUS measured_add(Measured *m, const Tid *tids, size_t n, double *out_distances);
+STATUS measured_sink(void *measured, const Tid *tids, size_t n); /* the same as a callback, without distances */
 /* Measures all other rows of the table. */
 STATUS measured_add_rest(Measured *m);
 
 /* ---- searches.c, key_ranges.c ---- */
 
-/* Adds the rows up to m->bound, which falls meanwhile. ST_END, or a bound that stays infinite: the index cannot. */
-STATUS nearest_search(Measured *m);
+STATUS nearest_in_inverted(Measured *m); /* IndexOps.search_ordered */
 STATUS nearest_by_key_ranges(Measured *m);
 
 extern const OpClass op_nearest_scan; /* nearest_scan.c */

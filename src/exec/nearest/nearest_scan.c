@@ -12,6 +12,7 @@
 
 #include "base/try.h"
 #include "catalog/method/method.h"
+#include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
 #include "txn/snapshot.h"
 
@@ -78,7 +79,7 @@ static Status search(Op *op, NearestScan *s, uint64_t k)
 {
     Measured *m = &s->rows;
     TRY(measured_want(m, k));
-    const Status st = m->query != NULL ? nearest_search(m) : ST_END;
+    const Status st = m->query != NULL ? m->index->ops->search_ordered(m) : ST_END;
     TRY(st != ST_END ? st : ST_OK);
     TRY(txn_snapshot_check(op->exec->cx, op->exec->env->txn));
     s->has_all = st == ST_END || m->bound >= m->ceiling;

@@ -1,59 +1,14 @@
 /*
- * exec/nearest/searches.c: the searches for the nearest vectors and the most similar texts.
+ * exec/nearest/searches.c: the search by distance in an inverted index.
  */
 #include <math.h>
 
 #include "base/testing/code_paths.h"
 #include "base/try.h"
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "exec/method/key_search.h"
 #include "exec/nearest/nearest.h"
-#include "types/extensions/extension.h"
 #include "types/extensions/index_classes.h"
-
-static Status measure_rows(void *arg, const Tid *tids, size_t n)
-{
-    return measured_add(arg, tids, n, NULL);
-}
-
-/* ---- vectors ---- */
-
-static Status measure_vectors(void *arg, const Tid *tids, uint32_t n, double *out_distances)
-{
-    return measured_add(arg, tids, n, out_distances);
-}
-
-/* Each setting's default is the effort 1. As in pgvector, probing all `lists` is an exact search. */
-static Status search_vectors(Measured *m)
-{
-    COUNT_PATH(nearest_vectors);
-    const double ef_search_default = 40;
-    const ExecEnv *env = m->op->exec->env;
-    const bool probes = m->index->method == OID_IVFFLAT_METHOD;
-    const IvfSearch search = {.query = strview_str(m->query),
-                              .k = m->k,
-                              .effort = probes ? sqrt(env->probes) : env->ef_search / ef_search_default,
-                              .is_exact = m->is_exact,
-                              .ceiling = m->ceiling,
-                              .measure = measure_vectors,
-                              .arg = m,
-                              .bound = &m->bound};
-    Ivf index;
-    if ((probes && env->probes >= m->index->sections->lists) || (m->is_exact && !vector_has_irregular(m->index))) {
-        return ST_END;
-    }
-    TRY(vector_index_open(env->cx, m->index, m->index->tree, &index));
-    /* NaN is greater than any number, so it comes first among similarities, and passes their thresholds. */
-    if (m->searcher == NULL && (m->is_exact || m->plan->descends || m->ceiling < INFINITY)) {
-        TRY(ivf_each_irregular(env->cx, &index, IVF_EXTREME, measure_rows, m));
-    }
-    if (m->searcher == NULL && m->plan->nulls_first && m->ceiling == INFINITY) {
-        TRY(ivf_each_irregular(env->cx, &index, IVF_NULL, measure_rows, m));
-    }
-    return ivf_search(env->cx, &index, &search, &m->op->exec->budget, &m->searcher);
-}
-
-/* ---- trigrams ---- */
 
 static Status add_similar(Measured *m, double threshold)
 {
@@ -68,7 +23,7 @@ static Status add_similar(Measured *m, double threshold)
     Status st = key_search_add(&search, m->plan->column, m->plan->strategy, false,
                                &m->plan->bounds[NEAREST_QUERY]->type, m->query);
     if (st == ST_OK) {
-        st = key_search_run(&search, NULL, &(TidSink){measure_rows, m});
+        st = key_search_run(&search, NULL, &(TidSink){measured_sink, m});
     }
     key_search_end(&search);
     arena_done(&arena);
@@ -89,11 +44,8 @@ static Status search_texts(Measured *m)
     return ST_END;
 }
 
-Status nearest_search(Measured *m)
+Status nearest_in_inverted(Measured *m)
 {
-    if (index_is_vector(m->index)) {
-        return search_vectors(m);
-    }
     return m->index->sections->classes[m->plan->column] == &INDEX_CLASS_TRIGRAM ? search_texts(m)
                                                                                 : nearest_by_key_ranges(m);
 }

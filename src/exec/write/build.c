@@ -10,7 +10,7 @@
  * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
  * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
  *
- * The entries of other methods than btree are sorted by exec/method/postings.c. An exclusion constraint is checked when the index is full.
+ * The entries of an inverted index are sorted by exec/method/postings.c. An exclusion constraint is checked when the index is full.
  */
 #include "exec/write/build.h"
 
@@ -231,9 +231,7 @@ static STATUS read_keys(Build *b)
 /* Does the table have the keys in the tree's order? */
 static STATUS look_at_order(Build *b, bool *out_in_order)
 {
-    begin_counting(b);
-    Status st = begin_scan(b);
-    st = st == ST_OK ? read_keys(b) : st;
+    Status st = read_keys(b);
     while (st == ST_OK && b->rows.count > 0) {
         const StrView *keys = b->rows.columns[COLUMN_KEY].data;
         const Tid *tids = b->rows.columns[COLUMN_TID].data;
@@ -341,15 +339,14 @@ static Status add_postings(Build *b, const HeapValue *row, Tid tid)
     return postings_add(b->postings, &w->entries.keys, tid, &b->progress.entries_total);
 }
 
-static STATUS sort_postings(Build *b)
+Status build_inverted(Build *b)
 {
-    begin_counting(b);
-    TRY(begin_scan(b));
     TRY(postings_open(b->exec->root, &b->postings));
     TRY(each_row(b, add_postings));
     build_report(b, BUILD_SORTING);
     memset(b->rows.columns[COLUMN_ALONE].data, 0, b->rows.capacity);
-    return postings_finish(b->postings);
+    TRY(postings_finish(b->postings));
+    return b->load(b);
 }
 
 static Status check_row(Build *b, const HeapValue *row, Tid tid)
@@ -363,28 +360,26 @@ static STATUS check_exclusion(Build *b)
     return each_row(b, check_row);
 }
 
-static STATUS open(Build *b)
+Status build_btree(Build *b)
+{
+    bool in_order = false;
+    TRY(look_at_order(b, &in_order));
+    TRY(begin_scan(b));
+    if (!in_order) {
+        TRY(sort_table(b));
+    }
+    return b->load(b);
+}
+
+static STATUS run(Build *b)
 {
     const ExecEnv *env = b->env;
-    bool in_order = false;
-    Status st = write_open(&b->writer, env, env->cx->budget, env->cx->arena, b->rel);
-    if (st == ST_OK) {
-        st = plan_scan(b, env->cx->arena);
-    }
-    if (st == ST_OK && index_is_vector(b->index)) {
-        begin_counting(b);
-        return begin_scan(b);
-    }
-    if (st == ST_OK && b->index->sections != NULL) {
-        return sort_postings(b);
-    }
-    if (st == ST_OK) {
-        st = look_at_order(b, &in_order);
-    }
-    if (st == ST_OK) {
-        st = begin_scan(b);
-    }
-    return st == ST_OK && !in_order ? sort_table(b) : st;
+    TRY(write_open(&b->writer, env, env->cx->budget, env->cx->arena, b->rel));
+    TRY(plan_scan(b, env->cx->arena));
+    begin_counting(b);
+    TRY(begin_scan(b));
+    TRY(b->index->ops->build(b));
+    return b->index->exclusion != NULL ? check_exclusion(b) : ST_OK;
 }
 
 /* ---- into the tree ---- */
@@ -504,13 +499,12 @@ static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index,
         return ctx_nomem(env->cx, sizeof *b);
     }
     *b = (Build){.env = env, .rel = table, .index = &table->indexes[index], .number = index, .observer = observer};
+    b->load = load;
     arena_init(&b->keys, env->cx->budget, 64 * 1024);
     strbuf_init(&b->last, env->cx->budget);
     TxnFresh fresh = txn_fresh_begin(env->txn);
     SYNC_POINT("index.snapshot_taken");
-    Status st = GUARDED(env->cx, open(b));
-    st = st == ST_OK ? GUARDED(env->cx, index_is_vector(b->index) ? build_vectors(b) : load(b)) : st;
-    st = st == ST_OK && b->index->exclusion != NULL ? GUARDED(env->cx, check_exclusion(b)) : st;
+    const Status st = GUARDED(env->cx, run(b));
     if (st == ST_OK) {
         *out_snapshot = txn_snapshot_ts(env->txn);
     }

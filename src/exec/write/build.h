@@ -1,5 +1,5 @@
 /*
- * exec/write/build.h: what the files that fill a new index share. Private.
+ * exec/write/build.h: what the executor and the index methods share to fill a new index.
  */
 #ifndef RDB_EXEC_WRITE_BUILD_H
 #define RDB_EXEC_WRITE_BUILD_H
@@ -39,6 +39,7 @@ typedef struct Build {
     uint32_t n_attributes;
 
     /* Reading the rows in order: */
+    Status (*load)(struct Build *b); /* puts them into the tree */
     const Chunk *page;
     uint32_t at;
     StrBuf last; /* the key before */
@@ -51,6 +52,9 @@ typedef struct Build {
 
 /* ---- build.c ---- */
 
+/* IndexOps.build: b->writer is open, and the scan b->exec has begun. */
+STATUS build_btree(Build *b);
+STATUS build_inverted(Build *b);
 void build_report(Build *b, BuildStep step);
 /* Opens b->rows on b->exec. */
 STATUS build_open_rows(Build *b);
@@ -65,10 +69,5 @@ STATUS build_parts_sort(Build *b);
 /* The next entries of all parts in order, to b->rows; none at the end. Valid until the next call. */
 STATUS build_parts_read(Build *b);
 void build_parts_end(Build *b);
-
-/* ---- build_vectors.c ---- */
-
-/* Adds the rows to a vector index, in which writers may be at work. b->exec has begun. */
-STATUS build_vectors(Build *b);
 
 #endif

@@ -15,7 +15,6 @@
 #include "base/testing/threshold.h"
 #include "base/try.h"
 #include "catalog/method/covering.h"
-#include "catalog/method/vectors.h"
 #include "exec/write/writer.h"
 
 bool write_by_runs(const CatIndex *x)
@@ -65,10 +64,11 @@ static STATUS insert_entries(Writer *w, const CatIndex *x, Entries *e, bool uniq
 }
 
 /* In a unique index keys with NULLs may repeat. */
-static STATUS fill_index(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n,
-                         Entries alone, Entries shared)
+STATUS write_btree_run(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
 {
-    Status st = ST_OK;
+    Entries alone = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
+    Entries shared = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
+    Status st = alone.v != NULL && shared.v != NULL ? ST_OK : ctx_nomem(w->env->cx, n * sizeof(BTreeEntry));
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         BTreeBytes key;
         CatKeyKind kind;
@@ -106,12 +106,9 @@ static STATUS list_keys(Writer *w, unsigned index, const HeapValue *row, Tid tid
     return ST_OK;
 }
 
-STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
+STATUS write_inverted(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
 {
     enum { ENTRIES_AT_A_TIME = 32 * 1024 };
-    if (index_is_vector(&w->rel->indexes[index])) {
-        return vector_insert(&w->cx, (VectorTable){.txn = w->env->txn, .keys = &w->keys, .index = index}, rows, tids, n);
-    }
     const ArenaMark mark = arena_mark(&w->scratch);
     EntryList list = {.budget = w->cx.budget};
     Status st = ST_OK;
@@ -139,13 +136,8 @@ STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint
     *out_done = true;
     for (uint16_t x = 0; x < w->rel->n_indexes && st == ST_OK; x++) {
         const PageMark pages = page_mark(&w->cx);
-        if (write_by_runs(&w->rel->indexes[x]) && w->rel->indexes[x].sections != NULL) {
-            st = write_keys_of_rows(w, x, rows, tids, n);
-        } else if (write_by_runs(&w->rel->indexes[x])) {
-            Entries alone = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
-            Entries shared = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
-            st = alone.v != NULL && shared.v != NULL ? fill_index(w, x, rows, tids, n, alone, shared)
-                                                     : ctx_nomem(w->env->cx, n * sizeof(BTreeEntry));
+        if (write_by_runs(&w->rel->indexes[x])) {
+            st = w->rel->indexes[x].ops->insert(w, x, rows, tids, n);
             arena_rewind(&w->scratch, mark);
         }
         write_count_index(w, x, pages);

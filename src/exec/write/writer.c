@@ -336,6 +336,11 @@ static STATUS add_btree_entry(Writer *w, unsigned index, const HeapValue *row, T
     return st == ST_OK && later ? look_for_others(w, index, e.key, tid) : st;
 }
 
+STATUS write_btree(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
+{
+    return n == 1 ? add_btree_entry(w, index, rows[0], tids[0]) : write_btree_run(w, index, rows, tids, n);
+}
+
 /* An arbiter does not wait with its own row in place: two of them would wait for each other. */
 static STATUS check_exclusion(Writer *w, unsigned index, const HeapValue *row, Tid tid)
 {
@@ -374,7 +379,7 @@ STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
         for (uint32_t k = 0; k < n; k++) {
             keeps_key &= !reads[changed[k]];
         }
-        deferred[i] = x->ready && x->exclusion == NULL && !index_is_vector(x) && (!x->unique || keeps_key);
+        deferred[i] = x->ready && x->exclusion == NULL && x->ops->row_keys != NULL && (!x->unique || keeps_key);
     }
     w->deferred = deferred;
     return ST_OK;
@@ -398,7 +403,7 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
         return ST_OK;
     }
     const PageMark pages = page_mark(&w->cx);
-    TRY(x->sections != NULL ? write_keys_of_rows(w, index, &row, &tid, 1) : add_btree_entry(w, index, row, tid));
+    TRY(x->ops->insert(w, index, &row, &tid, 1));
     write_count_index(w, index, pages);
     return x->exclusion != NULL ? check_exclusion(w, index, row, tid) : ST_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * exec/write/writer.h: a table as those see it who change its rows. Private.
+ * exec/write/writer.h: a table as those see it who change its rows. For the executor and index methods.
  *
  * A physical row is an array of HeapValue, one for each physical column of the newest layout; a column's attribute and its
  * physical number differ (CatColumn.physical).
@@ -107,8 +107,10 @@ STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
  */
 STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint32_t n, bool *out_done);
 bool write_by_runs(const CatIndex *x);
-/* The entries of n rows in an index whose method is not btree. */
-STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+/* IndexOps.insert. A single row waits for a rival with its unique key; a run of rows fails with ST_RETRY. */
+STATUS write_btree(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+STATUS write_btree_run(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+STATUS write_inverted(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
 /* The key of a row in rel->indexes[index], a btree, in w->key. */
 STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *out_key, CatKeyKind *out_kind);
 

@@ -7,7 +7,7 @@
 
 #include <math.h>
 
-#include "catalog/method/vectors.h"
+#include "catalog/method/method.h"
 #include "plan/nearest.h"
 #include "plan/scan/scan.h"
 
@@ -68,7 +68,8 @@ static Status match_distance(const Scan *s, const Match *m, const DistanceForm *
         if (is_key && placed.exprs[0]->kind == EXPR_CALL && is_fixed(placed.exprs[0]->args[1 - arg])) {
             *io = (PhysicalNearest){.column = k,
                                     .strategy = known->strategy,
-                                    .key_arg = arg,
+                                    .negated_distance = m->index->sections->classes[k]->negated_distance,
+.key_arg = arg,
                                     .bounds = {placed.exprs[0]->args[1 - arg]},
                                     .n_bounds = NEAREST_THRESHOLDS,
                                     .distance = placed};
@@ -78,6 +79,11 @@ static Status match_distance(const Scan *s, const Match *m, const DistanceForm *
 }
 
 /* ---- the order ---- */
+
+static bool serves(const CatIndex *x, IndexSearches searches)
+{
+    return x->ops->searches != NULL && x->ops->searches(x) >= searches;
+}
 
 static bool is_column(void *column, ColumnId id)
 {
@@ -104,7 +110,7 @@ static Status match_similarity(Scan *s, PhysicalNearest *io)
     TRY(params_put(s->p, key, &key));
     TRY(fixed_form(s->p, key, &f, &found));
     io->descends =
-        found && form_is_similarity(&f, io->strategy == IVF_PRODUCT) && !(s->p->planning_member && form_may_fail(&f));
+        found && form_is_similarity(&f, io->negated_distance != NULL) && !(s->p->planning_member && form_may_fail(&f));
     io->nulls_first = s->order->order[0].nulls_first && passes_nulls(s, io->distance.exprs[0]->args[io->key_arg]);
     io->distance.n = io->descends;
     s->wants_params |= found && !io->descends && (key->facts & EXPR_HAS_PARAM); /* the sign of a factor, perhaps */
@@ -124,7 +130,7 @@ static Status match_order(Scan *s, const Match *m, PhysicalNearest *io)
         return ST_OK;
     }
     const bool descends = o->order[0].descending;
-    const bool may_serve = descends ? f.n > 0 && !s->p->settings->only_plain_nearest && vector_has_irregular(m->index)
+    const bool may_serve = descends ? f.n > 0 && !s->p->settings->only_plain_nearest && serves(m->index, SEARCHES_SIMILARITY)
                                     : f.n == 0 && !o->order[0].nulls_first;
     TRY(may_serve ? match_distance(s, m, &f, io) : ST_OK);
     return descends && io->distance.n > 0 ? match_similarity(s, io) : ST_OK;
@@ -150,8 +156,8 @@ static Status match_call(Planner *p, const PhysicalNearest *nearest, DistanceFor
 {
     const Expr *own = nearest->distance.exprs[0], *call = f->distance;
     const bool of_vectors = form_is_of_vectors(f);
-    const bool is_negated = of_vectors && nearest->strategy == IVF_PRODUCT && f->n < FORM_STEPS_MAX &&
-                            strcmp(f->fn->name, "inner_product") == 0;
+    const bool is_negated = nearest->negated_distance != NULL && f->n < FORM_STEPS_MAX &&
+                            strcmp(f->fn->src, nearest->negated_distance) == 0;
     if (is_negated) {
         f->steps[f->n++] = (FormStep){.op = FORM_MINUS_FROM};
     }
@@ -268,7 +274,6 @@ static void cost_nearest(const Scan *s, double passing, Match *m)
 static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest *nearest, double *out)
 {
     FormRange range = {-INFINITY, INFINITY};
-    Ivf index;
     *out = 1;
     for (uint32_t i = NEAREST_THRESHOLDS; i < nearest->n_bounds && x->tree != NULL; i++) {
         const Expr *e = nearest->bounds[i];
@@ -280,8 +285,7 @@ static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest 
             if (!scan_may_probe(s)) {
                 break;
             }
-            TRY(vector_index_open(s->p->cx, x, x->tree, &index));
-            return ivf_share_within(s->p->cx, &index, strview_str(&e->u.value->str), range.high, out);
+            return x->ops->estimate(s->p->cx, x, e->u.value, range.high, out);
         }
         range = form_step_back(nearest->ops[i], e->u.value->f64, range);
     }
@@ -300,19 +304,10 @@ static void cost_exact(const Scan *s, double share, Match *m)
 
 /* ---- the match ---- */
 
-static bool searches_exactly(const CatIndex *x)
-{
-    if (!vector_has_irregular(x)) {
-        return false;
-    }
-    const IvfSpace space = vector_index_space(x);
-    return ivf_space_is_exact(&space);
-}
-
 Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
     enum { CURSOR_ROWS = 10 };
-    const bool can_be_exact = searches_exactly(&s->relation->indexes[number]);
+    const bool can_be_exact = serves(&s->relation->indexes[number], SEARCHES_RADIUS);
     const bool is_limited = s->order != NULL && s->order->limit >= 0 && !s->p->limit_is_guess;
     const bool is_cursor = s->p->plan->statement->n_places > 0 && can_be_exact;
     PhysicalNearest nearest = {0};
@@ -327,7 +322,7 @@ Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
     if (!*out_useful) {
         return ST_OK;
     }
-    nearest.may_be_approximate = has_order && is_limited && index_is_vector(m->index);
+    nearest.may_be_approximate = has_order && is_limited && m->index->ops->is_approximate;
     TRY(fill_bounds(s, &nearest, &passing));
     m->part = m->predicate != NULL ? cost_selectivity(s->p, m->predicate, s->rows) : 1;
     m->n_sorted = has_order;

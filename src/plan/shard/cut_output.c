@@ -26,7 +26,7 @@ static const Logical *take(const Logical **io, bool is_it)
     return is_it ? l : NULL;
 }
 
-/* Might a vector index give the order? Only the groups' planners know. */
+/* Might an approximate index give the order? Only the groups' planners know. */
 static bool may_be_approximate(const Cutter *c, const Part *part, const Logical *sort)
 {
     const Expr *key = sort->u.sort.keys[0].key;
@@ -34,7 +34,7 @@ static bool may_be_approximate(const Cutter *c, const Part *part, const Logical 
     bool has_index = false;
     for (uint32_t i = 0; i < c->statement->n_relations; i++) {
         for (uint32_t k = 0; k < c->statement->relations[i]->n_indexes; k++) {
-            has_index |= index_is_vector(&c->statement->relations[i]->indexes[k]);
+            has_index |= c->statement->relations[i]->indexes[k].ops->is_approximate;
         }
     }
     return has_index && (key->kind != EXPR_COLUMN || tree_scan_of(part->tree, key->u.column, &attribute) == NULL);

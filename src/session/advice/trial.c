@@ -9,6 +9,7 @@
 
 #include "bind/range/hierarchy.h"
 #include "catalog/method/method.h"
+#include "exec/method/methods.h"
 #include "parse/parse.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/tid_source.h"
@@ -411,6 +412,7 @@ static Status make_index(Trial *t, const TableCopy *copy, const Candidate *c, Ca
                             .ready = true,
                             .immediate = true,
                             .method = METHOD_BTREE,
+                            .ops = BTREE_METHOD.ops,
                             .n_keys = c->n_keys,
                             .n_columns = c->n_keys,
                             .columns = keys};

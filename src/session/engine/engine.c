@@ -654,7 +654,7 @@ static Status open_secret(Ctx *cx, Engine *e, bool *out_is_complete)
 
 static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
 {
-    TRY(catalog_new(&e->budget, e->vfs, cx->err, &e->catalog));
+    TRY(catalog_new(&e->budget, e->vfs, e->modules->index_methods, cx->err, &e->catalog));
     catalog_set_lowering(e->catalog, &AUTHORS_LOWERING);
     e->index_facts = session_facts_default;
     e->index_facts.tz_cache = e->zones;

@@ -16,6 +16,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/upgrade/upgrade.h"
+#include "exec/method/methods.h"
 #include "os/sim/simdisk.h"
 
 typedef struct Fixture {
@@ -64,7 +65,7 @@ static inline Status try_open(Fixture *f, bool create)
     tc.max_transactions = 64;
     Status st = simdisk_vfs(f->disk, &f->err, &f->vfs);
     if (st == ST_OK) {
-        st = catalog_new(&f->root, f->vfs, &f->err, &f->cat);
+        st = catalog_new(&f->root, f->vfs, &(IndexMethods){{&BTREE_METHOD}}, &f->err, &f->cat);
     }
     if (st != ST_OK) {
         return st;

@@ -1,5 +1,5 @@
 /*
- * ivf/search.c: which lists to read, and which of their rows to measure.
+ * contrib/pgvector/ivf/search.c: which lists to read, and which of their rows to measure.
  *
  * A row is a candidate if its estimate, less a margin for the error, is within the k-th least distance so far.
  * Candidates are measured from the most promising on, so the limit falls quickly.
@@ -11,7 +11,7 @@
  * An exact search reads all lists, and takes bounds in the place of estimates.
  */
 #include "base/guard.h"
-#include "ivf/ivf_int.h"
+#include "contrib/pgvector/ivf/ivf_int.h"
 
 enum { LISTS_AT_FIRST = 3, RESTARTS_MAX = 3 };
 static const float SURE_MARGIN = 3; /* in standard deviations */
@@ -41,7 +41,7 @@ typedef struct Effort {
     double more_lists; /* beyond that */
 } Effort;
 
-struct IvfSearcher {
+typedef struct IvfSearcher {
     Ctx *cx; /* this and the next two: of the call underway */
     const Ivf *x;
     const IvfSearch *search;
@@ -59,7 +59,7 @@ struct IvfSearcher {
     VEC(Candidate) counted; /* those that were measured, and count */
     MinHeap scratch;
     float query[IVF_WIDTH_MAX];
-};
+} IvfSearcher;
 
 /* The constants are fitted to the data of bench/vectors.py, and to normal data with and without clusters. */
 static Effort effort_of(IvfMetric metric, double effort)
@@ -445,7 +445,7 @@ static IvfSearcher *searcher_new(Budget *budget)
     return s;
 }
 
-Status ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, IvfSearcher **io_searcher)
+Status ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, void **io_searcher)
 {
     ASSERT(search->k > 0 && search->effort > 0);
     IvfSearcher *s = *io_searcher = *io_searcher != NULL ? *io_searcher : searcher_new(budget);
@@ -461,11 +461,9 @@ Status ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget
     return st;
 }
 
-void ivf_searcher_free(IvfSearcher *s)
+void ivf_searcher_free(void *searcher)
 {
-    if (s == NULL) {
-        return;
-    }
+    IvfSearcher *s = searcher;
     directory_release(s->directory);
     u64map_done(&s->visited);
     VEC_DONE(&s->ranking.heap);

@@ -1,15 +1,15 @@
 /*
- * ivf/ivf_int.h: what the files of the vector index share. Private.
+ * contrib/pgvector/ivf/ivf_int.h: what the files of the vector index share. Private.
  */
-#ifndef RDB_IVF_IVF_INT_H
-#define RDB_IVF_IVF_INT_H
+#ifndef RDB_CONTRIB_PGVECTOR_IVF_INT_H
+#define RDB_CONTRIB_PGVECTOR_IVF_INT_H
 
 #include <math.h>
 #include <stdatomic.h>
 
 #include "base/min_heap.h"
 #include "base/try.h"
-#include "ivf/kernels.h"
+#include "contrib/pgvector/ivf/kernels.h"
 #include "os/thread.h"
 #include "storage/object/object_cache.h"
 #include "types/extensions/pgvector/distance.h"
@@ -100,7 +100,7 @@ STATUS stored_repair_locked(Ctx *cx, const Ivf *x);
 
 /* ---- irregular.c: its parts of ivf_vacuum and ivf_copy ---- */
 
-STATUS irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
+STATUS irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IndexVacuum *how);
 STATUS irregular_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to);
 
 /* ---- directory.c ---- */

@@ -1,9 +1,9 @@
 /*
- * ivf/irregular.c: the sets of rows whose distances no code tells.
+ * contrib/pgvector/ivf/irregular.c: the sets of rows whose distances no code tells.
  *
  * Like codes, their entries belong to no transaction, and stay until a vacuum finds their rows gone.
  */
-#include "ivf/ivf_int.h"
+#include "contrib/pgvector/ivf/ivf_int.h"
 
 Status ivf_add_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid)
 {
@@ -16,7 +16,7 @@ typedef struct Pass {
     const Ivf *x; /* the one that is changed */
     IvfKind kind;
     const IvfRows *rows;
-    const IvfVacuum *how;
+    const IndexVacuum *how;
     TidMap *moved;
 } Pass;
 
@@ -58,7 +58,7 @@ static Status vacuum_batch(void *arg, const Tid *tids, size_t n)
     return ivf_unlock(p->x, remove_gone_locked(p, tids, n));
 }
 
-Status irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how)
+Status irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IndexVacuum *how)
 {
     return each_kind(x, vacuum_batch, &(Pass){.cx = cx, .x = x, .rows = rows, .how = how});
 }

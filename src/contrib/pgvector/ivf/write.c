@@ -1,5 +1,5 @@
 /*
- * ivf/write.c: inserting, and choosing the lists to rewrite.
+ * contrib/pgvector/ivf/write.c: inserting, and choosing the lists to rewrite.
  *
  * The insert that makes a list due rewrites it. After a split it also rewrites the nearest list, whose rows may now
  * belong to a new one, and the oldest list, so that those which get no inserts are cleaned too.
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/guard.h"
-#include "ivf/ivf_int.h"
+#include "contrib/pgvector/ivf/ivf_int.h"
 
 enum { CLAIM_WAIT_US = 250, CLAIM_WAITS_MAX = 4000 };
 
@@ -168,7 +168,7 @@ Status ivf_insert(Ctx *cx, const Ivf *x, const IvfRows *rows, const float *point
 
 /* ---- vacuuming ---- */
 
-static Status vacuum_list(Ctx *cx, const Ivf *x, const IvfRows *rows, List *list, const IvfVacuum *how,
+static Status vacuum_list(Ctx *cx, const Ivf *x, const IvfRows *rows, List *list, const IndexVacuum *how,
                           ListCodes *codes)
 {
     enum { SAMPLE = 16, SAMPLE_GONE = 3 };
@@ -184,7 +184,7 @@ static Status vacuum_list(Ctx *cx, const Ivf *x, const IvfRows *rows, List *list
     return needed == 0 ? rewrite_list(cx, x, rows, list, 1, &split) : ST_OK;
 }
 
-Status ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how)
+Status ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IndexVacuum *how)
 {
     ListCodes codes = {.bytes = {.budget = cx->budget}};
     Directory *d = NULL;

@@ -1,5 +1,5 @@
 /*
- * ivf/ivf.h: the vector index, an inverted file of quantised codes in a B+tree. README.md has the design.
+ * contrib/pgvector/ivf/ivf.h: the vector index, an inverted file of quantised codes in a B+tree. ../README.md has the design.
  *
  * Terms
  *   point      a value as the index sees it: floats, scaled as its metric needs, and rotated
@@ -13,13 +13,12 @@
  *
  * All functions may run side by side on one index. None may be called with a latch held.
  */
-#ifndef RDB_IVF_IVF_H
-#define RDB_IVF_IVF_H
+#ifndef RDB_CONTRIB_PGVECTOR_IVF_H
+#define RDB_CONTRIB_PGVECTOR_IVF_H
 
 #include "access/btree/btree.h"
-#include "access/copy/tid_map.h"
 #include "base/map.h"
-#include "types/func.h"
+#include "catalog/method/method.h"
 
 /* ---- points (space.c) ---- */
 
@@ -73,14 +72,8 @@ typedef struct IvfRows {
 /* Adds a row that is in the table already. Now and then it also rewrites a few lists, and may wait a second for one. */
 STATUS ivf_insert(Ctx *cx, const Ivf *x, const IvfRows *rows, const float *point, Tid tid);
 
-typedef struct IvfVacuum {
-    bool is_thorough;          /* false: only the lists where a sample finds many */
-    Status (*poll)(void *arg); /* called before each list; a failure ends the work */
-    void *arg;
-} IvfVacuum;
-
 /* Rewrites the lists that name rows which are gone. */
-STATUS ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
+STATUS ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IndexVacuum *how);
 
 /* ---- irregular rows (irregular.c, stored.c) ---- */
 
@@ -126,15 +119,13 @@ typedef struct IvfSearch {
     const double *bound; /* the k-th least distance so far, which `measure` keeps; at first the ceiling */
 } IvfSearch;
 
-typedef struct IvfSearcher IvfSearcher;
-
 /*
  * Has rows measured until the k nearest are likely among them, or the index has no more. *io_searcher is NULL at first;
  * a further call for the same query and a greater k goes on from there. The caller frees it, also after a failure.
  * Statuses: those of `measure`, and ST_END if the query is irregular, or an exact search is not possible.
  */
-STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, IvfSearcher **io_searcher);
-void ivf_searcher_free(IvfSearcher *s);
+STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, void **io_searcher);
+void ivf_searcher_free(void *searcher);
 /* Estimates the share of the rows that an exact search within this distance measures; 1 if it is not possible. */
 STATUS ivf_share_within(Ctx *cx, const Ivf *x, Str query, double ceiling, double *out_share);
 

@@ -1,0 +1,1 @@
+contrib_tests = files('test_ivf_kernels.c')

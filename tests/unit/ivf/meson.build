@@ -1,1 +1,0 @@
-ivf_tests = files('test_kernels.c')
