@@ -23,6 +23,7 @@ modules = [
 fs = import('fs')
 cc = meson.get_compiler('c')
 python = find_program('/usr/bin/python3', 'python3') # Debian's own first: others may shadow it in PATH
+extension_sources = find_program('tools/extension_sources.sh')
 
 # Options.
 

@@ -5,12 +5,11 @@
 #include "bind/bind_int.h"
 #include "bind/derive/collation.h"
 #include "bind/stored/query_text.h"
-#include "types/extensions/extension.h"
 #include "bind/json/json.h"
 #include "bind/stored/repeated.h"
 #include "bind/xml/xml.h"
-#include "types/geometry/geometry.h"
 #include "types/numeric/numeric.h"
+#include "types/ops.h"
 
 const char *bind_place_name(BindPlace place)
 {
@@ -569,16 +568,18 @@ static Status bind_json_subscript(Binder *b, Scope *s, const AstIndices *x, cons
 }
 
 /* `n` subscripts follow the value. */
-static Status bind_hstore_subscript(Binder *b, Scope *s, const AstIndices *x, uint32_t n, const Expr **out)
+static Status bind_key_subscript(Binder *b, Scope *s, Oid type, const AstIndices *x, uint32_t n, const Expr **out)
 {
-    const ValueType text = value_type_of(OID_TEXT);
+    const ValueType key = value_type_of(type_traits(type)->subscript->key);
     if (x->is_slice || n > 1) {
-        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "hstore allows only one subscript");
+        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "%s allows only one subscript", type_by_oid(type)->name);
     }
     TRY(bind_expr(b, s, x->upper, out));
     const int32_t at = expr_leftmost(*out);
-    const Status st = coerce_expr(&b->c, *out, &text, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, at, out);
-    return st == ST_NOT_FOUND ? bind_error(b, at, ST_DATATYPE_MISMATCH, "hstore subscript must have type text") : st;
+    const Status st = coerce_expr(&b->c, *out, &key, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, at, out);
+    return st != ST_NOT_FOUND ? st
+                              : bind_error(b, at, ST_DATATYPE_MISMATCH, "%s subscript must have type %s",
+                                           type_by_oid(type)->name, type_text(key.oid).s);
 }
 
 Status bind_subscripts(Binder *b, Scope *s, const Expr *base, const AstList *path, uint32_t *io_at, Subscripts *out)
@@ -588,16 +589,17 @@ Status bind_subscripts(Binder *b, Scope *s, const Expr *base, const AstList *pat
     for (; end < path->count && path->items[end]->tag == AST_INDICES; end++) {
         out->slice |= ((const AstIndices *)path->items[end])->is_slice;
     }
-    if (base->type.oid == OID_HSTORE) {
+    const TypeSubscript *own = type_traits(base->type.oid)->subscript;
+    if (own != NULL && own->key != 0) {
         const uint32_t first = *io_at;
         *io_at = end;
-        return bind_hstore_subscript(b, s, (const AstIndices *)path->items[first], end - first, &out->v[out->n++]);
+        return bind_key_subscript(b, s, base->type.oid, (const AstIndices *)path->items[first], end - first,
+                                  &out->v[out->n++]);
     }
-    const bool is_geometric = geometry_part(base->type.oid) != 0;
-    if (is_geometric && out->slice) {
+    if (own != NULL && base->type.oid != OID_JSONB && out->slice) {
         return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "slices of fixed-length arrays not implemented");
     }
-    if (type_element(base->type.oid) == 0 && base->type.oid != OID_JSONB && !is_geometric) {
+    if (type_element(base->type.oid) == 0 && own == NULL) {
         return bind_error(b, expr_leftmost(base), ST_DATATYPE_MISMATCH,
                           "cannot subscript type %s because it does not support subscripting",
                           type_text(base->type.oid).s);

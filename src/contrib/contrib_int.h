@@ -1,16 +1,22 @@
 /*
- * contrib/contrib_int.h: what the functions of language C share. Private.
+ * contrib/contrib_int.h: what the files of the module share. Private.
  */
 #ifndef RDB_CONTRIB_CONTRIB_INT_H
 #define RDB_CONTRIB_CONTRIB_INT_H
 
 #include "base/try.h"
-#include "session/routine.h"
+#include "contrib/contrib.h"
 #include "session/statement/frame_statement.h"
 
-/* Its arguments have the types that language.c lists, and none is NULL. It runs in `f`, whose arena is cx->arena. */
+/* Its arguments have the types that its Native lists, and none is NULL. It runs in `f`, whose arena is cx->arena. */
 typedef Status NativeFunction(Session *s, Frame *f, RoutineCall *call);
-NativeFunction crosstab, crosstab_hash, connectby, connectby_ordered, moddatetime, cron_job_changes;
+
+typedef struct Native {
+    const char *symbol;
+    const char *args; /* t for text, i for integer */
+    bool is_trigger;  /* otherwise it returns a set of rows */
+    NativeFunction *run;
+} Native;
 
 static inline Str native_text(const RoutineCall *call, uint32_t i)
 {

@@ -1,29 +1,15 @@
 /*
- * contrib/language.c: the language C. No library is loaded: a declaration names a row of the table here.
+ * contrib/language.c: the language C. No library is loaded: a declaration names one of an extension's `natives`.
  *
  * So such a function has all that a routine has: privileges, SET clauses, a column definition list, and a set that
  * spills to disk. A superuser may declare it again with another row type, as users of crosstab do.
  */
-#include "contrib/contrib.h"
 #include "contrib/contrib_int.h"
 
-typedef struct Native {
-    const char *symbol;
-    const char *args; /* t for text, i for integer */
-    bool is_trigger;  /* otherwise it returns a set of rows */
-    NativeFunction *run;
-} Native;
-
-static const Native NATIVES[] = {
-    {"connectby_text", "tttti", false, connectby},
-    {"connectby_text", "ttttit", false, connectby},
-    {"connectby_text_serial", "ttttti", false, connectby_ordered},
-    {"connectby_text_serial", "tttttit", false, connectby_ordered},
-    {"cron_job_changes", "", true, cron_job_changes},
-    {"crosstab", "t", false, crosstab},
-    {"crosstab", "ti", false, crosstab},
-    {"crosstab_hash", "tt", false, crosstab_hash},
-    {"moddatetime", "", true, moddatetime},
+static const Contrib *const contribs[] = {
+#define EXTENSION(name, first, blocks, parts) IF_##parts(&name##_contrib, )
+#include "types/extensions/extensions.def"
+#undef EXTENSION
 };
 
 static bool fits(const Native *native, const Routine *r)
@@ -42,13 +28,15 @@ static bool fits(const Native *native, const Routine *r)
 static Status compile(Session *s, Routine *r)
 {
     bool is_known = false;
-    for (const Native *native = NATIVES; native < NATIVES + ARRAY_LEN(NATIVES); native++) {
-        const bool has_symbol = str_eq(r->source, str_from(native->symbol));
-        if (has_symbol && fits(native, r)) {
-            r->compiled = (void *)(uintptr_t)native;
-            return ST_OK;
+    for (size_t i = 0; i < ARRAY_LEN(contribs); i++) {
+        for (const Native *native = contribs[i]->natives; native != NULL && native->symbol != NULL; native++) {
+            const bool has_symbol = str_eq(r->source, str_from(native->symbol));
+            if (has_symbol && fits(native, r)) {
+                r->compiled = (void *)(uintptr_t)native;
+                return ST_OK;
+            }
+            is_known |= has_symbol;
         }
-        is_known |= has_symbol;
     }
     return is_known
                ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this declaration of \"%s\" is not supported",

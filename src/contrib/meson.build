@@ -1,15 +1,7 @@
 contrib_sources = files(
-  'connectby.c',
-  'cron/copies.c',
-  'cron/due.c',
-  'cron/job_table.c',
-  'cron/names.c',
-  'cron/run.c',
-  'cron/scheduler.c',
-  'crosstab.c',
   'language.c',
-  'moddatetime.c',
   'table_xml.c',
   'text_rows.c',
   'ts_stat.c',
 )
+contrib_sources += files(run_command(extension_sources, 'contrib', check: true).stdout().split())

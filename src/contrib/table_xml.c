@@ -2,7 +2,6 @@
  * contrib/table_xml.c: query_to_xml, table_to_xml and cursor_to_xml, which write rows as XML in PostgreSQL's layout. The query
  * runs read-only, with the caller's privileges and snapshot.
  */
-#include "contrib/contrib.h"
 #include "contrib/contrib_int.h"
 #include "session/core.h"
 #include "types/kernels.h"

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/map.h"
-#include "contrib/contrib.h"
 #include "contrib/contrib_int.h"
 #include "session/core.h"
 #include "types/search/search.h"

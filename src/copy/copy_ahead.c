@@ -18,7 +18,7 @@
 #include "copy/copy_int.h"
 #include "os/crew.h"
 #include "types/datetime/timezone.h"
-#include "types/extensions/extension.h"
+#include "types/ops.h"
 
 enum {
     GROUP_BLOCKS = 4, /* inserting is the longer part, so more readers than this would only wait */
@@ -68,17 +68,17 @@ typedef struct CopyAhead {
 /* Types whose input neither asks the catalog nor tells the session anything. */
 static bool reads_alone(Oid type)
 {
-    static const Oid types[] = {
-        OID_BOOL,   OID_BYTEA,  OID_CHAR,    OID_NAME,   OID_INT2,   OID_INT4,      OID_INT8,        OID_OID,
-        OID_FLOAT4, OID_FLOAT8, OID_NUMERIC, OID_MONEY,  OID_TEXT,   OID_VARCHAR,   OID_BPCHAR,      OID_DATE,
-        OID_TIME,   OID_TIMETZ, OID_UUID,    OID_JSON,   OID_JSONB,  OID_TIMESTAMP, OID_TIMESTAMPTZ, OID_INTERVAL,
-        OID_INET,   OID_CIDR,   OID_BIT,     OID_VARBIT, OID_VECTOR, OID_HALFVEC,   OID_SPARSEVEC};
+    static const Oid types[] = {OID_BOOL, OID_BYTEA,   OID_CHAR,   OID_NAME,      OID_INT2,        OID_INT4,
+                                OID_INT8, OID_OID,     OID_FLOAT4, OID_FLOAT8,    OID_NUMERIC,     OID_MONEY,
+                                OID_TEXT, OID_VARCHAR, OID_BPCHAR, OID_DATE,      OID_TIME,        OID_TIMETZ,
+                                OID_UUID, OID_JSON,    OID_JSONB,  OID_TIMESTAMP, OID_TIMESTAMPTZ, OID_INTERVAL,
+                                OID_INET, OID_CIDR,    OID_BIT,    OID_VARBIT};
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (type == types[i] || type == type_array(types[i])) {
             return true;
         }
     }
-    return false;
+    return type_traits(type_element(type) != 0 ? type_element(type) : type)->parses_in_parallel;
 }
 
 uint64_t copy_ahead_first_line(const Copy *c)

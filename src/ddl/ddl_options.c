@@ -16,13 +16,11 @@
 #include "incremental/projection/projection.h"
 #include "types/array/array.h"
 
-typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_TEXT } OptionType;
-
 typedef struct OptionDef {
     const char *name;
     OptionType type;
     double min, max;
-    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns; capitals: other index methods than btree, and their classes */
+    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns; capitals: other index methods than btree, but 'K': keys */
 } OptionDef;
 
 static const OptionDef option_defs[] = {
@@ -37,10 +35,6 @@ static const OptionDef option_defs[] = {
     {"m", OPTION_INT, 2, 100, "W"},
     {"ef_construction", OPTION_INT, 4, 1000, "W"},
     {"lists", OPTION_INT, 1, 32768, "V"},
-    {"siglen", OPTION_INT, 1, 2024, "S"},
-    {"n_distinct_per_range", OPTION_REAL, -1, INT32_MAX, "L"},
-    {"false_positive_rate", OPTION_REAL, 0.0001, 0.25, "L"},
-    {"values_per_range", OPTION_INT, 8, 256, "M"},
     {"autovacuum_enabled", OPTION_BOOL, 0, 1, "rt"},
     {"user_catalog_table", OPTION_BOOL, 0, 1, "r"},
     {"history", OPTION_TEXT, 0, 0, "r"},
@@ -185,7 +179,7 @@ static bool names_bloom_column(Str name)
     return numbered && strtol(name.p + 3, &end, 10) <= CAT_INDEX_COLUMNS_MAX && end == name.p + name.len;
 }
 
-static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, Str *out_value)
+static Status check_option(Ddl *d, const AstDefElem *e, char kind, const IndexOption *known, bool reset, Str *out_value)
 {
     if (e->name_space.p != NULL) {
         if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a' || kind <= 'Z') {
@@ -200,6 +194,12 @@ static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, S
     if (kind == 'F' && names_bloom_column(e->name)) {
         TRY(ddl_option_text(d, e, out_value));
         return reset ? ST_OK : check_value(d, &(OptionDef){e->name.p, OPTION_INT, 1, 4095, "F"}, *out_value);
+    }
+    for (const IndexOption *o = known; o != NULL && o->name != NULL; o++) {
+        if (str_eq(e->name, str_from(o->name))) {
+            TRY(ddl_option_text(d, e, out_value));
+            return check_value(d, &(OptionDef){o->name, o->type, o->min, o->max, ""}, *out_value);
+        }
     }
     for (unsigned i = 0; i < ARRAY_LEN(option_defs); i++) {
         const OptionDef *o = &option_defs[i];
@@ -257,8 +257,8 @@ static Status keep_others(Ddl *d, const CatRow *row, unsigned column, const AstL
 }
 
 /* What that column becomes by SET or RESET. */
-static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char kind, const AstList *options, bool reset,
-                              HeapValue *out)
+static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char kind, const IndexOption *known,
+                              const AstList *options, bool reset, HeapValue *out)
 {
     ArrayBuilder b;
     StrView view;
@@ -273,7 +273,7 @@ static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char k
             TRY(has_oids ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "tables declared WITH OIDS are not supported") : ST_OK);
             continue;
         }
-        TRY(check_option(d, e, kind, reset, &value));
+        TRY(check_option(d, e, kind, known, reset, &value));
         for (uint32_t k = 0; !reset && k < i; k++) {
             const AstDefElem *before = AST_CAST(options->items[k], DefElem, DEF_ELEM);
             if (str_eq(e->name, before->name) && (e->name_space.p == NULL) == (before->name_space.p == NULL)) {
@@ -323,7 +323,7 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
     if ((kind == 'i' || kind == 'I') && row.values != NULL) {
         kind = index_method(cat_get_oid(&row.values[pg_class_relam]))->options;
     }
-    TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
+    TRY(changed_options(d, &row, pg_class_reloptions, kind, NULL, options, reset, &value));
     TRY(kind == 'm' ? ddl_refuse_placement_options(d, kind, options) : ST_OK);
     TRY(kind == 'r' || kind == 'm' ? ddl_set_history(d, relation, options, reset) : ST_OK);
     TRY(kind == 'm' && !tape_replays(d->v) ? set_incremental(d, relation, options, reset) : ST_OK);
@@ -343,14 +343,14 @@ STATUS ddl_set_column_options(Ddl *d, Oid relation, int16_t attnum, const AstLis
     CatRow row;
     HeapValue value = heap_null();
     TRY(find_attribute(d, relation, attnum, &row));
-    TRY(changed_options(d, &row, pg_attribute_attoptions, 'a', options, reset, &value));
+    TRY(changed_options(d, &row, pg_attribute_attoptions, 'a', NULL, options, reset, &value));
     return catalog_set_attribute(d->cx, d->v, relation, attnum, pg_attribute_attoptions, value);
 }
 
-STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, char kind, const AstList *options)
+STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, const IndexOption *known, const AstList *options)
 {
     HeapValue value = heap_null();
-    TRY(changed_options(d, &(CatRow){0}, pg_attribute_attoptions, kind, options, false, &value));
+    TRY(changed_options(d, &(CatRow){0}, pg_attribute_attoptions, 'K', known, options, false, &value));
     return catalog_set_attribute(d->cx, d->v, index, attnum, pg_attribute_attoptions, value);
 }
 

@@ -3,10 +3,8 @@
  */
 #include "base/try.h"
 #include "expr/expr_int.h"
-#include "types/jsonb/jsonb.h"
 #include "types/array/array.h"
-#include "types/extensions/hstore/hstore.h"
-#include "types/geometry/geometry.h"
+#include "types/ops.h"
 #include "types/text/collator.h"
 
 /* ---- booleans ---- */
@@ -205,14 +203,9 @@ FnKernel *expr_syntax_kernel(ExprKind kind, bool slice, Oid container)
     if (kind == EXPR_ARRAY) {
         return k_array_ctor;
     }
-    if (container == OID_JSONB) {
-        return reads ? k_jsonb_get : k_jsonb_put;
-    }
-    if (container == OID_HSTORE) {
-        return reads ? k_hstore_get : k_hstore_put;
-    }
-    if (geometry_part(container) != 0) {
-        return reads ? k_geometry_get : k_geometry_put;
+    const TypeSubscript *own = type_traits(container)->subscript;
+    if (own != NULL) {
+        return reads ? own->get : own->put;
     }
     return reads ? (slice ? k_array_slice : k_array_get) : (slice ? k_array_put_slice : k_array_put);
 }
@@ -339,16 +332,9 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
     }
     args[0] = array;
     memcpy(args + 1, subscripts, n * sizeof *args);
-    if (array->type.oid == OID_JSONB) {
-        const ValueType jsonb = value_type_of(OID_JSONB);
-        return syntax_call(b, EXPR_SUBSCRIPT, false, &jsonb, args, n + 1, location, out);
-    }
-    if (array->type.oid == OID_HSTORE) {
-        const ValueType text = value_type_of(OID_TEXT);
-        return syntax_call(b, EXPR_SUBSCRIPT, false, &text, args, n + 1, location, out);
-    }
-    if (geometry_part(array->type.oid) != 0) {
-        const ValueType part = value_type_of(geometry_part(array->type.oid));
+    const TypeSubscript *own = type_traits(array->type.oid)->subscript;
+    if (own != NULL) {
+        const ValueType part = value_type_of(own->result);
         return syntax_call(b, EXPR_SUBSCRIPT, false, &part, args, n + 1, location, out);
     }
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));

@@ -192,3 +192,35 @@ Str sys_next_expression(Str *io)
     *io = (Str){io->p + skip, io->len - skip};
     return item;
 }
+
+Status sys_open_storage(const SysRow *r, const void *argument, bool needs_index, CatRelation **out_table,
+                           StoreObject **out_object)
+{
+    const ValueType regclass = value_type_of(OID_REGCLASS);
+    CatRelation *rel = NULL;
+    Oid oid = 0;
+    if (r->fx->call->args[0].oid == OID_TEXT) {
+        TRY(type_in(r->fx, &regclass, strview_str(argument), r->fx->arena, &oid));
+    } else {
+        oid = *(const Oid *)argument;
+    }
+    Status st = catalog_relation(r->cx, r->view, oid, &rel);
+    if (st == ST_OK) {
+        const Oid table = rel->index_of != 0 ? rel->index_of : oid;
+        catalog_release(rel);
+        st = catalog_open_oid(r->cx, r->view, table, LOCK_ACCESS_SHARE, &rel);
+    }
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_TABLE ? err_set(r->cx->err, st, "could not open relation with OID %u", oid) : st;
+    }
+    *out_table = rel;
+    *out_object = rel->oid == oid && rel->table != NULL && !needs_index ? txn_table_object(rel->table) : NULL;
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        if (rel->indexes[i].oid == oid && rel->indexes[i].tree != NULL) {
+            *out_object = btree_object(rel->indexes[i].tree);
+        }
+    }
+    return *out_object != NULL ? ST_OK
+                               : err_set(r->cx->err, ST_WRONG_OBJECT_TYPE, "relation \"%s\" %s", rel->name,
+                                         needs_index ? "is not a btree index" : "has no storage");
+}

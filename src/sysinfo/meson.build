@@ -25,7 +25,6 @@ sysinfo_sources = files(
   'names.c',
   'notify.c',
   'object_address.c',
-  'page_statistics.c',
   'partition.c',
   'publication.c',
   'privilege.c',

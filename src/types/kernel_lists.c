@@ -1,5 +1,5 @@
 /*
- * types/kernel_lists.c: the kernel tables of this module, for registry_init.
+ * types/kernel_lists.c: the kernel tables of this module but those of extensions, for registry_init.
  */
 #include "types/kernels.h"
 
@@ -12,7 +12,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
     ident_kernel_list, bits_kernel_list, json_write_kernel_list, json_populate_kernel_list, normalize_kernel_list,
     ascii_kernel_list, ordered_kernel_list;
 extern const KernelList circle_kernel_list, line_kernel_list, path_kernel_list;
-extern const KernelList sample_kernel_list;
+extern const KernelList extension_kernel_list, sample_kernel_list;
 extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
@@ -25,9 +25,6 @@ extern const KernelList jsonb_access_kernel_list, jsonb_change_kernel_list, json
     jsonb_path_kernel_list, jsonb_text_kernel_list;
 extern const KernelList range_access_kernel_list, range_algebra_kernel_list, range_order_kernel_list,
     range_predicate_kernel_list;
-extern const KernelList cube_kernel_list, earthdistance_kernel_list, intarray_kernel_list;
-extern const KernelList embedding_kernel_list, metric_kernel_list;
-extern const KernelList citext_kernel_list, extension_kernel_list, fuzzystrmatch_kernel_list, hstore_kernel_list, ltree_kernel_list, ltree_path_kernel_list, pg_trgm_kernel_list, pgcrypto_armor_kernel_list, pgcrypto_cipher_kernel_list, pgcrypto_kernel_list, pgcrypto_password_kernel_list, pgcrypto_pgp_read_kernel_list, pgcrypto_pgp_write_kernel_list, unaccent_kernel_list, uuid_ossp_kernel_list;
 
 /* clang-format off */
 const KernelList *const kernel_lists[] = {
@@ -107,26 +104,7 @@ const KernelList *const kernel_lists[] = {
     &ascii_kernel_list,
     &ordered_kernel_list,
     &transition_kernel_list,
-    &citext_kernel_list,
-    &cube_kernel_list,
-    &embedding_kernel_list,
-    &metric_kernel_list,
-    &earthdistance_kernel_list,
-    &intarray_kernel_list,
     &extension_kernel_list,
-    &fuzzystrmatch_kernel_list,
-    &hstore_kernel_list,
-    &ltree_kernel_list,
-    &ltree_path_kernel_list,
-    &pg_trgm_kernel_list,
-    &pgcrypto_armor_kernel_list,
-    &pgcrypto_cipher_kernel_list,
-    &pgcrypto_kernel_list,
-    &pgcrypto_password_kernel_list,
-    &pgcrypto_pgp_read_kernel_list,
-    &pgcrypto_pgp_write_kernel_list,
-    &unaccent_kernel_list,
-    &uuid_ossp_kernel_list,
     NULL,
 };
 /* clang-format on */

@@ -51,3 +51,10 @@ const TypeOps *type_ops(Oid oid)
     default: return oid_is_of_extension(oid) ? extension_type_ops(oid) : NULL;
     }
 }
+
+const TypeOps *type_traits(Oid oid)
+{
+    static const TypeOps none;
+    const TypeOps *ops = type_ops(oid);
+    return ops != NULL ? ops : &none;
+}

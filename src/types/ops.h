@@ -7,6 +7,13 @@
 
 #include "types/io.h"
 
+/* value[subscript], for a type that is no array. */
+typedef struct TypeSubscript {
+    Oid key; /* the type of its only subscript; 0 = the binder has a rule for the type */
+    Oid result;
+    FnKernel *get, *put; /* of (value, subscripts...) and (value, new part, subscripts...); any may be null */
+} TypeSubscript;
+
 /* The contracts are those of type_in, type_compare, type_hash and type_key in func.h. */
 typedef struct TypeOps {
     TypeInFn *in, *recv;
@@ -18,9 +25,14 @@ typedef struct TypeOps {
     /* Both or none. The first is type_typmod_in; the second makes values fit the typmod of the call's result. */
     Status (*read_modifier)(const TypeRow *row, const int32_t *mods, unsigned n, Error *err, int32_t *out_typmod);
     FnKernel *apply_modifier;
+    const TypeSubscript *subscript; /* NULL = none */
+    TypeOutFn *to_json;             /* NULL = as json_put_value decides, for most types a string */
+    bool parses_in_parallel;        /* `in` neither asks the catalog nor tells the session anything */
+    bool is_float_vector;           /* so its sums depend on the order of the rows */
 } TypeOps;
 
-const TypeOps *type_ops(Oid oid); /* NULL = none */
+const TypeOps *type_ops(Oid oid);    /* NULL = none */
+const TypeOps *type_traits(Oid oid); /* the same, with an empty one in place of NULL */
 /* If the type or its element has read_modifier, adds "(typmod)" to its name at the end of `name`, before any "[]". */
 void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name);
 

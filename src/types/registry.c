@@ -146,7 +146,7 @@ static const void *row_by_oid(const void *rows, uint32_t count, size_t bytes, Oi
 #define ROW_BY_OID(table, list, oid)                                                                                   \
     (LIKELY((oid) < OID_EXTENSION_FIRST)                                                                               \
          ? row_by_oid(table##_rows, table##_row_count, sizeof *table##_rows, oid)                                      \
-         : row_by_oid(extension_of(oid)->list, extension_of(oid)->n_##list, sizeof *table##_rows, oid))
+         : row_by_oid(extension_of(oid)->list, extension_of(oid)->n_##list, sizeof *extension_of(oid)->list, oid))
 
 /* What all of users' ranges have in common, and their multiranges. */
 #define RANGE_ROW(prefix, type_kind)                                                                                   \
@@ -221,6 +221,11 @@ const AggRow *agg_row(Oid fn)
 const OpclassRow *opclass_by_oid(Oid oid)
 {
     return ROW_BY_OID(opclass, classes, oid);
+}
+
+const ExtensionClass *extension_class(Oid opclass)
+{
+    return oid_is_of_extension(opclass) ? (const ExtensionClass *)opclass_by_oid(opclass) : NULL;
 }
 
 const CollationRow *collation_by_oid(Oid oid)
@@ -349,15 +354,15 @@ bool opclass_orders(const OpclassRow *opclass, Oid type)
 bool opclass_orders_bytes(Oid opclass)
 {
     enum { TEXT_PATTERN_OPS = 4217, BPCHAR_PATTERN_OPS = 4219 };
-    return (opclass >= TEXT_PATTERN_OPS && opclass <= BPCHAR_PATTERN_OPS) || opclass == OID_CITEXT_PATTERN_OPS;
+    const ExtensionClass *own = extension_class(opclass);
+    return own != NULL ? own->orders_bytes : opclass >= TEXT_PATTERN_OPS && opclass <= BPCHAR_PATTERN_OPS;
 }
 
 const OpclassRow *opclass_default(Oid type, Oid method)
 {
     const Extension *x = extension_of(type);
-    const OpclassRow *rows = x->n_types > 0 ? x->classes : opclass_rows;
     for (uint32_t i = 0; i < (x->n_types > 0 ? x->n_classes : opclass_row_count); i++) {
-        const OpclassRow *row = &rows[i];
+        const OpclassRow *row = x->n_types > 0 ? &x->classes[i].row : &opclass_rows[i];
         if (row->type == type && row->method == method && row->is_default) {
             return row;
         }
@@ -532,11 +537,19 @@ const KernelDef *registry_kernel_named(const Registry *r, const char *src)
     return *src_slot(r, src);
 }
 
+/* The kernels of this module are extension_count + 1 groups of lists, the built-in ones first. A group may be NULL. */
+static const KernelList *const *kernel_group(uint32_t i)
+{
+    return i == 0 ? kernel_lists : extensions[i - 1]->kernels;
+}
+
 bool registry_kernel_is_added(const Registry *r, const KernelDef *def)
 {
-    for (const KernelList *const *list = kernel_lists; *list != NULL; list++) {
-        if ((uintptr_t)def - (uintptr_t)(*list)->defs < (*list)->n * sizeof *def) {
-            return false;
+    for (uint32_t i = 0; i <= extension_count; i++) {
+        for (const KernelList *const *list = kernel_group(i); list != NULL && *list != NULL; list++) {
+            if ((uintptr_t)def - (uintptr_t)(*list)->defs < (*list)->n * sizeof *def) {
+                return false;
+            }
         }
     }
     return def->src != NULL && registry_kernel_named(r, def->src) == def;
@@ -551,11 +564,13 @@ Status registry_init(Registry *r, Budget *budget, Error *err)
         registry_done(r);
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    for (const KernelList *const *list = kernel_lists; *list != NULL; list++) {
-        Status st = registry_enter_kernels(r, (*list)->defs, (*list)->n, err);
-        if (st != ST_OK) {
-            registry_done(r);
-            return st;
+    for (uint32_t i = 0; i <= extension_count; i++) {
+        for (const KernelList *const *list = kernel_group(i); list != NULL && *list != NULL; list++) {
+            Status st = registry_enter_kernels(r, (*list)->defs, (*list)->n, err);
+            if (st != ST_OK) {
+                registry_done(r);
+                return st;
+            }
         }
     }
     resolve_functions(r, false);

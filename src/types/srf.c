@@ -459,21 +459,20 @@ uint32_t srf_columns(const FnCall *call, ValueType *out_types, Str *out_names, u
 
 const SrfDef *srf_find(const Registry *r, Oid fn)
 {
-    if (oid_is_of_extension(fn)) {
-        for (uint32_t i = 0; i < r->n_extension_srfs; i++) {
-            if (r->extension_srfs[i]->fn == fn) {
-                return r->extension_srfs[i];
-            }
+    const Extension *x = oid_is_of_extension(fn) ? extension_of(fn) : NULL;
+    for (uint32_t i = 0; x != NULL && i < r->n_extension_srfs; i++) {
+        if (r->extension_srfs[i]->fn == fn) {
+            return r->extension_srfs[i];
         }
-        return extension_srf(fn);
     }
-    const FnRow *row = fn_by_oid(fn);
+    const FnRow *row = x == NULL ? fn_by_oid(fn) : NULL;
     if (row != NULL && r->fn_srfs[row - fn_rows] != NULL) {
         return r->fn_srfs[row - fn_rows];
     }
-    for (size_t i = 0; i < ARRAY_LEN(srf_defs); i++) {
-        if (srf_defs[i].fn == fn) {
-            return &srf_defs[i];
+    const SrfDef *defs = x != NULL ? x->srfs : srf_defs;
+    for (size_t i = 0; i < (x != NULL ? x->n_srfs : ARRAY_LEN(srf_defs)); i++) {
+        if (defs[i].fn == fn) {
+            return &defs[i];
         }
     }
     return NULL;

@@ -3,7 +3,7 @@
  * function. The arguments follow, each but the last with a byte for its length; a bytea is taken as it is.
  */
 #include "types/extensions/extension.h"
-#include "types/extensions/trigram/trigram.h"
+#include "types/extensions/pg_trgm/trigram.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -64,7 +64,7 @@ static void call(FnCtx *fx, const Registry *registry, const FnRow *fn, Str input
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const Extension *x = size >= 2 ? extensions[data[0] % EXTENSION_COUNT] : NULL;
+    const Extension *x = size >= 2 ? extensions[data[0] % extension_count] : NULL;
     if (x == NULL || data[1] >= x->n_functions || !is_fuzzed(&x->functions[data[1]])) {
         return 0;
     }

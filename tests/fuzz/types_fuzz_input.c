@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "types/extensions/extension.h"
+#include "types/extensions/hstore/hstore.h"
+#include "types/extensions/ltree/ltree.h"
+#include "types/extensions/pgvector/embedding.h"
 #include "types/func.h"
 #include "types/jsonb/path.h"
 #include "types/geometry/geometry.h"
@@ -13,6 +15,8 @@
 #include "types/range/range.h"
 #include "types/search/search.h"
 #include "types/snapshot.h"
+
+enum { OID_CITEXT = EXTENSION_OID(EXTENSION_citext, BLOCK_TYPES, 0) };
 
 static const Oid types[] = {
     OID_MONEY,       OID_MACADDR,   OID_MACADDR8,       OID_POINT,        OID_BOX,           OID_BOOL,

@@ -6,8 +6,7 @@
  */
 #include "bind/modify/modify_int.h"
 #include "catalog/objects/record_domain.h"
-#include "types/extensions/extension.h"
-#include "types/geometry/geometry.h"
+#include "types/ops.h"
 
 /* One assignment, from the column down to the part. */
 typedef struct Descent {
@@ -72,11 +71,9 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
     TRY(b->notes != NULL ? note_subscripts(b, steps, &place) : ST_OK);
     part.domain = type_is_composite_or_array(type) ? type->domain : 0;
     TRY(catalog_below_domains(b->cx, b->c.view, part.domain, &part.domain));
-    if (geometry_part(type->oid) != 0) {
-        part = value_type_of(geometry_part(type->oid));
-    } else if (type->oid == OID_HSTORE) {
-        part = value_type_of(OID_TEXT);
-    } else if (!place.slice && type->oid != OID_JSONB) {
+    if (type_traits(type->oid)->subscript != NULL) {
+        part = value_type_of(type_traits(type->oid)->subscript->result);
+    } else if (!place.slice) {
         TRY(bind_value_type(b, type_element(type->oid), type->typmod, &part));
         TRY(type_is_composite_or_array(type) ? bind_counterpart(b, type, &part.domain) : ST_OK);
     }

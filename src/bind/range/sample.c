@@ -1,5 +1,5 @@
 /*
- * bind/range/sample.c: see sample.h. The whole table is read, also for the methods SYSTEM and system_rows.
+ * bind/range/sample.c: see sample.h. The whole table is read, whatever the method.
  */
 #include "bind/range/sample.h"
 
@@ -8,14 +8,20 @@
 #include "catalog/upgrade/features.h"
 #include "types/extensions/extension.h"
 
-typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, SYSTEM_ROWS } Method;
+typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, BY_COUNT } Method;
 
-Status sample_method_schema(Binder *b, Str method, CatObject *out_schema)
+Oid sample_handler(Str method)
+{
+    const FnRow *fn = fn_by_oid(extension_function_named(method.p));
+    return fn != NULL && fn->rettype == OID_TSM_HANDLER ? fn->oid : 0;
+}
+
+Status sample_method_schema(Binder *b, Oid function, CatObject *out_schema)
 {
     const FnRow *handler = NULL;
     *out_schema = (CatObject){0};
-    if (b->c.view != NULL && str_eq(method, STR_LIT("system_rows"))) {
-        TRY(catalog_routine(b->cx, b->c.view, OID_SYSTEM_ROWS, &handler));
+    if (b->c.view != NULL && function != 0) {
+        TRY(catalog_routine(b->cx, b->c.view, function, &handler));
     }
     return handler != NULL ? catalog_object(b->cx, b->c.view, CAT_SCHEMA, user_fn(handler)->schema, out_schema) : ST_OK;
 }
@@ -26,13 +32,14 @@ static Status read_method(Binder *b, const AstTableSample *sample, Method *out)
     const AstNames *method = &sample->method;
     const Str name = method->items[method->count - 1],
               schema = method->count > 1 ? method->items[method->count - 2] : (Str){0};
+    const Oid handler = sample_handler(name);
     CatObject of_extension;
-    TRY(sample_method_schema(b, name, &of_extension));
+    TRY(sample_method_schema(b, handler, &of_extension));
     const char *home = of_extension.oid != 0 ? of_extension.name : "pg_catalog";
-    *out = str_eq(name, STR_LIT("system"))                                                    ? SYSTEM
-           : str_eq(name, STR_LIT("bernoulli"))                                               ? BERNOULLI
-           : str_eq(name, STR_LIT("system_rows")) && (of_extension.oid != 0 || b->stored > 0) ? SYSTEM_ROWS
-                                                                                              : NO_METHOD;
+    *out = str_eq(name, STR_LIT("system"))                            ? SYSTEM
+           : str_eq(name, STR_LIT("bernoulli"))                       ? BERNOULLI
+           : handler != 0 && (of_extension.oid != 0 || b->stored > 0) ? BY_COUNT
+                                                                      : NO_METHOD;
     if (*out == NO_METHOD || (b->stored == 0 && schema.p != NULL && !str_eq(schema, str_from(home)))) {
         return bind_error(b, sample->node.location, ST_UNDEFINED_OBJECT, "tablesample method %s does not exist",
                           name.p);
@@ -107,15 +114,15 @@ Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem 
                           "TABLESAMPLE clause can only be applied to tables and materialized views");
     }
     TRY(read_method(b, sample, &method));
-    if (method == SYSTEM_ROWS && sample->repeatable != NULL) {
+    if (method == BY_COUNT && sample->repeatable != NULL) {
         return bind_error(b, sample->node.location, ST_FEATURE_NOT_SUPPORTED,
-                          "tablesample method system_rows does not support REPEATABLE");
+                          "tablesample method %s does not support REPEATABLE",
+                          sample->method.items[sample->method.count - 1].p);
     }
     TRY(b->stored == 0 && b->c.view != NULL
             ? feature_require(b->c.view->catalog, FEATURE_TABLESAMPLE, "TABLESAMPLE", b->cx->err)
             : ST_OK);
-    TRY(bind_once(b, s, sample->args.items[0], method == SYSTEM_ROWS ? OID_INT8 : OID_FLOAT4, "TABLESAMPLE",
-                  &args[SIZE]));
+    TRY(bind_once(b, s, sample->args.items[0], method == BY_COUNT ? OID_INT8 : OID_FLOAT4, "TABLESAMPLE", &args[SIZE]));
     TRY(bind_once(b, s, sample->repeatable, OID_FLOAT8, "REPEATABLE", &args[SEED]));
     if (b->notes != NULL) {
         return note_sample(b, sample, args[SIZE], args[SEED]);
@@ -124,7 +131,7 @@ Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem 
     TRY(scope_system_column(b, s, item, "tableoid", -1, &args[TABLE], &found));
     TRY(scope_system_column(b, s, item, "ctid", -1, &args[ADDRESS], &found));
     b->uses.n = n_uses; /* The statement does not see these columns, so it needs no privilege on them. */
-    if (method == SYSTEM_ROWS) {
+    if (method == BY_COUNT) {
         return take_lowest(b, args, io_rows);
     }
     TRY(expr_const_bool(&b->c.b, method == SYSTEM, &args[BY_PAGE]));

@@ -129,9 +129,9 @@ Status extension_names(Ctx *cx, const char *directory, NameList *out)
 {
     NameList files = {0};
     TRY(directory != NULL ? extension_list_files(cx, directory, "", ".control", &files) : ST_OK);
-    NameList all = {ARENA_ARRAY(cx->arena, const char *, EXTENSION_COUNT + files.n), 0};
+    NameList all = {ARENA_ARRAY(cx->arena, const char *, extension_count + files.n), 0};
     TRY(all.v != NULL ? ST_OK : ctx_nomem(cx, files.n * sizeof *all.v));
-    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+    for (size_t i = 0; i < extension_count; i++) {
         all.v[all.n++] = extensions[i]->name;
     }
     for (uint32_t i = 0; i < files.n; i++) {

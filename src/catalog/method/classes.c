@@ -6,7 +6,6 @@
 #include "base/try.h"
 #include "catalog/method/vectors.h"
 #include "catalog/method/family.h"
-#include "types/extensions/index_classes.h"
 
 /* ---- code ---- */
 
@@ -15,24 +14,14 @@ typedef struct NamedClass {
     const IndexClass *class;
 } NamedClass;
 
-/* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, bloom, btree_gin and btree_gist. */
+/* Every other class of a type with an order is INDEX_CLASS_SCALAR, unless its extension has code for it. */
 static const NamedClass classes[] = {
     {"gin", "array_ops", &INDEX_CLASS_ARRAY},
-    {"gin", "gin__int_ops", &INDEX_CLASS_INTARRAY},
-    {"gin", "gin_hstore_ops", &INDEX_CLASS_JSONB},
-    {"gin", "gin_trgm_ops", &INDEX_CLASS_TRIGRAM},
     {"gin", "jsonb_ops", &INDEX_CLASS_JSONB},
     {"gin", "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
     {"gin", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
     {"gist", "box_ops", &INDEX_CLASS_BOX},
     {"gist", "circle_ops", &INDEX_CLASS_BOX},
-    {"gist", "gist__int_ops", &INDEX_CLASS_INTARRAY},
-    {"gist", "gist__intbig_ops", &INDEX_CLASS_INTARRAY},
-    {"gist", "gist__ltree_ops", &INDEX_CLASS_LTREE_ARRAY},
-    {"gist", "gist_cube_ops", &INDEX_CLASS_CUBE},
-    {"gist", "gist_hstore_ops", &INDEX_CLASS_JSONB},
-    {"gist", "gist_ltree_ops", &INDEX_CLASS_LTREE},
-    {"gist", "gist_trgm_ops", &INDEX_CLASS_TRIGRAM},
     {"gist", "inet_ops", &INDEX_CLASS_INET},
     {"gist", "multirange_ops", &INDEX_CLASS_RANGE},
     {"gist", "point_ops", &INDEX_CLASS_POINT},
@@ -55,7 +44,11 @@ static const NamedClass classes[] = {
 const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
 {
     const IndexMethod *method = index_method(opclass->method);
+    const ExtensionClass *own = extension_class(opclass->oid);
     ASSERT(opclass->method != METHOD_BTREE);
+    if (own != NULL && own->code != NULL) {
+        return own->code;
+    }
     if (method != NULL && method->is_vector) {
         return vector_class(opclass->name);
     }

@@ -6,7 +6,8 @@
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "types/array/array.h"
-#include "types/extensions/extension.h"
+#include "types/extensions/bloom/bloom.h"
+#include "types/extensions/pgvector/embedding.h"
 
 /* clang-format off */
 static const IndexMethod methods[] = {

@@ -6,7 +6,7 @@
 #include "base/guard.h"
 #include "base/try.h"
 #include "txn/rival.h"
-#include "types/extensions/extension.h"
+#include "types/extensions/pgvector/embedding.h"
 
 enum { BIT_DIMENSIONS_MAX = 64000, ARENA_BYTES = 4 * PAGE_BYTES };
 

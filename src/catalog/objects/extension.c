@@ -193,8 +193,9 @@ static Status add_method(const Members *m, const IndexMethod *method)
     return insert(m, CAT_pg_am, row, "access method", method->name);
 }
 
-static Status add_class(const Members *m, const OpclassRow *c)
+static Status add_class(const Members *m, const ExtensionClass *own)
 {
+    const OpclassRow *c = &own->row;
     const HeapValue family[] = {
         [pg_opfamily_oid] = cat_oid(c->family),      [pg_opfamily_opfmethod] = cat_oid(c->method),
         [pg_opfamily_opfname] = cat_text(c->name),   [pg_opfamily_opfnamespace] = cat_oid(m->schema),

@@ -29,8 +29,7 @@ bool search_next_option(Str *io_options, SearchOption *out_option)
 Status search_read_dictionary(Oid template, Str options, Error *err, TsDictionary *out_dictionary)
 {
     SearchOption option;
-    if (template != OID_TS_SIMPLE_TEMPLATE && template != OID_TS_SNOWBALL_TEMPLATE &&
-        template != OID_UNACCENT_TEMPLATE) {
+    if (template != OID_TS_SIMPLE_TEMPLATE && template != OID_TS_SNOWBALL_TEMPLATE && !oid_is_of_extension(template)) {
         const Status st =
             err_set(err, ST_FEATURE_NOT_SUPPORTED, "dictionaries that are read from files are not supported");
         err_hint(err, "The templates simple, snowball and unaccent work.");
@@ -43,7 +42,7 @@ Status search_read_dictionary(Oid template, Str options, Error *err, TsDictionar
     if (template == OID_TS_SNOWBALL_TEMPLATE && out_dictionary->stemmer == NULL) {
         return err_set(err, ST_INVALID_PARAMETER_VALUE, "missing Language parameter");
     }
-    return template != OID_UNACCENT_TEMPLATE || out_dictionary->removes_accents
+    return !oid_is_of_extension(template) || out_dictionary->filtering != NULL
                ? ST_OK
                : err_set(err, ST_INVALID_PARAMETER_VALUE, "missing Rules parameter");
 }
@@ -86,9 +85,8 @@ static STATUS load_config(Ctx *cx, CatView *v, Arena *arena, const HeapValue *oi
 
 static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **out)
 {
-    const HeapValue name = cat_text(extensions[EXTENSION_STEMMERS_18]->name);
     CatRowSet configs, dictionaries;
-    CatRow stemmers;
+    CatRow stemmers = {0};
     TRY(cat_find(cx, v, pg_ts_config_oid_index, NULL, 0, &configs));
     TRY(cat_find(cx, v, pg_ts_dict_oid_index, NULL, 0, &dictionaries));
     TsLookup *lookup = ARENA_NEW(arena, TsLookup);
@@ -97,7 +95,12 @@ static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **ou
     if (lookup == NULL || own_configs == NULL || own_dictionaries == NULL) {
         return ctx_nomem(cx, configs.n * sizeof *own_configs);
     }
-    TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &stemmers));
+    for (uint32_t i = 0; i < extension_count && stemmers.values == NULL; i++) {
+        if (extensions[i]->stems_as_18) {
+            const HeapValue name = cat_text(extensions[i]->name);
+            TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &stemmers));
+        }
+    }
     *lookup = (TsLookup){
         .configs = own_configs, .dictionaries = {own_dictionaries, 0}, .stems_as_18 = stemmers.values != NULL};
     for (uint32_t i = 0; i < configs.n; i++) {

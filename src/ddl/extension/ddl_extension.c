@@ -48,7 +48,8 @@ static Status must_own(Ddl *d, const HeapValue *row)
 static Status drop(Ddl *d, const HeapValue *values)
 {
     CatRow row;
-    if (extension_named(cat_get_str(&values[pg_extension_extname])) != extensions[EXTENSION_STEMMERS_18]) {
+    const Extension *x = extension_named(cat_get_str(&values[pg_extension_extname]));
+    if (x == NULL || !x->stems_as_18) {
         return ST_OK;
     }
     TRY(object_row(d, &EXTENSION_CLASS, cat_get_oid(&values[pg_extension_oid]), &row));

@@ -23,8 +23,8 @@ STATUS ddl_set_key_statistics(Ddl *d, const CatRelation *index, const AstAlterTa
 
 /* ---- ddl_options.c ---- */
 
-/* For a key of an index; `kind` names the options that its operator class has. */
-STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, char kind, const AstList *options);
+/* For a key of an index; `known` are the options that its operator class has. */
+STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, const IndexOption *known, const AstList *options);
 
 /* ---- ddl_index.c ---- */
 

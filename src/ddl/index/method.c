@@ -111,24 +111,22 @@ Status ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key,
                           opclass.name, text);
 }
 
-/* The kind of its options in ddl_options.c; '\0': it has none. */
-static char options_of_class(const CatOpclass *opclass)
+/* NULL: it has none. */
+static const IndexOption *options_of_class(const CatOpclass *opclass)
 {
-    static const struct {
-        const char *method, *ending;
-        char kind;
-    } kinds[] = {{"gist", "tsvector_ops", 'S'}, {"gist", "_trgm_ops", 'S'},  {"gist", "_hstore_ops", 'S'},
-                 {"gist", "_ltree_ops", 'S'},   {"brin", "_bloom_ops", 'L'}, {"brin", "_minmax_multi_ops", 'M'},
-                 {"gist", "_intbig_ops", 'S'}};
-    const size_t len = strlen(opclass->name);
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        const size_t ending = strlen(kinds[i].ending);
-        if (strcmp(index_method(opclass->method)->name, kinds[i].method) == 0 && len >= ending &&
-            strcmp(opclass->name + len - ending, kinds[i].ending) == 0) {
-            return kinds[i].kind;
-        }
+    static const IndexOption of_bloom[] = {
+        {"n_distinct_per_range", OPTION_REAL, -1, INT32_MAX}, {"false_positive_rate", OPTION_REAL, 0.0001, 0.25}, {0}};
+    static const IndexOption of_minmax[] = {{"values_per_range", OPTION_INT, 8, 256}, {0}};
+    const ExtensionClass *own = extension_class(opclass->oid);
+    if (own != NULL) {
+        return own->options;
     }
-    return '\0';
+    if (strcmp(opclass->name, "tsvector_ops") == 0 && strcmp(index_method(opclass->method)->name, "gist") == 0) {
+        return SIGNATURE_OPTIONS;
+    }
+    return strstr(opclass->name, "_bloom_ops") != NULL          ? of_bloom
+           : strstr(opclass->name, "_minmax_multi_ops") != NULL ? of_minmax
+                                                                : NULL;
 }
 
 Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
@@ -142,10 +140,11 @@ Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
         }
         TRY(ddl_again(d, table, &rel));
         TRY(catalog_opclass(d->cx, d->v, catalog_index_of(rel, index)->columns[i].opclass, &opclass));
-        const char kind = options_of_class(&opclass);
-        TRY(kind != '\0'
-                ? ddl_set_key_options(d, index, (int16_t)(i + 1), kind, options)
-                : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name));
+        const IndexOption *known = options_of_class(&opclass);
+        if (known == NULL) {
+            return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name);
+        }
+        TRY(ddl_set_key_options(d, index, (int16_t)(i + 1), known, options));
     }
     return ST_OK;
 }

@@ -305,7 +305,7 @@ static Status merge_options(Ddl *d, Oid template, Str stored, const AstList *giv
     SearchOption option;
     TsDictionary unused = {0};
     const bool is_known =
-        template == OID_TS_SIMPLE_TEMPLATE || template == OID_TS_SNOWBALL_TEMPLATE || template == OID_UNACCENT_TEMPLATE;
+        template == OID_TS_SIMPLE_TEMPLATE || template == OID_TS_SNOWBALL_TEMPLATE || oid_is_of_extension(template);
     while (search_next_option(&stored, &option)) {
         TRY(is_given(given, 0, option.name) ? ST_OK : append_option(d, option, &text));
     }

@@ -8,8 +8,7 @@
 #include "catalog/method/vectors.h"
 #include "exec/method/key_search.h"
 #include "exec/nearest/nearest.h"
-#include "types/extensions/extension.h"
-#include "types/extensions/index_classes.h"
+#include "types/extensions/pgvector/embedding.h"
 
 static Status measure_rows(void *arg, const Tid *tids, size_t n)
 {
@@ -59,12 +58,11 @@ static Status add_similar(Measured *m, double threshold)
 {
     enum { SEARCH_BYTES = 128 * 1024 };
     Exec *e = m->op->exec;
-    SessionFacts facts = *e->env->facts;
     KeySearch search;
     Arena arena;
-    facts.trigram_thresholds[m->plan->strategy] = threshold;
     arena_init(&arena, &e->budget, SEARCH_BYTES);
-    key_search_begin(&search, e->cx, &arena, &facts, m->index);
+    key_search_begin(&search, e->cx, &arena, e->env->facts, m->index);
+    search.class_search.least_similarity = threshold;
     Status st = key_search_add(&search, m->plan->column, m->plan->strategy, false,
                                &m->plan->bounds[NEAREST_QUERY]->type, m->query);
     if (st == ST_OK) {
@@ -94,6 +92,6 @@ Status nearest_search(Measured *m)
     if (index_is_vector(m->index)) {
         return search_vectors(m);
     }
-    return m->index->sections->classes[m->plan->column] == &INDEX_CLASS_TRIGRAM ? search_texts(m)
+    return m->index->sections->classes[m->plan->column]->least_distance == NULL ? search_texts(m)
                                                                                 : nearest_by_key_ranges(m);
 }

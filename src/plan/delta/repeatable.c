@@ -6,7 +6,7 @@
 #include "plan/delta/delta.h"
 #include "plan/equal_values.h"
 #include "types/agg/agg.h"
-#include "types/extensions/pgvector/embedding.h"
+#include "types/ops.h"
 
 /* Where equal values may look different, the order of rows decides which of them is shown. */
 static bool columns_repeat(const LogicalColumns *columns, uint32_t n)
@@ -64,7 +64,7 @@ static bool aggregate_repeats(const Expr *e)
         return false;
     }
     if (agg_kind(fn) == AGG_KIND_SUM || agg_kind(fn) == AGG_KIND_AVG) {
-        return e->type.phys != P_F32 && e->type.phys != P_F64 && !type_is_embedding(e->type.oid) &&
+        return e->type.phys != P_F32 && e->type.phys != P_F64 && !type_traits(e->type.oid)->is_float_vector &&
                (!e->u.aggregate->distinct || equal_values_are_same(&e->args[0]->type));
     }
     const bool is_extreme = e->u.aggregate->agg != NULL && e->u.aggregate->agg->sort_operator != 0;

@@ -7,7 +7,7 @@
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "types/agg/agg.h"
-#include "types/extensions/pgvector/embedding.h"
+#include "types/ops.h"
 
 typedef struct Shaper {
     const ExprBuilder *b;
@@ -177,7 +177,7 @@ static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggre
     if (a->norder > 0) {
         return obstacle(s, "ORDER BY in an aggregate");
     }
-    if (type_is_embedding(a->fn->rettype)) {
+    if (type_traits(a->fn->rettype)->is_float_vector) {
         return obstacle(s, "a sum or average of vectors");
     }
     switch (agg_kind(a->fn)) {

@@ -6,6 +6,7 @@
 #include "types/agg/agg_batch.h"
 #include "base/try.h"
 #include "types/agg/agg_int.h"
+#include "types/extensions/extension.h"
 #include "types/user_fn.h"
 #include "types/io.h"
 #include "types/text/collator.h"
@@ -416,7 +417,8 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
     } else if (row != NULL && row->kind == 'o' && nargs >= 1) {
         def = agg_ordered_find(fn->name, &c);
     } else if (def == NULL && nargs >= 1 && row != NULL && row->kind == 'n') {
-        def = agg_embedding_find(fn->name, &c);
+        const Extension *x = extension_of(fn->oid);
+        def = x->find_aggregate != NULL ? x->find_aggregate(fn->name) : NULL;
         def = def != NULL ? def : agg_sum_find(fn->name, &c);
         def = def != NULL ? def : agg_list_find(fn->name, &c);
         def = def != NULL ? def : agg_json_find(fn->name);

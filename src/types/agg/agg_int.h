@@ -79,7 +79,6 @@ const AggDef *agg_ordered_find(const char *name, AggCall *c); /* of ordered sets
 const AggDef *agg_user_find(AggCall *c);                      /* of a UserFn: agg_user.c */
 const AggDef *agg_json_find(const char *name);                /* agg_json.c */
 const AggDef *agg_range_find(const char *name);               /* agg_range.c */
-const AggDef *agg_embedding_find(const char *name, const AggCall *c); /* agg_embedding.c */
 const AggDef *agg_pair_find(const char *name);                /* of two numbers: agg_pair.c */
 
 /* agg_finalize_groups for the first groups, as long as their results are integer sums as they stand. Returns how many were. */

@@ -1,16 +1,20 @@
 /*
  * types/extensions/declare.h: how an extension's file lists its objects. Private.
  *
- * The file defines THIS as its ExtensionNo. The first argument of a row is the object's number among those of its kind
+ * The file defines THIS as EXTENSION_name. The first argument of a row is the object's number among those of its kind
  * in the extension; it makes the OID, and other rows refer to the object by it.
  */
 #ifndef RDB_TYPES_EXTENSIONS_DECLARE_H
 #define RDB_TYPES_EXTENSIONS_DECLARE_H
 
+#include "pg_text/labels.h"
 #include "types/extensions/extension.h"
+#include "types/kernels.h"
 
 /* In the initialiser of an Extension: the static array of the member's name, and its length. */
 #define LIST(member) .member = (member), .n_##member = ARRAY_LEN(member)
+#define KERNELS(...) .kernels = ((const KernelList *const[]){__VA_ARGS__, NULL}) /* addresses of KERNEL_LISTs */
+#define TYPE_OPS(...) .type_ops = ((const TypeOps *const[]){__VA_ARGS__})        /* one for each TYPE */
 
 /* ---- types ---- */
 
@@ -32,7 +36,7 @@
 
 /* ---- functions ---- */
 
-#define FUNCTION_OID(n) EXTENSION_OID(THIS, BLOCK_FUNCTIONS + (n))
+#define FUNCTION_OID(n) EXTENSION_OID(THIS, BLOCK_FUNCTIONS, n)
 #define ARGS(...) .args = (const Oid[]){__VA_ARGS__}, .nargs = sizeof((Oid[]){__VA_ARGS__}) / sizeof(Oid)
 #define NO_ARGS .nargs = 0
 /* Input and output arguments together: their modes, names and types. */
@@ -82,7 +86,7 @@
 
 /* Operators count from 1; NONE stands for a missing commutator or negator. */
 enum { NONE = 0 };
-#define OPERATOR_OID(n) ((int)(n) == NONE ? 0 : EXTENSION_OID(THIS, BLOCK_OPERATORS + (n)))
+#define OPERATOR_OID(n) ((int)(n) == NONE ? 0 : EXTENSION_OID(THIS, BLOCK_OPERATORS, n))
 #define OPERATOR_ROW(n, left, name, right, result, function, commutator, negator, joins, estimator, join_estimator)    \
     {                                                                                                                  \
         OPERATOR_OID(n), name, left, right, result, OPERATOR_OID(commutator), OPERATOR_OID(negator),                   \
@@ -112,24 +116,25 @@ enum { NONE = 0 };
 
 #define CAST(n, source, target, context, function)                                                                     \
     {                                                                                                                  \
-        EXTENSION_OID(THIS, BLOCK_CASTS + (n)), source, target, FUNCTION_OID(function), context, 'f'                   \
+        EXTENSION_OID(THIS, BLOCK_CASTS, n), source, target, FUNCTION_OID(function), context, 'f'                      \
     }
 #define BINARY_CAST(n, source, target, context)                                                                        \
     {                                                                                                                  \
-        EXTENSION_OID(THIS, BLOCK_CASTS + (n)), source, target, 0, context, 'b'                                        \
+        EXTENSION_OID(THIS, BLOCK_CASTS, n), source, target, 0, context, 'b'                                           \
     }
 
 enum { GIST = 783, GIN = 2742 }; /* in pg_am */
 
-#define CLASS_OID(n) EXTENSION_OID(THIS, BLOCK_CLASSES + (n))
-#define FAMILY_OID(n) EXTENSION_OID(THIS, BLOCK_FAMILIES + (n))
-#define OPERATOR_CLASS(n, name, method, type, is_default)                                                              \
+#define CLASS_OID(n) EXTENSION_OID(THIS, BLOCK_CLASSES, n)
+#define FAMILY_OID(n) EXTENSION_OID(THIS, BLOCK_FAMILIES, n)
+/* Any other members of ExtensionClass follow. */
+#define OPERATOR_CLASS(n, name, method, type, is_default, ...)                                                         \
     {                                                                                                                  \
-        CLASS_OID(n), name, method, FAMILY_OID(n), type, 0, is_default                                                 \
+        .row = {CLASS_OID(n), name, method, FAMILY_OID(n), type, 0, is_default}, __VA_ARGS__                           \
     }
 #define AMOP(class, method, type, strategy, oper)                                                                      \
     {                                                                                                                  \
-        EXTENSION_OID(THIS, BLOCK_AMOPS + 5 * (class) + (strategy)), FAMILY_OID(class), type, type, strategy,          \
+        EXTENSION_OID(THIS, BLOCK_AMOPS, 5 * (class) + (strategy)), FAMILY_OID(class), type, type, strategy,           \
             OPERATOR_OID(oper), method                                                                                 \
     }
 /* The five strategies of a B-tree class, for operator 1 and the ORDER_OPERATORS from `order` on. */

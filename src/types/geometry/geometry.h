@@ -102,12 +102,4 @@ STATUS box_store(FnCtx *fx, Box box, Arena *heap, StrView *out);
 /* The box that has these opposite corners. NaN counts as the largest coordinate. */
 Box box_of_corners(Point a, Point b);
 
-/* The type of value[0] and value[1]: float8 of a point or a line, point of a box or a segment; 0 for all other types. */
-static inline Oid geometry_part(Oid type)
-{
-    return type == OID_POINT || type == OID_LINE ? OID_FLOAT8 : type == OID_BOX || type == OID_LSEG ? OID_POINT : 0;
-}
-/* The arguments are (value, subscripts...) and (value, new part, subscripts...); any may be null. */
-FnKernel k_geometry_get, k_geometry_put;
-
 #endif

@@ -403,13 +403,6 @@ static Status coordinates_send(FnCtx *fx, const ValueType *t, const void *value,
     return ST_OK;
 }
 
-const TypeOps POINT_OPS = {.in = point_in, .recv = point_recv, .out = point_out, .send = coordinates_send};
-const TypeOps BOX_OPS = {.in = box_in, .recv = box_recv, .out = box_out, .send = coordinates_send};
-const TypeOps LINE_OPS = {.in = line_in, .recv = line_recv, .out = line_out, .send = coordinates_send};
-const TypeOps LSEG_OPS = {.in = lseg_in, .recv = lseg_recv, .out = path_out, .send = coordinates_send};
-const TypeOps CIRCLE_OPS = {.in = circle_in, .recv = circle_recv, .out = circle_out, .send = coordinates_send};
-const TypeOps GEO_PATH_OPS = {.in = path_in, .recv = path_recv, .out = path_out, .send = coordinates_send};
-
 /* ---- subscripts name equal parts of the stored bytes, from 0 ---- */
 
 static uint32_t n_parts(Oid type)
@@ -417,7 +410,7 @@ static uint32_t n_parts(Oid type)
     return type == OID_LINE ? 3 : 2;
 }
 
-Status k_geometry_get(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+static Status k_get(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
@@ -458,7 +451,7 @@ static Status put_part(FnCtx *fx, const Vector *const *args, uint32_t row, Vecto
     return heap_str(&out->heap, bytes, old.len, vec_at(out, row)) ? ST_OK : ctx_nomem(fx->cx, old.len);
 }
 
-Status k_geometry_put(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+static Status k_put(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
@@ -474,3 +467,17 @@ Status k_geometry_put(FnCtx *fx, const Vector *const *args, const uint16_t *sel,
     }
     return ST_OK;
 }
+
+static const TypeSubscript numbers = {.result = OID_FLOAT8, .get = k_get, .put = k_put};
+static const TypeSubscript points = {.result = OID_POINT, .get = k_get, .put = k_put};
+
+const TypeOps POINT_OPS = {
+    .in = point_in, .recv = point_recv, .out = point_out, .send = coordinates_send, .subscript = &numbers};
+const TypeOps BOX_OPS = {
+    .in = box_in, .recv = box_recv, .out = box_out, .send = coordinates_send, .subscript = &points};
+const TypeOps LINE_OPS = {
+    .in = line_in, .recv = line_recv, .out = line_out, .send = coordinates_send, .subscript = &numbers};
+const TypeOps LSEG_OPS = {
+    .in = lseg_in, .recv = lseg_recv, .out = path_out, .send = coordinates_send, .subscript = &points};
+const TypeOps CIRCLE_OPS = {.in = circle_in, .recv = circle_recv, .out = circle_out, .send = coordinates_send};
+const TypeOps GEO_PATH_OPS = {.in = path_in, .recv = path_recv, .out = path_out, .send = coordinates_send};

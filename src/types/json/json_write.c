@@ -8,7 +8,7 @@
 #include "types/io.h"
 #include "types/json/json.h"
 #include "types/array/record.h"
-#include "types/extensions/hstore/hstore.h"
+#include "types/ops.h"
 
 #include <stdio.h>
 
@@ -119,8 +119,8 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_work(fx->cx, 64));
-    if (t->oid == OID_HSTORE) {
-        return hstore_put_json(fx->cx, strview_str(v), false, out);
+    if (type_traits(t->oid)->to_json != NULL) {
+        return type_traits(t->oid)->to_json(fx, t, v, out);
     }
     if (t->oid == OID_BOOL) {
         strbuf_puts(out, *(const uint8_t *)v ? "true" : "false");

@@ -293,13 +293,15 @@ static Status output(FnCtx *fx, const ValueType *t, const void *value, StrBuf *s
     return jsonb_put(fx, strview_str(value), false, sb);
 }
 
+static const TypeSubscript subscript = {.result = OID_JSONB, .get = k_jsonb_get, .put = k_jsonb_put};
 const TypeOps JSONB_OPS = {.in = input,
                            .recv = versioned_text_recv,
                            .out = output,
                            .send = versioned_text_send,
                            .compare = jsonb_compare,
                            .hash = jsonb_hash,
-                           .key = jsonb_sort_key};
+                           .key = jsonb_sort_key,
+                           .subscript = &subscript};
 
 /* ---- any value ---- */
 

@@ -6,7 +6,7 @@
  * condition passes. The rows that pass are tested against the condition again, unless the class says that the test is
  * exact. A class knows nothing of trees, rows or transactions, and serves gin, gist and spgist alike.
  *
- * A new class is a file with an IndexClass, and a row in catalog/method/classes.c for each pg_opclass row that it serves.
+ * A new class is a file with an IndexClass, and a row in catalog/method/classes.c or in the `classes` of an extension.
  *
  * O1  Keys are stored, so they are a function of the value alone, in every later release too.
  * O2  A row that satisfies the condition passes the test, and under an exact test no other row does.
@@ -84,10 +84,11 @@ typedef struct IndexSearch {
     const ValueType *column; /* the type of the indexed values */
     int strategy;            /* of the IndexOperator, or an IndexComparison */
     const ValueType *query_type;
-    const void *query; /* the other operand, a physical value that is not NULL; it outlives the test */
-    bool exact;        /* the class sets it if its test, loose parts aside, decides the condition */
-    bool failed;       /* memory ran out */
-    KeyTest spare;     /* what constructors then return */
+    const void *query;       /* the other operand, a physical value that is not NULL; it outlives the test */
+    double least_similarity; /* above 0 only in a search for one of the class's `distances` */
+    bool exact;              /* the class sets it if its test, loose parts aside, decides the condition */
+    bool failed;             /* memory ran out */
+    KeyTest spare;           /* what constructors then return */
 } IndexSearch;
 
 /*
@@ -132,7 +133,8 @@ typedef struct IndexClass {
     /* The operators by whose results, from the least on, an index can give the rows (exec/nearest/README.md). */
     const IndexOperator *distances;
     uint32_t n_distances;
-    /* At most the distance between `query` and any value with a key from `low` to `high`. NULL: keys do not tell. */
+    /* At most the distance between `query` and any value with a key from `low` to `high`.
+     * NULL: the distance is 1 less a similarity, and `search` finds the values of s->least_similarity. */
     double (*least_distance)(const void *query, Str low, Str high);
 } IndexClass;
 
@@ -144,5 +146,26 @@ extern const IndexClass INDEX_CLASS_ARRAY, INDEX_CLASS_JSONB, INDEX_CLASS_JSONB_
 /* The two functions of INDEX_CLASS_SCALAR, for a class that `compares` and has further operators. */
 STATUS scalar_class_keys(FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys);
 STATUS scalar_class_search(IndexSearch *s, KeyTest **out_test);
+
+/* For a class that hands a search to another: that one's strategy for `column function query`, which it must have. */
+static inline int index_class_strategy(const IndexClass *class, const char *function)
+{
+    const IndexOperator *op = class->operators;
+    while (strcmp(op->src, function) != 0 || op->column_arg != 0) {
+        op++;
+        ASSERT(op < class->operators + class->n_operators);
+    }
+    return op->strategy;
+}
+
+typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_TEXT } OptionType;
+
+/* An option that an index definition may set. A list ends with one that has no name. */
+typedef struct IndexOption {
+    const char *name;
+    OptionType type;
+    double min, max;
+} IndexOption;
+extern const IndexOption SIGNATURE_OPTIONS[]; /* siglen, of the classes that have signatures in PostgreSQL */
 
 #endif

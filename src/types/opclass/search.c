@@ -120,3 +120,4 @@ const IndexClass INDEX_CLASS_TSQUERY = {.keys = query_keys,
                                         .search = query_search,
                                         .operators = query_operators,
                                         .n_operators = ARRAY_LEN(query_operators)};
+const IndexOption SIGNATURE_OPTIONS[] = {{"siglen", OPTION_INT, 1, 2024}, {0}};

@@ -117,11 +117,12 @@ static Status needs_file(Error *err, const char *kind, Str value)
 Status ts_dictionary_option(Oid template, Str name, Str value, Error *err, TsDictionary *io_dictionary)
 {
     const TsLanguage *language = language_named(value);
-    if (template == OID_UNACCENT_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("rules"))) {
-        io_dictionary->removes_accents = true;
-        return str_eq(value, STR_LIT("unaccent")) ? ST_OK : needs_file(err, "rules", value);
+    const ExtensionDictionary *own = extension_of(template)->dictionary;
+    if (own != NULL && str_eq_ascii_nocase(name, STR_LIT("rules"))) {
+        io_dictionary->filtering = own;
+        return str_eq(value, str_from(own->name)) ? ST_OK : needs_file(err, "rules", value);
     }
-    if (template != OID_UNACCENT_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("stopwords"))) {
+    if (own == NULL && str_eq_ascii_nocase(name, STR_LIT("stopwords"))) {
         io_dictionary->stop_words = language;
         return language != NULL && language->n_stop_words > 0 ? ST_OK : needs_file(err, "stop-word", value);
     }
@@ -143,9 +144,9 @@ Status ts_dictionary_option(Oid template, Str name, Str value, Error *err, TsDic
         return err_set(err, ST_SYNTAX_ERROR, "accept requires a Boolean value");
     }
     return err_set(err, ST_INVALID_PARAMETER_VALUE, "unrecognized %s parameter: \"%.*s\"",
-                   template == OID_TS_SIMPLE_TEMPLATE  ? "simple dictionary"
-                   : template == OID_UNACCENT_TEMPLATE ? "Unaccent"
-                                                       : "Snowball",
+                   template == OID_TS_SIMPLE_TEMPLATE ? "simple dictionary"
+                   : own != NULL                      ? own->name_in_errors
+                                                      : "Snowball",
                    (int)name.len, name.p);
 }
 
@@ -171,7 +172,7 @@ static uint64_t hash_dictionaries(uint64_t hash, TsDictionaries all)
 {
     for (uint32_t i = 0; i < all.n; i++) {
         const TsDictionary *d = &all.v[i];
-        hash = mix64(hash ^ ((uint64_t)d->oid << 2 | (uint64_t)d->removes_accents << 1 | d->accepts));
+        hash = mix64(hash ^ ((uint64_t)d->oid << 2 | (uint64_t)(d->filtering != NULL) << 1 | d->accepts));
         hash = mix64(hash ^ (d->stop_words != NULL ? d->stop_words->config : 0));
         hash = mix64(hash ^ (d->stemmer != NULL ? d->stemmer->config : 0));
     }
@@ -263,12 +264,12 @@ static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)
     return normalize(c, &d, word, out);
 }
 
-/* out->p is NULL for a word without accents. */
-static Status remove_accents(TsCall *c, Str word, Str *out)
+/* out->p is NULL for a word that stays as it is. */
+static Status filter_word(TsCall *c, const ExtensionDictionary *d, Str word, Str *out)
 {
     StrBuf plain;
     strbuf_init(&plain, c->fx->cx->budget);
-    Status st = unaccent_text(c->fx->cx, word, &plain);
+    Status st = d->filter(c->fx->cx, word, &plain);
     *out = (Str){NULL, 0};
     if (st == ST_OK && !str_eq(strbuf_str(&plain), word)) {
         *out = (Str){plain.failed ? NULL : arena_strndup(c->fx->arena, plain.len > 0 ? plain.p : "", plain.len),
@@ -284,7 +285,7 @@ static Status ask_in_turn(TsCall *c, TsDictionaries dictionaries, Str word, Str 
     for (const TsDictionary *d = dictionaries.v;
          dictionaries.n > 0 && d < dictionaries.v + dictionaries.n && out->p == NULL; d++) {
         Str plain = {NULL, 0};
-        TRY(d->removes_accents ? remove_accents(c, word, &plain) : normalize(c, d, word, out));
+        TRY(d->filtering != NULL ? filter_word(c, d->filtering, word, &plain) : normalize(c, d, word, out));
         word = plain.p != NULL ? (Str){plain.p, utf8_clip(plain.p, plain.len, TS_LEXEME_BYTES_MAX)} : word;
     }
     return ST_OK;
@@ -352,8 +353,9 @@ TS_FUNCTION(lexize)
                                           : NULL;
     const TsLanguage *language = NULL;
     Str lexeme = {0};
-    if (oid == OID_UNACCENT_DICTIONARY || (d != NULL && d->removes_accents)) {
-        TRY(remove_accents(c, ts_arg(c, 1), &lexeme));
+    const ExtensionDictionary *filtering = d != NULL ? d->filtering : extension_of(oid)->dictionary;
+    if (filtering != NULL && (d != NULL || filtering->oid == oid)) {
+        TRY(filter_word(c, filtering, ts_arg(c, 1), &lexeme));
     } else if (d != NULL) {
         TRY(normalize(c, d, ts_arg(c, 1), &lexeme));
     } else {

@@ -13,7 +13,7 @@ enum { TS_TOKEN_TYPES = 23, OID_TS_PARSER = 3722, OID_TS_SIMPLE_TEMPLATE = 3727,
 typedef struct TsDictionary {
     Oid oid;
     const struct TsLanguage *stop_words, *stemmer; /* NULL = none */
-    bool removes_accents;                          /* it hands the word to the next one, and does nothing else */
+    const struct ExtensionDictionary *filtering;   /* unless NULL, it only hands the word to the next one */
     bool accepts;                                  /* otherwise it knows only its stop words */
 } TsDictionary;
 

@@ -6,6 +6,7 @@ Arguments: the modules, bottom up.
 import importlib
 import pathlib
 import re
+import subprocess
 import sys
 
 import tap
@@ -56,9 +57,12 @@ def every_source_is_built():
         if not build_file.is_file():
             continue
         listed = build_file.read_text(encoding="utf-8")
+        if "extension_sources" in listed:
+            found = subprocess.check_output([ROOT / "tools/extension_sources.sh", folder.name], text=True)
+            listed += repr(found.split())
         for path in sorted(folder.rglob("*.c") if folder.parent == ROOT / "src" else folder.glob("*.c")):
             if f"'{path.relative_to(folder)}'" not in listed:
-                problems.append(f"{path.relative_to(ROOT)} is not named in its meson.build")
+                problems.append(f"{path.relative_to(ROOT)} is in neither its meson.build nor an extension")
     fail_on(problems)
 
 

@@ -21,7 +21,7 @@ static void check_list(const Extension *x, const void *rows, uint32_t n, size_t 
 static void lists_are_sorted_within_their_blocks(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+    for (size_t i = 0; i < extension_count; i++) {
         const Extension *x = extensions[i];
         CHECK_LIST(types);
         CHECK_LIST(functions);

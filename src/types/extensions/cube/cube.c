@@ -7,7 +7,7 @@
 
 #include "types/extensions/declare.h"
 
-#define THIS EXTENSION_CUBE
+#define THIS EXTENSION_cube
 
 static Status give_cube(RowCall *r, const Cube *c)
 {
@@ -300,7 +300,6 @@ KERNEL_LIST(cube_kernel_list, K("cube_of_arrays", k_of_arrays), K("cube_of_numbe
             K("cube_coord", k_coordinate), K("cube_coord_llur", k_bound))
 
 static const TypeRow types[] = {TYPE(OID_CUBE, "cube", "cube_", 'U', 0)};
-static const TypeOps *const ops[] = {&CUBE_OPS};
 
 #define OF_CUBE(n, name, result, ...) IMMUTABLE(n, name, name, result, ARGS(OID_CUBE, ##__VA_ARGS__))
 
@@ -344,9 +343,9 @@ static const OperRow operators[] = {
     OPERATOR(14, OID_CUBE, "~>", OID_INT4, OID_FLOAT8, 31, NONE),
 };
 
-static const OpclassRow classes[] = {
+static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "cube_ops", METHOD_BTREE, OID_CUBE, true),
-    OPERATOR_CLASS(1, "gist_cube_ops", GIST, OID_CUBE, true),
+    OPERATOR_CLASS(1, "gist_cube_ops", GIST, OID_CUBE, true, .code = &INDEX_CLASS_CUBE),
 };
 static const AmopRow amops[] = {BTREE_AMOPS(0, OID_CUBE, 3)};
 
@@ -355,7 +354,9 @@ const Extension cube_extension = {.name = "cube",
                                   .comment = "points and boxes of many dimensions",
                                   .is_trusted = true,
                                   .format = 4,
-                                  .type_ops = ops,
+                                  .omitted = "g_cube_*",
+                                  KERNELS(&cube_kernel_list),
+                                  TYPE_OPS(&CUBE_OPS),
                                   LIST(types),
                                   LIST(functions),
                                   LIST(operators),

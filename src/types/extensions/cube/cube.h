@@ -9,9 +9,10 @@
 #ifndef RDB_TYPES_EXTENSIONS_CUBE_H
 #define RDB_TYPES_EXTENSIONS_CUBE_H
 
+#include "types/extensions/extension.h"
 #include "types/extensions/row.h"
-#include "types/ops.h"
 
+enum { OID_CUBE = EXTENSION_OID(EXTENSION_cube, BLOCK_TYPES, 0) };
 enum { CUBE_DIMENSIONS_MAX = 100 };
 
 typedef struct Cube {
@@ -20,6 +21,7 @@ typedef struct Cube {
 } Cube;
 
 extern const TypeOps CUBE_OPS;
+extern const IndexClass INDEX_CLASS_CUBE;
 
 void cube_load(const StrView *value, Cube *out);
 void cube_append(const Cube *c, StrBuf *out); /* the stored form */

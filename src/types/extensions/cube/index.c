@@ -6,7 +6,6 @@
 #include <math.h>
 
 #include "types/extensions/cube/cube.h"
-#include "types/extensions/index_classes.h"
 #include "types/geometry/geometry.h"
 
 enum { OVERLAPS, CONTAINS, CONTAINED, EQUALS };

@@ -1,12 +1,11 @@
 /*
  * types/extensions/fuzzystrmatch/fuzzystrmatch.c: the objects of fuzzystrmatch; edit distance and Soundex.
  */
-#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/fuzzystrmatch/sound.h"
 #include "types/extensions/letters.h"
 
-#define THIS EXTENSION_FUZZYSTRMATCH
+#define THIS EXTENSION_fuzzystrmatch
 
 /* ---- Levenshtein ---- */
 
@@ -132,4 +131,6 @@ const Extension fuzzystrmatch_extension = {.name = "fuzzystrmatch",
                                            .version = "1.1",
                                            .comment = PG_TEXT_EXTENSION_fuzzystrmatch,
                                            .is_trusted = true,
+                                           .omitted = "daitch_mokotoff",
+                                           KERNELS(&fuzzystrmatch_kernel_list),
                                            LIST(functions)};

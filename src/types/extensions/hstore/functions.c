@@ -72,7 +72,7 @@ ROW_FN(of_array)
 }
 
 /* The new pair comes first, so it replaces an old one. */
-static Status put_row(RowCall *r)
+ROW_FN(put)
 {
     JsonbMembers m = {0};
     if (r->args[2] == NULL) {
@@ -84,11 +84,6 @@ static Status put_row(RowCall *r)
         TRY(jsonb_add_range(r->fx, &m, &l, 0, l.n));
     }
     return give_pairs(r, &m);
-}
-
-Status k_hstore_put(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
-{
-    return row_run(put_row, fx, args, sel, n, out);
 }
 
 /* ---- records ---- */
@@ -173,17 +168,14 @@ ROW_FN(populate_record)
 
 /* ---- parts ---- */
 
-static Status get_row(RowCall *r)
+ROW_FN(get)
 {
     const bool is_given = r->args[0] != NULL && r->args[1] != NULL;
     const Str text = hstore_text(is_given ? jsonb_field(row_str(r, 0), row_str(r, 1)) : (Str){NULL, 0});
     return text.p != NULL ? row_give(r, text) : row_give_null(r);
 }
 
-Status k_hstore_get(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
-{
-    return row_run(get_row, fx, args, sel, n, out);
-}
+const TypeSubscript HSTORE_SUBSCRIPT = {.key = OID_TEXT, .result = OID_TEXT, .get = k_get, .put = k_put};
 
 KERNEL2(k_defined, StrView, StrView, uint8_t, r = hstore_text(jsonb_field(strview_str(&a), strview_str(&b))).p != NULL;)
 
@@ -316,7 +308,8 @@ static Status put_loose(Ctx *cx, Str text, StrBuf *out)
     return st;
 }
 
-Status hstore_put_json(Ctx *cx, Str value, bool is_loose, StrBuf *out)
+/* `is_loose`: t, f and what looks like a number lose their quotes. */
+static Status put_json(Ctx *cx, Str value, bool is_loose, StrBuf *out)
 {
     const JsonbList l = jsonb_list(value);
     strbuf_putc(out, '{');
@@ -338,20 +331,26 @@ Status hstore_put_json(Ctx *cx, Str value, bool is_loose, StrBuf *out)
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }
 
+Status hstore_to_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    (void)t;
+    return put_json(fx->cx, strview_str(value), false, sb);
+}
+
 ROW_FN(to_json)
 {
-    return hstore_put_json(r->cx, row_str(r, 0), false, &r->text);
+    return put_json(r->cx, row_str(r, 0), false, &r->text);
 }
 
 ROW_FN(to_json_loose)
 {
-    return hstore_put_json(r->cx, row_str(r, 0), true, &r->text);
+    return put_json(r->cx, row_str(r, 0), true, &r->text);
 }
 
 ROW_FN(to_jsonb_loose)
 {
     StrView jsonb;
-    TRY(hstore_put_json(r->cx, row_str(r, 0), true, &r->text));
+    TRY(put_json(r->cx, row_str(r, 0), true, &r->text));
     TRY(jsonb_parse_into(r->fx, strbuf_str(&r->text), r->arena, &jsonb));
     strbuf_reset(&r->text);
     return row_give(r, strview_str(&jsonb));

@@ -1,16 +1,14 @@
 /*
  * types/extensions/hstore/hstore.c: the objects of hstore.
  */
-#include "pg_text/labels.h"
 #include "types/extensions/hstore/hstore.h"
 
 #include "types/extensions/declare.h"
 #include "types/srf_rows.h"
 
-#define THIS EXTENSION_HSTORE
+#define THIS EXTENSION_hstore
 
 static const TypeRow types[] = {TYPE(OID_HSTORE, "hstore", "hstore_", 'U', 0)};
-static const TypeOps *const ops[] = {&HSTORE_OPS};
 
 static const FnRow functions[] = {
     IO_FUNCTIONS(0, OID_HSTORE, "hstore_"),
@@ -81,24 +79,29 @@ static const CastRow casts[] = {
     CAST(2, OID_HSTORE, OID_JSONB, 'e', 35),
 };
 
-static const OpclassRow classes[] = {
+static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "btree_hstore_ops", METHOD_BTREE, OID_HSTORE, true),
     OPERATOR_CLASS(1, "hash_hstore_ops", METHOD_HASH, OID_HSTORE, true),
-    OPERATOR_CLASS(2, "gin_hstore_ops", GIN, OID_HSTORE, true),
-    OPERATOR_CLASS(3, "gist_hstore_ops", GIST, OID_HSTORE, true),
+    OPERATOR_CLASS(2, "gin_hstore_ops", GIN, OID_HSTORE, true, .code = &INDEX_CLASS_JSONB),
+    OPERATOR_CLASS(3, "gist_hstore_ops", GIST, OID_HSTORE, true, .code = &INDEX_CLASS_JSONB,
+                   .options = SIGNATURE_OPTIONS),
 };
 
 static const AmopRow amops[] = {BTREE_AMOPS(0, OID_HSTORE, 3), AMOP(1, METHOD_HASH, OID_HSTORE, 1, 1)};
 
-const Extension hstore_extension = {.name = "hstore",
-                                    .version = "1.8",
-                                    .comment = PG_TEXT_EXTENSION_hstore,
-                                    .is_trusted = true,
-                                    .type_ops = ops,
-                                    LIST(types),
-                                    LIST(functions),
-                                    LIST(srfs),
-                                    LIST(operators),
-                                    LIST(casts),
-                                    LIST(classes),
-                                    LIST(amops)};
+extern const KernelList hstore_kernel_list;
+const Extension hstore_extension = {
+    .name = "hstore",
+    .version = "1.8",
+    .comment = PG_TEXT_EXTENSION_hstore,
+    .is_trusted = true,
+    .omitted = "@(ghstore_*|gin_*_hstore*|hstore_@(subscript_handler|hash_extended|version_diag))",
+    KERNELS(&hstore_kernel_list),
+    TYPE_OPS(&HSTORE_OPS),
+    LIST(types),
+    LIST(functions),
+    LIST(srfs),
+    LIST(operators),
+    LIST(casts),
+    LIST(classes),
+    LIST(amops)};

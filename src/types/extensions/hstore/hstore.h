@@ -10,6 +10,7 @@
 #include "types/extensions/extension.h"
 #include "types/jsonb/jsonb.h"
 
+enum { OID_HSTORE = EXTENSION_OID(EXTENSION_hstore, BLOCK_TYPES, 0) };
 extern const TypeOps HSTORE_OPS;
 
 /* The text of a member's value; p is NULL for NULL, and for a member that is missing. */
@@ -22,12 +23,8 @@ static inline Str hstore_text(Str member)
 STATUS hstore_add(FnCtx *fx, JsonbMembers *m, Str key, Str value);
 /* The hstore of the pairs, in fx->arena. Of equal keys the first counts. */
 STATUS hstore_make(FnCtx *fx, JsonbMembers *m, Str *out);
-/* Appends it as a json object. `is_loose`: t, f and what looks like a number lose their quotes. */
-STATUS hstore_put_json(Ctx *cx, Str value, bool is_loose, StrBuf *out);
-
-/* For syntax: h[key], and the hstore that an assignment to it makes, from the hstore, the value and the key. */
-FnKernel k_hstore_get;
-FnKernel k_hstore_put;
+TypeOutFn hstore_to_json;
+extern const TypeSubscript HSTORE_SUBSCRIPT;
 
 Status hstore_values_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status hstore_each_rows(FnCtx *fx, SrfState *state, const void *const *values);

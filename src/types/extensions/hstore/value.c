@@ -316,5 +316,12 @@ static void key(const ValueType *t, const void *value, StrBuf *out)
     }
 }
 
-const TypeOps HSTORE_OPS = {
-    .in = input, .recv = receive, .out = output, .send = send, .compare = compare, .hash = jsonb_hash, .key = key};
+const TypeOps HSTORE_OPS = {.in = input,
+                            .recv = receive,
+                            .out = output,
+                            .send = send,
+                            .compare = compare,
+                            .hash = jsonb_hash,
+                            .key = key,
+                            .subscript = &HSTORE_SUBSCRIPT,
+                            .to_json = hstore_to_json};

@@ -4,8 +4,6 @@
  * So the descendants of a path are one run of keys, and its ancestors are one look-up each. A pattern helps as far as
  * it fixes the first labels.
  */
-#include "types/extensions/extension.h"
-#include "types/extensions/index_classes.h"
 #include "types/extensions/ltree/ltree.h"
 
 /* The strategies: what the indexed path is to a path of the query. With a pattern either one means a match. */

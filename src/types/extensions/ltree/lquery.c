@@ -19,7 +19,7 @@ static unsigned modifier_bit(char c)
     return at != NULL ? 1u << (at - MODIFIERS) : 0;
 }
 
-Status ltree_scan_word(LtreeScanner *s, StrBuf *out)
+Status ltree_scan_word(WordScanner *s, StrBuf *out)
 {
     Str label = {"", 0};
     unsigned modifiers = 0;
@@ -48,7 +48,7 @@ static bool text_matches(Str wanted, Str text, unsigned modifiers)
 static bool has_part(Str label, Str wanted, unsigned modifiers)
 {
     while (label.len > 0) {
-        if (text_matches(wanted, ltree_take(&label, '_'), modifiers)) {
+        if (text_matches(wanted, word_take(&label, '_'), modifiers)) {
             return true;
         }
     }
@@ -65,7 +65,7 @@ bool ltree_word_matches(Str word, Str label)
         return text_matches(word, label, modifiers);
     }
     while (word.len > 0) {
-        const Str part = ltree_take(&word, '_');
+        const Str part = word_take(&word, '_');
         if (part.len > 0 && !has_part(label, part, modifiers)) {
             return false;
         }
@@ -81,7 +81,7 @@ typedef struct Count {
 } Count;
 
 /* Leaves *io as it is if no digit is next. */
-static Status scan_limit(LtreeScanner *s, const char *which, uint32_t *io, bool *out_found)
+static Status scan_limit(WordScanner *s, const char *which, uint32_t *io, bool *out_found)
 {
     *out_found = s->rest.len > 0 && ascii_digit(s->rest.p[0]);
     for (uint32_t n = 0; s->rest.len > 0 && ascii_digit(s->rest.p[0]); *io = n) {
@@ -96,24 +96,24 @@ static Status scan_limit(LtreeScanner *s, const char *which, uint32_t *io, bool 
 }
 
 /* What follows the opening brace. */
-static Status scan_count(LtreeScanner *s, Count *out)
+static Status scan_count(WordScanner *s, Count *out)
 {
     bool found = false;
     *out = (Count){0, LTREE_LEVELS_MAX};
     TRY(scan_limit(s, "Low", &out->low, &found));
-    if (ltree_accept(s, ',')) {
+    if (word_accept(s, ',')) {
         TRY(scan_limit(s, "High", &out->high, &found));
     } else if (found) {
         out->high = out->low;
     } else {
-        return ltree_syntax_error(s);
+        return word_syntax_error(s);
     }
     if (out->low > out->high) {
         const Status st = err_set(s->cx->err, ST_SYNTAX_ERROR, "lquery syntax error");
         err_detail(s->cx->err, "Low limit (%u) is greater than high limit (%u).", out->low, out->high);
         return st;
     }
-    return ltree_accept(s, '}') ? ST_OK : ltree_syntax_error(s);
+    return word_accept(s, '}') ? ST_OK : word_syntax_error(s);
 }
 
 static void put_count(Count c, bool is_star, StrBuf *out)
@@ -132,14 +132,14 @@ static void put_count(Count c, bool is_star, StrBuf *out)
 }
 
 /* Takes the character if it is next, and appends it. */
-static bool copy(LtreeScanner *s, char c, StrBuf *out)
+static bool copy(WordScanner *s, char c, StrBuf *out)
 {
-    const bool is_next = ltree_accept(s, c);
+    const bool is_next = word_accept(s, c);
     strbuf_append(out, &c, is_next);
     return is_next;
 }
 
-static Status scan_level(LtreeScanner *s, StrBuf *out)
+static Status scan_level(WordScanner *s, StrBuf *out)
 {
     const bool is_star = copy(s, '*', out);
     if (!is_star) {
@@ -148,7 +148,7 @@ static Status scan_level(LtreeScanner *s, StrBuf *out)
             TRY(ltree_scan_word(s, out));
         } while (copy(s, '|', out));
     }
-    if (ltree_accept(s, '{')) {
+    if (word_accept(s, '{')) {
         Count count;
         TRY(scan_count(s, &count));
         put_count(count, is_star, out);
@@ -156,14 +156,14 @@ static Status scan_level(LtreeScanner *s, StrBuf *out)
     return ctx_work(s->cx, 1);
 }
 
-static Status scan_query(LtreeScanner *s, StrBuf *out)
+static Status scan_query(WordScanner *s, StrBuf *out)
 {
     size_t levels = 0;
     do {
         TRY(scan_level(s, out));
         levels++;
     } while (copy(s, '.', out));
-    TRY(s->rest.len > 0 ? ltree_syntax_error(s) : ST_OK);
+    TRY(s->rest.len > 0 ? word_syntax_error(s) : ST_OK);
     return levels <= LTREE_LEVELS_MAX ? ST_OK : ltree_too_many_levels(s->cx, "lquery items", levels);
 }
 
@@ -173,7 +173,7 @@ static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *
     StrBuf stored;
     TRY(check_utf8(fx->cx->err, text));
     strbuf_init(&stored, fx->cx->budget);
-    Status st = scan_query(&(LtreeScanner){fx->cx, "lquery", text, text}, &stored);
+    Status st = scan_query(&(WordScanner){fx->cx, "lquery", text, text}, &stored);
     if (st == ST_OK && (stored.failed || !heap_str(heap, stored.p, stored.len, out))) {
         st = ctx_nomem(fx->cx, stored.len);
     }
@@ -205,7 +205,7 @@ static bool level_matches(Str words, Str label)
     const bool is_negated = words.p[0] == '!';
     bool found = words.p[0] == '*';
     for (words = (Str){words.p + is_negated, words.len - is_negated}; !found && words.len > 0;) {
-        found = ltree_word_matches(ltree_take(&words, '|'), label);
+        found = ltree_word_matches(word_take(&words, '|'), label);
     }
     return found != is_negated;
 }
@@ -216,14 +216,14 @@ static bool level_matches(Str words, Str label)
  */
 static Status advance(Ctx *cx, Str level, Str path, uint32_t n, const uint32_t *reached, uint32_t *out_next)
 {
-    const Str words = ltree_take(&level, '{');
+    const Str words = word_take(&level, '{');
     Count count = words.p[0] == '*' ? (Count){0, LTREE_LEVELS_MAX} : (Count){1, 1};
-    TRY(level.len > 0 ? scan_count(&(LtreeScanner){cx, "lquery", level, level}, &count) : ST_OK);
+    TRY(level.len > 0 ? scan_count(&(WordScanner){cx, "lquery", level, level}, &count) : ST_OK);
     for (uint32_t i = 0, run = 0, total = 0; i <= n; i++) {
         const uint32_t most = run < count.high ? run : count.high;
         total += most >= count.low && reached[i - count.low] > (i > most ? reached[i - most - 1] : 0);
         out_next[i] = total;
-        const Str label = ltree_take(&path, '.');
+        const Str label = word_take(&path, '.');
         run = i < n && reached[i] > 0 && level_matches(words, label) ? run + 1 : 0;
         TRY(ctx_work(cx, words.len + label.len));
     }
@@ -244,11 +244,38 @@ Status lquery_matches(RowCall *r, Str query, Str path, bool *out)
     }
     while (query.len > 0 && reached[n] > 0) {
         uint32_t *done = reached;
-        TRY(advance(r->cx, ltree_take(&query, '.'), path, n, reached, next));
+        TRY(advance(r->cx, word_take(&query, '.'), path, n, reached, next));
         reached = next;
         next = done;
     }
     *out = reached[n] > (n > 0 ? reached[n - 1] : 0);
     arena_rewind(r->arena, mark);
     return ST_OK;
+}
+
+/* ---- ltxtquery: its words may stand anywhere in a path ---- */
+
+static Status ltxtquery_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
+{
+    (void)t;
+    return word_query_in(fx, "ltxtquery", ltree_scan_word, text, heap, out);
+}
+
+const TypeOps LTXTQUERY_OPS = {
+    .in = ltxtquery_in, .recv = versioned_text_recv, .out = word_query_out, .send = versioned_text_send};
+
+static Status has_label(Ctx *cx, Str word, const void *path, bool *out)
+{
+    *out = false;
+    for (Str rest = *(const Str *)path; !*out && rest.len > 0;) {
+        const Str label = word_take(&rest, '.');
+        *out = ltree_word_matches(word, label);
+        TRY(ctx_work(cx, word.len + label.len));
+    }
+    return ST_OK;
+}
+
+Status ltxtquery_matches(RowCall *r, Str query, Str path, bool *out)
+{
+    return word_query_holds(r->cx, query, has_label, &path, out);
 }

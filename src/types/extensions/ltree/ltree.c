@@ -3,12 +3,11 @@
  *
  * Either side of a predicate may be an array. The predicate holds if it does for any pair of elements.
  */
-#include "pg_text/labels.h"
 #include "types/extensions/ltree/ltree.h"
 
 #include "types/extensions/declare.h"
 
-#define THIS EXTENSION_LTREE
+#define THIS EXTENSION_ltree
 
 /* An argument that is one value or an array of them. */
 typedef struct Side {
@@ -123,7 +122,6 @@ static const TypeRow types[] = {
     TYPE(OID_LQUERY, "lquery", "lquery_", 'U', 0),
     TYPE(OID_LTXTQUERY, "ltxtquery", "ltxtq_", 'U', 0),
 };
-static const TypeOps *const ops[] = {&LTREE_OPS, &LQUERY_OPS, &LTXTQUERY_OPS};
 
 /* Two rows: a predicate, and the same with its arguments exchanged. */
 #define BOTH_WAYS(n, name, kernel, exchanged_name, exchanged_kernel, left, right)                                      \
@@ -201,20 +199,27 @@ static const OperRow operators[] = {
     OPERATOR(49, OID_LTREE_ARRAY, "?@", OID_LTXTQUERY, OID_LTREE, 51, NONE),
 };
 
-static const OpclassRow classes[] = {
+static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "ltree_ops", METHOD_BTREE, OID_LTREE, true),
-    OPERATOR_CLASS(1, "gist_ltree_ops", GIST, OID_LTREE, true),
-    OPERATOR_CLASS(2, "gist__ltree_ops", GIST, OID_LTREE_ARRAY, true),
+    OPERATOR_CLASS(1, "gist_ltree_ops", GIST, OID_LTREE, true, .code = &INDEX_CLASS_LTREE,
+                   .options = SIGNATURE_OPTIONS),
+    OPERATOR_CLASS(2, "gist__ltree_ops", GIST, OID_LTREE_ARRAY, true, .code = &INDEX_CLASS_LTREE_ARRAY,
+                   .options = SIGNATURE_OPTIONS),
 };
 static const AmopRow amops[] = {BTREE_AMOPS(0, OID_LTREE, 3)};
 
-const Extension ltree_extension = {.name = "ltree",
-                                   .version = "1.2",
-                                   .comment = PG_TEXT_EXTENSION_ltree,
-                                   .is_trusted = true,
-                                   .type_ops = ops,
-                                   LIST(types),
-                                   LIST(functions),
-                                   LIST(operators),
-                                   LIST(classes),
-                                   LIST(amops)};
+extern const KernelList ltree_path_kernel_list;
+const Extension ltree_extension = {
+    .name = "ltree",
+    .version = "1.2",
+    .comment = PG_TEXT_EXTENSION_ltree,
+    .is_trusted = true,
+    .omitted =
+        "@(?(_)ltree_@(?(de)compress|consistent|gist_*|penalty|picksplit|same|union)|ltreeparentsel|hash_ltree*)",
+    KERNELS(&ltree_kernel_list, &ltree_path_kernel_list),
+    TYPE_OPS(&LTREE_OPS, &LQUERY_OPS, &LTXTQUERY_OPS),
+    LIST(types),
+    LIST(functions),
+    LIST(operators),
+    LIST(classes),
+    LIST(amops)};

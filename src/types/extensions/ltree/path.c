@@ -7,26 +7,7 @@
 
 /* ---- text ---- */
 
-Status ltree_syntax_error(const LtreeScanner *s)
-{
-    Error *err = s->cx->err;
-    if (s->rest.len == 0) {
-        const Status st = err_set(err, ST_SYNTAX_ERROR, "%s syntax error", s->type);
-        err_detail(err, "Unexpected end of input.");
-        return st;
-    }
-    return err_set(err, ST_SYNTAX_ERROR, "%s syntax error at character %zu", s->type,
-                   utf8_length(s->text.p, s->text.len - s->rest.len) + 1);
-}
-
-bool ltree_accept(LtreeScanner *s, char c)
-{
-    const bool is_next = s->rest.len > 0 && s->rest.p[0] == c;
-    s->rest = (Str){s->rest.p + is_next, s->rest.len - is_next};
-    return is_next;
-}
-
-Status ltree_scan_label(LtreeScanner *s, Str *out)
+Status ltree_scan_label(WordScanner *s, Str *out)
 {
     const char *start = s->rest.p;
     size_t chars = 0;
@@ -44,7 +25,7 @@ Status ltree_scan_label(LtreeScanner *s, Str *out)
         return st;
     }
     *out = (Str){start, (size_t)(s->rest.p - start)};
-    return chars > 0 ? ST_OK : ltree_syntax_error(s);
+    return chars > 0 ? ST_OK : word_syntax_error(s);
 }
 
 Status ltree_too_many_levels(Ctx *cx, const char *what, size_t levels)
@@ -55,7 +36,7 @@ Status ltree_too_many_levels(Ctx *cx, const char *what, size_t levels)
 
 static Status check_path(Ctx *cx, Str text)
 {
-    LtreeScanner s = {cx, "ltree", text, text};
+    WordScanner s = {cx, "ltree", text, text};
     size_t levels = 0;
     if (text.len == 0) {
         return ST_OK;
@@ -64,8 +45,8 @@ static Status check_path(Ctx *cx, Str text)
         Str label;
         TRY(ltree_scan_label(&s, &label));
         levels++;
-    } while (ltree_accept(&s, '.'));
-    TRY(s.rest.len > 0 ? ltree_syntax_error(&s) : ST_OK);
+    } while (word_accept(&s, '.'));
+    TRY(s.rest.len > 0 ? word_syntax_error(&s) : ST_OK);
     return levels <= LTREE_LEVELS_MAX ? ST_OK : ltree_too_many_levels(cx, "ltree labels", levels);
 }
 
@@ -100,7 +81,7 @@ uint32_t ltree_levels(Str path)
 {
     uint32_t levels = 0;
     for (; path.len > 0; levels++) {
-        (void)ltree_take(&path, '.');
+        (void)word_take(&path, '.');
     }
     return levels;
 }
@@ -114,7 +95,7 @@ bool ltree_is_ancestor(Str ancestor, Str path)
 static Str without_levels(Str path, int64_t n)
 {
     for (; n > 0 && path.len > 0; n--) {
-        (void)ltree_take(&path, '.');
+        (void)word_take(&path, '.');
     }
     return path;
 }
@@ -161,7 +142,7 @@ ROW_FN(index)
             r->value.i32 = (int32_t)at;
             break;
         }
-        (void)ltree_take(&rest, '.');
+        (void)word_take(&rest, '.');
         TRY(ctx_work(r->cx, wanted.len));
     }
     return ST_OK;

@@ -1,7 +1,6 @@
 /*
  * types/extensions/pgcrypto/pgcrypto.c: the objects of pgcrypto; its hashes and random bytes.
  */
-#include "pg_text/labels.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 
 #include <openssl/core_names.h>
@@ -13,49 +12,14 @@
 #include "types/extensions/declare.h"
 #include "types/text/text_part.h"
 
-#define THIS EXTENSION_PGCRYPTO
+#define THIS EXTENSION_pgcrypto
 
 enum { ALGORITHM_NAME_BYTES = 64, RANDOM_BYTES_MAX = 1024 };
-STATIC_ASSERT(DIGEST_BYTES_MAX >= EVP_MAX_MD_SIZE, "a Digest holds every hash");
 
 Status crypto_fail(Ctx *cx, const char *message)
 {
     ERR_clear_error();
     return err_set(cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION, "%s", message);
-}
-
-static Status no_such_hash(Ctx *cx, const char *algorithm)
-{
-    ERR_clear_error();
-    return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "Cannot use \"%s\": No such hash algorithm", algorithm);
-}
-
-static Status run_digest(Ctx *cx, EVP_MD_CTX *md, const Str *parts, size_t n, Digest *out)
-{
-    bool ok = true;
-    for (size_t i = 0; i < n; i++) {
-        for (Str rest = parts[i]; ok && rest.len > 0;) {
-            const Str piece = next_piece(&rest);
-            ok = EVP_DigestUpdate(md, piece.p, piece.len) == 1;
-            TRY(ctx_work(cx, piece.len));
-        }
-    }
-    ok = ok && EVP_DigestFinal_ex(md, (uint8_t *)out->bytes, &out->len) == 1;
-    return ok ? ST_OK : crypto_fail(cx, "hashing failed");
-}
-
-Status digest_of(Ctx *cx, const char *algorithm, const Str *parts, size_t n, Digest *out)
-{
-    const EVP_MD *type = EVP_get_digestbyname(algorithm);
-    EVP_MD_CTX *md = EVP_MD_CTX_new();
-    *out = (Digest){.len = 0};
-    if (md == NULL) {
-        return ctx_nomem(cx, 0);
-    }
-    const Status st = type != NULL && EVP_DigestInit_ex(md, type, NULL) == 1 ? run_digest(cx, md, parts, n, out)
-                                                                             : no_such_hash(cx, algorithm);
-    EVP_MD_CTX_free(md);
-    return st;
 }
 
 static void algorithm_name(Str given, char out[ALGORITHM_NAME_BYTES])
@@ -83,7 +47,7 @@ static Status run_hmac(RowCall *r, EVP_MAC_CTX *mac)
     const Str key = row_str(r, 1);
     if (EVP_get_digestbyname(algorithm) == NULL ||
         EVP_MAC_init(mac, (const uint8_t *)key.p, key.len, parameters) != 1) {
-        return no_such_hash(r->cx, algorithm);
+        return digest_unknown(r->cx, algorithm);
     }
     bool ok = true;
     for (Str rest = row_str(r, 0); ok && rest.len > 0;) {
@@ -164,9 +128,15 @@ static const FnRow functions[] = {
 
 static const SrfDef srfs[] = {{.fn = FUNCTION_OID(35), .rows = armor_headers_rows}};
 
+extern const KernelList pgcrypto_armor_kernel_list, pgcrypto_cipher_kernel_list, pgcrypto_password_kernel_list,
+    pgcrypto_pgp_read_kernel_list, pgcrypto_pgp_write_kernel_list;
 const Extension pgcrypto_extension = {.name = "pgcrypto",
                                       .version = "1.3",
                                       .comment = PG_TEXT_EXTENSION_pgcrypto,
                                       .is_trusted = true,
+                                      .omitted = "fips_mode",
+                                      KERNELS(&pgcrypto_kernel_list, &pgcrypto_armor_kernel_list,
+                                              &pgcrypto_cipher_kernel_list, &pgcrypto_password_kernel_list,
+                                              &pgcrypto_pgp_read_kernel_list, &pgcrypto_pgp_write_kernel_list),
                                       LIST(functions),
                                       LIST(srfs)};

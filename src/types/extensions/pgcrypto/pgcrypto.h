@@ -1,5 +1,5 @@
 /*
- * types/extensions/pgcrypto/pgcrypto.h: hashes and ciphers for the files of pgcrypto and for uuid-ossp. Private.
+ * types/extensions/pgcrypto/pgcrypto.h: ciphers for the files of pgcrypto. Private.
  *
  * OpenSSL does the work. Long inputs go to it in pieces, with a poll after each. Every failure clears OpenSSL's queue of
  * errors, which the thread shares with TLS.
@@ -9,16 +9,9 @@
 
 #include "types/extensions/row.h"
 #include "types/srf.h"
+#include "types/text/digest.h"
 
-enum { DIGEST_BYTES_MAX = 64, CIPHER_KEY_BYTES_MAX = 56, CIPHER_BLOCK_BYTES_MAX = 16 };
-
-typedef struct Digest {
-    char bytes[DIGEST_BYTES_MAX];
-    unsigned len;
-} Digest;
-
-/* The hash of the parts, one after the other. Fails with 22023 if OpenSSL lacks the algorithm. */
-STATUS digest_of(Ctx *cx, const char *algorithm, const Str *parts, size_t n, Digest *out);
+enum { CIPHER_KEY_BYTES_MAX = 56, CIPHER_BLOCK_BYTES_MAX = 16 };
 
 typedef struct CipherRun {
     const char *name; /* OpenSSL's, such as "AES-128-CBC" */

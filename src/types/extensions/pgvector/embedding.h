@@ -16,6 +16,13 @@
 #include "types/extensions/extension.h"
 #include "types/extensions/pgvector/distance.h"
 
+enum {
+    OID_VECTOR = EXTENSION_OID(EXTENSION_pgvector, BLOCK_TYPES, 0),
+    OID_HALFVEC = OID_VECTOR + 2,
+    OID_SPARSEVEC = OID_VECTOR + 4,
+    OID_HNSW_METHOD = EXTENSION_OID(EXTENSION_pgvector, BLOCK_METHODS, 0),
+    OID_IVFFLAT_METHOD,
+};
 enum { EMBEDDING_ELEMENTS_MAX = 16000, SPARSE_DIMENSIONS_MAX = 1000000000 };
 
 /* A view of a stored value, or of arrays from which embedding_store makes one. */
@@ -86,5 +93,6 @@ TypeInFn embedding_in;
 TypeOutFn embedding_out;
 
 extern const TypeOps EMBEDDING_OPS;
+const struct AggDef *embedding_aggregate(const char *name);
 
 #endif

@@ -4,7 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/pgvector/embedding.h"
 
-#define THIS EXTENSION_VECTOR
+#define THIS EXTENSION_pgvector
 
 enum { OID_CSTRING_ARRAY = 1263 };
 
@@ -13,7 +13,6 @@ enum { OID_CSTRING_ARRAY = 1263 };
 
 static const TypeRow types[] = {EMBEDDING_TYPE(OID_VECTOR, "vector"), EMBEDDING_TYPE(OID_HALFVEC, "halfvec"),
                                 EMBEDDING_TYPE(OID_SPARSEVEC, "sparsevec")};
-static const TypeOps *const ops[] = {&EMBEDDING_OPS, &EMBEDDING_OPS, &EMBEDDING_OPS};
 
 /* ---- functions ---- */
 
@@ -145,7 +144,7 @@ static const CastRow casts[] = {
 
 /* ---- operator classes ---- */
 
-static const OpclassRow classes[] = {
+static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "vector_ops", METHOD_BTREE, OID_VECTOR, true),
     OPERATOR_CLASS(1, "halfvec_ops", METHOD_BTREE, OID_HALFVEC, true),
     OPERATOR_CLASS(2, "sparsevec_ops", METHOD_BTREE, OID_SPARSEVEC, true),
@@ -178,17 +177,21 @@ static const AmopRow amops[] = {
     BTREE_AMOPS_WITH(2, OID_SPARSEVEC, ON_SPARSEVEC, ON_SPARSEVEC + ORDER),
 };
 
-const Extension vector_extension = {.name = "vector",
-                                    .version = "0.8.1",
-                                    .comment = "vectors and the search for their nearest neighbours",
-                                    .is_trusted = true,
-                                    .format = 4,
-                                    .methods = {OID_HNSW_METHOD, OID_IVFFLAT_METHOD},
-                                    .type_ops = ops,
-                                    LIST(types),
-                                    LIST(functions),
-                                    LIST(aggregates),
-                                    LIST(operators),
-                                    LIST(casts),
-                                    LIST(classes),
-                                    LIST(amops)};
+extern const KernelList embedding_kernel_list, metric_kernel_list;
+const Extension pgvector_extension = {.name = "vector",
+                                      .version = "0.8.1",
+                                      .comment = "vectors and the search for their nearest neighbours",
+                                      .is_trusted = true,
+                                      .format = 4,
+                                      .methods = {OID_HNSW_METHOD, OID_IVFFLAT_METHOD},
+                                      .omitted = "@(hnsw|ivfflat)@(handler|_*_support)",
+                                      KERNELS(&embedding_kernel_list, &metric_kernel_list),
+                                      .find_aggregate = embedding_aggregate,
+                                      TYPE_OPS(&EMBEDDING_OPS, &EMBEDDING_OPS, &EMBEDDING_OPS),
+                                      LIST(types),
+                                      LIST(functions),
+                                      LIST(aggregates),
+                                      LIST(operators),
+                                      LIST(casts),
+                                      LIST(classes),
+                                      LIST(amops)};

@@ -337,4 +337,6 @@ const TypeOps EMBEDDING_OPS = {.in = embedding_in,
                                .hash = hash,
                                .key = key,
                                .read_modifier = read_modifier,
-                               .apply_modifier = k_apply_modifier};
+                               .apply_modifier = k_apply_modifier,
+                               .parses_in_parallel = true,
+                               .is_float_vector = true};

@@ -1,0 +1,114 @@
+/*
+ * contrib/pg_cron/cron.h: the scheduler of pg_cron. Private.
+ *
+ * Key idea: one thread knows the schedules of the active jobs of all databases, and starts a thread for each run. The
+ * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. Only a server that leads the
+ * home group has a scheduler, and only once a database has the extension.
+ *
+ * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
+ * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
+ * C3  A job has at most one run at a time.
+ * C4  No role gets another role's job by getting its name (cron_name_changed).
+ * C5  A job that runs in its own database does so also after a rename, and in a copy (names.c, copies.c).
+ * C6  In a cluster, a job that has fallen due starts once, whichever nodes come to lead (due.c).
+ */
+#ifndef RDB_CONTRIB_CRON_CRON_H
+#define RDB_CONTRIB_CRON_CRON_H
+
+#include "base/map.h"
+#include "base/text/schedule.h"
+#include "contrib/contrib_int.h"
+#include "os/thread.h"
+
+/* A thread that opens sessions, one at a time. */
+typedef struct CronWorker {
+    Engine *engine;
+    OsThread *thread;
+    _Atomic int32_t pid; /* of its session; 0 = it has none */
+    _Atomic bool is_stopping, is_done;
+} CronWorker;
+
+typedef struct JobKey {
+    Oid database; /* that has its row */
+    int64_t id;
+} JobKey;
+
+/* A database that has the extension. */
+typedef struct CronDatabase {
+    Oid oid;
+    bool is_template, runs_jobs;
+} CronDatabase;
+typedef VEC(CronDatabase) CronDatabases;
+
+/* ---- scheduler.c ---- */
+
+/* Starts the scheduler unless it runs, or this engine runs no jobs. */
+STATUS cron_start(Engine *e, Error *err);
+/* Is it known that no database has the extension? */
+bool cron_is_unused(const Engine *e);
+
+/* ---- due.c ---- */
+
+/* The last minutes since 1970 that the scheduler has dealt with. */
+typedef struct CronClock {
+    int64_t utc_minute, local_minute;
+} CronClock;
+
+typedef struct DueJobs {
+    CronClock clock; /* zero if none has been stored */
+    VEC(JobKey) keys;
+} DueJobs;
+
+/* Is this a node of a cluster whose format has the tables? The next three need that. */
+bool cron_stores_due_jobs(const Engine *e);
+STATUS cron_due_load(Engine *e, Error *err, DueJobs *io_due);
+/* Stores the clock, adds the jobs of `added`, and removes those of `removed`. */
+STATUS cron_due_save(Engine *e, const DueJobs *added, const DueJobs *removed, Error *err);
+/* Removes the job, and waits until no later leader can find it. ST_END: the worker is stopping. */
+STATUS cron_due_take(CronWorker *w, JobKey key, Error *err);
+
+/* ---- names.c ---- */
+
+/* False for a database that is damaged, or has just been dropped. */
+STATUS cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is);
+/* Locks a role or a database until the transaction ends. */
+STATUS cron_lock(Session *s, CatTableNo catalog, Oid object, LockMode mode);
+STATUS cron_name_changed(Session *s, const NameChange *c);
+
+/* ---- copies.c ---- */
+
+/* Copied jobs that name their original's database get this one. Those for a third database become inactive. */
+STATUS cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err);
+/* For a job that is being restored: has the other database that it names removed a job of this number that never ran? */
+STATUS cron_may_copy_removed(Session *s, Str database, int64_t job, bool *out_may);
+
+/* ---- job_table.c ---- */
+
+NativeFunction cron_job_changes;
+enum { CRON_VALUES_MAX = 6 };
+/* Takes the values of a row as texts, which end with a zero byte; NULL is "". */
+typedef Status CronRow(void *arg, const Str *values);
+
+/* engine_transact, with a context of its own. */
+STATUS cron_transact(Engine *e, Status (*work)(void *arg, Ctx *cx, CatView *v), void *arg, Error *err, Lsn *out_gate);
+/* A session of the first superuser. ST_END: the database is gone or takes no connections. */
+STATUS cron_connect(CronWorker *w, Oid database, Error *err, Session **out);
+/* Runs a statement of the engine's own as a transaction. Its parameters are texts, up to one that is NULL. */
+STATUS cron_query(Session *s, const char *sql, const char *const *params, CronRow *row, void *arg);
+/* Ends a batch whose statements gave `st`, and keeps their error in the session. */
+STATUS cron_end_batch(Session *s, Status st);
+/* 42501 unless cron.enable_superuser_jobs is on. */
+STATUS cron_admit_superuser(Session *s);
+/* Keeps the session's error in `err` if `st` is a failure, closes the session and returns `st`. */
+STATUS cron_disconnect(CronWorker *w, Session *s, Status st, Error *err);
+
+/* ---- run.c ---- */
+
+typedef struct CronRun {
+    CronWorker worker;
+    JobKey job;
+} CronRun;
+
+void cron_run_main(void *run);
+
+#endif
