@@ -41,16 +41,14 @@ enum { METHOD_HEAP = 2 };
 
 /* ---- the engine's catalog ---- */
 
-enum { INDEX_METHODS_MAX = 12 };
-typedef struct IndexMethods {
-    const struct IndexMethod *v[INDEX_METHODS_MAX]; /* method/method.h; the unused ones at the end are NULL */
-} IndexMethods;
-
 /*
  * The Catalog is made before txn_open, because the transaction system needs its hooks for purge, and attached afterwards:
  *     catalog_new; catalog_hooks -> txn_open; catalog_bootstrap (fresh directory) or nothing; catalog_open; txn_sweep
  */
-STATUS catalog_new(Budget *budget, Vfs *vfs, const IndexMethods *methods, Error *err, Catalog **out_catalog);
+STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog);
+typedef struct IndexMethod IndexMethod; /* method/method.h */
+/* Before txn_open. The list ends with a row that has no name, and may be NULL. */
+void catalog_add_methods(Catalog *c, const IndexMethod *list);
 /* After txn_close, before which no view and no relation may be left (it closes the catalog through its hooks). NULL is allowed. */
 void catalog_free(Catalog *c);
 TxnHooks catalog_hooks(Catalog *c);
@@ -257,6 +255,12 @@ typedef struct CatColumn {
     char *default_text;   /* SQL expression, NULL = none */
     ValueType value_type; /* P_STR for a type that we know by name only (in catalogs; such columns are NULL) */
 } CatColumn;
+
+enum { INDEX_METHODS_MAX = 12 };
+/* The value of each method's effort_setting, by CatSections.method_number. */
+typedef struct IndexEfforts {
+    uint16_t by_method[INDEX_METHODS_MAX];
+} IndexEfforts;
 
 typedef struct CatIndex {
     Oid oid;

@@ -113,7 +113,7 @@ typedef struct Stamps {
 } Stamps;
 
 struct Catalog {
-    IndexMethods methods;
+    const IndexMethod *methods[INDEX_METHODS_MAX + 1]; /* ends with NULL */
     Budget *budget;
     Vfs *vfs;
     Log *log; /* NULL = none */

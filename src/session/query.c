@@ -37,18 +37,6 @@ static ExecParallel parallel_of(const Session *s)
     return p;
 }
 
-static ExecEfforts efforts_of(const Session *s)
-{
-    const IndexMethod *const *methods = s->engine->modules->index_methods->v;
-    ExecEfforts efforts = {0};
-    for (size_t i = 0; i < INDEX_METHODS_MAX && methods[i] != NULL; i++) {
-        if (methods[i]->ops->is_approximate) {
-            efforts.by_method[i] = (uint16_t)setting_i64(s->settings, (SettingId)methods[i]->effort_setting);
-        }
-    }
-    return efforts;
-}
-
 ExecEnv session_exec_env(Session *s)
 {
     enum { FEW_ROWS = 2 };
@@ -57,7 +45,7 @@ ExecEnv session_exec_env(Session *s)
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
                      .records_reads = records_reads(s),
-                     .efforts = efforts_of(s),
+                     .efforts = index_efforts(e->catalog, s->settings),
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,

@@ -4,67 +4,58 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "catalog/method/vectors.h"
 #include "catalog/method/family.h"
-#include "types/extensions/index_classes.h"
+#include "catalog/method/method.h"
+#include "types/extensions/extension.h"
 
 /* ---- code ---- */
 
 typedef struct NamedClass {
-    const char *method, *name;
+    Oid method;
+    const char *name;
     const IndexClass *class;
 } NamedClass;
 
-/* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, bloom, btree_gin and btree_gist. */
+/* Every other class of a type with an order is INDEX_CLASS_SCALAR, unless its extension has code for it. */
 static const NamedClass classes[] = {
-    {"gin", "array_ops", &INDEX_CLASS_ARRAY},
-    {"gin", "gin__int_ops", &INDEX_CLASS_INTARRAY},
-    {"gin", "gin_hstore_ops", &INDEX_CLASS_JSONB},
-    {"gin", "gin_trgm_ops", &INDEX_CLASS_TRIGRAM},
-    {"gin", "jsonb_ops", &INDEX_CLASS_JSONB},
-    {"gin", "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
-    {"gin", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
-    {"gist", "box_ops", &INDEX_CLASS_BOX},
-    {"gist", "circle_ops", &INDEX_CLASS_BOX},
-    {"gist", "gist__int_ops", &INDEX_CLASS_INTARRAY},
-    {"gist", "gist__intbig_ops", &INDEX_CLASS_INTARRAY},
-    {"gist", "gist__ltree_ops", &INDEX_CLASS_LTREE_ARRAY},
-    {"gist", "gist_cube_ops", &INDEX_CLASS_CUBE},
-    {"gist", "gist_hstore_ops", &INDEX_CLASS_JSONB},
-    {"gist", "gist_ltree_ops", &INDEX_CLASS_LTREE},
-    {"gist", "gist_trgm_ops", &INDEX_CLASS_TRIGRAM},
-    {"gist", "inet_ops", &INDEX_CLASS_INET},
-    {"gist", "multirange_ops", &INDEX_CLASS_RANGE},
-    {"gist", "point_ops", &INDEX_CLASS_POINT},
-    {"gist", "poly_ops", &INDEX_CLASS_BOX},
-    {"gist", "range_ops", &INDEX_CLASS_RANGE},
-    {"gist", "tsquery_ops", &INDEX_CLASS_TSQUERY},
-    {"gist", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
-    {"spgist", "box_ops", &INDEX_CLASS_BOX},
-    {"spgist", "inet_ops", &INDEX_CLASS_INET},
-    {"spgist", "kd_point_ops", &INDEX_CLASS_POINT},
-    {"spgist", "poly_ops", &INDEX_CLASS_BOX},
-    {"spgist", "quad_point_ops", &INDEX_CLASS_POINT},
-    {"spgist", "range_ops", &INDEX_CLASS_RANGE},
-    {"spgist", "text_ops", &INDEX_CLASS_TEXT},
-    {"brin", "box_inclusion_ops", &INDEX_CLASS_BOX},
-    {"brin", "inet_inclusion_ops", &INDEX_CLASS_INET},
-    {"brin", "range_inclusion_ops", &INDEX_CLASS_RANGE},
+    {METHOD_GIN, "array_ops", &INDEX_CLASS_ARRAY},
+    {METHOD_GIN, "jsonb_ops", &INDEX_CLASS_JSONB},
+    {METHOD_GIN, "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
+    {METHOD_GIN, "tsvector_ops", &INDEX_CLASS_TSVECTOR},
+    {METHOD_GIST, "box_ops", &INDEX_CLASS_BOX},
+    {METHOD_GIST, "circle_ops", &INDEX_CLASS_BOX},
+    {METHOD_GIST, "inet_ops", &INDEX_CLASS_INET},
+    {METHOD_GIST, "multirange_ops", &INDEX_CLASS_RANGE},
+    {METHOD_GIST, "point_ops", &INDEX_CLASS_POINT},
+    {METHOD_GIST, "poly_ops", &INDEX_CLASS_BOX},
+    {METHOD_GIST, "range_ops", &INDEX_CLASS_RANGE},
+    {METHOD_GIST, "tsquery_ops", &INDEX_CLASS_TSQUERY},
+    {METHOD_GIST, "tsvector_ops", &INDEX_CLASS_TSVECTOR},
+    {METHOD_SPGIST, "box_ops", &INDEX_CLASS_BOX},
+    {METHOD_SPGIST, "inet_ops", &INDEX_CLASS_INET},
+    {METHOD_SPGIST, "kd_point_ops", &INDEX_CLASS_POINT},
+    {METHOD_SPGIST, "poly_ops", &INDEX_CLASS_BOX},
+    {METHOD_SPGIST, "quad_point_ops", &INDEX_CLASS_POINT},
+    {METHOD_SPGIST, "range_ops", &INDEX_CLASS_RANGE},
+    {METHOD_SPGIST, "text_ops", &INDEX_CLASS_TEXT},
+    {METHOD_BRIN, "box_inclusion_ops", &INDEX_CLASS_BOX},
+    {METHOD_BRIN, "inet_inclusion_ops", &INDEX_CLASS_INET},
+    {METHOD_BRIN, "range_inclusion_ops", &INDEX_CLASS_RANGE},
 };
 
 const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
 {
-    const IndexMethod *method = index_method(opclass->method);
+    const ExtensionClass *own = extension_class(opclass->oid);
     ASSERT(opclass->method != METHOD_BTREE);
-    if (method != NULL && method->is_vector) {
-        return vector_class(opclass->name);
+    if (own != NULL && own->code != NULL) {
+        return own->code;
     }
-    for (size_t i = 0; method != NULL && i < ARRAY_LEN(classes); i++) {
-        if (strcmp(classes[i].name, opclass->name) == 0 && strcmp(classes[i].method, method->name) == 0) {
+    for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
+        if (strcmp(classes[i].name, opclass->name) == 0 && classes[i].method == opclass->method) {
             return classes[i].class;
         }
     }
-    return method != NULL && type_has_key(type) ? &INDEX_CLASS_SCALAR : NULL;
+    return type_has_key(type) ? &INDEX_CLASS_SCALAR : NULL;
 }
 
 /* The source of a user's function may read like the name of a kernel. */

@@ -77,7 +77,7 @@ Status index_load_method(Ctx *cx, CatView *v, Arena *a, const HeapValue *options
     if (method->joint) {
         choose_joint(x, s);
     }
-    while (v->catalog->methods.v[s->method_number] != method) {
+    while (v->catalog->methods[s->method_number] != method) {
         s->method_number++;
     }
     x->sections = s;

@@ -23,6 +23,7 @@
 struct Build;    /* exec/write/build.h */
 struct Writer;   /* exec/write/writer.h */
 struct Measured; /* exec/nearest/nearest.h */
+struct SessionSettings;
 typedef struct CatEntries CatEntries;
 
 /* keys->rel->indexes[index], as one thread uses it. */
@@ -73,7 +74,7 @@ typedef struct IndexOps {
 } IndexOps;
 
 /* What PostgreSQL's method of the name can do, and so what a definition may ask for. */
-typedef struct IndexMethod {
+struct IndexMethod {
     const char *name;
     Oid oid;
     const IndexOps *ops;
@@ -82,11 +83,12 @@ typedef struct IndexMethod {
     bool clusterable, index_scan, backward_scan, search_nulls, returnable;
     bool joint;              /* its indexes have a joint section */
     unsigned effort_setting; /* if it is approximate: the SettingId of the integer that trades time for recall */
-} IndexMethod;
+};
 
 enum { CLASS_OPERATOR_CLASS = 2616 }; /* pg_opclass */
 
 const IndexMethod *index_method(const Catalog *c, Oid oid); /* NULL: there is none */
+IndexEfforts index_efforts(const Catalog *c, const struct SessionSettings *settings);
 /* The index's integer storage parameter of this name. Not for btree. */
 uint32_t index_option(const CatIndex *x, const char *name, uint32_t if_unset);
 /* Such a table frees its empty pages only after IndexOps.vacuum, or dead entries would name its next rows. */
@@ -123,7 +125,7 @@ typedef struct CatSections {
     const IndexClass *classes[CAT_INDEX_COLUMNS_MAX];
     uint8_t n_leads; /* 0: there is no joint section */
     uint8_t leads[JOINT_LEADS_MAX], joined;
-    uint8_t method_number; /* in the list that catalog_new was given */
+    uint8_t method_number; /* in the order of catalog_add_methods */
     char **options;        /* each is name=value; ends with NULL */
 } CatSections;
 

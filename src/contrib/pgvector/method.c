@@ -24,37 +24,9 @@ enum { M_DEFAULT = 16, EF_CONSTRUCTION_DEFAULT = 64, LISTS_DEFAULT = 100 };
 
 /* ---- definitions ---- */
 
-#define CLASS(kernel, metric)                                                                                          \
-    {                                                                                                                  \
-        .distances = (const IndexOperator[]){{kernel, 0, metric}, {kernel, 1, metric}}, .n_distances = 2               \
-    }
-
-static const struct {
-    const char *ending; /* of the name, behind that of the type */
-    IndexClass class;
-} classes[] = {
-    {"_l2_ops", CLASS("embedding_l2_distance", IVF_L2)},
-    {"_ip_ops", CLASS("embedding_negative_inner_product", IVF_PRODUCT)},
-    {"_cosine_ops", CLASS("embedding_cosine_distance", IVF_COSINE)},
-    {"_l1_ops", CLASS("embedding_l1_distance", IVF_L1)},
-    {"_hamming_ops", CLASS("hamming_distance", IVF_HAMMING)},
-    {"_jaccard_ops", CLASS("jaccard_distance", IVF_JACCARD)},
-};
-
-const IndexClass *vector_class(const char *name)
-{
-    const char *ending = strchr(name, '_');
-    for (size_t i = 0; ending != NULL && i < ARRAY_LEN(classes); i++) {
-        if (strcmp(ending, classes[i].ending) == 0) {
-            return &classes[i].class;
-        }
-    }
-    return NULL;
-}
-
 static const char *method_name(const CatIndex *x)
 {
-    return x->method == OID_HNSW_METHOD ? HNSW_METHOD.name : IVFFLAT_METHOD.name;
+    return x->method == OID_HNSW_METHOD ? "hnsw" : "ivfflat";
 }
 
 static Status check_type(Ctx *cx, const CatIndex *x)
@@ -504,3 +476,9 @@ static Status estimate(Ctx *cx, const CatIndex *x, const void *query, double rad
 
 static const IndexOps ops = {.check = check, .gets_payloads = gets_payloads, .build = build, .insert = insert, .copy = copy, .vacuum = vacuum, .verify = verify, .refill = refill, .search_ordered = search_vectors, .search_free = ivf_searcher_free, .is_approximate = true, .searches = searches, .estimate = estimate};
 
+static const IndexMethod methods[] = {
+    {"hnsw", OID_HNSW_METHOD, &ops, INDEX_OPTIONS({"m", OPTION_INT, 2, 100}, {"ef_construction", OPTION_INT, 4, 1000}), .index_scan = true, .effort_setting = SETTING_hnsw_ef_search},
+    {"ivfflat", OID_IVFFLAT_METHOD, &ops, INDEX_OPTIONS({"lists", OPTION_INT, 1, 32768}), .index_scan = true, .effort_setting = SETTING_ivfflat_probes},
+    {0}};
+
+const Contrib pgvector_contrib = {.part.index_methods = methods};

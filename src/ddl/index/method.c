@@ -2,7 +2,6 @@
  * ddl/index/method.c: the method and the operator classes that an index definition names, and what tunes its keys.
  */
 #include "catalog/index_state.h"
-#include "catalog/method/vectors.h"
 #include "catalog/method/family.h"
 #include "ddl/index/index.h"
 
@@ -39,11 +38,12 @@ Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const
                        "substituting access method \"gist\" for obsolete method \"rtree\"");
         name = STR_LIT("gist");
     }
-    const IndexMethod *method = index_method_named(name);
     const HeapValue key = cat_str(name);
     CatRow row = {0}; /* the method of an extension has one only while that exists */
-    TRY(method != NULL ? cat_find_one(d->cx, d->v, pg_am_name_index, &key, 1, &row) : ST_OK);
-    if (row.values == NULL) {
+    TRY(cat_find_one(d->cx, d->v, pg_am_name_index, &key, 1, &row));
+    const IndexMethod *method =
+        row.values != NULL ? index_method(d->v->catalog, cat_get_oid(&row.values[pg_am_oid])) : NULL;
+    if (method == NULL) {
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", name.p);
     }
     const char *lacking = lacking_feature(method, q, for_exclusion);
@@ -53,22 +53,15 @@ Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" does not support %s", name.p, lacking);
 }
 
-Status ddl_check_method(Ddl *d, Oid table, Oid index)
+Status ddl_check_method(Ddl *d, Oid table, Oid index, Oid method)
 {
-    enum { M_DEFAULT = 16, EF_CONSTRUCTION_DEFAULT = 64 };
-    uint32_t m = M_DEFAULT, ef_construction = EF_CONSTRUCTION_DEFAULT;
     const CatRelation *rel = NULL;
-    TRY(ddl_again(d, table, &rel));
-    const CatIndex *x = catalog_index_of(rel, index);
-    if (x == NULL || !index_is_vector(x)) {
+    if (index_method(d->v->catalog, method)->ops->check == NULL) {
         return ST_OK;
     }
-    TRY(vector_index_check(d->cx, x));
-    TRY(index_option(d->cx, d->v, index, "m", &m));
-    TRY(index_option(d->cx, d->v, index, "ef_construction", &ef_construction));
-    return ef_construction >= 2 * m
-               ? ST_OK
-               : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "ef_construction must be greater than or equal to 2 * m");
+    TRY(ddl_again(d, table, &rel));
+    const CatIndex *x = catalog_index_of(rel, index);
+    return x != NULL ? x->ops->check(d->cx, x) : ST_OK;
 }
 
 /* ---- operator classes ---- */
@@ -111,24 +104,22 @@ Status ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key,
                           opclass.name, text);
 }
 
-/* The kind of its options in ddl_options.c; '\0': it has none. */
-static char options_of_class(const CatOpclass *opclass)
+/* NULL: it has none. */
+static const IndexOption *options_of_class(const CatOpclass *opclass)
 {
-    static const struct {
-        const char *method, *ending;
-        char kind;
-    } kinds[] = {{"gist", "tsvector_ops", 'S'}, {"gist", "_trgm_ops", 'S'},  {"gist", "_hstore_ops", 'S'},
-                 {"gist", "_ltree_ops", 'S'},   {"brin", "_bloom_ops", 'L'}, {"brin", "_minmax_multi_ops", 'M'},
-                 {"gist", "_intbig_ops", 'S'}};
-    const size_t len = strlen(opclass->name);
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        const size_t ending = strlen(kinds[i].ending);
-        if (strcmp(index_method(opclass->method)->name, kinds[i].method) == 0 && len >= ending &&
-            strcmp(opclass->name + len - ending, kinds[i].ending) == 0) {
-            return kinds[i].kind;
-        }
+    static const IndexOption of_bloom[] = {
+        {"n_distinct_per_range", OPTION_REAL, -1, INT32_MAX}, {"false_positive_rate", OPTION_REAL, 0.0001, 0.25}, {0}};
+    static const IndexOption of_minmax[] = {{"values_per_range", OPTION_INT, 8, 256}, {0}};
+    const ExtensionClass *own = extension_class(opclass->oid);
+    if (own != NULL) {
+        return own->options;
     }
-    return '\0';
+    if (strcmp(opclass->name, "tsvector_ops") == 0 && opclass->method == METHOD_GIST) {
+        return SIGNATURE_OPTIONS;
+    }
+    return strstr(opclass->name, "_bloom_ops") != NULL          ? of_bloom
+           : strstr(opclass->name, "_minmax_multi_ops") != NULL ? of_minmax
+                                                                : NULL;
 }
 
 Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
@@ -142,10 +133,11 @@ Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
         }
         TRY(ddl_again(d, table, &rel));
         TRY(catalog_opclass(d->cx, d->v, catalog_index_of(rel, index)->columns[i].opclass, &opclass));
-        const char kind = options_of_class(&opclass);
-        TRY(kind != '\0'
-                ? ddl_set_key_options(d, index, (int16_t)(i + 1), kind, options)
-                : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name));
+        const IndexOption *known = options_of_class(&opclass);
+        if (known == NULL) {
+            return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name);
+        }
+        TRY(ddl_set_key_options(d, index, (int16_t)(i + 1), known, options));
     }
     return ST_OK;
 }

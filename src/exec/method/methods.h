@@ -6,7 +6,8 @@
 
 #include "catalog/method/method.h"
 
-extern const IndexMethod BTREE_METHOD, HASH_METHOD, GIST_METHOD, GIN_METHOD, BRIN_METHOD, SPGIST_METHOD;
+extern const IndexMethod BUILTIN_METHODS[];
+extern const IndexOps BTREE_OPS;
 extern const IndexOps INVERTED_OPS; /* for any method whose operator classes give keys */
 
 #endif

@@ -412,7 +412,7 @@ static Status make_index(Trial *t, const TableCopy *copy, const Candidate *c, Ca
                             .ready = true,
                             .immediate = true,
                             .method = METHOD_BTREE,
-                            .ops = BTREE_METHOD.ops,
+                            .ops = &BTREE_OPS,
                             .n_keys = c->n_keys,
                             .n_columns = c->n_keys,
                             .columns = keys};

@@ -65,7 +65,7 @@ static inline Status try_open(Fixture *f, bool create)
     tc.max_transactions = 64;
     Status st = simdisk_vfs(f->disk, &f->err, &f->vfs);
     if (st == ST_OK) {
-        st = catalog_new(&f->root, f->vfs, &(IndexMethods){{&BTREE_METHOD}}, &f->err, &f->cat);
+        st = catalog_new(&f->root, f->vfs, &f->err, &f->cat);
     }
     if (st != ST_OK) {
         return st;
@@ -73,6 +73,7 @@ static inline Status try_open(Fixture *f, bool create)
     if (f->kept_format != 0) {
         catalog_keep_format(f->cat, f->kept_format);
     }
+    catalog_add_methods(f->cat, BUILTIN_METHODS);
     TxnHooks hooks = catalog_hooks(f->cat);
     st = txn_open(&f->cx, f->vfs, &f->root, NULL, &sc, &tc, &hooks, create, &f->ts);
     if (st == ST_OK) {

@@ -19,12 +19,11 @@
 #include "access/btree/btree.h"
 #include "base/map.h"
 #include "catalog/method/method.h"
+#include "types/extensions/pgvector/embedding.h"
 
 /* ---- points (space.c) ---- */
 
 enum { IVF_WIDTH_MAX = 4096 };
-
-typedef enum IvfMetric { IVF_L2, IVF_PRODUCT, IVF_COSINE, IVF_L1, IVF_HAMMING, IVF_JACCARD } IvfMetric;
 
 typedef struct IvfSpace {
     Oid type; /* vector, halfvec, sparsevec or bit */
