@@ -47,10 +47,13 @@ static bool has_prefix_among(const char *path, const char *const *prefixes, size
  */
 static bool belongs_to(const GuardOwner *owner, const char *path)
 {
-    static const char *const of_statements[] = {
-        "src/parse/", "src/types/",   "src/expr/",    "src/bind/", "src/plan/", "src/exec/",    "src/sysinfo/",
-        "src/copy/",  "src/plpgsql/", "src/sources/", "src/s3/",   "src/parquet/", "src/base/str.",
-        "src/contrib/pgvector/"};
+    static const char *const of_statements[] = {"src/parse/",    "src/types/",
+                                                "src/expr/",     "src/bind/",
+                                                "src/plan/",     "src/exec/",
+                                                "src/sysinfo/",  "src/copy/",
+                                                "src/plpgsql/",  "src/sources/",
+                                                "src/s3/",       "src/parquet/",
+                                                "src/base/str.", "src/contrib/pgvector/"};
     static const char *const of_protocols[] = {"src/pgwire/", "src/http/",   "src/grpc/",
                                                "src/arrow/",  "src/import/", "src/net/outq."};
     static const char *const shared[] = {"src/http/pool.", "src/grpc/flight/handles."}; /* sessions between requests */

@@ -20,12 +20,13 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
     static const Language *const languages[] = {&PLPGSQL_LANGUAGE, &C_LANGUAGE, NULL};
     static const EnginePart executor = {.index_methods = BUILTIN_METHODS};
-    static const EnginePart *const parts[] = {&executor, &LOGICAL_PART,    &INCREMENTAL_PART,       &DISTRIBUTED_PART,
+    static const EnginePart *const parts[] = {&executor,         &LOGICAL_PART,           &INCREMENTAL_PART,
+                                              &DISTRIBUTED_PART,
 #define EXTENSION(name, first, blocks, parts) IF_##parts(&name##_contrib.part, )
 #include "types/extensions/extensions.def"
 #undef EXTENSION
-                                              &SUBSCRIBER_PART, &SCHEDULED_BACKUPS_PART, &SOURCES_PART,
-                                              &TS_STAT_PART,    &SEALED_FILES_PART,      &TABLE_XML_PART};
+                                              &SUBSCRIBER_PART,  &SCHEDULED_BACKUPS_PART, &SOURCES_PART,
+                                              &TS_STAT_PART,     &SEALED_FILES_PART,      &TABLE_XML_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,

@@ -90,10 +90,11 @@ static Status check_name_in_method(Ddl *d, AstObjectKind kind, const HeapValue *
     TRY(opclass_is_of_user(cat_get_oid(&row[pg_opclass_oid])) ? ST_OK : keep_name(d, &row[pg_opclass_opcname], name));
     TRY(find_in(d, kind, method, name, schema, &other));
     TRY(ddl_schema_text(d, schema, &schema_name));
-    return other == 0 ? ST_OK
-                      : ddl_fail(d, -1, ST_DUPLICATE_OBJECT,
-                                 "%s \"%s\" for access method \"%s\" already exists in schema \"%s\"",
-                                 ast_object_name(kind), name.p, index_method(d->v->catalog, method)->name, schema_name.p);
+    return other == 0
+               ? ST_OK
+               : ddl_fail(d, -1, ST_DUPLICATE_OBJECT,
+                          "%s \"%s\" for access method \"%s\" already exists in schema \"%s\"", ast_object_name(kind),
+                          name.p, index_method(d->v->catalog, method)->name, schema_name.p);
 }
 
 static Status check_class_name(Ddl *d, const HeapValue *row, Str name, Oid schema)

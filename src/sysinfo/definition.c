@@ -217,7 +217,7 @@ static Status put_operator(SysRow *r, const OperRow *oper, StrBuf *sb)
 static Status put_method(IndexText *t, const OperRow *const *operators, StrBuf *sb)
 {
     const CatIndex *x = t->index;
-    strbuf_printf(sb, " USING %s (", index_method(r->view->catalog, x->method)->name);
+    strbuf_printf(sb, " USING %s (", index_method(t->r->view->catalog, x->method)->name);
     for (unsigned i = 0; i < x->n_columns; i++) {
         strbuf_puts(sb, i == 0 ? "" : i == x->n_keys ? ") INCLUDE (" : ", ");
         TRY(put_key(t, i, sb));

@@ -59,8 +59,8 @@ WRAP("copy/copy_from.c", uint32_t, copy_line_fields,
 WRAP("parquet/thrift.c", Str, thrift_binary, (ThriftField * f), f)
 WRAP("sources/reader.c", Status, file_table_next, (SourceReader * r, SourcePredicates hints, Chunk **out), r, hints,
      out)
-WRAP("contrib/pgvector/ivf/stored.c", Status, stored_codes, (Ctx * cx, const Ivf *x, uint64_t id, ListCodes *codes, bool *out), cx, x,
-     id, codes, out)
+WRAP("contrib/pgvector/ivf/stored.c", Status, stored_codes,
+     (Ctx * cx, const Ivf *x, uint64_t id, ListCodes *codes, bool *out), cx, x, id, codes, out)
 WRAP("contrib/pgvector/ivf/stored.c", Status, stored_list_ids, (Ctx * cx, const Ivf *x, Tids *out), cx, x, out)
 WRAP("pgwire/pgwire_frame.c", Status, wire_next, (WireIn * in, Error *err, WireFrame *out), in, err, out)
 WRAP("net/outq.c", Status, outq_commit, (OutQueue * q, Lsn gate, Error *err), q, gate, err)

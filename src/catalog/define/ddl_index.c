@@ -52,7 +52,7 @@ static Oid method_of(const CatIndexNew *x)
     return x->method != 0 ? x->method : METHOD_BTREE;
 }
 
-static Status no_default_class(Ctx *cx, Oid method, Oid type)
+static Status no_default_class(Ctx *cx, const CatView *v, Oid method, Oid type)
 {
     char text[TYPE_NAME_BYTES];
     type_name_text(type, text);
@@ -103,7 +103,7 @@ static STATUS key_class(Ctx *cx, CatView *v, const CatRelation *rel, Oid method,
             *out_class != 0 ? opclass_by_oid(*out_class) : opclass_default(opclass_type(type), METHOD_BTREE);
         *out_class = row != NULL && type_has_key(type) ? row->oid : 0;
     }
-    return *out_class != 0 ? ST_OK : no_default_class(cx, method, c != NULL ? c->type : type);
+    return *out_class != 0 ? ST_OK : no_default_class(cx, v, method, c != NULL ? c->type : type);
 }
 
 static STATUS make_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndexNew *x, IndexVectors *out)

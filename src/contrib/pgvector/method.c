@@ -36,8 +36,7 @@ static Status check_type(Ctx *cx, const CatIndex *x)
                          : type->oid == OID_BIT     ? BIT_DIMENSIONS_MAX
                                                     : IVF_WIDTH_MAX;
     if (type->oid == OID_VARBIT) {
-        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "type not supported for %s index",
-                       method_name(x));
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "type not supported for %s index", method_name(x));
     }
     if (type->typmod < 1) {
         return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "column does not have dimensions");
@@ -66,12 +65,14 @@ static Status check(Ctx *cx, const CatIndex *x)
     TRY(predicate != NULL ? expr_walk(predicate, find_routine, &calls, cx->err) : ST_OK);
     if (!calls) {
         TRY(check_type(cx, x));
-        return index_option(x, "ef_construction", EF_CONSTRUCTION_DEFAULT) >= 2 * index_option(x, "m", M_DEFAULT) ? ST_OK : err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "ef_construction must be greater than or equal to 2 * m");
+        return index_option(x, "ef_construction", EF_CONSTRUCTION_DEFAULT) >= 2 * index_option(x, "m", M_DEFAULT)
+                   ? ST_OK
+                   : err_set(cx->err, ST_INVALID_PARAMETER_VALUE,
+                             "ef_construction must be greater than or equal to 2 * m");
     }
-    const Status st =
-        err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
-                "access method \"%s\" does not support user-defined functions in expressions and predicates",
-                method_name(x));
+    const Status st = err_set(
+        cx->err, ST_FEATURE_NOT_SUPPORTED,
+        "access method \"%s\" does not support user-defined functions in expressions and predicates", method_name(x));
     err_hint(cx->err, "Store the function's result in a generated column.");
     return st;
 }
@@ -155,7 +156,8 @@ static Status find_columns(Ctx *cx, VectorTable *t)
 static Status fetch_point(Ctx *cx, VectorTable *t, Tid tid, float *out_point, bool *out_found)
 {
     const unsigned n = out_point != NULL ? t->n_columns : 0;
-    TRY(txn_fetch_rival_whole(cx, t->use.txn, t->use.table, &t->use.keys->rel->shape, tid, t->columns, n, t->fetched, out_found));
+    TRY(txn_fetch_rival_whole(cx, t->use.txn, t->use.table, &t->use.keys->rel->shape, tid, t->columns, n, t->fetched,
+                              out_found));
     if (!*out_found || out_point == NULL) {
         return ST_OK;
     }
@@ -411,9 +413,10 @@ static Status fill(VectorBuild *v)
 
 static Status build(Build *b)
 {
-    VectorBuild v = {.build = b,
-                     .table = {.use = {.txn = b->env->txn, .keys = &b->writer.keys, .index = b->number}, .is_new = true},
-                     .tids = {.budget = b->env->cx->budget}};
+    VectorBuild v = {
+        .build = b,
+        .table = {.use = {.txn = b->env->txn, .keys = &b->writer.keys, .index = b->number}, .is_new = true},
+        .tids = {.budget = b->env->cx->budget}};
     const Status st = fill(&v);
     team_free(v.team, true);
     VEC_DONE(&v.tids);
@@ -445,7 +448,8 @@ static Status search_vectors(Measured *m)
                               .arg = m,
                               .bound = &m->bound};
     Ivf index;
-    if ((probes && setting >= index_option(m->index, "lists", LISTS_DEFAULT)) || (m->is_exact && !m->index->has_payloads)) {
+    if ((probes && setting >= index_option(m->index, "lists", LISTS_DEFAULT)) ||
+        (m->is_exact && !m->index->has_payloads)) {
         return ST_END;
     }
     TRY(open_index(env->cx, m->index, m->index->tree, &index));
@@ -474,11 +478,25 @@ static Status estimate(Ctx *cx, const CatIndex *x, const void *query, double rad
 
 /* ---- the methods ---- */
 
-static const IndexOps ops = {.check = check, .gets_payloads = gets_payloads, .build = build, .insert = insert, .copy = copy, .vacuum = vacuum, .verify = verify, .refill = refill, .search_ordered = search_vectors, .search_free = ivf_searcher_free, .is_approximate = true, .searches = searches, .estimate = estimate};
+static const IndexOps ops = {.check = check,
+                             .gets_payloads = gets_payloads,
+                             .build = build,
+                             .insert = insert,
+                             .copy = copy,
+                             .vacuum = vacuum,
+                             .verify = verify,
+                             .refill = refill,
+                             .search_ordered = search_vectors,
+                             .search_free = ivf_searcher_free,
+                             .is_approximate = true,
+                             .searches = searches,
+                             .estimate = estimate};
 
 static const IndexMethod methods[] = {
-    {"hnsw", OID_HNSW_METHOD, &ops, INDEX_OPTIONS({"m", OPTION_INT, 2, 100}, {"ef_construction", OPTION_INT, 4, 1000}), .index_scan = true, .effort_setting = SETTING_hnsw_ef_search},
-    {"ivfflat", OID_IVFFLAT_METHOD, &ops, INDEX_OPTIONS({"lists", OPTION_INT, 1, 32768}), .index_scan = true, .effort_setting = SETTING_ivfflat_probes},
+    {"hnsw", OID_HNSW_METHOD, &ops, INDEX_OPTIONS({"m", OPTION_INT, 2, 100}, {"ef_construction", OPTION_INT, 4, 1000}),
+     .index_scan = true, .effort_setting = SETTING_hnsw_ef_search},
+    {"ivfflat", OID_IVFFLAT_METHOD, &ops, INDEX_OPTIONS({"lists", OPTION_INT, 1, 32768}), .index_scan = true,
+     .effort_setting = SETTING_ivfflat_probes},
     {0}};
 
 const Contrib pgvector_contrib = {.part.index_methods = methods};

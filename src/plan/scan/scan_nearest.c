@@ -69,7 +69,7 @@ static Status match_distance(const Scan *s, const Match *m, const DistanceForm *
             *io = (PhysicalNearest){.column = k,
                                     .strategy = known->strategy,
                                     .negated_distance = m->index->sections->classes[k]->negated_distance,
-.key_arg = arg,
+                                    .key_arg = arg,
                                     .bounds = {placed.exprs[0]->args[1 - arg]},
                                     .n_bounds = NEAREST_THRESHOLDS,
                                     .distance = placed};
@@ -130,8 +130,9 @@ static Status match_order(Scan *s, const Match *m, PhysicalNearest *io)
         return ST_OK;
     }
     const bool descends = o->order[0].descending;
-    const bool may_serve = descends ? f.n > 0 && !s->p->settings->only_plain_nearest && serves(m->index, SEARCHES_SIMILARITY)
-                                    : f.n == 0 && !o->order[0].nulls_first;
+    const bool may_serve = descends
+                               ? f.n > 0 && !s->p->settings->only_plain_nearest && serves(m->index, SEARCHES_SIMILARITY)
+                               : f.n == 0 && !o->order[0].nulls_first;
     TRY(may_serve ? match_distance(s, m, &f, io) : ST_OK);
     return descends && io->distance.n > 0 ? match_similarity(s, io) : ST_OK;
 }

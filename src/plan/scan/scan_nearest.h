@@ -26,10 +26,10 @@ typedef enum NearestMode {
 } NearestMode;
 
 typedef struct PhysicalNearest {
-    uint32_t column;  /* of the index */
-    int strategy;     /* of one of its class's `distances` */
+    uint32_t column;              /* of the index */
+    int strategy;                 /* of one of its class's `distances` */
     const char *negated_distance; /* of the class */
-    unsigned key_arg; /* the argument of `distance` that is the key */
+    unsigned key_arg;             /* the argument of `distance` that is the key */
     const Expr *bounds[NEAREST_BOUNDS_MAX];
     FormOp ops[NEAREST_BOUNDS_MAX]; /* of the thresholds' bounds; FORM_NONE for the last of each */
     uint32_t n_bounds;

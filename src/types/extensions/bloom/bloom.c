@@ -11,8 +11,5 @@ static const ExtensionClass classes[] = {
     OPERATOR_CLASS(1, "text_ops", OID_BLOOM_METHOD, OID_TEXT, true),
 };
 
-const Extension bloom_extension = {.name = "bloom",
-                                   .version = "1.0",
-                                   .comment = PG_TEXT_EXTENSION_bloom,
-                                   .omitted = "blhandler",
-                                   LIST(classes)};
+const Extension bloom_extension = {
+    .name = "bloom", .version = "1.0", .comment = PG_TEXT_EXTENSION_bloom, .omitted = "blhandler", LIST(classes)};
