@@ -87,7 +87,7 @@ static int cmp_f64_values(const ValueType *t, const void *a, const void *b)
     (void)t;
     return cmp_f64(*(const double *)a, *(const double *)b);
 }
-static int cmp_bytes(const ValueType *t, const void *a, const void *b)
+int cmp_bytes(const ValueType *t, const void *a, const void *b)
 {
     (void)t;
     return strview_cmp(a, b);

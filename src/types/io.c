@@ -652,7 +652,14 @@ static Status tid_recv(FnCtx *fx, Str bytes, uint64_t *out)
 }
 
 /* The binary form of a character type or an enum is its text in the client's encoding. */
-static Status recv_text(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
+Status stored_text_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    (void)t;
+    const ValueType text = value_type_of(OID_TEXT);
+    return type_out(fx, &text, value, sb);
+}
+
+Status plain_text_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
 {
     Converter *converter = fx->facts->client_converter;
     if (LIKELY(converter == NULL)) {
@@ -666,7 +673,7 @@ static Status recv_text(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, v
     return st;
 }
 
-static Status send_text(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
+Status plain_text_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
 {
     Converter *converter = fx->facts->client_converter;
     if (LIKELY(converter == NULL)) {
@@ -691,13 +698,13 @@ Status versioned_text_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap
         return err_set(fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "unsupported %s version number %d",
                        type_by_oid(t->oid)->name, (uint8_t)bytes.p[0]);
     }
-    return recv_text(fx, t, (Str){bytes.p + 1, bytes.len - 1}, heap, out);
+    return plain_text_recv(fx, t, (Str){bytes.p + 1, bytes.len - 1}, heap, out);
 }
 
 Status versioned_text_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
 {
     strbuf_putc(sb, 1);
-    return send_text(fx, t, v, sb);
+    return plain_text_send(fx, t, v, sb);
 }
 
 Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
@@ -711,7 +718,7 @@ Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *ou
     case OID_CSTRING:
     case OID_UNKNOWN:
     case OID_JSON:
-    case OID_REFCURSOR: return recv_text(fx, t, bytes, heap, out);
+    case OID_REFCURSOR: return plain_text_recv(fx, t, bytes, heap, out);
     case OID_RECORD: return record_recv(fx, t, bytes, heap, out);
     case OID_BIT:
     case OID_VARBIT: return bits_recv(fx, t, bytes, heap, out);
@@ -732,7 +739,7 @@ Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *ou
         return type_ops(t->oid)->recv(fx, t, bytes, heap, out);
     }
     if (type_is_enum(t->oid)) {
-        return recv_text(fx, t, bytes, heap, out);
+        return plain_text_recv(fx, t, bytes, heap, out);
     }
     if (type_element(t->oid) != 0) {
         return array_recv(fx, t, bytes, heap, out);
@@ -779,7 +786,7 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_JSON:
     case OID_PG_NDISTINCT:
     case OID_PG_DEPENDENCIES:
-    case OID_PG_NODE_TREE: return send_text(fx, t, v, sb);
+    case OID_PG_NODE_TREE: return plain_text_send(fx, t, v, sb);
     case OID_BIT:
     case OID_VARBIT:
     case OID_PG_MCV_LIST:
@@ -797,7 +804,7 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
         return type_ops(t->oid)->send(fx, t, v, sb);
     }
     if (type_is_enum(t->oid)) {
-        return send_text(fx, t, v, sb);
+        return plain_text_send(fx, t, v, sb);
     }
     if (type_element(t->oid) != 0 || t->oid == OID_ANYARRAY) {
         return array_send(fx, t, v, sb);

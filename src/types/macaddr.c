@@ -159,12 +159,6 @@ static Status address_send(FnCtx *fx, const ValueType *t, const void *value, Str
     return ST_OK;
 }
 
-static int address_compare(const ValueType *t, const void *a, const void *b)
-{
-    (void)t;
-    return strview_cmp(a, b);
-}
-
 /* The unused bytes of a view are zero (V1). */
 static uint64_t address_hash(const ValueType *t, const void *value)
 {
@@ -176,14 +170,14 @@ const TypeOps MACADDR_OPS = {.in = macaddr_in,
                              .recv = address_recv,
                              .out = address_out,
                              .send = address_send,
-                             .compare = address_compare,
+                             .compare = cmp_bytes,
                              .hash = address_hash,
                              .key = address_key};
 const TypeOps MACADDR8_OPS = {.in = macaddr8_in,
                               .recv = address_recv,
                               .out = address_out,
                               .send = address_send,
-                              .compare = address_compare,
+                              .compare = cmp_bytes,
                               .hash = address_hash,
                               .key = address_key};
 

@@ -18,6 +18,11 @@ const TypeOps *type_ops(Oid oid)
     if (oid >= OID_USER_RANGE_FIRST && range_kind(oid) != NULL) {
         return type_is_range(oid) ? &RANGE_OPS : &MULTIRANGE_OPS;
     }
+    if (oid_is_of_extension(oid)) {
+        const Extension *x = extension_of(oid);
+        const Oid at = x->n_types > 0 ? oid - x->types[0].oid : 0;
+        return at < x->n_types && at % 2 == 0 ? x->type_ops[at / 2] : NULL; /* Every second type is an array. */
+    }
     switch (oid) {
     case OID_BOX: return &BOX_OPS;
     case OID_POINT: return &POINT_OPS;
@@ -48,7 +53,7 @@ const TypeOps *type_ops(Oid oid)
     case OID_XML: return &XML_OPS;
     case OID_TSVECTOR: return &TSVECTOR_OPS;
     case OID_TSQUERY: return &TSQUERY_OPS;
-    default: return oid_is_of_extension(oid) ? extension_type_ops(oid) : NULL;
+    default: return NULL;
     }
 }
 

@@ -18,7 +18,7 @@ typedef struct TypeSubscript {
 typedef struct TypeOps {
     TypeInFn *in, *recv;
     TypeOutFn *out, *send;
-    /* All three, or none for a type that has no order or whose order compare.c knows. */
+    /* None if it has no order, or one that compare.c knows. A text in the order of cmp_bytes needs no hash or key. */
     CompareFn *compare;
     uint64_t (*hash)(const ValueType *t, const void *value);
     void (*key)(const ValueType *t, const void *value, StrBuf *out);
@@ -36,8 +36,10 @@ const TypeOps *type_traits(Oid oid); /* the same, with an empty one in place of 
 /* If the type or its element has read_modifier, adds "(typmod)" to its name at the end of `name`, before any "[]". */
 void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name);
 
-/* For a binary form that is a version byte of 1 and then the text, in the client's encoding. */
-TypeInFn versioned_text_recv;
-TypeOutFn versioned_text_send;
+/* For a binary form that is the text, in the client's encoding. A versioned one begins with a byte of 1. */
+TypeInFn plain_text_recv, versioned_text_recv;
+TypeOutFn plain_text_send, versioned_text_send;
+TypeOutFn stored_text_out; /* for a value that is stored as its text */
+CompareFn cmp_bytes;       /* the order of the stored bytes */
 
 #endif

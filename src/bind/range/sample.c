@@ -10,18 +10,14 @@
 
 typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, BY_COUNT } Method;
 
-Oid sample_handler(Str method)
+Status sample_method_handler(Binder *b, Str method, Oid *out_function, CatObject *out_schema)
 {
-    const FnRow *fn = fn_by_oid(extension_function_named(method.p));
-    return fn != NULL && fn->rettype == OID_TSM_HANDLER ? fn->oid : 0;
-}
-
-Status sample_method_schema(Binder *b, Oid function, CatObject *out_schema)
-{
+    const FnRow *named = fn_by_oid(extension_function_named(method.p));
     const FnRow *handler = NULL;
+    *out_function = named != NULL && named->rettype == OID_TSM_HANDLER ? named->oid : 0;
     *out_schema = (CatObject){0};
-    if (b->c.view != NULL && function != 0) {
-        TRY(catalog_routine(b->cx, b->c.view, function, &handler));
+    if (b->c.view != NULL && *out_function != 0) {
+        TRY(catalog_routine(b->cx, b->c.view, *out_function, &handler));
     }
     return handler != NULL ? catalog_object(b->cx, b->c.view, CAT_SCHEMA, user_fn(handler)->schema, out_schema) : ST_OK;
 }
@@ -32,9 +28,9 @@ static Status read_method(Binder *b, const AstTableSample *sample, Method *out)
     const AstNames *method = &sample->method;
     const Str name = method->items[method->count - 1],
               schema = method->count > 1 ? method->items[method->count - 2] : (Str){0};
-    const Oid handler = sample_handler(name);
+    Oid handler = 0;
     CatObject of_extension;
-    TRY(sample_method_schema(b, handler, &of_extension));
+    TRY(sample_method_handler(b, name, &handler, &of_extension));
     const char *home = of_extension.oid != 0 ? of_extension.name : "pg_catalog";
     *out = str_eq(name, STR_LIT("system"))                            ? SYSTEM
            : str_eq(name, STR_LIT("bernoulli"))                       ? BERNOULLI

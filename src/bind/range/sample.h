@@ -9,8 +9,7 @@
 
 /* `item` is the sampled relation, whose rows are *io_rows. */
 STATUS bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem *item, Logical **io_rows);
-Oid sample_handler(Str method); /* the function of an extension that names the method; 0 = none */
-/* The schema of that function. Its OID is 0 if the database lacks the function. */
-STATUS sample_method_schema(Binder *b, Oid function, CatObject *out_schema);
+/* The function that names an extension's method, or 0; and its schema, whose OID is 0 if the database lacks it. */
+STATUS sample_method_handler(Binder *b, Str method, Oid *out_function, CatObject *out_schema);
 
 #endif

@@ -410,13 +410,14 @@ static Status put_sample(Text *t, const AstTableSample *sample, const FromNote *
 {
     const Str method = sample->method.items[sample->method.count - 1];
     CatObject schema;
-    TRY(sample_method_schema(t->b, sample_handler(method), &schema));
+    Oid handler = 0;
+    TRY(sample_method_handler(t->b, method, &handler, &schema));
     TRY(put_from_item(t, sample->relation));
     strbuf_puts(t->out, " TABLESAMPLE ");
     if (schema.oid != 0 && t->form->stored) { /* The query depends on the function that names the method. */
         FnCtx fx = {.cx = t->b->cx, .arena = t->b->c.b.arena};
         bool found = false;
-        TRY(t->form->hooks->reg_out(t->form->hooks->arg, &fx, OID_REGPROC, sample_handler(method), t->out, &found));
+        TRY(t->form->hooks->reg_out(t->form->hooks->arg, &fx, OID_REGPROC, handler, t->out, &found));
     }
     if (schema.oid != 0) {
         catalog_quote(str_from(schema.name), t->out);

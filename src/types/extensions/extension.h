@@ -104,8 +104,6 @@ const Extension *extension_of_library(Str name);
 Oid extension_function_named(const char *name); /* the first of any extension; 0 = none */
 /* The extension that has a function of this name in PostgreSQL but not here, such as an index's support function. */
 const Extension *extension_omitting(const char *function);
-/* For the OID of an extension's type; NULL for that of its arrays. */
-const TypeOps *extension_type_ops(Oid type);
 const ExtensionClass *extension_class(Oid opclass); /* NULL = it is of no extension */
 
 #endif

@@ -80,6 +80,16 @@ STATUS row_give_array(RowCall *r, ArrayBuilder *b);
 /* Uninitialised room for n items in r->arena. NULL: 53200 has been recorded. */
 void *row_alloc(RowCall *r, size_t n, size_t item_bytes);
 
+/* Takes what stands before `separator` off the text, and the separator too. */
+static inline Str take_until(Str *io, char separator)
+{
+    const char *end = memchr(io->p, separator, io->len);
+    const Str head = {io->p, end != NULL ? (size_t)(end - io->p) : io->len};
+    const size_t taken = head.len + (end != NULL);
+    *io = (Str){io->p + taken, io->len - taken};
+    return head;
+}
+
 /* An element of an array of strings, which points into the array; p is NULL for NULL. */
 Str array_string(const ArrayView *array, uint32_t i);
 /* Adds a copy of the string; p NULL adds NULL. */

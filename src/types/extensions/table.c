@@ -68,10 +68,3 @@ const Extension *extension_omitting(const char *function)
     }
     return NULL;
 }
-
-const TypeOps *extension_type_ops(Oid type)
-{
-    const Extension *x = extension_of(type);
-    const Oid at = x->n_types > 0 ? type - x->types[0].oid : 0;
-    return at < x->n_types && at % 2 == 0 ? x->type_ops[at / 2] : NULL;
-}

@@ -99,9 +99,9 @@ static Status parse_chain(Parser *p, char op, unsigned *out_height)
     return ctx_work(p->s.cx, len);
 }
 
-Status word_query_in(FnCtx *fx, const char *type, WordScan *scan, Str text, Arena *heap, void *out)
+Status word_query_in(FnCtx *fx, const ValueType *t, WordScan *scan, Str text, Arena *heap, void *out)
 {
-    Parser p = {.s = {fx->cx, type, text, text}, .scan = scan};
+    Parser p = {.s = {fx->cx, type_by_oid(t->oid)->name, text, text}, .scan = scan};
     unsigned height = 0;
     TRY(check_utf8(fx->cx->err, text));
     strbuf_init(&p.out, fx->cx->budget);
@@ -122,7 +122,7 @@ static bool is_operator(char c)
 /* Takes one operand off the stored text. Operators in `enclosed` get parentheses, as do those `on_right` of another. */
 static Status put_operand(Ctx *cx, Str *io, const char *enclosed, const char *on_right, StrBuf *out)
 {
-    const Str token = word_take(io, ' ');
+    const Str token = take_until(io, ' ');
     const char op = token.p[0];
     if (!is_operator(op)) {
         strbuf_append(out, token.p, token.len);
@@ -157,7 +157,7 @@ Status word_query_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *
 
 static Status evaluate(Ctx *cx, Str *io, WordTest *test, const void *arg, bool *out)
 {
-    const Str token = word_take(io, ' ');
+    const Str token = take_until(io, ' ');
     bool left = false, right = false;
     if (!is_operator(token.p[0])) {
         return test(cx, token, arg, out);

@@ -11,16 +11,6 @@
 
 enum { WORD_QUERY_DEPTH_MAX = 1000 };
 
-/* Takes what stands before the next `separator` off the text, and the separator too. */
-static inline Str word_take(Str *io, char separator)
-{
-    const char *end = memchr(io->p, separator, io->len);
-    const Str head = {io->p, end != NULL ? (size_t)(end - io->p) : io->len};
-    const size_t taken = head.len + (end != NULL);
-    *io = (Str){io->p + taken, io->len - taken};
-    return head;
-}
-
 typedef struct WordScanner {
     Ctx *cx;
     const char *type; /* for errors */
@@ -34,7 +24,7 @@ bool word_accept(WordScanner *s, char c);       /* takes the character if it is 
 /* Appends one word. */
 typedef Status WordScan(WordScanner *s, StrBuf *out);
 typedef Status WordTest(Ctx *cx, Str word, const void *arg, bool *out);
-STATUS word_query_in(FnCtx *fx, const char *type, WordScan *scan, Str text, Arena *heap, void *out);
+STATUS word_query_in(FnCtx *fx, const ValueType *t, WordScan *scan, Str text, Arena *heap, void *out);
 TypeOutFn word_query_out;
 STATUS word_query_holds(Ctx *cx, Str query, WordTest *test, const void *arg, bool *out);
 

@@ -17,6 +17,7 @@ MODULES = sys.argv[1:]
 SESSION_PARTS = ("distributed", "logical", "incremental", "contrib", "replication")
 SESSION_INSIDE = ("session/core.h", "session/engine/engine_int.h", "session/replica/replica_int.h",
                   "session/cluster/distribution.h")
+EXTENSIONS = "types/extensions/extensions.def"
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 
 
@@ -106,6 +107,48 @@ def functions_declare_their_properties() -> None:
              and len(pattern.findall(text)) > allowed.get(str(path.relative_to(ROOT / "src")), 0)])
 
 
+def foreign_uses_of_extensions(files: dict[str, str]) -> list[str]:
+    """`files` has the code without comments, by its path below src."""
+    owners: dict[str, str] = {}  # By what only one extension may write.
+    homes: dict[str, str] = {}
+    folders: dict[str, str] = {}  # By the name in SQL.
+    requires: dict[str, list[str]] = {}
+    for name, first, blocks in re.findall(r"^EXTENSION\((\w+), *(\d+), *(\d+)", files[EXTENSIONS], re.M):
+        places = (f"types/extensions/{name}/", f"contrib/{name}/")
+        own = [path for path in files if path.startswith(places)]
+        code = "".join(files[path] for path in own)
+        oids = re.findall(r"[{,]\s*(OID_\w+)", " ".join(re.findall(r"enum \{[^}]*_OID\([^}]*", code)))
+        symbols = [f"EXTENSION_{name}", f"EXTENSION_{name}_BLOCKS", f"{name}_extension", f"{name}_contrib"]
+        thousands = [str(1073000 + int(first) + i) for i in range(int(blocks))]
+        owners |= dict.fromkeys([*places, *oids, *symbols, *thousands], name)
+        homes |= dict.fromkeys(own, name)
+        folders[re.findall(rf'{name}_extension = .*?\.name = "(.*?)"', code, re.S)[0]] = name
+        requires[name] = re.findall(r"[\w-]+", "".join(re.findall(r'\.requires = "(.*?)"', code)))
+    # Each pattern begins with a literal, which makes the search fast.
+    uses = [re.compile(pattern) for pattern in (r"types/extensions/\w+/", r"contrib/\w+/", r"OID_\w+", r"EXTENSION_\w+",
+                                                r"1073(?!000000)\d{3}(?=\d{3}[uU]?\b)")]
+    problems = []
+    for path, code in files.items():
+        allowed = [homes[path], *(folders.get(name) for name in requires[homes[path]])] if path in homes else []
+        words = {word for use in uses for word in use.findall(code)}
+        if "_extension" in code or "_contrib" in code:
+            words |= set(re.findall(r"\w+", code))
+        problems += [f"src/{path} uses {word} of the extension {owners[word]}: declare a property instead"
+                     for word in sorted(words & owners.keys()) if owners[word] not in allowed]
+    return problems
+
+
+def extensions_stay_in_their_folders() -> None:
+    files = {str(path.relative_to(ROOT / "src")): re.sub(r"/\*\s.*?\*/", "", path.read_text("utf-8"), flags=re.S)
+             for path in (ROOT / "src").rglob("*") if path.suffix in (".c", ".h", ".def")}
+    of_extensions = {path: code for path, code in files.items() if path.startswith("types/extensions/")}
+    for planted in "OID_CUBE", "EXTENSION_cube", "cube_extension", "1073014100", '"types/extensions/cube/cube.h"':
+        places = ["bind/x.c", "contrib/cube/x.c", "contrib/earthdistance/x.c", "types/extensions/ltree/x.c"]
+        found = foreign_uses_of_extensions(of_extensions | dict.fromkeys(places, planted))
+        assert [place for place in places if place in "".join(found)] == [places[0], places[-1]], (planted, found)
+    fail_on(foreign_uses_of_extensions(files))
+
+
 def invariants_name_their_checks() -> None:
     """In cluster and distributed, each numbered invariant names the function that asserts it, or its test."""
     invariant = re.compile(r"^(?:- \*\*| \* +)([A-Z]+\d+)(?:\*\*|  )(.*\n(?:(?: \*  )?  .*\n)*)", re.MULTILINE)
@@ -136,6 +179,7 @@ tap.run(
     hot_files_exist,
     invariants_name_their_checks,
     functions_declare_their_properties,
+    extensions_stay_in_their_folders,
     formats_stand_in_one_table,
     folders_are_modules,
     modules_include_only_below,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "types/extensions/extension.h"
+#include "types/kernels.h"
 
 /* The first member of each row is its OID. */
 static void check_list(const Extension *x, const void *rows, uint32_t n, size_t row_bytes)
@@ -24,6 +25,7 @@ static void lists_are_sorted_within_their_blocks(void **state)
     for (size_t i = 0; i < extension_count; i++) {
         const Extension *x = extensions[i];
         CHECK_LIST(types);
+        assert_true(x->n_types == 0 || x->types[x->n_types - 1].oid == x->types[0].oid + x->n_types - 1);
         CHECK_LIST(functions);
         CHECK_LIST(operators);
         CHECK_LIST(casts);
@@ -35,6 +37,38 @@ static void lists_are_sorted_within_their_blocks(void **state)
             assert_int_equal(amop_operator(a->family, a->left, a->right, a->strategy), a->operator);
         }
     }
+}
+
+static void numbers_go_on_in_the_next_block(void **state)
+{
+    enum { WIDE = 30, WIDE_BLOCKS = 3 };
+    (void)state;
+    assert_int_equal(EXTENSION_OID(WIDE, BLOCK_FUNCTIONS, 199), 1073030299);
+    assert_int_equal(EXTENSION_OID(WIDE, BLOCK_FUNCTIONS, 200), 1073031100);
+    assert_int_equal(EXTENSION_OID(WIDE, BLOCK_FUNCTIONS, 599), 1073032299);
+    assert_int_equal(EXTENSION_OID(WIDE, BLOCK_OPERATORS, 100), 1073031300);
+}
+
+/* Kernels share one name space, in which a later one silently replaces an earlier one. */
+static void kernels_have_names_of_their_own(void **state)
+{
+    Registry r;
+    TypesTest t;
+    (void)state;
+    types_test_open(&t);
+    assert_int_equal(registry_init(&r, t.cx.budget, t.cx.err), ST_OK);
+    for (uint32_t i = 0; i <= extension_count; i++) {
+        const KernelList *const *list = i < extension_count ? extensions[i]->kernels : kernel_lists;
+        for (; list != NULL && *list != NULL; list++) {
+            for (const KernelDef *def = (*list)->defs; def < (*list)->defs + (*list)->n; def++) {
+                if (registry_kernel_named(&r, def->src) != def) {
+                    fail_msg("two kernels are called %s", def->src);
+                }
+            }
+        }
+    }
+    registry_done(&r);
+    types_test_close(&t);
 }
 
 enum { POLLS_AWAITED = 3 };
@@ -105,7 +139,8 @@ static void costly_calls_can_be_interrupted(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(lists_are_sorted_within_their_blocks),
-                                       cmocka_unit_test(costly_calls_can_be_interrupted)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lists_are_sorted_within_their_blocks), cmocka_unit_test(numbers_go_on_in_the_next_block),
+        cmocka_unit_test(kernels_have_names_of_their_own), cmocka_unit_test(costly_calls_can_be_interrupted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,27 +20,6 @@ static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *
     return type_in(fx, &as_text, text, heap, out);
 }
 
-static Status receive(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
-{
-    (void)t;
-    const ValueType as_text = value_type_of(OID_TEXT);
-    return type_recv(fx, &as_text, bytes, heap, out);
-}
-
-static Status output(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
-{
-    (void)t;
-    const ValueType as_text = value_type_of(OID_TEXT);
-    return type_out(fx, &as_text, value, sb);
-}
-
-static Status send(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
-{
-    (void)t;
-    const ValueType as_text = value_type_of(OID_TEXT);
-    return type_send(fx, &as_text, value, sb);
-}
-
 enum { COLLATED_BYTES = 512 };
 
 typedef struct Lowered {
@@ -108,8 +87,13 @@ static void key(const ValueType *t, const void *value, StrBuf *out)
     strbuf_putc(out, '\0');
 }
 
-static const TypeOps CITEXT_OPS = {
-    .in = input, .recv = receive, .out = output, .send = send, .compare = compare, .hash = hash, .key = key};
+static const TypeOps CITEXT_OPS = {.in = input,
+                                   .recv = plain_text_recv,
+                                   .out = stored_text_out,
+                                   .send = plain_text_send,
+                                   .compare = compare,
+                                   .hash = hash,
+                                   .key = key};
 
 KERNEL2(k_pattern_lt, StrView, StrView, uint8_t, r = compare_code_points(&a, &b) < 0;)
 KERNEL2(k_pattern_le, StrView, StrView, uint8_t, r = compare_code_points(&a, &b) <= 0;)
@@ -213,7 +197,6 @@ static const ExtensionClass classes[] = {
     OPERATOR_CLASS(1, "citext_ops", METHOD_HASH, OID_CITEXT, true),
     OPERATOR_CLASS(2, "citext_pattern_ops", METHOD_BTREE, OID_CITEXT, false, .orders_bytes = true),
 };
-
 
 static const AmopRow amops[] = {
     BTREE_AMOPS(0, OID_CITEXT, 3),

@@ -305,8 +305,7 @@ static Status scan_number(WordScanner *s, StrBuf *out)
 
 static Status query_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
-    (void)t;
-    return word_query_in(fx, "query_int", scan_number, text, heap, out);
+    return word_query_in(fx, t, scan_number, text, heap, out);
 }
 
 static const TypeOps QUERY_INT_OPS = {
@@ -351,7 +350,7 @@ static Status index_keys(FnCtx *fx, const ValueType *t, const void *value, Index
 static KeyTest *test_of(IndexSearch *s, Str *io_query)
 {
     const ValueType integer = value_type_of(OID_INT4);
-    const Str word = word_take(io_query, ' ');
+    const Str word = take_until(io_query, ' ');
     if (word.p[0] == '!') {
         return key_not(s, test_of(s, io_query));
     }

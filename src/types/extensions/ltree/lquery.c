@@ -48,7 +48,7 @@ static bool text_matches(Str wanted, Str text, unsigned modifiers)
 static bool has_part(Str label, Str wanted, unsigned modifiers)
 {
     while (label.len > 0) {
-        if (text_matches(wanted, word_take(&label, '_'), modifiers)) {
+        if (text_matches(wanted, take_until(&label, '_'), modifiers)) {
             return true;
         }
     }
@@ -65,7 +65,7 @@ bool ltree_word_matches(Str word, Str label)
         return text_matches(word, label, modifiers);
     }
     while (word.len > 0) {
-        const Str part = word_take(&word, '_');
+        const Str part = take_until(&word, '_');
         if (part.len > 0 && !has_part(label, part, modifiers)) {
             return false;
         }
@@ -182,7 +182,7 @@ static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *
 }
 
 const TypeOps LQUERY_OPS = {
-    .in = input, .recv = versioned_text_recv, .out = ltree_stored_out, .send = versioned_text_send};
+    .in = input, .recv = versioned_text_recv, .out = stored_text_out, .send = versioned_text_send};
 
 /* ---- matching ---- */
 
@@ -205,7 +205,7 @@ static bool level_matches(Str words, Str label)
     const bool is_negated = words.p[0] == '!';
     bool found = words.p[0] == '*';
     for (words = (Str){words.p + is_negated, words.len - is_negated}; !found && words.len > 0;) {
-        found = ltree_word_matches(word_take(&words, '|'), label);
+        found = ltree_word_matches(take_until(&words, '|'), label);
     }
     return found != is_negated;
 }
@@ -216,14 +216,14 @@ static bool level_matches(Str words, Str label)
  */
 static Status advance(Ctx *cx, Str level, Str path, uint32_t n, const uint32_t *reached, uint32_t *out_next)
 {
-    const Str words = word_take(&level, '{');
+    const Str words = take_until(&level, '{');
     Count count = words.p[0] == '*' ? (Count){0, LTREE_LEVELS_MAX} : (Count){1, 1};
     TRY(level.len > 0 ? scan_count(&(WordScanner){cx, "lquery", level, level}, &count) : ST_OK);
     for (uint32_t i = 0, run = 0, total = 0; i <= n; i++) {
         const uint32_t most = run < count.high ? run : count.high;
         total += most >= count.low && reached[i - count.low] > (i > most ? reached[i - most - 1] : 0);
         out_next[i] = total;
-        const Str label = word_take(&path, '.');
+        const Str label = take_until(&path, '.');
         run = i < n && reached[i] > 0 && level_matches(words, label) ? run + 1 : 0;
         TRY(ctx_work(cx, words.len + label.len));
     }
@@ -244,7 +244,7 @@ Status lquery_matches(RowCall *r, Str query, Str path, bool *out)
     }
     while (query.len > 0 && reached[n] > 0) {
         uint32_t *done = reached;
-        TRY(advance(r->cx, word_take(&query, '.'), path, n, reached, next));
+        TRY(advance(r->cx, take_until(&query, '.'), path, n, reached, next));
         reached = next;
         next = done;
     }
@@ -257,8 +257,7 @@ Status lquery_matches(RowCall *r, Str query, Str path, bool *out)
 
 static Status ltxtquery_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
-    (void)t;
-    return word_query_in(fx, "ltxtquery", ltree_scan_word, text, heap, out);
+    return word_query_in(fx, t, ltree_scan_word, text, heap, out);
 }
 
 const TypeOps LTXTQUERY_OPS = {
@@ -268,7 +267,7 @@ static Status has_label(Ctx *cx, Str word, const void *path, bool *out)
 {
     *out = false;
     for (Str rest = *(const Str *)path; !*out && rest.len > 0;) {
-        const Str label = word_take(&rest, '.');
+        const Str label = take_until(&rest, '.');
         *out = ltree_word_matches(word, label);
         TRY(ctx_work(cx, word.len + label.len));
     }

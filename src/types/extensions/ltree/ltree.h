@@ -40,7 +40,6 @@ STATUS ltree_scan_word(WordScanner *s, StrBuf *out);
 /* Does the label match such a word? */
 bool ltree_word_matches(Str word, Str label);
 STATUS ltree_too_many_levels(Ctx *cx, const char *what, size_t levels); /* 54000 */
-TypeOutFn ltree_stored_out;                                             /* the stored text */
 
 STATUS lquery_matches(RowCall *r, Str query, Str path, bool *out);
 STATUS ltxtquery_matches(RowCall *r, Str query, Str path, bool *out);

@@ -58,22 +58,12 @@ static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *
     return heap_str(heap, text.p, text.len, out) ? ST_OK : ctx_nomem(fx->cx, text.len);
 }
 
-Status ltree_stored_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
-{
-    (void)t;
-    const ValueType text = value_type_of(OID_TEXT);
-    return type_out(fx, &text, value, sb);
-}
-
-static int compare(const ValueType *t, const void *a, const void *b)
-{
-    (void)t;
-    return strview_cmp(a, b);
-}
-
 /* Hash and key are those that compare.c gives a string without zero bytes. */
-const TypeOps LTREE_OPS = {
-    .in = input, .recv = versioned_text_recv, .out = ltree_stored_out, .send = versioned_text_send, .compare = compare};
+const TypeOps LTREE_OPS = {.in = input,
+                           .recv = versioned_text_recv,
+                           .out = stored_text_out,
+                           .send = versioned_text_send,
+                           .compare = cmp_bytes};
 
 /* ---- parts ---- */
 
@@ -81,7 +71,7 @@ uint32_t ltree_levels(Str path)
 {
     uint32_t levels = 0;
     for (; path.len > 0; levels++) {
-        (void)word_take(&path, '.');
+        (void)take_until(&path, '.');
     }
     return levels;
 }
@@ -95,7 +85,7 @@ bool ltree_is_ancestor(Str ancestor, Str path)
 static Str without_levels(Str path, int64_t n)
 {
     for (; n > 0 && path.len > 0; n--) {
-        (void)word_take(&path, '.');
+        (void)take_until(&path, '.');
     }
     return path;
 }
@@ -142,7 +132,7 @@ ROW_FN(index)
             r->value.i32 = (int32_t)at;
             break;
         }
-        (void)word_take(&rest, '.');
+        (void)take_until(&rest, '.');
         TRY(ctx_work(r->cx, wanted.len));
     }
     return ST_OK;

@@ -111,21 +111,6 @@ static const struct {
     {"des3", "DES-EDE3", 24, 24},
 };
 
-/* Takes what stands before `separator` off the text, and the separator too. */
-static Str take_until(Str *io, char separator)
-{
-    const char *end = memchr(io->p, separator, io->len);
-    const Str head = {io->p, end != NULL ? (size_t)(end - io->p) : io->len};
-    const size_t taken = head.len + (end != NULL);
-    *io = (Str){io->p + taken, io->len - taken};
-    return head;
-}
-
-static bool is(Str word, const char *name)
-{
-    return str_eq_ascii_nocase(word, str_from(name));
-}
-
 /* The last argument is algorithm[-mode][/pad:padding]. */
 static Status run_function(RowCall *r, bool encrypts)
 {
@@ -135,13 +120,16 @@ static Status run_function(RowCall *r, bool encrypts)
     const Str algorithm = take_until(&mode, '-');
     size_t found = SIZE_MAX;
     for (size_t i = 0; i < ARRAY_LEN(algorithms); i++) {
-        if (is(algorithm, algorithms[i].name) && (found == SIZE_MAX || algorithms[found].key_bytes_max < key.len)) {
+        if (is_named(algorithm, algorithms[i].name) &&
+            (found == SIZE_MAX || algorithms[found].key_bytes_max < key.len)) {
             found = i;
         }
     }
     mode = mode.len > 0 ? mode : STR_LIT("cbc");
-    const bool has_mode = is(mode, "cbc") || is(mode, "ecb") || (is(mode, "cfb") && is(algorithm, "bf"));
-    if (found == SIZE_MAX || !has_mode || !(padding.len == 0 || is(padding, "pad:pkcs") || is(padding, "pad:none"))) {
+    const bool has_mode =
+        is_named(mode, "cbc") || is_named(mode, "ecb") || (is_named(mode, "cfb") && is_named(algorithm, "bf"));
+    if (found == SIZE_MAX || !has_mode ||
+        !(padding.len == 0 || is_named(padding, "pad:pkcs") || is_named(padding, "pad:none"))) {
         return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "Cannot use \"%.*s\": No such cipher algorithm",
                        (int)given.len, given.p);
     }
@@ -152,7 +140,7 @@ static Status run_function(RowCall *r, bool encrypts)
     const CipherRun run = {
         .name = name,
         .encrypts = encrypts,
-        .pads = !is(padding, "pad:none"),
+        .pads = !is_named(padding, "pad:none"),
         .key = {fitted, used > algorithms[found].key_bytes_min ? used : algorithms[found].key_bytes_min},
         .iv = r->n_args == 4 ? row_str(r, 2) : STR_LIT("")};
     Str result = {"", 0};

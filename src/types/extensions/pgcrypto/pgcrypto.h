@@ -26,6 +26,11 @@ STATUS cipher_run(RowCall *r, const CipherRun *run, Str data, Str *out);
 /* 39000 (external_routine_invocation_exception), which pgcrypto uses for nearly all failures. */
 Status crypto_fail(Ctx *cx, const char *message);
 
+static inline bool is_named(Str word, const char *name)
+{
+    return str_eq_ascii_nocase(word, str_from(name));
+}
+
 /* armor.c */
 Status armor_headers_rows(FnCtx *fx, SrfState *state, const void *const *values);
 

@@ -42,15 +42,10 @@ static Status illegal(Ctx *cx)
     return crypto_fail(cx, "Illegal argument to function");
 }
 
-static bool is(Str word, const char *name)
-{
-    return str_eq_ascii_nocase(word, str_from(name));
-}
-
 static Status cipher_named(Ctx *cx, Str name, const PgpCipher **out)
 {
     for (size_t i = 0; i < ARRAY_LEN(ciphers); i++) {
-        if (is(name, ciphers[i].name)) {
+        if (is_named(name, ciphers[i].name)) {
             *out = &ciphers[i];
             return ST_OK;
         }
@@ -61,7 +56,7 @@ static Status cipher_named(Ctx *cx, Str name, const PgpCipher **out)
 static Status hash_named(Ctx *cx, Str name, uint8_t *out)
 {
     for (size_t id = 0; id < ARRAY_LEN(hashes); id++) {
-        if (hashes[id] != NULL && is(name, hashes[id])) {
+        if (hashes[id] != NULL && is_named(name, hashes[id])) {
             *out = (uint8_t)id;
             return ST_OK;
         }
@@ -81,24 +76,24 @@ static int leading_number(Str text)
 
 static Status set_number(Ctx *cx, Str name, int n, PgpOptions *o)
 {
-    if (is(name, "compress-algo") && n <= PGP_ZLIB) {
+    if (is_named(name, "compress-algo") && n <= PGP_ZLIB) {
         o->compression = n;
-    } else if (is(name, "compress-level") && n <= 9) {
+    } else if (is_named(name, "compress-level") && n <= 9) {
         o->compression_level = n;
-    } else if (is(name, "s2k-mode") && (n == S2K_SIMPLE || n == S2K_SALTED || n == S2K_ITERATED)) {
+    } else if (is_named(name, "s2k-mode") && (n == S2K_SIMPLE || n == S2K_SALTED || n == S2K_ITERATED)) {
         o->s2k.mode = (uint8_t)n;
-    } else if (is(name, "s2k-count") && o->s2k.mode == S2K_ITERATED && n >= S2K_COUNT_MIN && n <= S2K_COUNT_MAX) {
+    } else if (is_named(name, "s2k-count") && o->s2k.mode == S2K_ITERATED && n >= S2K_COUNT_MIN && n <= S2K_COUNT_MAX) {
         o->s2k.count = 0;
         while (s2k_bytes(o->s2k.count) < (size_t)n) {
             o->s2k.count++;
         }
-    } else if (is(name, "convert-crlf")) {
+    } else if (is_named(name, "convert-crlf")) {
         o->converts_crlf = n != 0;
-    } else if (is(name, "disable-mdc")) {
+    } else if (is_named(name, "disable-mdc")) {
         o->is_unprotected = n != 0;
-    } else if (is(name, "sess-key")) {
+    } else if (is_named(name, "sess-key")) {
         o->has_session_key = n != 0;
-    } else if (is(name, "unicode-mode")) {
+    } else if (is_named(name, "unicode-mode")) {
         o->is_unicode = n != 0;
     } else {
         return illegal(cx);
@@ -117,11 +112,11 @@ static Status set_option(Ctx *cx, Str option, PgpOptions *o)
     if (value.len == 0) {
         return illegal(cx);
     }
-    if (is(name, "cipher-algo") || is(name, "s2k-cipher-algo")) {
-        return cipher_named(cx, value, is(name, "cipher-algo") ? &o->cipher : &o->s2k_cipher);
+    if (is_named(name, "cipher-algo") || is_named(name, "s2k-cipher-algo")) {
+        return cipher_named(cx, value, is_named(name, "cipher-algo") ? &o->cipher : &o->s2k_cipher);
     }
-    return is(name, "s2k-digest-algo") ? hash_named(cx, value, &o->s2k.hash)
-                                       : set_number(cx, name, leading_number(value), o);
+    return is_named(name, "s2k-digest-algo") ? hash_named(cx, value, &o->s2k.hash)
+                                             : set_number(cx, name, leading_number(value), o);
 }
 
 Status pgp_options(RowCall *r, unsigned argument, PgpOptions *out)
