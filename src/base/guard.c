@@ -47,19 +47,17 @@ static bool has_prefix_among(const char *path, const char *const *prefixes, size
  */
 static bool belongs_to(const GuardOwner *owner, const char *path)
 {
-    static const char *const of_statements[] = {"src/parse/",    "src/types/",
-                                                "src/expr/",     "src/bind/",
-                                                "src/plan/",     "src/exec/",
-                                                "src/sysinfo/",  "src/copy/",
-                                                "src/plpgsql/",  "src/sources/",
-                                                "src/s3/",       "src/parquet/",
-                                                "src/base/str.", "src/contrib/pgvector/"};
+    static const char *const of_statements[] = {
+        "src/parse/", "src/types/",   "src/expr/",    "src/bind/", "src/plan/",    "src/exec/",    "src/sysinfo/",
+        "src/copy/",  "src/plpgsql/", "src/sources/", "src/s3/",   "src/parquet/", "src/base/str."};
     static const char *const of_protocols[] = {"src/pgwire/", "src/http/",   "src/grpc/",
                                                "src/arrow/",  "src/import/", "src/net/outq."};
     static const char *const shared[] = {"src/http/pool.", "src/grpc/flight/handles."}; /* sessions between requests */
+    const bool is_index_method = strstr(path, "src/contrib/") == path && strstr(path, "/index/") != NULL;
     return !has_prefix_among(path, shared, ARRAY_LEN(shared)) &&
            (has_prefix_among(path, of_protocols, ARRAY_LEN(of_protocols)) ||
-            (!owner->is_protocol && has_prefix_among(path, of_statements, ARRAY_LEN(of_statements))));
+            (!owner->is_protocol &&
+             (is_index_method || has_prefix_among(path, of_statements, ARRAY_LEN(of_statements)))));
 }
 
 const GuardOwner *guard_current_owner(void)

@@ -10,7 +10,7 @@
 #include "copy/copy_int.h"
 #include "grpc/frame.h"
 #include "http/http_int.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 #include "parquet/thrift_int.h"
 #include "pgwire/pgwire.h"
 #include "plpgsql/run.h"
@@ -59,9 +59,9 @@ WRAP("copy/copy_from.c", uint32_t, copy_line_fields,
 WRAP("parquet/thrift.c", Str, thrift_binary, (ThriftField * f), f)
 WRAP("sources/reader.c", Status, file_table_next, (SourceReader * r, SourcePredicates hints, Chunk **out), r, hints,
      out)
-WRAP("contrib/pgvector/ivf/stored.c", Status, stored_codes,
+WRAP("contrib/pgvector/index/stored.c", Status, stored_codes,
      (Ctx * cx, const Ivf *x, uint64_t id, ListCodes *codes, bool *out), cx, x, id, codes, out)
-WRAP("contrib/pgvector/ivf/stored.c", Status, stored_list_ids, (Ctx * cx, const Ivf *x, Tids *out), cx, x, out)
+WRAP("contrib/pgvector/index/stored.c", Status, stored_list_ids, (Ctx * cx, const Ivf *x, Tids *out), cx, x, out)
 WRAP("pgwire/pgwire_frame.c", Status, wire_next, (WireIn * in, Error *err, WireFrame *out), in, err, out)
 WRAP("net/outq.c", Status, outq_commit, (OutQueue * q, Lsn gate, Error *err), q, gate, err)
 WRAP("http/websocket.c", size_t, connection_read_socket, (Connection * c, char *p, size_t room), c, p, room)

@@ -30,7 +30,7 @@ HOT_FILES = {
     "txn": "index insert read row snapshot txn undo/undo undo/versions",
     "types": "func io registry vector",
     "expr": "eval",
-    "catalog": "cache index_key names objects/view relation",
+    "catalog": "cache index_key method/methods names objects/view relation",
     "exec": "exec result scan/index_range scan/index_scan scan/scan write/batch write/modify write/writer",
     "session": "access/firewall audit/statements client_text constraint/references facts interrupts notice notify "
                "query session statement/names statement/plan_tables statement/portal statement/statement "

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/method.c: the IndexOps of hnsw and ivfflat, which join the lists of ivf/ to the rows of a table.
+ * contrib/pgvector/method.c: the IndexOps of hnsw and ivfflat, which join the lists of index/ to the rows of a table.
  *
  * A row has no keys in such an index, so rollback and purge pass it by. A writer computes the index's expression and
  * predicate for other rows than its own, which it may have no right to see. So these may call no routine.
@@ -11,7 +11,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "contrib/contrib.h"
-#include "contrib/pgvector/ivf/ivf.h"
+#include "contrib/pgvector/index/ivf.h"
 #include "exec/nearest/nearest.h"
 #include "exec/parallel/team.h"
 #include "exec/write/build.h"

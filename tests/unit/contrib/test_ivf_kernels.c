@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 static const size_t widths[] = {64, 96, 128, 992, 1536, 2080, IVF_WIDTH_MAX};
 

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/ivf/search.c: which lists to read, and which of their rows to measure.
+ * contrib/pgvector/index/search.c: which lists to read, and which of their rows to measure.
  *
  * A row is a candidate if its estimate, less a margin for the error, is within the k-th least distance so far.
  * Candidates are measured from the most promising on, so the limit falls quickly.
@@ -11,7 +11,7 @@
  * An exact search reads all lists, and takes bounds in the place of estimates.
  */
 #include "base/guard.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { LISTS_AT_FIRST = 3, RESTARTS_MAX = 3 };
 static const float SURE_MARGIN = 3; /* in standard deviations */

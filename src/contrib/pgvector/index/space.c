@@ -1,12 +1,12 @@
 /*
- * contrib/pgvector/ivf/space.c: from values to points.
+ * contrib/pgvector/index/space.c: from values to points.
  *
  * A bit counts as 0 or 1, so that the Hamming distance is the squared Euclidean one. Under cosine and Jaccard, points
  * have the length 1. A value of more than IVF_WIDTH_MAX dimensions is hashed into fewer, with random signs, which keeps
  * inner products on average (Weinberger and others: Feature Hashing for Large Scale Multitask Learning, ICML 2009).
  */
 #include "base/rng.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 #include "types/extensions/pgvector/embedding.h"
 
 enum { WIDTH_STEP = 32, WIDTH_MIN = 64, HASHED_WIDTH = 2048 };

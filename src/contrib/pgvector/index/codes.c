@@ -1,10 +1,10 @@
 /*
- * contrib/pgvector/ivf/codes.c: one bit for each dimension, and distances estimated from them (Gao and Long: RaBitQ, SIGMOD 2024).
+ * contrib/pgvector/index/codes.c: one bit for each dimension, and distances estimated from them (Gao and Long: RaBitQ, SIGMOD 2024).
  *
  * Let r be a point minus its centroid c, and s the signs of r. After a random rotation, <s, q - c> |r|^2 / <s, r> is an
  * unbiased estimate of <r, q - c>. Its error is nearly normal, with a deviation that the lengths of r and q - c give.
  */
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 /* sqrt(1 - 2 / pi): the part of the signs that is orthogonal to r. */
 static const float SIGN_ERROR = 0.603F;

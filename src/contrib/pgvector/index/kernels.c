@@ -1,9 +1,9 @@
 /*
- * contrib/pgvector/ivf/kernels.c: the inner loops on points and codes (see kernels.h).
+ * contrib/pgvector/index/kernels.c: the inner loops on points and codes (see kernels.h).
  *
  * The loops on floats are written once, with the compiler's vectors, and compiled for each instruction set.
  */
-#include "contrib/pgvector/ivf/kernels.h"
+#include "contrib/pgvector/index/kernels.h"
 
 #include <math.h>
 

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/ivf/ivf_int.h: what the files of the vector index share. Private.
+ * contrib/pgvector/index/ivf_int.h: what the files of the vector index share. Private.
  */
 #ifndef RDB_CONTRIB_PGVECTOR_IVF_INT_H
 #define RDB_CONTRIB_PGVECTOR_IVF_INT_H
@@ -9,7 +9,7 @@
 
 #include "base/min_heap.h"
 #include "base/try.h"
-#include "contrib/pgvector/ivf/kernels.h"
+#include "contrib/pgvector/index/kernels.h"
 #include "os/thread.h"
 #include "storage/object/object_cache.h"
 #include "types/extensions/pgvector/distance.h"

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/ivf/stored.c: lists as entries of the B+tree. README.md has the format.
+ * contrib/pgvector/index/stored.c: lists as entries of the B+tree. README.md has the format.
  *
  * Key idea: a list exists while one small entry, its mark, does. The mark is written after the list's parts and removed
  * before them. So a reader that finds the mark after it has read the parts has read them all, and a crash leaves at
@@ -7,7 +7,7 @@
  */
 #include "access/btree/btree_payloads.h"
 #include "access/btree/btree_remove.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { SECTION_VERSION, SECTION_MARKS, SECTION_LISTS };
 enum { OF_CENTROID, OF_CODES };

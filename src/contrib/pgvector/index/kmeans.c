@@ -1,12 +1,12 @@
 /*
- * contrib/pgvector/ivf/kmeans.c: k clusters of about equal size, by halving again and again.
+ * contrib/pgvector/index/kmeans.c: k clusters of about equal size, by halving again and again.
  *
  * Each step runs 2-means, and shares its clusters out between the two sides by their sizes. Where one side is tiny, as
  * with an outlier or with equal points, the step cuts in the middle instead. So the work is about n log k distances.
  */
 #include "base/rng.h"
 #include "base/work.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { ROUNDS = 5, TRAINING_POINTS = 512, SIDE_SHARE_MIN = 16 };
 

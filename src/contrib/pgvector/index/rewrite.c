@@ -1,11 +1,11 @@
 /*
- * contrib/pgvector/ivf/rewrite.c: new lists from rows of the table.
+ * contrib/pgvector/index/rewrite.c: new lists from rows of the table.
  *
  * Key idea (after Xu and others: SPFresh, SOSP 2023): one step does all the upkeep. It reads the rows of a list, leaves
  * out those that are gone, splits the rest if they are many, and takes their means as the new centroids. A row that is
  * nearer to another list moves there. Repeated list by list, that is k-means, which follows the data as it drifts.
  */
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { TARGET_MIN = 160, LISTS_FOR_A_CODE = 6 };
 enum { DISSOLVED_BELOW = 8 };         /* rows of a cluster */

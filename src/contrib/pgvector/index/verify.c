@@ -1,8 +1,8 @@
 /*
- * contrib/pgvector/ivf/verify.c: passes over all codes: checking them against their rows, and copying them.
+ * contrib/pgvector/index/verify.c: passes over all codes: checking them against their rows, and copying them.
  */
 #include "base/guard.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 typedef Status ListFn(void *arg, Ctx *cx, const Ivf *x, const List *list, ListCodes *codes);
 

@@ -1,12 +1,12 @@
 /*
- * contrib/pgvector/ivf/build.c: the lists of a whole table.
+ * contrib/pgvector/index/build.c: the lists of a whole table.
  *
  * Centroids are trained on a sample. Each row is assigned to the nearest one, and the rows of each centroid are then
  * written as rewrite.c does it, with their true mean, and split if they are many. Only the sample's points are in
  * memory together.
  */
 #include "base/rng.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { SAMPLE_FOR_A_LIST = 48, SAMPLE_FOR_A_LIST_MIN = 12, TRAINING_ROUNDS = 3, CLUSTER_MIN = 3, TASK_ROWS = 512 };
 

@@ -1,9 +1,9 @@
 /*
- * contrib/pgvector/ivf/ranking.c: the lists that are nearest to a point.
+ * contrib/pgvector/index/ranking.c: the lists that are nearest to a point.
  *
  * Centroids have codes as rows do. Only those whose estimate may win get their distance computed.
  */
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 /* In standard deviations of an estimate. A search reads several lists, so their order matters less. */
 static const float NEAREST_MARGIN = 1.5F, RANKING_MARGIN = 1;

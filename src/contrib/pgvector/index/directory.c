@@ -1,11 +1,11 @@
 /*
- * contrib/pgvector/ivf/directory.c: what an index keeps in memory: its centroids, and its locks.
+ * contrib/pgvector/index/directory.c: what an index keeps in memory: its centroids, and its locks.
  *
  * Key idea: the tree is the only truth. Whoever needs the directory compares its version with the tree's, and if that is
  * newer makes a new directory, which shares the lists that remain. So a follower needs nothing but the replayed pages.
  */
 #include "base/guard.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 /* ---- lists and directories ---- */
 

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/ivf/kernels.h: the inner loops on points and codes, for each instruction set. Private.
+ * contrib/pgvector/index/kernels.h: the inner loops on points and codes, for each instruction set. Private.
  *
  * Key idea (André, Kermarrec, Le Scouarnec: Cache Locality is not Enough, VLDB 2015): the sum of the four query elements
  * that four bits select is an entry of a 16-byte table. A block has the same byte of 32 codes side by side, so one
@@ -10,7 +10,7 @@
 #ifndef RDB_CONTRIB_PGVECTOR_IVF_KERNELS_H
 #define RDB_CONTRIB_PGVECTOR_IVF_KERNELS_H
 
-#include "contrib/pgvector/ivf/ivf.h"
+#include "contrib/pgvector/index/ivf.h"
 
 enum { BLOCK_CODES = 32, QUERY_LEVELS = 15, TABLE_BIAS = 4 * QUERY_LEVELS };
 

@@ -1,9 +1,9 @@
 /*
- * contrib/pgvector/ivf/irregular.c: the sets of rows whose distances no code tells.
+ * contrib/pgvector/index/irregular.c: the sets of rows whose distances no code tells.
  *
  * Like codes, their entries belong to no transaction, and stay until a vacuum finds their rows gone.
  */
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 Status ivf_add_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid)
 {

@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/ivf/write.c: inserting, and choosing the lists to rewrite.
+ * contrib/pgvector/index/write.c: inserting, and choosing the lists to rewrite.
  *
  * The insert that makes a list due rewrites it. After a split it also rewrites the nearest list, whose rows may now
  * belong to a new one, and the oldest list, so that those which get no inserts are cleaned too.
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/guard.h"
-#include "contrib/pgvector/ivf/ivf_int.h"
+#include "contrib/pgvector/index/ivf_int.h"
 
 enum { CLAIM_WAIT_US = 250, CLAIM_WAITS_MAX = 4000 };
 
