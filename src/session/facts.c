@@ -18,7 +18,6 @@
 #include "session/resources/sizing.h"
 #include "session/search_path.h"
 #include "settings/compatibility.h"
-#include "types/extensions/pg_trgm/trigram.h"
 #include "types/search/config.h"
 
 static bool has_older_nodes(const Session *s)

@@ -32,6 +32,7 @@ typedef struct FnCall FnCall;
 enum { DATESTYLE_ISO, DATESTYLE_POSTGRES, DATESTYLE_SQL, DATESTYLE_GERMAN };
 enum { DATEORDER_YMD, DATEORDER_DMY, DATEORDER_MDY };
 enum { INTERVALSTYLE_POSTGRES, INTERVALSTYLE_POSTGRES_VERBOSE, INTERVALSTYLE_SQL_STANDARD, INTERVALSTYLE_ISO_8601 };
+typedef enum TrigramMeasure { TRIGRAM_WHOLE, TRIGRAM_WORD, TRIGRAM_STRICT_WORD } TrigramMeasure;
 
 /* One label of an enum type; what its key is: types/enum.h. */
 typedef struct EnumLabel {

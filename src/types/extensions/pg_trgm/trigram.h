@@ -9,9 +9,6 @@
 
 #include "types/opclass/opclass.h"
 
-/* The places of the settings in SessionFacts.trigram_thresholds. */
-typedef enum TrigramMeasure { TRIGRAM_WHOLE, TRIGRAM_WORD, TRIGRAM_STRICT_WORD } TrigramMeasure;
-
 /* A trigram is the low 24 bits of an item. Items order as PostgreSQL lists trigrams. */
 enum { TRIGRAM_MASK = 0xffffff, TRIGRAM_STARTS_WORD = 1 << 24, TRIGRAM_ENDS_WORD = 1 << 25 };
 
