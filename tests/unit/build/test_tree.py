@@ -125,8 +125,8 @@ def foreign_uses_of_extensions(files: dict[str, str]) -> list[str]:
         folders[re.findall(rf'{name}_extension = .*?\.name = "(.*?)"', code, re.S)[0]] = name
         requires[name] = re.findall(r"[\w-]+", "".join(re.findall(r'\.requires = "(.*?)"', code)))
     # Each pattern begins with a literal, which makes the search fast.
-    uses = [re.compile(pattern) for pattern in (r"types/extensions/\w+/", r"contrib/\w+/", r"OID_\w+", r"EXTENSION_\w+",
-                                                r"1073(?!000000)\d{3}(?=\d{3}[uU]?\b)")]
+    uses = [re.compile(pattern) for pattern in (r"types/extensions/\w+/(?=\w)", r"contrib/\w+/(?=\w)", r"OID_\w+",
+                                                r"EXTENSION_\w+", r"1073(?!000000)\d{3}(?=\d{3}[uU]?\b)")]
     problems = []
     for path, code in files.items():
         allowed = [homes[path], *(folders.get(name) for name in requires[homes[path]])] if path in homes else []
