@@ -311,7 +311,7 @@ static const double ROW_COST = 2;
 
 /*
  * The workers of a team take tasks of ivf_build in the place of morsels. Unlike other workers they write, but only
- * codes, of which a row may have several. So the leader can still repeat the task of one that has failed (T2 of team.h).
+ * codes, of which a row may have several. So the leader can repeat the task of one that has failed (T2 of team.h).
  */
 typedef struct VectorBuild {
     Build *build;

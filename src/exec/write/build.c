@@ -10,7 +10,7 @@
  * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
  * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
  *
- * The entries of an inverted index are sorted by exec/method/postings.c. An exclusion constraint is checked when the index is full.
+ * exec/method/postings.c sorts the entries of an inverted index. An exclusion constraint is checked at the end.
  */
 #include "exec/write/build.h"
 

@@ -1,5 +1,6 @@
 /*
- * contrib/pgvector/index/codes.c: one bit for each dimension, and distances estimated from them (Gao and Long: RaBitQ, SIGMOD 2024).
+ * contrib/pgvector/index/codes.c: one bit for each dimension, and distances estimated from them
+ * (Gao and Long: RaBitQ, SIGMOD 2024).
  *
  * Let r be a point minus its centroid c, and s the signs of r. After a random rotation, <s, q - c> |r|^2 / <s, r> is an
  * unbiased estimate of <r, q - c>. Its error is nearly normal, with a deviation that the lengths of r and q - c give.

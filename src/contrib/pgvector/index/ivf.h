@@ -1,5 +1,5 @@
 /*
- * contrib/pgvector/index/ivf.h: the vector index, an inverted file of quantised codes in a B+tree. ../README.md has the design.
+ * contrib/pgvector/index/ivf.h: the vector index, an inverted file of quantised codes in a B+tree (../README.md).
  *
  * Terms
  *   point      a value as the index sees it: floats, scaled as its metric needs, and rotated
