@@ -46,6 +46,9 @@ enum { METHOD_HEAP = 2 };
  *     catalog_new; catalog_hooks -> txn_open; catalog_bootstrap (fresh directory) or nothing; catalog_open; txn_sweep
  */
 STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog);
+typedef struct IndexMethod IndexMethod; /* method/method.h */
+/* Before txn_open. The list ends with a row that has no name, and may be NULL. */
+void catalog_add_methods(Catalog *c, const IndexMethod *list);
 /* After txn_close, before which no view and no relation may be left (it closes the catalog through its hooks). NULL is allowed. */
 void catalog_free(Catalog *c);
 TxnHooks catalog_hooks(Catalog *c);
@@ -253,6 +256,12 @@ typedef struct CatColumn {
     ValueType value_type; /* P_STR for a type that we know by name only (in catalogs; such columns are NULL) */
 } CatColumn;
 
+enum { INDEX_METHODS_MAX = 12 };
+/* The value of each method's effort_setting, by CatSections.method_number. */
+typedef struct IndexEfforts {
+    uint16_t by_method[INDEX_METHODS_MAX];
+} IndexEfforts;
+
 typedef struct CatIndex {
     Oid oid;
     char *name;
@@ -268,7 +277,7 @@ typedef struct CatIndex {
     int32_t stale_icu; /* the other release of ICU that made its keys: it must be rebuilt (collation.h); 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
-    bool has_payloads;  /* its entries hold the INCLUDE columns (method/covering.h) */
+    bool has_payloads;  /* of a btree: its entries hold the INCLUDE columns (method/covering.h) */
     bool replica_identity; /* REPLICA IDENTITY USING INDEX names it */
     uint16_t n_keys;    /* key columns */
     uint16_t n_columns; /* with INCLUDE ones */
@@ -278,6 +287,7 @@ typedef struct CatIndex {
     char *predicate;       /* SQL; NULL = not partial */
     CatComputed *computed; /* NULL: all rows, by columns */
     Oid method;
+    const struct IndexOps *ops;
     const struct CatSections *sections; /* NULL under btree; otherwise keys are not the columns in order (method/method.h) */
     const OperRow **exclusion;          /* [n_keys]: no two rows may satisfy all of these; NULL = no such constraint */
 } CatIndex;

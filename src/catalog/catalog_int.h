@@ -113,6 +113,7 @@ typedef struct Stamps {
 } Stamps;
 
 struct Catalog {
+    const IndexMethod *methods[INDEX_METHODS_MAX + 1]; /* ends with NULL */
     Budget *budget;
     Vfs *vfs;
     Log *log; /* NULL = none */

@@ -66,7 +66,7 @@ typedef struct ExecEnv {
     Ctx *cx;
     Txn *txn;           /* txn_statement has been called */
     bool records_reads; /* for SERIALIZABLE (txn/serial/serial.h) */
-    uint16_t ef_search, probes; /* hnsw.ef_search and ivfflat.probes */
+    IndexEfforts efforts; /* a cursor keeps those that it was opened with */
     const Registry *registry;
     const SessionFacts *facts;
     CatView

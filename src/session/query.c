@@ -1,6 +1,7 @@
 /*
  * session/query.c: services for definitions and COPY (services.h).
  */
+#include "catalog/method/method.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
@@ -44,8 +45,7 @@ ExecEnv session_exec_env(Session *s)
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
                      .records_reads = records_reads(s),
-                     .ef_search = (uint16_t)setting_i64(s->settings, SETTING_hnsw_ef_search),
-                     .probes = (uint16_t)setting_i64(s->settings, SETTING_ivfflat_probes),
+                     .efforts = index_efforts(e->catalog, s->settings),
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,

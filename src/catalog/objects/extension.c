@@ -193,8 +193,9 @@ static Status add_method(const Members *m, const IndexMethod *method)
     return insert(m, CAT_pg_am, row, "access method", method->name);
 }
 
-static Status add_class(const Members *m, const OpclassRow *c)
+static Status add_class(const Members *m, const ExtensionClass *own)
 {
+    const OpclassRow *c = &own->row;
     const HeapValue family[] = {
         [pg_opfamily_oid] = cat_oid(c->family),      [pg_opfamily_opfmethod] = cat_oid(c->method),
         [pg_opfamily_opfname] = cat_text(c->name),   [pg_opfamily_opfnamespace] = cat_oid(m->schema),
@@ -267,8 +268,10 @@ Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
     ADD_EACH(aggregates, add_aggregate)
     ADD_EACH(operators, add_operator)
     ADD_EACH(casts, add_cast)
-    for (size_t i = 0; i < ARRAY_LEN(x->methods) && x->methods[i] != 0; i++) {
-        TRY(add_method(&m, index_method(x->methods[i])));
+    for (const IndexMethod *const *method = v->catalog->methods; *method != NULL; method++) {
+        if (extension_of((*method)->oid) == x) {
+            TRY(add_method(&m, *method));
+        }
     }
     ADD_EACH(classes, add_class)
     ADD_EACH(amops, add_amop)

@@ -7,7 +7,7 @@
 
 #include "base/try.h"
 #include "expr/fold.h"
-#include "types/extensions/pgvector/embedding.h"
+#include "types/ops.h"
 
 /* ---- from expressions to steps ---- */
 
@@ -115,7 +115,7 @@ bool form_of(const Expr *e, DistanceForm *out)
 bool form_is_of_vectors(const DistanceForm *f)
 {
     const Oid type = f->distance->args[0]->type.oid;
-    return type == OID_BIT || type_is_embedding(type);
+    return type == OID_BIT || type_traits(type)->is_float_vector;
 }
 
 Status form_fold(const ExprBuilder *b, DistanceForm *io)

@@ -16,6 +16,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/upgrade/upgrade.h"
+#include "exec/method/methods.h"
 #include "os/sim/simdisk.h"
 
 typedef struct Fixture {
@@ -72,6 +73,7 @@ static inline Status try_open(Fixture *f, bool create)
     if (f->kept_format != 0) {
         catalog_keep_format(f->cat, f->kept_format);
     }
+    catalog_add_methods(f->cat, BUILTIN_METHODS);
     TxnHooks hooks = catalog_hooks(f->cat);
     st = txn_open(&f->cx, f->vfs, &f->root, NULL, &sc, &tc, &hooks, create, &f->ts);
     if (st == ST_OK) {

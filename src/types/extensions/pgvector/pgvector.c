@@ -4,7 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/pgvector/embedding.h"
 
-#define THIS EXTENSION_VECTOR
+#define THIS EXTENSION_pgvector
 
 enum { OID_CSTRING_ARRAY = 1263 };
 
@@ -13,7 +13,6 @@ enum { OID_CSTRING_ARRAY = 1263 };
 
 static const TypeRow types[] = {EMBEDDING_TYPE(OID_VECTOR, "vector"), EMBEDDING_TYPE(OID_HALFVEC, "halfvec"),
                                 EMBEDDING_TYPE(OID_SPARSEVEC, "sparsevec")};
-static const TypeOps *const ops[] = {&EMBEDDING_OPS, &EMBEDDING_OPS, &EMBEDDING_OPS};
 
 /* ---- functions ---- */
 
@@ -145,31 +144,41 @@ static const CastRow casts[] = {
 
 /* ---- operator classes ---- */
 
-static const OpclassRow classes[] = {
+#define METRIC(src, metric) .distances = (const IndexOperator[]){{src, 0, metric}, {src, 1, metric}}, .n_distances = 2
+
+static const IndexClass by_l2 = {METRIC("embedding_l2_distance", IVF_L2)};
+static const IndexClass by_ip = {METRIC("embedding_negative_inner_product", IVF_PRODUCT),
+                                 .negated_distance = "embedding_inner_product"};
+static const IndexClass by_cosine = {METRIC("embedding_cosine_distance", IVF_COSINE)};
+static const IndexClass by_l1 = {METRIC("embedding_l1_distance", IVF_L1)};
+static const IndexClass by_hamming = {METRIC("hamming_distance", IVF_HAMMING)};
+static const IndexClass by_jaccard = {METRIC("jaccard_distance", IVF_JACCARD)};
+
+static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "vector_ops", METHOD_BTREE, OID_VECTOR, true),
     OPERATOR_CLASS(1, "halfvec_ops", METHOD_BTREE, OID_HALFVEC, true),
     OPERATOR_CLASS(2, "sparsevec_ops", METHOD_BTREE, OID_SPARSEVEC, true),
-    OPERATOR_CLASS(3, "vector_l2_ops", OID_HNSW_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(4, "vector_ip_ops", OID_HNSW_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(5, "vector_cosine_ops", OID_HNSW_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(6, "vector_l1_ops", OID_HNSW_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(7, "halfvec_l2_ops", OID_HNSW_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(8, "halfvec_ip_ops", OID_HNSW_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(9, "halfvec_cosine_ops", OID_HNSW_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(10, "halfvec_l1_ops", OID_HNSW_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(11, "sparsevec_l2_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false),
-    OPERATOR_CLASS(12, "sparsevec_ip_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false),
-    OPERATOR_CLASS(13, "sparsevec_cosine_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false),
-    OPERATOR_CLASS(14, "sparsevec_l1_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false),
-    OPERATOR_CLASS(15, "bit_hamming_ops", OID_HNSW_METHOD, OID_BIT, false),
-    OPERATOR_CLASS(16, "bit_jaccard_ops", OID_HNSW_METHOD, OID_BIT, false),
-    OPERATOR_CLASS(17, "vector_l2_ops", OID_IVFFLAT_METHOD, OID_VECTOR, true),
-    OPERATOR_CLASS(18, "vector_ip_ops", OID_IVFFLAT_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(19, "vector_cosine_ops", OID_IVFFLAT_METHOD, OID_VECTOR, false),
-    OPERATOR_CLASS(20, "halfvec_l2_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(21, "halfvec_ip_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(22, "halfvec_cosine_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false),
-    OPERATOR_CLASS(23, "bit_hamming_ops", OID_IVFFLAT_METHOD, OID_BIT, false),
+    OPERATOR_CLASS(3, "vector_l2_ops", OID_HNSW_METHOD, OID_VECTOR, false, .code = &by_l2),
+    OPERATOR_CLASS(4, "vector_ip_ops", OID_HNSW_METHOD, OID_VECTOR, false, .code = &by_ip),
+    OPERATOR_CLASS(5, "vector_cosine_ops", OID_HNSW_METHOD, OID_VECTOR, false, .code = &by_cosine),
+    OPERATOR_CLASS(6, "vector_l1_ops", OID_HNSW_METHOD, OID_VECTOR, false, .code = &by_l1),
+    OPERATOR_CLASS(7, "halfvec_l2_ops", OID_HNSW_METHOD, OID_HALFVEC, false, .code = &by_l2),
+    OPERATOR_CLASS(8, "halfvec_ip_ops", OID_HNSW_METHOD, OID_HALFVEC, false, .code = &by_ip),
+    OPERATOR_CLASS(9, "halfvec_cosine_ops", OID_HNSW_METHOD, OID_HALFVEC, false, .code = &by_cosine),
+    OPERATOR_CLASS(10, "halfvec_l1_ops", OID_HNSW_METHOD, OID_HALFVEC, false, .code = &by_l1),
+    OPERATOR_CLASS(11, "sparsevec_l2_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false, .code = &by_l2),
+    OPERATOR_CLASS(12, "sparsevec_ip_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false, .code = &by_ip),
+    OPERATOR_CLASS(13, "sparsevec_cosine_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false, .code = &by_cosine),
+    OPERATOR_CLASS(14, "sparsevec_l1_ops", OID_HNSW_METHOD, OID_SPARSEVEC, false, .code = &by_l1),
+    OPERATOR_CLASS(15, "bit_hamming_ops", OID_HNSW_METHOD, OID_BIT, false, .code = &by_hamming),
+    OPERATOR_CLASS(16, "bit_jaccard_ops", OID_HNSW_METHOD, OID_BIT, false, .code = &by_jaccard),
+    OPERATOR_CLASS(17, "vector_l2_ops", OID_IVFFLAT_METHOD, OID_VECTOR, true, .code = &by_l2),
+    OPERATOR_CLASS(18, "vector_ip_ops", OID_IVFFLAT_METHOD, OID_VECTOR, false, .code = &by_ip),
+    OPERATOR_CLASS(19, "vector_cosine_ops", OID_IVFFLAT_METHOD, OID_VECTOR, false, .code = &by_cosine),
+    OPERATOR_CLASS(20, "halfvec_l2_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false, .code = &by_l2),
+    OPERATOR_CLASS(21, "halfvec_ip_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false, .code = &by_ip),
+    OPERATOR_CLASS(22, "halfvec_cosine_ops", OID_IVFFLAT_METHOD, OID_HALFVEC, false, .code = &by_cosine),
+    OPERATOR_CLASS(23, "bit_hamming_ops", OID_IVFFLAT_METHOD, OID_BIT, false, .code = &by_hamming),
 };
 
 static const AmopRow amops[] = {
@@ -178,17 +187,20 @@ static const AmopRow amops[] = {
     BTREE_AMOPS_WITH(2, OID_SPARSEVEC, ON_SPARSEVEC, ON_SPARSEVEC + ORDER),
 };
 
-const Extension vector_extension = {.name = "vector",
-                                    .version = "0.8.1",
-                                    .comment = "vectors and the search for their nearest neighbours",
-                                    .is_trusted = true,
-                                    .format = 4,
-                                    .methods = {OID_HNSW_METHOD, OID_IVFFLAT_METHOD},
-                                    .type_ops = ops,
-                                    LIST(types),
-                                    LIST(functions),
-                                    LIST(aggregates),
-                                    LIST(operators),
-                                    LIST(casts),
-                                    LIST(classes),
-                                    LIST(amops)};
+extern const KernelList embedding_kernel_list, metric_kernel_list;
+const Extension pgvector_extension = {.name = "vector",
+                                      .version = "0.8.1",
+                                      .comment = "vectors and the search for their nearest neighbours",
+                                      .is_trusted = true,
+                                      .format = 4,
+                                      .omitted = "@(hnsw|ivfflat)@(handler|_*_support)",
+                                      KERNELS(&embedding_kernel_list, &metric_kernel_list),
+                                      .find_aggregate = embedding_aggregate,
+                                      TYPE_OPS(&EMBEDDING_OPS, &EMBEDDING_OPS, &EMBEDDING_OPS),
+                                      LIST(types),
+                                      LIST(functions),
+                                      LIST(aggregates),
+                                      LIST(operators),
+                                      LIST(casts),
+                                      LIST(classes),
+                                      LIST(amops)};

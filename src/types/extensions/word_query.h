@@ -1,0 +1,31 @@
+/*
+ * types/extensions/word_query.h: words joined by &, | and !, as ltxtquery and query_int have them. Private.
+ *
+ * Such a query is stored in prefix notation, with a blank after each operator and word: "& a ! b* ".
+ */
+#ifndef RDB_TYPES_EXTENSIONS_WORD_QUERY_H
+#define RDB_TYPES_EXTENSIONS_WORD_QUERY_H
+
+#include "types/extensions/row.h"
+#include "types/io.h"
+
+enum { WORD_QUERY_DEPTH_MAX = 1000 };
+
+typedef struct WordScanner {
+    Ctx *cx;
+    const char *type; /* for errors */
+    Str text;
+    Str rest;
+} WordScanner;
+
+Status word_syntax_error(const WordScanner *s); /* 42601, at the start of `rest` */
+bool word_accept(WordScanner *s, char c);       /* takes the character if it is next */
+
+/* Appends one word. */
+typedef Status WordScan(WordScanner *s, StrBuf *out);
+typedef Status WordTest(Ctx *cx, Str word, const void *arg, bool *out);
+STATUS word_query_in(FnCtx *fx, const ValueType *t, WordScan *scan, Str text, Arena *heap, void *out);
+TypeOutFn word_query_out;
+STATUS word_query_holds(Ctx *cx, Str query, WordTest *test, const void *arg, bool *out);
+
+#endif
