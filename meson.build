@@ -17,7 +17,7 @@ modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'ivf', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'distributed', 'logical', 'incremental', 'ddl', 'arrow', 'parquet', 'import', 'sources', 'copy', 'plpgsql', 'contrib',
-  'replication', 'boot', 'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
+  'replication', 'monitor', 'maintenance', 'boot', 'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
 fs = import('fs')

@@ -9,6 +9,8 @@
 #include "distributed/distributed.h"
 #include "incremental/incremental.h"
 #include "logical/logical.h"
+#include "maintenance/maintenance.h"
+#include "monitor/monitor.h"
 #include "plpgsql/plpgsql.h"
 #include "replication/scheduled.h"
 #include "replication/sealed_files.h"
@@ -18,9 +20,10 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 {
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
     static const Language *const languages[] = {&PLPGSQL_LANGUAGE, &C_LANGUAGE, NULL};
-    static const EnginePart *const parts[] = {
-        &LOGICAL_PART,           &INCREMENTAL_PART, &DISTRIBUTED_PART, &CRON_PART,         &SUBSCRIBER_PART,
-        &SCHEDULED_BACKUPS_PART, &SOURCES_PART,     &TS_STAT_PART,     &SEALED_FILES_PART, &TABLE_XML_PART};
+    static const EnginePart *const parts[] = {&MONITOR_PART,           &LOGICAL_PART,   &INCREMENTAL_PART,
+                                              &DISTRIBUTED_PART,       &CRON_PART,      &SUBSCRIBER_PART,
+                                              &SCHEDULED_BACKUPS_PART, &SOURCES_PART,   &TS_STAT_PART,
+                                              &SEALED_FILES_PART,      &TABLE_XML_PART, &MAINTENANCE_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,

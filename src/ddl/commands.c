@@ -2,10 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/catalog_write.h"
-#include "ddl/renew.h"
-#include "ddl/maintain/renew_keys.h"
 #include "ddl/role/handover.h"
-#include "ddl/routine/named.h"
 #include "ddl/locale/collation.h"
 #include "ddl/locale/database_locale.h"
 #include "ddl/ddl.h"
@@ -203,10 +200,6 @@ const DdlOps DDL_OPS = {.create_table = create_table,
                         .create_matview = create_matview,
                         .drop_quietly = ddl_drop_quietly,
                         .apply_stored_settings = stored_settings_apply,
-                        .renew_keys = ddl_renew_keys,
                         .convert_table = ddl_convert_table,
                         .run_step = ddl_run_step,
-                        .write_catalog = ddl_write_catalog,
-                        .bind_named = ddl_bind_named,
-                        .renew_text = ddl_renew_text,
-                        .renew_dependencies = ddl_renew_dependencies};
+                        .write_catalog = ddl_write_catalog};

@@ -7,6 +7,7 @@
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "catalog/objects/user_trigger.h"
+#include "ddl/ddl.h"
 #include "ddl/object_class.h"
 #include "parse/parse.h"
 #include "types/array/array.h"

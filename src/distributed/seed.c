@@ -11,7 +11,7 @@
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
 #include "session/invalidation.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "session/worker.h"
 
 enum { LEADER_WAIT_US = 10 * 1000 * 1000 };

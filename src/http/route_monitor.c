@@ -6,6 +6,7 @@
 #include "http/http_int.h"
 #include "http/routes.h"
 #include "http/subscribe/subscription.h"
+#include "monitor/monitor.h"
 #include "os/net/cidr.h"
 #include "session/stats/metrics.h"
 

@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/objects/publication.h"
-#include "session/feed/feeds.h"
+#include "logical/feed_access.h"
 #include "logical/plugin.h"
 #include "settings/value.h"
 #include "txn/commit_queue.h"

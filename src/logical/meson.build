@@ -1,6 +1,11 @@
 logical_sources = files(
   'decoder.c',
+  'feed_access.c',
   'functions.c',
+  'history/changes.c',
+  'history/undo.c',
+  'history/undo_apply.c',
+  'history/undo_conflicts.c',
   'origins.c',
   'part.c',
   'pgoutput.c',

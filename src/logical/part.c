@@ -1,13 +1,16 @@
 /*
- * logical/part.c: the life cycle of the replication slots in an engine.
+ * logical/part.c: the module's SQL functions, and the life cycle of the replication slots in an engine.
  */
 #include "logical/logical.h"
 
+#include "logical/history/history.h"
 #include "logical/slots.h"
 #include "session/core.h"
 
 static Status register_sql(Ctx *cx, Engine *e)
 {
+    feed_functions_register(&e->registry);
+    undo_register(&e->registry);
     return logical_register(&e->registry, cx->err);
 }
 

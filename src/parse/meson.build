@@ -6,6 +6,7 @@ parse_sources = files(
   'convert.c',
   'convert_enums.c',
   'fingerprint.c',
+  'hide.c',
   'keywords.c',
   'later_syntax.c',
   'long_literal.c',

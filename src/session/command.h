@@ -68,18 +68,11 @@ typedef struct DdlOps {
     Status (*drop_quietly)(Session *s, CatAddress object);
     /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
     Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
-    /* Renews the keys of an index or a partitioned table in this group alone (engine/renew_keys.h). */
-    Status (*renew_keys)(Session *s, Oid table, Oid relation);
     /* These two run as definitions (distributed/define/definition.h). */
     Status (*convert_table)(Session *s, const TableConversion *conversion);
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
     /* Carries out the change of a row of a catalog as a definition. `old` is NULL for INSERT, and `now` for DELETE. */
     Status (*write_catalog)(Session *s, CatTableNo table, const HeapValue *old, const HeapValue *now);
-    /* Turns the named text of a rule or a routine into bound text (bind/stored/change.h), in this group alone. */
-    Status (*bind_named)(Session *s, CatAddress object);
-    /* The two passes of session/engine/exact_dependencies.h over one object, in this group alone. */
-    Status (*renew_text)(Session *s, CatAddress object);
-    Status (*renew_dependencies)(Session *s, CatAddress object);
 } DdlOps;
 
 typedef struct SessionModules {

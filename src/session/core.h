@@ -870,11 +870,6 @@ Status session_leave(Session *s, Status st);
 void session_running(Session *s, Str text);
 /* The same for one that is likely to be what ran last. */
 void session_running_prepared(Session *s, Statement *st);
-/* Does a text have the word PASSWORD, a token or a URI? If so, what is shown of it goes through hide_passwords: in place, gives the new length. */
-bool text_has_password(Str text);
-size_t hide_passwords(char *text, size_t len);
-/* A syntax error of such a text does not quote a literal, or a token that `shown` hides. */
-void hide_in_error(Error *err, Str shown);
 void session_idle(Session *s);
 /* It works, though its client has asked for nothing: a transaction that was left open is rolled back. */
 void session_busy(Session *s);

@@ -4,7 +4,7 @@
 #include "session/invalidation.h"
 
 #include "session/core.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 
 enum { SESSION_KEYS_MAX = 4096 };
 

@@ -3,8 +3,8 @@
  */
 #include <stdio.h>
 
+#include "parse/hide.h"
 #include "session/core.h"
-#include "session/samples/samples.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/cluster_key.h"
@@ -92,6 +92,16 @@ void session_fail(Session *s, const Error *err)
 const Error *session_error(const Session *s)
 {
     return &s->error;
+}
+
+/* Call it once the session shows as active: a sampler that ends its interval meanwhile then sees the session. */
+static inline void sampler_note_request(const Session *s)
+{
+    /* Relaxed: the session's activity_lock orders this after the sampler's store, or its census after the request. */
+    if (UNLIKELY(atomic_load_explicit(&s->engine->stats.sampler_state, memory_order_relaxed) != SAMPLER_BUSY) &&
+        !s->own->options.internal) {
+        parts_clients_resume(s->engine);
+    }
 }
 
 static void begin_running(Session *s)

@@ -10,7 +10,7 @@
 #include "session/core.h"
 #include "session/statement/script.h"
 #include "sysinfo/wait_events.h"
-#include "session/notify_queue.h"
+#include "session/notify/notify_queue.h"
 #include "session/stats/counts.h"
 #include "settings/file_report.h"
 #include "settings/value.h"

@@ -38,6 +38,8 @@ sysinfo_sources = files(
   'sequence.c',
   'session.c',
   'size.c',
+  'statement_stats/statement_file.c',
+  'statement_stats/statement_table.c',
   'statements.c',
   'statistics.c',
   'transaction.c',

@@ -28,11 +28,11 @@ fuzzers = files(
   'session_fuzz_carried.c',
   'session_fuzz_participant.c',
   'session_fuzz_published.c',
-  'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
   'storage_fuzz_archive.c',
   'storage_fuzz_entries.c',
   'storage_fuzz_keyring.c',
+  'sysinfo_fuzz_statements.c',
   'types_fuzz_extensions.c',
   'types_fuzz_input.c',
 )

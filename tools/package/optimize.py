@@ -32,9 +32,10 @@ HOT_FILES = {
     "expr": "eval",
     "catalog": "cache index_key names objects/view relation",
     "exec": "exec result scan/index_range scan/index_scan scan/scan write/batch write/modify write/writer",
-    "session": "access/firewall audit/statements client_text constraint/references facts interrupts notice notify "
-               "query session statement/names statement/plan_tables statement/portal statement/statement "
-               "statement/text_cache statement/text_slots stats/measure stats/statement_table txn_block",
+    "sysinfo": "statement_stats/statement_table",
+    "session": "access/firewall audit/statements client_text constraint/references interrupts notice notify/notify "
+               "query session settings/facts statement/names statement/plan_tables statement/portal "
+               "statement/statement statement/text_cache statement/text_slots stats/measure transaction/txn_block",
     "lib": "row run statement",
     "net": "batch_io connection gate outq worker",
     "pgwire": "order pgwire_frame pgwire_message pgwire_read protocol query reply rows",

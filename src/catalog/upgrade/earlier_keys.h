@@ -6,7 +6,7 @@
  * So writes, uniqueness and nodes of the earlier release work as they did. Queries have the corrected results, and
  * therefore neither read such an index nor prune by such a partition key.
  *
- * No answer depends on when the keys are renewed (session/engine/renew_keys.h), or on whether that succeeds.
+ * No answer depends on when the keys are renewed (maintenance/renew_keys.c), or on whether that succeeds.
  */
 #ifndef RDB_CATALOG_UPGRADE_EARLIER_KEYS_H
 #define RDB_CATALOG_UPGRADE_EARLIER_KEYS_H

@@ -16,7 +16,7 @@
 #include "cli/key_option.h"
 #include "cli/repair/workspace.h"
 #include "os/overlay.h"
-#include "session/engine/mend.h"
+#include "maintenance/mend.h"
 #include "storage/pool/damage.h"
 
 static const char *dir, *dry_run, *yes, *key_file;

@@ -9,7 +9,7 @@
 
 #include "base/try.h"
 #include "os/tree.h"
-#include "session/engine/mend.h"
+#include "session/engine/format.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/restore.h"

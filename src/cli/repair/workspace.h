@@ -13,7 +13,7 @@
 #define RDB_CLI_REPAIR_WORKSPACE_H
 
 #include "base/str.h"
-#include "session/engine/mend.h"
+#include "maintenance/mend.h"
 #include "storage/salvage/salvage.h"
 
 typedef struct Workspace {

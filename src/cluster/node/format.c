@@ -19,7 +19,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
-#include "session/engine/renew_keys.h"
+#include "maintenance/maintenance.h"
 #include "storage/archive/history.h"
 #include "cluster/node/report_format.h"
 #include "session/engine/format.h"

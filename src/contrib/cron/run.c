@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "contrib/cron/cron.h"
+#include "parse/hide.h"
 #include "session/core.h"
 #include "session/engine/paused_work.h"
 #include "session/replica/series.h"

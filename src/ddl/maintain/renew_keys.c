@@ -1,7 +1,7 @@
 /*
- * ddl/maintain/renew_keys.c: see renew_keys.h.
+ * ddl/maintain/renew_keys.c: gives an index or a partition key the corrected results (catalog/upgrade/earlier_keys.h).
  */
-#include "ddl/maintain/renew_keys.h"
+#include "ddl/ddl.h"
 
 #include "catalog/index_state.h"
 #include "catalog/upgrade/earlier_keys.h"

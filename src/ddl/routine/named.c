@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "bind/stored/change.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/ddl.h"
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 

@@ -16,8 +16,7 @@ STATUS bodies_admit_column(Ddl *d, const CatRelation *rel, Str name);
 /* When a composite or row type gains or loses a field: named text has the fields of a value by their places. */
 STATUS bodies_release_fields(Ddl *d, Oid type);
 
-/* DdlOps.bind_named, and its two halves in sql_body.c and trigger/rule.c. */
-STATUS ddl_bind_named(Session *s, CatAddress object);
+/* The two halves of ddl_bind_named, in sql_body.c and trigger/rule.c. */
 STATUS routine_bind_named(Ddl *d, const CatRow *row);
 STATUS rule_bind_named(Ddl *d, const CatRow *row);
 

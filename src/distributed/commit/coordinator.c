@@ -11,7 +11,7 @@
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
 #include "distributed/link/confirm.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 
 /* Relaxed, both: only the session's thread reads it. */
 static uint32_t mask_interrupts(Session *s)

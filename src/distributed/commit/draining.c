@@ -9,7 +9,7 @@
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/commit/commit_int.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "session/worker.h"
 
 enum { LEADER_PATIENCE_US = 10 * 1000 * 1000 };

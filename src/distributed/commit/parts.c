@@ -4,7 +4,7 @@
 #include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 
 static void raise_gate(Session *s, Lsn gate)
 {

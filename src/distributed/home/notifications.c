@@ -4,7 +4,7 @@
  * They are in memory only. That loses none, because no listener outlives home's engine.
  */
 #include "distributed/home/home_int.h"
-#include "session/notify_queue.h"
+#include "session/notify/notify_queue.h"
 
 typedef struct HeldNotifications {
     NotifyListener sender; /* keeps the database's queue; a prepared part may outlive its participant */

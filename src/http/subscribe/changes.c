@@ -8,7 +8,7 @@
 #include "feed/format.h"
 #include "feed/reader.h"
 #include "http/subscribe/source.h"
-#include "session/feed/feeds.h"
+#include "logical/feed_access.h"
 #include "session/feed/subscriber.h"
 #include "types/json/json.h"
 #include "types/registry.h"

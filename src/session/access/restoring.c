@@ -12,7 +12,7 @@
 #include "session/access/authors.h"
 #include "session/core.h"
 #include "session/reuse.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "types/user_fn.h"
 
 /* Every dump begins with this SET. A default does not count, because the owner of the database can set one. */

@@ -3,7 +3,7 @@
  */
 #include "session/core.h"
 #include "session/replica/replica_int.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 
 void credentials_init(Engine *e)
 {

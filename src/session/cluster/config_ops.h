@@ -22,7 +22,7 @@ typedef struct ClusterConfigOps {
     void (*promoting)(void *arg);
 } ClusterConfigOps;
 
-/* pg_reload_conf(), in session/alter_system.c. */
+/* pg_reload_conf(), in session/settings/alter_system.c. */
 STATUS session_reload_configuration(Session *s);
 
 #endif

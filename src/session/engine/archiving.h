@@ -1,5 +1,5 @@
 /*
- * session/engine/archiving.h: the engine's part in restores and in archiving the log. Private to session.
+ * session/engine/archiving.h: the engine's part in restores and in archiving the log.
  */
 #ifndef RDB_SESSION_ENGINE_ARCHIVING_H
 #define RDB_SESSION_ENGINE_ARCHIVING_H

@@ -12,14 +12,10 @@
 #include "catalog/define/template.h"
 #include "os/overlay.h"
 #include "session/access/authors.h"
-#include "session/advice/advice.h"
 #include "session/engine/branch.h"
-#include "session/engine/exact_dependencies.h"
-#include "session/engine/named_texts.h"
+#include "session/engine/format.h"
 #include "session/engine/part.h"
-#include "session/engine/stale_indexes.h"
 #include "session/core.h"
-#include "session/samples/samples.h"
 
 #include "audit/audit.h"
 #include "auth/password.h"
@@ -31,11 +27,8 @@
 #include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
 #include "session/engine/locks.h"
-#include "session/engine/mend.h"
 #include "session/engine/paused_work.h"
-#include "session/engine/renew_keys.h"
 #include "session/feed/engine_feed.h"
-#include "session/past/undo.h"
 #include "session/replica/replica_int.h"
 #include "session/statement/shared_plans.h"
 #include "settings/bare_time.h"
@@ -278,6 +271,14 @@ Status engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out
     return task_end(&t, work(arg, cx, &t.view), out_gate);
 }
 
+Status engine_transact_in(Ctx *cx, Engine *e, Oid database, EngineWork *work, void *arg)
+{
+    Task t;
+    Lsn gate;
+    TRY(task_begin_in(cx, e, database, &t));
+    return task_end(&t, work(arg, cx, &t.view), &gate);
+}
+
 /* ---- initialising ---- */
 
 static Status put_password(Ctx *cx, CatView *v, PasswordVerifiers which, Str password)
@@ -375,29 +376,25 @@ static void share_secret(Engine *e)
     strbuf_done(&sb);
 }
 
-/* ---- temporary tables that a crash has left ---- */
-
-typedef struct Database {
-    Oid oid;
-    char name[CAT_NAME_MAX + 1];
-} Database;
+/* ---- work in all databases ---- */
 
 typedef struct Databases {
     char admin[CAT_NAME_MAX + 1];
-    VEC(Database) v;
+    VEC(EngineDatabase) v;
 } Databases;
 
 static Status note_database(void *arg, Ctx *cx, const CatRow *row)
 {
     Databases *all = arg;
-    Database d = {.oid = cat_get_oid(&row->values[pg_database_oid])};
+    EngineDatabase d = {.oid = cat_get_oid(&row->values[pg_database_oid])};
     Str name = cat_get_str(&row->values[pg_database_datname]);
     memcpy(d.name, name.p, name.len);
     return VEC_PUSH(&all->v, d) ? ST_OK : ctx_nomem(cx, sizeof d);
 }
 
-static Status list_databases(Ctx *cx, CatView *v, Databases *out)
+static Status list_databases(void *arg, Ctx *cx, CatView *v)
 {
+    Databases *out = arg;
     CatObject admin;
     Status st = catalog_object(cx, v, CAT_ROLE, OID_ADMIN, &admin);
     memcpy(out->admin, admin.name, sizeof out->admin);
@@ -414,7 +411,7 @@ static Status note_leftover(void *arg, Ctx *cx, const CatRow *row)
     return ST_OK;
 }
 
-static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
+static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const EngineDatabase *d)
 {
     Task t;
     Lsn gate;
@@ -426,21 +423,7 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Databa
     return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
 }
 
-static Status bind_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
-{
-    Task t;
-    Lsn gate;
-    NamedTexts found = {.budget = &e->budget};
-    TRY(task_begin_in(cx, e, d->oid, &t));
-    Status st = task_end(&t, named_texts_find(cx, &t.view, &found), &gate);
-    st = st == ST_OK ? named_texts_bind(cx, e, admin, d->name, &found) : st;
-    VEC_DONE(&found);
-    return st;
-}
-
-typedef Status DatabaseFn(Ctx *cx, Engine *e, const char *admin, const Database *d);
-
-static Status unless_deferred(Ctx *cx, Engine *e, DatabaseFn *fn, const char *admin, const Database *d)
+static Status unless_deferred(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *admin, const EngineDatabase *d)
 {
     Task t;
     Lsn gate;
@@ -450,8 +433,7 @@ static Status unless_deferred(Ctx *cx, Engine *e, DatabaseFn *fn, const char *ad
     return is_deferred ? ST_OK : fn(cx, e, admin, d);
 }
 
-/* A damaged catalog of one database does not keep the others from opening. */
-static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
+Status engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
 {
     if (!status_is_damage(st)) {
         return st;
@@ -461,69 +443,24 @@ static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
     return ST_OK;
 }
 
-/* Clears *io_complete if a database is damaged, or `fn` returns ST_RETRY for it. */
-static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doing, bool *io_complete)
+Status engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *doing, bool *io_complete)
 {
-    Task t;
-    Lsn gate;
     Databases all = {.v = {.budget = &e->budget}};
-    Status st = task_begin(cx, e, &t);
-    if (st == ST_OK) {
-        st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
-    }
+    Status st = engine_transact_in(cx, e, 0, list_databases, &all);
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
         st = unless_deferred(cx, e, fn, all.admin, &all.v.v[i]);
         *io_complete &= st == ST_OK;
-        st = st == ST_RETRY ? ST_OK : pass_over_damage(cx, e, doing, st);
+        st = st == ST_RETRY ? ST_OK : engine_pass_over_damage(cx, e, doing, st);
     }
     *io_complete &= st == ST_OK;
     VEC_DONE(&all.v);
-    return pass_over_damage(cx, e, doing, st);
+    return engine_pass_over_damage(cx, e, doing, st);
 }
 
 Status engine_sweep_temporary(Ctx *cx, Engine *e)
 {
-    return each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left", &(bool){true});
-}
-
-/* ST_RETRY: something is left for the next start. */
-static Status renew_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
-{
-    Task t;
-    Lsn gate;
-    StoredQueries found = {.budget = &e->budget};
-    bool complete = true;
-    TRY(task_begin_in(cx, e, d->oid, &t));
-    Status st = task_end(&t, exact_dependencies_find(cx, &t.view, &found), &gate);
-    if (st == ST_OK) {
-        st = exact_dependencies_record(cx, e, admin, d->name, &found, &complete);
-    }
-    VEC_DONE(&found);
-    return st == ST_OK && !complete ? ST_RETRY : st;
-}
-
-static Status renew_dependencies(Ctx *cx, Engine *e, const char *doing)
-{
-    Task t;
-    Lsn gate;
-    bool is_due = false, complete = true;
-    TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, exact_dependencies_are_due(cx, &t.view, &is_due), &gate));
-    if (is_due) {
-        TRY(each_database(cx, e, renew_in_database, doing, &complete));
-    }
-    if (!is_due || !complete) {
-        return ST_OK;
-    }
-    TRY(task_begin(cx, e, &t));
-    return task_end(&t, exact_dependencies_note_done(cx, &t.view), &gate);
-}
-
-Status engine_bind_named_texts(Ctx *cx, Engine *e)
-{
-    static const char renewing[] = "recomputing the dependencies of an earlier format";
-    TRY(each_database(cx, e, bind_in_database, "looking for rules and routines of an earlier format", &(bool){true}));
-    return pass_over_damage(cx, e, renewing, renew_dependencies(cx, e, renewing));
+    return engine_each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left",
+                                &(bool){true});
 }
 
 /* ---- opening ---- */
@@ -629,12 +566,7 @@ static Status register_functions(Ctx *cx, Engine *e)
 {
     TRY(registry_init(&e->registry, &e->budget, cx->err));
     TRY(sysinfo_register(&e->registry, cx->err));
-    feed_functions_register(&e->registry);
-    undo_register(&e->registry);
-    advice_register(&e->registry);
-    samples_register(&e->registry);
     encryption_view_register(&e->registry);
-    TRY(paused_work_register(&e->registry, cx->err));
     TRY(routines_register(&e->registry, cx->err));
     TRY(replica_functions_register(&e->registry, cx->err));
     return parts_step(cx, e, STEP_REGISTER);
@@ -717,23 +649,22 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(backup_record_open(cx, e->vfs, e->log, &e->backups));
     TRY(governor_start(e->governor, o->serves, cx->err));
     TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
-    TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
-    TRY(e->is_new || follows ? ST_OK : engine_bind_named_texts(cx, e));
-    paused_work_warn(cx, e);
+    if (!e->is_new && !follows) {
+        TRY(engine_sweep_temporary(cx, e));
+        TRY(parts_step(cx, e, STEP_UPGRADE));
+    }
     TRY(parts_step(cx, e, STEP_START));
     if (o->serves) {
-        stale_indexes_warn(cx, e);
         store_keep_warm(txn_store(e->txns));
     }
     if (follows) {
         return replica_start(cx, e);
     }
     if (!e->is_new) {
-        engine_renew_keys(e, NULL);
+        TRY(parts_step(cx, e, STEP_REBUILD));
     }
     /* An engine that only founds a further group must not start the backups, jobs and subscriptions of home. */
-    TRY(e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK);
-    return e->has_threads ? auto_analyze_start(e, cx->err) : ST_OK;
+    return e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK;
 }
 
 static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
@@ -837,7 +768,6 @@ void engine_close(Engine *e, bool checkpoint)
     parts_interrupt(e);
     replica_stop(e);
     token_watch_stop(e);
-    auto_analyze_stop(e);
     parts_stop(e);
     parts_close(e, checkpoint);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */

@@ -145,7 +145,7 @@ struct Engine {
     struct BackupScheduler *backup_scheduler; /* NULL unless it serves the home group */
     StatementFirewall firewall;
 
-    /* auto_analyze.c */
+    /* maintenance/auto_analyze.c */
     OsThread *analyze_thread;
     _Atomic uint32_t analyze_state;
     _Atomic bool analyze_stop;
@@ -173,7 +173,18 @@ static inline bool engine_follows(const Engine *e)
  */
 typedef Status EngineWork(void *arg, Ctx *cx, CatView *v);
 STATUS engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out_gate);
+STATUS engine_transact_in(Ctx *cx, Engine *e, Oid database, EngineWork *work, void *arg); /* 0 = in none */
 
+typedef struct EngineDatabase {
+    Oid oid;
+    char name[CAT_NAME_MAX + 1];
+} EngineDatabase;
+/* `admin` is the name of the first superuser. */
+typedef Status EngineDatabaseFn(Ctx *cx, Engine *e, const char *admin, const EngineDatabase *d);
+/* Clears *io_complete if a database is damaged, or `fn` returns ST_RETRY for it. `doing` is for the log. */
+STATUS engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *doing, bool *io_complete);
+/* Returns `st`, but only logs damage: a damaged catalog of one database does not keep the others from opening. */
+STATUS engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st);
 /* Drops the temporary tables of all databases. No session may have any. */
 STATUS engine_sweep_temporary(Ctx *cx, Engine *e);
 
@@ -210,15 +221,13 @@ bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
 /* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */
 void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
 
-/* ---- tables analysed by themselves (auto_analyze.c) ---- */
+/* ---- sessions of the engine's own (worker.c) ---- */
 
 /* What a session of the engine's own logs in with; "" = there is no such database, or it takes no connections. */
 typedef struct EngineNames {
     char admin[CAT_NAME_MAX + 1], database[CAT_NAME_MAX + 1];
 } EngineNames;
 STATUS engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out);
-STATUS auto_analyze_start(Engine *e, Error *err);
-void auto_analyze_stop(Engine *e);
 
 /* ---- timeouts (timers.c) ---- */
 

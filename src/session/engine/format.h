@@ -9,6 +9,9 @@
 
 #include "session/engine/engine.h"
 
+/* While this directory exists, a repair is exchanging files, and no engine opens the data directory. */
+#define ENGINE_REPAIR_READY "repair.ready"
+
 /* ---- the file rustdb.version: directory.c ---- */
 
 /* ST_FILE_NOT_FOUND; ST_CORRUPTED; 0A000 for a format that this program does not open. */

@@ -10,16 +10,18 @@
 #include "session/engine/engine.h"
 #include "session/session.h"
 
-/* The first five are the steps of opening, in their order. The others are those of a follower's promotion. */
+/* The steps of opening, in their order. Those from STEP_PROMOTE on belong to a follower's promotion. */
 typedef enum EngineStep {
     STEP_REGISTER,   /* SQL functions and views go into the registry */
     STEP_OPEN,       /* the catalog and the event store are open */
     STEP_INITIALISE, /* only in a new directory; repeated if the initialisation is cut short */
-    STEP_START,      /* sessions can run; also on a follower */
-    STEP_SERVE,      /* after all parts have started; not on a follower */
-    STEP_PROMOTE,    /* the engine can write, and admits no writer yet */
-    STEP_LEAD,       /* writers are admitted; only with threads */
-    STEP_SETTLED,    /* in the background, once the previous leader's temporary tables are gone; only with threads */
+    STEP_UPGRADE, /* on a leader with old data, while DDL is kept out; also before STEP_SETTLED and in engine_upgrade */
+    STEP_START,   /* sessions can run; also on a follower */
+    STEP_REBUILD, /* on a leader with old data; also after STEP_SETTLED, where it may last until cx->intr is set */
+    STEP_SERVE,   /* after all parts have started; not on a follower */
+    STEP_PROMOTE, /* the engine can write, and admits no writer yet */
+    STEP_LEAD,    /* writers are admitted; only with threads */
+    STEP_SETTLED, /* in the background, once the previous leader's temporary tables are gone; only with threads */
     ENGINE_STEPS
 } EngineStep;
 
@@ -46,8 +48,9 @@ typedef struct EnginePart {
     void (*release)(Engine *e);                /* nothing reads the part's state any more */
 
     Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
-    void (*definitions_changed)(Engine *e);                       /* a transaction with definitions has committed */
-    void (*settings_changed)(Engine *e);                          /* the configuration has been read again */
+    void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
+    void (*settings_changed)(Engine *e);    /* the configuration has been read again */
+    void (*clients_resume)(Engine *e);      /* a request has found EngineStats.sampler_state other than busy */
     Status (*name_changed)(Session *s, const NameChange *change); /* in the transaction of the definition */
     void (*session_ends)(Session *s);
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
@@ -65,6 +68,7 @@ void parts_release(Engine *e);
 STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 void parts_definitions_changed(Engine *e);
 void parts_settings_changed(Engine *e);
+void parts_clients_resume(Engine *e);
 STATUS parts_name_changed(Session *s, const NameChange *change);
 void parts_session_ends(Session *s);
 bool parts_hold_session(const Session *s);

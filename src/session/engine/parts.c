@@ -92,6 +92,16 @@ void parts_settings_changed(Engine *e)
     }
 }
 
+void parts_clients_resume(Engine *e)
+{
+    for (size_t i = 0; i < e->modules->n_parts; i++) {
+        const EnginePart *part = e->modules->parts[i];
+        if (part->clients_resume != NULL) {
+            part->clients_resume(e);
+        }
+    }
+}
+
 Status parts_name_changed(Session *s, const NameChange *change)
 {
     for (size_t i = 0; i < s->engine->modules->n_parts; i++) {

@@ -1,6 +1,5 @@
 /*
- * session/engine/paused_work.h: an engine's background work that crashes or safe mode have paused (os/crash_watch.h), as the
- * log, rustdb_paused_work, rustdb_resume_work and the metrics show it.
+ * session/engine/paused_work.h: an engine's background work that crashes or safe mode have paused (os/crash_watch.h).
  */
 #ifndef RDB_SESSION_ENGINE_PAUSED_WORK_H
 #define RDB_SESSION_ENGINE_PAUSED_WORK_H
@@ -16,8 +15,5 @@ void background_begin(WatchedWork *work, const Engine *e, BackgroundKind kind, O
 
 /* Sets Engine.crash_watch, once the settings are read and before any background work can start. */
 STATUS paused_work_open(Engine *e, const EngineOptions *o, Error *err);
-STATUS paused_work_register(Registry *registry, Error *err);
-void paused_work_warn(Ctx *cx, Engine *e); /* in the log, at the start */
-STATUS paused_work_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
 #endif

@@ -271,6 +271,14 @@ bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
     return exists;
 }
 
+void auto_analyze_leave(Engine *e, Oid database)
+{
+    int32_t pid = atomic_load_explicit(&e->analyze_pid, memory_order_seq_cst);
+    if (pid != 0 && atomic_load_explicit(&e->analyze_database, memory_order_relaxed) == database) {
+        (void)engine_interrupt(e, pid, INTR_TERMINATE);
+    }
+}
+
 uint32_t engine_session_count(Engine *e)
 {
     return atomic_load_explicit(&e->session_count, memory_order_relaxed);

@@ -1,12 +1,11 @@
 /*
- * session/feed/engine_feed.h: the event store as a part of the engine. Private to session.
+ * session/feed/engine_feed.h: the event store as a part of the engine.
  */
 #ifndef RDB_SESSION_FEED_ENGINE_FEED_H
 #define RDB_SESSION_FEED_ENGINE_FEED_H
 
 #include "feed/store.h"
 #include "session/engine/engine.h"
-#include "types/registry.h"
 
 /* After the catalog is open, and before the first session. */
 STATUS engine_feed_open(Ctx *cx, Engine *e);
@@ -14,7 +13,5 @@ STATUS engine_feed_open(Ctx *cx, Engine *e);
 STATUS engine_feed_mend(void *arg, Ctx *cx);
 void engine_feed_reload(Engine *e);
 void engine_feed_metrics(Engine *e, StrBuf *out);
-/* rustdb_changes, and the functions behind the store's views. */
-void feed_functions_register(Registry *registry);
 
 #endif

@@ -2,6 +2,7 @@
  * session/log/auto_explain.c: see auto_explain.h.
  */
 #include "base/observe/log_long.h"
+#include "parse/hide.h"
 #include "session/core.h"
 #include "session/log/shown_text.h"
 #include "session/statement/explain.h"

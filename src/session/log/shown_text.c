@@ -4,6 +4,7 @@
 #include "session/log/shown_text.h"
 
 #include "parse/connection_secrets.h"
+#include "parse/hide.h"
 #include "session/core.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include "feed/store.h"
 #include "session/invalidation.h"
 #include "session/replica/replica_int.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "txn/prepared/prepared.h"
 
 static Status malformed(Ctx *cx, const ReplayNote *note)

@@ -8,12 +8,10 @@
 #include "feed/store.h"
 #include "session/cluster/config_ops.h"
 #include "session/engine/archiving.h"
-#include "session/engine/named_texts.h"
 #include "session/engine/part.h"
-#include "session/engine/renew_keys.h"
 #include "session/replica/replica_int.h"
 #include "session/stats/metrics.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "txn/losers/losers.h"
 
 enum { ARENA_BYTES = 4096 };
@@ -129,11 +127,11 @@ static void settle(void *arg)
     job_init(&job, e, &err);
     job.cx.intr = &r->settler_intr;
     report(e, clean_up(&job.cx, e), &err, "dropping the temporary tables of the previous leader");
-    report(e, engine_bind_named_texts(&job.cx, e), &err, "binding the rules and routines of an earlier format");
+    report(e, parts_step(&job.cx, e, STEP_UPGRADE), &err, "binding the rules and routines of an earlier format");
     atomic_store(&r->is_unsettled, 0);
     os_unpark(&r->is_unsettled, UINT_MAX);
     report(e, e->has_threads ? parts_step(&job.cx, e, STEP_SETTLED) : ST_OK, &err, "resuming background work");
-    engine_renew_keys(e, &r->settler_intr);
+    report(e, parts_step(&job.cx, e, STEP_REBUILD), &err, "rebuilding what an earlier format has stored");
     arena_done(&job.arena);
 }
 
@@ -177,8 +175,7 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
         return ST_OK;
     }
     TRY(os_thread_start("settle", settle, r, cx->err, &r->settler));
-    TRY(parts_step(cx, e, STEP_LEAD));
-    return auto_analyze_start(e, cx->err);
+    return parts_step(cx, e, STEP_LEAD);
 }
 
 Status engine_promote(Engine *e, Lsn log_end, Error *err)

@@ -4,10 +4,10 @@
 #include "catalog/shard/groups.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/format.h"
-#include "session/engine/named_texts.h"
+#include "session/engine/part.h"
 #include "session/invalidation.h"
 #include "session/replica/replica_int.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "txn/losers/losers.h"
 
 enum { ARENA_BYTES = 4096, LOCK_WAIT_US = 1000 * 1000 };
@@ -53,7 +53,7 @@ static Status upgrade_and_announce(void *engine, Ctx *cx, CatView *v)
     Engine *e = engine;
     TRY(keep_definitions_out(cx, v));
     TRY(catalog_upgrade(cx, e->catalog));
-    TRY(engine_bind_named_texts(cx, e));
+    TRY(parts_step(cx, e, STEP_UPGRADE));
     engine_announce_definitions(e, DID_DEFINE);
     atomic_fetch_add(&e->type_changes, 1);
     TRY(txn_assign_id(cx, v->txn));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "parse/hide.h"
 #include "session/access/caller.h"
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"

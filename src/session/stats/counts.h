@@ -1,6 +1,5 @@
 /*
  * session/stats/counts.h: the counts of databases, and the file that keeps them and those of relations over a restart.
- * Private to session.
  *
  * Engine.sessions_mutex guards the counts of ended sessions. Those of running ones are added when somebody asks.
  */

@@ -3,7 +3,6 @@
  */
 #include "base/testing/code_paths.h"
 #include "session/core.h"
-#include "session/samples/samples.h"
 #include "session/stats/counts.h"
 #include "storage/seal/encryption.h"
 
@@ -98,13 +97,12 @@ Status stats_open(Engine *e, Error *err)
     load_statements(e);
     const Status removed = vfs_unlink(e->vfs, "rustdb.statements.new", NULL);
     (void)removed; /* only a stop that was cut short leaves it */
-    return sampler_start(e, err);
+    return ST_OK;
 }
 
 void stats_done(Engine *e, bool is_clean_stop)
 {
     const bool saves = (is_clean_stop || atomic_load(&e->stats.are_kept)) && e->stats.durations != NULL;
-    sampler_stop(e, saves);
     if (saves && saves_statements(e)) {
         save_statements(e);
     }

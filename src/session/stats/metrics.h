@@ -11,8 +11,6 @@
 /* What is registered here is exported by /metrics. It lives until engine_close. */
 Metrics *engine_metrics(Engine *e);
 
-/* Appends the registry and all other metrics of the engine and its process, in Prometheus's text format. */
-STATUS engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 /* Has the role of this name the privileges of pg_monitor? */
 STATUS engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may);
 

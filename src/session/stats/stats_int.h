@@ -7,12 +7,19 @@
 
 #include "session/session.h"
 #include "session/stats/metrics.h"
-#include "session/stats/statement_table.h"
+#include "sysinfo/statement_stats/statement_table.h"
 #include "sysinfo/counts.h"
 
 /* ---- of an engine (metrics.c) ---- */
 
 enum { ERROR_CLASSES = 29 };
+
+/* EngineStats.sampler_state. Without a sampler it stays SAMPLER_BUSY. */
+typedef enum SamplerState {
+    SAMPLER_BUSY,   /* a client has worked in this interval */
+    SAMPLER_QUIET,  /* none has yet */
+    SAMPLER_ASLEEP, /* none has for a whole interval, and the thread waits without a timeout */
+} SamplerState;
 
 typedef struct EngineStats {
     Metrics registry;
@@ -25,7 +32,7 @@ typedef struct EngineStats {
     int64_t counted_since_us;          /* of the databases that were never reset */
     SharedCounts resets[SHARED_VIEWS]; /* under Engine.tables_mutex */
     _Atomic bool are_kept;             /* engine_keep_statistics */
-    struct Sampler *sampler;           /* samples/samples.h; NULL = none */
+    struct Sampler *sampler;           /* monitor/samples; NULL = none */
     _Atomic uint32_t sampler_state;
 } EngineStats;
 

@@ -1,5 +1,5 @@
 /*
- * storage/seal/sample_slots.h: the side files "samples/0", "samples/1" and so on, whose content belongs to session/samples.
+ * storage/seal/sample_slots.h: the side files "samples/0", "samples/1" and so on, whose content belongs to monitor/samples.
  *
  * They stay while the data key changes, so a conversion seals them again. Backups and copies of a node leave them out.
  */

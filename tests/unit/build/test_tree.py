@@ -13,7 +13,7 @@ import tap
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 MODULES = sys.argv[1:]
 # These modules work inside sessions and engines, and no others may.
-SESSION_PARTS = ("distributed", "logical", "incremental", "contrib", "replication")
+SESSION_PARTS = ("distributed", "logical", "incremental", "contrib", "replication", "monitor", "maintenance")
 SESSION_INSIDE = ("session/core.h", "session/engine/engine_int.h", "session/replica/replica_int.h",
                   "session/cluster/distribution.h")
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)

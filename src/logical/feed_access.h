@@ -1,0 +1,27 @@
+/*
+ * logical/feed_access.h: privileges and row-level security on changes. It needs a transaction, as feeds.h describes.
+ */
+#ifndef RDB_LOGICAL_FEED_ACCESS_H
+#define RDB_LOGICAL_FEED_ACCESS_H
+
+#include "session/feed/feeds.h"
+
+typedef struct FeedAccess FeedAccess;
+
+/* For a reader of these tables; they are copied. It lives across transactions, and must be freed before the session. */
+STATUS feed_access_new(Session *s, const Oid *tables, uint32_t n_tables, FeedAccess **out_access);
+void feed_access_free(FeedAccess *a);
+/*
+ * To be called at the start and before each transaction that is sent. Fails with 42501 unless the session's current
+ * role has SELECT on each table as a whole, and with 42P01 if a table was dropped. It costs one comparison while no
+ * DDL has committed and the role is the same.
+ */
+STATUS feed_access_check(FeedAccess *a);
+/*
+ * Applies the present SELECT policies of the table change->named to the old and the new row. *out_shown is the change
+ * as the role may see it: an update of which only one row passes becomes an insert or a delete. *out_visible is false
+ * if no row passes. Changes without rows are always visible. 72000 if the change lacks a value that this needs.
+ */
+STATUS feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible);
+
+#endif

@@ -1,0 +1,49 @@
+/*
+ * monitor/advice/advice_int.h: what the files of this folder share. Private.
+ */
+#ifndef RDB_MONITOR_ADVICE_ADVICE_INT_H
+#define RDB_MONITOR_ADVICE_ADVICE_INT_H
+
+#include "monitor/monitor_int.h"
+#include "sysinfo/statements.h"
+
+/* One query of the view. */
+typedef struct Advisor {
+    Session *s;
+    FnCtx *fx;
+    SrfState *rows;
+} Advisor;
+
+/* A statement that a row of the view names. */
+typedef struct AdvisedStatement {
+    const StatementRow *row;
+    double cost_share; /* its estimated cost with the index, over that without; 0 = not known */
+} AdvisedStatement;
+
+/* A row of the view. What is 0 or NULL here is NULL there. */
+typedef struct Advice {
+    const char *kind;
+    Oid table, index;
+    const char *reason, *command;
+    const uint64_t *index_bytes, *scans;
+    int64_t since_us;
+    const AdvisedStatement *statements;
+    uint32_t n_statements;
+} Advice;
+
+/* ---- view.c ---- */
+
+STATUS advice_add(const Advisor *a, const Advice *advice);
+/* Appends schema.name, with quotes where they are needed. */
+STATUS advice_put_name(const Advisor *a, Oid schema, const char *name, StrBuf *out);
+
+/* ---- surplus.c, missing.c ---- */
+
+STATUS advise_on_surplus(const Advisor *a);
+STATUS advise_on_missing(const Advisor *a);
+
+/* ---- statement_plan.c ---- */
+
+STATUS statement_plan_rows(FnCtx *fx, SrfState *state, const void *const *args);
+
+#endif

@@ -1,0 +1,214 @@
+/*
+ * session/settings/alter_system.c: ALTER SYSTEM: checks a value and replaces rustdb.auto.conf. The next reload applies it.
+ * In a cluster both reach all nodes (distributed/config/README.md).
+ */
+#include "catalog/rights/parameter.h"
+#include "catalog/upgrade/features.h"
+#include "session/cluster/config_ops.h"
+#include "session/cluster/group_ops.h"
+#include "session/access/setting_rights.h"
+#include "session/core.h"
+#include "session/engine/start_check.h"
+#include "session/replica/engine_cluster.h"
+#include "settings/bare_time.h"
+#include "settings/conf_file.h"
+#include "settings/scope.h"
+#include "settings/value.h"
+
+/* These belong to a session or a transaction, or say where the file is. */
+static bool has_no_place_in_file(SettingId id)
+{
+    return setting_defs[id].context == SETTING_INTERNAL || setting_of_transaction(id) || id == SETTING_role ||
+           id == SETTING_session_authorization || id == SETTING_seed || id == SETTING_data_directory ||
+           id == SETTING_config_file;
+}
+
+static Status find_parameter(Session *s, Str name, SettingId *out_id)
+{
+    const SettingId id = setting_find(name);
+    TRY(session_may_set(s, name, SETTING_FOR_SERVER));
+    if (id == SETTING_COUNT) {
+        return err_set(&s->error, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%.*s\"", (int)name.len,
+                       name.p);
+    }
+    if (has_no_place_in_file(id)) {
+        return err_set(&s->error, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed",
+                       setting_defs[id].name);
+    }
+    *out_id = id;
+    return ST_OK;
+}
+
+static Status check_value(Session *s, SettingId id, Str text)
+{
+    SettingValue value;
+    StrBuf canonical;
+    strbuf_init(&canonical, &s->budget);
+    const Status st = setting_read(&setting_defs[id], text, &canonical, &s->error, &value);
+    strbuf_done(&canonical);
+    return st == ST_OK && id == SETTING_buffer_pool_size
+               ? governor_check_pool(s->engine->governor, setting_scaled(id, value.i), &s->error)
+               : st;
+}
+
+/* `id` SETTING_COUNT removes all parameters, even from a file that cannot be read. */
+static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks)
+{
+    Engine *e = s->engine;
+    StrBuf before, after;
+    Status st = ST_OK;
+    AclMode granted = ACL_ALTER_SYSTEM; /* a superuser, and whom one has given the parameter, may set any value */
+    TRY(s->superuser
+            ? ST_OK
+            : catalog_parameter_rights(&s->cx, &s->view, str_from(setting_defs[id].name), s->role, &granted, NULL));
+    strbuf_init(&before, &s->budget);
+    strbuf_init(&after, &s->budget);
+    ctx_wait_begin(&s->cx, WAIT_NONE);
+    mutex_lock(&e->reload_mutex);
+    if (id == SETTING_COUNT) {
+        auto_conf_empty(&after);
+        st = after.failed ? ctx_nomem(&s->cx, after.len) : ST_OK;
+    } else {
+        st = directory_read_auto_conf(e->vfs, &before, &s->error);
+        st = st == ST_OK ? auto_conf_change(strbuf_str(&before), id, value, &after, &s->error) : st;
+    }
+    if (st == ST_OK && after.len > DIRECTORY_FILE_BYTES_MAX) { /* the next start could not read it */
+        st = err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" would be too large", AUTO_CONF_NAME);
+    }
+    if (st == ST_OK && (granted & ACL_ALTER_SYSTEM) == 0) {
+        st = engine_check_start_locked(e, id, strbuf_str(&after), &s->budget, &s->error);
+    }
+    if (st == ST_OK && !only_checks) {
+        st = directory_write(e->vfs, AUTO_CONF_NAME, strbuf_str(&after), &s->error);
+    }
+    mutex_unlock(&e->reload_mutex);
+    ctx_wait_end(&s->cx);
+    strbuf_done(&before);
+    strbuf_done(&after);
+    return st;
+}
+
+/* ---- which nodes are reached ---- */
+
+static bool is_node(const Session *s)
+{
+    return s->engine->cluster != NULL && s->engine->cluster->config != NULL;
+}
+
+/* NULL if the session's changes reach all nodes. */
+static const char *why_only_here(const Session *s)
+{
+    enum { ROUTE_LOCAL = 2 }; /* the number of the word in settings.def */
+    if (setting_i64(s->settings, SETTING_cluster_route) == ROUTE_LOCAL) {
+        return "The session has cluster_route = local.";
+    }
+    return feature_is_active(s->engine->catalog, FEATURE_SHARED_CONFIG)
+               ? NULL
+               : "The nodes share their settings once all of them are upgraded.";
+}
+
+/* A cluster that cannot commit, as with full disks, may need a change of its settings in order to recover. */
+static Status go_on_alone(Session *s, Status st, const char *action)
+{
+    Error cause;
+    if (st == ST_QUERY_CANCELED || st == ST_ADMIN_SHUTDOWN || engine_state(s->engine, NULL) != ST_OK) {
+        return st;
+    }
+    err_copy(&cause, &s->error);
+    err_clear(&s->error);
+    session_notice(s, "WARNING", ST_WARNING, "Repeat it later, and see the view rustdb_node_settings.",
+                   "%s may have reached only node %u: %s", action, (unsigned)s->engine->cluster->node_id,
+                   cause.message != NULL ? cause.message : status_text(st));
+    return ST_OK;
+}
+
+/* RESET ALL also takes this node's own parameters out of its file. */
+static Status alter_everywhere(Session *s, SettingId id, Str value)
+{
+    const EngineCluster *cluster = s->engine->cluster;
+    TRY(rewrite_file(s, id, value, id != SETTING_COUNT));
+    const Status st = cluster->config->alter(cluster->config_arg, &s->cx, id, value);
+    if (st == ST_OK) {
+        return ST_OK;
+    }
+    TRY(go_on_alone(s, st, "ALTER SYSTEM"));
+    return rewrite_file(s, id, value, false);
+}
+
+static Status alter(Session *s, SettingId id, Str value)
+{
+    TRY(session_audit_action(s, AUDIT_ADMIN, str_from(id != SETTING_COUNT ? setting_defs[id].name : "")));
+    if (!is_node(s)) {
+        return rewrite_file(s, id, value, false);
+    }
+    const char *why =
+        id == SETTING_COUNT || setting_is_shared(id)
+            ? why_only_here(s)
+            : "Each node has its own value of this parameter. Reach the others with cluster_route = local.";
+    if (why == NULL) {
+        return alter_everywhere(s, id, value);
+    }
+    TRY(rewrite_file(s, id, value, false));
+    session_notice(s, "NOTICE", ST_OK, why, "ALTER SYSTEM has changed only node %u",
+                   (unsigned)s->engine->cluster->node_id);
+    return ST_OK;
+}
+
+Status session_reload_configuration(Session *s)
+{
+    Engine *e = s->engine;
+    const bool is_everywhere = is_node(s) && why_only_here(s) == NULL;
+    const Status st = is_everywhere ? e->cluster->config->reload(e->cluster->config_arg, &s->cx) : ST_OK;
+    if (st != ST_OK) {
+        TRY(go_on_alone(s, st, "the reload"));
+    }
+    if (st != ST_OK || !is_everywhere) {
+        engine_reload(e);
+    }
+    if (e->reload_asked != NULL) {
+        e->reload_asked();
+    }
+    return ST_OK;
+}
+
+/* ---- the statement ---- */
+
+static Status set_parameter(Session *s, SettingId id, Str value)
+{
+    char buf[CANONICAL_BYTES], warning[BARE_TIME_WARNING_BYTES];
+    const char *name = setting_defs[id].name;
+    TRY(setting_canonical(s, str_from(name), &value, buf));
+    TRY(check_value(s, id, value));
+    TRY(alter(s, id, value));
+    if (bare_time_warning(str_from(name), value, warning)) {
+        session_notice(s, "WARNING", ST_WARNING, NULL, "%s", warning);
+    }
+    if (server_setting_source(s->engine->settings, id) == SETTING_FROM_COMMAND_LINE) {
+        session_notice(s, "WARNING", ST_WARNING, "The new value applies when the server is started without it.",
+                       "parameter \"%s\" is set on the server's command line", name);
+    }
+    return ST_OK;
+}
+
+Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
+{
+    SettingId id = SETTING_COUNT;
+    StrBuf value;
+    TRY(session_prevent_block(s, "ALTER SYSTEM"));
+    TRY(session_prepare(s));
+    TRY(cluster_require_home(&s->cx, s->engine, "ALTER SYSTEM"));
+    if (stmt->kind == AST_SET_RESET_ALL) {
+        return s->superuser ? alter(s, SETTING_COUNT, (Str){0})
+                            : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                                      "permission denied to perform ALTER SYSTEM RESET ALL");
+    }
+    TRY(find_parameter(s, stmt->name, &id));
+    if (stmt->kind != AST_SET_VALUE) {
+        return alter(s, id, (Str){0});
+    }
+    strbuf_init(&value, &s->budget);
+    Status st = set_arguments(s, stmt, &value);
+    st = st == ST_OK ? set_parameter(s, id, strbuf_str(&value)) : st;
+    strbuf_done(&value);
+    return st;
+}

@@ -1,0 +1,447 @@
+/*
+ * session/settings/facts.c: what a session's settings mean: facts for functions and output, timeouts, role, search path.
+ *
+ * Settings are read once for each change of any of them (settings_serial), not once a statement.
+ */
+#include <stdio.h>
+
+#include "base/rng.h"
+#include "base/testing/threshold.h"
+#include "catalog/objects/search.h"
+#include "catalog/upgrade/features.h"
+#include "session/access/code_privileges.h"
+#include "session/access/restoring.h"
+#include "session/cluster/distribution.h"
+#include "session/core.h"
+#include "session/engine/defaults.h"
+#include "session/known_roles.h"
+#include "session/resources/sizing.h"
+#include "session/search_path.h"
+#include "settings/compatibility.h"
+#include "types/extensions/trigram/trigram.h"
+#include "types/search/config.h"
+
+static bool has_older_nodes(const Session *s)
+{
+    return !feature_is_active(s->engine->catalog, FEATURE_NEWER_SYNTAX);
+}
+
+void facts_init(Session *s)
+{
+    s->facts = session_facts_default;
+    s->facts.tz_cache = s->engine->zones;
+    s->own->names = catalog_name_hooks(&s->view);
+    s->facts.names = &s->own->names;
+    s->facts.session = &s->sys;
+    s->facts.has_older_nodes = has_older_nodes(s);
+    s->facts.statement_us = s->facts.transaction_us = os_wall_us() - EPOCH_2000_US;
+}
+
+static void date_style(Str text, SessionFacts *f)
+{
+    static const struct {
+        const char *word;
+        uint8_t style;
+    } styles[] = {
+        {"ISO", DATESTYLE_ISO}, {"Postgres", DATESTYLE_POSTGRES}, {"SQL", DATESTYLE_SQL}, {"German", DATESTYLE_GERMAN}};
+    for (size_t i = 0; i < ARRAY_LEN(styles); i++) {
+        size_t len = strlen(styles[i].word);
+        f->date_style = text.len > len && memcmp(text.p, styles[i].word, len) == 0 ? styles[i].style : f->date_style;
+    }
+    const char *order = text.len >= 3 ? text.p + text.len - 3 : "MDY";
+    f->date_order = memcmp(order, "DMY", 3) == 0   ? DATEORDER_DMY
+                    : memcmp(order, "YMD", 3) == 0 ? DATEORDER_YMD
+                                                   : DATEORDER_MDY;
+}
+
+static int64_t ms(const Session *s, SettingId id)
+{
+    return setting_i64(s->settings, id) * 1000;
+}
+
+/* The bytes between the fields are zero, so two of them compare as memory. */
+static void read_planning(const Session *s, PlanSettings *out)
+{
+    const SessionSettings *v = s->settings;
+    memset(out, 0, sizeof *out);
+    out->seq_page_cost = setting_real(v, SETTING_seq_page_cost);
+    out->random_page_cost = setting_real(v, SETTING_random_page_cost);
+    out->cpu_tuple_cost = setting_real(v, SETTING_cpu_tuple_cost);
+    out->cpu_index_tuple_cost = setting_real(v, SETTING_cpu_index_tuple_cost);
+    out->cpu_operator_cost = setting_real(v, SETTING_cpu_operator_cost);
+    out->cursor_tuple_fraction = (float)setting_real(v, SETTING_cursor_tuple_fraction);
+    out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
+    out->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
+    out->work_mem_bytes = s->own->work_mem_is_auto
+                              ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
+                              : s->own->work_mem_bytes;
+    out->enable_seqscan = setting_on(v, SETTING_enable_seqscan);
+    out->enable_indexscan = setting_on(v, SETTING_enable_indexscan);
+    out->enable_hashjoin = setting_on(v, SETTING_enable_hashjoin);
+    out->enable_nestloop = setting_on(v, SETTING_enable_nestloop);
+    out->enable_hashagg = setting_on(v, SETTING_enable_hashagg);
+    out->enable_sort = setting_on(v, SETTING_enable_sort);
+    out->enable_mergejoin = setting_on(v, SETTING_enable_mergejoin);
+    out->enable_bitmapscan = setting_on(v, SETTING_enable_bitmapscan);
+    out->enable_tidscan = setting_on(v, SETTING_enable_tidscan);
+    out->enable_indexonlyscan = setting_on(v, SETTING_enable_indexonlyscan);
+    out->enable_incremental_sort = setting_on(v, SETTING_enable_incremental_sort);
+    out->only_plain_nearest = !setting_has_behavior(v, BEHAVIOR_approximate_searches);
+    out->defers_costly_calls = !setting_has_behavior(v, BEHAVIOR_calls_below_joins);
+    out->force_generic_plan = setting_i64(v, SETTING_plan_cache_mode) == 1; /* the places of its words */
+    out->force_custom_plan = setting_i64(v, SETTING_plan_cache_mode) == 2;
+}
+
+static bool read_alike(const SessionFacts *a, const SessionFacts *b)
+{
+    return a->date_style == b->date_style && a->date_order == b->date_order && a->interval_style == b->interval_style &&
+           a->text_search_config == b->text_search_config && a->xml_document == b->xml_document &&
+           a->xml_hex == b->xml_hex && a->bytea_escape == b->bytea_escape && a->dollar_currency == b->dollar_currency &&
+           a->extra_float_digits == b->extra_float_digits;
+}
+
+void facts_from_settings(Session *s)
+{
+    SessionPrivate *own = s->own;
+    const SessionSettings *v = s->settings;
+    SessionFacts *f = &s->facts;
+    const SessionFacts before = *f;
+    PlanSettings planning;
+    const TimeZone *zone = NULL;
+    Error ignored;
+    err_clear(&ignored);
+    TimeZone room;
+    const bool found = tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &room, &zone) == ST_OK &&
+                       zone != NULL; /* SET has checked it */
+    if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
+        own->timezone = *zone;
+        f->timezone = &own->timezone;
+        source_cache_clear(s);
+    }
+    client_encoding_from_settings(s);
+    date_style(setting_str(v, SETTING_DateStyle), f);
+    f->interval_style =
+        (uint8_t)setting_i64(v, SETTING_IntervalStyle); /* the words are in the order of INTERVALSTYLE_... */
+    f->xml_document = setting_i64(v, SETTING_xmloption) == 1;
+    f->xml_hex = setting_i64(v, SETTING_xmlbinary) == 1;
+    f->bytea_escape = setting_i64(v, SETTING_bytea_output) == 0;
+    const Str monetary = setting_str(v, SETTING_lc_monetary);
+    f->dollar_currency = monetary.len >= 5 && str_eq_ascii_nocase((Str){monetary.p, 5}, STR_LIT("en_US"));
+    const Oid built_in = ts_config_of_setting(setting_str(v, SETTING_default_text_search_config));
+    if (built_in != 0 || f->text_search_config < OID_FIRST_NORMAL) { /* find_search_objects looks for a user's */
+        f->text_search_config = built_in;
+    }
+    f->trigram_thresholds[TRIGRAM_WHOLE] = setting_real(v, SETTING_pg_trgm_similarity_threshold);
+    f->trigram_thresholds[TRIGRAM_WORD] = setting_real(v, SETTING_pg_trgm_word_similarity_threshold);
+    f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
+    f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
+    f->postgres_version = (uint8_t)setting_postgres_version(v);
+    /* The version decides what the names of catalogs mean, so plans depend on it as they do on the search path. */
+    own->path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
+    own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
+    own->lock_timeout_us = ms(s, SETTING_lock_timeout);
+    own->transaction_timeout_us = own->automatic ? 0 : ms(s, SETTING_transaction_timeout);
+    interrupts_settings_changed(s);
+    statement_log_read_settings(s);
+    own->default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
+    own->default_read_only = setting_on(v, SETTING_default_transaction_read_only);
+    own->default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
+    own->work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
+    own->work_mem_bytes = own->work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
+    role_limits_from_settings(s);
+    as_of_from_settings(s);
+    own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
+    own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
+    own->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
+    const double worker_cost = setting_real(v, SETTING_parallel_setup_cost);
+    own->parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
+                                   .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
+                                   .worker_cost = threshold_scaled_cost(own->threshold_divisor, worker_cost),
+                                   .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
+    stats_read_settings(s);
+    restoring_follow_settings(s);
+    code_privileges_follow_settings(s);
+    Str application = setting_str(v, SETTING_application_name);
+    spin_lock(&own->activity_lock);
+    (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,
+                   application.p);
+    spin_unlock(&own->activity_lock);
+    own->settings_serial = settings_serial(v);
+    own->names_are_old = true;
+    read_planning(s, &planning);
+    if (memcmp(&planning, &own->planning, sizeof planning) != 0 || !read_alike(f, &before)) {
+        source_cache_clear(s);
+    }
+    memcpy(&own->planning, &planning, sizeof planning);
+}
+
+/* ---- the role ---- */
+
+typedef struct KnownRole {
+    Named named;
+    Oid oid;
+    char name[CAT_NAME_MAX + 1];
+} KnownRole;
+
+Status facts_know_role(Session *s, const CatObject *role)
+{
+    SessionPrivate *own = s->own;
+    KnownRole *known = (KnownRole *)(void *)names_find(&own->known_roles, role->name);
+    if (known == NULL) {
+        known = ARENA_NEW(&own->arena, KnownRole);
+        if (known == NULL) {
+            return ctx_nomem(&s->cx, sizeof *known);
+        }
+        memcpy(known->name, role->name, sizeof known->name);
+        known->named.name = known->name;
+        if (!names_add(&own->known_roles, &known->named)) {
+            return ctx_nomem(&s->cx, sizeof *known);
+        }
+    }
+    known->oid = role->oid;
+    return ST_OK;
+}
+
+Oid facts_known_role(const Session *s, Str name)
+{
+    char cut[CAT_NAME_MAX + 1];
+    (void)snprintf(cut, sizeof cut, "%.*s", (int)name.len, name.p);
+    const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->known_roles, cut);
+    return known != NULL && !str_eq(name, STR_LIT("none")) ? known->oid : 0;
+}
+
+/* A role that the session has switched to stays in force when it is dropped, without privileges (S10). */
+static Status read_role(Session *s, Oid oid, CatObject *out)
+{
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, oid, out));
+    if (out->oid == 0 && oid != s->own->login_role) {
+        *out = (CatObject){.oid = oid};
+        (void)snprintf(out->name, sizeof out->name, "unknown (OID=%u)", oid);
+    }
+    return ST_OK;
+}
+
+/* `wanted`, unless it is none; else the role with this OID. */
+static Status role_or(Session *s, Str wanted, Oid other, CatObject *out)
+{
+    const Oid known = facts_known_role(s, wanted);
+    return read_role(s, known != 0 ? known : other, out);
+}
+
+static Status find_role(Session *s)
+{
+    SessionPrivate *own = s->own;
+    CatObject user, role;
+    TRY(role_or(s, setting_str(s->settings, SETTING_session_authorization), own->login_role, &user));
+    TRY(role_or(s, setting_str(s->settings, SETTING_role), user.oid, &role));
+    TRY(own->frame->user != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, own->frame->user, &role) : ST_OK);
+    if (role.oid == 0) {
+        return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role with OID %u does not exist",
+                       own->frame->user != 0 ? own->frame->user : own->login_role);
+    }
+    s->session_role = s->sys.session_role = user.oid;
+    s->role = s->view.role = s->sys.role = role.oid;
+    s->superuser = role.superuser;
+    own->user_superuser = user.superuser;
+    (void)snprintf(own->role_name, sizeof own->role_name, "%s", role.name);
+    return own->frame->user != 0 || setting_on(s->settings, SETTING_is_superuser) == s->superuser
+               ? ST_OK
+               : setting_put(s->settings, SETTING_is_superuser, s->superuser ? STR_LIT("on") : STR_LIT("off"),
+                             &s->error);
+}
+
+/* ---- the search path ---- */
+
+bool facts_next_name(Str *io, char out[PATH_NAME_BYTES])
+{
+    const char *p = io->p, *end = io->p + io->len;
+    size_t n = 0;
+    while (p < end && (*p == ' ' || *p == ',' || *p == '\t' || *p == '\n')) {
+        p++;
+    }
+    if (p == end) {
+        return false;
+    }
+    bool quoted = *p == '"';
+    for (p += quoted; p < end; p++) {
+        if (quoted && *p == '"' && (p + 1 == end || p[1] != '"')) {
+            p++;
+            break;
+        }
+        if (!quoted && (*p == ',' || *p == ' ')) {
+            break;
+        }
+        p += quoted && *p == '"';
+        char c = !quoted && *p >= 'A' && *p <= 'Z' ? (char)(*p + 32) : *p;
+        if (n + 1 < PATH_NAME_BYTES) {
+            out[n++] = c;
+        }
+    }
+    out[n] = '\0';
+    *io = (Str){p, (size_t)(end - p)};
+    return true;
+}
+
+Status facts_may_search(Session *s, Oid schema, bool *out)
+{
+    Status st = catalog_may_use_object(&s->cx, &s->view, CAT_SCHEMA, schema, ACL_USAGE);
+    *out = st == ST_OK;
+    if (st == ST_INSUFFICIENT_PRIVILEGE) {
+        err_clear(&s->error);
+        return ST_OK;
+    }
+    return st;
+}
+
+static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
+{
+    enum { IMPLIED = 2 }; /* the temporary schema and pg_catalog: before all others unless they are named */
+    char name[PATH_NAME_BYTES];
+    uint32_t n = IMPLIED, first = IMPLIED, temp_at = 0;
+    bool has_catalog = false;
+    const bool hides_temp = s->own->n_safe_paths > 0;
+    CatView *v = &s->view;
+    TRY(temp_find(s));
+    v->temp_named = v->temp_default = false;
+    for (Str rest = setting_str(s->settings, SETTING_search_path); facts_next_name(&rest, name) && n < max;) {
+        CatObject schema;
+        const char *wanted = strcmp(name, "$user") == 0 ? s->own->role_name : name;
+        if (strcmp(name, "pg_temp") == 0) {
+            v->temp_default |= n == IMPLIED;
+            temp_at = v->temp_named ? temp_at : n;
+            v->temp_named = true;
+        }
+        TRY(catalog_object_named(&s->cx, &s->view, CAT_SCHEMA, 0, str_from(wanted), &schema));
+        bool known = schema.oid == 0 || (hides_temp && schema.oid == v->temp), usable;
+        for (uint32_t i = IMPLIED; i < n && !known; i++) {
+            known = path[i] == schema.oid;
+        }
+        TRY(known ? ST_OK : facts_may_search(s, schema.oid, &usable));
+        if (!known && usable) {
+            path[n++] = schema.oid;
+            has_catalog |= schema.oid == OID_PG_CATALOG;
+        }
+    }
+    if (!has_catalog) {
+        path[--first] = OID_PG_CATALOG;
+    }
+    if (!v->temp_named && v->temp != 0 && !hides_temp) {
+        path[--first] = v->temp;
+    }
+    if (s->own->participant != NULL) {
+        distribution(s)->place_temporaries(s, v->temp_named ? temp_at - first : 0);
+    }
+    *out_n = n - first;
+    memmove(path, path + first, *out_n * sizeof *path);
+    return ST_OK;
+}
+
+static uint32_t count_names(Str list)
+{
+    uint32_t n = 2;
+    for (size_t i = 0; i < list.len; i++) {
+        n += list.p[i] == ',';
+    }
+    return n;
+}
+
+/* Plans are good again when the path comes back, as it does around each call of a function with SET search_path. */
+static uint64_t path_hash(const Oid *path, size_t n)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < n; i++) {
+        hash = mix64(hash + path[i]);
+    }
+    return hash;
+}
+
+Status facts_find_path(Session *s)
+{
+    SessionPrivate *own = s->own;
+    uint32_t max = 2 + count_names(setting_str(s->settings, SETTING_search_path)), n = 0;
+    Oid *path = arena_alloc(&own->scratch, max * sizeof *path);
+    if (path == NULL) {
+        return ctx_nomem(&s->cx, max * sizeof *path);
+    }
+    TRY(make_path(s, path, max, &n));
+    if (n == own->path.n && own->path_serial != 0 && memcmp(path, own->path.v, n * sizeof *path) == 0) {
+        return ST_OK;
+    }
+    if (n > own->path.n && !VEC_RESERVE(&own->path, n - own->path.n)) {
+        return ctx_nomem(&s->cx, n * sizeof *path);
+    }
+    own->path_serial += path_hash(path, n) - path_hash(own->path.v, own->path.n);
+    memcpy(own->path.v, path, n * sizeof *path);
+    own->path.n = n;
+    s->view.path = own->path.v;
+    s->view.n_path = n;
+    return ST_OK;
+}
+
+/* ---- text search ---- */
+
+/* A default configuration that does not exist is an error only for the functions that need it. */
+static Status find_search_objects(Session *s)
+{
+    const Str setting = setting_str(s->settings, SETTING_default_text_search_config);
+    Oid config = 0;
+    TRY(catalog_search_objects(&s->cx, &s->view, &s->facts.search));
+    if (ts_config_of_setting(setting) != 0) {
+        return ST_OK;
+    }
+    TRY(catalog_search_config_named(&s->cx, &s->view, setting, &config));
+    if (config != s->facts.text_search_config) {
+        s->facts.text_search_config = config;
+        source_cache_clear(s);
+    }
+    return ST_OK;
+}
+
+static Status read_catalog(Session *s)
+{
+    SessionPrivate *own = s->own;
+    /* Acquire: what was committed before the number rose is found by the look-ups below. */
+    uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
+    const uint64_t generation = session_generation(s);
+    TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
+    if (own->generation != generation) {
+        TRY(session_read_defaults(s));
+    }
+    TRY(find_role(s));
+    const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
+    TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */
+    TRY(s->view.database != 0 ? find_search_objects(s) : ST_OK);
+    arena_rewind(&own->scratch, mark);
+    own->definitions = definitions;
+    own->generation = generation;
+    own->settings_serial = settings_serial(s->settings); /* find_role may have put one */
+    own->names_are_old = false;
+    own->rights_serial++;
+    return ST_OK;
+}
+
+Status facts_from_catalog(Session *s)
+{
+    CatReadSet *outer = session_record_reads(s);
+    const Status st = read_catalog(s);
+    catalog_record_reads(&s->view, outer);
+    return st;
+}
+
+Status session_prepare(Session *s)
+{
+    SessionPrivate *own = s->own;
+    TRY(block_need(s));
+    if (UNLIKELY(s->facts.has_older_nodes)) { /* the format never falls */
+        s->facts.has_older_nodes = has_older_nodes(s);
+    }
+    if (LIKELY(!own->names_are_old &&
+               own->definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
+        return ST_OK; /* relaxed: one committed this very moment may as well count as later */
+    }
+    if (!own->names_are_old && own->generation == session_generation(s) && session_group(s) == GROUP_HOME) {
+        own->definitions = own->reads.definitions;
+        return ST_OK;
+    }
+    return facts_from_catalog(s);
+}
