@@ -73,7 +73,7 @@ static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 
 static void session_ends(Session *s)
 {
-    if (s->own->coordinator != NULL) {
+    if (s->own->cluster.coordinator != NULL) {
         home_session_ends(s);
         remote_done(s);
     }

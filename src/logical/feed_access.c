@@ -115,7 +115,7 @@ Status feed_access_check(FeedAccess *a)
     Session *s = a->session;
     TRY(await_definers(s));
     const uint64_t definitions = atomic_load(&s->engine->definitions);
-    if (a->role == s->role && a->definitions == definitions && a->own_definitions == s->own->own_definitions) {
+    if (a->role == s->role && a->definitions == definitions && a->own_definitions == s->own->reads.own_definitions) {
         return ST_OK;
     }
     a->role = 0;
@@ -124,7 +124,7 @@ Status feed_access_check(FeedAccess *a)
     }
     a->role = s->role;
     a->definitions = definitions;
-    a->own_definitions = s->own->own_definitions;
+    a->own_definitions = s->own->reads.own_definitions;
     return ST_OK;
 }
 

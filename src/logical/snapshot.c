@@ -60,7 +60,7 @@ static Status export_in_groups(Session *holder, Slot *slot, SlotExport *export)
     TRY(session_prepare(holder));
     TRY(slot_use_snapshot(holder, slot));
     TRY(txn_export_snapshot(&holder->cx, holder->txn, holder->view.database, export->name));
-    return holder->own->coordinator != NULL ? distribution(holder)->export_snapshot(holder) : ST_OK;
+    return holder->own->cluster.coordinator != NULL ? distribution(holder)->export_snapshot(holder) : ST_OK;
 }
 
 /* Only a session has participants, and the client's own ends its transaction with the command. */

@@ -10,7 +10,7 @@ enum { BACKSLASH_QUOTE_ON = 1 }; /* the place of "on" among the values of backsl
 
 void client_encoding_from_settings(Session *s)
 {
-    ClientEncoding *client = &s->own->client;
+    ClientEncoding *client = &s->own->config.client;
     Str name = setting_str(s->settings, SETTING_client_encoding);
     const Converter *current = s->facts.client_converter;
     Encoding encoding = ENC_UTF8;
@@ -42,7 +42,7 @@ Status client_encoding_may_set(Session *s, Str name)
 
 Converter *session_converter(Session *s)
 {
-    if (UNLIKELY(s->own->client.settings_serial != settings_serial(s->settings))) {
+    if (UNLIKELY(s->own->config.client.settings_serial != settings_serial(s->settings))) {
         client_encoding_from_settings(s);
     }
     return s->facts.client_converter;

@@ -27,7 +27,7 @@ Status session_foreign_admit(Session *s, Str name)
                        "current transaction is aborted, commands ignored until end of transaction block");
     }
     if (s->engine->log != NULL && setting_i64(s->settings, SETTING_log_replication_commands) != 0) {
-        log_line(&own->log, LOG_ASKED, "received replication command: %.*s", (int)own->activity.query_len,
+        log_line(session_log(s), LOG_ASKED, "received replication command: %.*s", (int)own->activity.query_len,
                  own->activity.query);
     }
     return statement_firewall_admit_command(s, name);

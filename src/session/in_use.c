@@ -10,7 +10,7 @@
 static Status check_not_defined(Session *s, const CatRelation *rel, const char *verb)
 {
     for (size_t i = 0; i < s->own->frame->n_defined; i++) {
-        if (s->own->defined.v[i] == rel->oid) {
+        if (s->own->in_use.defined.v[i] == rel->oid) {
             return err_set(&s->error, ST_OBJECT_IN_USE,
                            "cannot %s \"%s\" because it is being used by active queries in this session", verb,
                            rel->name);
@@ -22,25 +22,31 @@ static Status check_not_defined(Session *s, const CatRelation *rel, const char *
 Status in_use_open(Session *s, const CatRelation *rel)
 {
     TRY(check_not_defined(s, rel, "change"));
-    return VEC_PUSH(&s->own->defined, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
+    return VEC_PUSH(&s->own->in_use.defined, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
 }
 
 void in_use_close(Session *s)
 {
-    ASSERT(s->own->defined.n > s->own->frame->n_defined);
-    s->own->defined.n--;
+    ASSERT(s->own->in_use.defined.n > s->own->frame->n_defined);
+    s->own->in_use.defined.n--;
+}
+
+void in_use_reset(Session *s)
+{
+    VEC_DONE(&s->own->in_use.defined);
+    s->own->in_use = (InUse){.defined.budget = &s->budget};
 }
 
 InUseFilling in_use_set_filling(Session *s, InUseFilling filling)
 {
-    const InUseFilling outer = s->own->filling;
-    s->own->filling = filling;
+    const InUseFilling outer = s->own->in_use.filling;
+    s->own->in_use.filling = filling;
     return outer;
 }
 
 Status in_use_admit(Session *s, const LogicalStatement *l)
 {
-    const InUseFilling *filling = &s->own->filling;
+    const InUseFilling *filling = &s->own->in_use.filling;
     for (uint32_t i = 0; i < l->n_relations; i++) {
         const CatRelation *rel = l->relations[i];
         if (l->changes || (filling->rows && filling->table == rel->oid)) {
@@ -68,7 +74,7 @@ static bool names(const Plan *plan, Oid relation, bool only_writers)
 static bool is_in_use(const Session *s, Oid relation, bool only_writers)
 {
     const Portal *asking = frames_portal(s);
-    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (const Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         /* A cursor keeps its tables until it is closed. */
         const bool open = p->exec != NULL || (p->begun && p->named.name != NULL) || portal_is_in_use(p);
         const Plan *plan = p->copy != NULL ? portal_copy_ops(p)->plan(p->copy) : p->plan;

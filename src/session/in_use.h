@@ -4,6 +4,7 @@
 #ifndef RDB_SESSION_IN_USE_H
 #define RDB_SESSION_IN_USE_H
 
+#include "base/map.h"
 #include "session/services.h"
 
 /* A definition opens the relation. Fails with 55006 in a function that was called by a definition which has it open. */
@@ -24,5 +25,11 @@ InUseFilling in_use_set_filling(Session *s, InUseFilling filling);
 STATUS in_use_admit(Session *s, const LogicalStatement *l);
 /* session_reads, of the statements that change rows. */
 bool in_use_by_writer(const Session *s, Oid relation);
+
+typedef struct InUse {
+    VEC(Oid) defined; /* the relations that running definitions have open */
+    InUseFilling filling;
+} InUse;
+void in_use_reset(Session *s); /* nothing is in use, and no memory is held; also of a new session */
 
 #endif

@@ -28,17 +28,17 @@ void interrupts_forget(Session *s)
 /* As in PostgreSQL, a timeout that is no shorter than transaction_timeout is left to that. */
 static int64_t unless_transaction_ends_first(const Session *s, int64_t timeout_us)
 {
-    int64_t transaction_us = s->own->transaction_timeout_us;
+    int64_t transaction_us = s->own->config.transaction_timeout_us;
     return transaction_us != 0 && transaction_us <= timeout_us ? 0 : timeout_us;
 }
 
 void interrupts_statement_begins(Session *s)
 {
     SessionPrivate *own = s->own;
-    own->underway = true;
+    own->request.underway = true;
     ctx_note_wait(&s->cx, WAIT_NONE);
     atomic_store_explicit(&s->cx.intr_masked, 0, memory_order_relaxed); /* S7; relaxed: this thread reads it */
-    int64_t timeout_us = unless_transaction_ends_first(s, own->statement_timeout_us);
+    int64_t timeout_us = unless_transaction_ends_first(s, own->config.statement_timeout_us);
     if (UNLIKELY(timeout_us != 0) && !timer_is_armed(&own->timers, TIMER_STATEMENT)) {
         timer_arm(s->engine, &own->timers, TIMER_STATEMENT, timeout_us);
     }
@@ -48,10 +48,10 @@ void interrupts_settings_changed(Session *s)
 {
     SessionPrivate *own = s->own;
     bool in_transaction = own->block.begun && own->block.state != BLOCK_FAILED;
-    if (own->transaction_timeout_us == 0) {
+    if (own->config.transaction_timeout_us == 0) {
         timer_disarm(&own->timers, TIMER_TRANSACTION);
     } else if (in_transaction && !timer_is_armed(&own->timers, TIMER_TRANSACTION)) {
-        timer_arm(s->engine, &own->timers, TIMER_TRANSACTION, own->transaction_timeout_us);
+        timer_arm(s->engine, &own->timers, TIMER_TRANSACTION, own->config.transaction_timeout_us);
     }
 }
 
@@ -66,7 +66,7 @@ int64_t session_idle_timeout_us(const Session *s)
 
 void session_awaits_request(Session *s)
 {
-    s->own->underway = false;
+    s->own->request.underway = false;
     role_turn_end(&s->own->role_share);
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
     ctx_note_wait(&s->cx, WAIT_CLIENT);
@@ -77,7 +77,7 @@ Status session_poll(Session *s)
     session_enter(s);
     uint32_t pending = atomic_load_explicit(&s->intr, memory_order_relaxed); /* relaxed: advisory */
     /* Without a transaction nothing is held, and the statement may have committed: a cancel request is left to the next step. */
-    bool counts = (pending & ENDS_SESSION) != 0 || (s->own->underway && s->txn != NULL);
+    bool counts = (pending & ENDS_SESSION) != 0 || (s->own->request.underway && s->txn != NULL);
     return counts ? session_leave(s, ctx_interrupted(&s->cx)) : ST_OK;
 }
 

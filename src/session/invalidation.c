@@ -53,12 +53,12 @@ void session_own_definitions_changed(Session *s)
     SessionPrivate *own = s->own;
     if (!is_tracked(s)) {
         session_reads_reset(s);
-        own->path_serial++; /* all plans, but none of other sessions before the commit */
+        own->names.path_serial++; /* all plans, but none of other sessions before the commit */
     }
     references_clear(s);
-    own->own_definitions++;
+    own->reads.own_definitions++;
     own->reads.definitions = 0;
-    own->names_are_old = true;
+    own->names.are_old = true;
 }
 
 /* A node of an earlier release has no read sets. */

@@ -14,7 +14,8 @@
 typedef struct SessionReads {
     CatReadSet set;
     uint64_t generation;
-    uint64_t definitions; /* Engine.definitions when `set` was last checked; 0 = it is to be checked */
+    uint64_t definitions;     /* Engine.definitions when `set` was last checked; 0 = it is to be checked */
+    uint64_t own_definitions; /* rises with source_cache_clear and session_own_definitions_changed */
 } SessionReads;
 
 /* Begins a generation with an empty set. */

@@ -39,8 +39,8 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     } else if (database.oid == 0) {
         return err_set(&s->error, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", o->database);
     }
-    s->session_role = s->role = s->own->login_role = role.oid;
-    s->superuser = s->own->login_superuser = role.superuser;
+    s->session_role = s->role = s->own->login.role = role.oid;
+    s->superuser = s->own->login.is_superuser = role.superuser;
     *out_database = database.oid;
     TRY(facts_know_role(s, &role));
     TRY(o->carried.len == 0 ? s->engine->ddl->apply_stored_settings(s, database.oid, role.oid) : ST_OK);
@@ -137,7 +137,7 @@ static Status show_locale(Session *s)
 static Status read_role_limit(Session *s, int32_t *out)
 {
     CatRow row;
-    HeapValue key = cat_oid(s->own->login_role);
+    HeapValue key = cat_oid(s->own->login.role);
     TRY(cat_find_one(&s->cx, &s->view, pg_authid_oid_index, &key, 1, &row));
     *out = row.values != NULL ? (int32_t)row.values[pg_authid_rolconnlimit].u32 : -1;
     return ST_OK;
@@ -157,13 +157,13 @@ static Status may_enter(Session *s, SessionLimits *out)
         return st;
     }
     *out = (SessionLimits){-1, -1};
-    if (s->own->login_superuser) {
+    if (s->own->login.is_superuser) {
         return ST_OK;
     }
     const HeapValue *r = row.values;
     out->of_database = (int32_t)r[pg_database_datconnlimit].u32;
     const CatSecured database = {'d', s->view.database, cat_get_oid(&r[pg_database_datdba]), &r[pg_database_datacl]};
-    TRY(catalog_rights(&s->cx, &s->view, &database, s->own->login_role, ACL_CONNECT, &allowed, NULL));
+    TRY(catalog_rights(&s->cx, &s->view, &database, s->own->login.role, ACL_CONNECT, &allowed, NULL));
     if (allowed == 0) {
         Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for database \"%s\"", name);
         err_detail(&s->error, "User does not have CONNECT privilege.");
@@ -180,10 +180,10 @@ static Status enter_database(Session *s)
     TRY(block_need(s));
     /* Nobody can interrupt who is not listed yet: so this wait has an end of its own. */
     int64_t patience_us =
-        s->own->lock_timeout_us != 0 ? s->own->lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
+        s->own->config.lock_timeout_us != 0 ? s->own->config.lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_SHARE, LOCK_WAIT, patience_us));
     TRY(s->view.database != 0         ? may_enter(s, &limits)
-        : s->own->login_superuser ? ST_OK
+        : s->own->login.is_superuser ? ST_OK
                                   : read_role_limit(s, &limits.of_role));
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
@@ -196,7 +196,7 @@ static Status enter_database(Session *s)
         st = sessions_add(s->engine, s, &limits, &s->error);
     }
     TRY(st);
-    if (s->own->automatic) {
+    if (session_is_automatic(s)) {
         facts_from_settings(s); /* it has no timeouts */
     } else {
         TRY(role_limits_join(s));
@@ -207,16 +207,16 @@ static Status enter_database(Session *s)
 Status session_login(Session *s, const SessionOptions *o)
 {
     Oid database = 0;
-    TRY(catalog_view_init(&s->cx, s->engine->catalog, 0, OID_ADMIN, &s->view));
     facts_init(s);
+    TRY(catalog_view_init(&s->cx, s->engine->catalog, 0, OID_ADMIN, &s->view));
     facts_from_settings(s);
-    s->own->transaction_timeout_us = s->own->lock_timeout_us = 0; /* The login may yet override the server's. */
+    s->own->config.transaction_timeout_us = s->own->config.lock_timeout_us = 0; /* The login may yet override the server's. */
     Status st = find_login(s, o, &database);
     block_abort(s, NULL);
     TRY(st);
     catalog_view_done(&s->view);
     TRY(catalog_view_init(&s->cx, s->engine->catalog, database, s->role, &s->view));
-    s->own->login_database = database;
+    s->own->login.database = database;
     session_reads_reset(s);
     session_record_reads(s);
     st = o->carried.len == 0 ? connect_settings(s, o) : carry_restore(s, o->carried);
@@ -224,7 +224,7 @@ Status session_login(Session *s, const SessionOptions *o)
         facts_from_settings(s);
         st = enter_database(s);
     }
-    if (st == ST_OK && database != 0 && !o->internal && !s->own->automatic) {
+    if (st == ST_OK && database != 0 && !o->internal && !session_is_automatic(s)) {
         st = o->carried.len == 0 ? event_triggers_login(s) : carry_check_roles(s);
     }
     block_abort(s, NULL);

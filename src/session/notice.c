@@ -8,6 +8,11 @@
 /* More at a time are dropped. Only a session whose notices are not taken at once (SessionOptions.noticed) comes that far. */
 enum { NOTICES_MAX = 100000 };
 
+typedef struct Notice {
+    struct Notice *next;
+    SessionNotice notice;
+} Notice;
+
 /* Places in client_min_messages: debug5 ... debug1, log, notice, warning, error. INFO is always told. */
 static int64_t rank_of(const char *severity)
 {
@@ -25,7 +30,7 @@ static int64_t rank_of(const char *severity)
 
 static bool is_wanted(const Session *s, const char *severity)
 {
-    return s->own->n_notices < NOTICES_MAX && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
+    return s->own->notices.n < NOTICES_MAX && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
 }
 
 /* A notice is allocated without the part of its text that it does not use. */
@@ -44,9 +49,9 @@ static void queue(Session *s, const char *severity, const Error *error)
     n->next = NULL;
     n->notice.severity = severity;
     err_copy(&n->notice.error, error);
-    *(own->last_notice != NULL ? own->last_notice : &own->notices) = n;
-    own->last_notice = &n->next;
-    own->n_notices++;
+    *(own->notices.last != NULL ? own->notices.last : &own->notices.first) = n;
+    own->notices.last = &n->next;
+    own->notices.n++;
     if (own->options.noticed != NULL) {
         own->options.noticed(own->options.owner);
     }
@@ -106,13 +111,13 @@ void notice_pass_on(Session *s, const char *severity, const Error *notice)
 bool session_next_notice(Session *s, SessionNotice *out_notice)
 {
     SessionPrivate *own = s->own;
-    Notice *n = own->notices;
+    Notice *n = own->notices.first;
     if (n == NULL) {
         return false;
     }
-    own->notices = n->next;
-    own->last_notice = n->next != NULL ? own->last_notice : NULL;
-    own->n_notices--;
+    own->notices.first = n->next;
+    own->notices.last = n->next != NULL ? own->notices.last : NULL;
+    own->notices.n--;
     out_notice->severity = n->notice.severity;
     err_copy(&out_notice->error, &n->notice.error);
     mem_free(&s->budget, n, notice_bytes(&n->notice.error));
@@ -121,12 +126,9 @@ bool session_next_notice(Session *s, SessionNotice *out_notice)
 
 void notices_done(Session *s)
 {
-    for (Notice *n = s->own->notices, *next; n != NULL; n = next) {
+    for (Notice *n = s->own->notices.first, *next; n != NULL; n = next) {
         next = n->next;
         mem_free(&s->budget, n, notice_bytes(&n->notice.error));
     }
-    s->own->notices = NULL;
-    s->own->last_notice = NULL;
-    s->own->n_notices = 0;
     whole_errors_done(s);
 }

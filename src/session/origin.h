@@ -6,6 +6,11 @@
 
 #include "session/services.h"
 
+typedef struct AppliedOrigin {
+    _Atomic Oid id;      /* of the replication origin that it has set up; 0 = none. Other sessions read it */
+    uint64_t remote_lsn; /* is stored for that origin by each commit that has written; 0 = nothing is */
+} AppliedOrigin;
+
 /* 55006 if a session has set the origin up. */
 STATUS origin_refuse_if_active(Session *s, Oid id);
 /* Sets the origin up for this session, which has none; 55006 if another has it. */

@@ -28,7 +28,7 @@ static ExecParallel parallel_of(const Session *s)
 {
     enum { FORCED_HELPERS = 2 };
     Engine *e = s->engine;
-    ExecParallel p = s->own->parallel;
+    ExecParallel p = s->own->config.parallel;
     const uint32_t most = !e->has_threads ? 0 : p.forced ? FORCED_HELPERS : engine_processors(e) - 1;
     p.crew = governor_crew(e->governor);
     p.helpers_of_engine = p.helpers_of_engine < most ? p.helpers_of_engine : most;
@@ -40,7 +40,7 @@ ExecEnv session_exec_env(Session *s)
 {
     enum { FEW_ROWS = 2 };
     Engine *e = s->engine;
-    DebugExecution debug = s->own->debug_execution;
+    DebugExecution debug = s->own->config.debug_execution;
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
                      .records_reads = records_reads(s),
@@ -49,10 +49,10 @@ ExecEnv session_exec_env(Session *s)
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,
-                     .work_mem_bytes = s->own->work_mem_is_auto ? WORK_MEM_MOST_BYTES : s->own->work_mem_bytes,
-                     .work_mem_sure_bytes = s->own->work_mem_is_auto ? s->own->work_mem_bytes : 0,
+                     .work_mem_bytes = s->own->config.work_mem_is_auto ? WORK_MEM_MOST_BYTES : s->own->config.work_mem_bytes,
+                     .work_mem_sure_bytes = s->own->config.work_mem_is_auto ? s->own->config.work_mem_bytes : 0,
                      .vector_size = debug == DEBUG_SMALL_VECTORS || debug == DEBUG_ALL ? FEW_ROWS : VECTOR_SIZE,
-                     .threshold_divisor = s->own->threshold_divisor,
+                     .threshold_divisor = s->own->config.threshold_divisor,
                      .all_hashes_equal = debug == DEBUG_EQUAL_HASHES || debug == DEBUG_ALL,
                      .spill_always = debug == DEBUG_FILES || debug == DEBUG_ALL,
                      .vfs = e->vfs,
@@ -74,7 +74,7 @@ ExecEnv session_exec_env(Session *s)
 
 bool session_is_automatic(const Session *s)
 {
-    return s->own->automatic;
+    return s->own->entry.automatic;
 }
 
 /* ---- permissions ---- */
@@ -108,15 +108,15 @@ Status session_prevent_block(Session *s, const char *command)
     if (b->pipelined || b->statements - b->only_bound > 1) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed within a pipeline", command);
     }
-    if (s->own->running != NULL) { /* nor may those behind it roll it back */
-        s->own->running->ends_text = true;
+    if (s->own->portals.running != NULL) { /* nor may those behind it roll it back */
+        s->own->portals.running->ends_text = true;
     }
     return ST_OK;
 }
 
 Status session_commit_and_restart(Session *s)
 {
-    const Portal *running = s->own->running;
+    const Portal *running = s->own->portals.running;
     TRY(block_commit(s, running));
     TRY(session_prepare(s));
     return block_statement(s, running);
@@ -141,10 +141,10 @@ void session_note_catalog_changes(Session *s)
 
 Status session_commit(Session *s)
 {
-    return block_commit(s, s->own->running);
+    return block_commit(s, s->own->portals.running);
 }
 
 void session_abort(Session *s)
 {
-    block_abort(s, s->own->running);
+    block_abort(s, s->own->portals.running);
 }

@@ -20,15 +20,15 @@ uint64_t session_settings_serial(const Session *s)
 static bool is_between_batches(const Session *s)
 {
     const SessionPrivate *own = s->own;
-    return s->txn == NULL && !own->block.begun && own->block.state == BLOCK_NONE && own->text == NULL &&
-           !own->underway && !own->undo_is_due && !own->guard.failed;
+    return s->txn == NULL && !own->block.begun && own->block.state == BLOCK_NONE && own->simple.text == NULL &&
+           !own->request.underway && !own->request.undo_is_due && !own->guard.failed;
 }
 
 static bool holds_nothing(const Session *s)
 {
     const SessionPrivate *own = s->own;
-    return !own->temp.used && own->notify == NULL && own->all_portals == NULL && own->statements.map.count == 0 &&
-           !txn_home_has_locks(own->last_txn) && !parts_hold_session(s);
+    return !own->temp.used && own->notify == NULL && own->portals.all == NULL && own->statements.named.map.count == 0 &&
+           !txn_home_has_locks(own->block.last_txn) && !parts_hold_session(s);
 }
 
 bool session_reset(Session *s, const SessionMark *mark)

@@ -25,10 +25,10 @@ void session_enter(Session *s)
         session_undo_failed(s);
         err_clear(&s->error);
     }
-    if (UNLIKELY(interrupts_pending(s)) && !own->underway) {
+    if (UNLIKELY(interrupts_pending(s)) && !own->request.underway) {
         interrupts_forget(s);
     }
-    if (UNLIKELY(own->settings_serial != settings_serial(s->settings))) {
+    if (UNLIKELY(own->config.serial != settings_serial(s->settings))) {
         facts_from_settings(s);
     }
 }
@@ -53,7 +53,7 @@ Status session_leave(Session *s, Status st)
     frame_name_types(s); /* while the transaction can still be asked */
     s->own->audit.error_recorded = false;
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
-    s->own->undo_is_due = true;
+    s->own->request.undo_is_due = true;
     bool has_changes = s->txn != NULL && txn_id(s->txn).v != 0;
     if (!(st == ST_QUERY_CANCELED && has_changes && s->own->options.reports_before_undo)) {
         session_undo_failed(s);
@@ -63,15 +63,15 @@ Status session_leave(Session *s, Status st)
 
 bool session_undo_is_due(const Session *s)
 {
-    return s->own->undo_is_due;
+    return s->own->request.undo_is_due;
 }
 
 void session_undo_failed(Session *s)
 {
-    if (!s->own->undo_is_due) {
+    if (!s->own->request.undo_is_due) {
         return;
     }
-    s->own->undo_is_due = false;
+    s->own->request.undo_is_due = false;
     ctx_note_wait(&s->cx, WAIT_NONE);
     if (session_ends_with(s->error.status)) {
         session_note_end(s, session_end_by(s->error.status));
@@ -154,8 +154,8 @@ static bool begin_with_text(Session *s, Str text, bool may_have_password)
         len = hide_passwords(shown, len);
         text.p = shown;
     }
-    own->shown++;
     spin_lock(&own->activity_lock);
+    a->shown++;
     memcpy(a->query, text.p, len);
     a->query_len = (uint32_t)len;
     a->has_hidden = hide;
@@ -174,9 +174,9 @@ void session_running(Session *s, Str text)
 void session_running_prepared(Session *s, Statement *st)
 {
     SessionPrivate *own = s->own;
-    if (st->shown != own->shown) {
+    if (st->shown != own->activity.shown) {
         st->hides_nothing = !begin_with_text(s, st->text, !st->hides_nothing);
-        st->shown = own->shown;
+        st->shown = own->activity.shown;
         return;
     }
     begin_running(s);
@@ -200,14 +200,14 @@ void session_busy(Session *s)
 void session_idle(Session *s)
 {
     SessionPrivate *own = s->own;
-    own->underway = false;
+    own->request.underway = false;
     role_turn_end(&own->role_share);
     timer_disarm(&own->timers, TIMER_STATEMENT);
     int64_t now_us = os_wall_us() - EPOCH_2000_US;
     spin_lock(&own->activity_lock);
     change_state(&own->activity, false, now_us);
     own->activity.block = session_status(s);
-    own->activity.role = own->login_role; /* whatever SET ROLE says, as in PostgreSQL */
+    own->activity.role = own->login.role; /* whatever SET ROLE says, as in PostgreSQL */
     own->activity.xact_start_us = own->block.begun ? s->facts.transaction_us : 0;
     spin_unlock(&own->activity_lock);
 }
@@ -222,8 +222,8 @@ static void wait_begin(void *owner)
     /* Relaxed: ctx_wait_begin has just stored it. */
     const WaitEvent event = atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed);
     const bool for_lock = wait_is_for_lock(event);
-    if (for_lock && own->lock_timeout_us != 0) {
-        timer_arm(s->engine, &own->timers, TIMER_LOCK, own->lock_timeout_us);
+    if (for_lock && own->config.lock_timeout_us != 0) {
+        timer_arm(s->engine, &own->timers, TIMER_LOCK, own->config.lock_timeout_us);
     }
     if ((for_lock || event == WAIT_GROUP) && own->role_share.turn == TURN_RUNS) { /* the group may wait for a lock */
         role_turn_yield(&own->role_share);
@@ -289,13 +289,6 @@ static Session *session_new(Engine *e)
     }
     s->engine = e;
     s->own = own;
-    if (e->log != NULL) {
-        own->log = (Log){.format = e->log->format,
-                         .write_line = e->log->write_line,
-                         .sink = e->log->sink,
-                         .now_us = e->log->now_us,
-                         .clock = e->log->clock};
-    }
     budget_init(&s->budget, "session", &e->budget, 0, SESSION_QUANTUM);
     s->budget.share = BUDGET_OF_CLIENT;
     arena_init(&own->arena, &s->budget, SESSION_ARENA_BYTES);
@@ -311,15 +304,12 @@ static Session *session_new(Engine *e)
                               .contains = guard_is_enabled()};
     s->cx.guard = &own->guard;
     s->cx.owner = s->cx.session = s;
-    u64map_init(&own->routines.cached, &s->budget);
-    u64map_init(&own->routines.is_protected, &s->budget);
-    u64map_init(&own->routines.authors, &s->budget);
     s->cx.wait_begin = wait_begin;
     s->cx.wait_end = wait_end;
-    own->block.savepoints.budget = own->path.budget = own->temp.ends.budget = &s->budget;
-    u64map_init(&own->statements.map, &s->budget);
-    u64map_init(&own->portals.map, &s->budget);
-    u64map_init(&own->known_roles.map, &s->budget);
+    own->temp.ends.budget = &s->budget;
+    block_init(s);
+    statements_init(s);
+    routines_init(s);
     strbuf_init(&own->report, &s->budget);
     spin_init(&own->activity_lock, RANK_LEAF);
     stats_session_init(s);
@@ -342,12 +332,11 @@ static void session_free(Session *s)
 static Status open_session(Session *s, const SessionOptions *o)
 {
     s->pid = o->pid;
-    s->own->log_source = (LogSource){o->pid, s->own->options.user, s->own->options.database};
-    s->own->log.source = &s->own->log_source;
+    statement_log_init(s);
     s->cx.poll_hook = o->poll_hook != NULL ? polled : NULL;
     sys_init(s);
     frames_init(s);
-    u64map_init(&s->own->firewall.allowed, &s->budget);
+    firewall_cache_init(s);
     references_init(s);
     table_changes_init(s);
     capture_init(s);
@@ -388,31 +377,11 @@ Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Sess
     return ST_OK;
 }
 
-static void free_pools(Session *s)
-{
-    SessionPrivate *own = s->own;
-    if (own->free_portal != NULL) {
-        arena_done(&own->free_portal->arena);
-        mem_free(&s->budget, own->free_portal, sizeof *own->free_portal);
-        own->free_portal = NULL;
-    }
-    if (own->free_plan != NULL) {
-        arena_done(&own->free_plan->arena);
-        mem_free(&s->budget, own->free_plan, sizeof *own->free_plan);
-        own->free_plan = NULL;
-    }
-    if (own->free_source != NULL) {
-        arena_done(&own->free_source->arena);
-        mem_free(&s->budget, own->free_source, sizeof *own->free_source);
-        own->free_source = NULL;
-    }
-}
-
 static void drop_text(Session *s)
 {
-    source_release(s, s->own->text);
-    s->own->text = NULL;
-    s->own->text_at = s->own->n_values = 0;
+    source_release(s, s->own->simple.text);
+    s->own->simple.text = NULL;
+    s->own->simple.text_at = s->own->simple.n_values = 0;
 }
 
 void session_close(Session *s)
@@ -429,11 +398,11 @@ void session_close(Session *s)
     own->guard.failed = false; /* its temporary tables are dropped all the same */
     temp_end(s);
     parts_session_ends(s);
-    txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
+    block_done(s); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);
     stats_session_rest(s);
     table_changes_rest(s);
-    u64map_done(&own->firewall.allowed);
+    firewall_cache_done(s);
     drop_text(s);
     session_close_statement(s, "");
     text_slots_share(s);
@@ -441,24 +410,19 @@ void session_close(Session *s)
     statements_drop_all(s);
     source_cache_clear(s);
     routines_done(s);
-    VEC_DONE(&own->defined);
-    free_pools(s);
-    u64map_done(&own->statements.map);
-    u64map_done(&own->portals.map);
+    in_use_reset(s);
+    statements_done(s);
     u64map_done(&s->sys.sequences.values);
-    u64map_done(&own->known_roles.map);
     references_done(s);
     capture_done(s);
     table_changes_rest(s);
     notices_done(s);
-    converter_done(&own->client.converter);
+    facts_done(s);
     if (s->view.catalog != NULL) {
         cat_reads_done(&own->reads.set);
         catalog_view_done(&s->view);
     }
     session_settings_free(s->settings);
-    VEC_DONE(&own->block.savepoints);
-    VEC_DONE(&own->path);
     strbuf_done(&own->report);
     session_free(s);
 }
@@ -472,7 +436,7 @@ int32_t session_pid(const Session *s)
 
 bool session_has_only_begun(const Session *s)
 {
-    return s->own->block.state == BLOCK_OPEN && s->txn == NULL && s->own->transaction_timeout_us == 0;
+    return s->own->block.state == BLOCK_OPEN && s->txn == NULL && s->own->config.transaction_timeout_us == 0;
 }
 
 char session_status(const Session *s)
@@ -483,7 +447,7 @@ char session_status(const Session *s)
 
 Lsn session_gate(const Session *s)
 {
-    return s->txn != NULL ? lsn_max(s->own->gate, txn_gate(s->txn)) : s->own->gate;
+    return s->txn != NULL ? lsn_max(s->own->block.gate, txn_gate(s->txn)) : s->own->block.gate;
 }
 
 bool session_next_report(Session *s, const char **out_name, const char **out_value)
@@ -535,7 +499,7 @@ void session_rest(Session *s)
         text_slots_share(s);
     }
     source_cache_clear(s);
-    if (own->coordinator != NULL) {
+    if (own->cluster.coordinator != NULL) {
         distribution(s)->rest(s);
     }
     plans_forget_rested(s);
@@ -545,8 +509,8 @@ void session_rest(Session *s)
     }
     stats_session_rest(s);
     table_changes_rest(s);
-    txn_rest_home(&own->last_txn);
-    free_pools(s);
+    txn_rest_home(&own->block.last_txn);
+    statements_free_spares(s);
     arena_done(&own->scratch);
     arena_init(&own->scratch, &s->budget, SCRATCH_BYTES);
     strbuf_done(&own->report);
@@ -568,15 +532,15 @@ static void begin_text(Session *s, Str text)
 Status session_submit(Session *s, const char *text, size_t len)
 {
     begin_text(s, (Str){text, len});
-    return session_leave(s, SESSION_GUARDED(s, source_cached(s, (Str){text, len}, &s->own->text)));
+    return session_leave(s, SESSION_GUARDED(s, source_cached(s, (Str){text, len}, &s->own->simple.text)));
 }
 
 Status session_submit_with(Session *s, const char *text, size_t len, SessionValue *values, uint32_t n_values)
 {
     begin_text(s, (Str){text, len});
-    s->own->values = values;
-    s->own->n_values = n_values;
-    return session_leave(s, SESSION_GUARDED(s, source_parameterized(s, (Str){text, len}, &s->own->text)));
+    s->own->simple.values = values;
+    s->own->simple.n_values = n_values;
+    return session_leave(s, SESSION_GUARDED(s, source_parameterized(s, (Str){text, len}, &s->own->simple.text)));
 }
 
 bool portal_is_last(const Portal *p)
@@ -599,39 +563,39 @@ bool source_is_tried_plain(const Source *source, const Error *err)
 static Status next_statement(Session *s, Portal **out_portal)
 {
     SessionPrivate *own = s->own;
-    if (own->simple != NULL) {
-        portal_close(s, own->simple);
+    if (own->simple.portal != NULL) {
+        portal_close(s, own->simple.portal);
     }
-    if (own->text == NULL || own->text_at == own->text->n) {
+    if (own->simple.text == NULL || own->simple.text_at == own->simple.text->n) {
         return ST_END;
     }
-    Statement *st = &own->text->statements[own->text_at++];
-    if (own->text_at > 1) {
+    Statement *st = &own->simple.text->statements[own->simple.text_at++];
+    if (own->simple.text_at > 1) {
         /* A text of several statements runs only once, and their plans together may be more than there is memory. */
         statement_forget_plan(s, st - 1);
         int64_t begun_us = s->facts.statement_us;
         session_running(s, st->text);
         s->facts.statement_us = begun_us; /* one time for the whole text */
     }
-    if (own->text->n > 1 && own->block.state == BLOCK_NONE) {
+    if (own->simple.text->n > 1 && own->block.state == BLOCK_NONE) {
         own->block.state = BLOCK_IMPLICIT;
     }
     TRY(block_admits(s, st->tree));
     session_close_portal(s, ""); /* as PostgreSQL does, which runs a simple text in it */
-    Status status = portal_open(s, NULL, st, own->values, own->n_values, out_portal);
-    if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL && own->n_values == 0) { /* no Bind message is to blame */
+    Status status = portal_open(s, NULL, st, own->simple.values, own->simple.n_values, out_portal);
+    if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL && own->simple.n_values == 0) { /* no Bind message is to blame */
         err_clear(&s->error);
         return err_set(&s->error, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", st->plan->logical->n_params);
     }
-    if (status != ST_OK && source_is_tried_plain(own->text, &s->error)) {
+    if (status != ST_OK && source_is_tried_plain(own->simple.text, &s->error)) {
         /* What is wrong with a literal is said of the literal, where it stands. */
         err_clear(&s->error);
-        TRY(source_plain(s, &own->text));
-        status = portal_open(s, NULL, &own->text->statements[0], NULL, 0, out_portal);
+        TRY(source_plain(s, &own->simple.text));
+        status = portal_open(s, NULL, &own->simple.text->statements[0], NULL, 0, out_portal);
     }
     TRY(status);
-    own->simple = *out_portal;
-    own->simple->ends_text = own->text_at == own->text->n;
+    own->simple.portal = *out_portal;
+    own->simple.portal->ends_text = own->simple.text_at == own->simple.text->n;
     return ST_OK;
 }
 
@@ -648,8 +612,8 @@ Status session_end_of_batch(Session *s)
     Status st = ST_OK;
     session_enter(s);
     drop_text(s);
-    if (own->simple != NULL) {
-        portal_close(s, own->simple);
+    if (own->simple.portal != NULL) {
+        portal_close(s, own->simple.portal);
     }
     if (state == BLOCK_NONE || state == BLOCK_IMPLICIT) {
         st = own->block.begun ? SESSION_GUARDED(s, block_commit(s, NULL)) : ST_OK;

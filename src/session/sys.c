@@ -174,7 +174,7 @@ static Status sys_statements(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, cons
 {
     Telling t = {fn, fn_arg};
     (void)cx;
-    return names_each(&((Session *)arg)->own->statements, tell_statement, &t);
+    return names_each(&((Session *)arg)->own->statements.named, tell_statement, &t);
 }
 
 /* As PostgreSQL also those of the protocol, the unnamed one included; but not what runs a simple text. */
@@ -182,14 +182,14 @@ static Status sys_cursors(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const S
 {
     const SessionPrivate *own = ((Session *)arg)->own;
     (void)cx;
-    for (const Portal *p = own->all_portals; p != NULL; p = p->next) {
+    for (const Portal *p = own->portals.all; p != NULL; p = p->next) {
         const SysCursor row = {.name = p->named.name != NULL ? str_from(p->named.name) : STR_LIT(""),
                                .text = p->statement->text,
                                .created_us = p->created_us,
                                .holds = p->holds,
                                .scrolls = p->scrolls,
                                .binary = p->binary};
-        if (p->named.name != NULL || p == own->unnamed_portal) {
+        if (p->named.name != NULL || p == own->portals.unnamed) {
             TRY(fn(fn_arg, &row));
         }
     }
@@ -234,7 +234,7 @@ static void look_at(void *arg, Session *s)
 {
     Snapshot *all = arg;
     SessionPrivate *own = s->own;
-    Seen seen = {.pid = s->pid, .database = own->login_database, .client_port = own->options.client_port};
+    Seen seen = {.pid = s->pid, .database = own->login.database, .client_port = own->options.client_port};
     seen.is_walsender = own->options.origin.replication != REPLICATION_NONE;
     spin_lock(&own->activity_lock);
     seen.activity = own->activity;

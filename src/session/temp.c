@@ -207,9 +207,9 @@ Status temp_drop_all(Session *s)
     if (s->view.temp == 0) {
         return ST_OK;
     }
-    TRY(block_statement(s, s->own->running));
+    TRY(block_statement(s, s->own->portals.running));
     TRY(s->engine->ddl->drop_quietly(s, (CatAddress){2615, s->view.temp, 0}));
-    s->own->names_are_old = s->own->block.defined = true;
+    s->own->names.are_old = s->own->block.defined = true;
     return ST_OK;
 }
 

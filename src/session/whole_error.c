@@ -52,8 +52,8 @@ static const char *copy_to(char **io_room, const char *text)
 
 static WholeErrors *errors_of(Session *s)
 {
-    WholeErrors *w = s->own->whole_errors;
-    if (w == NULL && (w = s->own->whole_errors = mem_alloc0(&s->budget, sizeof *w)) != NULL) {
+    WholeErrors *w = s->own->notices.whole_errors;
+    if (w == NULL && (w = s->own->notices.whole_errors = mem_alloc0(&s->budget, sizeof *w)) != NULL) {
         u64map_init(&w->kept, &s->budget);
         w->oldest = w->next = (mix64((uintptr_t)s) >> 1) + 1; /* An error may be copied to another session. */
     }
@@ -88,17 +88,17 @@ void whole_error_keep(Session *s, const ErrorTexts *texts, Error *io_error)
 
 ErrorTexts whole_error_texts(const Session *s, const Error *error)
 {
-    const Kept *k = error->whole_id != 0 ? find(s->own->whole_errors, error->whole_id) : NULL;
+    const Kept *k = error->whole_id != 0 ? find(s->own->notices.whole_errors, error->whole_id) : NULL;
     return k != NULL ? k->texts : (ErrorTexts){error->message, error->detail, error->hint};
 }
 
 void whole_errors_done(Session *s)
 {
-    WholeErrors *w = s->own->whole_errors;
+    WholeErrors *w = s->own->notices.whole_errors;
     if (w != NULL) {
         shrink_to(s, w, 0);
         u64map_done(&w->kept);
         mem_free(&s->budget, w, sizeof *w);
-        s->own->whole_errors = NULL;
+        s->own->notices.whole_errors = NULL;
     }
 }

@@ -122,10 +122,10 @@ static void log_start(const Run *r)
 /* The name may have passed to another role since the job was read. */
 static Status run_as_owner(Run *r, Session *s)
 {
-    if (s->own->login_role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
+    if (s->own->login.role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
         return err_set(&r->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", r->job[USER]);
     }
-    TRY(s->own->login_superuser ? cron_admit_superuser(s) : ST_OK);
+    TRY(s->own->login.is_superuser ? cron_admit_superuser(s) : ST_OK);
     if (logs_statements(r)) {
         log_start(r);
     }

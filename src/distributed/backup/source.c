@@ -42,13 +42,13 @@ static void release_commits(Session *s, BackupSource *b)
 
 void backup_session_ends(Session *s)
 {
-    BackupSource *b = s->own->backup_source;
+    BackupSource *b = s->own->cluster.backup_source;
     if (b != NULL) {
         release_commits(s, b);
         store_copy_close(b->copy);
         strbuf_done(&b->content);
         mem_free(&s->budget, b, sizeof *b);
-        s->own->backup_source = NULL;
+        s->own->cluster.backup_source = NULL;
     }
 }
 
@@ -60,7 +60,7 @@ static Status open_source(Session *s, BackupStart start, bool verifies)
     if (b == NULL) {
         return ctx_nomem(&s->cx, sizeof *b);
     }
-    s->own->backup_source = b;
+    s->own->cluster.backup_source = b;
     strbuf_init(&b->content, &s->budget);
     b->label = (BackupLabel){.history = store_history(store), .start_us = os_wall_us()};
     TRY(backup_open_copy(&s->cx, store, start, verifies, &b->copy));
@@ -196,7 +196,7 @@ static Status stop_log(Session *s, BackupSource *b, StrBuf *answer)
 
 static Status serve(Session *s, const uint8_t *request, StrBuf *answer)
 {
-    BackupSource *b = s->own->backup_source;
+    BackupSource *b = s->own->cluster.backup_source;
     if (request[0] == OP_OPEN && request[1] <= BACKUP_FROM_LAST_CHECKPOINT) {
         return open_source(s, (BackupStart)request[1], request[2] != 0);
     }

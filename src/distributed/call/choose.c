@@ -81,8 +81,8 @@ static const CatRelation *placing_table(const LogicalStatement *l)
 Status call_note_statement(Session *s, const Plan *p, const RemoteReach *reach)
 {
     const SplitStatement *split = p->physical->statement->split;
-    const ObservedCall *observed = s->own->coordinator != NULL ? s->own->coordinator->observed : NULL;
-    ShippedCall *shipped = s->own->participant != NULL ? s->own->participant->calling.shipped : NULL;
+    const ObservedCall *observed = s->own->cluster.coordinator != NULL ? s->own->cluster.coordinator->observed : NULL;
+    ShippedCall *shipped = s->own->cluster.participant != NULL ? s->own->cluster.participant->calling.shipped : NULL;
     if (split == NULL || (observed == NULL && shipped == NULL)) {
         return ST_OK;
     }
@@ -124,7 +124,7 @@ static void recall_key(const Coordinator *co, const Routine *r, CallProfile *pro
 
 static void forget_key(Session *s, CachedRoutine *r, uint32_t n_paused)
 {
-    (void)u64map_remove(&s->own->coordinator->call_keys, name_of(&r->routine), NULL);
+    (void)u64map_remove(&s->own->cluster.coordinator->call_keys, name_of(&r->routine), NULL);
     start_over(&r->routine, n_paused, r->profile);
 }
 
@@ -231,13 +231,13 @@ static bool is_watched(Session *s)
 {
     return (engine_audit_classes(s->engine) & (AUDIT_BIT(AUDIT_WRITE) | AUDIT_BIT(AUDIT_READ))) != 0 ||
            setting_i64(s->settings, SETTING_statement_firewall) != 0 || s->own->stats.track == TRACK_ALL ||
-           s->own->statement_log.explains;
+           s->own->log.explains;
 }
 
 static bool may_ship(Session *s)
 {
     const SessionPrivate *own = s->own;
-    const Portal *portal = own->running;
+    const Portal *portal = own->portals.running;
     return portal != NULL && portal->plan != NULL && portal->plan->logical->n_relations == 0 &&
            setting_on(s->settings, SETTING_cluster_ship_calls) && !own->options.internal && !own->temp.used &&
            !own->block.defined && !own->as_of.is_set && !s->sys.random.has_given_seed && !is_watched(s) &&
@@ -256,7 +256,7 @@ Status call_invoke(Session *s, const Invocation *call)
             return ctx_nomem(&s->cx, sizeof *r->profile);
         }
         start_over(&r->routine, 0, r->profile);
-        recall_key(s->own->coordinator, &r->routine, r->profile);
+        recall_key(s->own->cluster.coordinator, &r->routine, r->profile);
     }
     if (r->profile->n_paused > 0) {
         r->profile->n_paused--;

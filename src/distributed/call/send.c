@@ -21,7 +21,7 @@ typedef struct Shipment {
 /* After a function its statement goes on, and may fail. */
 static unsigned flags_of(const Session *s, const Routine *r)
 {
-    const Portal *portal = s->own->running;
+    const Portal *portal = s->own->portals.running;
     if (r->kind != 'p' || !link_is_whole_transaction(s, portal) || !link_is_transaction_empty(s)) {
         return 0;
     }
@@ -99,7 +99,7 @@ static Status exchange(Shipment *m)
 /* A call that was never sent may not need the group that is down. */
 static bool is_given_back(const Link *link, Status st)
 {
-    return !link->session->own->coordinator->is_committed && !link->is_lost &&
+    return !link->session->own->cluster.coordinator->is_committed && !link->is_lost &&
            (st == ST_FEATURE_NOT_SUPPORTED ||
             (st == ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION && link->channel == NULL));
 }

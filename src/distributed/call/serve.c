@@ -20,7 +20,7 @@ static void give_back(Session *s, ShippedCall *call)
 
 Status call_need_client(Session *s)
 {
-    ShippedCall *call = s->own->participant->calling.shipped;
+    ShippedCall *call = s->own->cluster.participant->calling.shipped;
     if (call == NULL) {
         return ST_OK;
     }
@@ -36,7 +36,7 @@ static bool may_be_local_failure(const ShippedCall *call, Status st)
 
 void call_note_undo(Session *s)
 {
-    ShippedCall *call = s->own->participant->calling.shipped;
+    ShippedCall *call = s->own->cluster.participant->calling.shipped;
     if (call != NULL && may_be_local_failure(call, s->error.status)) {
         give_back(s, call);
     }
@@ -48,13 +48,13 @@ void call_note_undo(Session *s)
  */
 Status call_note_callback(Session *s, const Portal *portal)
 {
-    ShippedCall *call = s->own->participant->calling.shipped;
+    ShippedCall *call = s->own->cluster.participant->calling.shipped;
     if (call == NULL) {
         return ST_OK;
     }
     const SplitStatement *split = portal != NULL ? portal->plan->physical->statement->split : NULL;
     call->n_callbacks++;
-    return call->is_given_back || s->own->frame->read_only || s->own->n_notices > 0 ||
+    return call->is_given_back || s->own->frame->read_only || s->own->notices.n > 0 ||
                    (split != NULL && split->calls_routines)
                ? call_need_client(s)
                : ST_OK;
@@ -140,7 +140,7 @@ static Status serve(Participant *p, const ShippedCall *call, WireReader *r, StrB
 
 Status call_serve(Session *s, Str request, StrBuf *answer)
 {
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     ShippedCall call = {0};
     p->calling.shipped = &call;
     Status st = GUARDED(&s->cx, serve(p, &call, &(WireReader){.left = request}, answer));

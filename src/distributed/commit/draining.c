@@ -90,7 +90,7 @@ static Status end_in_own_session(Session *participant, Errand *e, bool commits)
     if (st != ST_OK) {
         err_copy(&participant->error, session_error(s));
     }
-    participant->own->gate = lsn_max(participant->own->gate, session_gate(s));
+    block_raise_gate(&participant->own->block, session_gate(s));
     session_close(s);
     return st;
 }
@@ -102,7 +102,7 @@ Status draining_serve_end(Session *s, Str request)
     Errand e = {.info.id.v = word_at(request, END_ID), .login_role = (Oid)word_at(request, END_LOGIN_ROLE)};
     TRY(prepared_each(&s->cx, s->engine->txns, match_id, &e));
     if (e.info.database == 0) {
-        s->own->gate = lsn_max(s->own->gate, prepared_gate(s->engine->txns));
+        block_raise_gate(&s->own->block, prepared_gate(s->engine->txns));
         return has_ended(&s->cx);
     }
     TRY(engine_transact(&s->cx, s->engine, find_names, &e, &gate));
@@ -186,7 +186,7 @@ static Status match_gid(void *search, const PreparedInfo *p)
 static Status end_in_group(Session *s, GroupId group, const PreparedInfo *p, bool commits)
 {
     const GroupList one = {1, {group}};
-    const Str request = WORDS(COMMIT_FOR_CLIENT, p->id.v, commits, s->own->login_role);
+    const Str request = WORDS(COMMIT_FOR_CLIENT, p->id.v, commits, s->own->login.role);
     TRY(two_phase_may_finish(s, &s->cx, p));
     return commits ? commit_by_call(s, &one, request)
                    : remote_call(s, &one, CALL_COMMIT, CALL_OUTSIDE, request, NULL, NULL);

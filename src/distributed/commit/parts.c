@@ -8,7 +8,7 @@
 
 static void raise_gate(Session *s, Lsn gate)
 {
-    s->own->gate = lsn_max(s->own->gate, gate);
+    block_raise_gate(&s->own->block, gate);
 }
 
 static Status reach(Session *s, Ts least)

@@ -130,7 +130,7 @@ Status events_note_forwarded(void *session)
     if (!session_is_participant(s)) {
         return coordinator_get(s, &co);
     }
-    s->own->participant->has_been_called = true; /* so it does not commit by itself */
+    s->own->cluster.participant->has_been_called = true; /* so it does not commit by itself */
     return ST_OK;
 }
 
@@ -188,7 +188,7 @@ static Status gather(Piece *p)
     Session *s = p->session;
     const char take = EVENTS_TAKE;
     for (;;) {
-        const GroupList groups = list_outboxes(s->own->coordinator);
+        const GroupList groups = list_outboxes(s->own->cluster.coordinator);
         if (groups.n == 0 && !capture_has_outbox(s)) {
             return ST_OK;
         }
@@ -204,7 +204,7 @@ static Status gather(Piece *p)
 
 Status events_gather(Session *s)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     if (co == NULL || s->txn == NULL || session_is_participant(s) || !is_active(s)) {
         return ST_OK;
     }

@@ -11,7 +11,7 @@
 
 static HomeClient *client_of(const Session *s)
 {
-    return s->own->coordinator != NULL ? s->own->coordinator->home : NULL;
+    return s->own->cluster.coordinator != NULL ? s->own->cluster.coordinator->home : NULL;
 }
 
 Status home_admit(Session *s, const char *feature)
@@ -55,7 +55,7 @@ void home_session_ends(Session *s)
         watcher_remove(c);
         strbuf_done(&c->fetched);
         mem_free(&s->budget, c, sizeof *c);
-        s->own->coordinator->home = NULL;
+        s->own->cluster.coordinator->home = NULL;
     }
 }
 
@@ -125,7 +125,7 @@ Status home_advisory(void *session, Ctx *cx, const AdvisoryRequest *q, bool *out
         return sysinfo_advisory_here(cx, txn_lock_owner(s->txn), q, out_is_done);
     }
     TRY(home_admit(s, "an advisory lock"));
-    return ask_for_lock(s->own->coordinator->home, q, out_is_done);
+    return ask_for_lock(s->own->cluster.coordinator->home, q, out_is_done);
 }
 
 bool home_has_session_locks(const Session *s)
@@ -179,7 +179,7 @@ bool home_is_awaited(const Session *s)
 void home_transaction_ended(Session *s)
 {
     if (home_is_awaited(s)) {
-        HomeClient *c = s->own->coordinator->home;
+        HomeClient *c = s->own->cluster.coordinator->home;
         atomic_store(&c->is_notified, true);
         c->is_awaited = false;
     }

@@ -51,7 +51,7 @@ static Status fill(Session *s, WireReader *r, NotifyBatch *batch)
 Status notifications_hold(Session *s, WireReader *r)
 {
     Engine *e = s->engine;
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     TRY(wire_check(&s->cx, r, participant_is_joined(p) && p->notifications == NULL));
     if (r->left.len == 0) {
         return ST_OK;
@@ -76,7 +76,7 @@ Status notifications_hold(Session *s, WireReader *r)
 
 void home_notifications_commit(Session *s)
 {
-    HeldNotifications *held = s->own->participant->notifications;
+    HeldNotifications *held = s->own->cluster.participant->notifications;
     if (held != NULL) {
         txn_set_commit_note(s->txn, &held->batch);
     }
@@ -84,8 +84,8 @@ void home_notifications_commit(Session *s)
 
 void home_notifications_end(Session *s)
 {
-    release(s->engine, s->own->participant->notifications);
-    s->own->participant->notifications = NULL;
+    release(s->engine, s->own->cluster.participant->notifications);
+    s->own->cluster.participant->notifications = NULL;
 }
 
 /* ---- of a prepared part ---- */
@@ -106,7 +106,7 @@ static HeldNotifications *find(Engine *e, uint64_t part, bool removes)
 Status home_notifications_prepare(Session *s, uint64_t part)
 {
     HomeService *h = s->engine->participants->home_service;
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     TRY(wire_check(&s->cx, &(WireReader){0}, find(s->engine, part, false) == NULL));
     if (p->notifications == NULL) {
         return ST_OK;

@@ -68,7 +68,7 @@ void home_close(Engine *e)
 
 static Status serve_advisory(Session *s, WireReader *r, StrBuf *answer)
 {
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     const unsigned action = wire_take_u8(r);
     const LockScope scope = wire_take_u8(r) != 0 ? LOCK_SCOPE_SESSION : LOCK_SCOPE_TXN;
     const LockMode mode = wire_take_u8(r) != 0 ? LOCK_SHARE : LOCK_EXCLUSIVE;
@@ -132,7 +132,7 @@ static Status stop_at_channel(void *arg, Str channel)
 
 static Status serve_listening(Session *s, WireReader *r, bool listens, StrBuf *answer)
 {
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     const Str channel = wire_take_rest(r);
     TRY(wire_check(&s->cx, r, channel.len > 0 && channel.len < NOTIFY_CHANNEL_BYTES));
     if (p->listener == NULL) {

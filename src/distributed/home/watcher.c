@@ -32,14 +32,14 @@ static void wake(HomeClients *all, uint32_t pid)
         HomeClient *c = (HomeClient *)(uintptr_t)address;
         own = c->session->own;
         atomic_store(&c->is_notified, true);
-        atomic_fetch_add(&own->pins, 1);
+        atomic_fetch_add(&own->entry.pins, 1);
     }
     mutex_unlock(&all->mutex);
     if (own != NULL) {
         if (own->options.notified != NULL) {
             own->options.notified(own->options.owner);
         }
-        atomic_fetch_sub(&own->pins, 1);
+        atomic_fetch_sub(&own->entry.pins, 1);
     }
 }
 

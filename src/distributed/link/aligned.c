@@ -40,7 +40,7 @@ void aligned_view_end(Session *s)
 
 const ExecRemote *aligned_view(const Session *s)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     for (size_t i = co != NULL ? co->holds.n : 0; i-- > 0;) {
         if (co->holds.v[i].owner == s) {
             return &co->holds.v[i].view->ops;

@@ -14,7 +14,7 @@
 
 NamesBefore names_before(const Session *s)
 {
-    return (NamesBefore){s->view, s->view.path == s->own->path.v, settings_mark(s->settings)};
+    return (NamesBefore){s->view, s->view.path == s->own->names.path.v, settings_mark(s->settings)};
 }
 
 void names_undo_settings(Session *s, const NamesBefore *before)
@@ -56,7 +56,7 @@ static bool writes_reference_table(const LogicalStatement *l)
 /* Transition tables, and the places to which a cursor scrolls back, exist only here. */
 bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *reach)
 {
-    const Participant *p = s->own->participant;
+    const Participant *p = s->own->cluster.participant;
     const GroupId here = session_group(s);
     return p->calling.is_allowed && portal->kind == PORTAL_PLANNED && s->own->frame->tables == NULL &&
            !(portal->scrolls && portal->plan->physical->n_places > 0) &&
@@ -69,7 +69,7 @@ bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *
 void participant_note_undo(Session *s, uint32_t savepoint)
 {
     call_note_undo(s);
-    Calling *c = &s->own->participant->calling;
+    Calling *c = &s->own->cluster.participant->calling;
     c->undone = c->undone == 0 || savepoint < c->undone ? savepoint : c->undone;
 }
 
@@ -136,7 +136,7 @@ static Status put_callback(Session *s, const Callback *c, StrBuf *out)
     const size_t begin = wire_field_begin(out);
     participant_put_notices(s, out);
     wire_field_end(out, begin);
-    put_savepoints(s, &s->own->participant->calling, out);
+    put_savepoints(s, &s->own->cluster.participant->calling, out);
     TRY(c->portal != NULL ? put_statement(s, c->portal, out) : ST_OK);
     if (c->rows.len > 0) {
         wire_put_u8(out, CALLBACK_ROWS | c->row_flags);
@@ -204,7 +204,7 @@ static Status exchange(Session *s, Portal *portal, StrBuf *message, const NamesB
 {
     WireReader reply;
     TRY(wal_wait(&s->cx, engine_store(s->engine), session_gate(s))); /* K2 */
-    const Status st = participant_call_back(s->own->participant, message, &reply);
+    const Status st = participant_call_back(s->own->cluster.participant, message, &reply);
     names_undo_settings(s, before);
     TRY(st);
     return take_reply(s, portal, &reply);
@@ -226,7 +226,7 @@ static Status call_back(Session *s, Callback c)
 
 Status callback_run(Session *s, Portal *portal)
 {
-    ASSERT(s->own->participant->calling.is_allowed && portal->kept == NULL);
+    ASSERT(s->own->cluster.participant->calling.is_allowed && portal->kept == NULL);
     if (!portal->plan->logical->read_only) {
         expr_note_effect();
     }
@@ -235,13 +235,13 @@ Status callback_run(Session *s, Portal *portal)
 
 bool callback_is_allowed(const Session *s)
 {
-    return s->own->participant->calling.is_allowed;
+    return s->own->cluster.participant->calling.is_allowed;
 }
 
 static Status send_rows(Session *s, Str rows, unsigned flags)
 {
     ASSERT(callback_is_allowed(s) && rows.len > 0);
-    const bool is_of_fragment = s->own->frame == s->own->participant->calling.changing;
+    const bool is_of_fragment = s->own->frame == s->own->cluster.participant->calling.changing;
     return call_back(s, (Callback){.rows = rows, .row_flags = flags | (is_of_fragment ? CALLBACK_FRAGMENT : 0u)});
 }
 
@@ -257,6 +257,6 @@ Status callback_copy(Session *s, Str changes)
 
 Status callback_finish(Session *s)
 {
-    const Calling *c = &s->own->participant->calling;
+    const Calling *c = &s->own->cluster.participant->calling;
     return c->has_told_savepoints && c->undone != 0 ? call_back(s, (Callback){0}) : ST_OK;
 }

@@ -55,7 +55,7 @@ static Status undo_mirrors(Serving *v, uint32_t undone)
         return ST_OK;
     }
     TRY(release_mirrors(v, first + 1));
-    TRY(block_inner_end(v->session, true, v->session->own->running));
+    TRY(block_inner_end(v->session, true, v->session->own->portals.running));
     v->mirrors.n--;
     return ST_OK;
 }
@@ -110,7 +110,7 @@ static void put_drawn_since(const Session *s, Drawn before, StrBuf *out)
 
 static Status plan_called(Session *s, Str bytes, Plan **out_plan)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     const Fragment key = {.bytes = bytes, .hash = XXH3_64bits(bytes.p, bytes.len)};
     bool is_new = false;
     const uint32_t slot = fragment_slot(s, &co->called_slots, &key, &is_new);
@@ -155,9 +155,9 @@ static Status execute(Session *s, const Called *c, Plan *plan, Str params, StrBu
     ExecEnv env = session_exec_env(s);
     env.params = values;
     env.n_params = l->n_params;
-    s->own->coordinator->replans = frame;
+    s->own->cluster.coordinator->replans = frame;
     Status st = remote_plan_begins(s, plan, frame, TXN_NEWER_HIDDEN, &env);
-    s->own->coordinator->replans = NULL;
+    s->own->cluster.coordinator->replans = NULL;
     st = st == ST_OK ? plan_start(s, plan, &env, &exec) : st;
     frame->plan = plan;
     st = st == ST_OK ? put_rows(s, plan, exec, c->rows_wanted, out) : st;
@@ -324,7 +324,7 @@ static Status serve_all(Serving *v)
         if (!is_callback) {
             return ST_OK;
         }
-        v->session->own->coordinator->n_callbacks++;
+        v->session->own->cluster.coordinator->n_callbacks++;
         const Status st = make_reply(v);
         link_resume(v->request, &outer, st == ST_OK ? strbuf_str(&v->reply) : (Str){0});
         TRY(st);

@@ -126,7 +126,7 @@ static Status take_answer(void *caller, Link *link, Str answer)
 /* The steps of a commit run no code of users, and must not read the catalog. */
 static Status list_temporaries(Session *s, CallKind kind)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     if ((kind != CALL_SQL && kind != CALL_DEFINE && kind != CALL_APPLY) || (co == NULL && s->view.temp == 0)) {
         return ST_OK;
     }
@@ -160,7 +160,7 @@ void remote_tell(Session *s, const GroupList *groups, CallKind kind, Str request
 {
     const char head[] = {STEP_CALL, (char)kind, CALL_OUTSIDE};
     const Str parts[] = {{head, sizeof head}, request};
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     Quiet quiet;
     quiet_begin(s, &quiet);
     for (size_t i = 0; co != NULL && i < co->links.n; i++) {

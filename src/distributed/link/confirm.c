@@ -35,7 +35,7 @@ void confirm_put_definitions(const Session *s, StrBuf *out)
 Status confirm_take_definitions(Link *link, WireReader *r)
 {
     Session *s = link->session;
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     const ShardLinks *links = s->engine->links;
     const uint64_t definitions = wire_take_u64(r);
     if (links->confirm_lead == NULL) {
@@ -60,15 +60,15 @@ Status confirm_before_commit(Session *s)
     const ShardLinks *links = s->engine->links;
     if (s->own->block.state == BLOCK_OPEN && links->confirm_lead != NULL) {
         TRY(links->confirm_lead(links->arg, &s->cx, 1000 * setting_i64(s->settings, SETTING_cluster_max_staleness)));
-        s->own->coordinator->confirmed = CONFIRMED_TRANSACTION;
+        s->own->cluster.coordinator->confirmed = CONFIRMED_TRANSACTION;
     }
     return ST_OK;
 }
 
 void confirm_transaction_ended(Session *s, bool committed)
 {
-    Coordinator *co = s->own->coordinator;
-    s->own->n_confirmed += committed && (co->confirmed == CONFIRMED_TRANSACTION ||
-                                         (co->confirmed == CONFIRMED_STATEMENT && is_lone_statement(s)));
+    Coordinator *co = s->own->cluster.coordinator;
+    s->own->cluster.n_confirmed += committed && (co->confirmed == CONFIRMED_TRANSACTION ||
+                                                 (co->confirmed == CONFIRMED_STATEMENT && is_lone_statement(s)));
     co->confirmed = CONFIRMED_NOTHING;
 }

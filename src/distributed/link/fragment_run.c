@@ -117,7 +117,7 @@ Status fragment_run_prepare(FragmentRun *r, Plan *plan, const LogicalStatement *
 
 static bool needs_special_plan(const FragmentRun *r)
 {
-    const PlanSettings *planning = &r->session->own->planning;
+    const PlanSettings *planning = &r->session->own->config.planning;
     return r->plan == NULL ||
            (r->logical->n_params > 0 &&
             (planning->force_custom_plan || (r->plan->physical->wants_params && !planning->force_generic_plan)));

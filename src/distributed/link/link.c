@@ -28,7 +28,7 @@ void quiet_end(Session *s, const Quiet *q)
 
 Status coordinator_get(Session *s, Coordinator **out_coordinator)
 {
-    if (s->own->coordinator == NULL) {
+    if (s->own->cluster.coordinator == NULL) {
         Coordinator *co = mem_alloc0(&s->budget, sizeof *co);
         if (co == NULL) {
             return ctx_nomem(&s->cx, sizeof *co);
@@ -37,9 +37,9 @@ Status coordinator_get(Session *s, Coordinator **out_coordinator)
         u64map_init(&co->call_keys, &s->budget);
         strbuf_init(&co->temporaries.hashes, &s->budget);
         co->links.budget = co->holds.budget = &s->budget;
-        s->own->coordinator = co;
+        s->own->cluster.coordinator = co;
     }
-    *out_coordinator = s->own->coordinator;
+    *out_coordinator = s->own->cluster.coordinator;
     return ST_OK;
 }
 
@@ -179,7 +179,7 @@ static Status refuse_lost(const Request *r)
 static void note_state(Link *link, unsigned flags, uint32_t last_command)
 {
     Session *s = link->session;
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     if (!link->is_joined) { /* the answer belongs to a transaction that has ended */
         return;
     }
@@ -467,19 +467,19 @@ static void put_request(Link *link, Request *r)
     link->awaits_answer = true;
     link->request = r;
     link->is_told = r == NULL;
-    locality_note_use(&link->session->own->used_groups, link->group);
+    locality_note_use(&link->session->own->cluster.used_groups, link->group);
 }
 
 static void put_session_state(Link *link)
 {
     Session *s = link->session;
     const SessionPrivate *own = s->own;
-    session_state_put_settings(s, &own->coordinator->settings, &link->settings_serial, &link->steps);
-    temporaries_put(&own->coordinator->temporaries, &link->temporaries_digest, &link->steps);
-    if (link->shown != own->shown) { /* only this thread writes the text */
+    session_state_put_settings(s, &own->cluster.coordinator->settings, &link->settings_serial, &link->steps);
+    temporaries_put(&own->cluster.coordinator->temporaries, &link->temporaries_digest, &link->steps);
+    if (link->shown != own->activity.shown) { /* only this thread writes the text */
         wire_put_u8(&link->steps, STEP_TEXT);
         wire_put_field(&link->steps, (Str){own->activity.query, own->activity.query_len});
-        link->shown = own->shown;
+        link->shown = own->activity.shown;
     }
     session_state_put_context(s, &link->steps);
 }
@@ -550,7 +550,7 @@ Status link_await_callback(Request *r, StrBuf *io_message, LinkLevel *out_outer,
 Status link_read_callback(Link *link, WireReader *r)
 {
     Session *s = link->session;
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     (void)wire_take_u8(r);
     const uint32_t last_command = wire_take_u32(r);
     WireReader notices = {.left = wire_take_field(r)};
@@ -593,7 +593,7 @@ void link_skip_settings(Link *link)
     StrBuf unsent;
     strbuf_init(&unsent, &s->budget);
     if (link->channel != NULL) {
-        session_state_put_settings(s, &s->own->coordinator->settings, &link->settings_serial, &unsent);
+        session_state_put_settings(s, &s->own->cluster.coordinator->settings, &link->settings_serial, &unsent);
     }
     strbuf_done(&unsent);
 }

@@ -68,7 +68,7 @@ void partial_read_groups(const Session *s, const Statement *st, GroupList *out_g
 
 Status partial_read_narrow(Session *s, const Plan *p, RemoteReach *io_reach)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     const bool is_same = fingerprint_of(p->logical) == co->partial.fingerprint || PLANTED("partial_read_ignores_ddl");
     if (!is_same || only_fragment(p->physical) == NULL || !group_list_has(&io_reach->reads, co->partial.group)) {
         const Status st = err_set(&s->error, ST_SERIALIZATION_FAILURE,
@@ -90,7 +90,7 @@ static Status export_snapshot(Session *s, PartialRead *io_read)
     TRY(block_statement(s, NULL));
     TRY(txn_export_snapshot(&s->cx, s->txn, s->view.database, io_read->snapshot_name));
     io_read->snapshot = txn_snapshot_ts(s->txn);
-    return s->own->coordinator != NULL ? remote_export_snapshot(s) : ST_OK;
+    return s->own->cluster.coordinator != NULL ? remote_export_snapshot(s) : ST_OK;
 }
 
 static Status import_here(Session *s, const PartialRead *read, bool *out_is_found)

@@ -16,7 +16,7 @@
 
 Origin session_origin(const Session *s)
 {
-    const Participant *p = s->own->participant;
+    const Participant *p = s->own->cluster.participant;
     if (p != NULL) {
         return (Origin){p->origin_group, p->origin_pid,
                         atomic_load_explicit(&p->origin_transaction_us, memory_order_relaxed)};
@@ -365,9 +365,10 @@ static void put_head(Participant *p, bool has_failed, StrBuf *out)
     const bool is_joined = participant_is_joined(p);
     unsigned flags = has_failed ? p->flags | ANSWER_FINAL : p->flags & ~(unsigned)ANSWER_SPOILED;
     if (is_joined) {
-        flags |= ANSWER_JOINED | (txn_id(s->txn).v != 0 ? ANSWER_WRITTEN : 0u) |
-                 (txn_has_reads(s->txn) ? ANSWER_HAS_READS : 0u) |
-                 (check_queue_end(&s->own->deferred.events) > 0 || capture_has_outbox(s) ? ANSWER_DEFERRED : 0u);
+        flags |=
+            ANSWER_JOINED | (txn_id(s->txn).v != 0 ? ANSWER_WRITTEN : 0u) |
+            (txn_has_reads(s->txn) ? ANSWER_HAS_READS : 0u) |
+            (check_queue_end(&s->own->references.deferred.events) > 0 || capture_has_outbox(s) ? ANSWER_DEFERRED : 0u);
     }
     wire_put_u8(out, flags);
     wire_put_u32(out, is_joined ? txn_last_command(s->txn) : 0);
@@ -503,7 +504,7 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
 
 bool participant_keeps_event_order(const Session *s)
 {
-    return s->own->participant->applied.keeps_event_order;
+    return s->own->cluster.participant->applied.keeps_event_order;
 }
 
 /* ---- during a callback ---- */
@@ -673,7 +674,7 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     Session *s = p->session;
     ASSERT(s != NULL);
     mutex_lock(&p->engine->sessions_mutex); /* for session_origin */
-    s->own->participant = p;
+    s->own->cluster.participant = p;
     mutex_unlock(&p->engine->sessions_mutex);
     u64map_init(&p->views, &s->budget);
     u64map_init(&p->runs, &s->budget);

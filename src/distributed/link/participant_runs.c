@@ -65,7 +65,7 @@ static void drop_run(Participant *p, ParticipantRun *r)
 
 void participant_close_runs(Session *s)
 {
-    Participant *p = s->own->participant;
+    Participant *p = s->own->cluster.participant;
     size_t cursor = 0;
     uint64_t id = 0, address = 0;
     while (p->runs.count > 0 && u64map_next(&p->runs, &cursor, &id, &address)) {
@@ -359,7 +359,7 @@ static Status change(Participant *p, ParticipantRun *r)
     const Status st = change_and_count(p, r);
     leave_view(s->txn, r, &outside);
     TRY(st);
-    TRY(s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK);
+    TRY(s->own->cluster.shard_writes != NULL ? shard_writes_send(s) : ST_OK);
     p->calling.changing = NULL;
     if ((r->flags & START_MORE_FOLLOW) != 0) {
         return ST_OK;

@@ -85,7 +85,7 @@ static Status open_here(RemoteRun *run)
 static Status plan_here(RemoteRun *run, Plan **out_plan)
 {
     Session *s = run->view->session;
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     bool is_new = false;
     const uint32_t slot = fragment_slot(s, &co->own_slots, run->fragment, &is_new);
     if (is_new || co->own_plans.v[slot].bytes == NULL) {
@@ -179,7 +179,7 @@ static Status get_ready(RemoteRun *run)
 {
     FarRun *far = &run->far;
     Session *s = run->view->session;
-    TRY(temporaries_list(s, &s->own->coordinator->temporaries));
+    TRY(temporaries_list(s, &s->own->cluster.coordinator->temporaries));
     TRY(link_ready(&far->request, DIAL_PATIENCE_US));
     TRY(link_refuse_spoiled(far->request.link));
     strbuf_reset(&far->steps);
@@ -216,7 +216,7 @@ static unsigned serving(const RemoteRun *run)
 /* Rows that were sent during a callback would share the fate of the caller's exception block (W1). */
 static Status send_waiting_rows(Session *s)
 {
-    return s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK;
+    return s->own->cluster.shard_writes != NULL ? shard_writes_send(s) : ST_OK;
 }
 
 static bool commits(const RemoteRun *run)
@@ -416,7 +416,7 @@ static void open_far(RemoteRun *run, Link *link, const CatRelation *rel, uint32_
     request_init(&far->request, link);
     far->request.rel = rel;
     far->request.shard = shard;
-    far->id = coordinator_new_id(s->own->coordinator);
+    far->id = coordinator_new_id(s->own->cluster.coordinator);
     strbuf_init(&far->fed, &s->budget);
     strbuf_init(&far->start, &s->budget);
     strbuf_init(&far->params, &s->budget);

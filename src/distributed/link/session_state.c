@@ -143,7 +143,7 @@ void session_state_put_context(const Session *s, StrBuf *out)
 {
     const Frame *f = s->own->frame;
     const unsigned flags = (block_is_read_only(s) ? CONTEXT_READ_ONLY : 0u) | (f->confined ? CONTEXT_CONFINED : 0u) |
-                           (s->view.path != s->own->path.v ? CONTEXT_CATALOG_PATH : 0u) |
+                           (s->view.path != s->own->names.path.v ? CONTEXT_CATALOG_PATH : 0u) |
                            (f->defines && f->options.refreshed == 0 ? CONTEXT_DEFINES : 0u) |
                            (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u) |
                            (s->view.former_owner != 0 ? CONTEXT_FORMER_OWNER : 0u) |
@@ -156,7 +156,7 @@ void session_state_put_context(const Session *s, StrBuf *out)
     wire_put_u32(out, s->view.role);
     wire_put_u64(out, (uint64_t)s->facts.transaction_us);
     wire_put_u64(out, (uint64_t)s->facts.statement_us);
-    wire_put_u32(out, (uint32_t)(s->own->lock_timeout_us / 1000));
+    wire_put_u32(out, (uint32_t)(s->own->config.lock_timeout_us / 1000));
     wire_put_u32(out, s->view.txn != NULL ? txn_last_command(s->view.txn) : 0);
     if ((flags & CONTEXT_FORMER_OWNER) != 0) {
         wire_put_u32(out, s->view.former_owner);
@@ -224,8 +224,8 @@ static void take_former_owner(Session *s, Oid role)
 {
     if (s->view.former_owner != role && s->own->frame->parent == NULL) {
         s->view.former_owner = role;
-        s->own->names_are_old = true;
-        s->own->rights_serial++;
+        s->own->names.are_old = true;
+        s->own->names.rights_serial++;
     }
 }
 
@@ -233,14 +233,14 @@ static void take_former_owner(Session *s, Oid role)
 static Status take_login_role(Session *s, Oid role)
 {
     SessionPrivate *own = s->own;
-    if (own->login_role == role && own->role_share.use != NULL) {
+    if (own->login.role == role && own->role_share.use != NULL) {
         return ST_OK;
     }
     role_limits_leave(s);
     mutex_lock(&s->engine->sessions_mutex); /* sessions_login_role reads it */
-    own->login_role = role;
+    own->login.role = role;
     mutex_unlock(&s->engine->sessions_mutex);
-    own->names_are_old = true;
+    own->names.are_old = true;
     return role_limits_join(s);
 }
 
@@ -275,12 +275,12 @@ void session_state_apply(Session *s, const AppliedState *applied)
     SessionPrivate *own = s->own;
     if (own->root_frame.user != applied->role) {
         own->root_frame.user = applied->role;
-        own->names_are_old = true;
+        own->names.are_old = true;
     }
     own->root_frame.caller = applied->caller;
     s->facts.transaction_us = applied->transaction_us;
     s->facts.statement_us = applied->statement_us;
-    own->lock_timeout_us = applied->lock_timeout_us;
+    own->config.lock_timeout_us = applied->lock_timeout_us;
     if (s->txn != NULL) {
         own->block.read_only = applied->is_read_only;
         txn_raise_command(s->txn, applied->last_command);

@@ -13,8 +13,8 @@ typedef enum ScopeMode { MODE_ALL, MODE_AUTO, MODE_FIRST } ScopeMode;
 
 void session_foresee_bind(Session *s, bool ends_batch)
 {
-    if (UNLIKELY(s->own->coordinator != NULL)) {
-        s->own->coordinator->scope.bind_ends_batch = ends_batch;
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
+        s->own->cluster.coordinator->scope.bind_ends_batch = ends_batch;
     }
 }
 

@@ -86,7 +86,7 @@ static Status add_schema(Session *s, Temporaries *t)
 
 Status temporaries_list(Session *s, Temporaries *t)
 {
-    const uint64_t now = s->own->rights_serial + s->own->own_definitions;
+    const uint64_t now = s->own->names.rights_serial + s->own->reads.own_definitions;
     if (LIKELY(s->view.temp == 0 && t->digest == 0) || t->listed_at == now) {
         return ST_OK;
     }
@@ -115,9 +115,10 @@ void temporaries_put(const Temporaries *t, uint64_t *io_digest, StrBuf *out)
 static bool is_far_temporary(Ctx *cx, const CatView *v, FarKind kind, Str name, Oid found_in)
 {
     const Session *s = cx->session;
-    const FarTemporaries *far = s != NULL && s->own->participant != NULL ? &s->own->participant->temporaries : NULL;
+    const FarTemporaries *far =
+        s != NULL && s->own->cluster.participant != NULL ? &s->own->cluster.participant->temporaries : NULL;
     uint64_t unused = 0;
-    if (far == NULL || far->hashes.count == 0 || (kind != FAR_SCHEMA && v->path != s->own->path.v)) {
+    if (far == NULL || far->hashes.count == 0 || (kind != FAR_SCHEMA && v->path != s->own->names.path.v)) {
         return false;
     }
     for (uint32_t i = 0; i < far->place && i < v->n_path; i++) {
@@ -131,9 +132,9 @@ static bool is_far_temporary(Ctx *cx, const CatView *v, FarKind kind, Str name, 
 /* A plan that was made under other names must not be used. */
 void participant_place_temporaries(Session *s, uint32_t place)
 {
-    FarTemporaries *far = &s->own->participant->temporaries;
+    FarTemporaries *far = &s->own->cluster.participant->temporaries;
     const uint64_t serial = far->digest != 0 ? mix64(far->digest + place) : 0;
-    s->own->path_serial += serial - far->path_serial;
+    s->own->names.path_serial += serial - far->path_serial;
     far->path_serial = serial;
     far->place = place;
 }
@@ -155,6 +156,6 @@ Status serve_temporaries(Participant *p, WireReader *r)
     catalog_set_far_temp(s->engine->catalog, is_far_temporary);
     participant_place_temporaries(s, far->place);
     source_cache_clear(s);
-    s->own->routines.is_stale = s->own->names_are_old = true; /* as after a definition */
+    s->own->routines.is_stale = s->own->names.are_old = true; /* as after a definition */
     return ST_OK;
 }

@@ -27,7 +27,7 @@ typedef struct FarTemporaries {
     U64Map hashes;
     uint64_t digest;
     uint32_t place;       /* how many schemas of the search path come before the temporary one */
-    uint64_t path_serial; /* what `digest` and `place` have added to SessionPrivate.path_serial */
+    uint64_t path_serial; /* what `digest` and `place` have added to SessionPrivate.names.path_serial */
 } FarTemporaries;
 
 #endif

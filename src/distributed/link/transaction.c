@@ -62,7 +62,7 @@ void link_join(Link *link, bool uses)
     }
     if (link->snapshot == SNAPSHOT_DUE) {
         wire_put_u8(&link->steps, STEP_SNAPSHOT);
-        wire_put_u64(&link->steps, s->own->coordinator->snapshot.v);
+        wire_put_u64(&link->steps, s->own->cluster.coordinator->snapshot.v);
         link->snapshot = SNAPSHOT_TAKEN;
     }
     if (uses) {
@@ -105,7 +105,7 @@ Status link_refuse_spoiled(const Link *link)
 void remote_before_statement(Session *s)
 {
     if (s->txn != NULL) { /* txn_fresh_end frees the numbers under which nothing was written here */
-        txn_raise_command(s->txn, s->own->coordinator->last_command);
+        txn_raise_command(s->txn, s->own->cluster.coordinator->last_command);
     }
 }
 
@@ -113,7 +113,7 @@ void remote_before_statement(Session *s)
 
 void remote_use(const Session *s, RemoteUse *out_use)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     out_use->all.n = out_use->writers.n = out_use->readers.n = 0;
     for (size_t i = 0; co != NULL && i < co->links.n; i++) {
         const Link *link = co->links.v[i];
@@ -131,7 +131,7 @@ void remote_use(const Session *s, RemoteUse *out_use)
 
 bool remote_has_written(const Session *s)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     for (size_t i = 0; co != NULL && i < co->links.n; i++) {
         if (co->links.v[i]->may_have_written) {
             return true;
@@ -142,7 +142,7 @@ bool remote_has_written(const Session *s)
 
 void remote_ended(Session *s, const GroupList *groups)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     for (size_t i = 0; co != NULL && i < co->links.n; i++) {
         if (group_list_has(groups, co->links.v[i]->group)) {
             link_left(co->links.v[i]);
@@ -152,7 +152,7 @@ void remote_ended(Session *s, const GroupList *groups)
 
 Status remote_refuse_prepare(Session *s)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     for (size_t i = 0; i < co->links.n; i++) {
         if (co->links.v[i]->is_used || co->links.v[i]->is_lost) {
             const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
@@ -183,13 +183,14 @@ static Status may_commit(Session *s, Link *link)
 
 Status remote_note_temporaries(Session *s)
 {
-    return s->txn != NULL && remote_has_written(s) ? temporaries_list(s, &s->own->coordinator->temporaries) : ST_OK;
+    return s->txn != NULL && remote_has_written(s) ? temporaries_list(s, &s->own->cluster.coordinator->temporaries)
+                                                   : ST_OK;
 }
 
 /* Deferred triggers run now, while their notifications can still join the coordinator's. */
 static Status settle_deferred(Session *s, bool *out_is_shared)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     GroupList deferring = {0};
     *out_is_shared = false;
     for (size_t i = 0; s->txn != NULL && i < co->links.n; i++) {
@@ -209,7 +210,7 @@ static Status settle_deferred(Session *s, bool *out_is_shared)
 /* The callbacks of those triggers may use further groups, and may defer checks in any. */
 Status remote_before_commit(Session *s, bool *out_is_shared)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     for (;;) {
         const uint64_t n_callbacks = co->n_callbacks;
         TRY(settle_deferred(s, out_is_shared));
@@ -225,7 +226,7 @@ Status remote_before_commit(Session *s, bool *out_is_shared)
 bool link_is_whole_transaction(const Session *s, const Portal *portal)
 {
     const SessionPrivate *own = s->own;
-    return portal == own->running && (portal->ends_text || portal == own->coordinator->last_of_batch) &&
+    return portal == own->portals.running && (portal->ends_text || portal == own->cluster.coordinator->last_of_batch) &&
            portal->audit.due == 0 && own->block.state == BLOCK_NONE && own->block.statements == 1 &&
            own->temp.ends.n == 0 && txn_isolation(s->txn) == TXN_READ_COMMITTED;
 }
@@ -258,7 +259,7 @@ Status link_await_commit(Request *r)
         err_hint(&s->error, "Find out whether it has committed before you repeat it.");
     } else if ((r->flags & ANSWER_COMMITTED) != 0) {
         err_clear(&s->error);
-        s->own->coordinator->is_committed = s->own->running->ends_text = true;
+        s->own->cluster.coordinator->is_committed = s->own->portals.running->ends_text = true;
         atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX,
                               memory_order_relaxed); /* S7; relaxed: own thread reads it */
         return ST_OK;
@@ -299,7 +300,7 @@ static void roll_back_to(Link *link, uint32_t savepoint)
 
 void remote_roll_back_to(Session *s, uint32_t savepoint)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     Quiet quiet;
     quiet_begin(s, &quiet);
     for (size_t i = 0; i < co->links.n; i++) {
@@ -337,7 +338,7 @@ static void report_unknown_outcome(Session *s)
 
 void remote_transaction_ended(Session *s, bool committed)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     Quiet quiet;
     views_release_all(s);
     quiet_begin(s, &quiet);
@@ -362,7 +363,7 @@ void remote_transaction_ended(Session *s, bool committed)
 
 void remote_rest(Session *s)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     fragment_plans_done(s, &co->own_plans);
     fragment_plans_done(s, &co->called_plans);
     for (size_t i = 0; i < co->links.n; i++) {
@@ -380,7 +381,7 @@ void remote_rest(Session *s)
  */
 void remote_done(Session *s)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     Quiet quiet;
     views_release_all(s);
     quiet_begin(s, &quiet);
@@ -398,5 +399,5 @@ void remote_done(Session *s)
     VEC_DONE(&co->links);
     VEC_DONE(&co->holds);
     mem_free(&s->budget, co, sizeof *co);
-    s->own->coordinator = NULL;
+    s->own->cluster.coordinator = NULL;
 }

@@ -58,7 +58,7 @@ void view_release(RemoteView *v)
 
 void remote_view_end(Session *s, const void *owner)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     for (size_t i = co->holds.n; i-- > 0;) {
         if (co->holds.v[i].owner == owner) {
             view_release(co->holds.v[i].view);
@@ -70,7 +70,7 @@ void remote_view_end(Session *s, const void *owner)
 
 void views_release_all(Session *s)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     while (co->holds.n > 0) {
         view_release(co->holds.v[--co->holds.n].view);
     }
@@ -236,7 +236,7 @@ Status remote_first_snapshot(Session *s, const Portal *running)
 
 static Status refuse_late_group(Session *s)
 {
-    s->own->coordinator->scope.has_misguessed = true;
+    s->own->cluster.coordinator->scope.has_misguessed = true;
     const Status st = err_set(&s->error, ST_SERIALIZATION_FAILURE,
                               "could not serialize access, because the snapshot does not cover a further group");
     err_detail(&s->error, "The transaction has taken its snapshot only in the groups of its first statement.");
@@ -246,7 +246,7 @@ static Status refuse_late_group(Session *s)
 
 Status snapshot_cover(Session *s, const GroupList *groups)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     if (co == NULL || co->unasked.n == 0) {
         return ST_OK;
     }
@@ -268,7 +268,7 @@ Status snapshot_cover(Session *s, const GroupList *groups)
 
 Status remote_export_snapshot(Session *s)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     GroupList groups = {0};
     if (co->has_exported || co->sharing == SHARING_SINGLE || s->txn == NULL || !txn_has_exports(s->txn)) {
         return ST_OK;
@@ -295,7 +295,7 @@ static Status take_import(void *arg, Link *link, Str answer)
 Status snapshot_import_into(Session *s, const GroupList *groups, const GroupList *needed)
 {
     char step[1 + sizeof(uint64_t)] = {STEP_IMPORT};
-    store_u64(step + 1, s->own->coordinator->snapshot.v);
+    store_u64(step + 1, s->own->cluster.coordinator->snapshot.v);
     const Broadcast b = {
         .groups = groups, .needed = needed, .how = SEND_JOINS, .parts = {{step, sizeof step}}, .take = take_import};
     return link_broadcast(s, &b);
@@ -335,7 +335,7 @@ static Status admit_to_transaction(const Request *r)
 {
     Link *link = r->link;
     Session *s = link->session;
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     if (link->snapshot != SNAPSHOT_NONE) {
         return ST_OK;
     }
@@ -379,7 +379,7 @@ void view_note_start(RemoteView *v, Link *link)
 /* A function that is not volatile reads under the view of the statement that calls it. */
 static RemoteView *find_callers_view(Session *s, const RemoteReach *reach)
 {
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     const TxnView now = current_view(s->txn);
     for (size_t i = co != NULL && s->own->frame->read_only ? co->holds.n : 0; i-- > 0;) {
         RemoteView *v = co->holds.v[i].view;
@@ -431,15 +431,15 @@ static bool has_one_run(const PhysicalPlan *plan)
 
 void session_foresee_batch(Session *s, const Portal *last)
 {
-    if (UNLIKELY(s->own->coordinator != NULL)) {
-        s->own->coordinator->last_of_batch = last;
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
+        s->own->cluster.coordinator->last_of_batch = last;
     }
 }
 
 /* Is the statement its whole transaction, and is its one remote run the only thing that can write or fail? */
 static bool may_commit_with_run(const Session *s, const Plan *p, const void *owner, const RemoteReach *reach)
 {
-    const Portal *portal = s->own->running;
+    const Portal *portal = s->own->portals.running;
     if (portal != owner || !link_is_whole_transaction(s, portal) || portal->kind != PORTAL_PLANNED ||
         portal->columns != NULL || reach->writes.n != 1) {
         return false;
@@ -479,7 +479,7 @@ static Status check_map(Session *s, const LogicalStatement *l, const ShardUse *s
 
 static Status admit_reach(Session *s, const RemoteReach *reach)
 {
-    Coordinator *co = s->own->coordinator;
+    Coordinator *co = s->own->cluster.coordinator;
     for (uint32_t i = 0; co != NULL && co->sharing == SHARING_SINGLE && i < reach->reads.n + reach->writes.n; i++) {
         TRY(admit_single(s, co, i < reach->reads.n ? reach->reads.v[i] : reach->writes.v[i - reach->reads.n]));
     }
@@ -488,7 +488,7 @@ static Status admit_reach(Session *s, const RemoteReach *reach)
 
 static Status hold_view(Session *s, const void *owner, RemoteView *v)
 {
-    if (!VEC_PUSH(&s->own->coordinator->holds, ((ViewHold){owner, v}))) {
+    if (!VEC_PUSH(&s->own->cluster.coordinator->holds, ((ViewHold){owner, v}))) {
         return ctx_nomem(&s->cx, sizeof(ViewHold));
     }
     v->references++;
@@ -498,7 +498,7 @@ static Status hold_view(Session *s, const void *owner, RemoteView *v)
 /* A lone group takes its snapshot when the fragment arrives. For a cursor that is the first FETCH, which is too late. */
 static bool reads_remotely_later(const Session *s, const void *owner, const RemoteReach *reach)
 {
-    const Portal *portal = s->own->live;
+    const Portal *portal = s->own->portals.live;
     return portal == owner && (portal->statement->is_cursor || s->own->frame->opens_cursor) && reach->reads.n == 1 &&
            reach->reads.v[0] != session_group(s);
 }
@@ -524,13 +524,13 @@ static Status find_reach(Session *s, const Plan *p, const void *owner, const Exe
     RemoteReach reach = {0};
     asking.remote = &here;
     TRY(reaches_others || (split != NULL && split->is_cut) ? exec_remote_reach(&asking, p->physical, &reach) : ST_OK);
-    const Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->cluster.coordinator;
     TRY(co != NULL && co->partial.group != 0 ? partial_read_narrow(s, p, &reach) : ST_OK);
     *out_only = only_group(&reach);
     TRY(call_note_statement(s, p, &reach));
-    if (session_is_participant(s) && owner == s->own->live && owner != NULL &&
-        callback_is_due(s, s->own->live, &reach)) {
-        TRY(callback_run(s, s->own->live));
+    if (session_is_participant(s) && owner == s->own->portals.live && owner != NULL &&
+        callback_is_due(s, s->own->portals.live, &reach)) {
+        TRY(callback_run(s, s->own->portals.live));
         return ST_END;
     }
     *out_reach = reaches_others ? reach : (RemoteReach){.shards = reach.shards};
@@ -540,11 +540,11 @@ static Status find_reach(Session *s, const Plan *p, const void *owner, const Exe
 /* A statement without `split` refers to the rows of one group, and the code that made it has locked their shards. */
 static Status lock_shards(Session *s, const Plan *p, const void *owner, const ShardUse *shards)
 {
-    const Portal *portal = s->own->live;
+    const Portal *portal = s->own->portals.live;
     bool is_current = true;
     TRY(p->physical->statement->split != NULL ? shards_lock(s, p->logical, shards, &is_current) : ST_OK);
     if (!is_current) {
-        const Coordinator *co = s->own->coordinator;
+        const Coordinator *co = s->own->cluster.coordinator;
         const bool replans = portal == owner ? portal->kind == PORTAL_PLANNED : co != NULL && co->replans == owner;
         return replans ? ST_RETRY : fragment_refuse_moved(s);
     }
@@ -554,10 +554,10 @@ static Status lock_shards(Session *s, const Plan *p, const void *owner, const Sh
 /* All rows that have a bearing on the statement are in this group, so it needs no fragments. */
 static Status run_uncut(Session *s, const void *owner, ExecEnv *env)
 {
-    const Portal *portal = s->own->live;
+    const Portal *portal = s->own->portals.live;
     bool has_uncut = false;
     if (portal != NULL && portal == owner && portal->kind == PORTAL_PLANNED && !portal->statement->takes_rows &&
-        portal->plan == portal->statement->plan && !s->own->statement_log.explains) {
+        portal->plan == portal->statement->plan && !s->own->log.explains) {
         TRY(plan_uncut(s, portal->plan, &has_uncut));
     }
     env->remote = has_uncut ? &REMOTE_UNNEEDED : env->remote;
@@ -577,7 +577,8 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     TRY(lock_shards(s, p, owner, &reach.shards));
     env->capture_serial = feed_capture_serial(s->engine->feed); /* A move may have begun to capture meanwhile (V1). */
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
-    const bool is_single = s->own->coordinator != NULL && s->own->coordinator->sharing == SHARING_SINGLE;
+    const bool is_single =
+        s->own->cluster.coordinator != NULL && s->own->cluster.coordinator->sharing == SHARING_SINGLE;
     const bool needs_round =
         takes_snapshot && !is_single && (reach.is_open || reach.reads.n > 1 || reads_remotely_later(s, owner, &reach));
     const SplitStatement *split = p->physical->statement->split;

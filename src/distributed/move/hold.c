@@ -167,7 +167,7 @@ static Status close_barriers(Session *s, const Hold *hold, bool *out_are_closed)
 
 void barrier_remove(Session *s)
 {
-    Mover *mover = s->own->mover;
+    Mover *mover = s->own->cluster.mover;
     if (mover != NULL && mover->has_barrier) {
         catalog_remove_barrier(s->engine->catalog);
         mover->has_barrier = false;

@@ -53,20 +53,20 @@ Status move_serve(Session *s, Str request, StrBuf *answer)
 
 Status mover_of(Session *s, Mover **out_mover)
 {
-    if (s->own->mover == NULL) {
-        s->own->mover = mem_alloc0(&s->budget, sizeof(Mover));
-        if (s->own->mover == NULL) {
+    if (s->own->cluster.mover == NULL) {
+        s->own->cluster.mover = mem_alloc0(&s->budget, sizeof(Mover));
+        if (s->own->cluster.mover == NULL) {
             return ctx_nomem(&s->cx, sizeof(Mover));
         }
-        u64map_init(&s->own->mover->last_pages, &s->budget);
+        u64map_init(&s->own->cluster.mover->last_pages, &s->budget);
     }
-    *out_mover = s->own->mover;
+    *out_mover = s->own->cluster.mover;
     return ST_OK;
 }
 
 void move_session_ends(Session *s)
 {
-    Mover *mover = s->own->mover;
+    Mover *mover = s->own->cluster.mover;
     if (mover == NULL) {
         return;
     }
@@ -77,7 +77,7 @@ void move_session_ends(Session *s)
     move_source_free(s, mover->source);
     u64map_done(&mover->last_pages);
     mem_free(&s->budget, mover, sizeof *mover);
-    s->own->mover = NULL;
+    s->own->cluster.mover = NULL;
 }
 
 /* ---- the caller ---- */

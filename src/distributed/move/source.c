@@ -50,7 +50,7 @@ void move_source_free(Session *s, MoveSource *source)
 
 static Status source_of(Session *s, const MoveMessage *request, MoveSource **out_source)
 {
-    *out_source = s->own->mover != NULL ? s->own->mover->source : NULL;
+    *out_source = s->own->cluster.mover != NULL ? s->own->cluster.mover->source : NULL;
     if (*out_source == NULL || (*out_source)->reader == NULL) {
         (void)err_set(&s->error, ST_CONNECTION_FAILURE, "group %u has lost its part of the move", session_group(s));
         return ST_CONNECTION_FAILURE;
@@ -134,9 +134,9 @@ Status move_op_open(Session *s, MoveMessage *request, StrBuf *answer)
 Status move_op_close(Session *s, MoveMessage *request, StrBuf *answer)
 {
     (void)answer;
-    if (s->own->mover != NULL) {
-        move_source_free(s, s->own->mover->source);
-        s->own->mover->source = NULL;
+    if (s->own->cluster.mover != NULL) {
+        move_source_free(s, s->own->cluster.mover->source);
+        s->own->cluster.mover->source = NULL;
     }
     return move_took_all(&s->cx, request);
 }

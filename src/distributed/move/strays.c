@@ -57,7 +57,7 @@ static void roll_back(Session *s, Txn *txn)
 
 Status strays_end(Session *s, LockMark locks, Status st)
 {
-    Mover *mover = s->own->mover;
+    Mover *mover = s->own->cluster.mover;
     Lsn gate = LSN_NONE;
     if (mover != NULL && mover->batch != NULL) {
         st = st == ST_OK ? txn_commit(&s->cx, mover->batch, &gate) : st;

@@ -195,7 +195,7 @@ static Status order(const Call *call, JobKind kind)
      * The order's commit becomes the session's gate. So the reply needs no further Raft round, which a hand-over could
      * cut off.
      */
-    call->s->own->gate = lsn_max(call->s->own->gate, wal_durable(engine_store(call->s->engine)));
+    block_raise_gate(&call->s->own->block, wal_durable(engine_store(call->s->engine)));
     return ST_OK;
 }
 

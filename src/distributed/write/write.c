@@ -55,7 +55,7 @@ typedef struct ShardWrites {
 
 static Status need(Session *s, ShardWrites **out_writes)
 {
-    if (s->own->shard_writes == NULL) {
+    if (s->own->cluster.shard_writes == NULL) {
         ShardWrites *w = mem_alloc0(&s->budget, sizeof *w);
         if (w == NULL) {
             (void)ctx_nomem(&s->cx, sizeof *w);
@@ -64,9 +64,9 @@ static Status need(Session *s, ShardWrites **out_writes)
         strbuf_init(&w->rows, &s->budget);
         strbuf_init(&w->relocated, &s->budget);
         w->unsettled.budget = &s->budget;
-        s->own->shard_writes = w;
+        s->own->cluster.shard_writes = w;
     }
-    *out_writes = s->own->shard_writes;
+    *out_writes = s->own->cluster.shard_writes;
     return ST_OK;
 }
 
@@ -79,7 +79,7 @@ static void forget_unsettled(ShardWrites *w, uint32_t level)
 
 void shard_writes_back(Session *s, bool ends)
 {
-    ShardWrites *w = s->own->shard_writes;
+    ShardWrites *w = s->own->cluster.shard_writes;
     strbuf_done(&w->rows);
     strbuf_init(&w->rows, &s->budget);
     strbuf_done(&w->relocated);
@@ -91,11 +91,11 @@ void shard_writes_back(Session *s, bool ends)
 
 void shard_writes_done(Session *s)
 {
-    strbuf_done(&s->own->shard_writes->rows);
-    strbuf_done(&s->own->shard_writes->relocated);
-    VEC_DONE(&s->own->shard_writes->unsettled);
-    mem_free(&s->budget, s->own->shard_writes, sizeof(ShardWrites));
-    s->own->shard_writes = NULL;
+    strbuf_done(&s->own->cluster.shard_writes->rows);
+    strbuf_done(&s->own->cluster.shard_writes->relocated);
+    VEC_DONE(&s->own->cluster.shard_writes->unsettled);
+    mem_free(&s->budget, s->own->cluster.shard_writes, sizeof(ShardWrites));
+    s->own->cluster.shard_writes = NULL;
 }
 
 /* ---- SET CONSTRAINTS ---- */
@@ -104,7 +104,7 @@ static Status tell_modes(Session *s, ShardWrites *w, const GroupList *groups)
 {
     GroupList untold = {0};
     StrBuf request;
-    for (uint32_t i = 0; i < groups->n && s->own->deferred.states.n > 0; i++) {
+    for (uint32_t i = 0; i < groups->n && s->own->references.deferred.states.n > 0; i++) {
         if (!group_list_has(&w->has_modes, groups->v[i])) {
             group_list_add(&w->has_modes, groups->v[i]);
             group_list_add(&untold, groups->v[i]);
@@ -126,7 +126,7 @@ static Status tell_modes(Session *s, ShardWrites *w, const GroupList *groups)
 
 Status shard_writes_modes_set(Session *s, bool checks)
 {
-    ShardWrites *w = s->own->shard_writes;
+    ShardWrites *w = s->own->cluster.shard_writes;
     RemoteUse use;
     w->has_modes.n = 0;
     remote_use(s, &use);
@@ -208,7 +208,7 @@ static Status send_relocated(Session *s, ShardWrites *w)
 
 Status shard_writes_send(Session *s)
 {
-    ShardWrites *w = s->own->shard_writes;
+    ShardWrites *w = s->own->cluster.shard_writes;
     TRY(w->rows.len > 0 ? send_rows(s, w) : ST_OK);
     return w->relocated.len > 0 ? send_relocated(s, w) : ST_OK;
 }
@@ -280,7 +280,7 @@ static Status settle_generation(Session *s, ShardWrites *w, size_t first, bool *
  */
 Status shard_writes_settle(Session *s, bool *out_has_more)
 {
-    ShardWrites *w = s->own->shard_writes;
+    ShardWrites *w = s->own->cluster.shard_writes;
     const uint32_t level = level_of(s);
     TRY(shard_writes_send(s));
     size_t first = w->unsettled.n;
@@ -470,7 +470,7 @@ static Status serve_generation(Session *s, Str list, StrBuf *answer)
     frame->events_from = events_from;
     TRY(st);
     strbuf_append(answer, &own.next, sizeof own.next);
-    return s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK;
+    return s->own->cluster.shard_writes != NULL ? shard_writes_send(s) : ST_OK;
 }
 
 static Status put_mark(Session *s, StrBuf *answer)

@@ -1,7 +1,7 @@
 /*
  * distributed/write/write.h: what a session's changes leave to do in other groups. Private to distributed; README.md has the rules.
  *
- * All but the first four need SessionPrivate.shard_writes, which is NULL until the session changes a reference table or another group.
+ * All but the first four need SessionPrivate.cluster.shard_writes, which is NULL until the session changes a reference table or another group.
  */
 #ifndef RDB_DISTRIBUTED_WRITE_WRITE_H
 #define RDB_DISTRIBUTED_WRITE_WRITE_H

@@ -21,7 +21,7 @@ static Status delta_new(const DeltaQuery *q, Delta **out)
     d->query = q;
     d->session = s;
     d->cx = &s->cx;
-    d->memory_bytes = WORK_MEMS * s->own->work_mem_bytes;
+    d->memory_bytes = WORK_MEMS * s->own->config.work_mem_bytes;
     arena_init(&d->arena, &s->budget, ARENA_BYTES);
     strbuf_init(&d->row, &s->budget);
     *out = d;

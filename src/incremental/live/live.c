@@ -112,7 +112,7 @@ static uint64_t stamp_of(const Live *live, const DeltaShape *shape, uint64_t wor
 {
     const Session *s = live->session;
     uint64_t stamp = mix64(wording ^ (shape->obstacle == NULL ? shape->stamp : 0));
-    stamp = mix64(stamp ^ s->own->settings_serial);
+    stamp = mix64(stamp ^ s->own->config.serial);
     return mix64(stamp ^ atomic_load(&s->engine->type_changes));
 }
 

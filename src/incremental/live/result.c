@@ -10,7 +10,7 @@ enum { WORK_MEMS = 16 };
 static Status check_memory(Live *live, size_t bytes)
 {
     Session *s = live->session;
-    if (bytes / WORK_MEMS <= s->own->work_mem_bytes) {
+    if (bytes / WORK_MEMS <= s->own->config.work_mem_bytes) {
         return ST_OK;
     }
     const Status st = err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "live query has too many %s to keep in memory",

@@ -103,7 +103,7 @@ static Status add_query(Wording *w, const Live *live, const LogicalStatement *qu
 {
     Session *s = w->session;
     add_text(w, live->source->text);
-    add_text(w, str_from(s->own->role_name));
+    add_text(w, str_from(s->own->names.role_name));
     TRY(add_settings(w));
     for (uint32_t i = 0; i < query->n_relations; i++) {
         w->hash = mix64(w->hash ^ query->relations[i]->oid);

@@ -94,10 +94,10 @@ static Status renew_consumer(Work *w)
                                  .data = {(const char *)&token, sizeof token}};
     TRY(feed_consumer_new(&s->cx, engine_feed(s->engine), &def, &w->pass->consumer));
     /* With its short lock_timeout, a worker would never finish waiting for overlapping writers. */
-    const int64_t timeout_us = s->own->lock_timeout_us;
-    s->own->lock_timeout_us = s->own->options.internal ? 0 : timeout_us;
+    const int64_t timeout_us = s->own->config.lock_timeout_us;
+    s->own->config.lock_timeout_us = s->own->options.internal ? 0 : timeout_us;
     const Status st = events_start_consumer(s, w->pass->consumer);
-    s->own->lock_timeout_us = timeout_us;
+    s->own->config.lock_timeout_us = timeout_us;
     return st;
 }
 

@@ -119,7 +119,7 @@ Status undo_find_conflicts(Undo *u, Lsn after, Lsn until)
     const ExecEnv env = session_exec_env(s);
     const uint64_t n_steps = exec_kept_count(u->steps);
     const uint64_t window =
-        env.spill_always ? WINDOW_STEPS_HOSTILE : WINDOW_STEPS_MIN + s->own->work_mem_bytes / WINDOW_STEP_BYTES;
+        env.spill_always ? WINDOW_STEPS_HOSTILE : WINDOW_STEPS_MIN + s->own->config.work_mem_bytes / WINDOW_STEP_BYTES;
     const ValueType xid_type = value_type_of(OID_INT8);
     if (n_steps == 0 || after.v >= until.v) {
         return ST_OK;

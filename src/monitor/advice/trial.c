@@ -533,7 +533,7 @@ static Status plan_and_note(Trial *t, void *arg)
 
 Status trial_plan(Trial *t, const Candidate *supposed, uint32_t n, bool forces_indexes, TrialPlan *out_plan)
 {
-    PlanSettings *settings = &t->s->own->planning;
+    PlanSettings *settings = &t->s->own->config.planning;
     const bool enables_seqscan = settings->enable_seqscan;
     const ArenaMark mark = arena_mark(&t->arena);
     uint64_t table = 0, copy = 0;

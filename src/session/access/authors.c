@@ -78,8 +78,8 @@ static Status refuse(Session *s, Oid author, const char *what, const char *name)
     const Status st =
         err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s under code_privileges", what, name);
     err_detail(&s->error, "Role \"%s\" can write the code that asks for it, and role \"%s\" is protected.", role.name,
-               s->own->role_name);
-    err_hint(&s->error, "Make \"%s\" a member of \"%s\", so that the code runs as its author.", s->own->role_name,
+               s->own->names.role_name);
+    err_hint(&s->error, "Make \"%s\" a member of \"%s\", so that the code runs as its author.", s->own->names.role_name,
              role.name);
     return authorship_explain(&s->error, st);
 }
@@ -257,8 +257,8 @@ static void end_settings(Session *s, const Before *before)
 static Status restore_names(Session *s, const Before *before, uint64_t settings, Status st)
 {
     SessionPrivate *own = s->own;
-    const bool are_same = own->rights_serial == before->rights_serial && settings_serial(s->settings) == settings;
-    own->names_are_old = !are_same || before->names_were_old;
+    const bool are_same = own->names.rights_serial == before->rights_serial && settings_serial(s->settings) == settings;
+    own->names.are_old = !are_same || before->names_were_old;
     if (st == ST_OK && !are_same) {
         return routine_restore_names(s, &before->view, before->had_own_path);
     }
@@ -286,10 +286,10 @@ static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*
                            .is_lowered = f->is_lowered,
                            .role = s->role,
                            .superuser = s->superuser,
-                           .names_were_old = own->names_are_old,
-                           .had_own_path = s->view.path == own->path.v,
+                           .names_were_old = own->names.are_old,
+                           .had_own_path = s->view.path == own->names.path.v,
                            .view = s->view,
-                           .rights_serial = own->rights_serial,
+                           .rights_serial = own->names.rights_serial,
                            .transactions = own->block.n_ended,
                            .settings_mark = settings_mark(s->settings)};
     f->user = becomes_author ? author : s->role;
@@ -302,7 +302,7 @@ static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*
             s->view.role == s->role ? author : s->view.role; /* else the lower owner of a foreign key's table */
         s->role = s->sys.role = author;
         s->superuser = false;
-        own->names_are_old = true;
+        own->names.are_old = true;
     }
     const Status st = explain(s, work(arg));
     f->caller = before.caller;

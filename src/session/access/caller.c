@@ -8,7 +8,6 @@
 #include "catalog/upgrade/features.h"
 #include "session/access/code_privileges.h"
 #include "session/core.h"
-#include "session/search_path.h"
 #include "settings/copies.h"
 
 #define REQUESTED_PATH STR_LIT("requested_search_path")
@@ -141,7 +140,8 @@ Status caller_check_name(Session *s, const CatView *v, const BareName *bare)
     const Oid caller = other_caller(s), role = s->view.role;
     CatObject schema = {0};
     if (LIKELY(!is_requested && (caller == 0 || bare->kind == BARE_NEW_OBJECT)) || v != &s->view ||
-        v->path != s->own->path.v || bare->schema == OID_PG_CATALOG || (bare->schema != 0 && bare->schema == v->temp)) {
+        v->path != s->own->names.path.v || bare->schema == OID_PG_CATALOG ||
+        (bare->schema != 0 && bare->schema == v->temp)) {
         return ST_OK;
     }
     s->view.role = caller != 0 ? caller : s->role;

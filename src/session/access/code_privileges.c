@@ -18,12 +18,12 @@ enum { WORD_AUTO, WORD_CALLER, WORD_AUTHOR };
 
 bool code_privileges_are_authors(const Session *s)
 {
-    return s->own->runs_as_authors || s->own->frame->author != 0;
+    return s->own->access.runs_as_authors || s->own->frame->author != 0;
 }
 
 bool code_privileges_bind_definitions(const Session *s)
 {
-    return s->own->runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES);
+    return s->own->access.runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES);
 }
 
 /*
@@ -34,7 +34,7 @@ Status code_privileges_keep_authors(Session *s, bool *out_keep)
 {
     Str stored = {0};
     bool had_administrators = false;
-    if (!s->own->runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ||
+    if (!s->own->access.runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ||
         setting_has_behavior(s->settings, BEHAVIOR_kept_authors)) {
         *out_keep = code_privileges_bind_definitions(s);
         return ST_OK;
@@ -54,13 +54,13 @@ Oid code_privileges_binding_author(const Session *s, Oid author, Oid owner)
 
 Status code_privileges_impose(Session *s, SettingHow how)
 {
-    if (how == SETTING_LOCAL && s->own->runs_as_authors) {
+    if (how == SETTING_LOCAL && s->own->access.runs_as_authors) {
         return ST_OK;
     }
     block_note_settings(s);
     TRY(setting_set(s->settings, STR_LIT("code_privileges"), STR_LIT("author"), how, true, &s->error));
     facts_from_settings(s);
-    ASSERT(s->own->runs_as_authors);
+    ASSERT(s->own->access.runs_as_authors);
     return ST_OK;
 }
 
@@ -99,6 +99,6 @@ void code_privileges_follow_settings(Session *s)
 {
     SessionPrivate *own = s->own;
     const bool is_on = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
-    own->path_serial += mix64(is_on) - mix64(own->runs_as_authors);
-    own->runs_as_authors = is_on;
+    own->names.path_serial += mix64(is_on) - mix64(own->access.runs_as_authors);
+    own->access.runs_as_authors = is_on;
 }

@@ -27,6 +27,16 @@ typedef struct Entry {
     bool is_allowed; /* and that has this digest */
 } Entry;
 
+void firewall_cache_init(Session *s)
+{
+    u64map_init(&s->own->access.firewall.allowed, &s->budget);
+}
+
+void firewall_cache_done(Session *s)
+{
+    u64map_done(&s->own->access.firewall.allowed);
+}
+
 void statement_firewall_init(StatementFirewall *f, Budget *budget)
 {
     mutex_init(&f->mutex, RANK_SERVER);
@@ -133,7 +143,7 @@ static Status learn(Session *s, Entry *e)
 static Status describe(Session *s, Str text, Entry *out)
 {
     StrBuf tokens;
-    *out = (Entry){.engine = s->engine, .role = s->own->login_role, .text = text};
+    *out = (Entry){.engine = s->engine, .role = s->own->login.role, .text = text};
     strbuf_init(&tokens, &s->budget);
     out->fingerprint = normalize_tokens(text, &tokens);
     const bool hashed = !tokens.failed && SHA256((const uint8_t *)tokens.p, tokens.len, out->digest) != NULL;
@@ -144,7 +154,7 @@ static Status describe(Session *s, Str text, Entry *out)
 
 static Status find_or_learn(Session *s, Entry *e, FirewallMode mode, uint64_t definitions)
 {
-    FirewallCache *cache = &s->own->firewall;
+    FirewallCache *cache = &s->own->access.firewall;
     const uint64_t head = load_u64(e->digest), tail = load_u64(e->digest + sizeof head);
     uint64_t cached;
     Lsn gate;
@@ -173,7 +183,7 @@ static bool is_always_allowed(const Session *s, const AstNode *tree)
     case AST_CLOSE_PORTAL_STMT:
     case AST_DEALLOCATE_STMT: return true;
     case AST_VARIABLE_SET_STMT: /* no setting must lock a superuser out */
-        return s->own->login_superuser &&
+        return s->own->login.is_superuser &&
                setting_find(((const AstVariableSetStmt *)tree)->name) == SETTING_statement_firewall;
     default: return false;
     }
@@ -193,7 +203,7 @@ Status statement_firewall_admit(Session *s, Statement *st)
         return ST_OK;
     }
     const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
-    if (mode == FIREWALL_OFF || st->tree == NULL || s->own->automatic || is_always_allowed(s, st->tree)) {
+    if (mode == FIREWALL_OFF || st->tree == NULL || s->own->entry.automatic || is_always_allowed(s, st->tree)) {
         return ST_OK;
     }
     const uint64_t definitions = engine_definitions(s->engine); /* before the table is read: F2 */

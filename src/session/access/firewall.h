@@ -39,6 +39,8 @@ typedef struct FirewallCache {
     U64Map allowed;       /* first 8 bytes of a digest -> the next 8 */
     uint64_t definitions; /* F2 */
 } FirewallCache;
+void firewall_cache_init(Session *s);
+void firewall_cache_done(Session *s);
 
 /* As statement_firewall says: does nothing, learns the statement, or fails with 42501 unless it was learnt. */
 STATUS statement_firewall_admit(Session *s, Statement *st);

@@ -19,10 +19,10 @@
 bool restoring_is_on(const Session *s)
 {
     bool waits = false;
-    if (s->own->participant != NULL) {
-        return s->own->loaded_table != 0;
+    if (s->own->cluster.participant != NULL) {
+        return s->own->access.loaded_table != 0;
     }
-    return s->own->user_superuser && !setting_on(s->settings, SETTING_check_function_bodies) &&
+    return s->own->names.user_superuser && !setting_on(s->settings, SETTING_check_function_bodies) &&
            strcmp(setting_source(s->settings, SETTING_check_function_bodies, &waits), "session") == 0;
 }
 
@@ -73,7 +73,7 @@ static bool is_within_call(const Frame *f)
 Status restoring_call(Session *s, Status (*work)(void *arg), void *arg)
 {
     Frame *frame = NULL;
-    if (s->own->participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
+    if (s->own->cluster.participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
         return work(arg);
     }
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .is_restoring_call = true},
@@ -97,7 +97,7 @@ Status restoring_admit_plan(Session *s, const LogicalStatement *l)
 {
     if (!s->sys.holds_loan && runs_code_of_table(s)) {
         CatRelation *rel = NULL;
-        TRY(catalog_relation(&s->cx, &s->view, s->own->loaded_table, &rel));
+        TRY(catalog_relation(&s->cx, &s->view, s->own->access.loaded_table, &rel));
         confine(s, rel->placement != NULL);
         catalog_release(rel);
     }
@@ -111,7 +111,7 @@ Status restoring_admit_table(Session *s, const CatRelation *table)
         generates |= table->columns[i].generated != '\0';
     }
     const Status st = generates ? catalog_check_loans(&s->cx, &s->view, table->oid, 0) : ST_OK;
-    if (st != ST_INSUFFICIENT_PRIVILEGE || s->own->loaded_table == 0) {
+    if (st != ST_INSUFFICIENT_PRIVILEGE || s->own->access.loaded_table == 0) {
         return st;
     }
     err_clear(&s->error);
@@ -197,7 +197,7 @@ static Status gather(Family *f, bool upwards)
 {
     Session *s = f->session;
     size_t next = f->tables.n;
-    bool is_noted = VEC_PUSH(&f->tables, s->own->loaded_table);
+    bool is_noted = VEC_PUSH(&f->tables, s->own->access.loaded_table);
     for (; is_noted && next < f->tables.n; next++) {
         CatRelation *rel = NULL;
         TRY(catalog_relation(&s->cx, &s->view, f->tables.v[next], &rel));
@@ -264,7 +264,7 @@ static Status awaits_grants(Session *s, const Loan *loan, bool *out_awaits)
 static Status lend(Ctx *cx, const Loan *loan, bool *out_is_lent)
 {
     Session *s = cx->session;
-    if (s == NULL || s->own->loaded_table == 0 || !runs_code(cx) || s->sys.trigger_depth > 0 ||
+    if (s == NULL || s->own->access.loaded_table == 0 || !runs_code(cx) || s->sys.trigger_depth > 0 ||
         s->sys.ddl_event != NULL || is_within_write(s)) {
         return ST_OK;
     }
@@ -286,7 +286,7 @@ static const Lender LENDER = {lend, runs_code};
 /* In a restore that is one transaction, the code of the next table could fetch what they hold. */
 static void close_cursors_of_code(Session *s)
 {
-    for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
+    for (Portal *p = s->own->portals.all, *next; p != NULL; p = next) {
         next = p->next;
         if (p->plan != NULL && p->plan->role != s->role && !portal_is_in_use(p)) {
             portal_close(s, p);
@@ -300,7 +300,7 @@ static void end_loans(Session *s)
         close_cursors_of_code(s);
         confine(s, false);
         s->own->routines.is_stale = true; /* L4 */
-        s->own->names_are_old = true;
+        s->own->names.are_old = true;
         source_cache_clear(s);
     }
 }
@@ -314,15 +314,15 @@ void restoring_follow_settings(Session *s)
     if (s->sys.holds_loan) { /* a change of as_of chooses SysSession.read_only anew */
         confine(s, true);
     }
-    if (s->own->participant == NULL || is_given) {
+    if (s->own->cluster.participant == NULL || is_given) {
         return;
     }
     for (size_t i = 0; i < digits.len; i++) {
         table = 10 * table + (Oid)(digits.p[i] - '0');
     }
-    if (table != s->own->loaded_table) {
+    if (table != s->own->access.loaded_table) {
         end_loans(s);
-        s->own->loaded_table = table;
+        s->own->access.loaded_table = table;
         s->view.lender = table != 0 ? &LENDER : NULL;
     }
 }
@@ -431,14 +431,14 @@ Status restoring_note_statement(Session *s, const AstNode *tree)
     SessionPrivate *own = s->own;
     const bool is_on = restoring_is_on(s);
     Oid table = 0;
-    if (LIKELY(!is_on && s->view.lender == NULL) || own->frame->parent != NULL || own->participant != NULL) {
+    if (LIKELY(!is_on && s->view.lender == NULL) || own->frame->parent != NULL || own->cluster.participant != NULL) {
         return ST_OK;
     }
     end_loans(s);
-    own->loaded_table = 0;
+    own->access.loaded_table = 0;
     TRY(is_on && tree != NULL ? find_load(s, tree, &table) : ST_OK);
     TRY(tell_groups(s, table));
-    own->loaded_table = table;
+    own->access.loaded_table = table;
     s->view.lender = table != 0 ? &LENDER : NULL;
     return ST_OK;
 }

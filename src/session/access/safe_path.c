@@ -24,8 +24,8 @@ static Status apply(Session *s, bool sets_path, bool imposes_rule)
 Status safe_path_begin(Session *s, bool sets_path, bool imposes_rule, SafePath *out)
 {
     const SafePath path = {sets_path, imposes_rule, settings_mark(s->settings), s->own->block.n_ended};
-    s->own->n_safe_paths += sets_path;
-    s->own->n_maintained += imposes_rule;
+    s->own->access.n_safe_paths += sets_path;
+    s->own->access.n_maintained += imposes_rule;
     const Status st = apply(s, sets_path, imposes_rule);
     if (st != ST_OK) {
         return safe_path_end(s, &path, st);
@@ -36,7 +36,7 @@ Status safe_path_begin(Session *s, bool sets_path, bool imposes_rule, SafePath *
 
 Status safe_path_renew(Session *s)
 {
-    return apply(s, s->own->n_safe_paths > 0, s->own->n_maintained > 0);
+    return apply(s, s->own->access.n_safe_paths > 0, s->own->access.n_maintained > 0);
 }
 
 Status safe_path_end(Session *s, const SafePath *path, Status st)
@@ -47,13 +47,13 @@ Status safe_path_end(Session *s, const SafePath *path, Status st)
         return st;
     }
     if (path->sets_path) {
-        ASSERT(own->n_safe_paths > 0);
-        own->n_safe_paths--;
+        ASSERT(own->access.n_safe_paths > 0);
+        own->access.n_safe_paths--;
         caller_end_local(s, STR_LIT("search_path"), mark);
     }
     if (path->imposes_rule) {
-        ASSERT(own->n_maintained > 0);
-        own->n_maintained--;
+        ASSERT(own->access.n_maintained > 0);
+        own->access.n_maintained--;
         setting_end_local(s->settings, STR_LIT("code_privileges"), mark);
     }
     facts_from_settings(s);

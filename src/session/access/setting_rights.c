@@ -93,7 +93,7 @@ int64_t session_role_limit(const Session *s, SettingId id)
     const int64_t limit = setting_i64(s->settings, id);
     bool waits = false;
     ASSERT(is_limit_of_role(id));
-    for (size_t i = 0; UNLIKELY(limit != 0) && s->own->login_superuser && i < ARRAY_LEN(for_many); i++) {
+    for (size_t i = 0; UNLIKELY(limit != 0) && s->own->login.is_superuser && i < ARRAY_LEN(for_many); i++) {
         if (strcmp(setting_source(s->settings, id, &waits), for_many[i]) == 0) {
             return 0;
         }

@@ -27,12 +27,12 @@ static bool is_on_unix_socket(const SessionOptions *o)
 /* Somebody must be able to make room, or to turn the audit off. */
 static bool may_go_unrecorded(const Session *s)
 {
-    return s->own->login_superuser && !s->own->options.internal && is_on_unix_socket(&s->own->options);
+    return s->own->login.is_superuser && !s->own->options.internal && is_on_unix_socket(&s->own->options);
 }
 
 static AuditShare share_of(const Session *s)
 {
-    return s->own->login_superuser && !s->own->options.internal ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF;
+    return s->own->login.is_superuser && !s->own->options.internal ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF;
 }
 
 static AuditRecord record_of(const SessionOptions *o, AuditClasses classes, const char *sqlstate)
@@ -51,7 +51,7 @@ static AuditRecord record_in_transaction(const Session *s, AuditClasses classes,
     AuditRecord record = record_of(&s->own->options, classes, sqlstate);
     record.xid = s->txn != NULL ? txn_id(s->txn).v : 0;
     if (s->own->options.internal) { /* it has no client, and its login says nothing about whose code runs */
-        record.role = str_from(s->own->role_name);
+        record.role = str_from(s->own->names.role_name);
         record.address = STR_LIT("");
         record.protocol = STR_LIT("worker");
     }
@@ -64,9 +64,9 @@ static uint64_t append_or_log(Session *s, const AuditRecord *record)
     uint64_t seq = 0;
     if (audit_append(s->engine->audit, record, share_of(s), NULL, &seq) != ST_OK) {
         const Str text = record->statement;
-        log_line(s->engine->log != NULL ? &s->own->log : NULL, LOG_WARNING, "not in the audit log: %s %.*s %.*s",
-                 audit_class_name(record->cls), (int)record->sqlstate.len, record->sqlstate.p,
-                 (int)utf8_clip(text.p, text.len, QUERY_TEXT_BYTES), text.len > 0 ? text.p : "");
+        log_line(session_log(s), LOG_WARNING, "not in the audit log: %s %.*s %.*s", audit_class_name(record->cls),
+                 (int)record->sqlstate.len, record->sqlstate.p, (int)utf8_clip(text.p, text.len, QUERY_TEXT_BYTES),
+                 text.len > 0 ? text.p : "");
     }
     return seq;
 }
@@ -293,7 +293,7 @@ Status audit_server_file(Session *s, Str path, Status st)
 
 static Status record_event(Session *s, AuditClass cls, Str object, bool is_change)
 {
-    Portal *p = s->own->running;
+    Portal *p = s->own->portals.running;
     StrBuf text;
     uint64_t seq = 0;
     ASSERT(cls == AUDIT_ROLE || cls == AUDIT_ADMIN);
@@ -344,7 +344,7 @@ Status audit_work(Session *s, const char *object, const char *statement)
 
 Status audit_before_commit(Session *s)
 {
-    Portal *p = s->own->running;
+    Portal *p = s->own->portals.running;
     if (p != NULL && p->audit.due != 0 && s->txn != NULL && txn_id(s->txn).v != 0) {
         TRY(audit_portal_record(s, p)); /* it commits before it is done, as CREATE INDEX CONCURRENTLY does */
     }

@@ -19,7 +19,6 @@
 #include "session/cluster/links.h"
 #include "session/core.h"
 #include "session/engine/part.h"
-#include "session/known_roles.h"
 #include "session/replica/offload_format.h"
 #include "settings/copies.h"
 #include "settings/value.h"
@@ -50,13 +49,13 @@ const char *session_why_pinned(const Session *s)
     if (!setting_on(s->settings, SETTING_cluster_move_sessions)) {
         return "The session has cluster_move_sessions = off.";
     }
-    if (own->temp.has_objects || own->all_portals != NULL) {
+    if (own->temp.has_objects || own->portals.all != NULL) {
         return own->temp.has_objects ? "The session has temporary objects." : "The session has a cursor WITH HOLD.";
     }
     if (notify_each_channel(own->root_frame.session, stop_at_channel, NULL) != ST_OK) {
         return "The session listens for notifications.";
     }
-    return txn_home_has_locks(own->last_txn) || own->origin.id != 0 || parts_hold_session(s)
+    return txn_home_has_locks(own->block.last_txn) || own->origin.id != 0 || parts_hold_session(s)
                ? "The session holds an advisory lock, a replication slot or a replication origin."
                : NULL;
 }
@@ -67,16 +66,16 @@ void session_set_mobile(Session *s, bool may_leave)
     SessionPrivate *own = s->own;
     const bool was_mobile = session_is_mobile(s);
     const bool is_mobile =
-        may_leave && ((was_mobile && own->mobile_at == own->block.n_ended) || session_why_pinned(s) == NULL);
-    own->mobile_at = own->block.n_ended;
+        may_leave && ((was_mobile && own->cluster.mobile_at == own->block.n_ended) || session_why_pinned(s) == NULL);
+    own->cluster.mobile_at = own->block.n_ended;
     if (is_mobile != was_mobile) {
-        atomic_store(&own->is_mobile, is_mobile);
+        atomic_store(&own->cluster.is_mobile, is_mobile);
     }
 }
 
 bool session_is_mobile(const Session *s)
 {
-    return atomic_load(&s->own->is_mobile);
+    return atomic_load(&s->own->cluster.is_mobile);
 }
 
 static void note_mobile(void *any, Session *s)
@@ -93,7 +92,7 @@ bool engine_has_mobile_sessions(Engine *e)
 
 bool session_needs_home(const Session *s)
 {
-    return s->own->options.origin.by_token || (s->own->has_defined && session_is_at_home(s));
+    return s->own->options.origin.by_token || (s->own->block.has_defined && session_is_at_home(s));
 }
 
 bool session_is_at_home(const Session *s)
@@ -169,10 +168,10 @@ void session_carry(const Session *s, StrBuf *out)
 {
     const SessionPrivate *own = s->own;
     StrBuf scratch;
-    ASSERT(s->txn == NULL && own->block.state == BLOCK_NONE && own->all_portals == NULL);
+    ASSERT(s->txn == NULL && own->block.state == BLOCK_NONE && own->portals.all == NULL);
     offload_put_field(out, str_from(own->options.user));
     offload_put_field(out, str_from(own->options.database));
-    offload_put_number(out, own->login_role);
+    offload_put_number(out, own->login.role);
     offload_put_number(out, s->view.database);
     offload_put_field(out, (Str){(const char *)&own->options.origin, sizeof(SessionOrigin)});
 
@@ -182,10 +181,10 @@ void session_carry(const Session *s, StrBuf *out)
     strbuf_done(&scratch);
     offload_put_field(out, STR_LIT(""));
 
-    if (own->unnamed != NULL) {
-        put_statement("", own->unnamed, out);
+    if (own->statements.unnamed != NULL) {
+        put_statement("", own->statements.unnamed, out);
     }
-    (void)!names_each(&own->statements, put_named_statement, out);
+    (void)!names_each(&own->statements.named, put_named_statement, out);
     offload_put_field(out, (Str){0});
     put_numbers(&s->sys, out);
 }
@@ -296,7 +295,7 @@ static Status take_statement(Session *s, OffloadReader *r, const char *name, Sou
         TRY(statement_add(s, name, st));
     } else {
         session_close_statement(s, "");
-        s->own->unnamed = source_hold(st->source)->statements;
+        s->own->statements.unnamed = source_hold(st->source)->statements;
     }
     st->prepared_us = prepared_us;
     return ST_OK;
@@ -334,7 +333,7 @@ Status carry_restore(Session *s, Str state)
     OffloadReader r = {.left = state};
     CarriedLogin login;
     TRY(take_login(&r, &s->error, &login));
-    if (login.role != s->own->login_role || login.database_oid != s->view.database) {
+    if (login.role != s->own->login.role || login.database_oid != s->view.database) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION,
                        "the role or the database of this session has been dropped or renamed");
     }
@@ -346,10 +345,11 @@ Status carry_restore(Session *s, Str state)
 Status carry_check_roles(Session *s)
 {
     const SessionPrivate *own = s->own;
-    bool may = own->login_superuser;
-    if (!may && s->session_role == own->login_role) {
-        TRY(catalog_is_member(&s->cx, &s->view, own->login_role, s->role, CAT_MEMBER, &may));
+    bool may = own->login.is_superuser;
+    if (!may && s->session_role == own->login.role) {
+        TRY(catalog_is_member(&s->cx, &s->view, own->login.role, s->role, CAT_MEMBER, &may));
     }
     return may ? ST_OK
-               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set role \"%s\"", own->role_name);
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set role \"%s\"",
+                         own->names.role_name);
 }

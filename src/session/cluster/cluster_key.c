@@ -188,23 +188,23 @@ bool cluster_map_has_changed(Session *s, StrBuf *out_version)
     }
     const uint32_t leaders = cluster->groups->leaders_hash(cluster->groups_arg);
     const uint64_t definitions = atomic_load(&s->engine->definitions) + 1;
-    if (leaders == 0 && own->map_version.told == 0) {
+    if (leaders == 0 && own->cluster.map_version.told == 0) {
         return false;
     }
-    if (own->map_version.definitions != definitions) {
+    if (own->cluster.map_version.definitions != definitions) {
         Search search = {0};
         Error ignored;
         if (search_catalog(s, search_shards, &search, &ignored) != ST_OK) {
             return false;
         }
-        own->map_version.definitions = definitions;
-        own->map_version.shards = search.hash;
+        own->cluster.map_version.definitions = definitions;
+        own->cluster.map_version.shards = search.hash;
     }
-    const uint64_t version = mix64(own->map_version.shards + leaders) | 1;
-    if (version == own->map_version.told) {
+    const uint64_t version = mix64(own->cluster.map_version.shards + leaders) | 1;
+    if (version == own->cluster.map_version.told) {
         return false;
     }
-    own->map_version.told = version;
+    own->cluster.map_version.told = version;
     strbuf_printf(out_version, "%016" PRIx64, version);
     return true;
 }

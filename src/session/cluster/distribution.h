@@ -15,7 +15,7 @@
 struct Invocation;
 
 typedef struct Distribution {
-    /* ---- transactions of sessions with own->coordinator ---- */
+    /* ---- transactions of sessions with own->cluster.coordinator ---- */
 
     void (*before_statement)(Session *s);  /* before it takes its command number */
     bool (*has_written)(const Session *s); /* has the transaction written in another group? */
@@ -36,7 +36,7 @@ typedef struct Distribution {
     void (*view_end)(Session *s, const void *owner);
     void (*rest)(Session *s); /* session_rest */
 
-    /* ---- sessions with own->participant ---- */
+    /* ---- sessions with own->cluster.participant ---- */
 
     void (*close_runs)(Session *s);                    /* before their transaction ends */
     void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
@@ -45,7 +45,7 @@ typedef struct Distribution {
     /* Whenever their search path is made: so many of its schemas come before the temporary one. */
     void (*place_temporaries)(Session *s, uint32_t place);
 
-    /* ---- sessions with own->shard_writes, which have changed a reference table or another group ---- */
+    /* ---- sessions with own->cluster.shard_writes, which have changed a reference table or another group ---- */
 
     /* Before a nested statement or a savepoint: sends the changed rows of reference tables that wait. */
     Status (*writes_send)(Session *s);
@@ -118,7 +118,7 @@ static inline const Distribution *distribution(const Session *s)
 /* Has the transaction written in another group? Any session may ask. */
 static inline bool session_wrote_remotely(const Session *s)
 {
-    return UNLIKELY(s->own->coordinator != NULL) && distribution(s)->has_written(s);
+    return UNLIKELY(s->own->cluster.coordinator != NULL) && distribution(s)->has_written(s);
 }
 
 /*
@@ -146,7 +146,7 @@ static inline Status plan_lock_shards(Session *s, const Plan *p, bool *out_is_cu
 
 static inline void remote_plan_ends(Session *s, const void *owner)
 {
-    if (UNLIKELY(s->own->coordinator != NULL)) {
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->view_end(s, owner);
     }
 }
@@ -163,7 +163,7 @@ STATUS plan_uncut(Session *s, Plan *p, bool *out_has);
 /* Before what only the client's own session can do. In a shipped call it fails, and the coordinator runs the call. */
 static inline Status session_need_client(Session *s)
 {
-    return UNLIKELY(s->own->participant != NULL) ? distribution(s)->need_client(s) : ST_OK;
+    return UNLIKELY(s->own->cluster.participant != NULL) ? distribution(s)->need_client(s) : ST_OK;
 }
 
 /* 0A000 in a participant: "cannot <action> ...". */

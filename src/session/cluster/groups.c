@@ -17,12 +17,12 @@ GroupId session_group(const Session *s)
 
 bool session_is_participant(const Session *s)
 {
-    return s->own->participant != NULL;
+    return s->own->cluster.participant != NULL;
 }
 
 Status participant_refuse(Session *s, const char *action)
 {
-    if (LIKELY(s->own->participant == NULL)) {
+    if (LIKELY(s->own->cluster.participant == NULL)) {
         return ST_OK;
     }
     const Status st =

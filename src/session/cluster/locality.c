@@ -9,7 +9,7 @@ enum { MINUTE_US = 60 * 1000 * 1000 };
 
 static Reach reach_of(const Session *s)
 {
-    const UsedGroups *used = &s->own->used_groups;
+    const UsedGroups *used = &s->own->cluster.used_groups;
     if (used->last == 0) {
         return REACH_LOCAL;
     }

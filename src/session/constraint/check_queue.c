@@ -73,8 +73,8 @@ static Status spill(Session *s, CheckQueue *q)
 
 static Status make_room(Session *s, CheckQueue *q, size_t bytes)
 {
-    DebugExecution debug = s->own->debug_execution;
-    size_t most = debug == DEBUG_FILES || debug == DEBUG_ALL ? HOSTILE_TAIL_BYTES : s->own->work_mem_bytes;
+    DebugExecution debug = s->own->config.debug_execution;
+    size_t most = debug == DEBUG_FILES || debug == DEBUG_ALL ? HOSTILE_TAIL_BYTES : s->own->config.work_mem_bytes;
     if (q->tail.n > 0 && q->tail.n + bytes > most) {
         TRY(spill(s, q));
     }

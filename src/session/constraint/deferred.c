@@ -26,7 +26,7 @@ struct DeferredState {
 
 void deferred_init(Session *s)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     check_queue_init(&d->events, &s->budget);
     d->states.budget = &s->budget;
     u64map_init(&d->current, &s->budget);
@@ -34,7 +34,7 @@ void deferred_init(Session *s)
 
 void deferred_done(Session *s)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     check_queue_done(&d->events);
     VEC_DONE(&d->states);
     u64map_done(&d->current);
@@ -63,7 +63,7 @@ static DeferredMark protected_part(const Session *s)
 /* `state` is a changed result of state_of. The map keeps its shape unless the constraint is new to it. */
 static Status state_put(Session *s, DeferredState state)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     uint64_t at = NO_STATE;
     if (u64map_get(&d->current, state.constraint, &at) && at >= protected_part(s).n_states) {
         d->states.v[at] = state;
@@ -92,13 +92,13 @@ static bool next_pending(const Deferred *d, size_t *io_cursor, DeferredState *ou
 
 DeferredMark deferred_mark(const Session *s)
 {
-    const Deferred *d = &s->own->deferred;
+    const Deferred *d = &s->own->references.deferred;
     return (DeferredMark){.events_end = check_queue_end(&d->events), .n_states = d->states.n, .queued = check_queue_end(&s->own->references.events)};
 }
 
 void deferred_back_to(Session *s, DeferredMark mark)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     check_queue_cut(&d->events, mark.events_end);
     while (d->states.n > mark.n_states) {
         const DeferredState *state = &d->states.v[--d->states.n];
@@ -122,14 +122,14 @@ static bool is_deferred(const Deferred *d, Oid constraint, bool initially)
 
 bool references_are_deferred(Session *s, const CatConstraint *c)
 {
-    return c->deferrable && is_deferred(&s->own->deferred, c->oid, c->deferred);
+    return c->deferrable && is_deferred(&s->own->references.deferred, c->oid, c->deferred);
 }
 
 /* ---- events ---- */
 
 Status deferred_add(Session *s, const RefEvent *e)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     DeferredState state = state_of(d, e->constraint);
     bool by_child = e->action == '\0' || e->action == 'u' || e->action == REF_TRIGGER;
     Oid *side = by_child ? &state.child : &state.parent;
@@ -145,7 +145,7 @@ Status deferred_add(Session *s, const RefEvent *e)
 bool references_wait(Session *s, Oid table)
 {
     DeferredState state;
-    for (size_t cursor = 0; next_pending(&s->own->deferred, &cursor, &state);) {
+    for (size_t cursor = 0; next_pending(&s->own->references.deferred, &cursor, &state);) {
         if (state.child == table || state.parent == table) {
             return true;
         }
@@ -161,7 +161,7 @@ static bool is_due(const Deferred *d, const DeferredState *state, bool at_commit
 /* A trigger's event stops being pending before it fires, so that a SET CONSTRAINTS in the trigger passes over it. */
 static Status check_next(Session *s, bool at_commit, uint64_t *io_at)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     const uint64_t position = *io_at;
     RefEvent e;
     TRY(check_queue_read(s, &d->events, io_at, &e));
@@ -179,7 +179,7 @@ static Status check_next(Session *s, bool at_commit, uint64_t *io_at)
 /* In the order in which they came, including those that triggers add meanwhile. */
 static Status check_due(Session *s, bool at_commit)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     DeferredState state;
     Status st = ST_OK;
     uint64_t at = check_queue_end(&d->events);
@@ -199,7 +199,7 @@ static Status check_due(Session *s, bool at_commit)
 Status references_settle_deferred(Session *s)
 {
     SessionPrivate *own = s->own;
-    if (LIKELY(check_queue_end(&own->deferred.events) == 0)) {
+    if (LIKELY(check_queue_end(&own->references.deferred.events) == 0)) {
         return ST_OK;
     }
     /* As in PostgreSQL, statement_timeout does not cover the checks of a client's COMMIT. It does cover waits for other groups. */
@@ -208,8 +208,8 @@ Status references_settle_deferred(Session *s)
         timer_disarm(&own->timers, TIMER_STATEMENT);
     }
     TRY(check_due(s, true));
-    if (is_timed && own->statement_timeout_us != 0) {
-        timer_arm(s->engine, &own->timers, TIMER_STATEMENT, own->statement_timeout_us);
+    if (is_timed && own->config.statement_timeout_us != 0) {
+        timer_arm(s->engine, &own->timers, TIMER_STATEMENT, own->config.statement_timeout_us);
     }
     return ST_OK;
 }
@@ -219,7 +219,7 @@ Status references_settle_deferred(Session *s)
 /* Restores D2. */
 static Status check_immediate(Session *s)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     DeferredState state;
     bool any_left = false;
     TRY(check_due(s, false));
@@ -239,7 +239,7 @@ static Status check_immediate(Session *s)
 
 static Status set_mode(Session *s, Oid constraint, bool deferred)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     DeferredState state = state_of(d, constraint);
     state.deferred = deferred;
     state.set_at = ++d->clock;
@@ -303,7 +303,7 @@ Status references_set_mode(Session *s, const AstConstraintsSetStmt *stmt)
     for (uint32_t i = 0; i < stmt->constraints.count; i++) {
         TRY(find_constraints(s, AST_CAST(stmt->constraints.items[i], RangeVar, RANGE_VAR), stmt->deferred));
     }
-    TRY(s->own->shard_writes != NULL ? distribution(s)->writes_modes_set(s, !stmt->deferred) : ST_OK);
+    TRY(s->own->cluster.shard_writes != NULL ? distribution(s)->writes_modes_set(s, !stmt->deferred) : ST_OK);
     return stmt->deferred ? ST_OK : check_immediate(s);
 }
 
@@ -313,7 +313,7 @@ enum { MODE_BYTES = 13 }; /* u32 constraint, u64 set_at, u8 deferred */
 
 void deferred_put_modes(const Session *s, StrBuf *out)
 {
-    const Deferred *d = &s->own->deferred;
+    const Deferred *d = &s->own->references.deferred;
     uint64_t constraint, at;
     for (size_t cursor = 0; u64map_next(&d->current, &cursor, &constraint, &at);) {
         const DeferredState *state = &d->states.v[at];
@@ -327,7 +327,7 @@ void deferred_put_modes(const Session *s, StrBuf *out)
 
 Status deferred_take_modes(Session *s, Str modes)
 {
-    Deferred *d = &s->own->deferred;
+    Deferred *d = &s->own->references.deferred;
     if (modes.len % MODE_BYTES != 0) {
         return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed modes of constraints");
     }

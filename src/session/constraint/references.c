@@ -52,7 +52,7 @@ void references_done(Session *s)
     check_queue_done(&r->events);
     deferred_done(s);
     triggers_done(s);
-    if (s->own->shard_writes != NULL) {
+    if (s->own->cluster.shard_writes != NULL) {
         distribution(s)->writes_done(s);
     }
 }
@@ -64,7 +64,7 @@ void references_done(Session *s)
 static uint64_t events_from(const Session *s)
 {
     const Block *b = &s->own->block;
-    const bool is_guarded = UNLIKELY(s->own->participant != NULL) && b->savepoints.n > 0;
+    const bool is_guarded = UNLIKELY(s->own->cluster.participant != NULL) && b->savepoints.n > 0;
     const uint64_t queued = is_guarded ? b->savepoints.v[b->savepoints.n - 1].deferred.queued : 0;
     return queued > s->own->frame->events_from ? queued : s->own->frame->events_from;
 }
@@ -82,7 +82,7 @@ void references_back_to(Session *s, DeferredMark mark)
 {
     forget_events(s, s->own->frame->events_from);
     deferred_back_to(s, mark);
-    if (s->own->shard_writes != NULL) {
+    if (s->own->cluster.shard_writes != NULL) {
         distribution(s)->writes_back(s, false);
     }
 }
@@ -92,7 +92,7 @@ void references_end(Session *s)
     check_queue_cut(&s->own->references.events, 0);
     triggers_forget(s, 0);
     deferred_back_to(s, (DeferredMark){0});
-    if (UNLIKELY(s->own->shard_writes != NULL)) {
+    if (UNLIKELY(s->own->cluster.shard_writes != NULL)) {
         distribution(s)->writes_back(s, true);
     }
 }
@@ -260,7 +260,7 @@ bool references_keep_order(const Session *s)
 {
     const Portal *running = frames_portal(s);
     return (running != NULL && running->plan != NULL && may_change_both_sides(running->plan)) ||
-           (UNLIKELY(s->own->participant != NULL) && distribution(s)->keeps_event_order(s));
+           (UNLIKELY(s->own->cluster.participant != NULL) && distribution(s)->keeps_event_order(s));
 }
 
 static bool changes_children(char action)
@@ -770,7 +770,7 @@ Status references_settle(Session *s)
     uint64_t next = 0;
     for (bool has_more = true; has_more;) {
         has_more = false;
-        TRY(UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s, &has_more) : ST_OK);
+        TRY(UNLIKELY(s->own->cluster.shard_writes != NULL) ? distribution(s)->writes_settle(s, &has_more) : ST_OK);
         if (check_queue_end(events) > s->own->frame->events_from || s->own->triggers.targets.n > 0) {
             has_more |= check_queue_end(events) > events_from(s);
             TRY(references_settle_generation(s, &next));

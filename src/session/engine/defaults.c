@@ -28,7 +28,7 @@ static Status put_defaults(Session *s)
 Status session_read_defaults(Session *s)
 {
     const uint64_t serial = settings_serial(s->settings);
-    if (s->own->participant != NULL) { /* it has its coordinator's values */
+    if (s->own->cluster.participant != NULL) { /* it has its coordinator's values */
         return ST_OK;
     }
     const ArenaMark mark = arena_mark(s->cx.arena);

@@ -208,6 +208,13 @@ STATUS directory_write(Vfs *vfs, const char *name, Str text, Error *err);
 
 /* ---- sessions by pid (sessions.c) ---- */
 
+/* A session's place in the table. */
+typedef struct SessionEntry {
+    bool listed;
+    bool automatic;        /* it analyses tables by itself, and is in nobody's way */
+    _Atomic uint32_t pins; /* E1 */
+} SessionEntry;
+
 void sessions_init(Engine *e);
 void sessions_done(Engine *e); /* all are closed */
 /* How many sessions there may be with this one; -1 = any number. */

@@ -45,7 +45,7 @@ static void log_statement(const Ctx *cx, int32_t pid)
     Session *s = session_of(cx);
     struct Activity a;
     if (s != NULL && s->engine->log != NULL && copy_activity(s->engine, pid, &a)) {
-        log_line(&s->own->log, LOG_ERROR, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
+        log_line(session_log(s), LOG_ERROR, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
     }
 }
 

@@ -143,7 +143,7 @@ static void count_one_less(U64Map *counts, Oid oid)
 static Status check_limits(const Engine *e, const Session *s, const SessionLimits *limits, Error *err)
 {
     const SessionOptions *o = &s->own->options;
-    if (limits->of_role >= 0 && count_of(&e->role_counts, s->own->login_role) >= (uint64_t)limits->of_role) {
+    if (limits->of_role >= 0 && count_of(&e->role_counts, s->own->login.role) >= (uint64_t)limits->of_role) {
         return err_set(err, ST_TOO_MANY_CONNECTIONS, "too many connections for role \"%s\"", o->user);
     }
     if (limits->of_database >= 0 && count_of(&e->database_counts, s->view.database) >= (uint64_t)limits->of_database) {
@@ -163,7 +163,7 @@ static bool is_counted(const Session *s)
 static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Error *err)
 {
     uint64_t taken;
-    s->own->automatic = s->pid == atomic_load_explicit(&e->analyze_pid, memory_order_seq_cst);
+    s->own->entry.automatic = s->pid == atomic_load_explicit(&e->analyze_pid, memory_order_seq_cst);
     TRY(is_counted(s) ? check_limits(e, s, limits, err) : ST_OK);
     if (u64map_get(&e->sessions, (uint64_t)s->pid, &taken)) {
         return err_set(err, ST_OBJECT_IN_USE, "there is a session with pid %d", s->pid);
@@ -174,7 +174,7 @@ static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Err
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     if (is_counted(s)) {
-        count_one_more(&e->role_counts, s->own->login_role);
+        count_one_more(&e->role_counts, s->own->login.role);
         count_one_more(&e->database_counts, s->view.database);
     }
     atomic_fetch_add_explicit(&e->session_count, 1, memory_order_relaxed); /* relaxed: a count */
@@ -184,7 +184,7 @@ static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Err
     if (is_further_group(e)) {
         mark_group_pid(s->pid, true);
     }
-    s->own->listed = true;
+    s->own->entry.listed = true;
     return ST_OK;
 }
 
@@ -200,7 +200,7 @@ Status sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *e
 
 void sessions_remove(Engine *e, Session *s)
 {
-    if (!s->own->listed) {
+    if (!s->own->entry.listed) {
         return;
     }
     mutex_lock(&e->sessions_mutex);
@@ -210,7 +210,7 @@ void sessions_remove(Engine *e, Session *s)
     }
     database_counts_keep_locked(s);
     if (is_counted(s)) {
-        count_one_less(&e->role_counts, s->own->login_role);
+        count_one_less(&e->role_counts, s->own->login.role);
         count_one_less(&e->database_counts, s->view.database);
     }
     mutex_unlock(&e->sessions_mutex);
@@ -219,7 +219,7 @@ void sessions_remove(Engine *e, Session *s)
     }
     atomic_fetch_sub_explicit(&e->session_count, 1, memory_order_relaxed); /* relaxed: a count */
     /* Acquire: what the last one who had it pinned did is over. A pin is held for a few instructions. */
-    while (atomic_load_explicit(&s->own->pins, memory_order_acquire) != 0) {
+    while (atomic_load_explicit(&s->own->entry.pins, memory_order_acquire) != 0) {
         os_yield();
     }
 }
@@ -241,7 +241,7 @@ bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role)
     mutex_lock(&e->sessions_mutex);
     bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
     if (exists) {
-        *out_role = ((const Session *)(uintptr_t)found)->own->login_role; /* set before it was listed */
+        *out_role = ((const Session *)(uintptr_t)found)->own->login.role; /* set before it was listed */
     }
     mutex_unlock(&e->sessions_mutex);
     return exists;
@@ -254,7 +254,7 @@ bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
     bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
     Session *s = exists ? (Session *)(uintptr_t)found : NULL;
     if (exists) {
-        atomic_fetch_add_explicit(&s->own->pins, 1,
+        atomic_fetch_add_explicit(&s->own->entry.pins, 1,
                                   memory_order_relaxed); /* relaxed: the mutex orders it before the removal */
     }
     mutex_unlock(&e->sessions_mutex);
@@ -266,7 +266,7 @@ bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
         }
         lock_wake_pid(txn_locks(e->txns), pid);
         role_turn_wake(&s->own->role_share);
-        atomic_fetch_sub_explicit(&s->own->pins, 1, memory_order_release);
+        atomic_fetch_sub_explicit(&s->own->entry.pins, 1, memory_order_release);
     }
     return exists;
 }

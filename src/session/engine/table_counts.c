@@ -135,7 +135,7 @@ void table_counts_forget_database(Engine *e, Oid database)
 static void collect_one_locked(Session *s, RelationCounts *from)
 {
     uint64_t added[RELATION_COUNTS];
-    const Oid database = s->own->login_database;
+    const Oid database = s->own->login.database;
     TableCounts *to = relation_collect(from, added) ? counts_locked(s->engine, database, from->relation) : NULL;
     for (RelationCount kind = 0; to != NULL && kind < RELATION_COUNTS; kind++) {
         to->n[kind] += added[kind];

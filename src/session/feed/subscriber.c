@@ -10,7 +10,7 @@
 
 void subscriber_await(Session *s)
 {
-    s->own->underway = true;
+    s->own->request.underway = true;
     ctx_note_wait(&s->cx, WAIT_CLIENT);
 }
 
@@ -34,7 +34,7 @@ static Status check_connect(const Session *s, Ctx *cx, CatView *v)
     if (row.values != NULL) {
         const CatSecured database = {'d', s->view.database, cat_get_oid(&row.values[pg_database_datdba]),
                                      &row.values[pg_database_datacl]};
-        TRY(catalog_rights(cx, v, &database, s->own->login_role, ACL_CONNECT, &allowed, NULL));
+        TRY(catalog_rights(cx, v, &database, s->own->login.role, ACL_CONNECT, &allowed, NULL));
     }
     return allowed != 0 ? ST_OK
                         : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for database \"%s\"",
@@ -45,7 +45,7 @@ static Status check_login(void *arg, Ctx *cx, CatView *v)
 {
     const Session *s = arg;
     CatObject role;
-    TRY(catalog_object(cx, v, CAT_ROLE, s->own->login_role, &role));
+    TRY(catalog_object(cx, v, CAT_ROLE, s->own->login.role, &role));
     if (role.oid == 0 || !role.login) {
         return err_set(cx->err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" %s", s->own->options.user,
                        role.oid == 0 ? "does not exist" : "is not permitted to log in");

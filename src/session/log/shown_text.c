@@ -40,10 +40,10 @@ static bool has_gaps(const Portal *p)
 
 void put_portal_text(const Session *s, const Portal *p, StrBuf *out)
 {
-    if (p->statement->source->n_gaps == 0 || p != s->own->simple) {
+    if (p->statement->source->n_gaps == 0 || p != s->own->simple.portal) {
         put_hidden(p->statement->text, out);
-    } else if (s->own->text == p->statement->source) {
-        put_hidden(s->own->submitted, out);
+    } else if (s->own->simple.text == p->statement->source) {
+        put_hidden(s->own->simple.submitted, out);
     } else {
         strbuf_append(out, s->own->activity.query, s->own->activity.query_len);
     }
@@ -52,7 +52,7 @@ void put_portal_text(const Session *s, const Portal *p, StrBuf *out)
 void put_running_text(const Session *s, const Portal *p, StrBuf *out)
 {
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
-    if (a->is_cut && p != NULL && p == s->own->running) {
+    if (a->is_cut && p != NULL && p == s->own->portals.running) {
         put_portal_text(s, p, out);
     } else {
         strbuf_append(out, a->query, a->query_len);

@@ -11,9 +11,24 @@
 
 enum { VERBOSITY_TERSE = 0 }; /* among the words of log_error_verbosity */
 
+void statement_log_init(Session *s)
+{
+    const Engine *e = s->engine;
+    SessionPrivate *own = s->own;
+    if (e->log != NULL) {
+        own->log.server = (Log){.format = e->log->format,
+                                .write_line = e->log->write_line,
+                                .sink = e->log->sink,
+                                .now_us = e->log->now_us,
+                                .clock = e->log->clock};
+    }
+    own->log.source = (LogSource){s->pid, own->options.user, own->options.database};
+    own->log.server.source = &own->log.source;
+}
+
 Log *session_log(Session *s)
 {
-    return s->engine->log != NULL ? &s->own->log : NULL;
+    return s->engine->log != NULL ? &s->own->log.server : NULL;
 }
 
 static bool is_terse(const Session *s)
@@ -35,7 +50,7 @@ static void log_temp_file(void *arg, const char *path, uint64_t size_bytes)
     SessionPrivate *own = s->own;
     char text[QUERY_TEXT_BYTES];
     spin_lock(&own->activity_lock);
-    const uint32_t len = own->statement_log.names_statement ? own->activity.query_len : 0;
+    const uint32_t len = own->log.names_statement ? own->activity.query_len : 0;
     memcpy(text, own->activity.query, len);
     spin_unlock(&own->activity_lock);
     log_line(session_log(s), LOG_ASKED, "temporary file: path \"%s\", size %llu%s%.*s", path,
@@ -47,7 +62,7 @@ static void log_temp_file(void *arg, const char *path, uint64_t size_bytes)
 void statement_log_read_settings(Session *s)
 {
     SessionPrivate *own = s->own;
-    StatementLog *l = &own->statement_log;
+    StatementLog *l = &own->log;
     const SessionSettings *v = s->settings;
     const int64_t temp_kb = setting_i64(v, SETTING_log_temp_files);
     l->statements = (LogStatement)setting_i64(v, SETTING_log_statement);
@@ -55,7 +70,7 @@ void statement_log_read_settings(Session *s)
                         setting_i64(v, SETTING_log_min_duration_statement) >= 0 ||
                         setting_i64(v, SETTING_log_min_duration_sample) >= 0 ||
                         setting_real(v, SETTING_log_transaction_sample_rate) > 0;
-    l->explains = setting_i64(v, SETTING_auto_explain_log_min_duration) >= 0 && !own->automatic;
+    l->explains = setting_i64(v, SETTING_auto_explain_log_min_duration) >= 0 && !session_is_automatic(s);
     own->temp_quota.report = temp_kb < 0 ? (TempReport){0} : (TempReport){log_temp_file, s, (uint64_t)temp_kb * 1024};
     const bool names_statement = setting_log_level(setting_i64(v, SETTING_log_min_error_statement)) <= LOG_ASKED;
     if (names_statement != l->names_statement) {
@@ -64,7 +79,7 @@ void statement_log_read_settings(Session *s)
         spin_unlock(&own->activity_lock);
     }
     /* Relaxed: a new level may take effect a line late. */
-    atomic_store_explicit(&own->log.min_level, setting_log_level(setting_i64(v, SETTING_log_min_messages)),
+    atomic_store_explicit(&own->log.server.min_level, setting_log_level(setting_i64(v, SETTING_log_min_messages)),
                           memory_order_relaxed);
 }
 
@@ -114,7 +129,7 @@ static LogStatement class_of(const Session *s, const AstNode *tree)
 
 void session_log_statement(Session *s, const AstNode *tree, const Portal *p)
 {
-    if (tree != NULL && class_of(s, tree) <= s->own->statement_log.statements) {
+    if (tree != NULL && class_of(s, tree) <= s->own->log.statements) {
         log_with_statement(s, p, "");
     }
 }

@@ -15,6 +15,8 @@
 typedef enum LogStatement { LOG_STATEMENT_NONE, LOG_STATEMENT_DDL, LOG_STATEMENT_MOD, LOG_STATEMENT_ALL } LogStatement;
 
 typedef struct StatementLog {
+    Log server; /* the engine's, with the session's own log_min_messages */
+    LogSource source;
     LogStatement statements;
     bool logs_durations; /* any of the settings that log a statement at its end is on */
     bool explains;       /* auto_explain is on */
@@ -22,6 +24,7 @@ typedef struct StatementLog {
     bool names_statement;
 } StatementLog;
 
+void statement_log_init(Session *s); /* when the session has its pid and options */
 void statement_log_read_settings(Session *s);
 Log *session_log(Session *s); /* NULL if the engine has none */
 

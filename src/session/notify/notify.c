@@ -380,6 +380,6 @@ bool session_next_notification(Session *s, SessionNotification *out)
     if (!notify_take(&own->notify->listener, out, &gate)) {
         return false;
     }
-    own->gate = lsn_max(own->gate, gate); /* A2 */
+    block_raise_gate(&own->block, gate); /* A2 */
     return true;
 }

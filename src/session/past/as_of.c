@@ -116,7 +116,7 @@ void as_of_from_settings(Session *s)
     if (LIKELY(text.len == 0 && !before.is_set)) {
         return;
     }
-    own->as_of = own->automatic ? (AsOf){0} : read_setting(s, text);
+    own->as_of = session_is_automatic(s) ? (AsOf){0} : read_setting(s, text);
     own->as_of.ignored = before.ignored;
     s->sys.read_only = own->as_of.is_set ? &own->as_of.is_set : &own->block.read_only;
     if (own->as_of.is_set != before.is_set) {

@@ -54,7 +54,8 @@ static bool passes_hold(const Session *s)
     const SessionPrivate *own = s->own;
     return is_in_series || session_is_participant(s) ||
            (!own->stats.is_logged_in && (own->options.internal || !engine_follows(s->engine))) ||
-           own->options.carried.len > 0 || (atomic_load(&own->is_mobile) && own->mobile_at == own->block.n_ended);
+           own->options.carried.len > 0 ||
+           (atomic_load(&own->cluster.is_mobile) && own->cluster.mobile_at == own->block.n_ended);
 }
 
 /* A session that is ending drops its temporary tables whatever is held, since nothing can interrupt it. */
@@ -63,15 +64,15 @@ Status replica_admit(Session *s)
     Replica *r = s->engine->replica;
     for (;;) {
         const ReplicaUse use = use_of(s);
-        atomic_store(&s->own->replica_use, use);
+        atomic_store(&s->own->cluster.replica_use, use);
         const uint32_t admission = s->own->temp.ending ? ADMISSION_OPEN : atomic_load(&r->admission);
         if (LIKELY((admission == ADMISSION_OPEN || (admission == ADMISSION_HELD && passes_hold(s))) &&
                    use == use_of(s))) {
             s->own->block.read_only |= use == USE_AS_FOLLOWER;
             return ST_OK;
         }
-        atomic_store(&s->own->replica_use, USE_NONE);
-        atomic_store(&s->own->is_mobile, false);
+        atomic_store(&s->own->cluster.replica_use, USE_NONE);
+        atomic_store(&s->own->cluster.is_mobile, false);
         if (admission == ADMISSION_ENDED) {
             TRY(engine_state(s->engine, &s->error));
             return err_set(&s->error, ST_ADMIN_SHUTDOWN, NULL);
@@ -157,13 +158,13 @@ Status session_await_admission(Session *s)
 static void change_use(Session *s, ReplicaUse from, ReplicaUse to)
 {
     uint32_t expected = from;
-    (void)atomic_compare_exchange_strong(&s->own->replica_use, &expected, to);
+    (void)atomic_compare_exchange_strong(&s->own->cluster.replica_use, &expected, to);
 }
 
 void session_forgo_drain(Session *s)
 {
     engine_end_series(s->engine);
-    atomic_store(&s->own->is_mobile, false);
+    atomic_store(&s->own->cluster.is_mobile, false);
     change_use(s, USE_AS_LEADER, USE_NONE);
     change_use(s, USE_WATCHED, USE_NONE);
 }
@@ -174,7 +175,7 @@ static void watch(void *arg, Session *s)
     (void)arg;
     change_use(s, USE_AS_LEADER, USE_WATCHED);
     spin_lock(&s->own->activity_lock);
-    if (atomic_load(&s->own->is_mobile) && !s->own->activity.active &&
+    if (atomic_load(&s->own->cluster.is_mobile) && !s->own->activity.active &&
         (s->own->activity.block == 'T' || s->own->activity.block == 'E')) {
         change_use(s, USE_NONE, USE_WATCHED);
     }
@@ -188,7 +189,7 @@ void engine_watch_transactions(Engine *e)
 
 static void note_watched(void *arg, Session *s)
 {
-    *(bool *)arg |= atomic_load(&s->own->replica_use) == USE_WATCHED;
+    *(bool *)arg |= atomic_load(&s->own->cluster.replica_use) == USE_WATCHED;
 }
 
 bool engine_has_watched_transactions(Engine *e)
@@ -204,7 +205,7 @@ typedef VEC(int32_t) Pids;
 static void list_watched(void *arg, Session *s)
 {
     Pids *pids = arg;
-    if (atomic_load(&s->own->replica_use) == USE_WATCHED) {
+    if (atomic_load(&s->own->cluster.replica_use) == USE_WATCHED) {
         (void)!VEC_PUSH(pids, s->pid);
     }
 }
@@ -223,7 +224,7 @@ uint32_t engine_end_watched_transactions(Engine *e)
 
 static void note_block(void *arg, Session *s)
 {
-    const uint32_t use = atomic_load(&s->own->replica_use);
+    const uint32_t use = atomic_load(&s->own->cluster.replica_use);
     *(bool *)arg |= use == USE_AS_LEADER || use == USE_WATCHED;
 }
 

@@ -37,7 +37,7 @@ static uint32_t interrupt_for(Engine *e, int32_t pid, bool insists)
               : s->own->activity.block != 'I' ? INTR_ENDS
                                               : 0;
         spin_unlock(&s->own->activity_lock);
-        bit = atomic_load(&s->own->replica_use) == USE_AS_FOLLOWER ? bit & ~atomic_load(&s->intr) : 0;
+        bit = atomic_load(&s->own->cluster.replica_use) == USE_AS_FOLLOWER ? bit & ~atomic_load(&s->intr) : 0;
     }
     mutex_unlock(&e->sessions_mutex);
     return bit;
@@ -98,7 +98,7 @@ static bool blocks_replay(Session *s)
 
 static bool is_between_statements(const Session *s)
 {
-    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (const Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         if (!p->done && !p->held) {
             return false;
         }
@@ -108,9 +108,9 @@ static bool is_between_statements(const Session *s)
 
 void session_yield_to_replay(Session *s)
 {
-    if (atomic_load(&s->own->replica_use) == USE_AS_FOLLOWER && is_between_statements(s) && blocks_replay(s)) {
+    if (atomic_load(&s->own->cluster.replica_use) == USE_AS_FOLLOWER && is_between_statements(s) && blocks_replay(s)) {
         block_failed_whole(s);
-        atomic_store(&s->own->replica_use, USE_YIELDED);
+        atomic_store(&s->own->cluster.replica_use, USE_YIELDED);
         session_idle(s);
     }
 }
@@ -118,8 +118,9 @@ void session_yield_to_replay(Session *s)
 Status replica_report_yield(Session *s)
 {
     uint32_t use = USE_YIELDED;
-    return atomic_compare_exchange_strong(&s->own->replica_use, &use, USE_NONE) ? conflict_error(s, false, false)
-                                                                                : ST_OK;
+    return atomic_compare_exchange_strong(&s->own->cluster.replica_use, &use, USE_NONE)
+               ? conflict_error(s, false, false)
+               : ST_OK;
 }
 
 /* ---- locks ---- */
@@ -187,8 +188,8 @@ typedef struct Found {
 static void note_session(void *arg, Session *s)
 {
     Found *f = arg;
-    if (f->database != 0 ? s->own->login_database != f->database
-                         : atomic_load(&s->own->replica_use) != USE_AS_FOLLOWER) {
+    if (f->database != 0 ? s->own->login.database != f->database
+                         : atomic_load(&s->own->cluster.replica_use) != USE_AS_FOLLOWER) {
         return;
     }
     f->any = true;

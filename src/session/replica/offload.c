@@ -39,10 +39,10 @@ static bool travels(const ValueType *type)
 static bool stands_alone(const Session *s, const Portal *p)
 {
     const SessionPrivate *own = s->own;
-    return (p->ends_text || txn_isolation(s->txn) == TXN_READ_COMMITTED) && p == own->running &&
+    return (p->ends_text || txn_isolation(s->txn) == TXN_READ_COMMITTED) && p == own->portals.running &&
            own->frame->parent == NULL && own->block.state == BLOCK_NONE && own->block.statements == 1 &&
            txn_id(s->txn).v == 0 && !own->options.internal && !own->temp.used && !own->as_of.is_set &&
-           s->role == own->login_role && s->session_role == own->login_role && !p->statement->from_sql;
+           s->role == own->login.role && s->session_role == own->login.role && !p->statement->from_sql;
 }
 
 static bool may_go(const Session *s, const Portal *p)
@@ -126,9 +126,9 @@ static Status make_request(Session *s, Asking *a)
     offload_put_number(&a->request, (uint64_t)s->facts.transaction_us);
     offload_put_number(&a->request, (uint64_t)s->facts.statement_us);
     offload_put_number(&a->request, s->role);
-    offload_put_field(&a->request, str_from(s->own->role_name));
+    offload_put_field(&a->request, str_from(s->own->names.role_name));
     offload_put_field(&a->request, str_from(s->own->options.database));
-    offload_put_field(&a->request, has_gaps ? s->own->submitted : p->statement->text);
+    offload_put_field(&a->request, has_gaps ? s->own->simple.submitted : p->statement->text);
     put_settings(s, a);
     offload_put_number(&a->request, n_params);
     for (uint32_t i = 0; i < n_params; i++) {

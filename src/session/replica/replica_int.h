@@ -22,7 +22,7 @@ enum { REPLAY_PID = -1 }; /* what pg_locks calls the holder of the replayed lock
 /* Whether sessions may begin transactions. */
 typedef enum Admission { ADMISSION_OPEN, ADMISSION_HELD, ADMISSION_ENDED } Admission;
 
-/* What the transaction of a replica's session is to a change of role; SessionPrivate.replica_use. */
+/* What the transaction of a replica's session is to a change of role; SessionPrivate.cluster.replica_use. */
 typedef enum ReplicaUse {
     USE_NONE,
     USE_AS_FOLLOWER,

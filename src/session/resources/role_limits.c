@@ -40,7 +40,7 @@ Status role_limits_join(Session *s)
 {
     Engine *e = s->engine;
     mutex_lock(&e->sessions_mutex);
-    RoleUse *use = find_or_make_locked(e, s->own->login_role);
+    RoleUse *use = find_or_make_locked(e, s->own->login.role);
     if (use != NULL) {
         use->sessions++;
     }
@@ -68,7 +68,7 @@ void role_limits_leave(Session *s)
     mutex_lock(&e->sessions_mutex);
     const bool last = --use->sessions == 0;
     if (last) {
-        (void)u64map_remove(&e->role_uses, s->own->login_role, NULL);
+        (void)u64map_remove(&e->role_uses, s->own->login.role, NULL);
     }
     mutex_unlock(&e->sessions_mutex);
     if (last) {
@@ -81,7 +81,7 @@ void role_limits_leave(Session *s)
 /* A participant's coordinator has worked out the limit. An earlier release also sends one for an exempt superuser. */
 static int64_t memory_limit_kb(const Session *s)
 {
-    if (s->own->participant == NULL) {
+    if (s->own->cluster.participant == NULL) {
         return session_role_limit(s, SETTING_role_memory_limit);
     }
     const bool applies = feature_is_active(s->engine->catalog, FEATURE_GROUP_MEMORY_LIMITS);
@@ -92,7 +92,7 @@ void role_limits_from_settings(Session *s)
 {
     RoleShare *share = &s->own->role_share;
     if (share->use != NULL) {
-        const bool is_participant = s->own->participant != NULL; /* its coordinator has queued the statement */
+        const bool is_participant = s->own->cluster.participant != NULL; /* its coordinator has queued the statement */
         const size_t limit = 1024 * (size_t)memory_limit_kb(s);
         budget_set_group(&s->budget, limit != 0 ? &share->use->memory : NULL, limit);
         share->statements_max = is_participant ? 0 : (uint32_t)session_role_limit(s, SETTING_role_max_statements);

@@ -26,6 +26,13 @@ void routine_release(Session *s, CachedRoutine *r)
     mem_free(&s->budget, r, sizeof *r);
 }
 
+void routines_init(Session *s)
+{
+    u64map_init(&s->own->routines.cached, &s->budget);
+    u64map_init(&s->own->routines.is_protected, &s->budget);
+    u64map_init(&s->own->routines.authors, &s->budget);
+}
+
 void routines_forget(Session *s)
 {
     U64Map *cached = &s->own->routines.cached;

@@ -61,9 +61,9 @@ static Status as_declared(void *arg)
     if (LIKELY(!r->is_definer && r->n_settings == 0)) {
         return c->work(s, r, c->arg);
     }
-    TRY(r->is_definer && s->own->loaded_table != 0 ? restoring_enter_definer(s, routine->owner) : ST_OK);
+    TRY(r->is_definer && s->own->access.loaded_table != 0 ? restoring_enter_definer(s, routine->owner) : ST_OK);
     const CatView before = s->view;
-    const bool had_own_path = before.path == s->own->path.v;
+    const bool had_own_path = before.path == s->own->names.path.v;
     const FrameOptions options = {.snapshot = routine->volatility == 'v' ? FRAME_VOLATILE : FRAME_READ_ONLY,
                                   .role = r->is_definer ? routine->owner : 0,
                                   .becomes_user = r->is_definer};
@@ -82,8 +82,8 @@ static void set_former_owner(Session *s, Oid role)
 {
     if (UNLIKELY(s->view.former_owner != role)) {
         s->view.former_owner = role;
-        s->own->names_are_old = true;
-        s->own->rights_serial++;
+        s->own->names.are_old = true;
+        s->own->names.rights_serial++;
     }
 }
 
@@ -95,7 +95,7 @@ static Status with_former_rights(void *arg)
     const CachedRoutine *r = c->cached;
     const Oid outer = s->view.former_owner, author = r->routine.owner;
     set_former_owner(s, r->is_kept && (r->is_definer || s->own->frame->is_lowered || outer == author) ? author : 0);
-    const bool may_write_in_load = s->own->loaded_table != 0 && r->routine.volatility == 'v';
+    const bool may_write_in_load = s->own->access.loaded_table != 0 && r->routine.volatility == 'v';
     const Status st = UNLIKELY(may_write_in_load) ? restoring_call(s, as_declared, arg) : as_declared(arg);
     set_former_owner(s, outer);
     return st;
@@ -105,7 +105,7 @@ Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work,
 {
     const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner, .is_binding = r->is_kept};
     CatReadSet *outer = session_record_routine_reads(s);
-    s->own->immutable_calls += r->routine.volatility == 'i';
+    s->own->routines.immutable_calls += r->routine.volatility == 'i';
     const Status st = authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
     catalog_record_reads(&s->view, outer);
     return st;

@@ -105,9 +105,9 @@ Status routine_used_columns(Session *s, const RoutineCall *call, const LogicalCo
 
 static Status run_body(Session *s, const CachedRoutine *r, void *call)
 {
-    const Portal *newest = s->own->all_portals;
+    const Portal *newest = s->own->portals.all;
     const Status st = GUARDED(&s->cx, r->language->call(s, call));
-    if (st != ST_OK && s->own->all_portals != newest) { /* Only a rollback closes the cursors that it has opened. */
+    if (st != ST_OK && s->own->portals.all != newest) { /* Only a rollback closes the cursors that it has opened. */
         expr_note_effect();
     }
     return st;
@@ -288,7 +288,7 @@ static bool computes_keys_as_caller(const Session *s, const UserFn *u)
         return false;
     }
     const Plan *plan = frames_plan(s->own->frame);
-    return plan != NULL ? plan->logical->changes : s->own->participant != NULL;
+    return plan != NULL ? plan->logical->changes : s->own->cluster.participant != NULL;
 }
 
 /* Otherwise any member of a table's owner runs the functions of its indexes as the owner, and confined. */
@@ -311,7 +311,7 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
         return run_as_chosen(fx, call_for_rows, &call);
     }
     const CatView before = s->view;
-    const bool had_own_path = before.path == s->own->path.v;
+    const bool had_own_path = before.path == s->own->names.path.v;
     Frame *frame = NULL;
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY, .role = owner, .becomes_user = true}, &frame));
     frame_confine(frame);

@@ -14,9 +14,7 @@
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/engine/defaults.h"
-#include "session/known_roles.h"
 #include "session/resources/sizing.h"
-#include "session/search_path.h"
 #include "settings/compatibility.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
@@ -28,13 +26,22 @@ static bool has_older_nodes(const Session *s)
 
 void facts_init(Session *s)
 {
+    s->own->names.path.budget = &s->budget;
+    u64map_init(&s->own->names.known_roles.map, &s->budget);
     s->facts = session_facts_default;
     s->facts.tz_cache = s->engine->zones;
-    s->own->names = catalog_name_hooks(&s->view);
-    s->facts.names = &s->own->names;
+    s->own->names.hooks = catalog_name_hooks(&s->view);
+    s->facts.names = &s->own->names.hooks;
     s->facts.session = &s->sys;
     s->facts.has_older_nodes = has_older_nodes(s);
     s->facts.statement_us = s->facts.transaction_us = os_wall_us() - EPOCH_2000_US;
+}
+
+void facts_done(Session *s)
+{
+    u64map_done(&s->own->names.known_roles.map);
+    VEC_DONE(&s->own->names.path);
+    converter_done(&s->own->config.client.converter);
 }
 
 static void date_style(Str text, SessionFacts *f)
@@ -72,9 +79,9 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->cursor_tuple_fraction = (float)setting_real(v, SETTING_cursor_tuple_fraction);
     out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
     out->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
-    out->work_mem_bytes = s->own->work_mem_is_auto
+    out->work_mem_bytes = s->own->config.work_mem_is_auto
                               ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
-                              : s->own->work_mem_bytes;
+                              : s->own->config.work_mem_bytes;
     out->enable_seqscan = setting_on(v, SETTING_enable_seqscan);
     out->enable_indexscan = setting_on(v, SETTING_enable_indexscan);
     out->enable_hashjoin = setting_on(v, SETTING_enable_hashjoin);
@@ -114,8 +121,8 @@ void facts_from_settings(Session *s)
     const bool found = tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &room, &zone) == ST_OK &&
                        zone != NULL; /* SET has checked it */
     if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
-        own->timezone = *zone;
-        f->timezone = &own->timezone;
+        own->config.timezone = *zone;
+        f->timezone = &own->config.timezone;
         source_cache_clear(s);
     }
     client_encoding_from_settings(s);
@@ -137,26 +144,26 @@ void facts_from_settings(Session *s)
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
     f->postgres_version = (uint8_t)setting_postgres_version(v);
     /* The version decides what the names of catalogs mean, so plans depend on it as they do on the search path. */
-    own->path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
-    own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
-    own->lock_timeout_us = ms(s, SETTING_lock_timeout);
-    own->transaction_timeout_us = own->automatic ? 0 : ms(s, SETTING_transaction_timeout);
+    own->names.path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
+    own->config.statement_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
+    own->config.lock_timeout_us = ms(s, SETTING_lock_timeout);
+    own->config.transaction_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_transaction_timeout);
     interrupts_settings_changed(s);
     statement_log_read_settings(s);
-    own->default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
-    own->default_read_only = setting_on(v, SETTING_default_transaction_read_only);
-    own->default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
-    own->work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
-    own->work_mem_bytes = own->work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
+    own->config.default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
+    own->config.default_read_only = setting_on(v, SETTING_default_transaction_read_only);
+    own->config.default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
+    own->config.work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
+    own->config.work_mem_bytes = own->config.work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
     role_limits_from_settings(s);
     as_of_from_settings(s);
     own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
-    own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
-    own->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
+    own->config.debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
+    own->config.threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
     const double worker_cost = setting_real(v, SETTING_parallel_setup_cost);
-    own->parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
+    own->config.parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
                                    .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
-                                   .worker_cost = threshold_scaled_cost(own->threshold_divisor, worker_cost),
+                                   .worker_cost = threshold_scaled_cost(own->config.threshold_divisor, worker_cost),
                                    .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
     restoring_follow_settings(s);
@@ -166,13 +173,13 @@ void facts_from_settings(Session *s)
     (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,
                    application.p);
     spin_unlock(&own->activity_lock);
-    own->settings_serial = settings_serial(v);
-    own->names_are_old = true;
+    own->config.serial = settings_serial(v);
+    own->names.are_old = true;
     read_planning(s, &planning);
-    if (memcmp(&planning, &own->planning, sizeof planning) != 0 || !read_alike(f, &before)) {
+    if (memcmp(&planning, &own->config.planning, sizeof planning) != 0 || !read_alike(f, &before)) {
         source_cache_clear(s);
     }
-    memcpy(&own->planning, &planning, sizeof planning);
+    memcpy(&own->config.planning, &planning, sizeof planning);
 }
 
 /* ---- the role ---- */
@@ -186,7 +193,7 @@ typedef struct KnownRole {
 Status facts_know_role(Session *s, const CatObject *role)
 {
     SessionPrivate *own = s->own;
-    KnownRole *known = (KnownRole *)(void *)names_find(&own->known_roles, role->name);
+    KnownRole *known = (KnownRole *)(void *)names_find(&own->names.known_roles, role->name);
     if (known == NULL) {
         known = ARENA_NEW(&own->arena, KnownRole);
         if (known == NULL) {
@@ -194,7 +201,7 @@ Status facts_know_role(Session *s, const CatObject *role)
         }
         memcpy(known->name, role->name, sizeof known->name);
         known->named.name = known->name;
-        if (!names_add(&own->known_roles, &known->named)) {
+        if (!names_add(&own->names.known_roles, &known->named)) {
             return ctx_nomem(&s->cx, sizeof *known);
         }
     }
@@ -206,7 +213,7 @@ Oid facts_known_role(const Session *s, Str name)
 {
     char cut[CAT_NAME_MAX + 1];
     (void)snprintf(cut, sizeof cut, "%.*s", (int)name.len, name.p);
-    const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->known_roles, cut);
+    const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->names.known_roles, cut);
     return known != NULL && !str_eq(name, STR_LIT("none")) ? known->oid : 0;
 }
 
@@ -214,7 +221,7 @@ Oid facts_known_role(const Session *s, Str name)
 static Status read_role(Session *s, Oid oid, CatObject *out)
 {
     TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, oid, out));
-    if (out->oid == 0 && oid != s->own->login_role) {
+    if (out->oid == 0 && oid != s->own->login.role) {
         *out = (CatObject){.oid = oid};
         (void)snprintf(out->name, sizeof out->name, "unknown (OID=%u)", oid);
     }
@@ -232,18 +239,18 @@ static Status find_role(Session *s)
 {
     SessionPrivate *own = s->own;
     CatObject user, role;
-    TRY(role_or(s, setting_str(s->settings, SETTING_session_authorization), own->login_role, &user));
+    TRY(role_or(s, setting_str(s->settings, SETTING_session_authorization), own->login.role, &user));
     TRY(role_or(s, setting_str(s->settings, SETTING_role), user.oid, &role));
     TRY(own->frame->user != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, own->frame->user, &role) : ST_OK);
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role with OID %u does not exist",
-                       own->frame->user != 0 ? own->frame->user : own->login_role);
+                       own->frame->user != 0 ? own->frame->user : own->login.role);
     }
     s->session_role = s->sys.session_role = user.oid;
     s->role = s->view.role = s->sys.role = role.oid;
     s->superuser = role.superuser;
-    own->user_superuser = user.superuser;
-    (void)snprintf(own->role_name, sizeof own->role_name, "%s", role.name);
+    own->names.user_superuser = user.superuser;
+    (void)snprintf(own->names.role_name, sizeof own->names.role_name, "%s", role.name);
     return own->frame->user != 0 || setting_on(s->settings, SETTING_is_superuser) == s->superuser
                ? ST_OK
                : setting_put(s->settings, SETTING_is_superuser, s->superuser ? STR_LIT("on") : STR_LIT("off"),
@@ -299,13 +306,13 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     char name[PATH_NAME_BYTES];
     uint32_t n = IMPLIED, first = IMPLIED, temp_at = 0;
     bool has_catalog = false;
-    const bool hides_temp = s->own->n_safe_paths > 0;
+    const bool hides_temp = s->own->access.n_safe_paths > 0;
     CatView *v = &s->view;
     TRY(temp_find(s));
     v->temp_named = v->temp_default = false;
     for (Str rest = setting_str(s->settings, SETTING_search_path); facts_next_name(&rest, name) && n < max;) {
         CatObject schema;
-        const char *wanted = strcmp(name, "$user") == 0 ? s->own->role_name : name;
+        const char *wanted = strcmp(name, "$user") == 0 ? s->own->names.role_name : name;
         if (strcmp(name, "pg_temp") == 0) {
             v->temp_default |= n == IMPLIED;
             temp_at = v->temp_named ? temp_at : n;
@@ -328,7 +335,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     if (!v->temp_named && v->temp != 0 && !hides_temp) {
         path[--first] = v->temp;
     }
-    if (s->own->participant != NULL) {
+    if (s->own->cluster.participant != NULL) {
         distribution(s)->place_temporaries(s, v->temp_named ? temp_at - first : 0);
     }
     *out_n = n - first;
@@ -364,16 +371,16 @@ Status facts_find_path(Session *s)
         return ctx_nomem(&s->cx, max * sizeof *path);
     }
     TRY(make_path(s, path, max, &n));
-    if (n == own->path.n && own->path_serial != 0 && memcmp(path, own->path.v, n * sizeof *path) == 0) {
+    if (n == own->names.path.n && own->names.path_serial != 0 && memcmp(path, own->names.path.v, n * sizeof *path) == 0) {
         return ST_OK;
     }
-    if (n > own->path.n && !VEC_RESERVE(&own->path, n - own->path.n)) {
+    if (n > own->names.path.n && !VEC_RESERVE(&own->names.path, n - own->names.path.n)) {
         return ctx_nomem(&s->cx, n * sizeof *path);
     }
-    own->path_serial += path_hash(path, n) - path_hash(own->path.v, own->path.n);
-    memcpy(own->path.v, path, n * sizeof *path);
-    own->path.n = n;
-    s->view.path = own->path.v;
+    own->names.path_serial += path_hash(path, n) - path_hash(own->names.path.v, own->names.path.n);
+    memcpy(own->names.path.v, path, n * sizeof *path);
+    own->names.path.n = n;
+    s->view.path = own->names.path.v;
     s->view.n_path = n;
     return ST_OK;
 }
@@ -404,7 +411,7 @@ static Status read_catalog(Session *s)
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
     const uint64_t generation = session_generation(s);
     TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
-    if (own->generation != generation) {
+    if (own->names.generation != generation) {
         TRY(session_read_defaults(s));
     }
     TRY(find_role(s));
@@ -412,11 +419,11 @@ static Status read_catalog(Session *s)
     TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */
     TRY(s->view.database != 0 ? find_search_objects(s) : ST_OK);
     arena_rewind(&own->scratch, mark);
-    own->definitions = definitions;
-    own->generation = generation;
-    own->settings_serial = settings_serial(s->settings); /* find_role may have put one */
-    own->names_are_old = false;
-    own->rights_serial++;
+    own->names.definitions = definitions;
+    own->names.generation = generation;
+    own->config.serial = settings_serial(s->settings); /* find_role may have put one */
+    own->names.are_old = false;
+    own->names.rights_serial++;
     return ST_OK;
 }
 
@@ -435,12 +442,12 @@ Status session_prepare(Session *s)
     if (UNLIKELY(s->facts.has_older_nodes)) { /* the format never falls */
         s->facts.has_older_nodes = has_older_nodes(s);
     }
-    if (LIKELY(!own->names_are_old &&
-               own->definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
+    if (LIKELY(!own->names.are_old &&
+               own->names.definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
         return ST_OK; /* relaxed: one committed this very moment may as well count as later */
     }
-    if (!own->names_are_old && own->generation == session_generation(s) && session_group(s) == GROUP_HOME) {
-        own->definitions = own->reads.definitions;
+    if (!own->names.are_old && own->names.generation == session_generation(s) && session_group(s) == GROUP_HOME) {
+        own->names.definitions = own->reads.definitions;
         return ST_OK;
     }
     return facts_from_catalog(s);

@@ -130,7 +130,7 @@ static Status check_user(Session *s, Str name)
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "role \"%.*s\" does not exist", (int)name.len, name.p);
     }
-    return role.oid == s->own->login_role || s->own->login_superuser
+    return role.oid == s->own->login.role || s->own->login.is_superuser
                ? facts_know_role(s, &role)
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set session authorization");
 }
@@ -180,7 +180,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : setting_canonical(s, name, &value, buf));
     if (id == SETTING_role && names_a_role(value)) {
         TRY(session_prepare(s));
-        TRY(check_role(s, value, s->own->user_superuser));
+        TRY(check_role(s, value, s->own->names.user_superuser));
     }
     if (id == SETTING_client_encoding) {
         TRY(client_encoding_may_set(s, value));
@@ -207,7 +207,7 @@ Status session_set_at_login(Session *s, Str name, Str value, SettingHow how, boo
     ASSERT(how >= SETTING_EVERYWHERE);
     if (setting_find(name) == SETTING_role && names_a_role(value)) {
         TRY(block_need(s));
-        TRY(check_role(s, value, s->own->login_superuser));
+        TRY(check_role(s, value, s->own->login.is_superuser));
     }
     bool privileged = superuser;
     TRY(privileged ? ST_OK : has_privilege(s, setting_find(name), block_need, &privileged));
@@ -437,7 +437,7 @@ static void discard_sequences(Session *s)
 static Status discard_all(Session *s)
 {
     TRY(session_prevent_block(s, "DISCARD ALL"));
-    portals_close_all(s, s->own->running);
+    portals_close_all(s, s->own->portals.running);
     TRY(block_need(s));
     TRY(sysinfo_advisory(&s->cx, &s->sys, &(AdvisoryRequest){.action = ADVISORY_UNLOCK_ALL}, &(bool){false}));
     TRY(session_set(s, STR_LIT("session_authorization"), (Str){0}, false));

@@ -209,9 +209,9 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     insert->source = c->query;
     Oid schema = 0;
     TRY(catalog_schema(&s->cx, &s->view, target->schema, &schema));
-    TRY(catalog_relation_oid(&s->cx, &s->view, schema, target->name, &s->own->created_as));
+    TRY(catalog_relation_oid(&s->cx, &s->view, schema, target->name, &s->own->plans.created_as));
     const Status planned = portal_plan_query_of(s, p, c->of, c->values, &insert->node, given.n > 0 ? &given : NULL);
-    s->own->created_as = 0;
+    s->own->plans.created_as = 0;
     TRY(planned);
     Status st = c->shower != NULL ? c->shower->show(c->shower->arg, s, p, true) : run_insert(s, p, out_rows);
     drop_plan(c);

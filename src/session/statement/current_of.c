@@ -72,7 +72,7 @@ Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *ou
 {
     Session *s = arg;
     uint32_t place = 0;
-    Portal *p = (Portal *)(void *)names_find(&s->own->portals, cursor);
+    Portal *p = (Portal *)(void *)names_find(&s->own->portals.named, cursor);
     if (p == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", cursor);
     }

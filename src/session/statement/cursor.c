@@ -14,7 +14,7 @@
 
 Status cursor_find(Session *s, Str name, Portal **out)
 {
-    Named *n = names_find(&s->own->portals, name.p);
+    Named *n = names_find(&s->own->portals.named, name.p);
     *out = (Portal *)(void *)n;
     return n != NULL && (*out)->columns != NULL && (*out)->plan != NULL
                ? authors_admit_cursor(s, *out)
@@ -28,7 +28,7 @@ bool portal_wants_binary(const Portal *p)
         return false;
     }
     const Portal *cursor =
-        (const Portal *)(const void *)names_find(&p->session->own->portals, ((const AstFetchStmt *)tree)->name.p);
+        (const Portal *)(const void *)names_find(&p->session->own->portals.named, ((const AstFetchStmt *)tree)->name.p);
     return cursor != NULL && cursor->binary;
 }
 
@@ -105,7 +105,7 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION,
                        "DECLARE CURSOR can only be used in transaction blocks");
     }
-    if (names_find(&s->own->portals, stmt->name.p) != NULL) {
+    if (names_find(&s->own->portals.named, stmt->name.p) != NULL) {
         return err_set(&s->error, ST_DUPLICATE_CURSOR, "cursor \"%s\" already exists", stmt->name.p);
     }
     if (!tree_is_planned(stmt->query)) {
@@ -320,7 +320,7 @@ Status close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]
     Portal *cursor;
     (void)snprintf(tag, TAG_BYTES, "CLOSE CURSOR%s", stmt->name.p == NULL ? " ALL" : "");
     if (stmt->name.p == NULL) {
-        portals_close_all(s, s->own->running);
+        portals_close_all(s, s->own->portals.running);
         return ST_OK;
     }
     TRY(cursor_find(s, stmt->name, &cursor));

@@ -41,7 +41,7 @@ Status session_statement_new(Session *s, const char *text, size_t len, Statement
 
 uint64_t session_definitions(Session *s)
 {
-    return atomic_load(&s->engine->definitions) + s->own->own_definitions;
+    return atomic_load(&s->engine->definitions) + s->own->reads.own_definitions;
 }
 
 static Status lock_statement(Session *s, Statement *st, bool *out_good)
@@ -163,7 +163,7 @@ Status session_write_value(Session *s, const ValueType *type, const void *value,
 void session_value_style(const Session *s, ValueStyle *out_style)
 {
     const SessionFacts *f = &s->facts;
-    *out_style = (ValueStyle){.zone = s->own->timezone,
+    *out_style = (ValueStyle){.zone = s->own->config.timezone,
                               .date_style = f->date_style,
                               .date_order = f->date_order,
                               .interval_style = f->interval_style,
@@ -186,7 +186,7 @@ static Status hold(Session *s, Portal *p)
         TRY(portal_collect(p));
     }
     p->held = true;
-    s->own->simple = s->own->simple == p ? NULL : s->own->simple; /* it outlives its text */
+    s->own->simple.portal = s->own->simple.portal == p ? NULL : s->own->simple.portal; /* it outlives its text */
     return end_implicit(s);
 }
 
@@ -253,7 +253,7 @@ bool portal_may_stop(const Portal *p)
 bool portal_may_pause(const Portal *p)
 {
     const SessionPrivate *own = p->session->own;
-    return own->statement_timeout_us == 0 && own->transaction_timeout_us == 0 && own->role_share.statements_max == 0 &&
+    return own->config.statement_timeout_us == 0 && own->config.transaction_timeout_us == 0 && own->role_share.statements_max == 0 &&
            portal_may_stop(p);
 }
 

@@ -62,7 +62,7 @@ static Status assume_identity(Session *s, Frame *f)
         CatObject role;
         TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, o->role, &role));
         set_user(s, o->role, role.superuser);
-        s->own->names_are_old = true; /* "$user", and which schemas may be searched */
+        s->own->names.are_old = true; /* "$user", and which schemas may be searched */
     }
     if (o->role != 0) {
         s->view.role = o->role;
@@ -71,7 +71,7 @@ static Status assume_identity(Session *s, Frame *f)
     if (o->catalog_path) {
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
     } else if (runs_function(o)) {
-        set_path(s, s->own->path.v, (unsigned)s->own->path.n);
+        set_path(s, s->own->names.path.v, (unsigned)s->own->names.path.n);
     }
     return ST_OK;
 }
@@ -81,7 +81,7 @@ static void restore_identity(Session *s, const Frame *f)
 {
     if (f->options.becomes_user && s->role != f->outer.user) {
         set_user(s, f->outer.user, f->outer.superuser);
-        s->own->names_are_old = true;
+        s->own->names.are_old = true;
     }
     if (f->options.role != 0) {
         s->view.role = f->outer.role;
@@ -89,7 +89,7 @@ static void restore_identity(Session *s, const Frame *f)
     if (f->outer.path == CATALOG_PATH) {
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
     } else if (f->options.catalog_path) {
-        set_path(s, s->own->path.v, (unsigned)s->own->path.n); /* the array may have moved */
+        set_path(s, s->own->names.path.v, (unsigned)s->own->names.path.n); /* the array may have moved */
     }
 }
 
@@ -103,9 +103,9 @@ static Status keep_view(Session *s, Frame *f)
     }
     f->read_only = f->options.snapshot == FRAME_READ_ONLY;
     f->outer_view = txn_nested_begin(s->txn, f->read_only);
-    f->outer_live = s->own->live;
+    f->outer_live = s->own->portals.live;
     f->keeps_view = true;
-    s->own->live = NULL;
+    s->own->portals.live = NULL;
     return ST_OK;
 }
 
@@ -113,7 +113,7 @@ static void restore_view(Session *s, const Frame *f)
 {
     portals_give_way(s, NULL); /* a cursor that the function has opened */
     txn_nested_end(s->txn, f->outer_view);
-    s->own->live = f->outer_live;
+    s->own->portals.live = f->outer_live;
 }
 
 /* ---- an owner's code, run for another role ---- */
@@ -145,7 +145,7 @@ void frames_init(Session *s)
 {
     s->own->root_frame = (Frame){.session = s};
     s->own->frame = &s->own->root_frame;
-    s->own->defined.budget = &s->budget;
+    in_use_reset(s);
 }
 
 static void free_top(Session *s)
@@ -170,15 +170,14 @@ void frames_abandon(Session *s)
         s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
     }
     s->own->frame->computing = NULL;
-    s->own->defined.n = 0;
-    s->own->n_safe_paths = s->own->n_maintained = 0;
+    in_use_reset(s);
+    s->own->access.n_safe_paths = s->own->access.n_maintained = 0;
     s->own->frame->caller = 0;
     s->own->frame->filters_rows = false;
-    s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
     s->view.former_owner = 0;
     session_record_reads(s);
-    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         p->active = p->pinned = false;
     }
 }
@@ -189,7 +188,7 @@ const Portal *frames_portal(const Session *s)
     while (f->parent != NULL && f->portal == NULL) {
         f = f->parent;
     }
-    return f->portal != NULL ? f->portal : s->own->running;
+    return f->portal != NULL ? f->portal : s->own->portals.running;
 }
 
 const Plan *frames_plan(const Frame *f)
@@ -215,7 +214,7 @@ static void inherit(Frame *f, const Frame *parent)
     f->serves_key = parent->serves_key || o->serves_key;
     f->restores = parent->parent != NULL ? parent->restores : restoring_is_on(f->session);
     f->confined = parent->confined;
-    f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;
+    f->n_defined = runs_function(o) ? f->session->own->in_use.defined.n : parent->n_defined;
     if (o->refreshed != 0) {
         frame_confine(f);
     }
@@ -241,7 +240,8 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(s->txn != NULL ? txn_write_deferred(&s->cx, s->txn) : ST_OK); /* the frame's statements may see their rows */
-    TRY(UNLIKELY(s->own->shard_writes != NULL) && !options->leaves_events ? distribution(s)->writes_send(s) : ST_OK);
+    TRY(UNLIKELY(s->own->cluster.shard_writes != NULL) && !options->leaves_events ? distribution(s)->writes_send(s)
+                                                                                  : ST_OK);
     Frame *f = mem_alloc(&s->budget, sizeof *f);
     if (f == NULL) {
         return ctx_nomem(&s->cx, sizeof *f);
@@ -281,8 +281,8 @@ static Status end_savepoint(Frame *f, bool undo)
     ASSERT(f->has_savepoint);
     f->has_savepoint = false;
     Session *s = f->session;
-    TRY(block_inner_end(s, undo, s->own->running));
-    if (s->own->settings_serial != settings_serial(s->settings)) { /* a SET has been undone */
+    TRY(block_inner_end(s, undo, s->own->portals.running));
+    if (s->own->config.serial != settings_serial(s->settings)) { /* a SET has been undone */
         facts_from_settings(s);
     }
     return ST_OK;
@@ -412,7 +412,7 @@ static Status execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_par
     Session *s = f->session;
     Exec *exec = NULL;
     ASSERT(f == s->own->frame && f->options.snapshot < ARRAY_LEN(newer_rows));
-    if (UNLIKELY(s->own->coordinator != NULL)) {
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->before_statement(s);
     }
     const TxnFresh saved = txn_fresh_begin_with(s->txn, newer_rows[f->options.snapshot]);

@@ -143,8 +143,9 @@ static Status enter_statement(Frame *f, Statement *st, const FrameVariables *var
     Session *s = f->session;
     Arena *arena = s->cx.arena;
     ASSERT(f == s->own->frame && f->options.snapshot >= FRAME_AS_CLIENT);
-    TRY(UNLIKELY(s->own->participant != NULL) && (name != NULL || is_about_session(st->tree)) ? session_need_client(s)
-                                                                                              : ST_OK);
+    TRY(UNLIKELY(s->own->cluster.participant != NULL) && (name != NULL || is_about_session(st->tree))
+            ? session_need_client(s)
+            : ST_OK);
     f->variables = variables;
     const Status status = portal_open(s, name, st, NULL, 0, out);
     s->cx.arena = arena;
@@ -286,12 +287,12 @@ void frame_pin(Portal *cursor)
 
 bool frame_has_cursor(const Session *s, const char *name)
 {
-    return names_find(&s->own->portals, name) != NULL;
+    return names_find(&s->own->portals.named, name) != NULL;
 }
 
 Status frame_find_cursor(Session *s, const char *name, Portal **out_cursor)
 {
-    Portal *p = (Portal *)(void *)names_find(&s->own->portals, name);
+    Portal *p = (Portal *)(void *)names_find(&s->own->portals.named, name);
     TRY(session_need_client(s));
     if (p == NULL || p->columns == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", name);
@@ -305,7 +306,7 @@ void frame_cursor_name(Session *s, char out_name[FRAME_CURSOR_NAME_BYTES])
 {
     do {
         (void)snprintf(out_name, FRAME_CURSOR_NAME_BYTES, "<unnamed portal %llu>",
-                       (unsigned long long)++s->own->unnamed_cursors);
+                       (unsigned long long)++s->own->portals.unnamed_cursors);
     } while (frame_has_cursor(s, out_name));
 }
 
@@ -361,8 +362,8 @@ Status frame_names(Session *s, FrameNames *out_names)
 {
     const SessionPrivate *own = s->own;
     TRY(session_prepare(s));
-    *out_names = (FrameNames){own->generation, own->cache_clears, own->path_serial + caller_hash(s), s->role,
-                              own->frame->author};
+    *out_names = (FrameNames){own->names.generation, own->texts.clears, own->names.path_serial + caller_hash(s),
+                              s->role, own->frame->author};
     return ST_OK;
 }
 
@@ -405,7 +406,7 @@ static Status refuse_to_end(const Frame *f, bool commit)
 /* The loops that are under way read the rest of their rows now. */
 static Status hold_pinned(Session *s)
 {
-    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         if (!p->pinned || p->held) {
             continue;
         }
@@ -434,7 +435,7 @@ Status frame_end_transaction(Frame *f, bool commit, bool chain)
     } else {
         session_abort(s);
     }
-    if (s->own->settings_serial != settings_serial(s->settings)) { /* SET LOCAL has ended */
+    if (s->own->config.serial != settings_serial(s->settings)) { /* SET LOCAL has ended */
         facts_from_settings(s);
     }
     block_begin(s);

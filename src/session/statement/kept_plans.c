@@ -29,7 +29,7 @@ void statement_forget_plan(Session *s, Statement *st)
     Plan *p = st->plan;
     if (p != NULL) {
         ASSERT(p->keeper == st); /* K1 */
-        dequeue(&s->own->kept_plans, p);
+        dequeue(&s->own->plans.kept, p);
         p->keeper = NULL;
         st->plan = NULL;
         plan_drop(s, p);
@@ -43,7 +43,7 @@ void kept_plan_measure(Session *s, Plan *first)
         for (const Plan *p = first; p != NULL; p = p->next_variant) {
             bytes += p->arena.total_bytes + (p->physical != NULL ? p->physical->arena.total_bytes : 0);
         }
-        s->own->kept_plans.bytes += bytes - first->kept_bytes;
+        s->own->plans.kept.bytes += bytes - first->kept_bytes;
         first->kept_bytes = bytes;
     }
 }
@@ -54,7 +54,7 @@ void statement_keep_plan(Session *s, Statement *st, Plan *p)
     statement_forget_plan(s, st);
     st->plan = p;
     p->keeper = st;
-    enqueue(&s->own->kept_plans, p);
+    enqueue(&s->own->plans.kept, p);
     kept_plan_measure(s, p);
 }
 
@@ -66,7 +66,7 @@ static bool is_in_use(const Session *s, const Plan *p)
 
 static void visit_front(Session *s, bool spares_used)
 {
-    KeptPlans *q = &s->own->kept_plans;
+    KeptPlans *q = &s->own->plans.kept;
     Plan *p = q->front;
     if (is_in_use(s, p) || (spares_used && p->was_used)) {
         dequeue(q, p);
@@ -84,7 +84,7 @@ size_t kept_plans_share(Session *s)
 
 void kept_plans_make_room(Session *s)
 {
-    const KeptPlans *q = &s->own->kept_plans;
+    const KeptPlans *q = &s->own->plans.kept;
     for (unsigned i = 0; i < STEPS_FOR_PLAN && q->count > 0; i++) {
         if (budget_surplus(&s->budget) > 0 || q->bytes <= kept_plans_share(s)) {
             return;
@@ -95,7 +95,7 @@ void kept_plans_make_room(Session *s)
 
 void kept_plans_drop_unused(Session *s)
 {
-    const KeptPlans *q = &s->own->kept_plans;
+    const KeptPlans *q = &s->own->plans.kept;
     for (size_t left = q->count; left > 0 && q->count > 0; left--) {
         visit_front(s, false);
     }

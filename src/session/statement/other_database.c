@@ -69,8 +69,8 @@ static void forget_database(Session *s)
     s->own->routines.is_stale = true;
     routines_forget_if_stale(s);
     source_cache_clear(s);
-    s->own->names_are_old = true;
-    s->own->path_serial++;
+    s->own->names.are_old = true;
+    s->own->names.path_serial++;
 }
 
 static Status change_elsewhere(Change *c, Oid database)

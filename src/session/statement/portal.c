@@ -2,7 +2,7 @@
  * session/statement/portal.c: executions: made, run chunk by chunk, given way, closed.
  *
  * Any number of portals may have an execution underway. A transaction has one view at a time (snapshot and command number): that of the
- * statement begun last, which is own->live's. The others keep theirs and run under it when they are asked for more (portals_give_way, advance).
+ * statement begun last, which is own->portals.live's. The others keep theirs and run under it when they are asked for more (portals_give_way, advance).
  * So a row that nobody fetches is never computed, nor locked.
  */
 #include "session/access/restoring.h"
@@ -22,10 +22,10 @@ enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 static Portal *portal_empty(Session *s)
 {
     SessionPrivate *own = s->own;
-    Portal *p = own->free_portal;
+    Portal *p = own->portals.spare;
     if (p != NULL) {
         Arena arena = p->arena;
-        own->free_portal = NULL;
+        own->portals.spare = NULL;
         memset(p, 0, sizeof *p);
         p->arena = arena;
     } else {
@@ -39,11 +39,11 @@ static Portal *portal_empty(Session *s)
 
 static void list_add(Session *s, Portal *p)
 {
-    p->next = s->own->all_portals;
+    p->next = s->own->portals.all;
     if (p->next != NULL) {
         p->next->prev = p;
     }
-    s->own->all_portals = p;
+    s->own->portals.all = p;
 }
 
 static void list_remove(Session *s, Portal *p)
@@ -54,7 +54,7 @@ static void list_remove(Session *s, Portal *p)
     if (p->prev != NULL) {
         p->prev->next = p->next;
     } else {
-        s->own->all_portals = p->next;
+        s->own->portals.all = p->next;
     }
 }
 
@@ -77,7 +77,7 @@ static void end_execution(Portal *p)
         txn_view_drop(p->session->txn); /* it is there still: S3 */
         p->aside = false;
     }
-    own->live = own->live == p ? NULL : own->live;
+    own->portals.live = own->portals.live == p ? NULL : own->portals.live;
 }
 
 static void end_copy(Portal *p)
@@ -106,16 +106,16 @@ void portal_close(Session *s, Portal *p)
     exec_kept_free(p->passed);
     list_remove(s, p);
     if (p->named.name != NULL) {
-        names_remove(&own->portals, &p->named);
+        names_remove(&own->portals.named, &p->named);
     }
-    own->simple = own->simple == p ? NULL : own->simple;
-    own->unnamed_portal = own->unnamed_portal == p ? NULL : own->unnamed_portal;
+    own->simple.portal = own->simple.portal == p ? NULL : own->simple.portal;
+    own->portals.unnamed = own->portals.unnamed == p ? NULL : own->portals.unnamed;
     s->cx.arena = s->cx.arena == &p->arena ? &own->scratch : s->cx.arena;
     plan_drop(s, p->plan);
     source_release(s, p->statement != NULL ? p->statement->source : NULL);
     arena_reset(&p->arena);
-    if (own->free_portal == NULL) {
-        own->free_portal = p;
+    if (own->portals.spare == NULL) {
+        own->portals.spare = p;
     } else {
         arena_done(&p->arena);
         mem_free(&s->budget, p, sizeof *p);
@@ -124,12 +124,12 @@ void portal_close(Session *s, Portal *p)
 
 bool portal_is_in_use(const Portal *p)
 {
-    return p->active || p->pinned || p == p->session->own->running;
+    return p->active || p->pinned || p == p->session->own->portals.running;
 }
 
 void portals_drop(Session *s, uint32_t level, const Portal *keep)
 {
-    for (Portal *p = s->own->all_portals, *next; p != NULL && p->level >= level; p = next) { /* newest first */
+    for (Portal *p = s->own->portals.all, *next; p != NULL && p->level >= level; p = next) { /* newest first */
         next = p->next;
         if (p != keep && !p->held && !p->active && !p->pinned) {
             portal_close(s, p);
@@ -141,7 +141,7 @@ void portals_close_all(Session *s, const Portal *keep)
 {
     /* Lowered code could put cursors of its own in the place of its caller's. */
     const Oid author = keep != NULL ? authors_lowered_for(s) : 0;
-    for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
+    for (Portal *p = s->own->portals.all, *next; p != NULL; p = next) {
         next = p->next;
         if (p != keep && !p->active && !p->pinned && (author == 0 || author == p->opened_for)) {
             portal_close(s, p);
@@ -211,7 +211,7 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
 {
     TRY(plan_get_unlocked(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
-    const PlanSettings *planning = &s->own->planning;
+    const PlanSettings *planning = &s->own->config.planning;
     if (p->plan->physical->guards != NULL && !planning->force_custom_plan && !planning->force_generic_plan) {
         TRY(plan_choose_variant(s, st, p->params, &p->plan));
     }
@@ -243,7 +243,7 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
                             const GivenRelations *over)
 {
     ASSERT(p->plan == NULL);
-    const bool wants_values = !s->own->planning.force_generic_plan;
+    const bool wants_values = !s->own->config.planning.force_generic_plan;
     const ExprParam *known = NULL; /* the first plan tells their types */
     for (bool is_current = false; !is_current;) {
         plan_drop(s, p->plan);
@@ -331,7 +331,7 @@ Status portal_open(Session *s, const char *name, Statement *st, const SessionVal
     if (status == ST_OK && name != NULL && name[0] != '\0') {
         const char *copy = arena_strdup(&p->arena, name);
         p->named.name = copy;
-        if (copy == NULL || !names_add(&own->portals, &p->named)) {
+        if (copy == NULL || !names_add(&own->portals.named, &p->named)) {
             p->named.name = NULL;
             status = ctx_nomem(&s->cx, strlen(name));
         }
@@ -345,7 +345,7 @@ Status portal_open(Session *s, const char *name, Statement *st, const SessionVal
         return status;
     }
     if (name != NULL && name[0] == '\0') {
-        own->unnamed_portal = p;
+        own->portals.unnamed = p;
     }
     *out = p;
     return ST_OK;
@@ -497,11 +497,11 @@ Status portal_collect(Portal *p)
 
 void portals_give_way(Session *s, const Portal *running)
 {
-    Portal *live = s->own->live;
+    Portal *live = s->own->portals.live;
     if (live != NULL && live != running) {
         live->view = txn_view_keep(s->txn);
         live->aside = true;
-        s->own->live = NULL;
+        s->own->portals.live = NULL;
     }
 }
 
@@ -518,7 +518,7 @@ Status portal_hold(Portal *p)
 
 Status portals_hold(Session *s)
 {
-    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         if (p->holds && !p->held && !p->broken) {
             TRY(portal_hold(p));
         }
@@ -528,7 +528,7 @@ Status portals_hold(Session *s)
 
 void portals_unhold(Session *s)
 {
-    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         p->held &= p->held_by != s->own->block.n_ended;
     }
 }
@@ -561,15 +561,15 @@ static Status try_begin_planned(Session *s, Portal *p)
     p->env = session_exec_env(s);
     p->env.params = p->params;
     p->env.n_params = p->n_params;
-    s->own->live = p;
+    s->own->portals.live = p;
     const Status st = remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env);
     if (UNLIKELY(st == ST_END)) {
-        s->own->live = NULL;
+        s->own->portals.live = NULL;
         p->kind = PORTAL_ROWS;
         return ST_OK;
     }
     TRY(st);
-    return UNLIKELY(s->own->statement_log.explains) ? auto_explain_start(s, p)
+    return UNLIKELY(s->own->log.explains) ? auto_explain_start(s, p)
                                                     : plan_start(s, executed_plan(p), &p->env, &p->exec);
 }
 
@@ -577,7 +577,7 @@ static Status begin_planned(Session *s, Portal *p)
 {
     Status st = try_begin_planned(s, p);
     while (UNLIKELY(st == ST_RETRY) && s->engine->links != NULL && s->error.status == ST_OK) { /* once for each change of a map */
-        s->own->live = NULL;
+        s->own->portals.live = NULL;
         TRY(ctx_poll(&s->cx));
         st = try_begin_planned(s, p);
     }
@@ -600,7 +600,7 @@ static Status begin_copy(Session *s, Portal *p)
 static Status begin(Session *s, Portal *p)
 {
     p->begun = true;
-    if (UNLIKELY(s->own->statement_log.statements != LOG_STATEMENT_NONE) && !s->own->frame->in_routine) {
+    if (UNLIKELY(s->own->log.statements != LOG_STATEMENT_NONE) && !s->own->frame->in_routine) {
         session_log_statement(s, p->statement->tree, p);
     }
     audit_portal_begins(s, p);
@@ -664,17 +664,17 @@ static Status finish(Session *s, Portal *p)
 {
     TRY(portal_audit(s, p));
     end_execution(p);
-    TRY(UNLIKELY(s->own->coordinator != NULL) ? distribution(s)->export_snapshot(s) : ST_OK);
+    TRY(UNLIKELY(s->own->cluster.coordinator != NULL) ? distribution(s)->export_snapshot(s) : ST_OK);
     make_tag(p, p->run_rows);
     end_copy(p);
     p->done = true;
-    if (s->txn != NULL && s->own->live == NULL && !s->own->frame->keeps_view) { /* a cursor may go on reading */
+    if (s->txn != NULL && s->own->portals.live == NULL && !s->own->frame->keeps_view) { /* a cursor may go on reading */
         txn_statement_end(s->txn);
     }
-    if (UNLIKELY(s->own->statement_log.logs_durations) && !s->own->frame->in_routine) {
+    if (UNLIKELY(s->own->log.logs_durations) && !s->own->frame->in_routine) {
         session_log_duration(s, p);
     }
-    if (p == s->own->running) { /* the end of a cursor is not that of the FETCH */
+    if (p == s->own->portals.running) { /* the end of a cursor is not that of the FETCH */
         role_turn_end(&s->own->role_share);
         timer_disarm(&s->own->timers, TIMER_STATEMENT);
     }
@@ -765,7 +765,7 @@ static Status check_interrupts(Session *s)
 static Status take_turn(Session *s, const Portal *p)
 {
     const AstNode *tree = p->statement->tree;
-    const bool counts = p == s->own->running && tree != NULL && tree->tag != AST_TRANSACTION_STMT;
+    const bool counts = p == s->own->portals.running && tree != NULL && tree->tag != AST_TRANSACTION_STMT;
     return counts && s->own->role_share.turn == TURN_NONE ? role_turn_await(s) : ST_OK;
 }
 
@@ -805,7 +805,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
     TRY(UNLIKELY(s->own->role_share.statements_max != 0) ? take_turn(s, p) : ST_OK);
     if (!p->begun) {
         TRY(block_admits(s, p->statement->tree));
-        if (p == s->own->running) {
+        if (p == s->own->portals.running) {
             stats_portal_begins(s, p);
         }
         TRY(begin(s, p));
@@ -825,7 +825,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         }
         p->run_rows = 0;
         *out_state = PORTAL_SUSPENDED;
-        if (p == s->own->running) {
+        if (p == s->own->portals.running) {
             session_idle(s);
         }
         return ST_OK;
@@ -866,7 +866,7 @@ static Status step(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk)
 {
     Arena *outer = s->cx.arena;
     PortalState state;
-    if (p->active || p == s->own->running) {
+    if (p->active || p == s->own->portals.running) {
         return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "portal \"%s\" cannot be run",
                        p->named.name != NULL ? p->named.name : "");
     }
@@ -912,7 +912,7 @@ Status portal_pull(Session *s, Portal *p, uint64_t n, const Chunk **out_chunk)
 static Status leave(Session *s, Portal *p, Status st)
 {
     s->cx.arena = &s->own->scratch;
-    s->own->running = NULL;
+    s->own->portals.running = NULL;
     if (p->copy != NULL && st == ST_OK && portal_copy_ops(p)->is_from(p->copy) && !p->copy_done) {
         ctx_note_wait(&s->cx, WAIT_CLIENT);
     }
@@ -930,7 +930,7 @@ static void enter(Session *s, Portal *p)
     session_enter(s);
     ctx_note_wait(&s->cx, WAIT_NONE);
     s->cx.arena = &p->arena;
-    s->own->running = p;
+    s->own->portals.running = p;
 }
 
 Status portal_next(Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState *out_state)
@@ -1030,7 +1030,7 @@ void *portal_note(Portal *p, size_t bytes)
 
 Status portal_find(Session *s, const char *name, Portal **out)
 {
-    Portal *p = name[0] == '\0' ? s->own->unnamed_portal : (Portal *)(void *)names_find(&s->own->portals, name);
+    Portal *p = name[0] == '\0' ? s->own->portals.unnamed : (Portal *)(void *)names_find(&s->own->portals.named, name);
     if (p == NULL && name[0] != '\0' && s->own->block.state == BLOCK_FAILED) { /* The failure has closed it. */
         return err_set(&s->error, ST_IN_FAILED_SQL_TRANSACTION,
                        "current transaction is aborted, commands ignored until end of transaction block");
@@ -1052,7 +1052,7 @@ Status session_execute(Session *s, const char *name, Portal **out_portal)
 {
     TRY(session_portal(s, name, out_portal));
     Portal *p = *out_portal;
-    if (s->own->underway && !p->begun) {
+    if (s->own->request.underway && !p->begun) {
         interrupts_statement_begins(s); /* Bind has done the rest */
     } else {
         session_running_prepared(s, p->statement);
@@ -1064,7 +1064,7 @@ Status session_execute(Session *s, const char *name, Portal **out_portal)
 
 void session_close_portal(Session *s, const char *name)
 {
-    Portal *p = name[0] == '\0' ? s->own->unnamed_portal : (Portal *)(void *)names_find(&s->own->portals, name);
+    Portal *p = name[0] == '\0' ? s->own->portals.unnamed : (Portal *)(void *)names_find(&s->own->portals.named, name);
     if (p != NULL) {
         portal_close(s, p);
     }
@@ -1097,7 +1097,7 @@ static Status bind(Session *s, const char *portal, const char *statement, const 
     TRY(block_admits(s, st->tree));
     if (portal[0] == '\0') {
         session_close_portal(s, portal);
-    } else if (names_find(&s->own->portals, portal) != NULL) {
+    } else if (names_find(&s->own->portals.named, portal) != NULL) {
         return err_set(&s->error, ST_DUPLICATE_CURSOR, "cursor \"%s\" already exists", portal);
     } else {
         cursor_wants_places(s, st);

@@ -35,18 +35,19 @@ static XXH128_hash_t key_of(const Session *s, uint64_t text_hash, Oid role)
     const SessionFacts *f = &s->facts;
     const uint64_t seed = load_u64(s->engine->secret);
     const char *zone = tz_name(f->timezone);
-    const uint8_t modes[] = {
-        f->date_style,       f->date_order,       f->interval_style,  f->xml_document,
-        f->xml_hex,          f->bytea_escape,     f->dollar_currency, (uint8_t)f->extra_float_digits,
-        f->postgres_version, own->runs_as_authors};
+    const uint8_t modes[] = {f->date_style,       f->date_order,
+                             f->interval_style,   f->xml_document,
+                             f->xml_hex,          f->bytea_escape,
+                             f->dollar_currency,  (uint8_t)f->extra_float_digits,
+                             f->postgres_version, own->access.runs_as_authors};
     const uint64_t parts[] = {text_hash,
                               s->view.database,
-                              own->login_role,
+                              own->login.role,
                               s->session_role,
                               role,
                               f->text_search_config,
-                              XXH3_64bits_withSeed(own->path.v, own->path.n * sizeof(Oid), seed),
-                              XXH3_64bits_withSeed(&own->planning, sizeof own->planning, seed),
+                              XXH3_64bits_withSeed(own->names.path.v, own->names.path.n * sizeof(Oid), seed),
+                              XXH3_64bits_withSeed(&own->config.planning, sizeof own->config.planning, seed),
                               XXH3_64bits_withSeed(zone, strlen(zone), seed),
                               XXH3_64bits_withSeed(modes, sizeof modes, seed)};
     return XXH3_128bits_withSeed(parts, sizeof parts, seed);
@@ -58,7 +59,7 @@ static bool can_leave(const Session *s, const Source *source)
     const Statement *st = source->statements;
     bool can = source->references == 1 && st->plan != NULL && st->for_rows == NULL && !st->is_cursor;
     for (const Plan *p = st->plan; can && p != NULL; p = p->next_variant) {
-        can = p->references == 1 && p->resting == NULL && p->path_serial == s->own->path_serial &&
+        can = p->references == 1 && p->resting == NULL && p->path_serial == s->own->names.path_serial &&
               p->logical->hierarchies == NULL && !p->logical->reads_source && !p->has_folded_routine &&
               p->physical->arena.budget == &s->budget && atomic_load(&p->physical->references) == 1;
     }
@@ -241,8 +242,8 @@ Source *shared_plans_take(Session *s, CachedText *io_slot)
     }
     move_memory(t, &s->budget);
     for (Plan *p = t->plan; p != NULL; p = p->next_variant) { /* H2 */
-        p->path_serial = s->own->path_serial;
-        p->cache_clears = s->own->cache_clears;
+        p->path_serial = s->own->names.path_serial;
+        p->cache_clears = s->own->texts.clears;
         p->locked_serial = p->rights_serial = UINT64_MAX;
     }
     Source *source = t->source;

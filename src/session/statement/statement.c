@@ -72,8 +72,8 @@ static void parser_notice(void *owner, ParseNoticeLevel level, const Error *noti
 
 static Status source_empty(Session *s, Source **out)
 {
-    Source *source = s->own->free_source;
-    s->own->free_source = NULL;
+    Source *source = s->own->statements.spare;
+    s->own->statements.spare = NULL;
     if (source == NULL) {
         source = mem_alloc0(&s->budget, sizeof *source);
         if (source == NULL) {
@@ -238,8 +238,8 @@ void source_release(Session *s, Source *source)
     source->n = 0;
     source->gaps = NULL;
     source->n_gaps = source->n_params = 0;
-    if (s->own->free_source == NULL) {
-        s->own->free_source = source;
+    if (s->own->statements.spare == NULL) {
+        s->own->statements.spare = source;
     } else {
         arena_done(&source->arena);
         mem_free(&s->budget, source, sizeof *source);
@@ -250,8 +250,8 @@ void source_release(Session *s, Source *source)
 
 static Plan *plan_empty(Session *s)
 {
-    Plan *p = s->own->free_plan;
-    s->own->free_plan = NULL;
+    Plan *p = s->own->plans.spare;
+    s->own->plans.spare = NULL;
     if (p == NULL) {
         p = mem_alloc0(&s->budget, sizeof *p);
         if (p != NULL) {
@@ -292,9 +292,9 @@ static Exec *wake(Session *s, Plan *p)
     SessionPrivate *own = s->own;
     Exec *e = p->resting;
     if (e != NULL) {
-        *(p->rested_before != NULL ? &p->rested_before->rested_after : &own->rested.oldest) = p->rested_after;
-        *(p->rested_after != NULL ? &p->rested_after->rested_before : &own->rested.newest) = p->rested_before;
-        own->rested.bytes -= p->resting_bytes;
+        *(p->rested_before != NULL ? &p->rested_before->rested_after : &own->plans.rested.oldest) = p->rested_after;
+        *(p->rested_after != NULL ? &p->rested_after->rested_before : &own->plans.rested.newest) = p->rested_before;
+        own->plans.rested.bytes -= p->resting_bytes;
         p->resting = NULL;
     }
     return e;
@@ -305,17 +305,17 @@ static void put_to_rest(Session *s, Plan *p, Exec *e)
     SessionPrivate *own = s->own;
     p->resting = e;
     p->resting_bytes = exec_resting_bytes(e);
-    p->rested_before = own->rested.newest;
+    p->rested_before = own->plans.rested.newest;
     p->rested_after = NULL;
-    *(own->rested.newest != NULL ? &own->rested.newest->rested_after : &own->rested.oldest) = p;
-    own->rested.newest = p;
-    own->rested.bytes += p->resting_bytes;
+    *(own->plans.rested.newest != NULL ? &own->plans.rested.newest->rested_after : &own->plans.rested.oldest) = p;
+    own->plans.rested.newest = p;
+    own->plans.rested.bytes += p->resting_bytes;
 }
 
 static void free_rested_down_to(Session *s, size_t bytes)
 {
-    while (s->own->rested.bytes > bytes) {
-        exec_free(wake(s, s->own->rested.oldest));
+    while (s->own->plans.rested.bytes > bytes) {
+        exec_free(wake(s, s->own->plans.rested.oldest));
     }
 }
 
@@ -338,8 +338,8 @@ static Status check_loans_of_group(Session *s, const LogicalStatement *l)
 
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
 {
-    TRY(UNLIKELY(s->own->loaded_table != 0) ? restoring_admit_plan(s, p->logical) : ST_OK);
-    TRY(UNLIKELY(s->own->participant != NULL) ? check_loans_of_group(s, p->logical) : ST_OK);
+    TRY(UNLIKELY(s->own->access.loaded_table != 0) ? restoring_admit_plan(s, p->logical) : ST_OK);
+    TRY(UNLIKELY(s->own->cluster.participant != NULL) ? check_loans_of_group(s, p->logical) : ST_OK);
     Exec *e = wake(s, p);
     plan_env(p, env);
     if (e != NULL && exec_again(e, env)) {
@@ -359,7 +359,7 @@ void plan_end(Session *s, Plan *p, Exec *e, bool failed)
         return;
     }
     put_to_rest(s, p, e);
-    if (own->rested.bytes > RESTED_BYTES_SURE) {
+    if (own->plans.rested.bytes > RESTED_BYTES_SURE) {
         free_rested_down_to(s, budget_surplus(&s->budget) >= RESTED_BYTES_MAX ? RESTED_BYTES_MAX : RESTED_BYTES_SURE);
     }
 }
@@ -403,8 +403,8 @@ void plan_drop(Session *s, Plan *p)
     arena_reset(&p->arena);
     p->physical = NULL;
     p->logical = NULL;
-    if (s->own->free_plan == NULL) {
-        s->own->free_plan = p;
+    if (s->own->plans.spare == NULL) {
+        s->own->plans.spare = p;
     } else {
         arena_done(&p->arena);
         mem_free(&s->budget, p, sizeof *p);
@@ -549,10 +549,10 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .group = split.here,
     };
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
-    PlanSettings settings = s->own->planning;
+    PlanSettings settings = s->own->config.planning;
     settings.narrow_reads = txn_records_reads(s->txn);
     settings.wants_first_rows = use->first_rows;
-    settings.unindexed = s->own->filling.table;
+    settings.unindexed = s->own->in_use.filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
     arena_done(&asked.arena);
     if (asked.has_locked) {
@@ -696,7 +696,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
 /* Rises with every definition, the session's own or another's. */
 static uint64_t definitions_seen(const Session *s)
 {
-    return s->own->definitions + s->own->own_definitions;
+    return s->own->names.definitions + s->own->reads.own_definitions;
 }
 
 /* An empty plan that knows what it is made under. */
@@ -710,7 +710,7 @@ static Plan *plan_for_now(Session *s)
     p->role = s->role;
     p->author = author_of_statements(s->own->frame);
     p->caller = caller_hash(s);
-    p->path_serial = s->own->path_serial;
+    p->path_serial = s->own->names.path_serial;
     cat_reads_init(&p->reads, s->engine->catalog, &s->budget, UINT32_MAX);
     /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
@@ -730,14 +730,14 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     }
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
-    const uint64_t regclass_reads = s->view.regclass_reads, immutable_calls = s->own->immutable_calls;
+    const uint64_t regclass_reads = s->view.regclass_reads, immutable_calls = s->own->routines.immutable_calls;
     const uint64_t times = relative_times_read(); /* the body of an inlined function may say 'now' */
     CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     Status st = make_plan(s, p, tree, text, given, n_given, use);
     catalog_record_reads(&s->view, reads);
-    p->has_folded_routine = s->own->immutable_calls != immutable_calls || relative_times_read() != times;
+    p->has_folded_routine = s->own->routines.immutable_calls != immutable_calls || relative_times_read() != times;
     p->names_relations = s->view.regclass_reads != regclass_reads;
-    p->cache_clears = s->own->cache_clears;
+    p->cache_clears = s->own->texts.clears;
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -861,8 +861,8 @@ static bool definitions_are_same(const Session *s, Plan *p)
 /* No catalog tells of a restore that begins, or of temporary tables in another group. Both clear the caches. */
 static bool names_are_same(const Session *s, const Plan *p)
 {
-    return p->path_serial == s->own->path_serial &&
-           (p->cache_clears == s->own->cache_clears || !(p->names_relations || p->logical->depends_on_role));
+    return p->path_serial == s->own->names.path_serial &&
+           (p->cache_clears == s->own->texts.clears || !(p->names_relations || p->logical->depends_on_role));
 }
 
 static bool role_is_same(const Session *s, const Plan *p)
@@ -965,7 +965,7 @@ static Status check_relations(Session *s, const LogicalStatement *l)
         TRY(check_dumped(s, l->relations[i]));
         const bool code_sees_rows = !obeys_policies(s) || (l->wanted[i] & (ACL_UPDATE | ACL_DELETE)) != 0;
         TRY(code_sees_rows ? restoring_admit_table(s, l->relations[i]) : ST_OK);
-        TRY(l->wanted[i] != 0 && !refreshed && l->relations[i]->oid != s->own->created_as
+        TRY(l->wanted[i] != 0 && !refreshed && l->relations[i]->oid != s->own->plans.created_as
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);
     }
@@ -979,14 +979,14 @@ Status plan_may_run(Session *s, Plan *p)
         return refuse_policies(s, l->secured);
     }
     TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
-    if (LIKELY(p->rights_serial == s->own->rights_serial)) {
+    if (LIKELY(p->rights_serial == s->own->names.rights_serial)) {
         return ST_OK;
     }
     CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     const Status st = check_relations(s, l);
     catalog_record_reads(&s->view, reads);
     TRY(st);
-    p->rights_serial = s->own->rights_serial;
+    p->rights_serial = s->own->names.rights_serial;
     return ST_OK;
 }
 
@@ -1069,7 +1069,7 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, 
 {
     p->has_variables = false;
     p->names_relations = false;
-    p->cache_clears = s->own->cache_clears;
+    p->cache_clears = s->own->texts.clears;
     p->reads_past = as_of_applies(s);
     TRY(bind(arg, s, &p->logical));
     p->narrow_reads = txn_records_reads(s->txn);
@@ -1211,11 +1211,11 @@ Status statement_analyse(Session *s, Statement *st)
 
 Status statement_add(Session *s, const char *name, Statement *st)
 {
-    if (names_find(&s->own->statements, name) != NULL) {
+    if (names_find(&s->own->statements.named, name) != NULL) {
         return err_set(&s->error, ST_DUPLICATE_PREPARED_STATEMENT, "prepared statement \"%s\" already exists", name);
     }
     st->named.name = arena_strdup(&st->source->arena, name);
-    if (st->named.name == NULL || !names_add(&s->own->statements, &st->named)) {
+    if (st->named.name == NULL || !names_add(&s->own->statements.named, &st->named)) {
         return ctx_nomem(&s->cx, strlen(name));
     }
     st->prepared_us = os_wall_us() - EPOCH_2000_US;
@@ -1225,8 +1225,8 @@ Status statement_add(Session *s, const char *name, Statement *st)
 
 Status statement_find(Session *s, const char *name, Statement **out)
 {
-    Named *n = name[0] == '\0' ? NULL : names_find(&s->own->statements, name);
-    *out = name[0] == '\0' ? s->own->unnamed : (Statement *)(void *)n;
+    Named *n = name[0] == '\0' ? NULL : names_find(&s->own->statements.named, name);
+    *out = name[0] == '\0' ? s->own->statements.unnamed : (Statement *)(void *)n;
     if (*out == NULL) {
         return name[0] == '\0'
                    ? err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "unnamed prepared statement does not exist")
@@ -1239,24 +1239,57 @@ Status statement_find(Session *s, const char *name, Statement **out)
 void session_close_statement(Session *s, const char *name)
 {
     if (name[0] == '\0') {
-        Statement *st = s->own->unnamed;
-        s->own->unnamed = NULL;
+        Statement *st = s->own->statements.unnamed;
+        s->own->statements.unnamed = NULL;
         source_release(s, st != NULL ? st->source : NULL);
         return;
     }
-    Named *n = names_find(&s->own->statements, name);
+    Named *n = names_find(&s->own->statements.named, name);
     if (n != NULL) {
-        names_remove(&s->own->statements, n);
+        names_remove(&s->own->statements.named, n);
         source_release(s, ((Statement *)(void *)n)->source);
     }
 }
 
 void statements_drop_all(Session *s)
 {
-    for (Named *n; (n = names_any(&s->own->statements)) != NULL;) {
-        names_remove(&s->own->statements, n);
+    for (Named *n; (n = names_any(&s->own->statements.named)) != NULL;) {
+        names_remove(&s->own->statements.named, n);
         source_release(s, ((Statement *)(void *)n)->source);
     }
+}
+
+void statements_init(Session *s)
+{
+    u64map_init(&s->own->statements.named.map, &s->budget);
+    u64map_init(&s->own->portals.named.map, &s->budget);
+}
+
+void statements_free_spares(Session *s)
+{
+    SessionPrivate *own = s->own;
+    if (own->portals.spare != NULL) {
+        arena_done(&own->portals.spare->arena);
+        mem_free(&s->budget, own->portals.spare, sizeof *own->portals.spare);
+        own->portals.spare = NULL;
+    }
+    if (own->plans.spare != NULL) {
+        arena_done(&own->plans.spare->arena);
+        mem_free(&s->budget, own->plans.spare, sizeof *own->plans.spare);
+        own->plans.spare = NULL;
+    }
+    if (own->statements.spare != NULL) {
+        arena_done(&own->statements.spare->arena);
+        mem_free(&s->budget, own->statements.spare, sizeof *own->statements.spare);
+        own->statements.spare = NULL;
+    }
+}
+
+void statements_done(Session *s)
+{
+    statements_free_spares(s);
+    u64map_done(&s->own->statements.named.map);
+    u64map_done(&s->own->portals.named.map);
 }
 
 Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
@@ -1302,7 +1335,7 @@ static Status parse_one(Session *s, const char *name, Str text, const Oid *types
     if (name[0] != '\0') {
         return statement_add(s, name, st);
     }
-    s->own->unnamed = st;
+    s->own->statements.unnamed = st;
     (void)source_hold(st->source);
     return ST_OK;
 }

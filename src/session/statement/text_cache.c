@@ -277,8 +277,8 @@ bool statement_names_a_time(const Statement *st)
 void source_cache_clear(Session *s)
 {
     references_clear(s);
-    s->own->cache_clears++;
-    s->own->own_definitions++;
+    s->own->texts.clears++;
+    s->own->reads.own_definitions++;
     text_slots_clear(s);
 }
 
@@ -287,12 +287,12 @@ static Status take_values(Session *s, const Source *source, Str text, const Scan
 {
     SessionPrivate *own = s->own;
     Arena *a = &own->scratch;
-    own->values = ARENA_ARRAY(a, SessionValue, source->n_params);
-    own->submitted = (Str){arena_strndup(a, text.p, text.len), text.len};
-    if (own->values == NULL || own->submitted.p == NULL) {
+    own->simple.values = ARENA_ARRAY(a, SessionValue, source->n_params);
+    own->simple.submitted = (Str){arena_strndup(a, text.p, text.len), text.len};
+    if (own->simple.values == NULL || own->simple.submitted.p == NULL) {
         return ctx_nomem(&s->cx, text.len);
     }
-    text.p = own->submitted.p; /* values may be slices of it */
+    text.p = own->simple.submitted.p; /* values may be slices of it */
     for (uint32_t i = 0; i < source->n_gaps; i++) {
         uint32_t param = source->gap_params[i];
         const ScanGap *g = &gaps[i];
@@ -310,9 +310,9 @@ static Status take_values(Session *s, const Source *source, Str text, const Scan
                 return ctx_nomem(&s->cx, value.len);
             }
         }
-        own->values[(param & ~(uint32_t)NEGATIVE) - 1] = (SessionValue){.p = value.p, .len = (uint32_t)value.len};
+        own->simple.values[(param & ~(uint32_t)NEGATIVE) - 1] = (SessionValue){.p = value.p, .len = (uint32_t)value.len};
     }
-    own->n_values = source->n_params;
+    own->simple.n_values = source->n_params;
     return ST_OK;
 }
 
@@ -382,14 +382,14 @@ static Status second_time(Session *s, CachedText *slot, Str text, const ScanGap 
 static void forget_outdated(Session *s)
 {
     SessionPrivate *own = s->own;
-    if (own->cached_generation != session_generation(s)) {
-        own->cached_generation = own->reads.generation;
+    if (own->texts.generation != session_generation(s)) {
+        own->texts.generation = own->reads.generation;
         references_clear(s);
     }
-    if (own->cached_definitions != own->reads.definitions) {
-        own->cached_definitions = own->reads.definitions;
-        for (uint32_t i = 0; i < own->texts.n; i++) {
-            own->texts.v[i].useless = false;
+    if (own->texts.definitions != own->reads.definitions) {
+        own->texts.definitions = own->reads.definitions;
+        for (uint32_t i = 0; i < own->texts.slots.n; i++) {
+            own->texts.slots.v[i].useless = false;
         }
     }
 }
@@ -446,7 +446,7 @@ static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
     TRY(statement_firewall_admit(s, st));
     TRY(session_prepare(s));
     if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine ||
-        slot.definitions != s->own->definitions || slot.own_names != text_slot_own_names(s)) {
+        slot.definitions != s->own->names.definitions || slot.own_names != text_slot_own_names(s)) {
         return ST_OK;
     }
     st->plan->reads.keeps_names = false;
@@ -479,7 +479,7 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
     if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {
         text_slot_set(s, slot, *out);
-        slot->definitions = s->own->definitions;
+        slot->definitions = s->own->names.definitions;
         slot->own_names = text_slot_own_names(s);
     }
     return ST_OK;
@@ -535,14 +535,14 @@ Status source_cached(Session *s, Str text, Source **out)
 Status source_plain(Session *s, Source **io_source)
 {
     SessionPrivate *own = s->own;
-    for (uint32_t i = 0; i < own->texts.n; i++) {
-        if (own->texts.v[i].source == *io_source) {
-            text_slot_set(s, &own->texts.v[i], NULL);
-            own->texts.v[i].useless = true;
+    for (uint32_t i = 0; i < own->texts.slots.n; i++) {
+        if (own->texts.slots.v[i].source == *io_source) {
+            text_slot_set(s, &own->texts.slots.v[i], NULL);
+            own->texts.slots.v[i].useless = true;
         }
     }
     source_release(s, *io_source);
     *io_source = NULL;
-    own->n_values = 0;
-    return source_new(s, own->submitted, io_source);
+    own->simple.n_values = 0;
+    return source_new(s, own->simple.submitted, io_source);
 }

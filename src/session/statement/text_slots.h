@@ -21,7 +21,7 @@ typedef struct CachedText {
 
 static inline uint64_t text_slot_own_names(const Session *s)
 {
-    return s->own->own_definitions + s->own->path_serial;
+    return s->own->reads.own_definitions + s->own->names.path_serial;
 }
 
 /* The slot of a hash that has come before, to any session. Otherwise it notes the hash, and returns NULL. Valid until the next call or clearing. */

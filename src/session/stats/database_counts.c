@@ -34,7 +34,7 @@ static void add_running_locked(Engine *e, Oid database, DatabaseCounts *to)
     uint64_t pid = 0, value = 0;
     while (u64map_next(&e->sessions, &cursor, &pid, &value)) {
         Session *s = (Session *)(uintptr_t)value;
-        if (s->own->login_database == database) {
+        if (s->own->login.database == database) {
             add_session(to, s, until_us);
         }
     }
@@ -142,8 +142,8 @@ bool database_counts_list(Engine *e, DatabaseEntries *out)
     }
     for (size_t cursor = 0; has_room && u64map_next(&e->sessions, &cursor, &key, &value);) {
         Session *s = (Session *)(uintptr_t)value;
-        const DatabaseCounts *kept = peek_locked(e, s->own->login_database);
-        DatabaseEntry entry = {.database = s->own->login_database,
+        const DatabaseCounts *kept = peek_locked(e, s->own->login.database);
+        DatabaseEntry entry = {.database = s->own->login.database,
                                .counts.since_us = kept != NULL ? kept->since_us : e->stats.counted_since_us};
         add_session(&entry.counts, s, now_us());
         out->v[out->n++] = entry;

@@ -176,7 +176,7 @@ void stats_planned(Session *s, Statement *st, const StatsMark *begin)
 void stats_portal_begins(Session *s, Portal *p)
 {
     SessionStats *stats = &s->own->stats;
-    p->is_measured = p->kind != PORTAL_EMPTY && !s->own->automatic;
+    p->is_measured = p->kind != PORTAL_EMPTY && !s->own->entry.automatic;
     if (stats->shows_query_id && p->is_measured) { /* relaxed: shown, no more */
         atomic_store_explicit(&stats->query_id, fingerprint_of(s, p->statement), memory_order_relaxed);
     }

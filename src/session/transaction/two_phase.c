@@ -18,7 +18,7 @@
 
 static void gate_answer(Session *s)
 {
-    s->own->gate = lsn_max(s->own->gate, prepared_gate(s->engine->txns));
+    block_raise_gate(&s->own->block, prepared_gate(s->engine->txns));
 }
 
 /* S7: it is done, and nobody may be told otherwise. */
@@ -37,7 +37,7 @@ static Status refuse(Session *s, const char *what)
 /* What ties a transaction to its session. */
 static Status may_prepare(Session *s)
 {
-    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+    for (const Portal *p = s->own->portals.all; p != NULL; p = p->next) {
         if (p->holds && !p->held && !p->broken) {
             return refuse(s, "created a cursor WITH HOLD");
         }
@@ -54,7 +54,7 @@ static Status may_prepare(Session *s)
     if (txn_has_exports(s->txn)) {
         return refuse(s, "exported snapshots");
     }
-    return s->own->coordinator != NULL ? distribution(s)->refuse_prepare(s) : ST_OK;
+    return s->own->cluster.coordinator != NULL ? distribution(s)->refuse_prepare(s) : ST_OK;
 }
 
 static void put_sections(Session *s, StrBuf *state)

@@ -33,6 +33,17 @@ static TxnIsolation engine_isolation(Isolation i)
 
 /* ---- begin ---- */
 
+void block_init(Session *s)
+{
+    s->own->block.savepoints.budget = &s->budget;
+}
+
+void block_done(Session *s)
+{
+    txn_forget_home(&s->own->block.last_txn);
+    VEC_DONE(&s->own->block.savepoints);
+}
+
 void block_begin(Session *s)
 {
     SessionPrivate *own = s->own;
@@ -42,17 +53,17 @@ void block_begin(Session *s)
     }
     b->begun = true;
     b->serial++;
-    b->isolation = own->default_isolation;
-    b->read_only = own->default_read_only;
-    b->deferrable = own->default_deferrable;
+    b->isolation = own->config.default_isolation;
+    b->read_only = own->config.default_read_only;
+    b->deferrable = own->config.default_deferrable;
     s->facts.transaction_us = s->facts.statement_us;
     /* relaxed: own thread reads it */
     atomic_store_explicit(&s->cx.intr_masked, own->temp.ending ? UINT32_MAX : 0, memory_order_relaxed);
     if (UNLIKELY(s->engine->replica != NULL)) {
         replica_show_role(s);
     }
-    if (UNLIKELY(own->transaction_timeout_us != 0)) {
-        timer_arm(s->engine, &own->timers, TIMER_TRANSACTION, own->transaction_timeout_us);
+    if (UNLIKELY(own->config.transaction_timeout_us != 0)) {
+        timer_arm(s->engine, &own->timers, TIMER_TRANSACTION, own->config.transaction_timeout_us);
     }
 }
 
@@ -66,7 +77,7 @@ Status block_need(Session *s)
     TRY(UNLIKELY(s->engine->replica != NULL) ? replica_admit(s) : ST_OK);
     TxnIsolation isolation = engine_isolation(b->isolation);
     /* What a read-only transaction may not change is refused above, as temporary tables are free. */
-    TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->last_txn, &s->txn));
+    TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->block.last_txn, &s->txn));
     catalog_view_begin(&s->view, s->txn);
     return ST_OK;
 }
@@ -102,7 +113,7 @@ Status block_statement(Session *s, const Portal *running)
         settle_validation(s);
         TRY(txn_await_safe_snapshot(&s->cx, s->txn));
     }
-    if (UNLIKELY(s->own->coordinator != NULL)) {
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->before_statement(s);
     }
     txn_statement(s->txn);
@@ -128,7 +139,7 @@ void session_types_changed(Session *s)
 {
     s->own->block.types_changed = true;
     s->own->routines.is_stale = true; /* The statement may go on to call one, as for an index. */
-    s->own->path_serial++;
+    s->own->names.path_serial++;
 }
 
 static void note_innermost(Session *s)
@@ -160,7 +171,7 @@ static void settings_back_to(Session *s, uint32_t level)
 static void ended(Session *s, bool committed)
 {
     Block *b = &s->own->block;
-    if (UNLIKELY(s->own->coordinator != NULL)) {
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->transaction_ended(s, committed);
     }
     forget_savepoints(s, 0);
@@ -170,9 +181,9 @@ static void ended(Session *s, bool committed)
     if (UNLIKELY(s->own->notify != NULL)) {
         notify_end(s, committed);
     }
-    atomic_store_explicit(&s->own->replica_use, USE_NONE, memory_order_release); /* release: its locks are free */
-    s->own->has_defined |= b->defined;
-    s->own->used_groups = (UsedGroups){0};
+    atomic_store_explicit(&s->own->cluster.replica_use, USE_NONE, memory_order_release); /* release: its locks are free */
+    s->own->block.has_defined |= b->defined;
+    s->own->cluster.used_groups = (UsedGroups){0};
     b->begun = b->defined = b->revoked = b->types_changed = false;
     b->statements = b->only_bound = 0;
     b->savepoints_made = 0;
@@ -186,7 +197,7 @@ static void ended(Session *s, bool committed)
 static void roll_back(Session *s)
 {
     Block *b = &s->own->block;
-    if (UNLIKELY(s->own->participant != NULL)) {
+    if (UNLIKELY(s->own->cluster.participant != NULL)) {
         distribution(s)->close_runs(s);
     }
     if (s->txn != NULL) {
@@ -197,7 +208,7 @@ static void roll_back(Session *s)
         if (txn_id(s->txn).v != 0) {
             session_busy(s);
         }
-        s->own->gate = session_gate(s); /* an error message, or currval later, may tell what it has met */
+        s->own->block.gate = session_gate(s); /* an error message, or currval later, may tell what it has met */
         audit_rolled_back(s, 0, "ROLLBACK");
         (void)catalog_abort(&s->cx, &s->view);
         ctx_count(&s->cx, COUNT_ROLLBACKS, s->own->stats.is_logged_in); /* a login ends its lookups so too */
@@ -207,7 +218,7 @@ static void roll_back(Session *s)
         atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
     }
     settings_back_to(s, 0);
-    s->own->path_serial += b->types_changed; /* plans may have been made with them */
+    s->own->names.path_serial += b->types_changed; /* plans may have been made with them */
     if (b->defined) {
         session_own_definitions_changed(s);
     }
@@ -236,7 +247,7 @@ Status block_commit(Session *s, const Portal *keep)
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK && UNLIKELY(own->origin.remote_lsn != 0) ? origin_before_commit(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
-    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? distribution(s)->note_temporaries(s) : held;
+    held = held == ST_OK && UNLIKELY(own->cluster.coordinator != NULL) ? distribution(s)->note_temporaries(s) : held;
     if (held == ST_OK) {
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);
@@ -245,10 +256,10 @@ Status block_commit(Session *s, const Portal *keep)
         locality_count(s);
     }
     bool is_shared = false;
-    if (UNLIKELY(own->participant != NULL)) {
+    if (UNLIKELY(own->cluster.participant != NULL)) {
         distribution(s)->close_runs(s);
     }
-    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? distribution(s)->before_commit(s, &is_shared) : held;
+    held = held == ST_OK && UNLIKELY(own->cluster.coordinator != NULL) ? distribution(s)->before_commit(s, &is_shared) : held;
     own->capture.wrote_uncaptured |= is_shared && session_wrote_remotely(s); /* its events here are only a part */
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
@@ -282,7 +293,7 @@ Status block_commit(Session *s, const Portal *keep)
         s->txn = NULL;
         ctx_count(&s->cx, COUNT_COMMITS, 1);
         table_changes_end(s, true);
-        own->gate = lsn_max(own->gate, gate);
+        block_raise_gate(&own->block, gate);
         if (wrote) { /* it is done: nobody may be told otherwise. Until the next statement begins. */
             atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         }
@@ -318,10 +329,10 @@ Status block_commit(Session *s, const Portal *keep)
 static Status undo_since(Session *s, const Savepoint *point)
 {
     audit_rolled_back(s, point->audit_seq, "ROLLBACK TO SAVEPOINT");
-    if (UNLIKELY(s->own->coordinator != NULL)) {
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->roll_back_to(s, point->number);
     }
-    if (UNLIKELY(s->own->participant != NULL)) {
+    if (UNLIKELY(s->own->cluster.participant != NULL)) {
         distribution(s)->note_undo(s, point->number);
     }
     const Status st = txn_rollback_to(&s->cx, s->txn, &point->txn);
@@ -611,7 +622,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     portals_drop(s, b->savepoints.v[at].number, p);
     TRY(undo_since(s, &b->savepoints.v[at]));
     notify_back_to(s, b->savepoints.v[at].notify);
-    s->own->path_serial += b->types_changed;
+    s->own->names.path_serial += b->types_changed;
     if (b->defined) {
         session_own_definitions_changed(s);
     }

@@ -91,7 +91,7 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     TriggerExpr *x =
         u64map_remove(&s->own->triggers.expressions, key_of(from), &value) ? (TriggerExpr *)(uintptr_t)value : NULL;
     if (x != NULL && x->version == from->rel->version && x->generation == session_generation(s) &&
-        x->cache_clears == own->cache_clears && x->is_under_rule == code_privileges_are_authors(s)) {
+        x->cache_clears == own->texts.clears && x->is_under_rule == code_privileges_are_authors(s)) {
         *out = x;
         return ST_OK;
     }
@@ -102,7 +102,7 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     }
     x->version = from->rel->version;
     x->generation = session_generation(s);
-    x->cache_clears = own->cache_clears;
+    x->cache_clears = own->texts.clears;
     x->is_under_rule = code_privileges_are_authors(s);
     arena_init(&x->arena, &s->budget, EXPRESSION_ARENA_BYTES);
     Arena *outer = s->cx.arena;

@@ -1,0 +1,17 @@
+/*
+ * session/access/access_int.h: what this folder keeps in a session.
+ */
+#ifndef RDB_SESSION_ACCESS_ACCESS_INT_H
+#define RDB_SESSION_ACCESS_ACCESS_INT_H
+
+#include "session/access/firewall.h"
+
+typedef struct SessionAccess {
+    bool runs_as_authors;  /* code_privileges is `author` (code_privileges.h) */
+    uint16_t n_maintained; /* tables whose maintenance has begun (safe_path.h) */
+    uint16_t n_safe_paths; /* that have begun (safe_path.h) */
+    Oid loaded_table;      /* the setting restoring_table (restoring.h) */
+    FirewallCache firewall;
+} SessionAccess;
+
+#endif

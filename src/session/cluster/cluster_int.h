@@ -1,0 +1,27 @@
+/*
+ * session/cluster/cluster_int.h: what a session keeps about its cluster. It starts as zeros, and the module `distributed`
+ * makes and frees what the pointers lead to.
+ */
+#ifndef RDB_SESSION_CLUSTER_CLUSTER_INT_H
+#define RDB_SESSION_CLUSTER_CLUSTER_INT_H
+
+#include "session/cluster/locality.h"
+
+typedef struct SessionCluster {
+    struct Coordinator *coordinator;    /* NULL until it first uses another group */
+    struct Participant *participant;    /* NULL unless it serves the session of another group */
+    struct ShardWrites *shard_writes;   /* distributed/write/write.h */
+    struct Mover *mover;                /* NULL unless it takes part in a move */
+    struct BackupSource *backup_source; /* NULL unless it gives its group's files to a backup */
+    uint64_t n_confirmed;               /* of Block.n_ended: transactions whose answers need no round of this group */
+    _Atomic uint32_t replica_use;       /* a ReplicaUse (replica/replica_int.h) */
+    _Atomic bool is_mobile;             /* it will leave when its transaction has ended (cluster/carry.h) */
+    uint64_t mobile_at;                 /* Block.n_ended when that was last said */
+    UsedGroups used_groups;
+    struct {
+        uint64_t definitions; /* Engine.definitions + 1 when `shards` was computed; 0 = never */
+        uint64_t shards, told;
+    } map_version; /* cluster/cluster_key.h */
+} SessionCluster;
+
+#endif

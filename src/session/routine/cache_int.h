@@ -1,0 +1,22 @@
+/*
+ * session/routine/cache_int.h: what a session keeps of the routines that it has run.
+ */
+#ifndef RDB_SESSION_ROUTINE_CACHE_INT_H
+#define RDB_SESSION_ROUTINE_CACHE_INT_H
+
+#include "base/map.h"
+#include "session/session.h"
+
+typedef struct RoutineCache {
+    U64Map cached;            /* by a hash of OID and actual types */
+    U64Map is_protected;      /* by role (access/authors.h) */
+    U64Map authors;           /* by object (access/authors.h) */
+    uint64_t generation;      /* session_generation when it was last emptied */
+    bool is_stale;            /* it is to be emptied whatever the generation */
+    uint64_t immutable_calls; /* counts the calls of immutable ones */
+} RoutineCache;
+void routines_init(Session *s);
+void routines_forget(Session *s);
+void routines_done(Session *s);
+
+#endif

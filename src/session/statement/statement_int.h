@@ -1,0 +1,437 @@
+/*
+ * session/statement/statement_int.h: the frames, texts, plans and portals of a session.
+ *
+ * Terms
+ *   Source     a parsed text and its statements
+ *   Statement  one of them; a prepared statement is a Source of one, with a name
+ *   Plan       a bound and planned statement: immutable, good as long as plan_lock says so
+ *   Portal     one execution
+ * Sources and plans are counted, by one session alone: no atomics. Who uses one holds it.
+ */
+#ifndef RDB_SESSION_STATEMENT_STATEMENT_INT_H
+#define RDB_SESSION_STATEMENT_STATEMENT_INT_H
+
+#include "parse/scan.h"
+#include "session/audit/session_audit.h"
+#include "session/engine/engine_int.h"
+#include "session/log/auto_explain.h"
+#include "session/statement/frame_statement.h"
+#include "txn/snapshot.h"
+
+/* ---- frames (frame.c) ---- */
+
+/* Who runs statements, and where their names are looked up. */
+typedef struct Identity {
+    Oid role, user; /* whose privileges count; current_user */
+    bool superuser;
+    const Oid *path;
+    unsigned n_path;
+} Identity;
+
+struct Frame {
+    Session *session;
+    Frame *parent; /* NULL: the root frame, in which the client's statements run */
+    uint32_t depth;
+    FrameOptions options;
+    bool restricted; /* functions must not change who we are and what names mean */
+    bool defines;
+    bool confined;        /* see frame_confine */
+    size_t settings_mark; /* of the frame that confines */
+    size_t n_defined;     /* its statements keep off the first so many of SessionPrivate.in_use.defined */
+    const Plan *plan;     /* that frame_execute runs */
+    bool has_savepoint;
+    Oid user; /* current_user, whatever the settings say; 0 = they decide */
+    /* access/authors.h */
+    bool is_lowered; /* it, or one below it, runs a lower role's code for a protected role */
+    Oid author;      /* that code is restricted to what this role may do as well; 0 = it is not */
+    Oid starter;     /* the current role before the code that this very frame has lowered; 0 = none */
+    /* access/caller.h */
+    Oid caller;        /* current_user as PostgreSQL would have it, if the rule has changed that; otherwise 0 */
+    bool serves_key;   /* this frame or one around it has that option */
+    bool filters_rows; /* a policy has called the code that runs */
+    bool restores;     /* the client's statement is part of a superuser's restore (bind/routine/restore.h) */
+    bool in_routine;   /* it, or one below it, runs a function, a procedure or a DO block */
+    bool read_only;    /* its statements read by outer_view */
+    bool keeps_view;   /* it, or one below it, gives the transaction its view back (R5) */
+    TxnNested outer_view;
+    Portal *outer_live;
+    CatReadSet *outer_reads;
+    uint64_t written; /* for txn_expression */
+    /* Of the statement that it runs now (frame_statement.c): */
+    Portal *portal;
+    const Portal *computing; /* whose rows are being computed: that portal, or a cursor that it fetches from */
+    const FrameVariables *variables;
+    bool opens_cursor;
+    uint64_t rows_wanted;         /* of the statement that frame_run starts; 0 = all */
+    const GivenRelations *tables; /* the transition tables of a trigger */
+    uint64_t events_from;         /* its first position in References.events */
+    Arena arena;
+    Arena *outer_arena;
+    Identity outer;
+};
+void frames_init(Session *s);
+/*
+ * The top frame runs an owner's code for another role. So nothing in it may leave behind what would later run with that
+ * role's rights: settings end with the frame, and deferred triggers, held cursors, prepared statements and temporary
+ * objects are refused.
+ */
+void frame_confine(Frame *f);
+/* 42501 in a confined frame: "cannot <action> within security-restricted operation". */
+STATUS frame_refuse_if_confined(Session *s, const char *action);
+/* Frees the frames that an internal error has left on the stack. */
+void frames_abandon(Session *s);
+/* The portal of the innermost statement that is running; NULL = none. */
+const Portal *frames_portal(const Session *s);
+/* The plan of that statement, or of the cursor that it fetches from; NULL = it has none. */
+const Plan *frames_plan(const Frame *f);
+/* Sets p->params from the variables of the top frame. */
+STATUS frame_read_variables(Session *s, Portal *p);
+
+/* ---- names of statements and portals (names.c) ---- */
+
+typedef struct Named {
+    struct Named *next; /* of the same hash */
+    const char *name;
+} Named;
+/* By name; the objects live elsewhere. */
+typedef struct NameTable {
+    U64Map map;
+} NameTable;
+Named *names_find(const NameTable *t, const char *name);
+MUST_CHECK bool names_add(NameTable *t, Named *n); /* there is none of this name; false: no memory */
+void names_remove(NameTable *t, Named *n);
+/* Calls fn for all, in no order, until it fails. */
+STATUS names_each(const NameTable *t, Status (*fn)(void *arg, const Named *n), void *arg);
+/* Any of them, NULL when there are none: for dropping all. */
+Named *names_any(const NameTable *t);
+
+/* ---- texts, statements, plans (statement.c) ---- */
+
+struct Plan {
+    Arena arena; /* of `logical` */
+    uint32_t references;
+    LogicalStatement *logical;
+    PhysicalPlan *physical;
+    uint64_t pages; /* of its tables when it was made */
+    /* It was made under these. */
+    Oid role;
+    Oid author;         /* of BindEnv */
+    uint64_t caller;    /* caller_hash */
+    bool narrow_reads;  /* of PlanSettings */
+    bool reads_past;    /* of BindEnv */
+    bool has_variables; /* its parameters are the variables of a routine */
+    bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
+    bool is_replica;
+    bool is_rewritten;   /* it cannot run by itself: see statement/rewritten.h */
+    Oid written_catalog; /* BindRewrite.catalog */
+    uint64_t path_serial;
+    uint64_t type_changes;   /* Engine.type_changes */
+    uint64_t definitions;    /* for plan_refresh_bound */
+    uint64_t cache_clears;   /* TextCache.clears; counts if it depends on the role, or with names_relations */
+    bool has_folded_routine; /* an immutable function of a user ran while it was made, or an inlined one read 'now' */
+    bool names_relations;    /* by literals, as in nextval('s') */
+    CatReadSet reads;        /* of binding, planning and the check of privileges */
+    /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
+    uint64_t locked_serial;
+    Plan *uncut;                         /* plan_uncut; NULL = none so far */
+    struct PlanDescendants *descendants; /* statement/plan_tables.c */
+    /* The transaction's locks and catalog_generation, before its relations were last found unchanged. */
+    LockMark checked_locks;
+    uint64_t checked_generation;
+    bool knows_descendants;
+    bool lacks_uncut;         /* plan_uncut has found that there can be none */
+    uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */
+    Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->plans.rested */
+    size_t resting_bytes;
+    Plan *rested_before, *rested_after;
+    Plan *next_variant; /* statement/plan_variants.h; this plan holds it */
+    uint64_t variant;
+    /* statement/kept_plans.h */
+    Statement *keeper; /* NULL = none */
+    Plan *kept_before, *kept_after;
+    size_t kept_bytes;
+    bool was_used;
+    uint64_t rights_serial; /* of SessionNames, when the role was last found to be allowed what it does; 0 = never */
+};
+
+typedef struct KeptPlans {
+    Plan *front, *back;
+    size_t count, bytes;
+} KeptPlans;
+
+typedef struct SessionPlans {
+    Plan *spare; /* the next one is made of it */
+    struct {
+        Plan *oldest, *newest;
+        size_t bytes;
+    } rested; /* those with an execution that rests */
+    KeptPlans kept;
+    Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
+} SessionPlans;
+
+struct Statement {
+    Named named; /* of a prepared one */
+    Source *source;
+    AstNode *tree;    /* NULL: an empty text */
+    Str text;         /* its part of the source's text */
+    const Oid *given; /* types of $1.. as the client gave them, 0 = to be inferred */
+    uint32_t n_given;
+    Plan *plan; /* the last one made; NULL = none is kept, or a statement that is not planned */
+    /* Of prepared ones, what the first analysis found: it must not change. */
+    bool analysed;
+    const Oid *params;
+    uint32_t n_params;
+    const LogicalColumns *columns; /* NULL: returns no rows */
+    bool from_sql;
+    bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
+    bool wants_first_rows; /* of PlanSettings */
+    bool takes_rows;       /* BindEnv.params_are_rows */
+    Source *for_rows;      /* its copy that takes rows (param_rows.c); NULL = none has been needed */
+    int64_t prepared_us;
+    uint64_t allowed_at; /* Engine.definitions when the statement firewall last allowed it; 0 = never */
+    uint64_t generic_plans, custom_plans;
+    uint64_t fingerprint; /* 0 until statement_fingerprint is asked */
+    bool hides_nothing;   /* its text is known to have no password */
+    uint64_t shown;       /* own->activity.shown when its text was the one in `activity` */
+};
+
+struct Source {
+    Arena arena;
+    uint32_t references;
+    Str text; /* a zero byte behind it */
+    Statement *statements;
+    uint32_t n;
+    /* Of one that is kept for texts that differ in literals only (text_cache.c): */
+    const ScanGap *gaps;
+    uint32_t *gap_params; /* for each its parameter's number, 0 = another text must have the same literal there */
+    uint32_t n_gaps, n_params;
+};
+
+typedef struct SessionStatements {
+    NameTable named;
+    Statement *unnamed;
+    Source *spare; /* the next one is made of it */
+} SessionStatements;
+/* These three also cover the session's plans and portals. */
+void statements_init(Session *s);
+void statements_free_spares(Session *s);
+void statements_done(Session *s); /* nothing holds a statement or a portal any more */
+
+/* source_new for a client's text, which is read by standard_conforming_strings. The first says whether that matters. */
+bool source_has_old_strings(const Session *s, Str text);
+STATUS source_of_client(Session *s, Str text, Source **out);
+/* source_new for a text that was written here, perhaps with stored expressions in it. */
+STATUS source_own(Session *s, Str text, Source **out);
+/* For a part of a text that is parsed already (PREPARE): a source of its own with a copy of the tree. */
+STATUS source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out);
+Source *source_hold(Source *source);
+/*
+ * normalize_fingerprint of st->text, computed once. A statement from the text cache has the text with which it was
+ * first parsed: that differs from the submitted one only in literals and comments, so both normalize alike.
+ */
+uint64_t statement_fingerprint(Statement *st);
+
+/* ---- texts that come again (text_cache.c) ---- */
+
+typedef struct TextSlots { /* statement/text_slots.h */
+    struct CachedText *v;
+    uint32_t n, n_sources, hand;
+    size_t bytes; /* of the sources */
+    uint64_t clock;
+} TextSlots;
+
+typedef struct TextCache {
+    TextSlots slots;
+    uint64_t clears;                  /* counts source_cache_clear */
+    uint64_t definitions, generation; /* when it was last used */
+} TextCache;
+
+/*
+ * As source_new, but a text that was seen lately, up to some of its literals, comes with its plan; those literals are then the parameters
+ * in own->simple.values. Forgotten when a definition or a setting changes under which the other constants were read or the plan was made.
+ */
+STATUS source_cached(Session *s, Str text, Source **out);
+/* The same for a text of at most one statement that has parameters of its own: it is kept by its exact text. */
+STATUS source_parameterized(Session *s, Str text, Source **out);
+/* Instead of one that came with parameters and could not be opened with them: the text as it was written. */
+STATUS source_plain(Session *s, Source **io_source);
+/* Is this failure of opening a statement of the source followed by source_plain and another try? */
+bool source_is_tried_plain(const Source *source, const Error *err);
+void source_cache_clear(Session *s);
+
+/* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; a SELECT INTO as it is; NULL for all others. */
+AstNode *tree_query(AstNode *tree);
+/* May it run in a read-only transaction? Planned ones are asked by their plan. */
+bool tree_is_harmless(const Session *s, const AstNode *tree);
+
+/*
+ * A plan of the statement that is good now and may be run, its relations locked in this transaction: the one it has, or a new one. Holds a
+ * reference for the caller. session_prepare has been called.
+ */
+STATUS plan_get(Session *s, Statement *st, Plan **out_plan);
+Plan *plan_keep(Plan *p);
+const LogicalColumns *plan_columns(const Plan *p); /* that its statement returns */
+/* Begins an execution of the plan: the one that rests, or a new one. */
+STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
+/* Ends one; unless it `failed` it may rest for the next time. NULL is allowed. */
+void plan_end(Session *s, Plan *p, Exec *e, bool failed);
+void plans_forget_rested(Session *s);
+void plan_clear(Plan *p); /* lets go of all but its arena; it has no execution and no uncut plan */
+/* Another plan in place of *io_plan, for one execution with these parameters (PhysicalPlan.wants_params). */
+STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
+/* plan_new with relations that are known by names of their own; NULL = none. */
+STATUS plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                     const GivenRelations *over, Plan **out_plan);
+/* Fills st->params and st->columns: for Parse and Describe. */
+STATUS statement_analyse(Session *s, Statement *st);
+/* A text of one statement, or none, parsed and analysed. *out is the caller's to release, also after a failure unless it is NULL. */
+STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
+/* The same for the unnamed statement, which may come from the cache of texts. */
+STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
+STATUS statement_add(Session *s, const char *name, Statement *st);    /* 42P05 */
+STATUS statement_find(Session *s, const char *name, Statement **out); /* 26000 */
+void statements_drop_all(Session *s);
+STATUS columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out);
+
+/* ---- portals (portal.c) ---- */
+
+typedef enum PortalKind {
+    PORTAL_EMPTY,
+    PORTAL_PLANNED, /* rows come from an execution */
+    PORTAL_ROWS,    /* rows are ready: SHOW, EXPLAIN, and executions whose rest was kept */
+    PORTAL_COMMAND, /* returns none: definitions, SET, ... */
+    PORTAL_COPY,
+} PortalKind;
+
+struct Portal {
+    Named named;
+    Session *session;
+    PortalKind kind;
+    bool begun;
+    bool done;
+    bool told;        /* ... and the caller knows */
+    bool broken;      /* it failed */
+    bool active;      /* it is running inside another statement */
+    bool pinned;      /* a loop reads it, and will close it */
+    bool modifies;    /* INSERT, UPDATE, DELETE or MERGE */
+    bool is_measured; /* a client runs it, and it has not been counted yet (stats/) */
+    bool copy_done;   /* all data went through */
+    bool ends_text;   /* the last statement of a simple text, or one that must run alone: what was implicit ends too */
+    Statement *statement; /* source held */
+    Plan *plan;
+    Arena arena; /* everything below; cx->arena while it runs */
+    const LogicalColumns *columns;
+    const SessionValue *values; /* [statement->n_params] of a command, for its tree_query */
+    ExprParam *params;
+    uint32_t n_params;
+    ExecEnv env;
+    Exec *exec;
+    TxnView view; /* of `exec`, while `aside` */
+    bool aside;   /* other statements have begun since: it goes on under its own view */
+    /* The chunk that is being given out, and how much of it was. */
+    const Chunk *chunk;
+    uint32_t given;
+    Chunk slice;
+    uint16_t *slice_rows;
+    /* PORTAL_ROWS: rows of texts, or what executions gave; NULL: none */
+    Chunk **rows;
+    uint32_t n_rows, rows_at, rows_cap;
+    ExecKept *kept;
+    uint64_t kept_at;             /* its next row */
+    uint64_t run_rows;            /* rows of this run */
+    uint64_t changed;             /* rows that it inserted, updated or deleted */
+    uint32_t level;               /* Block.savepoints_made when it was made */
+    StatementUsage *earlier_runs; /* NULL: it has never been suspended */
+    int64_t created_us;
+    Oid opened_for; /* authors_lowered_for when it was made */
+    /* Cursors (cursor.c): */
+    bool scrolls;                  /* all rows are in `kept`, to be read in any order */
+    bool binary;                   /* who fetches without naming formats gets the binary ones */
+    bool holds;                    /* WITH HOLD: when its transaction commits, what is left is kept, */
+    bool held;                     /* which has happened: it outlives transactions */
+    uint64_t held_by;              /* Block.n_ended when the commit began that held it */
+    uint64_t position;             /* rows before the next one */
+    bool keeps_passed;             /* it does not scroll, but may still be asked to go back (cursor.c) */
+    ExecKept *passed;              /* for that, copies of all rows that it has given; NULL = none so far */
+    size_t passed_bytes;           /* about what they take */
+    struct CursorLayouts *layouts; /* cursor_layout.h; NULL: no column has a composite type */
+    Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
+    Copy *copy;
+    struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
+    PortalAudit audit;
+    AutoExplain explained;
+    void *note;
+    char tag[TAG_BYTES];
+    Portal **holder;     /* of a direct one: the caller's pointer, NULL once the portal is closed */
+    Portal *prev, *next; /* of the session */
+};
+
+typedef struct SessionPortals {
+    NameTable named;
+    Portal *all, *unnamed;
+    Portal *running;          /* that a call is in now */
+    Portal *live;             /* whose execution reads by the view that the transaction has now */
+    Portal *spare;            /* the next one is made of it */
+    uint64_t unnamed_cursors; /* numbers the names that routines make up */
+} SessionPortals;
+
+/* exec_next of a portal with a `feed`: never answers EXEC_BLOCKED. */
+STATUS param_rows_next(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer);
+/* session_run within the session's guard. `feed` is NULL unless the statement takes rows. */
+STATUS direct_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, struct ParamFeed *feed,
+                  Portal **holder);
+
+/* Statements that it has caused must not close it. */
+bool portal_is_in_use(const Portal *p);
+
+static inline const CopyOps *portal_copy_ops(const Portal *p)
+{
+    return p->session->engine->copy;
+}
+
+/* Before a client gets anything of the statement. */
+static inline Status portal_audit(Session *s, Portal *p)
+{
+    return UNLIKELY(p->audit.due != 0) ? audit_portal_record(s, p) : ST_OK;
+}
+
+/* A portal for a statement, with its columns known; params are copied. `name` NULL: it has none, and the caller keeps it. */
+STATUS portal_open(Session *s, const char *name, Statement *st, const SessionValue *values, uint32_t n_values,
+                   Portal **out);
+/*
+ * The statement's plan and parameters into the portal; a plan for just these values where that may be a better one. 08P01, and what input
+ * functions say.
+ */
+STATUS portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n);
+/* For a command: a plan of its query, or of what it has made of that, and p->params for it. `over` as for plan_new_over. */
+STATUS portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over);
+/* The same for a query with the text and the parameters of another statement, `of`. */
+STATUS portal_plan_query_of(Session *s, Portal *p, const Statement *of, const SessionValue *values, AstNode *query,
+                            const GivenRelations *over);
+void portal_close(Session *s, Portal *p);
+/* Takes its snapshot now rather than when the first row is asked for. */
+STATUS portal_start(Session *s, Portal *p);
+/* Runs what is left of it to its end, and keeps the rows. */
+STATUS portal_collect(Portal *p);
+/* Moves the next n rows (0 = all) to the end of `to`; NULL: drops them. *out_n: how many there were. */
+STATUS portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_n);
+/* The next rows, at most n (0 = any number), valid until it runs again; NULL at the end. */
+STATUS portal_pull(Session *s, Portal *p, uint64_t n, const Chunk **out_chunk);
+/* Keeps the rows that it has left, so that it can outlive its transaction. */
+STATUS portal_hold(Portal *p);
+/* Copies rows of a chunk, from `skip` on, to the end of a portal's rows. */
+STATUS portal_keep(Portal *p, const ValueType *types, const Chunk *from, uint32_t skip, uint32_t n);
+/* At commit: collects what cursors WITH HOLD have left. */
+STATUS portals_hold(Session *s);
+void portals_unhold(Session *s); /* the commit has failed after all */
+/* Also those that are held. */
+void portals_close_all(Session *s, const Portal *keep);
+/* Drops those made since the savepoint number `level` (from 1; 0: all). `keep` stays: the one that ends the transaction. */
+void portals_drop(Session *s, uint32_t level, const Portal *keep);
+/* Another statement is about to take the transaction's view: who reads by it keeps it for himself. */
+void portals_give_way(Session *s, const Portal *running);
+STATUS portal_find(Session *s, const char *name, Portal **out); /* 34000 */
+/* A row of texts for PORTAL_ROWS (p NULL = NULL), as many as the portal has columns. */
+STATUS portal_add_row(Portal *p, const Str *values);
+
+#endif
