@@ -8,7 +8,6 @@
 #include "ddl/shard/steps.h"
 #include "session/engine/table_counts.h"
 #include "session/origin.h"
-#include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
     Str schema, name;

@@ -1,14 +1,14 @@
 /*
- * ddl/renew.c: see renew.h.
+ * ddl/renew.c: binds a stored query of an earlier format again (maintenance/exact_dependencies.c). The object is a rule,
+ * also that of a view, a routine, a policy or a trigger. One that is gone or still has named text is left alone.
  */
-#include "ddl/renew.h"
-
 #include "base/map.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "catalog/objects/user_trigger.h"
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
+#include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
 #include "types/array/array.h"
 

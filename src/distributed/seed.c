@@ -261,9 +261,8 @@ Status shard_seed(Ctx *cx, Engine *e, GroupId group)
 {
     Seeding z = {.cx = cx, .engine = e, .group = group};
     Oid database = 0;
-    Lsn gate;
     ASSERT(e->links != NULL && e->links->here == GROUP_HOME && group != GROUP_HOME);
-    TRY(engine_transact(cx, e, choose_database, &database, &gate));
+    TRY(engine_transact(cx, e, choose_database, &database, NULL));
     os_random_bytes(&z.attempt, sizeof z.attempt);
     strbuf_init(&z.request, cx->budget);
     strbuf_init(&z.answer, cx->budget);

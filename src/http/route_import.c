@@ -15,7 +15,6 @@
 #include "import/import.h"
 #include "session/services.h"
 #include "session/statement/work.h"
-#include "session/temp_file.h"
 #include "settings/compatibility.h"
 #include "types/json/json.h"
 

@@ -191,7 +191,7 @@ static Status join_part(Import *im, void *joined)
 
 static Status detect_joined(Import *im, Joined *j)
 {
-    const Str own = j->own->simple.text;
+    const Str own = j->own->text;
     const uint32_t next = im->set->whole->files->current + 1;
     Sample sample = *j->own;
     Record top;

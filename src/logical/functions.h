@@ -5,6 +5,7 @@
 #define RDB_LOGICAL_FUNCTIONS_H
 
 #include "logical/slots.h"
+#include "types/registry.h"
 
 /* The session that calls the function; 0A000 outside of one. */
 STATUS logical_caller(FnCtx *fx, Session **out_session);
@@ -31,5 +32,10 @@ STATUS origins_register(Registry *registry, Error *err);
 Status logical_slot_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status logical_sender_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status logical_slot_statistics(FnCtx *fx, SrfState *state, const void *const *values);
+
+/* rustdb_changes, and the functions behind the store's views. */
+void feed_functions_register(Registry *registry);
+/* rustdb_undo, which takes a committed transaction back by a new one. */
+void undo_register(Registry *registry);
 
 #endif

@@ -3,7 +3,7 @@
  */
 #include "logical/logical.h"
 
-#include "logical/history/history.h"
+#include "logical/functions.h"
 #include "logical/slots.h"
 #include "session/core.h"
 

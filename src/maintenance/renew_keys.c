@@ -126,10 +126,9 @@ static Status find_keys(void *arg, Ctx *cx, CatView *v)
 
 static Status renew_database(Ctx *cx, Renewal *r, Oid database)
 {
-    Lsn unused;
     r->database = database;
     r->found.n = 0;
-    TRY(engine_transact(cx, r->engine, find_keys, r, &unused));
+    TRY(engine_transact(cx, r->engine, find_keys, r, NULL));
     if (r->found.n > 0) { /* Transactions that a crash has cut short would be in the way. */
         TRY(txn_wait_losers(cx, r->engine->txns));
     }
@@ -152,12 +151,11 @@ void engine_renew_keys(Engine *e, const _Atomic uint32_t *intr)
     Renewal r = {.engine = e, .intr = intr, .databases = {.budget = &e->budget}, .found = {.budget = &e->budget}};
     Error err;
     Ctx cx;
-    Lsn unused;
     err_clear(&err);
     ctx_init(&cx, &err, &e->budget, NULL);
     cx.intr = intr;
     u64map_init(&r.failed, &e->budget);
-    report(&cx, &r, engine_transact(&cx, e, list_databases, &r, &unused));
+    report(&cx, &r, engine_transact(&cx, e, list_databases, &r, NULL));
     for (int64_t pause_us = PAUSE_US; !is_stopped(&r); pause_us += pause_us < PAUSE_US_MAX ? pause_us : 0) {
         r.must_return = false;
         for (size_t i = 0; i < r.databases.n; i++) {

@@ -61,8 +61,7 @@ static Status each_paused(Ctx *cx, Engine *e, ListedVisit *visit, void *arg)
     PausedWork work;
     for (const BackgroundKey *at = NULL; crash_watch_next_paused(e->crash_watch, at, &work); at = &work.key) {
         Listed l = {.work = work};
-        Lsn gate = LSN_NONE;
-        if (work.key.database != 0 && engine_transact(cx, e, find_names, &l, &gate) != ST_OK) {
+        if (work.key.database != 0 && engine_transact(cx, e, find_names, &l, NULL) != ST_OK) {
             err_clear(cx->err);
         }
         TRY(l.is_dropped ? ST_OK : visit(arg, &l));

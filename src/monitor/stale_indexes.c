@@ -44,8 +44,7 @@ static Status count_all(void *arg, Ctx *cx, CatView *v)
 void stale_indexes_warn(Ctx *cx, Engine *e)
 {
     StaleCount stale = {.log = engine_log(e)};
-    Lsn unused;
-    if (engine_transact(cx, e, count_all, &stale, &unused) != ST_OK) {
+    if (engine_transact(cx, e, count_all, &stale, NULL) != ST_OK) {
         log_error(stale.log, LOG_WARNING, cx->err, "looking for indexes of another version of ICU");
         err_clear(cx->err);
     }
@@ -54,8 +53,7 @@ void stale_indexes_warn(Ctx *cx, Engine *e)
 void stale_indexes_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     StaleCount stale = {0};
-    Lsn unused;
-    if (engine_transact(cx, e, count_all, &stale, &unused) != ST_OK) {
+    if (engine_transact(cx, e, count_all, &stale, NULL) != ST_OK) {
         err_clear(cx->err);
         return;
     }

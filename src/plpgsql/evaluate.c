@@ -8,7 +8,7 @@
 #include "expr/fold.h"
 #include "plpgsql/run.h"
 #include "session/access/firewall.h"
-#include "session/cluster/client_only.h"
+#include "session/services.h"
 #include "session/trigger/trigger_call.h"
 
 /* ---- binding ---- */

@@ -3,7 +3,6 @@
  */
 #include "parse/select_into.h"
 #include "session/core.h"
-#include "session/engine/locks.h"
 #include "settings/value.h"
 
 /* ---- names that depend on clauses ---- */

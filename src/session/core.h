@@ -11,6 +11,7 @@
 #define RDB_SESSION_CORE_H
 
 #include "base/try.h"
+#include "plan/explain/explain.h"
 #include "session/access/access_int.h"
 #include "session/cluster/cluster_int.h"
 #include "session/in_use.h"
@@ -67,8 +68,6 @@ STATUS cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCur
 STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);
 STATUS fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p);
 STATUS close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]);
-/* damaged_pages.c: ExecEnv.skips_damaged; `arg` is the session. */
-bool skips_damaged_page(void *arg, Ctx *cx);
 /* current_of.c: ExecEnv.cursor_row; `arg` is the session. 34000, 24000. */
 Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *out_tid);
 /* Notes where the row `row` of a chunk of the portal's stands. */
@@ -99,6 +98,11 @@ STATUS create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
 STATUS command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
 STATUS explain_columns(Session *s, const AstExplainStmt *stmt, Arena *arena, const LogicalColumns **out);
 STATUS explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p);
+
+/* ExplainOptions.actual; `arg` is the Exec. */
+void explain_actual_of(void *arg, uint32_t node, ExplainActual *out);
+/* Gives `show` the settings that affect plans and differ from their defaults. They live in the portal's arena. */
+STATUS explain_list_settings(Session *s, Portal *p, ExplainOptions *show);
 
 /* ---- the session (session.c, login.c, notice.c) ---- */
 
@@ -141,6 +145,7 @@ struct Activity {
     SysIndexProgress index_progress;
     SysCopyProgress copy_progress;
 };
+bool sessions_activity(Engine *e, int32_t pid, struct Activity *out); /* a copy; false: there is no such session */
 
 /* A text of the simple protocol, while it is being run. */
 typedef struct SimpleText {

@@ -179,12 +179,12 @@ static Status enter_database(Session *s)
     LockTag tag = lock_tag_object(0, 1262 /* pg_database */, s->view.database);
     TRY(block_need(s));
     /* Nobody can interrupt who is not listed yet: so this wait has an end of its own. */
-    int64_t patience_us =
-        s->own->config.lock_timeout_us != 0 ? s->own->config.lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
+    int64_t patience_us = s->own->config.lock_timeout_us != 0 ? s->own->config.lock_timeout_us
+                                                              : engine_setting(s->engine, "authentication_timeout");
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_SHARE, LOCK_WAIT, patience_us));
-    TRY(s->view.database != 0         ? may_enter(s, &limits)
+    TRY(s->view.database != 0        ? may_enter(s, &limits)
         : s->own->login.is_superuser ? ST_OK
-                                  : read_role_limit(s, &limits.of_role));
+                                     : read_role_limit(s, &limits.of_role));
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
     const SessionOptions *o = &s->own->options;
@@ -210,7 +210,8 @@ Status session_login(Session *s, const SessionOptions *o)
     facts_init(s);
     TRY(catalog_view_init(&s->cx, s->engine->catalog, 0, OID_ADMIN, &s->view));
     facts_from_settings(s);
-    s->own->config.transaction_timeout_us = s->own->config.lock_timeout_us = 0; /* The login may yet override the server's. */
+    /* The login may yet override the server's. */
+    s->own->config.transaction_timeout_us = s->own->config.lock_timeout_us = 0;
     Status st = find_login(s, o, &database);
     block_abort(s, NULL);
     TRY(st);

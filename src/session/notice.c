@@ -30,7 +30,8 @@ static int64_t rank_of(const char *severity)
 
 static bool is_wanted(const Session *s, const char *severity)
 {
-    return s->own->notices.n < NOTICES_MAX && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
+    return s->own->notices.n < NOTICES_MAX &&
+           rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
 }
 
 /* A notice is allocated without the part of its text that it does not use. */

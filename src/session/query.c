@@ -36,6 +36,18 @@ static ExecParallel parallel_of(const Session *s)
     return p;
 }
 
+/* Unlike in PostgreSQL the page is not changed: this session's scans skip it, and it stays an error for others. */
+static bool skips_damaged_page(void *arg, Ctx *cx)
+{
+    Session *s = arg;
+    if (!setting_on(s->settings, SETTING_zero_damaged_pages)) {
+        return false;
+    }
+    session_notice(s, "WARNING", ST_CORRUPTED, NULL, "%s; its rows are skipped", cx->err->message);
+    err_clear(cx->err);
+    return true;
+}
+
 ExecEnv session_exec_env(Session *s)
 {
     enum { FEW_ROWS = 2 };
@@ -49,7 +61,8 @@ ExecEnv session_exec_env(Session *s)
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,
-                     .work_mem_bytes = s->own->config.work_mem_is_auto ? WORK_MEM_MOST_BYTES : s->own->config.work_mem_bytes,
+                     .work_mem_bytes =
+                         s->own->config.work_mem_is_auto ? WORK_MEM_MOST_BYTES : s->own->config.work_mem_bytes,
                      .work_mem_sure_bytes = s->own->config.work_mem_is_auto ? s->own->config.work_mem_bytes : 0,
                      .vector_size = debug == DEBUG_SMALL_VECTORS || debug == DEBUG_ALL ? FEW_ROWS : VECTOR_SIZE,
                      .threshold_divisor = s->own->config.threshold_divisor,
@@ -70,6 +83,11 @@ ExecEnv session_exec_env(Session *s)
                      .cursor_arg = s,
                      .skips_damaged = skips_damaged_page,
                      .damaged_arg = s};
+}
+
+Status session_temp_create(Session *s, Error *err, TempFile **out_file)
+{
+    return temp_create(s->engine->vfs, &s->own->temp_quota, err, out_file);
 }
 
 bool session_is_automatic(const Session *s)

@@ -8,6 +8,7 @@
 
 #include "bind/bind.h"
 #include "exec/write/write.h"
+#include "os/temp.h"
 #include "parse/ast.h"
 #include "catalog/shard/groups.h"
 #include "session/engine/engine.h"
@@ -77,6 +78,12 @@ void session_show_copy(Session *s, const SysCopyProgress *progress); /* likewise
 /* This statement changes what a type means: all plans are made anew, here at once, elsewhere when it commits. */
 void session_types_changed(Session *s);
 void session_routines_changed(Session *s); /* before a row of pg_proc is written */
+
+/* Fires the BEFORE, or the AFTER, triggers of the tables that one TRUNCATE empties. The caller holds and has locked them. */
+STATUS triggers_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before);
+
+/* It counts against the session's temp_file_limit. Free it with temp_free before the session is reset or closed. */
+STATUS session_temp_create(Session *s, Error *err, TempFile **out_file);
 
 /* Is this a session of the engine's that analyses tables in the background? */
 bool session_is_automatic(const Session *s);
@@ -168,5 +175,8 @@ GroupId session_group(const Session *s);
 bool session_is_participant(const Session *s);
 /* For a plan that a command starts itself, under the snapshot of its statement: sets env->remote until its portal ends. */
 STATUS session_plan_begins(Session *s, const Plan *p, ExecEnv *env);
+
+/* Must a routine evaluate the expression in a statement, where a shipped call can refuse it? */
+bool participant_checks_expr(Session *s, const Expr *e);
 
 #endif

@@ -10,7 +10,6 @@
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
 #include "session/resources/governor.h"
-#include "session/statement/kept_plans.h"
 #include "session/statement/text_slots.h"
 #include "txn/next.h"
 
@@ -583,7 +582,7 @@ static Status next_statement(Session *s, Portal **out_portal)
     TRY(block_admits(s, st->tree));
     session_close_portal(s, ""); /* as PostgreSQL does, which runs a simple text in it */
     Status status = portal_open(s, NULL, st, own->simple.values, own->simple.n_values, out_portal);
-    if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL && own->simple.n_values == 0) { /* no Bind message is to blame */
+    if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL && own->simple.n_values == 0) { /* no Bind is to blame */
         err_clear(&s->error);
         return err_set(&s->error, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", st->plan->logical->n_params);
     }

@@ -5,7 +5,6 @@
 
 #include "session/access/code_privileges.h"
 #include "session/core.h"
-#include "session/engine/engine_int.h"
 
 enum { ARENA_BYTES = 4096, OWN_SETTINGS_MAX = 16 };
 

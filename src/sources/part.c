@@ -1,7 +1,7 @@
 /*
  * sources/part.c: the functions that name sources.
  */
-#include "session/audit/files.h"
+#include "session/audit/audit.h"
 #include "sources/table_int.h"
 #include "types/srf.h"
 

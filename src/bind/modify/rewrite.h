@@ -7,7 +7,7 @@
  *            target so far
  *
  * Key idea: one binding gives one product, and tells the steps that lead on from it. The session walks that tree
- * (session/statement/rewritten.h). A product that an INSTEAD rule has replaced is bound as a query without rows, which
+ * (session/statement/rewritten.c). A product that an INSTEAD rule has replaced is bound as a query without rows, which
  * has its RETURNING columns and asks for its privileges.
  *
  * A change of a catalog is replaced too. Its one step leads to a query of the old rows and then the new ones, each with

@@ -10,7 +10,7 @@
 #include "parse/hide.h"
 #include "session/core.h"
 #include "session/engine/paused_work.h"
-#include "session/replica/series.h"
+#include "session/replica/replica.h"
 
 enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024, HELD_POLL_US = 20 * 1000 };
 enum { COMMAND, DATABASE, USER, SCHEDULE, LOGIN_ROLE, JOB_VALUES };

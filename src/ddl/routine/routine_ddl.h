@@ -109,4 +109,7 @@ typedef struct RoutineSource {
 /* Applies the options to a row of pg_proc. `out_source` is NULL for ALTER. */
 STATUS routine_read_options(Ddl *d, const AstList *options, HeapValue *io_row, RoutineSource *out_source);
 
+/* Binds a statement of the stored body in this row of pg_proc. In sql_body.c. */
+STATUS routine_bind_again(Ddl *d, const HeapValue *row, AstNode *statement, BindView *out);
+
 #endif

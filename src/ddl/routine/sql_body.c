@@ -5,7 +5,6 @@
  */
 #include "bind/stored/change.h"
 #include "catalog/upgrade/features.h"
-#include "ddl/renew.h"
 #include "ddl/routine/named.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"

@@ -51,8 +51,7 @@ static Status read_members(void *out_members, Ctx *cx, CatView *v)
 
 Status backup_read_members(Ctx *cx, Engine *e, GroupList *out_members)
 {
-    Lsn gate = LSN_NONE;
-    return engine_transact(cx, e, read_members, out_members, &gate);
+    return engine_transact(cx, e, read_members, out_members, NULL);
 }
 
 /* A member whose pages are not in the backup; 0 = none. */

@@ -250,7 +250,6 @@ static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 
 static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
 {
-    Lsn gate;
     bool has_prepared = false;
     TRY(txn_await_definitions(cx, d->engine->txns)); /* the engine stays sealed only if it sees its group as DRAINING */
     mutex_lock(&d->mutex);
@@ -260,7 +259,7 @@ static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
     *out_settled = false;
     /* Home is never retired, so its prepared transactions may stay. */
     TRY(d->here != GROUP_HOME ? prepared_each(cx, d->engine->txns, note_prepared, &has_prepared) : ST_OK);
-    TRY(is_idle && !has_prepared ? engine_transact(cx, d->engine, has_no_rows, out_settled, &gate) : ST_OK);
+    TRY(is_idle && !has_prepared ? engine_transact(cx, d->engine, has_no_rows, out_settled, NULL) : ST_OK);
     return *out_settled ? txn_fence(cx, d->engine->txns) : ST_OK;
 }
 

@@ -97,7 +97,6 @@ static Status end_in_own_session(Session *participant, Errand *e, bool commits)
 
 Status draining_serve_end(Session *s, Str request)
 {
-    Lsn gate;
     TRY(words_expect(&s->cx, request, END_WORDS, 0));
     Errand e = {.info.id.v = word_at(request, END_ID), .login_role = (Oid)word_at(request, END_LOGIN_ROLE)};
     TRY(prepared_each(&s->cx, s->engine->txns, match_id, &e));
@@ -105,7 +104,7 @@ Status draining_serve_end(Session *s, Str request)
         block_raise_gate(&s->own->block, prepared_gate(s->engine->txns));
         return has_ended(&s->cx);
     }
-    TRY(engine_transact(&s->cx, s->engine, find_names, &e, &gate));
+    TRY(engine_transact(&s->cx, s->engine, find_names, &e, NULL));
     if (e.role.oid == 0 || e.database.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "the session's role or database is gone");
     }

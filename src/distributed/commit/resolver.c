@@ -50,9 +50,8 @@ static Status put_outcomes(void *arg, Ctx *cx, CatView *v)
 static Status answer_outcomes(Ctx *cx, Answering *a)
 {
     Engine *e = a->decisions->engine;
-    Lsn gate;
     TRY(words_expect(cx, a->request, 1, 2));
-    TRY(engine_transact(cx, e, put_outcomes, a, &gate));
+    TRY(engine_transact(cx, e, put_outcomes, a, NULL));
     TRY(words_append(cx, a->answer, WORDS(txn_now(e->txns).v)));
     return a->is_final ? txn_fence(cx, e->txns) : ST_OK;
 }
@@ -357,14 +356,13 @@ static void strike_all(Resolver *r, Forgetting *f)
 static Status forget_some(Resolver *r, Forgetting *f)
 {
     Ctx *cx = &r->w.cx;
-    Lsn gate;
-    TRY(engine_transact(cx, r->engine, read_rows, f, &gate));
+    TRY(engine_transact(cx, r->engine, read_rows, f, NULL));
     if (f->rows.n == 0) {
         return ST_OK;
     }
     strike_all(r, f);
     TRY(fault_at(cx, r->decisions, "forget"));
-    return engine_transact(cx, r->engine, delete_rows, f, &gate);
+    return engine_transact(cx, r->engine, delete_rows, f, NULL);
 }
 
 /* Returns whether decisions may be left. */

@@ -126,8 +126,7 @@ static Status load(void *arg, Ctx *cx, CatView *v)
 Status config_version(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], uint64_t *out_version)
 {
     Loading l = {.cluster = cluster};
-    Lsn gate = LSN_NONE;
-    TRY(engine_transact(cx, e, load, &l, &gate));
+    TRY(engine_transact(cx, e, load, &l, NULL));
     *out_version = l.rows.version;
     return ST_OK;
 }
@@ -135,9 +134,8 @@ Status config_version(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_B
 Status config_load(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], ConfigRows *out_rows)
 {
     Loading l = {.cluster = cluster, .arena = cx->arena};
-    Lsn gate = LSN_NONE;
     ASSERT(cx->arena != NULL);
-    TRY(engine_transact(cx, e, load, &l, &gate));
+    TRY(engine_transact(cx, e, load, &l, NULL));
     *out_rows = l.rows;
     return ST_OK;
 }

@@ -640,11 +640,10 @@ static Status find_names(void *login, Ctx *cx, CatView *v)
 static Status open_session(Participant *p, Ctx *cx, Oid database)
 {
     Login l = {.database = database};
-    Lsn gate;
-    TRY(engine_transact(cx, p->engine, find_names, &l, &gate));
+    TRY(engine_transact(cx, p->engine, find_names, &l, NULL));
     if (database != 0 && l.object.oid == 0) { /* its creation may be decided, and not have arrived here */
         TRY(txn_await_definitions(cx, p->engine->txns));
-        TRY(engine_transact(cx, p->engine, find_names, &l, &gate));
+        TRY(engine_transact(cx, p->engine, find_names, &l, NULL));
     }
     if (database != 0 && l.object.oid == 0) {
         return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID %u does not exist in group %u", database,

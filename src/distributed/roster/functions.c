@@ -36,17 +36,8 @@ ClusterRequest cluster_request_of(const Ctx *cx)
 
 bool cluster_request_is_running(Engine *e, ClusterRequest request)
 {
-    uint64_t found = 0;
-    bool is_running = false;
-    mutex_lock(&e->sessions_mutex);
-    if (request.pid > 0 && u64map_get(&e->sessions, (uint64_t)request.pid, &found)) {
-        SessionPrivate *own = ((Session *)(uintptr_t)found)->own;
-        spin_lock(&own->activity_lock);
-        is_running = own->activity.active && own->activity.query_start_us == request.begun_us;
-        spin_unlock(&own->activity_lock);
-    }
-    mutex_unlock(&e->sessions_mutex);
-    return is_running;
+    struct Activity a;
+    return sessions_activity(e, request.pid, &a) && a.active && a.query_start_us == request.begun_us;
 }
 
 /* ---- one call ---- */

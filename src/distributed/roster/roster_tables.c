@@ -365,8 +365,7 @@ Status roster_state_of(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_
                        RosterState *out_state)
 {
     StateQuery query = {.cluster = cluster, .node = node};
-    Lsn gate;
-    TRY(engine_transact(cx, e, find_state, &query, &gate));
+    TRY(engine_transact(cx, e, find_state, &query, NULL));
     *out_state = query.state;
     return ST_OK;
 }

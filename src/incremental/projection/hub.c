@@ -427,9 +427,8 @@ Status projections_start(Ctx *cx, Engine *e)
 
 Status projections_find(Ctx *cx, Engine *e)
 {
-    Lsn gate = LSN_NONE;
     TRY(feed_consumer_each(cx, engine_feed(e), note_consumer, &(Starting){cx, e}));
-    const Status st = engine_transact(cx, e, note_databases, e, &gate);
+    const Status st = engine_transact(cx, e, note_databases, e, NULL);
     if (status_is_damage(st)) {
         log_error(e->log, LOG_WARNING, cx->err, "looking for projections");
         err_clear(cx->err);

@@ -121,8 +121,7 @@ static void run_job(Ctx *cx, HubWorker *w, const HubJob *job)
     const Oid database = job->entry->database, view = job->entry->view;
     Origin origin = {.job = job, .is_pending = true, .has_database = true};
     Pass pass = {.outcome = PASS_ABSENT};
-    Lsn gate = LSN_NONE;
-    Status st = job->is_thorough ? engine_transact(cx, e, find_origin, &origin, &gate) : ST_OK;
+    Status st = job->is_thorough ? engine_transact(cx, e, find_origin, &origin, NULL) : ST_OK;
     if (st == ST_OK && (w->session == NULL || w->session->view.database != database)) {
         st = open_session(cx, w, database);
     }

@@ -6,7 +6,7 @@
 #include "feed/reader.h"
 #include "feed/store.h"
 #include "logical/feed_access.h"
-#include "logical/history/history.h"
+#include "logical/functions.h"
 #include "session/core.h"
 #include "types/array/array.h"
 

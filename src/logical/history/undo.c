@@ -1,8 +1,6 @@
 /*
  * logical/history/undo.c: the function rustdb_undo, and the steps that it makes of a transaction's events (see undo_int.h).
  */
-#include "logical/history/history.h"
-
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -10,6 +8,7 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
+#include "logical/functions.h"
 #include "session/audit/audit.h"
 #include "logical/history/undo_int.h"
 #include "types/portable_hash.h"

@@ -5,7 +5,7 @@
 
 #include "client/money.h"
 #include "logical/subscriber/worker.h"
-#include "session/engine/branch.h"
+#include "session/engine/engine.h"
 
 enum { PUBLISHER_VERSION_MIN = 13 };
 

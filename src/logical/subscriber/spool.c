@@ -4,7 +4,7 @@
 #include "logical/subscriber/spool.h"
 
 #include "base/try.h"
-#include "session/temp_file.h"
+#include "session/services.h"
 
 enum { BUFFER_BYTES = 256 * 1024 };
 

@@ -197,7 +197,6 @@ static Status start_listed(void *engine, Ctx *cx, CatView *v)
 
 static Status start_all(Ctx *cx, Engine *e)
 {
-    Lsn gate = LSN_NONE;
     Arena arena;
     Ctx own;
     if (!e->serves || !e->has_threads) {
@@ -205,7 +204,7 @@ static Status start_all(Ctx *cx, Engine *e)
     }
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&own, cx->err, &e->budget, &arena);
-    if (engine_transact(&own, e, start_listed, e, &gate) != ST_OK) { /* the server is of use without them */
+    if (engine_transact(&own, e, start_listed, e, NULL) != ST_OK) { /* the server is of use without them */
         log_error(e->log, LOG_WARNING, cx->err, "starting the subscriptions");
         err_clear(cx->err);
     }

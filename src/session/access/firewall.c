@@ -157,7 +157,6 @@ static Status find_or_learn(Session *s, Entry *e, FirewallMode mode, uint64_t de
     FirewallCache *cache = &s->own->access.firewall;
     const uint64_t head = load_u64(e->digest), tail = load_u64(e->digest + sizeof head);
     uint64_t cached;
-    Lsn gate;
     if (cache->definitions != definitions || cache->allowed.count >= CACHED_MAX) {
         u64map_clear(&cache->allowed);
         cache->definitions = definitions;
@@ -166,7 +165,7 @@ static Status find_or_learn(Session *s, Entry *e, FirewallMode mode, uint64_t de
         e->is_allowed = true;
         return ST_OK;
     }
-    TRY(engine_transact(&s->cx, s->engine, look_up, e, &gate));
+    TRY(engine_transact(&s->cx, s->engine, look_up, e, NULL));
     TRY(!e->is_allowed && mode == FIREWALL_LEARN ? learn(s, e) : ST_OK);
     return !e->is_allowed || u64map_put(&cache->allowed, head, tail) ? ST_OK : ctx_nomem(&s->cx, sizeof tail);
 }
@@ -262,7 +261,6 @@ Status statement_firewall_admit_command(Session *s, Str name)
     Entry e;
     TRY(describe(s, name, &e));
     TRY(find_or_learn(s, &e, mode, engine_definitions(s->engine)));
-    Lsn gate;
-    TRY(e.is_allowed ? ST_OK : engine_transact(&s->cx, s->engine, allow_older_role, &e, &gate));
+    TRY(e.is_allowed ? ST_OK : engine_transact(&s->cx, s->engine, allow_older_role, &e, NULL));
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }

@@ -228,7 +228,6 @@ static Status record(Family *f)
 {
     Session *s = f->session;
     bool has_all = true;
-    Lsn gate;
     TRY(gather(f, true));
     TRY(gather(f, false));
     for (size_t i = 0; f->stores_results && has_all && i < f->tables.n; i++) {
@@ -237,7 +236,7 @@ static Status record(Family *f)
     if (has_all) {
         return ST_OK;
     }
-    TRY(engine_transact(&s->cx, s->engine, record_all, f, &gate));
+    TRY(engine_transact(&s->cx, s->engine, record_all, f, NULL));
     engine_announce_definitions(s->engine, DID_DEFINE); /* other sessions ask for their privileges again */
     return ST_OK;
 }

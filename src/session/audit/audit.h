@@ -51,4 +51,13 @@ STATUS session_audit_action(Session *s, AuditClass cls, Str object);
 /* After a change that is part of the transaction (a token). The record is durable before the commit. */
 STATUS session_audit_change(Session *s, AuditClass cls, Str object);
 
+/* ---- files that are read without COPY ----
+ *
+ * `st` is the outcome of the reading. Both functions return it, or the failure to record a success.
+ */
+/* In the class `admin`: the current statement has opened files of the server or of a bucket. */
+STATUS audit_server_file(Session *s, Str path, Status st);
+/* In the class `write` or `read`: a client's file has been examined for that table. */
+STATUS audit_client_file(Session *s, Str table, Str statement, Status st);
+
 #endif

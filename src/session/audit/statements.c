@@ -6,7 +6,7 @@
 
 #include "audit/audit.h"
 #include "parse/normalize.h"
-#include "session/audit/files.h"
+#include "session/audit/audit.h"
 #include "session/core.h"
 
 static const char succeeded[] = "00000", rolled_back[] = "40000";

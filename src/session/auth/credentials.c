@@ -61,8 +61,7 @@ static Status find_token(void *arg, Ctx *cx, CatView *v)
 Status engine_token(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], EngineToken *out_token)
 {
     Question q = {.id = id};
-    Lsn gate;
-    TRY(engine_transact(cx, e, find_token, &q, &gate));
+    TRY(engine_transact(cx, e, find_token, &q, NULL));
     *out_token = q.answer;
     return ST_OK;
 }
@@ -82,8 +81,7 @@ static Status find_key(void *arg, Ctx *cx, CatView *v)
 Status engine_token_key(Ctx *cx, Engine *e, uint64_t id, TokenKey *out_key, bool *out_found)
 {
     KeyQuestion q = {id, out_key, false};
-    Lsn gate;
-    TRY(engine_transact(cx, e, find_key, &q, &gate));
+    TRY(engine_transact(cx, e, find_key, &q, NULL));
     *out_found = q.found;
     return ST_OK;
 }

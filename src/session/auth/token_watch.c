@@ -108,12 +108,11 @@ static void sweep_main(void *arg)
     EngineCredentials *c = &e->credentials;
     Error err;
     Ctx cx;
-    Lsn gate;
     ctx_init(&cx, &err, &e->budget, NULL);
     cx.intr = &c->stop;
     while (atomic_load(&c->stop) == 0) {
         err_clear(&err);
-        const Status st = engine_follows(e) ? ST_OK : engine_transact(&cx, e, sweep, NULL, &gate);
+        const Status st = engine_follows(e) ? ST_OK : engine_transact(&cx, e, sweep, NULL, NULL);
         if (st != ST_OK && st != ST_LOCK_NOT_AVAILABLE && st != ST_SERIALIZATION_FAILURE && st != ST_ADMIN_SHUTDOWN) {
             log_error(e->log, LOG_WARNING, &err, "deleting expired tokens");
         }

@@ -124,11 +124,10 @@ static Status search_catalog(Session *s, Status (*fn)(void *search, Ctx *cx, Cat
                              Error *err)
 {
     Ctx cx;
-    Lsn gate;
     err_clear(err);
     ctx_init(&cx, err, &s->budget, NULL);
     search->database = s->view.database;
-    return engine_transact(&cx, s->engine, fn, search, &gate);
+    return engine_transact(&cx, s->engine, fn, search, NULL);
 }
 
 static Status search_key(void *arg, Ctx *cx, CatView *shared)

@@ -3,7 +3,6 @@
  */
 #include "exec/shard/remote.h"
 #include "plan/shard/session_functions.h"
-#include "session/cluster/client_only.h"
 #include "session/cluster/distribution.h"
 #include "session/cluster/group_ops.h"
 #include "session/replica/engine_cluster.h"

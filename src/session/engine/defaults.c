@@ -6,7 +6,6 @@
 #include "catalog/upgrade/defaults.h"
 #include "session/access/code_privileges.h"
 #include "session/core.h"
-#include "session/engine/engine_int.h"
 #include "settings/defaults.h"
 #include "settings/value.h"
 
@@ -67,9 +66,8 @@ static Status read_integer(void *arg, Ctx *cx, CatView *v)
 Status engine_read_default(Ctx *cx, Engine *e, SettingId id, int64_t *io_value)
 {
     Reading reading = {id, *io_value};
-    Lsn gate = LSN_NONE;
     ASSERT(setting_defs[id].type != SETTING_STRING && setting_defs[id].type != SETTING_REAL);
-    TRY(engine_transact(cx, e, read_integer, &reading, &gate));
+    TRY(engine_transact(cx, e, read_integer, &reading, NULL));
     *io_value = reading.value;
     return ST_OK;
 }

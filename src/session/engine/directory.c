@@ -12,7 +12,7 @@
 
 #include "base/text/text_file.h"
 #include "catalog/upgrade/upgrade.h"
-#include "session/engine/branch.h"
+#include "session/engine/engine.h"
 #include "session/engine/engine_int.h"
 #include "session/engine/format.h"
 #include "session/replica/engine_cluster.h"

@@ -12,7 +12,6 @@
 #include "catalog/define/template.h"
 #include "os/overlay.h"
 #include "session/access/authors.h"
-#include "session/engine/branch.h"
 #include "session/engine/format.h"
 #include "session/engine/part.h"
 #include "session/core.h"
@@ -26,7 +25,6 @@
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
-#include "session/engine/locks.h"
 #include "session/engine/paused_work.h"
 #include "session/feed/engine_feed.h"
 #include "session/replica/replica_int.h"
@@ -260,7 +258,9 @@ static Status task_end(Task *t, Status st, Lsn *out_gate)
     catalog_view_done(&t->view);
     arena_done(&t->arena);
     t->cx->arena = t->outer;
-    *out_gate = gate;
+    if (out_gate != NULL) {
+        *out_gate = gate;
+    }
     return st;
 }
 
@@ -274,9 +274,8 @@ Status engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out
 Status engine_transact_in(Ctx *cx, Engine *e, Oid database, EngineWork *work, void *arg)
 {
     Task t;
-    Lsn gate;
     TRY(task_begin_in(cx, e, database, &t));
-    return task_end(&t, work(arg, cx, &t.view), &gate);
+    return task_end(&t, work(arg, cx, &t.view), NULL);
 }
 
 /* ---- initialising ---- */
@@ -414,22 +413,18 @@ static Status note_leftover(void *arg, Ctx *cx, const CatRow *row)
 static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const EngineDatabase *d)
 {
     Task t;
-    Lsn gate;
     bool any = false;
-    Status st = task_begin_in(cx, e, d->oid, &t);
-    if (st == ST_OK) {
-        st = task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), &gate);
-    }
-    return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
+    TRY(task_begin_in(cx, e, d->oid, &t));
+    TRY(task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), NULL));
+    return any ? temp_sweep(cx, e, admin, d->name) : ST_OK;
 }
 
 static Status unless_deferred(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *admin, const EngineDatabase *d)
 {
     Task t;
-    Lsn gate;
     bool is_deferred = false;
     TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), &gate));
+    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), NULL));
     return is_deferred ? ST_OK : fn(cx, e, admin, d);
 }
 
@@ -817,6 +812,20 @@ Status engine_checkpoint(Engine *e, Error *err)
     return store_checkpoint(&cx, txn_store(e->txns));
 }
 
+Status engine_check(Engine *e, CatalogCheck *check, Error *err)
+{
+    enum { ARENA_BYTES = 64 * 1024 };
+    Ctx cx;
+    Arena arena;
+    parts_stop(e); /* Their threads write by themselves. */
+    txn_stop_freezing(e->txns);
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    Status st = catalog_check(&cx, e->catalog, check);
+    arena_done(&arena);
+    return st;
+}
+
 Status engine_state(Engine *e, Error *err)
 {
     return store_state(txn_store(e->txns), err);
@@ -907,11 +916,10 @@ static Status login_rows(Ctx *cx, CatView *v, Str user, Str database, EngineLogi
 Status engine_login(Ctx *cx, Engine *e, Str user, Str database, EngineLogin *out)
 {
     Task t;
-    Lsn gate;
     EngineLogin *login = out;
     *login = (EngineLogin){0};
     Status st = task_begin(cx, e, &t);
-    return st == ST_OK ? task_end(&t, login_rows(cx, &t.view, user, database, login), &gate) : st;
+    return st == ST_OK ? task_end(&t, login_rows(cx, &t.view, user, database, login), NULL) : st;
 }
 
 static Status read_names(Ctx *cx, CatView *v, Oid database, EngineNames *out)
@@ -932,19 +940,17 @@ static Status read_names(Ctx *cx, CatView *v, Oid database, EngineNames *out)
 Status engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out)
 {
     Task t;
-    Lsn gate;
     *out = (EngineNames){0};
     Status st = task_begin(cx, e, &t);
-    return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), &gate) : st;
+    return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), NULL) : st;
 }
 
 Status engine_admin_name(Ctx *cx, Engine *e, const char **out_name)
 {
     Task t;
-    Lsn gate;
     CatObject role = {0};
     TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_object(cx, &t.view, CAT_ROLE, OID_ADMIN, &role), &gate));
+    TRY(task_end(&t, catalog_object(cx, &t.view, CAT_ROLE, OID_ADMIN, &role), NULL));
     *out_name = arena_strdup(cx->arena, role.name);
     return *out_name != NULL ? ST_OK : ctx_nomem(cx, sizeof role.name);
 }
@@ -966,7 +972,6 @@ static Status role_oid(Ctx *cx, CatView *v, Str name, Oid *out)
 Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
 {
     Task t;
-    Lsn gate;
     Oid oid = 0;
     bool may = false;
     TRY(task_begin(cx, e, &t));
@@ -974,7 +979,7 @@ Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
     if (st == ST_OK && oid != 0) {
         st = catalog_is_member(cx, &t.view, oid, ROLE_MONITOR, CAT_PRIVILEGED, &may);
     }
-    TRY(task_end(&t, st, &gate));
+    TRY(task_end(&t, st, NULL));
     *out_may = may;
     return ST_OK;
 }
@@ -982,7 +987,6 @@ Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
 bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member)
 {
     Task t;
-    Lsn gate;
     Oid role_id = 0, member_id = 0;
     bool is = false;
     Status st = task_begin(cx, e, &t);
@@ -996,5 +1000,5 @@ bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member)
     if (st == ST_OK && role_id != 0 && member_id != 0) {
         st = catalog_is_member(cx, &t.view, member_id, role_id, CAT_GRANTED, &is);
     }
-    return task_end(&t, st, &gate) == ST_OK && is;
+    return task_end(&t, st, NULL) == ST_OK && is;
 }

@@ -65,6 +65,13 @@ Store *engine_store(Engine *e); /* wal_durable, wal_on_durable, wal_request: for
 /* The present name of the first superuser, in cx->arena. */
 STATUS engine_admin_name(Ctx *cx, Engine *e, const char **out_name);
 
+/*
+ * A *branch* is a server on an overlay (os/overlay.h) of another directory, its *base*.
+ *
+ * vfs_root of a branch names the base, so nothing may be written by that path. cli/serve_branch.c has its settings.
+ */
+bool engine_is_branch(const Engine *e);
+
 /* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */
 int64_t engine_setting(Engine *e, const char *name);
 STATUS engine_setting_text(Engine *e, const char *name, StrBuf *out);

@@ -169,7 +169,7 @@ static inline bool engine_follows(const Engine *e)
 
 /*
  * Runs `work` in a transaction of its own on the shared catalogs, and commits it unless `work` fails. cx->arena is the
- * transaction's meanwhile. The commit is durable when the log is up to *out_gate.
+ * transaction's meanwhile. The commit is durable when the log is up to *out_gate, which may be NULL.
  */
 typedef Status EngineWork(void *arg, Ctx *cx, CatView *v);
 STATUS engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out_gate);
@@ -187,6 +187,9 @@ STATUS engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char
 STATUS engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st);
 /* Drops the temporary tables of all databases. No session may have any. */
 STATUS engine_sweep_temporary(Ctx *cx, Engine *e);
+
+/* Makes the engine the host of its lock manager (lock/lock_host.h). */
+void locks_attach(Engine *e);
 
 /* ---- the data directory (directory.c) ---- */
 
@@ -223,6 +226,7 @@ typedef struct SessionLimits {
 } SessionLimits;
 STATUS sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *err); /* 53300 */
 void sessions_remove(Engine *e, Session *s); /* returns when nobody has it pinned */
+Session *sessions_find_locked(Engine *e, int32_t pid); /* NULL = none */
 /* The role that has logged in as this pid; false: there is no such session. */
 bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
 /* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */

@@ -1,8 +1,6 @@
 /*
  * session/engine/locks.c: what the lock manager needs to know of sessions.
  */
-#include "session/engine/locks.h"
-
 #include "lock/lock_host.h"
 #include "session/replica/replica_int.h"
 
@@ -23,28 +21,12 @@ static void wait_settings(const Ctx *cx, LockWaitSettings *settings)
     }
 }
 
-/* false = there is no such session. */
-static bool copy_activity(Engine *e, int32_t pid, struct Activity *out)
-{
-    uint64_t found;
-    mutex_lock(&e->sessions_mutex);
-    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
-    if (exists) {
-        SessionPrivate *own = ((Session *)(uintptr_t)found)->own;
-        spin_lock(&own->activity_lock);
-        *out = own->activity;
-        spin_unlock(&own->activity_lock);
-    }
-    mutex_unlock(&e->sessions_mutex);
-    return exists;
-}
-
 /* The client is not told: it may have no right to see the statements of others. */
 static void log_statement(const Ctx *cx, int32_t pid)
 {
     Session *s = session_of(cx);
     struct Activity a;
-    if (s != NULL && s->engine->log != NULL && copy_activity(s->engine, pid, &a)) {
+    if (s != NULL && s->engine->log != NULL && sessions_activity(s->engine, pid, &a)) {
         log_line(session_log(s), LOG_ERROR, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
     }
 }

@@ -5,6 +5,17 @@
 
 #include "session/core.h"
 
+enum { FORWARD, BACKWARD };
+
+/* Calls `member` of each part that has it. */
+#define CALL_PARTS(engine, order, member, ...)                                                                         \
+    for (size_t i = 0, n = (engine)->modules->n_parts; i < n; i++) {                                                   \
+        const EnginePart *part = (engine)->modules->parts[(order) == FORWARD ? i : n - 1 - i];                         \
+        if (part->member != NULL) {                                                                                    \
+            part->member(__VA_ARGS__);                                                                                 \
+        }                                                                                                              \
+    }
+
 Status parts_prepare(Engine *e, const EngineOptions *o, Error *err)
 {
     for (size_t i = 0; i < e->modules->n_parts; i++) {
@@ -25,42 +36,22 @@ Status parts_step(Ctx *cx, Engine *e, EngineStep step)
 
 void parts_interrupt(Engine *e)
 {
-    for (size_t i = e->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->interrupt != NULL) {
-            part->interrupt(e);
-        }
-    }
+    CALL_PARTS(e, BACKWARD, interrupt, e);
 }
 
 void parts_stop(Engine *e)
 {
-    for (size_t i = e->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->stop != NULL) {
-            part->stop(e);
-        }
-    }
+    CALL_PARTS(e, BACKWARD, stop, e);
 }
 
 void parts_close(Engine *e, bool checkpoint)
 {
-    for (size_t i = e->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->close != NULL) {
-            part->close(e, checkpoint);
-        }
-    }
+    CALL_PARTS(e, BACKWARD, close, e, checkpoint);
 }
 
 void parts_release(Engine *e)
 {
-    for (size_t i = e->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->release != NULL) {
-            part->release(e);
-        }
-    }
+    CALL_PARTS(e, BACKWARD, release, e);
 }
 
 Status parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
@@ -74,32 +65,17 @@ Status parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 
 void parts_definitions_changed(Engine *e)
 {
-    for (size_t i = e->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->definitions_changed != NULL) {
-            part->definitions_changed(e);
-        }
-    }
+    CALL_PARTS(e, BACKWARD, definitions_changed, e);
 }
 
 void parts_settings_changed(Engine *e)
 {
-    for (size_t i = 0; i < e->modules->n_parts; i++) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->settings_changed != NULL) {
-            part->settings_changed(e);
-        }
-    }
+    CALL_PARTS(e, FORWARD, settings_changed, e);
 }
 
 void parts_clients_resume(Engine *e)
 {
-    for (size_t i = 0; i < e->modules->n_parts; i++) {
-        const EnginePart *part = e->modules->parts[i];
-        if (part->clients_resume != NULL) {
-            part->clients_resume(e);
-        }
-    }
+    CALL_PARTS(e, FORWARD, clients_resume, e);
 }
 
 Status parts_name_changed(Session *s, const NameChange *change)
@@ -113,12 +89,7 @@ Status parts_name_changed(Session *s, const NameChange *change)
 
 void parts_session_ends(Session *s)
 {
-    for (size_t i = s->engine->modules->n_parts; i-- > 0;) {
-        const EnginePart *part = s->engine->modules->parts[i];
-        if (part->session_ends != NULL) {
-            part->session_ends(s);
-        }
-    }
+    CALL_PARTS(s->engine, BACKWARD, session_ends, s);
 }
 
 bool parts_hold_session(const Session *s)

@@ -8,7 +8,6 @@
 
 #include "session/cluster/links.h"
 #include "session/core.h"
-#include "session/engine/branch.h"
 
 static GroupId group_of(const ShardLinks *links)
 {

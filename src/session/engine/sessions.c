@@ -235,24 +235,41 @@ void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg)
     mutex_unlock(&e->sessions_mutex);
 }
 
-bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role)
+Session *sessions_find_locked(Engine *e, int32_t pid)
 {
     uint64_t found;
+    return pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found) ? (Session *)(uintptr_t)found : NULL;
+}
+
+bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role)
+{
     mutex_lock(&e->sessions_mutex);
-    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
-    if (exists) {
-        *out_role = ((const Session *)(uintptr_t)found)->own->login.role; /* set before it was listed */
+    const Session *s = sessions_find_locked(e, pid);
+    if (s != NULL) {
+        *out_role = s->own->login.role; /* set before it was listed */
     }
     mutex_unlock(&e->sessions_mutex);
-    return exists;
+    return s != NULL;
+}
+
+bool sessions_activity(Engine *e, int32_t pid, struct Activity *out)
+{
+    mutex_lock(&e->sessions_mutex);
+    const Session *s = sessions_find_locked(e, pid);
+    if (s != NULL) {
+        spin_lock(&s->own->activity_lock);
+        *out = s->own->activity;
+        spin_unlock(&s->own->activity_lock);
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return s != NULL;
 }
 
 bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
 {
-    uint64_t found;
     mutex_lock(&e->sessions_mutex);
-    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
-    Session *s = exists ? (Session *)(uintptr_t)found : NULL;
+    Session *s = sessions_find_locked(e, pid);
+    const bool exists = s != NULL;
     if (exists) {
         atomic_fetch_add_explicit(&s->own->entry.pins, 1,
                                   memory_order_relaxed); /* relaxed: the mutex orders it before the removal */

@@ -55,9 +55,8 @@ static Status check_login(void *arg, Ctx *cx, CatView *v)
 
 Status subscriber_check_login(Session *s)
 {
-    Lsn gate;
     session_enter(s);
-    return session_leave(s, SESSION_GUARDED(s, engine_transact(&s->cx, s->engine, check_login, s, &gate)));
+    return session_leave(s, SESSION_GUARDED(s, engine_transact(&s->cx, s->engine, check_login, s, NULL)));
 }
 
 /* ---- a feed of tables ---- */

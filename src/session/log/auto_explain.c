@@ -5,7 +5,6 @@
 #include "parse/hide.h"
 #include "session/core.h"
 #include "session/log/shown_text.h"
-#include "session/statement/explain.h"
 
 enum { MESSAGE_BYTES_MAX = 1 << 20 };
 

@@ -7,7 +7,7 @@
 #include <limits.h>
 
 #include "session/replica/replica_int.h"
-#include "session/replica/series.h"
+#include "session/replica/replica.h"
 
 enum { POLL_US = 20 * 1000, DRAIN_POLL_US = 1000 };
 

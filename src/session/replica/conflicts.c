@@ -27,11 +27,10 @@ enum { INTR_ENDS = INTR_TRANSACTION_TIMEOUT };
 /* The interrupt that ends the session's transaction; 0 if it has none, or has been sent that one. */
 static uint32_t interrupt_for(Engine *e, int32_t pid, bool insists)
 {
-    uint64_t found = 0;
     uint32_t bit = 0;
     mutex_lock(&e->sessions_mutex);
-    if (pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found)) {
-        Session *s = (Session *)(uintptr_t)found;
+    Session *s = sessions_find_locked(e, pid);
+    if (s != NULL) {
         spin_lock(&s->own->activity_lock);
         bit = s->own->activity.active         ? (insists ? INTR_ENDS : INTR_CANCEL)
               : s->own->activity.block != 'I' ? INTR_ENDS

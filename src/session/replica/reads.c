@@ -111,8 +111,7 @@ Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key,
                             .stored_key = server_setting(e->settings, SETTING_cluster_key).s,
                             .found = {.route = server_setting(e->settings, SETTING_cluster_route).i,
                                       .staleness_ms = server_setting(e->settings, SETTING_cluster_max_staleness).i}};
-    Lsn gate;
-    TRY(engine_transact(cx, e, search_routing, &search, &gate));
+    TRY(engine_transact(cx, e, search_routing, &search, NULL));
     *out_routing = search.found;
     return ST_OK;
 }

@@ -110,6 +110,7 @@ static bool read_alike(const SessionFacts *a, const SessionFacts *b)
 void facts_from_settings(Session *s)
 {
     SessionPrivate *own = s->own;
+    SessionConfig *c = &own->config;
     const SessionSettings *v = s->settings;
     SessionFacts *f = &s->facts;
     const SessionFacts before = *f;
@@ -121,8 +122,8 @@ void facts_from_settings(Session *s)
     const bool found = tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &room, &zone) == ST_OK &&
                        zone != NULL; /* SET has checked it */
     if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
-        own->config.timezone = *zone;
-        f->timezone = &own->config.timezone;
+        c->timezone = *zone;
+        f->timezone = &c->timezone;
         source_cache_clear(s);
     }
     client_encoding_from_settings(s);
@@ -145,26 +146,26 @@ void facts_from_settings(Session *s)
     f->postgres_version = (uint8_t)setting_postgres_version(v);
     /* The version decides what the names of catalogs mean, so plans depend on it as they do on the search path. */
     own->names.path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
-    own->config.statement_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
-    own->config.lock_timeout_us = ms(s, SETTING_lock_timeout);
-    own->config.transaction_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_transaction_timeout);
+    c->statement_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
+    c->lock_timeout_us = ms(s, SETTING_lock_timeout);
+    c->transaction_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_transaction_timeout);
     interrupts_settings_changed(s);
     statement_log_read_settings(s);
-    own->config.default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
-    own->config.default_read_only = setting_on(v, SETTING_default_transaction_read_only);
-    own->config.default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
-    own->config.work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
-    own->config.work_mem_bytes = own->config.work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
+    c->default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
+    c->default_read_only = setting_on(v, SETTING_default_transaction_read_only);
+    c->default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
+    c->work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
+    c->work_mem_bytes = c->work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
     role_limits_from_settings(s);
     as_of_from_settings(s);
     own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
-    own->config.debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
-    own->config.threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
+    c->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
+    c->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
     const double worker_cost = setting_real(v, SETTING_parallel_setup_cost);
-    own->config.parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
-                                   .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
-                                   .worker_cost = threshold_scaled_cost(own->config.threshold_divisor, worker_cost),
-                                   .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
+    c->parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
+                                 .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
+                                 .worker_cost = threshold_scaled_cost(c->threshold_divisor, worker_cost),
+                                 .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
     restoring_follow_settings(s);
     code_privileges_follow_settings(s);
@@ -173,13 +174,13 @@ void facts_from_settings(Session *s)
     (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,
                    application.p);
     spin_unlock(&own->activity_lock);
-    own->config.serial = settings_serial(v);
+    c->serial = settings_serial(v);
     own->names.are_old = true;
     read_planning(s, &planning);
-    if (memcmp(&planning, &own->config.planning, sizeof planning) != 0 || !read_alike(f, &before)) {
+    if (memcmp(&planning, &c->planning, sizeof planning) != 0 || !read_alike(f, &before)) {
         source_cache_clear(s);
     }
-    memcpy(&own->config.planning, &planning, sizeof planning);
+    memcpy(&c->planning, &planning, sizeof planning);
 }
 
 /* ---- the role ---- */
@@ -364,23 +365,23 @@ static uint64_t path_hash(const Oid *path, size_t n)
 
 Status facts_find_path(Session *s)
 {
-    SessionPrivate *own = s->own;
+    SessionNames *names = &s->own->names;
     uint32_t max = 2 + count_names(setting_str(s->settings, SETTING_search_path)), n = 0;
-    Oid *path = arena_alloc(&own->scratch, max * sizeof *path);
+    Oid *path = arena_alloc(&s->own->scratch, max * sizeof *path);
     if (path == NULL) {
         return ctx_nomem(&s->cx, max * sizeof *path);
     }
     TRY(make_path(s, path, max, &n));
-    if (n == own->names.path.n && own->names.path_serial != 0 && memcmp(path, own->names.path.v, n * sizeof *path) == 0) {
+    if (n == names->path.n && names->path_serial != 0 && memcmp(path, names->path.v, n * sizeof *path) == 0) {
         return ST_OK;
     }
-    if (n > own->names.path.n && !VEC_RESERVE(&own->names.path, n - own->names.path.n)) {
+    if (n > names->path.n && !VEC_RESERVE(&names->path, n - names->path.n)) {
         return ctx_nomem(&s->cx, n * sizeof *path);
     }
-    own->names.path_serial += path_hash(path, n) - path_hash(own->names.path.v, own->names.path.n);
-    memcpy(own->names.path.v, path, n * sizeof *path);
-    own->names.path.n = n;
-    s->view.path = own->names.path.v;
+    names->path_serial += path_hash(path, n) - path_hash(names->path.v, names->path.n);
+    memcpy(names->path.v, path, n * sizeof *path);
+    names->path.n = n;
+    s->view.path = names->path.v;
     s->view.n_path = n;
     return ST_OK;
 }

@@ -10,7 +10,6 @@
 #include "parse/select_into.h"
 #include "session/access/authors.h"
 #include "session/core.h"
-#include "session/statement/cursor_layout.h"
 
 Status cursor_find(Session *s, Str name, Portal **out)
 {

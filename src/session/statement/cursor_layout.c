@@ -1,8 +1,8 @@
 /*
- * session/statement/cursor_layout.c: see cursor_layout.h.
+ * session/statement/cursor_layout.c: the rows of a cursor, after a composite type of its columns has gained or lost attributes.
+ *
+ * A cursor's values keep the layout of the moment when it was opened, since the change may still be rolled back. FETCH converts them.
  */
-#include "session/statement/cursor_layout.h"
-
 #include "catalog/objects/layout.h"
 #include "session/core.h"
 

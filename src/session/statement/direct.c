@@ -253,8 +253,8 @@ bool portal_may_stop(const Portal *p)
 bool portal_may_pause(const Portal *p)
 {
     const SessionPrivate *own = p->session->own;
-    return own->config.statement_timeout_us == 0 && own->config.transaction_timeout_us == 0 && own->role_share.statements_max == 0 &&
-           portal_may_stop(p);
+    return own->config.statement_timeout_us == 0 && own->config.transaction_timeout_us == 0 &&
+           own->role_share.statements_max == 0 && portal_may_stop(p);
 }
 
 Status session_set_aside(Session *s, Portal *p)

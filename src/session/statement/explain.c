@@ -9,8 +9,6 @@
 #include "exec/shard/gather.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
-#include "session/statement/explain.h"
-#include "session/statement/rewritten.h"
 
 typedef struct Options {
     bool analyze, verbose, costs, buffers, wal, settings, timing, summary, memory, generic_plan;

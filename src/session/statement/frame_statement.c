@@ -9,7 +9,6 @@
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"
 #include "session/routine/used_columns.h"
-#include "session/statement/cursor_layout.h"
 
 /* ---- arguments ---- */
 

@@ -1,7 +1,13 @@
 /*
- * session/statement/kept_plans.c: see kept_plans.h.
+ * session/statement/kept_plans.c: the plans that a session's statements keep for their next run, and which of them go when
+ * memory is short. A statement without a plan makes one when it runs.
+ *
+ * They form a queue. A plan that has been used since it came to the front goes to the back once more ("second chance").
+ *
+ * K1  A plan is in the queue exactly while it is the `plan` of its `keeper` (statement_forget_plan).
+ * K2  Planning any statement may take the plan of another, unless somebody else holds that plan too.
  */
-#include "session/statement/kept_plans.h"
+#include "session/core.h"
 
 enum { STEPS_FOR_PLAN = 16 };
 

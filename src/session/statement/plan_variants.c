@@ -1,11 +1,11 @@
 /*
- * session/statement/plan_variants.c: see plan_variants.h.
+ * session/statement/plan_variants.c: the further plans that a statement keeps for values with other estimates (plan/guards.h).
+ *
+ * They hang on its plan, the one used last first, and go with it. Each is checked like that plan before it runs.
  */
-#include "session/statement/plan_variants.h"
-
 #include "plan/guards.h"
 #include "session/statement/direct.h"
-#include "session/statement/kept_plans.h"
+#include "session/core.h"
 
 enum { VARIANTS_MAX = 8 };
 

@@ -12,8 +12,6 @@
 #include "session/cluster/distribution.h"
 #include "session/statement/direct.h"
 #include "session/statement/plan_tables.h"
-#include "session/statement/plan_variants.h"
-#include "session/statement/rewritten.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -570,7 +568,7 @@ static Status try_begin_planned(Session *s, Portal *p)
     }
     TRY(st);
     return UNLIKELY(s->own->log.explains) ? auto_explain_start(s, p)
-                                                    : plan_start(s, executed_plan(p), &p->env, &p->exec);
+                                          : plan_start(s, executed_plan(p), &p->env, &p->exec);
 }
 
 static Status begin_planned(Session *s, Portal *p)

@@ -1,11 +1,12 @@
 /*
- * session/statement/rewritten.c: see rewritten.h.
+ * session/statement/rewritten.c: runs the products of a statement that is rewritten (bind/modify/rewrite.h).
+ *
+ * The plan of such a statement only tells its parameters and columns, and asks for its privileges. Its products are
+ * planned each time that it runs.
  *
  * As in PostgreSQL an INSERT runs before its actions and an UPDATE or DELETE behind them, and each product sees what the
  * earlier ones have done.
  */
-#include "session/statement/rewritten.h"
-
 #include "session/cluster/distribution.h"
 #include "session/replica/replica_int.h"
 

@@ -6,7 +6,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "session/statement/kept_plans.h"
+#include "session/core.h"
 
 enum { BYTES_MAX = 64 << 20, BUCKET_MAX = 32 };
 

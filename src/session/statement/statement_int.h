@@ -11,6 +11,7 @@
 #ifndef RDB_SESSION_STATEMENT_STATEMENT_INT_H
 #define RDB_SESSION_STATEMENT_STATEMENT_INT_H
 
+#include "bind/modify/rewrite.h"
 #include "parse/scan.h"
 #include "session/audit/session_audit.h"
 #include "session/engine/engine_int.h"
@@ -122,7 +123,7 @@ struct Plan {
     bool has_variables; /* its parameters are the variables of a routine */
     bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
     bool is_replica;
-    bool is_rewritten;   /* it cannot run by itself: see statement/rewritten.h */
+    bool is_rewritten;   /* it cannot run by itself: see statement/rewritten.c */
     Oid written_catalog; /* BindRewrite.catalog */
     uint64_t path_serial;
     uint64_t type_changes;   /* Engine.type_changes */
@@ -144,9 +145,9 @@ struct Plan {
     Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->plans.rested */
     size_t resting_bytes;
     Plan *rested_before, *rested_after;
-    Plan *next_variant; /* statement/plan_variants.h; this plan holds it */
+    Plan *next_variant; /* statement/plan_variants.c; this plan holds it */
     uint64_t variant;
-    /* statement/kept_plans.h */
+    /* statement/kept_plans.c */
     Statement *keeper; /* NULL = none */
     Plan *kept_before, *kept_after;
     size_t kept_bytes;
@@ -354,7 +355,7 @@ struct Portal {
     bool keeps_passed;             /* it does not scroll, but may still be asked to go back (cursor.c) */
     ExecKept *passed;              /* for that, copies of all rows that it has given; NULL = none so far */
     size_t passed_bytes;           /* about what they take */
-    struct CursorLayouts *layouts; /* cursor_layout.h; NULL: no column has a composite type */
+    struct CursorLayouts *layouts; /* cursor_layout.c; NULL: no column has a composite type */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
@@ -433,5 +434,44 @@ void portals_give_way(Session *s, const Portal *running);
 STATUS portal_find(Session *s, const char *name, Portal **out); /* 34000 */
 /* A row of texts for PORTAL_ROWS (p NULL = NULL), as many as the portal has columns. */
 STATUS portal_add_row(Portal *p, const Str *values);
+
+/* ---- kept_plans.c ---- */
+
+/* In place of the plan that it had. The statement takes over the caller's reference. */
+void statement_keep_plan(Session *s, Statement *st, Plan *p);
+void kept_plan_measure(Session *s, Plan *first); /* after its variants have changed */
+/* In bytes. All sessions together are sure of a quarter of the limit that applies to this one. */
+size_t kept_plans_share(Session *s);
+/* Before a plan is made: while over half of the memory is in use, a session with more than its share drops a few. */
+void kept_plans_make_room(Session *s);
+/* Drops all that nobody else holds. */
+void kept_plans_drop_unused(Session *s);
+
+/* ---- plan_variants.c ---- */
+
+/* *io_plan is from plan_get_unlocked, and has guards. It is replaced if another one suits the values better. */
+STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
+
+/* statement.c: a new plan for any values, estimated for these. ST_NOT_FOUND: the statement has come to mean something else. */
+STATUS plan_new_variant(Session *s, const Statement *st, const Plan *first, const ExprParam *typical, Plan **out_plan);
+
+/* ---- cursor_layout.c ---- */
+
+/* When the cursor is opened. */
+STATUS cursor_layout_note(Session *s, Portal *cursor);
+/* Converts a row that was fetched from it, into cx->arena. */
+STATUS cursor_layout_update_row(Session *s, Portal *cursor, FrameCursorRow *io_row);
+/* Converts the rows that a FETCH statement has kept. */
+STATUS cursor_layout_update_kept(Session *s, Portal *cursor, Portal *fetch);
+
+/* ---- rewritten.c ---- */
+
+/* Runs all of the portal's statement, which has begun, and keeps the rows that it returns. */
+STATUS rewritten_run(Session *s, Portal *p);
+/* 0A000 for a plan that is rewritten: for those who would run or show it without a portal of its own. */
+STATUS rewritten_refuse(Session *s, const Plan *plan);
+
+/* statement.c */
+STATUS plan_product(Session *s, const Portal *portal, BindRewrite *io_product, Plan **out_plan);
 
 #endif

@@ -310,7 +310,8 @@ static Status take_values(Session *s, const Source *source, Str text, const Scan
                 return ctx_nomem(&s->cx, value.len);
             }
         }
-        own->simple.values[(param & ~(uint32_t)NEGATIVE) - 1] = (SessionValue){.p = value.p, .len = (uint32_t)value.len};
+        own->simple.values[(param & ~(uint32_t)NEGATIVE) - 1] =
+            (SessionValue){.p = value.p, .len = (uint32_t)value.len};
     }
     own->simple.n_values = source->n_params;
     return ST_OK;

@@ -3,7 +3,7 @@
  */
 #include "session/statement/text_slots.h"
 
-#include "session/statement/kept_plans.h"
+#include "session/core.h"
 #include "session/statement/shared_plans.h"
 
 enum { WAYS = 8, SLOTS_FIRST = 32, SLOTS_MAX = 1024, SOURCES_SURE = 32, SETS_SEARCHED = 16, BYTES_MAX = 32 << 20 };

@@ -3,7 +3,7 @@
  */
 #include "session/statement/work.h"
 
-#include "session/audit/files.h"
+#include "session/audit/audit.h"
 #include "session/core.h"
 
 static Status run(Session *s, const SessionWork *work)

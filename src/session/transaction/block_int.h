@@ -98,6 +98,8 @@ STATUS block_import_snapshot(Session *s, Str name);
 STATUS block_may_write(Session *s, const char *command);
 /* The settings note what changes from now on at the block's level. */
 void block_note_settings(Session *s);
+/* Runs LOCK TABLE (lock_table.c). */
+STATUS lock_tables(Session *s, const AstLockStmt *stmt);
 const char *isolation_name(Isolation i);
 
 /*

@@ -5,7 +5,6 @@
  * refused. A view is locked with all tables and views that its query reads, recursively. No snapshot is taken, so a
  * REPEATABLE READ transaction that begins with LOCK sees what was committed while it waited.
  */
-#include "session/engine/locks.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 

@@ -181,7 +181,7 @@ static void ended(Session *s, bool committed)
     if (UNLIKELY(s->own->notify != NULL)) {
         notify_end(s, committed);
     }
-    atomic_store_explicit(&s->own->cluster.replica_use, USE_NONE, memory_order_release); /* release: its locks are free */
+    atomic_store_explicit(&s->own->cluster.replica_use, USE_NONE, memory_order_release); /* its locks are free */
     s->own->block.has_defined |= b->defined;
     s->own->cluster.used_groups = (UsedGroups){0};
     b->begun = b->defined = b->revoked = b->types_changed = false;
@@ -259,7 +259,8 @@ Status block_commit(Session *s, const Portal *keep)
     if (UNLIKELY(own->cluster.participant != NULL)) {
         distribution(s)->close_runs(s);
     }
-    held = held == ST_OK && UNLIKELY(own->cluster.coordinator != NULL) ? distribution(s)->before_commit(s, &is_shared) : held;
+    held = held == ST_OK && UNLIKELY(own->cluster.coordinator != NULL) ? distribution(s)->before_commit(s, &is_shared)
+                                                                       : held;
     own->capture.wrote_uncaptured |= is_shared && session_wrote_remotely(s); /* its events here are only a part */
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;

@@ -4,7 +4,6 @@
 #include "expr/long_ref.h"
 #include "session/core.h"
 #include "session/routine.h"
-#include "session/trigger/truncate.h"
 
 enum { TRIGGER_KIND = TRIGGER_ROW | TRIGGER_BEFORE | TRIGGER_INSTEAD };
 
