@@ -7,9 +7,10 @@
 #include <stdlib.h>
 
 #include "contrib/pg_cron/cron.h"
+#include "parse/hide.h"
 #include "session/core.h"
 #include "session/engine/paused_work.h"
-#include "session/replica/series.h"
+#include "session/replica/replica.h"
 
 enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024, HELD_POLL_US = 20 * 1000 };
 enum { COMMAND, DATABASE, USER, SCHEDULE, LOGIN_ROLE, JOB_VALUES };
@@ -121,10 +122,10 @@ static void log_start(const Run *r)
 /* The name may have passed to another role since the job was read. */
 static Status run_as_owner(Run *r, Session *s)
 {
-    if (s->own->login_role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
+    if (s->own->login.role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
         return err_set(&r->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", r->job[USER]);
     }
-    TRY(s->own->login_superuser ? cron_admit_superuser(s) : ST_OK);
+    TRY(s->own->login.is_superuser ? cron_admit_superuser(s) : ST_OK);
     if (logs_statements(r)) {
         log_start(r);
     }

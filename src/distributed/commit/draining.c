@@ -9,7 +9,7 @@
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/commit/commit_int.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 #include "session/worker.h"
 
 enum { LEADER_PATIENCE_US = 10 * 1000 * 1000 };
@@ -90,22 +90,21 @@ static Status end_in_own_session(Session *participant, Errand *e, bool commits)
     if (st != ST_OK) {
         err_copy(&participant->error, session_error(s));
     }
-    participant->own->gate = lsn_max(participant->own->gate, session_gate(s));
+    block_raise_gate(&participant->own->block, session_gate(s));
     session_close(s);
     return st;
 }
 
 Status draining_serve_end(Session *s, Str request)
 {
-    Lsn gate;
     TRY(words_expect(&s->cx, request, END_WORDS, 0));
     Errand e = {.info.id.v = word_at(request, END_ID), .login_role = (Oid)word_at(request, END_LOGIN_ROLE)};
     TRY(prepared_each(&s->cx, s->engine->txns, match_id, &e));
     if (e.info.database == 0) {
-        s->own->gate = lsn_max(s->own->gate, prepared_gate(s->engine->txns));
+        block_raise_gate(&s->own->block, prepared_gate(s->engine->txns));
         return has_ended(&s->cx);
     }
-    TRY(engine_transact(&s->cx, s->engine, find_names, &e, &gate));
+    TRY(engine_transact(&s->cx, s->engine, find_names, &e, NULL));
     if (e.role.oid == 0 || e.database.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "the session's role or database is gone");
     }
@@ -186,7 +185,7 @@ static Status match_gid(void *search, const PreparedInfo *p)
 static Status end_in_group(Session *s, GroupId group, const PreparedInfo *p, bool commits)
 {
     const GroupList one = {1, {group}};
-    const Str request = WORDS(COMMIT_FOR_CLIENT, p->id.v, commits, s->own->login_role);
+    const Str request = WORDS(COMMIT_FOR_CLIENT, p->id.v, commits, s->own->login.role);
     TRY(two_phase_may_finish(s, &s->cx, p));
     return commits ? commit_by_call(s, &one, request)
                    : remote_call(s, &one, CALL_COMMIT, CALL_OUTSIDE, request, NULL, NULL);

@@ -4,11 +4,11 @@
 #include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
-#include "session/two_phase.h"
+#include "session/transaction/two_phase.h"
 
 static void raise_gate(Session *s, Lsn gate)
 {
-    s->own->gate = lsn_max(s->own->gate, gate);
+    block_raise_gate(&s->own->block, gate);
 }
 
 static Status reach(Session *s, Ts least)

@@ -3,7 +3,6 @@
  */
 #include "exec/shard/remote.h"
 #include "plan/shard/session_functions.h"
-#include "session/cluster/client_only.h"
 #include "session/cluster/distribution.h"
 #include "session/cluster/group_ops.h"
 #include "session/replica/engine_cluster.h"
@@ -17,12 +16,12 @@ GroupId session_group(const Session *s)
 
 bool session_is_participant(const Session *s)
 {
-    return s->own->participant != NULL;
+    return s->own->cluster.participant != NULL;
 }
 
 Status participant_refuse(Session *s, const char *action)
 {
-    if (LIKELY(s->own->participant == NULL)) {
+    if (LIKELY(s->own->cluster.participant == NULL)) {
         return ST_OK;
     }
     const Status st =

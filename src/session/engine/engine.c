@@ -12,14 +12,9 @@
 #include "catalog/define/template.h"
 #include "os/overlay.h"
 #include "session/access/authors.h"
-#include "session/advice/advice.h"
-#include "session/engine/branch.h"
-#include "session/engine/exact_dependencies.h"
-#include "session/engine/named_texts.h"
+#include "session/engine/format.h"
 #include "session/engine/part.h"
-#include "session/engine/stale_indexes.h"
 #include "session/core.h"
-#include "session/samples/samples.h"
 
 #include "audit/audit.h"
 #include "auth/password.h"
@@ -30,12 +25,8 @@
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
-#include "session/engine/locks.h"
-#include "session/engine/mend.h"
 #include "session/engine/paused_work.h"
-#include "session/engine/renew_keys.h"
 #include "session/feed/engine_feed.h"
-#include "session/past/undo.h"
 #include "session/replica/replica_int.h"
 #include "session/statement/shared_plans.h"
 #include "settings/bare_time.h"
@@ -267,7 +258,9 @@ static Status task_end(Task *t, Status st, Lsn *out_gate)
     catalog_view_done(&t->view);
     arena_done(&t->arena);
     t->cx->arena = t->outer;
-    *out_gate = gate;
+    if (out_gate != NULL) {
+        *out_gate = gate;
+    }
     return st;
 }
 
@@ -276,6 +269,13 @@ Status engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out
     Task t;
     TRY(task_begin(cx, e, &t));
     return task_end(&t, work(arg, cx, &t.view), out_gate);
+}
+
+Status engine_transact_in(Ctx *cx, Engine *e, Oid database, EngineWork *work, void *arg)
+{
+    Task t;
+    TRY(task_begin_in(cx, e, database, &t));
+    return task_end(&t, work(arg, cx, &t.view), NULL);
 }
 
 /* ---- initialising ---- */
@@ -375,29 +375,25 @@ static void share_secret(Engine *e)
     strbuf_done(&sb);
 }
 
-/* ---- temporary tables that a crash has left ---- */
-
-typedef struct Database {
-    Oid oid;
-    char name[CAT_NAME_MAX + 1];
-} Database;
+/* ---- work in all databases ---- */
 
 typedef struct Databases {
     char admin[CAT_NAME_MAX + 1];
-    VEC(Database) v;
+    VEC(EngineDatabase) v;
 } Databases;
 
 static Status note_database(void *arg, Ctx *cx, const CatRow *row)
 {
     Databases *all = arg;
-    Database d = {.oid = cat_get_oid(&row->values[pg_database_oid])};
+    EngineDatabase d = {.oid = cat_get_oid(&row->values[pg_database_oid])};
     Str name = cat_get_str(&row->values[pg_database_datname]);
     memcpy(d.name, name.p, name.len);
     return VEC_PUSH(&all->v, d) ? ST_OK : ctx_nomem(cx, sizeof d);
 }
 
-static Status list_databases(Ctx *cx, CatView *v, Databases *out)
+static Status list_databases(void *arg, Ctx *cx, CatView *v)
 {
+    Databases *out = arg;
     CatObject admin;
     Status st = catalog_object(cx, v, CAT_ROLE, OID_ADMIN, &admin);
     memcpy(out->admin, admin.name, sizeof out->admin);
@@ -414,44 +410,25 @@ static Status note_leftover(void *arg, Ctx *cx, const CatRow *row)
     return ST_OK;
 }
 
-static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
+static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const EngineDatabase *d)
 {
     Task t;
-    Lsn gate;
     bool any = false;
-    Status st = task_begin_in(cx, e, d->oid, &t);
-    if (st == ST_OK) {
-        st = task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), &gate);
-    }
-    return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
-}
-
-static Status bind_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
-{
-    Task t;
-    Lsn gate;
-    NamedTexts found = {.budget = &e->budget};
     TRY(task_begin_in(cx, e, d->oid, &t));
-    Status st = task_end(&t, named_texts_find(cx, &t.view, &found), &gate);
-    st = st == ST_OK ? named_texts_bind(cx, e, admin, d->name, &found) : st;
-    VEC_DONE(&found);
-    return st;
+    TRY(task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), NULL));
+    return any ? temp_sweep(cx, e, admin, d->name) : ST_OK;
 }
 
-typedef Status DatabaseFn(Ctx *cx, Engine *e, const char *admin, const Database *d);
-
-static Status unless_deferred(Ctx *cx, Engine *e, DatabaseFn *fn, const char *admin, const Database *d)
+static Status unless_deferred(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *admin, const EngineDatabase *d)
 {
     Task t;
-    Lsn gate;
     bool is_deferred = false;
     TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), &gate));
+    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), NULL));
     return is_deferred ? ST_OK : fn(cx, e, admin, d);
 }
 
-/* A damaged catalog of one database does not keep the others from opening. */
-static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
+Status engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
 {
     if (!status_is_damage(st)) {
         return st;
@@ -461,69 +438,24 @@ static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
     return ST_OK;
 }
 
-/* Clears *io_complete if a database is damaged, or `fn` returns ST_RETRY for it. */
-static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doing, bool *io_complete)
+Status engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *doing, bool *io_complete)
 {
-    Task t;
-    Lsn gate;
     Databases all = {.v = {.budget = &e->budget}};
-    Status st = task_begin(cx, e, &t);
-    if (st == ST_OK) {
-        st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
-    }
+    Status st = engine_transact_in(cx, e, 0, list_databases, &all);
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
         st = unless_deferred(cx, e, fn, all.admin, &all.v.v[i]);
         *io_complete &= st == ST_OK;
-        st = st == ST_RETRY ? ST_OK : pass_over_damage(cx, e, doing, st);
+        st = st == ST_RETRY ? ST_OK : engine_pass_over_damage(cx, e, doing, st);
     }
     *io_complete &= st == ST_OK;
     VEC_DONE(&all.v);
-    return pass_over_damage(cx, e, doing, st);
+    return engine_pass_over_damage(cx, e, doing, st);
 }
 
 Status engine_sweep_temporary(Ctx *cx, Engine *e)
 {
-    return each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left", &(bool){true});
-}
-
-/* ST_RETRY: something is left for the next start. */
-static Status renew_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
-{
-    Task t;
-    Lsn gate;
-    StoredQueries found = {.budget = &e->budget};
-    bool complete = true;
-    TRY(task_begin_in(cx, e, d->oid, &t));
-    Status st = task_end(&t, exact_dependencies_find(cx, &t.view, &found), &gate);
-    if (st == ST_OK) {
-        st = exact_dependencies_record(cx, e, admin, d->name, &found, &complete);
-    }
-    VEC_DONE(&found);
-    return st == ST_OK && !complete ? ST_RETRY : st;
-}
-
-static Status renew_dependencies(Ctx *cx, Engine *e, const char *doing)
-{
-    Task t;
-    Lsn gate;
-    bool is_due = false, complete = true;
-    TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, exact_dependencies_are_due(cx, &t.view, &is_due), &gate));
-    if (is_due) {
-        TRY(each_database(cx, e, renew_in_database, doing, &complete));
-    }
-    if (!is_due || !complete) {
-        return ST_OK;
-    }
-    TRY(task_begin(cx, e, &t));
-    return task_end(&t, exact_dependencies_note_done(cx, &t.view), &gate);
-}
-
-Status engine_bind_named_texts(Ctx *cx, Engine *e)
-{
-    static const char renewing[] = "recomputing the dependencies of an earlier format";
-    TRY(each_database(cx, e, bind_in_database, "looking for rules and routines of an earlier format", &(bool){true}));
-    return pass_over_damage(cx, e, renewing, renew_dependencies(cx, e, renewing));
+    return engine_each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left",
+                                &(bool){true});
 }
 
 /* ---- opening ---- */
@@ -629,12 +561,7 @@ static Status register_functions(Ctx *cx, Engine *e)
 {
     TRY(registry_init(&e->registry, &e->budget, cx->err));
     TRY(sysinfo_register(&e->registry, cx->err));
-    feed_functions_register(&e->registry);
-    undo_register(&e->registry);
-    advice_register(&e->registry);
-    samples_register(&e->registry);
     encryption_view_register(&e->registry);
-    TRY(paused_work_register(&e->registry, cx->err));
     TRY(routines_register(&e->registry, cx->err));
     TRY(replica_functions_register(&e->registry, cx->err));
     return parts_step(cx, e, STEP_REGISTER);
@@ -720,23 +647,22 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(backup_record_open(cx, e->vfs, e->log, &e->backups));
     TRY(governor_start(e->governor, o->serves, cx->err));
     TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
-    TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
-    TRY(e->is_new || follows ? ST_OK : engine_bind_named_texts(cx, e));
-    paused_work_warn(cx, e);
+    if (!e->is_new && !follows) {
+        TRY(engine_sweep_temporary(cx, e));
+        TRY(parts_step(cx, e, STEP_UPGRADE));
+    }
     TRY(parts_step(cx, e, STEP_START));
     if (o->serves) {
-        stale_indexes_warn(cx, e);
         store_keep_warm(txn_store(e->txns));
     }
     if (follows) {
         return replica_start(cx, e);
     }
     if (!e->is_new) {
-        engine_renew_keys(e, NULL);
+        TRY(parts_step(cx, e, STEP_REBUILD));
     }
     /* An engine that only founds a further group must not start the backups, jobs and subscriptions of home. */
-    TRY(e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK);
-    return e->has_threads ? auto_analyze_start(e, cx->err) : ST_OK;
+    return e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK;
 }
 
 static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
@@ -840,7 +766,6 @@ void engine_close(Engine *e, bool checkpoint)
     parts_interrupt(e);
     replica_stop(e);
     token_watch_stop(e);
-    auto_analyze_stop(e);
     parts_stop(e);
     parts_close(e, checkpoint);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
@@ -888,6 +813,20 @@ Status engine_checkpoint(Engine *e, Error *err)
     Ctx cx;
     ctx_init(&cx, err, &e->budget, NULL);
     return store_checkpoint(&cx, txn_store(e->txns));
+}
+
+Status engine_check(Engine *e, CatalogCheck *check, Error *err)
+{
+    enum { ARENA_BYTES = 64 * 1024 };
+    Ctx cx;
+    Arena arena;
+    parts_stop(e); /* Their threads write by themselves. */
+    txn_stop_freezing(e->txns);
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    Status st = catalog_check(&cx, e->catalog, check);
+    arena_done(&arena);
+    return st;
 }
 
 Status engine_state(Engine *e, Error *err)
@@ -980,11 +919,10 @@ static Status login_rows(Ctx *cx, CatView *v, Str user, Str database, EngineLogi
 Status engine_login(Ctx *cx, Engine *e, Str user, Str database, EngineLogin *out)
 {
     Task t;
-    Lsn gate;
     EngineLogin *login = out;
     *login = (EngineLogin){0};
     Status st = task_begin(cx, e, &t);
-    return st == ST_OK ? task_end(&t, login_rows(cx, &t.view, user, database, login), &gate) : st;
+    return st == ST_OK ? task_end(&t, login_rows(cx, &t.view, user, database, login), NULL) : st;
 }
 
 static Status read_names(Ctx *cx, CatView *v, Oid database, EngineNames *out)
@@ -1005,19 +943,17 @@ static Status read_names(Ctx *cx, CatView *v, Oid database, EngineNames *out)
 Status engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out)
 {
     Task t;
-    Lsn gate;
     *out = (EngineNames){0};
     Status st = task_begin(cx, e, &t);
-    return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), &gate) : st;
+    return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), NULL) : st;
 }
 
 Status engine_admin_name(Ctx *cx, Engine *e, const char **out_name)
 {
     Task t;
-    Lsn gate;
     CatObject role = {0};
     TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_object(cx, &t.view, CAT_ROLE, OID_ADMIN, &role), &gate));
+    TRY(task_end(&t, catalog_object(cx, &t.view, CAT_ROLE, OID_ADMIN, &role), NULL));
     *out_name = arena_strdup(cx->arena, role.name);
     return *out_name != NULL ? ST_OK : ctx_nomem(cx, sizeof role.name);
 }
@@ -1039,7 +975,6 @@ static Status role_oid(Ctx *cx, CatView *v, Str name, Oid *out)
 Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
 {
     Task t;
-    Lsn gate;
     Oid oid = 0;
     bool may = false;
     TRY(task_begin(cx, e, &t));
@@ -1047,7 +982,7 @@ Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
     if (st == ST_OK && oid != 0) {
         st = catalog_is_member(cx, &t.view, oid, ROLE_MONITOR, CAT_PRIVILEGED, &may);
     }
-    TRY(task_end(&t, st, &gate));
+    TRY(task_end(&t, st, NULL));
     *out_may = may;
     return ST_OK;
 }
@@ -1055,7 +990,6 @@ Status engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may)
 bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member)
 {
     Task t;
-    Lsn gate;
     Oid role_id = 0, member_id = 0;
     bool is = false;
     Status st = task_begin(cx, e, &t);
@@ -1069,5 +1003,5 @@ bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member)
     if (st == ST_OK && role_id != 0 && member_id != 0) {
         st = catalog_is_member(cx, &t.view, member_id, role_id, CAT_GRANTED, &is);
     }
-    return task_end(&t, st, &gate) == ST_OK && is;
+    return task_end(&t, st, NULL) == ST_OK && is;
 }

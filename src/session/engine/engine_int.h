@@ -145,7 +145,7 @@ struct Engine {
     struct BackupScheduler *backup_scheduler; /* NULL unless it serves the home group */
     StatementFirewall firewall;
 
-    /* auto_analyze.c */
+    /* maintenance/auto_analyze.c */
     OsThread *analyze_thread;
     _Atomic uint32_t analyze_state;
     _Atomic bool analyze_stop;
@@ -169,13 +169,27 @@ static inline bool engine_follows(const Engine *e)
 
 /*
  * Runs `work` in a transaction of its own on the shared catalogs, and commits it unless `work` fails. cx->arena is the
- * transaction's meanwhile. The commit is durable when the log is up to *out_gate.
+ * transaction's meanwhile. The commit is durable when the log is up to *out_gate, which may be NULL.
  */
 typedef Status EngineWork(void *arg, Ctx *cx, CatView *v);
 STATUS engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out_gate);
+STATUS engine_transact_in(Ctx *cx, Engine *e, Oid database, EngineWork *work, void *arg); /* 0 = in none */
 
+typedef struct EngineDatabase {
+    Oid oid;
+    char name[CAT_NAME_MAX + 1];
+} EngineDatabase;
+/* `admin` is the name of the first superuser. */
+typedef Status EngineDatabaseFn(Ctx *cx, Engine *e, const char *admin, const EngineDatabase *d);
+/* Clears *io_complete if a database is damaged, or `fn` returns ST_RETRY for it. `doing` is for the log. */
+STATUS engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *doing, bool *io_complete);
+/* Returns `st`, but only logs damage: a damaged catalog of one database does not keep the others from opening. */
+STATUS engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st);
 /* Drops the temporary tables of all databases. No session may have any. */
 STATUS engine_sweep_temporary(Ctx *cx, Engine *e);
+
+/* Makes the engine the host of its lock manager (lock/lock_host.h). */
+void locks_attach(Engine *e);
 
 /* ---- the data directory (directory.c) ---- */
 
@@ -197,6 +211,13 @@ STATUS directory_write(Vfs *vfs, const char *name, Str text, Error *err);
 
 /* ---- sessions by pid (sessions.c) ---- */
 
+/* A session's place in the table. */
+typedef struct SessionEntry {
+    bool listed;
+    bool automatic;        /* it analyses tables by itself, and is in nobody's way */
+    _Atomic uint32_t pins; /* E1 */
+} SessionEntry;
+
 void sessions_init(Engine *e);
 void sessions_done(Engine *e); /* all are closed */
 /* How many sessions there may be with this one; -1 = any number. */
@@ -205,20 +226,19 @@ typedef struct SessionLimits {
 } SessionLimits;
 STATUS sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *err); /* 53300 */
 void sessions_remove(Engine *e, Session *s); /* returns when nobody has it pinned */
+Session *sessions_find_locked(Engine *e, int32_t pid); /* NULL = none */
 /* The role that has logged in as this pid; false: there is no such session. */
 bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
 /* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */
 void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
 
-/* ---- tables analysed by themselves (auto_analyze.c) ---- */
+/* ---- sessions of the engine's own (worker.c) ---- */
 
 /* What a session of the engine's own logs in with; "" = there is no such database, or it takes no connections. */
 typedef struct EngineNames {
     char admin[CAT_NAME_MAX + 1], database[CAT_NAME_MAX + 1];
 } EngineNames;
 STATUS engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out);
-STATUS auto_analyze_start(Engine *e, Error *err);
-void auto_analyze_stop(Engine *e);
 
 /* ---- timeouts (timers.c) ---- */
 
