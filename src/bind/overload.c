@@ -100,7 +100,9 @@ static Status fits_parameter(const Candidates *c, const Candidate *x, uint32_t i
         TRY(catalog_below_domains(c->coercer->b.cx, c->coercer->view, given->domain, &bases[0]));
         TRY(catalog_below_domains(c->coercer->b.cx, c->coercer->view, wanted.domain, &bases[1]));
         *out_fits = bases[0] == bases[1];
-        TRY(*out_fits ? ST_OK : parent_row_applies(c->coercer, bases[0], bases[1], out_fits));
+        if (!*out_fits) {
+            TRY(parent_row_applies(c->coercer, bases[0], bases[1], out_fits));
+        }
     }
     return ST_OK;
 }

@@ -14,7 +14,9 @@ static Status find_ancestor(Binder *b, Oid table, Oid ancestor, bool *io_found)
     for (uint32_t i = 0; i < links.n && !*io_found; i++) {
         const Oid parent = cat_get_oid(&links.rows[i].values[pg_inherits_inhparent]);
         *io_found = parent == ancestor;
-        TRY(*io_found ? ST_OK : find_ancestor(b, parent, ancestor, io_found));
+        if (!*io_found) {
+            TRY(find_ancestor(b, parent, ancestor, io_found));
+        }
     }
     return ST_OK;
 }

@@ -821,8 +821,12 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     const bool grouped = q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window;
     bool records_last = false;
     TRY(record_values_choose(b, s, grouped));
-    TRY(s->records_are_values ? ST_OK : records_come_last(b, s, &targets, &order, &on, &records_last));
-    TRY(records_last ? ST_OK : bind_record_sets(b, s, &l, NULL));
+    if (!s->records_are_values) {
+        TRY(records_come_last(b, s, &targets, &order, &on, &records_last));
+    }
+    if (!records_last) {
+        TRY(bind_record_sets(b, s, &l, NULL));
+    }
     TRY(bind_grouping(b, s, q, l, &targets, &having, &l));
     TRY(add_filter(b, having, &l));
     TRY(add_windows(b, s, &order, &targets, &l));

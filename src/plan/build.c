@@ -386,7 +386,9 @@ static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, const
         NotIn test = {0};
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
-        TRY(gates || (order_is_limited(order) && !p->limit_is_guess) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
+        if (!gates && (!order_is_limited(order) || p->limit_is_guess)) {
+            TRY(not_in_plan(p, r->conds.v[i], &test));
+        }
         Exprs *place = gates ? &for_all : rel_guards(p, r->left, r->conds.v[i]) ? &guarded : &conds;
         TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, place, r->conds.v[i]));
     }

@@ -40,7 +40,9 @@ static Status build_side(Planner *p, const Rel *r, const Rel *from, Exprs *conds
 static Status leakproof_prefix(Planner *p, const PlanOrder *o, PlanOrder *out)
 {
     bool is_distance = false;
-    TRY(o->n > 0 && !p->settings->only_plain_nearest ? nearest_is_harmless(p, o->keys[0], &is_distance) : ST_OK);
+    if (o->n > 0 && !p->settings->only_plain_nearest) {
+        TRY(nearest_is_harmless(p, o->keys[0], &is_distance));
+    }
     uint32_t n = is_distance;
     while (n < o->n && expr_is_leakproof(o->keys[n])) {
         n++;

@@ -135,7 +135,9 @@ static Status look_at(Look *l, const Physical *n, bool joined)
             plan_threshold(l->p, n->kind == PHYSICAL_SEQ_SCAN ? WORTH_REPLAN_SEQ_SCAN : WORTH_REPLAN_INDEX)) {
         const PhysicalScan *s = &n->u.scan;
         l->scan = n;
-        TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_filter, l, l->p->cx->err) : ST_OK);
+        if (s->condition != NULL) {
+            TRY(expr_conjuncts(s->condition, look_at_filter, l, l->p->cx->err));
+        }
         return joined && s->index_condition != NULL ? look_at_condition(l, s->index_condition) : ST_OK;
     }
     for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
@@ -158,7 +160,9 @@ Status params_decide(Planner *p)
     }
     TRY(look_at(&l, plan->root, false));
     for (uint32_t i = 0; i < p->subplans.n; i++) {
-        TRY(subplan_is_reserve(p, i) ? ST_OK : look_at(&l, p->subplans.v[i].root, false));
+        if (!subplan_is_reserve(p, i)) {
+            TRY(look_at(&l, p->subplans.v[i].root, false));
+        }
     }
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(look_at(&l, p->ctes.v[i].root, false));

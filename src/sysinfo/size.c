@@ -256,7 +256,9 @@ static Status database_bytes(SysRow *r, Oid database, SizeMeasure measure, int64
     const SysGroups *groups = r->session->groups;
     SysSizes sizes;
     TRY(sysinfo_database_sizes(r->cx, r->view, database, measure, &sizes));
-    TRY(groups != NULL ? groups->database_sizes(r->session->arg, database, measure, &sizes) : ST_OK);
+    if (groups != NULL) {
+        TRY(groups->database_sizes(r->session->arg, database, measure, &sizes));
+    }
     *out = sizes.table + sizes.indexes;
     return ST_OK;
 }

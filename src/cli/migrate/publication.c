@@ -30,12 +30,16 @@ Status publication_create(Endpoint *c, const char *name, const Tables *tables)
     const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
     ClientRows found;
     TRY(ASK(c, &found, "SELECT FROM pg_publication WHERE pubname = %L", name));
-    TRY(found.n == 0 ? DEFINE(c, "CREATE PUBLICATION %I %s", name, options) : ST_OK);
+    if (found.n == 0) {
+        TRY(DEFINE(c, "CREATE PUBLICATION %I %s", name, options));
+    }
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
         if (t->can_be_followed) {
             const ArenaMark mark = arena_mark(&c->arena);
             TRY(t->lacks_identity ? give_identity(c, name, t) : ST_OK);
-            TRY(t->is_followed ? ST_OK : DEFINE(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
+            if (!t->is_followed) {
+                TRY(DEFINE(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
+            }
             arena_rewind(&c->arena, mark);
         }
     }

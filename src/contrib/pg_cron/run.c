@@ -125,7 +125,9 @@ static Status run_as_owner(Run *r, Session *s)
     if (s->own->login.role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
         return err_set(&r->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", r->job[USER]);
     }
-    TRY(s->own->login.is_superuser ? cron_admit_superuser(s) : ST_OK);
+    if (s->own->login.is_superuser) {
+        TRY(cron_admit_superuser(s));
+    }
     if (logs_statements(r)) {
         log_start(r);
     }

@@ -12,6 +12,7 @@
 #include "catalog/upgrade/features.h"
 #include "contrib/contrib.h"
 #include "contrib/pgvector/index/ivf.h"
+#include "plan/cost/cost_model.h"
 #include "exec/nearest/nearest.h"
 #include "exec/parallel/team.h"
 #include "exec/write/build.h"
@@ -306,9 +307,6 @@ static Status copy(Ctx *cx, const CatIndex *source, BTree *tree, TidMap *moved, 
 
 enum { SAMPLE_BYTES_MAX = 512 << 20, SAMPLE_BYTES_MIN = 4 << 20 };
 
-/* Of assigning and encoding one row, in the planner's unit. */
-static const double ROW_COST = 2;
-
 /*
  * The workers of a team take tasks of ivf_build in the place of morsels. Unlike other workers they write, but only
  * codes, of which a row may have several. So the leader can repeat the task of one that has failed (T2 of team.h).
@@ -398,7 +396,7 @@ static Status fill(VectorBuild *v)
     Ctx *cx = b->env->cx;
     TRY(table_open(cx, &v->table));
     TRY(table_tids(cx, &v->table, &v->tids));
-    b->scan.cost.total = (double)v->tids.n * ROW_COST;
+    b->scan.cost.total = (double)v->tids.n * COST_ENCODE_ROW;
     TRY(b->env->parallel.helpers > 0 && !b->env->records_reads ? team_new(b->exec->root, b->exec->root, NULL, &v->team)
                                                                : ST_OK);
     const size_t room = budget_surplus(cx->budget) / 2 + SAMPLE_BYTES_MIN;

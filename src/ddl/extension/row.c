@@ -64,7 +64,9 @@ static Status insert_row(Ddl *d, ExtensionRow *io)
     TRY(cat_insert(d->cx, d->v, CAT_pg_extension, values));
     TRY(catalog_depend(d->cx, d->v, address, (CatAddress){CLASS_NAMESPACE, io->schema, 0}, 'n'));
     TRY(built_in != NULL ? catalog_add_extension_members(d->cx, d->v, built_in, io->oid, io->schema) : ST_OK);
-    TRY(built_in != NULL && built_in->stems_as_18 ? ddl_stemmers_changed(d) : ST_OK);
+    if (built_in != NULL && built_in->stems_as_18) {
+        TRY(ddl_stemmers_changed(d));
+    }
     return ddl_set_comment(d, address, io->comment);
 }
 

@@ -89,7 +89,9 @@ static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gaine
     for (size_t i = 0; i < n; i++) {
         gains[i] = false;
         TRY(catalog_drop_labels(d->cx, d->v, objects[i]));
-        TRY(keeps && to_protected && takes_labels(objects[i]) ? code_gains(d, objects[i], who, &gains[i]) : ST_OK);
+        if (keeps && to_protected && takes_labels(objects[i])) {
+            TRY(code_gains(d, objects[i], who, &gains[i]));
+        }
         any_gains |= gains[i];
     }
     for (size_t i = 0; any_gains && i < n; i++) {

@@ -645,7 +645,9 @@ static Status change_catalog(Retype *r)
         TRY(catalog_set_column_type(d->cx, d->v, r->old->oid, c->was->attnum, &c->as_new));
         if (!r->rewrites && c->how != RELABEL_SAME) { /* earlier events have values of another type */
             TRY(capture_alter(d->s, r->old, FEED_REWRITTEN));
-            TRY(c->how == RELABEL_WIDER ? catalog_widen_column(d->cx, d->v, r->old->oid, c->was, &c->now) : ST_OK);
+            if (c->how == RELABEL_WIDER) {
+                TRY(catalog_widen_column(d->cx, d->v, r->old->oid, c->was, &c->now));
+            }
         }
         CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};
         TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->was->type, 0}));

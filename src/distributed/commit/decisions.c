@@ -259,7 +259,9 @@ static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
     *out_settled = false;
     /* Home is never retired, so its prepared transactions may stay. */
     TRY(d->here != GROUP_HOME ? prepared_each(cx, d->engine->txns, note_prepared, &has_prepared) : ST_OK);
-    TRY(is_idle && !has_prepared ? engine_transact(cx, d->engine, has_no_rows, out_settled, NULL) : ST_OK);
+    if (is_idle && !has_prepared) {
+        TRY(engine_transact(cx, d->engine, has_no_rows, out_settled, NULL));
+    }
     return *out_settled ? txn_fence(cx, d->engine->txns) : ST_OK;
 }
 

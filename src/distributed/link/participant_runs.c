@@ -359,7 +359,9 @@ static Status change(Participant *p, ParticipantRun *r)
     const Status st = change_and_count(p, r);
     leave_view(s->txn, r, &outside);
     TRY(st);
-    TRY(s->own->cluster.shard_writes != NULL ? shard_writes_send(s) : ST_OK);
+    if (s->own->cluster.shard_writes != NULL) {
+        TRY(shard_writes_send(s));
+    }
     p->calling.changing = NULL;
     if ((r->flags & START_MORE_FOLLOW) != 0) {
         return ST_OK;

@@ -90,7 +90,9 @@ static Status open_session(Partitioner *p, Oid database, Session **out_session)
 {
     const SessionOptions options = {.application_name = "partition manager",
                                     WORKER_SETTINGS("synchronous_commit", "on")};
-    TRY(database == 0 ? engine_transact(&p->cx, p->engine, choose_database, &database, NULL) : ST_OK);
+    if (database == 0) {
+        TRY(engine_transact(&p->cx, p->engine, choose_database, &database, NULL));
+    }
     TRY(session_open_worker(p->engine, database, &options, &p->error, out_session));
     publish_session(p, database, session_pid(*out_session));
     return ctx_poll(&p->cx); /* partitioner_stop sees the session, or this sees the stop */

@@ -24,6 +24,7 @@
 #define COST_DECODE 2.0        /* each further page of a row group that a fetch decodes its row from */
 #define COST_GATHER_ROW 0.02   /* a row that a worker keeps and the leader reads back */
 #define COST_BUILD_PAGE 25.0   /* making and sorting the index entries of a table's page */
+#define COST_ENCODE_ROW 2.0    /* assigning and encoding a row for an approximate index */
 #define COST_FALLBACK_SCAN 100 /* the large scan that may replace a loop's look-ups, weighed by how rarely it does */
 #define COST_ROUND_TRIP 10.0   /* a request to another group of shards */
 #define COST_DISABLED 1e10     /* a method that a setting turns off: it is taken only when there is no other */
@@ -36,6 +37,11 @@
 #define COST_DESCENT 100.0         /* finding a leaf of a B+tree, of cpu_operator_cost */
 #define COST_BITMAP_ROW 4.0        /* a row of a bitmap scan, of cpu_tuple_cost */
 #define COST_FAR_MORE 4.0          /* the work that proves an estimate wrong, of the planned work */
+#define COST_NEAREST_START 1000    /* starting a search by distance, of cpu_operator_cost */
+#define COST_NEAREST_LIST 20       /* each of the sqrt(rows) lists that it ranks, of cpu_operator_cost */
+#define COST_RADIUS_START 2000.0   /* starting an exact one, of cpu_operator_cost */
+#define COST_RADIUS_INDEX 0.25     /* reading the whole index for it, of a scan of the table */
+#define COST_RADIUS_ROW 6.0        /* a row that it measures, of one in such a scan */
 #define COST_FILE_ROW 2            /* decoding a row of a file, of cpu_tuple_cost */
 #define COST_SENT_ROW 2.0          /* a row that travels between groups, of cpu_tuple_cost */
 #define COST_REQUEST 500           /* a request to a group, of a row that travels */

@@ -261,12 +261,12 @@ static Status fill_bounds(const Scan *s, PhysicalNearest *io, double *out_rows)
  */
 static void cost_nearest(const Scan *s, double passing, Match *m)
 {
-    enum { TRIED_FOR_A_ROW = 3, MORE_ROWS = 10, START_OPERATIONS = 1000, OPERATIONS_FOR_A_LIST = 20 };
+    enum { TRIED_FOR_A_ROW = 3, MORE_ROWS = 10 };
     const PlanSettings *c = s->p->settings;
     const double rows = fmax(passing, s->rows * m->part), row_cost = TRIED_FOR_A_ROW * c->cpu_tuple_cost;
     const double tried = fmin(rows, TRIED_FOR_A_ROW * (s->order->limit + MORE_ROWS) * rows / passing);
     m->cost.startup = scan_unbounded_cost(s) +
-                      (START_OPERATIONS + OPERATIONS_FOR_A_LIST * sqrt(rows)) * c->cpu_operator_cost +
+                      (COST_NEAREST_START + COST_NEAREST_LIST * sqrt(rows)) * c->cpu_operator_cost +
                       scan_page_fetches(s->pages, tried, 1) * c->seq_page_cost + tried * row_cost;
     m->cost.total = m->cost.startup + (s->pages * c->seq_page_cost + s->rows * row_cost) * s->rows_out / passing;
 }
@@ -296,11 +296,10 @@ static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest 
 /* An exact search reads all codes, and this `share` of the rows. */
 static void cost_exact(const Scan *s, double share, Match *m)
 {
-    const double start_operations = 2000, codes_share = 0.25, reads_for_a_row = 6;
     const PlanSettings *c = s->p->settings;
     const double table = s->pages * c->seq_page_cost + s->rows * c->cpu_tuple_cost;
-    m->cost.startup = m->cost.total = scan_unbounded_cost(s) + start_operations * c->cpu_operator_cost +
-                                      table * (codes_share + reads_for_a_row * share);
+    m->cost.startup = m->cost.total = scan_unbounded_cost(s) + COST_RADIUS_START * c->cpu_operator_cost +
+                                      table * (COST_RADIUS_INDEX + COST_RADIUS_ROW * share);
 }
 
 /* ---- the match ---- */

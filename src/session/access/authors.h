@@ -3,7 +3,7 @@
  * role's rights. code_privileges.h says when the rule applies, and caller.h what it must not change.
  *
  * Terms
- *   lower role  One that is not protected (catalog/rights/role_rights.h).
+ *   lower role  One that is not protected (catalog/rights/role_rights.h); the manual's unprivileged role.
  *   author      The role that answers for a piece of code: the owner of a routine, of the table that a trigger is on, or of
  *               the object in whose stored text a call stands (bind/routine/authors.h). An administrator can put calls
  *               of built-in functions into a protected role's table, so their author is pg_administrator.

@@ -261,6 +261,8 @@ Status statement_firewall_admit_command(Session *s, Str name)
     Entry e;
     TRY(describe(s, name, &e));
     TRY(find_or_learn(s, &e, mode, engine_definitions(s->engine)));
-    TRY(e.is_allowed ? ST_OK : engine_transact(&s->cx, s->engine, allow_older_role, &e, NULL));
+    if (!e.is_allowed) {
+        TRY(engine_transact(&s->cx, s->engine, allow_older_role, &e, NULL));
+    }
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }

@@ -303,7 +303,9 @@ Status references_set_mode(Session *s, const AstConstraintsSetStmt *stmt)
     for (uint32_t i = 0; i < stmt->constraints.count; i++) {
         TRY(find_constraints(s, AST_CAST(stmt->constraints.items[i], RangeVar, RANGE_VAR), stmt->deferred));
     }
-    TRY(s->own->cluster.shard_writes != NULL ? distribution(s)->writes_modes_set(s, !stmt->deferred) : ST_OK);
+    if (s->own->cluster.shard_writes != NULL) {
+        TRY(distribution(s)->writes_modes_set(s, !stmt->deferred));
+    }
     return stmt->deferred ? ST_OK : check_immediate(s);
 }
 

@@ -770,7 +770,9 @@ Status references_settle(Session *s)
     uint64_t next = 0;
     for (bool has_more = true; has_more;) {
         has_more = false;
-        TRY(UNLIKELY(s->own->cluster.shard_writes != NULL) ? distribution(s)->writes_settle(s, &has_more) : ST_OK);
+        if (UNLIKELY(s->own->cluster.shard_writes != NULL)) {
+            TRY(distribution(s)->writes_settle(s, &has_more));
+        }
         if (check_queue_end(events) > s->own->frame->events_from || s->own->triggers.targets.n > 0) {
             has_more |= check_queue_end(events) > events_from(s);
             TRY(references_settle_generation(s, &next));

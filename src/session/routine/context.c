@@ -61,7 +61,9 @@ static Status as_declared(void *arg)
     if (LIKELY(!r->is_definer && r->n_settings == 0)) {
         return c->work(s, r, c->arg);
     }
-    TRY(r->is_definer && s->own->access.loaded_table != 0 ? restoring_enter_definer(s, routine->owner) : ST_OK);
+    if (r->is_definer && s->own->access.loaded_table != 0) {
+        TRY(restoring_enter_definer(s, routine->owner));
+    }
     const CatView before = s->view;
     const bool had_own_path = before.path == s->own->names.path.v;
     const FrameOptions options = {.snapshot = routine->volatility == 'v' ? FRAME_VOLATILE : FRAME_READ_ONLY,

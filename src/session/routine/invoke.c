@@ -305,8 +305,12 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     if (!user_fn_has_body(u)) {
         return marked_call(&call);
     }
-    TRY(owner != 0 ? authors_refresh(s, &owner) : ST_OK);
-    TRY(owner != 0 && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
+    if (owner != 0) {
+        TRY(authors_refresh(s, &owner));
+    }
+    if (owner != 0 && s->role != owner) {
+        TRY(session_has_role(s, owner, &steps_down));
+    }
     if (LIKELY(!steps_down)) {
         return run_as_chosen(fx, call_for_rows, &call);
     }

@@ -323,7 +323,9 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
         for (uint32_t i = IMPLIED; i < n && !known; i++) {
             known = path[i] == schema.oid;
         }
-        TRY(known ? ST_OK : facts_may_search(s, schema.oid, &usable));
+        if (!known) {
+            TRY(facts_may_search(s, schema.oid, &usable));
+        }
         if (!known && usable) {
             path[n++] = schema.oid;
             has_catalog |= schema.oid == OID_PG_CATALOG;

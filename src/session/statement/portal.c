@@ -662,7 +662,9 @@ static Status finish(Session *s, Portal *p)
 {
     TRY(portal_audit(s, p));
     end_execution(p);
-    TRY(UNLIKELY(s->own->cluster.coordinator != NULL) ? distribution(s)->export_snapshot(s) : ST_OK);
+    if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
+        TRY(distribution(s)->export_snapshot(s));
+    }
     make_tag(p, p->run_rows);
     end_copy(p);
     p->done = true;

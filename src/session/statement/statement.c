@@ -335,8 +335,12 @@ static Status check_loans_of_group(Session *s, const LogicalStatement *l)
 
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
 {
-    TRY(UNLIKELY(s->own->access.loaded_table != 0) ? restoring_admit_plan(s, p->logical) : ST_OK);
-    TRY(UNLIKELY(s->own->cluster.participant != NULL) ? check_loans_of_group(s, p->logical) : ST_OK);
+    if (UNLIKELY(s->own->access.loaded_table != 0)) {
+        TRY(restoring_admit_plan(s, p->logical));
+    }
+    if (UNLIKELY(s->own->cluster.participant != NULL)) {
+        TRY(check_loans_of_group(s, p->logical));
+    }
     Exec *e = wake(s, p);
     plan_env(p, env);
     if (e != NULL && exec_again(e, env)) {

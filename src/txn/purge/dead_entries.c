@@ -87,7 +87,9 @@ Status dead_entries_of_unsure(Ctx *cx, const DeadTable *d)
 {
     const Status st = remove_by_addresses(cx, d, d->unsure);
     for (size_t i = 0; status_is_damage(st) && i < d->n; i++) {
-        TRY(is_confirmed(&d->rows[i]) ? dead_row_survive(cx, d, &d->rows[i], st) : ST_OK);
+        if (is_confirmed(&d->rows[i])) {
+            TRY(dead_row_survive(cx, d, &d->rows[i], st));
+        }
     }
     return status_is_damage(st) ? ST_OK : st;
 }
@@ -221,7 +223,9 @@ static Status list_and_remove(Ctx *cx, Keys *k)
     for (k->row = d->rows; k->row < d->rows + d->n; k->row++) {
         dead_rows_read_ahead(cx, d, (size_t)(k->row - d->rows), &window);
         TRY(ctx_poll(cx));
-        TRY(is_confirmed(k->row) ? dead_row_survive(cx, d, k->row, list_row(cx, k)) : ST_OK);
+        if (is_confirmed(k->row)) {
+            TRY(dead_row_survive(cx, d, k->row, list_row(cx, k)));
+        }
         TRY(k->bytes >= txn_batch_bytes(d->pg->ts) ? remove_listed(cx, k) : ST_OK);
     }
     return remove_listed(cx, k);

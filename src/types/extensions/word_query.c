@@ -60,7 +60,9 @@ static Status parse_operand(Parser *p, unsigned *out_height)
     strbuf_puts(&p->out, negates ? "! " : "");
     if (accept(p, '(')) {
         TRY(parse_chain(p, '|', out_height));
-        TRY(accept(p, ')') ? ST_OK : word_syntax_error(&p->s));
+        if (!accept(p, ')')) {
+            return word_syntax_error(&p->s);
+        }
     } else if (negates) {
         TRY(parse_operand(p, out_height));
     } else {

@@ -107,6 +107,20 @@ def functions_declare_their_properties() -> None:
              and len(pattern.findall(text)) > allowed.get(str(path.relative_to(ROOT / "src")), 0)])
 
 
+def costs_stand_in_the_cost_model() -> None:
+    pattern = re.compile(r"#define (?:COST|WORTH)_\w+|\b(?:[A-Z]+_)*COST[A-Z_]* = \d")
+    fail_on([f"{path.relative_to(ROOT)}: {found}: move it to src/plan/cost/cost_model.h"
+             for module in ("plan", "exec", "contrib") for path in sources(module) if path.name != "cost_model.h"
+             for found in pattern.findall(path.read_text(encoding="utf-8"))])
+
+
+def conditions_inside_try_do_not_spread() -> None:
+    """New code writes `if (c) { TRY(f()); }`. Lower the number when older code loses some."""
+    pattern = re.compile(r"TRY\(.*\?.*ST_OK")
+    n = sum(len(pattern.findall(path.read_text(encoding="utf-8"))) for module in MODULES for path in sources(module))
+    assert n <= 2506, f"{n} uses of TRY(c ? f() : ST_OK): write `if` in new code"
+
+
 def foreign_uses_of_extensions(files: dict[str, str]) -> list[str]:
     """`files` has the code without comments, by its path below src."""
     owners: dict[str, str] = {}  # By what only one extension may write.
@@ -180,6 +194,8 @@ tap.run(
     invariants_name_their_checks,
     functions_declare_their_properties,
     extensions_stay_in_their_folders,
+    costs_stand_in_the_cost_model,
+    conditions_inside_try_do_not_spread,
     formats_stand_in_one_table,
     folders_are_modules,
     modules_include_only_below,

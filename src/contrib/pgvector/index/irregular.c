@@ -68,7 +68,9 @@ static Status copy_batch(void *arg, const Tid *tids, size_t n)
     const Pass *p = arg;
     for (size_t i = 0; i < n; i++) {
         Tid to = TID_NONE;
-        TRY(tid_map_get(p->moved, tids[i], &to) ? ivf_add_irregular(p->cx, p->x, p->kind, to) : ST_OK);
+        if (tid_map_get(p->moved, tids[i], &to)) {
+            TRY(ivf_add_irregular(p->cx, p->x, p->kind, to));
+        }
     }
     return ST_OK;
 }

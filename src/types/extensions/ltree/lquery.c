@@ -163,7 +163,9 @@ static Status scan_query(WordScanner *s, StrBuf *out)
         TRY(scan_level(s, out));
         levels++;
     } while (copy(s, '.', out));
-    TRY(s->rest.len > 0 ? word_syntax_error(s) : ST_OK);
+    if (s->rest.len > 0) {
+        TRY(word_syntax_error(s));
+    }
     return levels <= LTREE_LEVELS_MAX ? ST_OK : ltree_too_many_levels(s->cx, "lquery items", levels);
 }
 
@@ -218,7 +220,9 @@ static Status advance(Ctx *cx, Str level, Str path, uint32_t n, const uint32_t *
 {
     const Str words = take_until(&level, '{');
     Count count = words.p[0] == '*' ? (Count){0, LTREE_LEVELS_MAX} : (Count){1, 1};
-    TRY(level.len > 0 ? scan_count(&(WordScanner){cx, "lquery", level, level}, &count) : ST_OK);
+    if (level.len > 0) {
+        TRY(scan_count(&(WordScanner){cx, "lquery", level, level}, &count));
+    }
     for (uint32_t i = 0, run = 0, total = 0; i <= n; i++) {
         const uint32_t most = run < count.high ? run : count.high;
         total += most >= count.low && reached[i - count.low] > (i > most ? reached[i - most - 1] : 0);

@@ -46,7 +46,9 @@ static Status check_path(Ctx *cx, Str text)
         TRY(ltree_scan_label(&s, &label));
         levels++;
     } while (word_accept(&s, '.'));
-    TRY(s.rest.len > 0 ? word_syntax_error(&s) : ST_OK);
+    if (s.rest.len > 0) {
+        TRY(word_syntax_error(&s));
+    }
     return levels <= LTREE_LEVELS_MAX ? ST_OK : ltree_too_many_levels(cx, "ltree labels", levels);
 }
 
