@@ -15,13 +15,13 @@ typedef enum EngineStep {
     STEP_REGISTER,   /* SQL functions and views go into the registry */
     STEP_OPEN,       /* the catalog and the event store are open */
     STEP_INITIALISE, /* only in a new directory; repeated if the initialisation is cut short */
-    STEP_UPGRADE, /* on a leader with old data, while DDL is kept out; also before STEP_SETTLED and in engine_upgrade */
-    STEP_START,   /* sessions can run; also on a follower */
-    STEP_REBUILD, /* on a leader with old data; also after STEP_SETTLED, where it may last until cx->intr is set */
-    STEP_SERVE,   /* after all parts have started; not on a follower */
-    STEP_PROMOTE, /* the engine can write, and admits no writer yet */
-    STEP_LEAD,    /* writers are admitted; only with threads */
-    STEP_SETTLED, /* in the background, once the previous leader's temporary tables are gone; only with threads */
+    STEP_UPGRADE,    /* DDL is kept out; not if new or a follower; also before STEP_SETTLED and in engine_upgrade */
+    STEP_START,      /* sessions can run; also on a follower */
+    STEP_REBUILD,    /* not if new or a follower; also after STEP_SETTLED, where it may last until cx->intr is set */
+    STEP_SERVE,      /* after all parts have started; not on a follower */
+    STEP_PROMOTE,    /* the engine can write, and admits no writer yet */
+    STEP_LEAD,       /* writers are admitted; only with threads */
+    STEP_SETTLED,    /* in the background, once the previous leader's temporary tables are gone; only with threads */
     ENGINE_STEPS
 } EngineStep;
 

@@ -12,6 +12,7 @@
 #define RDB_SESSION_STATEMENT_STATEMENT_INT_H
 
 #include "bind/modify/rewrite.h"
+#include "catalog/read_set.h"
 #include "parse/scan.h"
 #include "session/audit/session_audit.h"
 #include "session/engine/engine_int.h"

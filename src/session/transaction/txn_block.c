@@ -1,5 +1,5 @@
 /*
- * session/transaction/txn_block.c: transactions as SQL sees them: blocks, savepoints, modes. The diagram is in core.h.
+ * session/transaction/txn_block.c: transactions as SQL sees them: blocks, savepoints, modes. The diagram is in block_int.h.
  */
 #include <stdio.h>
 
