@@ -252,3 +252,15 @@ Status catalog_indexes_compute_alike(Ctx *cx, CatView *v, const CatRelation *tab
     strbuf_done(&of_b);
     return st;
 }
+
+bool catalog_key_reads(const CatIndex *x, int16_t attribute)
+{
+    bool reads = false;
+    for (uint32_t k = 0; k < x->n_keys; k++) {
+        reads |= x->columns[k].attnum == attribute;
+    }
+    for (uint32_t i = 0; x->computed != NULL && i < x->computed->n_inputs; i++) {
+        reads |= x->computed->inputs[i] + 1 == attribute;
+    }
+    return reads;
+}

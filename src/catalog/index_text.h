@@ -22,5 +22,7 @@ STATUS catalog_indexes_compute_alike(Ctx *cx, CatView *v, const CatRelation *tab
                                      const CatRelation *table_b, const CatIndex *b, bool *out);
 /* After the column has got a new type: stores the texts that read it without the casts that it no longer needs. */
 STATUS catalog_reword_indexes(Ctx *cx, CatView *v, Oid table, int16_t attnum);
+/* Whether a key or the predicate reads the column. */
+bool catalog_key_reads(const CatIndex *x, int16_t attribute);
 
 #endif

@@ -6,6 +6,8 @@
  */
 #include "ddl/catalog_write.h"
 
+#include "catalog/objects/values.h"
+#include "catalog/partition/key_parts.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/shard/steps.h"
 #include "parse/parse.h"
@@ -92,13 +94,11 @@ static Status set_validated(Ddl *d, const HeapValue *old, const HeapValue *now)
         TRY(quoted(d, cat_get_str(&old[pg_constraint_conname]), false, &name));
         return run(d, ddl_text(d, "ALTER TABLE %s VALIDATE CONSTRAINT %s", table, name));
     }
-    for (uint16_t i = 0; i < rel->n_constraints; i++) { /* It may have been dropped while the lock was awaited. */
-        if (rel->constraints[i].oid == cat_get_oid(&old[pg_constraint_oid])) {
-            return catalog_set_constraint(d->cx, d->v, rel->oid, rel->constraints[i].oid, pg_constraint_convalidated,
-                                          cat_bool(false));
-        }
+    const Oid oid = cat_get_oid(&old[pg_constraint_oid]);
+    if (cat_constraint_by_oid(rel, oid) == NULL) { /* It was dropped while the lock was awaited. */
+        return ST_OK;
     }
-    return ST_OK;
+    return catalog_set_constraint(d->cx, d->v, rel->oid, oid, pg_constraint_convalidated, cat_bool(false));
 }
 
 static Status set_modifier(Ddl *d, const HeapValue *old, const HeapValue *now)
@@ -283,15 +283,6 @@ static const struct {
     {CAT_pg_enum, AST_UPDATE_STMT, COLUMN(pg_enum_enumlabel), rename_label},
 };
 
-static bool is_same(const CatColumn *c, const HeapValue *a, const HeapValue *b)
-{
-    if (a->state != HEAP_PRESENT || b->state != HEAP_PRESENT) {
-        return a->state == b->state;
-    }
-    return c->value_type.phys == P_STR ? str_eq(cat_get_str(a), cat_get_str(b))
-                                       : memcmp(&a->u64, &b->u64, phys_bytes((PhysType)c->value_type.phys)) == 0;
-}
-
 static Status write_row(Ddl *d, CatTableNo table, const HeapValue *old, const HeapValue *now)
 {
     const AstTag command = old == NULL ? AST_INSERT_STMT : now == NULL ? AST_DELETE_STMT : AST_UPDATE_STMT;
@@ -300,7 +291,7 @@ static Status write_row(Ddl *d, CatTableNo table, const HeapValue *old, const He
     bool lacks_value = false;
     TRY(ddl_again(d, cat_table_defs[table].oid, &catalog));
     for (uint16_t i = 0; now != NULL && i < catalog->n_columns; i++) {
-        changed |= old != NULL && !is_same(&catalog->columns[i], &old[i], &now[i]) ? COLUMN(i) : 0;
+        changed |= old != NULL && !cat_same_value(&catalog->columns[i].value_type, &old[i], &now[i]) ? COLUMN(i) : 0;
         lacks_value |= catalog->columns[i].not_null && now[i].state != HEAP_PRESENT;
     }
     if (!d->s->superuser || lacks_value) {

@@ -6,11 +6,11 @@
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "catalog/objects/user_trigger.h"
+#include "catalog/objects/values.h"
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
-#include "types/array/array.h"
 
 typedef struct Renewal {
     Ddl *d;
@@ -162,9 +162,7 @@ static Status bind_texts(Renewal *r, bool stores)
 /* The columns of UPDATE OF. */
 static Status note_trigger_columns(Renewal *r)
 {
-    ArrayView columns;
-    array_view((const StrView *)(const void *)&r->row.values[pg_trigger_tgattr].view,
-               &columns); /* HeapView may alias */
+    const ArrayView columns = cat_get_array(&r->row.values[pg_trigger_tgattr]);
     for (uint32_t i = 0; i < columns.n; i++) {
         int16_t attribute = 0;
         array_element(&columns, i, &attribute);

@@ -252,7 +252,7 @@ static Status note_open_database(void *io_chosen, Ctx *cx, const CatRow *row)
     return ST_OK;
 }
 
-static Status choose_database(void *out_database, Ctx *cx, CatView *v)
+Status choose_open_database(void *out_database, Ctx *cx, CatView *v)
 {
     return cat_scan(cx, v, CAT_pg_database, note_open_database, out_database);
 }
@@ -262,7 +262,7 @@ Status shard_seed(Ctx *cx, Engine *e, GroupId group)
     Seeding z = {.cx = cx, .engine = e, .group = group};
     Oid database = 0;
     ASSERT(e->links != NULL && e->links->here == GROUP_HOME && group != GROUP_HOME);
-    TRY(engine_transact(cx, e, choose_database, &database, NULL));
+    TRY(engine_transact(cx, e, choose_open_database, &database, NULL));
     os_random_bytes(&z.attempt, sizeof z.attempt);
     strbuf_init(&z.request, cx->budget);
     strbuf_init(&z.answer, cx->budget);

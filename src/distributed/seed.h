@@ -14,5 +14,7 @@ STATUS shard_seed(Ctx *cx, Engine *e, GroupId group);
 
 /* The handler of CALL_SEED. */
 CallHandler seed_serve;
+/* An EngineWork: sets the Oid, which is 0 before, to a database that allows connections. */
+STATUS choose_open_database(void *out_database, Ctx *cx, CatView *v);
 
 #endif

@@ -115,6 +115,7 @@ const Principal *http_principal(const HttpExchange *x); /* NULL before the login
 STATUS http_session(HttpExchange *x, Session **out_session);
 /* A call of the session has failed: logs its error and makes it http_error. Returns its status. */
 STATUS http_session_failed(HttpExchange *x);
+STATUS http_batch_failed(HttpExchange *x, Session *session); /* The same, and ends the batch. */
 
 /* A session that outlives its exchange, for a transaction over several requests. It keeps its place. */
 typedef struct HttpSession HttpSession;

@@ -356,3 +356,12 @@ Status http_session_failed(HttpExchange *x)
     }
     return x->error.status;
 }
+
+Status http_batch_failed(HttpExchange *x, Session *session)
+{
+    const Status st = http_session_failed(x);
+    if (!session_ends_with(st)) {
+        (void)!session_end_of_batch(session);
+    }
+    return st;
+}

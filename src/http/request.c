@@ -2,6 +2,7 @@
  * http/request.c: what a route reads of a request: fields, URL and body.
  */
 #include "http/http_int.h"
+#include "types/io.h"
 
 /* ---- fields ---- */
 
@@ -182,17 +183,11 @@ Str http_path(const HttpExchange *x)
     return path;
 }
 
-static int hex_value(char c)
-{
-    const char lower = (char)(c | 0x20);
-    return ascii_digit(c) ? c - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
-
 int percent_escape_at(Str text, size_t at)
 {
     const bool is_escape =
-        text.p[at] == '%' && at + 2 < text.len && hex_value(text.p[at + 1]) >= 0 && hex_value(text.p[at + 2]) >= 0;
-    return is_escape ? 16 * hex_value(text.p[at + 1]) + hex_value(text.p[at + 2]) : -1;
+        text.p[at] == '%' && at + 2 < text.len && hex_digit(text.p[at + 1]) >= 0 && hex_digit(text.p[at + 2]) >= 0;
+    return is_escape ? 16 * hex_digit(text.p[at + 1]) + hex_digit(text.p[at + 2]) : -1;
 }
 
 Status http_unescape(HttpExchange *x, Str text, bool is_query, Str *out_text)

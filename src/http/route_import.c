@@ -183,15 +183,6 @@ static Status next_rows(const ImportState *s, Str *out_data)
     return st == ST_END ? ST_OK : st;
 }
 
-static Status end_failed_batch(HttpExchange *x, const ImportState *s)
-{
-    const Status st = http_session_failed(x);
-    if (!session_ends_with(st)) {
-        (void)!session_end_of_batch(s->session);
-    }
-    return st;
-}
-
 static Status feed_copy(HttpExchange *x, Str *out_data)
 {
     const ImportState *s = http_state(x);
@@ -200,7 +191,7 @@ static Status feed_copy(HttpExchange *x, Str *out_data)
     }
     err_copy(http_error(x), session_error(s->session));
     session_fail(s->session, http_error(x));
-    return end_failed_batch(x, s);
+    return http_batch_failed(x, s->session);
 }
 
 static Status run_work(HttpExchange *x, Status (*run)(void *exchange, Ctx *cx), Str audited)
@@ -209,7 +200,7 @@ static Status run_work(HttpExchange *x, Status (*run)(void *exchange, Ctx *cx), 
     char text[IMPORT_NAME_BYTES_MAX + sizeof "POST /import?table=&dry-run"];
     (void)snprintf(text, sizeof text, "POST /import?table=%s%s", s->table.name, s->dry_run != NULL ? "&dry-run" : "");
     const SessionWork work = {str_from(text), audited, run, x};
-    return session_run_work(s->session, &work) == ST_OK ? ST_OK : end_failed_batch(x, s);
+    return session_run_work(s->session, &work) == ST_OK ? ST_OK : http_batch_failed(x, s->session);
 }
 
 /* Reads the file again, up to the row that COPY has refused. */

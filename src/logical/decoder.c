@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/objects/publication.h"
+#include "catalog/objects/values.h"
 #include "logical/feed_access.h"
 #include "logical/plugin.h"
 #include "settings/value.h"
@@ -106,15 +107,6 @@ Status decoder_emit(Decoder *d, Lsn lsn)
     return st;
 }
 
-static bool same_value(const ValueType *type, const HeapValue *a, const HeapValue *b)
-{
-    if (a->state != HEAP_PRESENT || b->state != HEAP_PRESENT) {
-        return a->state == b->state;
-    }
-    return type->phys == P_STR ? str_eq(cat_get_str(a), cat_get_str(b))
-                               : memcmp(a->bytes, b->bytes, phys_bytes((PhysType)type->phys)) == 0;
-}
-
 bool change_needs_old_row(const FeedChange *change)
 {
     const FeedTable *table = change->table;
@@ -122,7 +114,7 @@ bool change_needs_old_row(const FeedChange *change)
     for (unsigned i = 0; i < table->n_columns; i++) {
         const FeedColumn *c = &table->columns[i];
         if (c->in_identity &&
-            (always || !same_value(&c->value_type, &change->old_row.values[i], &change->new_row.values[i]))) {
+            (always || !cat_same_value(&c->value_type, &change->old_row.values[i], &change->new_row.values[i]))) {
             return true;
         }
     }

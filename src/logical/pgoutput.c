@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "feed/format.h"
 #include "session/client_text.h"
+#include "types/io.h"
 
 enum { ROUTES_MAX = 4096, TRUNCATE_CASCADE = 1, TRUNCATE_RESTART_IDENTITY = 2, OID_ACLITEM_ARRAY = 1034 };
 
@@ -29,27 +30,6 @@ typedef struct Pgoutput {
 } Pgoutput;
 
 /* ---- fields ---- */
-
-static void put_16(Decoder *d, uint16_t n)
-{
-    char bytes[2];
-    store_be16(bytes, n);
-    strbuf_append(&d->message, bytes, sizeof bytes);
-}
-
-static void put_32(Decoder *d, uint32_t n)
-{
-    char bytes[4];
-    store_be32(bytes, n);
-    strbuf_append(&d->message, bytes, sizeof bytes);
-}
-
-static void put_64(Decoder *d, uint64_t n)
-{
-    char bytes[8];
-    store_be64(bytes, n);
-    strbuf_append(&d->message, bytes, sizeof bytes);
-}
 
 /* Converts the end of the message, from `start` on, to the client's encoding. */
 static Status convert_from(Decoder *d, size_t start)
@@ -90,9 +70,9 @@ static Status begin(Decoder *d)
     }
     p->has_begun = true;
     strbuf_putc(&d->message, 'B');
-    put_64(d, d->commit->record.v);
-    put_64(d, (uint64_t)d->commit->time_us);
-    put_32(d, (uint32_t)d->commit->xid.v);
+    put_be64(&d->message, d->commit->record.v);
+    put_be64(&d->message, (uint64_t)d->commit->time_us);
+    put_be32(&d->message, (uint32_t)d->commit->xid.v);
     return decoder_emit(d, d->first_lsn);
 }
 
@@ -104,9 +84,9 @@ static Status commit(Decoder *d)
     }
     p->has_begun = false;
     strbuf_append(&d->message, "C\0", 2); /* no flags */
-    put_64(d, d->commit->record.v);
-    put_64(d, d->commit->position.v);
-    put_64(d, (uint64_t)d->commit->time_us);
+    put_be64(&d->message, d->commit->record.v);
+    put_be64(&d->message, d->commit->position.v);
+    put_be64(&d->message, (uint64_t)d->commit->time_us);
     return decoder_emit(d, d->commit->position);
 }
 
@@ -150,16 +130,16 @@ static Status route_of(Decoder *d, const FeedTable *table, Route **out_route)
 static Status put_relation(Decoder *d, const Route *route, const FeedTable *table)
 {
     strbuf_putc(&d->message, 'R');
-    put_32(d, route->as.oid);
+    put_be32(&d->message, route->as.oid);
     TRY(put_qualified(d, route->as.schema, route->as.name));
     strbuf_putc(&d->message, route->as.identity);
-    put_16(d, route->n_columns);
+    put_be16(&d->message, route->n_columns);
     for (const RouteColumn *c = route->columns; c < route->columns + route->n_columns; c++) {
         const FeedColumn *column = &table->columns[c->source];
         strbuf_putc(&d->message, c->in_identity ? 1 : 0);
         TRY(put_string(d, str_from(column->name)));
-        put_32(d, column->type);
-        put_32(d, (uint32_t)column->typmod);
+        put_be32(&d->message, column->type);
+        put_be32(&d->message, (uint32_t)column->typmod);
     }
     return d->message.failed ? ctx_nomem(d->cx, d->message.len) : ST_OK;
 }
@@ -170,7 +150,7 @@ static Status send_types(Decoder *d, const Route *route, const FeedTable *table)
         const FeedColumn *column = &table->columns[c->source];
         if (column->type_schema != NULL) {
             strbuf_putc(&d->message, 'Y');
-            put_32(d, column->type);
+            put_be32(&d->message, column->type);
             TRY(put_qualified(d, column->type_schema, column->type_base));
             TRY(decoder_emit(d, LSN_NONE));
         }
@@ -271,7 +251,7 @@ static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, 
 static Status put_row(Decoder *d, const Route *route, const FeedTable *table, const FeedRow *row, char kind)
 {
     strbuf_putc(&d->message, kind);
-    put_16(d, route->n_columns);
+    put_be16(&d->message, route->n_columns);
     for (const RouteColumn *c = route->columns; c < route->columns + route->n_columns; c++) {
         const bool is_sent = kind == 'N' || c->in_identity || table->columns[c->source].in_identity;
         if (is_sent && row->values[c->source].state == HEAP_PRESENT) {
@@ -287,7 +267,7 @@ static Status send_row_change(Decoder *d, const Route *route, const FeedChange *
 {
     TRY(announce(d, route, c->table));
     strbuf_putc(&d->message, c->op == FEED_INSERT ? 'I' : c->op == FEED_UPDATE ? 'U' : 'D');
-    put_32(d, route->as.oid);
+    put_be32(&d->message, route->as.oid);
     if (c->op == FEED_DELETE || (c->op == FEED_UPDATE && change_needs_old_row(c))) {
         TRY(put_row(d, route, c->table, &c->old_row, route->as.identity == IDENTITY_FULL ? 'O' : 'K'));
     }
@@ -312,11 +292,11 @@ static Status send_truncate(Decoder *d, const FeedChange *last)
 {
     Pgoutput *p = d->state;
     strbuf_putc(&d->message, 'T');
-    put_32(d, (uint32_t)p->truncated.n);
+    put_be32(&d->message, (uint32_t)p->truncated.n);
     strbuf_putc(&d->message, (char)(((last->flags & FEED_CASCADE) != 0 ? TRUNCATE_CASCADE : 0) |
                                     ((last->flags & FEED_RESTART_IDENTITY) != 0 ? TRUNCATE_RESTART_IDENTITY : 0)));
     for (size_t i = 0; i < p->truncated.n; i++) {
-        put_32(d, p->truncated.v[i]);
+        put_be32(&d->message, p->truncated.v[i]);
     }
     p->truncated.n = 0;
     return decoder_emit(d, last->lsn);
@@ -347,9 +327,9 @@ static Status message(Decoder *d, const FeedChange *change)
     TRY(transactional ? begin(d) : ST_OK);
     strbuf_putc(&d->message, 'M');
     strbuf_putc(&d->message, transactional ? 1 : 0);
-    put_64(d, lsn.v);
+    put_be64(&d->message, lsn.v);
     TRY(put_string(d, change->prefix));
-    put_32(d, (uint32_t)change->content.len);
+    put_be32(&d->message, (uint32_t)change->content.len);
     strbuf_append(&d->message, change->content.p, change->content.len);
     return decoder_emit(d, lsn);
 }

@@ -7,6 +7,7 @@
  * depends on the values, a few kept plans serve them all (guards.h).
  */
 #include "base/testing/code_paths.h"
+#include "catalog/index_text.h"
 #include "plan/guards.h"
 #include "plan/joint.h"
 #include "plan/plan_int.h"
@@ -40,22 +41,10 @@ Status params_put(const Planner *p, const Expr *e, const Expr **out)
 
 /* ---- whether they matter ---- */
 
-static bool index_reads(const CatIndex *x, int16_t attribute)
-{
-    bool reads = false;
-    for (uint32_t k = 0; k < x->n_keys; k++) {
-        reads |= x->columns[k].attnum == attribute;
-    }
-    for (uint32_t i = 0; x->computed != NULL && i < x->computed->n_inputs; i++) {
-        reads |= x->computed->inputs[i] + 1 == attribute;
-    }
-    return reads;
-}
-
 bool params_is_indexed(const CatRelation *r, int16_t attribute)
 {
     for (uint32_t i = 0; i < r->n_indexes; i++) {
-        if (index_reads(&r->indexes[i], attribute)) {
+        if (catalog_key_reads(&r->indexes[i], attribute)) {
             return true;
         }
     }

@@ -99,3 +99,18 @@ Status session_worker_prefer_database(Session *s, const SessionOptions *own)
     facts_from_settings(s);
     return ST_OK;
 }
+
+Status engine_await_log(Ctx *cx, Engine *e, Lsn gate)
+{
+    enum { LOG_POLL_US = 1000 };
+    Store *store = engine_store(e);
+    while (lsn_lt(wal_durable(store), gate)) {
+        TRY(ctx_poll(cx));
+        TRY(engine_state(e, cx->err));
+        wal_request(store, gate);
+        ctx_wait_begin(cx, WAIT_LOG);
+        os_sleep_us(LOG_POLL_US);
+        ctx_wait_end(cx);
+    }
+    return ST_OK;
+}

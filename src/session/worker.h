@@ -23,5 +23,7 @@ STATUS session_worker_prefer_database(Session *s, const SessionOptions *own);
 #define WORKER_SETTINGS(...)                                                                                           \
     .settings = (const char *const[]){__VA_ARGS__},                                                                    \
     .n_settings = sizeof((const char *[]){__VA_ARGS__}) / (2 * sizeof(char *))
+/* Unlike wal_wait it heeds interrupts, so that a node without a majority can stop. */
+STATUS engine_await_log(Ctx *cx, Engine *e, Lsn gate);
 
 #endif

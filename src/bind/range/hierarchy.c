@@ -136,7 +136,7 @@ Status hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation
                           "columns of relation \"%s\" do not match those of its parent", rel->name);
 }
 
-static bool has_parent(const CatRelation *rel, Oid parent)
+bool hierarchy_has_parent(const CatRelation *rel, Oid parent)
 {
     for (uint32_t i = 0; i < rel->n_parents; i++) {
         if (rel->parents[i] == parent) {
@@ -168,7 +168,8 @@ static Status add_child(Expansion *x, uint32_t parent, Oid oid, uint32_t *out_me
         return ST_OK;
     }
     TRY(hold_by_oid(b, oid, b->env->locks_late && may_lock_late(x->named) ? 0 : x->mode, &rel));
-    TRY(rel != NULL && has_parent(rel, x->members.v[parent].rel->oid) ? is_reachable(b, rel, &reachable) : ST_OK);
+    TRY(rel != NULL && hierarchy_has_parent(rel, x->members.v[parent].rel->oid) ? is_reachable(b, rel, &reachable)
+                                                                                : ST_OK);
     if (!reachable) {
         release_from(b, held);
         return ST_OK;

@@ -76,5 +76,6 @@ STATUS hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation
  */
 STATUS bind_member_rules(Ctx *cx, CatView *view, const LogicalStatement *s, const CatRelation *named,
                          const ColumnId *row_ids, const Member *member, MemberRules *out);
+bool hierarchy_has_parent(const CatRelation *rel, Oid parent);
 
 #endif

@@ -6,7 +6,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/method.h"
-#include "types/array/array.h"
+#include "catalog/objects/values.h"
 
 enum { SCRATCH_BYTES = 4096, JOINT_HEAD_BYTES_MAX = 2 + JOINT_LEADS_MAX * INDEX_KEY_STORED_MAX };
 STATIC_ASSERT(JOINT_HEAD_BYTES_MAX + INDEX_KEY_STORED_MAX <= BTREE_ENTRY_MAX, "no key is too long for the tree");
@@ -33,10 +33,7 @@ static void choose_joint(const CatIndex *x, CatSections *s)
 
 static Status load_options(Ctx *cx, Arena *a, const HeapValue *stored, CatSections *s)
 {
-    ArrayView options = {0};
-    if (stored->state == HEAP_PRESENT) {
-        array_view((const StrView *)(const void *)&stored->view, &options);
-    }
+    const ArrayView options = cat_get_array(stored);
     s->options = ARENA_ARRAY(a, char *, options.n + 1);
     for (uint32_t i = 0; s->options != NULL && i < options.n; i++) {
         StrView option;

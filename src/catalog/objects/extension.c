@@ -6,7 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
-#include "types/array/array.h"
+#include "catalog/objects/values.h"
 
 enum { LANGUAGE_INTERNAL = 12, LANGUAGE_SQL = 14, SQL_FUNCTION_COST = 100, FUNCTION_BTHANDLER = 330 };
 
@@ -280,15 +280,6 @@ Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
 
 /* ---- configuration tables ---- */
 
-static ArrayView array_of(const HeapValue *value)
-{
-    ArrayView a = {.n = 0};
-    if (value->state == HEAP_PRESENT) {
-        array_view((const StrView *)(const void *)&value->view, &a); /* HeapView may alias */
-    }
-    return a;
-}
-
 Status catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid table, Str condition)
 {
     const HeapValue key = cat_oid(extension);
@@ -298,8 +289,8 @@ Status catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid t
     if (row.values == NULL) {
         return err_set(cx->err, ST_UNDEFINED_OBJECT, "extension with OID %u does not exist", extension);
     }
-    const ArrayView old_tables = array_of(&row.values[pg_extension_extconfig]);
-    const ArrayView old_conditions = array_of(&row.values[pg_extension_extcondition]);
+    const ArrayView old_tables = cat_get_array(&row.values[pg_extension_extconfig]);
+    const ArrayView old_conditions = cat_get_array(&row.values[pg_extension_extcondition]);
     Oid *tables = ARENA_ARRAY(cx->arena, Oid, old_tables.n + 1U);
     StrView *conditions = ARENA_ARRAY(cx->arena, StrView, old_tables.n + 1U);
     uint32_t n = 0, at = UINT32_MAX;

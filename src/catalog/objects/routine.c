@@ -8,21 +8,12 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/values.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
-#include "types/array/array.h"
 #include "types/extensions/extension.h"
 
 /* ---- values of columns ---- */
-
-static ArrayView array_of(const HeapValue *value)
-{
-    ArrayView a = {.n = 0};
-    if (value->state == HEAP_PRESENT) {
-        array_view((const StrView *)(const void *)&value->view, &a); /* HeapView may alias */
-    }
-    return a;
-}
 
 static const char *text_of(Ctx *cx, const HeapValue *value)
 {
@@ -37,7 +28,7 @@ Status catalog_array_value(Ctx *cx, Oid element, int32_t lower, const void *item
 
 Status catalog_text_array(Ctx *cx, const HeapValue *value, const char ***out_texts, uint32_t *out_n)
 {
-    const ArrayView a = array_of(value);
+    const ArrayView a = cat_get_array(value);
     const char **texts = ARENA_ARRAY(cx->arena, const char *, a.n + 1U);
     if (texts == NULL) {
         return ctx_nomem(cx, a.n * sizeof *texts);
@@ -69,8 +60,8 @@ Status catalog_parameter_type(Ctx *cx, CatView *v, Oid oid, ValueType *out)
 
 static Status read_params(Ctx *cx, CatView *v, const HeapValue *row, UserFn *u)
 {
-    const ArrayView modes = array_of(&row[pg_proc_proargmodes]);
-    const ArrayView types = array_of(&row[modes.n > 0 ? pg_proc_proallargtypes : pg_proc_proargtypes]);
+    const ArrayView modes = cat_get_array(&row[pg_proc_proargmodes]);
+    const ArrayView types = cat_get_array(&row[modes.n > 0 ? pg_proc_proallargtypes : pg_proc_proargtypes]);
     RoutineParam *params = ARENA_ARRAY(cx->arena, RoutineParam, types.n + 1U);
     const char **names = NULL;
     uint32_t n_names = 0;

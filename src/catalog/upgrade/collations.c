@@ -6,8 +6,8 @@
  * later definitions have copied it from there. It has no effect on values or keys, but a dump names it and then does not load.
  */
 #include "base/try.h"
+#include "catalog/objects/values.h"
 #include "catalog/upgrade/upgrade_int.h"
-#include "types/array/array.h"
 
 /* A type without a row, as that of a dropped column, keeps its collation. So does cstring, the stored form of a key of type name. */
 static STATUS takes_collation(Ctx *cx, CatView *v, HeapValue type, bool *out_takes)
@@ -43,13 +43,6 @@ typedef struct Keys {
     bool is_btree; /* its columns have the types of its keys */
 } Keys;
 
-static ArrayView vector_of(const HeapValue *value)
-{
-    ArrayView vector;
-    array_view((const StrView *)&value->view, &vector);
-    return vector;
-}
-
 /* Sets *io_collation to 0 if the key's type takes none. */
 static STATUS mend_key(Ctx *cx, CatView *v, const Keys *keys, int16_t position, int16_t attnum, Oid *io_collation)
 {
@@ -65,8 +58,8 @@ static STATUS mend_key(Ctx *cx, CatView *v, const Keys *keys, int16_t position, 
 
 static STATUS mend_keys(Ctx *cx, CatView *v, const Keys *keys, const CatRow *row)
 {
-    const ArrayView attnums = vector_of(&row->values[keys->attnums]);
-    const ArrayView stored = vector_of(&row->values[keys->collations]);
+    const ArrayView attnums = cat_get_array(&row->values[keys->attnums]);
+    const ArrayView stored = cat_get_array(&row->values[keys->collations]);
     Oid collations[CAT_INDEX_COLUMNS_MAX];
     bool differs = false;
     if (keys->table < OID_FIRST_NORMAL || stored.n > attnums.n || stored.n > CAT_INDEX_COLUMNS_MAX) {

@@ -6,6 +6,7 @@
 #include "cluster/manager/manager_int.h"
 #include "distributed/config/report.h"
 #include "session/replica/replica.h"
+#include "session/worker.h"
 #include "settings/pending.h"
 #include "settings/scope.h"
 
@@ -58,7 +59,7 @@ static Status catch_up_locked(Ctx *cx, Work *w)
     Engine *e = engine_of(w->m);
     const bool is_first = !c->files.has_state;
     bool rules_changed = false;
-    TRY(manager_await_commit(cx, e, c->gate)); /* C1 */
+    TRY(engine_await_log(cx, e, c->gate)); /* C1 */
     TRY(config_load(cx, e, c->files.cluster, &w->rows));
     TRY(config_files_update(cx, &c->files, &w->rows, &rules_changed));
     if (is_first && w->applies_all && !c->files.has_changed) { /* The engine has opened with these very files. */
@@ -128,7 +129,7 @@ static Status store_locked(Ctx *cx, Work *w, const ConfigRow *changes, uint32_t 
     manager_survey(m, &survey);
     TRY(config_store(cx, engine_of(m), &survey, changes, count, &w->gate));
     m->config.gate = lsn_max(m->config.gate, w->gate);
-    return manager_await_commit(cx, engine_of(m), w->gate);
+    return engine_await_log(cx, engine_of(m), w->gate);
 }
 
 static Status commit_locked(Ctx *cx, Work *w)

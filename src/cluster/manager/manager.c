@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
 #include "session/replica/replica.h"
+#include "session/worker.h"
 
 enum {
     BUSY_TICK_US = 20 * 1000,   /* while a job waits for a member */
@@ -135,7 +136,7 @@ static Status load_groups(Ctx *cx, Manager *m)
     Engine *e = atomic_load(&m->engine);
     Lsn gate = LSN_NONE;
     TRY(groups_load(cx, m->groups, e, &gate));
-    return manager_await_commit(cx, e, gate);
+    return engine_await_log(cx, e, gate);
 }
 
 static Status decide_step(void *arg, const Situation *s, ClusterSurvey *survey, Error *err)

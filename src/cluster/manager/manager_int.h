@@ -85,8 +85,6 @@ void manager_unlock(_Atomic uint32_t *is_locked);
  */
 typedef Status ManagerDecision(void *arg, const Situation *s, ClusterSurvey *survey, Error *err);
 STATUS manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg);
-/* Unlike wal_wait it heeds interrupts, so that a node without a majority can stop. */
-STATUS manager_await_commit(Ctx *cx, Engine *e, Lsn gate);
 
 extern const ClusterManagerOps manager_ops;
 JoinRedeem manager_redeem;

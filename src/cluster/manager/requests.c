@@ -5,8 +5,9 @@
 #include "cluster/manager/manager_int.h"
 #include "session/replica/replica.h"
 #include "distributed/move/partitioner.h"
+#include "session/worker.h"
 
-enum { POLL_US = 1000, LOCK_POLL_US = 10 * 1000, ADMISSION_US_MAX = 10 * 1000 * 1000 };
+enum { LOCK_POLL_US = 10 * 1000, ADMISSION_US_MAX = 10 * 1000 * 1000 };
 
 /* ---- one decision ---- */
 
@@ -25,20 +26,6 @@ void manager_unlock(_Atomic uint32_t *is_locked)
 {
     atomic_store(is_locked, 0);
     os_unpark(is_locked, 1);
-}
-
-Status manager_await_commit(Ctx *cx, Engine *e, Lsn gate)
-{
-    Store *store = engine_store(e);
-    while (lsn_lt(wal_durable(store), gate)) {
-        TRY(ctx_poll(cx));
-        TRY(engine_state(e, cx->err));
-        wal_request(store, gate);
-        ctx_wait_begin(cx, WAIT_LOG);
-        os_sleep_us(POLL_US);
-        ctx_wait_end(cx);
-    }
-    return ST_OK;
 }
 
 typedef struct Deciding {
@@ -73,11 +60,11 @@ Status manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg)
         return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "this node is not the leader");
     }
     TRY(manager_lock(cx, &m->is_editing));
-    Status st = manager_await_commit(cx, e, lsn_max(m->gate, raft_state(m->group).committed));
+    Status st = engine_await_log(cx, e, lsn_max(m->gate, raft_state(m->group).committed));
     st = st == ST_OK ? roster_transact(cx, e, decide_on, &d, &gate) : st;
     m->gate = lsn_max(m->gate, gate);
     manager_unlock(&m->is_editing);
-    return st == ST_OK ? manager_await_commit(cx, e, gate) : st;
+    return st == ST_OK ? engine_await_log(cx, e, gate) : st;
 }
 
 static Status give_order(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg)
@@ -199,7 +186,7 @@ static Status confirm_lead(Ctx *cx, Manager *m)
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node is not the leader");
     }
     TRY(raft_read_index(cx, m->group, ADMISSION_US_MAX, &read));
-    return manager_await_commit(cx, atomic_load(&m->engine), read.lsn);
+    return engine_await_log(cx, atomic_load(&m->engine), read.lsn);
 }
 
 Status manager_redeem(void *arg, Ctx *cx, const JoinRequest *request, NodeId *out_node)

@@ -5,6 +5,7 @@
  */
 #include "catalog/index_state.h"
 #include "ddl/index/index.h"
+#include "ddl/partition/hierarchy.h"
 #include "parse/parse.h"
 
 /* ---- operators ---- */
@@ -169,12 +170,7 @@ Status ddl_add_exclusion(Ddl *d, const CatRelation *rel, const AstConstraint *c,
 
 const CatConstraint *ddl_exclusion_of(const CatRelation *rel, const CatIndex *x)
 {
-    for (uint16_t i = 0; x->exclusion != NULL && i < rel->n_constraints; i++) {
-        if (rel->constraints[i].type == 'x' && rel->constraints[i].index == x->oid) {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
+    return x->exclusion != NULL ? ddl_constraint_of_index(rel, x->oid) : NULL;
 }
 
 Status ddl_constraint_definition(Ddl *d, Oid constraint, AstConstraint **out_clause)

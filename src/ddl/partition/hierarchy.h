@@ -30,7 +30,6 @@ STATUS ddl_touch_default_partition(Ddl *d, const CatRelation *parent);
 STATUS ddl_lock_parent(Ddl *d, Oid table);
 /* For a partition that is being dropped. */
 STATUS ddl_leave_parent(Ddl *d, const CatRelation *partition);
-bool ddl_is_child_of(const CatRelation *rel, Oid parent);
 /* NULL: there is none. */
 const CatConstraint *ddl_constraint_named(const CatRelation *rel, Str name);
 const CatConstraint *ddl_constraint_of_index(const CatRelation *rel, Oid index);

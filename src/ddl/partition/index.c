@@ -5,6 +5,7 @@
  * valid when all of those are there and valid. A unique one includes the partition key, so that rows with equal keys
  * meet in one partition.
  */
+#include "bind/range/hierarchy.h"
 #include "catalog/index_state.h"
 #include "catalog/index_text.h"
 #include "ddl/partition/hierarchy.h"
@@ -241,7 +242,7 @@ static Status check_attachable(Ddl *d, const CatRelation *parent, const CatIndex
         return cannot_attach(d, state, own, x,
                              ddl_text(d, "Index \"%s\" is already attached to another index.", own->name));
     }
-    if (!ddl_is_child_of(child, parent->oid)) {
+    if (!hierarchy_has_parent(child, parent->oid)) {
         return cannot_attach(
             d, state, own, x,
             ddl_text(d, "Index \"%s\" is not an index on any partition of table \"%s\".", own->name, parent->name));

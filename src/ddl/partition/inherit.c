@@ -1,6 +1,7 @@
 /*
  * ddl/partition/inherit.c: makes a table that exists the child of another, and takes that back.
  */
+#include "bind/range/hierarchy.h"
 #include "catalog/objects/trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/history.h"
@@ -148,7 +149,7 @@ STATUS ddl_add_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *name
             return st;
         }
     }
-    if (ddl_is_child_of(child, parent->oid)) {
+    if (hierarchy_has_parent(child, parent->oid)) {
         return ddl_fail(d, -1, ST_DUPLICATE_TABLE, "relation \"%s\" would be inherited from more than once",
                         parent->name);
     }
@@ -162,7 +163,7 @@ STATUS ddl_drop_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *nam
     const CatRelation *parent = NULL;
     TRY(child->is_partition ? check_may_change_parents(d, child) : ST_OK);
     TRY(ddl_open(d, name, LOCK_ACCESS_SHARE, &parent));
-    return ddl_is_child_of(child, parent->oid)
+    return hierarchy_has_parent(child, parent->oid)
                ? ddl_release_child(d, parent, child)
                : ddl_fail(d, -1, ST_UNDEFINED_TABLE, "relation \"%s\" is not a parent of relation \"%s\"", parent->name,
                           child->name);

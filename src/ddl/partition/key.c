@@ -5,6 +5,7 @@
  * the table.
  */
 #include "bind/stored/partition.h"
+#include "catalog/index_text.h"
 #include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/routine.h"
@@ -224,16 +225,5 @@ STATUS ddl_partition_by(Ddl *d, Oid table, const AstPartitionSpec *spec)
 
 bool ddl_in_partition_key(const CatRelation *rel, int16_t attnum)
 {
-    if (rel->partitioning == NULL) {
-        return false;
-    }
-    const CatIndex *key = &rel->partitioning->key;
-    bool found = false;
-    for (unsigned i = 0; i < key->n_keys; i++) {
-        found |= key->columns[i].attnum == attnum;
-    }
-    for (unsigned i = 0; key->computed != NULL && i < key->computed->n_inputs; i++) {
-        found |= key->computed->inputs[i] + 1 == attnum;
-    }
-    return found;
+    return rel->partitioning != NULL && catalog_key_reads(&rel->partitioning->key, attnum);
 }

@@ -4,6 +4,7 @@
  * A column or CHECK constraint is dropped from a child only if the child has it from nowhere else. New constraints are
  * passed on in constraint.c.
  */
+#include "bind/range/hierarchy.h"
 #include "ddl/partition/hierarchy.h"
 
 static Status invalid(Ddl *d, const char *what, const char *name)
@@ -83,7 +84,7 @@ static bool has_other_origin(const DdlTables *tables, uint32_t at, int inherited
         return at == 0 && inherited > 0;
     }
     for (uint32_t i = 0; i < tables->n; i++) {
-        inherited -= ddl_is_child_of(rel, tables->v[i]->oid);
+        inherited -= hierarchy_has_parent(rel, tables->v[i]->oid);
     }
     return inherited > 0;
 }

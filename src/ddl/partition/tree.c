@@ -1,20 +1,11 @@
 /*
  * ddl/partition/tree.c: locking the tables below a table, and the counters of inherited definitions.
  */
+#include "bind/range/hierarchy.h"
 #include "ddl/partition/hierarchy.h"
 
 #include "catalog/shard/rules.h"
 #include "ddl/shard/steps.h"
-
-bool ddl_is_child_of(const CatRelation *rel, Oid parent)
-{
-    for (uint32_t i = 0; i < rel->n_parents; i++) {
-        if (rel->parents[i] == parent) {
-            return true;
-        }
-    }
-    return false;
-}
 
 STATUS ddl_children(Ddl *d, const CatRelation *rel, LockMode mode, DdlTables *out)
 {
@@ -30,7 +21,7 @@ STATUS ddl_children(Ddl *d, const CatRelation *rel, LockMode mode, DdlTables *ou
             continue;
         }
         TRY(st);
-        if (ddl_is_child_of(child, rel->oid)) {
+        if (hierarchy_has_parent(child, rel->oid)) {
             out->v[out->n++] = child;
         }
     }

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "catalog/newer_names.h"
+#include "catalog/objects/values.h"
 #include "ddl/routine/routine_ddl.h"
-#include "types/array/array.h"
 
 /* ---- texts ---- */
 
@@ -107,8 +107,7 @@ Status routine_named_schema(Ddl *d, const AstNames *name, bool missing_ok, Oid *
 
 static bool lists_types(const HeapValue *list, const Oid *types, uint32_t n)
 {
-    ArrayView a;
-    array_view((const StrView *)(const void *)&list->view, &a); /* HeapView may alias */
+    const ArrayView a = cat_get_array(list);
     bool same = a.n == n;
     for (uint32_t i = 0; same && i < n; i++) {
         Oid type;

@@ -9,6 +9,7 @@
 
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/move/partitioner_int.h"
+#include "session/worker.h"
 
 /* ---- transactions ---- */
 
@@ -178,7 +179,7 @@ static Status give_order(Ctx *cx, Engine *e, RosterEdit *edit, Order *order, int
 {
     Lsn gate = LSN_NONE;
     TRY(edit_roster(cx, e, edit, order, NULL, &gate));
-    TRY(partitioner_await_log(cx, e, gate));
+    TRY(engine_await_log(cx, e, gate));
     partitioner_wake(e);
     *out_job = order->job;
     return ST_OK;
@@ -328,5 +329,5 @@ Status jobs_settle(Partitioner *p, const ShardLayout *layout, const ShardNodes *
     Settling settling = {p->engine, layout, nodes, os_wall_us(), (*io_roster)->last_job};
     Lsn gate = LSN_NONE;
     TRY(edit_roster(&p->cx, p->engine, settle, &settling, io_roster, &gate));
-    return partitioner_await_log(&p->cx, p->engine, gate);
+    return engine_await_log(&p->cx, p->engine, gate);
 }

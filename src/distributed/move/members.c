@@ -8,6 +8,7 @@
 #include "distributed/move/partitioner_int.h"
 #include "distributed/move/place.h"
 #include "distributed/seed.h"
+#include "session/worker.h"
 
 enum {
     MEMBERS_LOCK_US = 500 * 1000, /* how long the manager waits for the lock behind DDL, while others wait behind it */
@@ -39,7 +40,7 @@ static Status change_in_home(Partitioner *p, CatGroup group)
 {
     Lsn gate = LSN_NONE;
     TRY(engine_transact(&p->cx, p->engine, put_in_home, &group, &gate));
-    TRY(partitioner_await_log(&p->cx, p->engine, gate));
+    TRY(engine_await_log(&p->cx, p->engine, gate));
     announce(p, &group);
     return ST_OK;
 }
@@ -89,7 +90,7 @@ static Status commit_group(Partitioner *p, Session *s, const GroupList *members,
 {
     TRY(place_group(s, members, group));
     TRY(session_commit(s));
-    TRY(partitioner_await_log(&s->cx, s->engine, session_gate(s)));
+    TRY(engine_await_log(&s->cx, s->engine, session_gate(s)));
     announce(p, group);
     return ST_OK;
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/observe/metrics_text.h"
+#include "distributed/seed.h"
 #include "session/audit/audit.h"
 #include "distributed/move/partitioner_int.h"
 #include "session/worker.h"
@@ -20,7 +21,6 @@ enum {
     RETRY_US_MIN = 50 * 1000,
     RETRY_US_MAX = 1600 * 1000,
     POLL_US = 10 * 1000,
-    LOG_POLL_US = 1000,
 };
 
 /* ---- waits ---- */
@@ -31,20 +31,6 @@ Status partitioner_pause(Ctx *cx, int64_t pause_us)
         TRY(ctx_poll(cx));
         ctx_wait_begin(cx, WAIT_SLEEP);
         os_sleep_us(POLL_US);
-        ctx_wait_end(cx);
-    }
-    return ST_OK;
-}
-
-Status partitioner_await_log(Ctx *cx, Engine *e, Lsn gate)
-{
-    Store *store = engine_store(e);
-    while (lsn_lt(wal_durable(store), gate)) {
-        TRY(ctx_poll(cx));
-        TRY(engine_state(e, cx->err));
-        wal_request(store, gate);
-        ctx_wait_begin(cx, WAIT_LOG);
-        os_sleep_us(LOG_POLL_US);
         ctx_wait_end(cx);
     }
     return ST_OK;
@@ -71,27 +57,12 @@ static void end_session(Partitioner *p, Oid database)
     }
 }
 
-static Status note_open_database(void *arg, Ctx *cx, const CatRow *row)
-{
-    Oid *chosen = arg;
-    (void)cx;
-    if (row->values[pg_database_datallowconn].u8 != 0 && (*chosen == 0 || *chosen == OID_TEMPLATE1)) {
-        *chosen = cat_get_oid(&row->values[pg_database_oid]);
-    }
-    return ST_OK;
-}
-
-static Status choose_database(void *arg, Ctx *cx, CatView *v)
-{
-    return cat_scan(cx, v, CAT_pg_database, note_open_database, arg);
-}
-
 static Status open_session(Partitioner *p, Oid database, Session **out_session)
 {
     const SessionOptions options = {.application_name = "partition manager",
                                     WORKER_SETTINGS("synchronous_commit", "on")};
     if (database == 0) {
-        TRY(engine_transact(&p->cx, p->engine, choose_database, &database, NULL));
+        TRY(engine_transact(&p->cx, p->engine, choose_open_database, &database, NULL));
     }
     TRY(session_open_worker(p->engine, database, &options, &p->error, out_session));
     publish_session(p, database, session_pid(*out_session));

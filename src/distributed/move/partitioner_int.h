@@ -51,8 +51,6 @@ void partitioner_record(Partitioner *p, const char *object, const char *fmt, ...
 void partitioner_set_stalled(Partitioner *p, bool is_stalled);
 /* Sleeps, and heeds cx. */
 STATUS partitioner_pause(Ctx *cx, int64_t pause_us);
-/* Unlike wal_wait it heeds cx, so that a node without a majority can stop. */
-STATUS partitioner_await_log(Ctx *cx, Engine *e, Lsn gate);
 
 /* ---- move.c, members.c ---- */
 

@@ -135,16 +135,6 @@ Status shard_writes_modes_set(Session *s, bool checks)
 
 /* ---- sending ---- */
 
-/* The statements of foreign keys belong to the one that caused them. */
-static uint32_t level_of(const Session *s)
-{
-    const Frame *f = s->own->frame;
-    while (f->options.leaves_events) {
-        f = f->parent;
-    }
-    return f->depth;
-}
-
 static Status take_mark(void *out_from, GroupId group, Str answer)
 {
     (void)group;
@@ -156,7 +146,7 @@ static Status take_mark(void *out_from, GroupId group, Str answer)
 static Status leave_unsettled(Session *s, ShardWrites *w, GroupId group)
 {
     static const char mark[] = {APPLY_MARK};
-    Unsettled own = {.level = level_of(s), .group = group};
+    Unsettled own = {.level = statement_level(s), .group = group};
     size_t at = w->unsettled.n;
     while (at > 0 && w->unsettled.v[at - 1].group != group) {
         at--;
@@ -281,7 +271,7 @@ static Status settle_generation(Session *s, ShardWrites *w, size_t first, bool *
 Status shard_writes_settle(Session *s, bool *out_has_more)
 {
     ShardWrites *w = s->own->cluster.shard_writes;
-    const uint32_t level = level_of(s);
+    const uint32_t level = statement_level(s);
     TRY(shard_writes_send(s));
     size_t first = w->unsettled.n;
     while (first > 0 && w->unsettled.v[first - 1].level >= level) {

@@ -70,7 +70,7 @@ Status endpoints_divide(Endpoints *to, Execution *e, HttpExchange *x, Str query,
     PartialRead read = {0};
     ticket.query = arena_strndup(http_ctx(x)->arena, query.p, query.len);
     TRY(ticket.query != NULL ? begin(e, x) : ctx_nomem(http_ctx(x), query.len));
-    TRY(partial_read_export(e->session, &read) == ST_OK ? ST_OK : execution_failed(e, x));
+    TRY(partial_read_export(e->session, &read) == ST_OK ? ST_OK : http_batch_failed(x, e->session));
     ticket.fingerprint = d->fingerprint;
     ticket.snapshot = read.snapshot.v;
     ticket.snapshot_name = read.snapshot_name;
@@ -95,5 +95,5 @@ Status endpoints_enter(Execution *e, HttpExchange *x, const FLIGHT_SQL(TicketGro
     }
     TRY(begin(e, x));
     e->has_own_block = true;
-    return partial_read_import(e->session, &read) == ST_OK ? ST_OK : execution_failed(e, x);
+    return partial_read_import(e->session, &read) == ST_OK ? ST_OK : http_batch_failed(x, e->session);
 }

@@ -37,15 +37,6 @@ Status execution_enter(Execution *e, HttpExchange *x, Str transaction_id)
     return ST_OK;
 }
 
-Status execution_failed(Execution *e, HttpExchange *x)
-{
-    const Status st = http_session_failed(x);
-    if (!session_ends_with(st)) {
-        (void)!session_end_of_batch(e->session);
-    }
-    return st;
-}
-
 /* ---- describing ---- */
 
 static Status describe_params(Ctx *cx, const Oid *types, Description *d)
@@ -82,7 +73,7 @@ Status execution_describe(Execution *e, HttpExchange *x, Str query, Description 
 {
     Statement *statement = NULL;
     if (session_statement_new(e->session, query.p, query.len, &statement) != ST_OK) {
-        return execution_failed(e, x);
+        return http_batch_failed(x, e->session);
     }
     const Status st = describe(http_ctx(x), statement, out_description);
     partial_read_groups(e->session, statement, &out_description->groups, &out_description->fingerprint);

@@ -36,8 +36,6 @@ typedef struct Description {
 
 /* Gets the session of the transaction, or with an empty id any session. May return ST_WOULD_BLOCK. */
 STATUS execution_enter(Execution *e, HttpExchange *x, Str transaction_id);
-/* Takes over the error of a call of the session. */
-STATUS execution_failed(Execution *e, HttpExchange *x);
 /* Analyses one statement without running it. */
 STATUS execution_describe(Execution *e, HttpExchange *x, Str query, Description *out_description);
 /* Outside of a transaction of the client's: all runs from now on commit together, in execution_finish. */

@@ -11,6 +11,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
+#include "incremental/incremental.h"
 #include "session/cluster/distribution.h"
 #include "session/feed/feeds.h"
 #include "incremental/live/live_int.h"
@@ -136,19 +137,6 @@ static Status needs_polling(Live *live, const LogicalStatement *query, bool *out
 
 /* ---- one step ---- */
 
-static Status open_reader(Live *live, Lsn until, FeedReader **out)
-{
-    Session *s = live->session;
-    const FeedConsumerDef *def = feed_consumer_def(live->consumer);
-    const FeedQuery query = {.tables = def->tables,
-                             .n_tables = def->n_tables,
-                             .after = live->position,
-                             .until = until,
-                             .consumer = live->consumer,
-                             .visible = true};
-    return feed_reader_new(&s->cx, engine_feed(s->engine), &s->view, &query, out);
-}
-
 /* Takes the snapshot; in all groups that `query` reads, unless that is NULL. */
 static Status find_position(Live *live, const LogicalStatement *query, Lsn *out)
 {
@@ -174,7 +162,7 @@ static Status skip_commits(Live *live, LiveEvent *io_event, bool *out_is_current
     }
     Status st = find_position(live, NULL, &io_event->lsn);
     if (st == ST_OK && live->consumer != NULL && lsn_lt(live->position, io_event->lsn)) {
-        st = open_reader(live, io_event->lsn, &reader);
+        st = open_changes(live->session, live->consumer, live->position, io_event->lsn, &reader);
         st = st == ST_OK ? feed_next_commit(&s->cx, &s->view, reader, &commit) : st;
         feed_reader_free(reader);
     }
@@ -192,7 +180,8 @@ static Status advance(Live *live, const DeltaShape *shape, LiveEvent *io_event)
     if (live->has_result && (live->consumer == NULL || live->position.v == io_event->lsn.v)) {
         return ST_OK;
     }
-    TRY(live->consumer != NULL ? open_reader(live, io_event->lsn, &reader) : ST_RETRY);
+    TRY(live->consumer != NULL ? open_changes(live->session, live->consumer, live->position, io_event->lsn, &reader)
+                               : ST_RETRY);
     const Status st = live_advance(live, shape, reader, !live->has_result, io_event);
     feed_reader_free(reader);
     return st;
@@ -257,7 +246,9 @@ static Status recall_result(Live *live, const LogicalStatement *query, Lsn until
     Plan *plan = NULL;
     bool is_repeatable = false;
     TRY(delta_is_repeatable(&s->cx, query->query, &is_repeatable));
-    TRY(is_repeatable && live->consumer != NULL ? open_reader(live, until, &reader) : ST_RETRY);
+    TRY(is_repeatable && live->consumer != NULL
+            ? open_changes(live->session, live->consumer, live->position, until, &reader)
+            : ST_RETRY);
     Status st = check_unaltered(live, reader);
     feed_reader_free(reader);
     TRY(st);

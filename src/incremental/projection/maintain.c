@@ -13,6 +13,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
+#include "incremental/incremental.h"
 #include "incremental/projection/projection_int.h"
 #include "os/thread.h"
 #include "session/access/code_privileges.h"
@@ -101,7 +102,7 @@ static Status renew_consumer(Work *w)
     return st;
 }
 
-static Status open_reader(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedReader **out)
+Status open_changes(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedReader **out)
 {
     const FeedConsumerDef *def = feed_consumer_def(c);
     const FeedQuery query = {.tables = def->tables,
@@ -121,7 +122,7 @@ Status projection_next_commit(Session *s, FeedConsumer *c, Lsn after, Lsn until,
     if (c == NULL || lsn_le(until, after)) {
         return ST_OK;
     }
-    TRY(open_reader(s, c, after, until, &reader));
+    TRY(open_changes(s, c, after, until, &reader));
     const Status st = feed_next_commit(&s->cx, &s->view, reader, &commit);
     if (st == ST_OK && commit != NULL) {
         *out_commit = *commit;
@@ -300,7 +301,7 @@ static Status find_change(Work *w, Lsn after, RowMap *change)
     if (w->pass->consumer == NULL || w->pass->position.v == after.v) {
         return ST_OK;
     }
-    TRY(open_reader(s, w->pass->consumer, after, w->pass->position, &events.reader));
+    TRY(open_changes(s, w->pass->consumer, after, w->pass->position, &events.reader));
     const Status st = delta_advance(&(DeltaQuery){s, w->shape, &store, w->rows.type}, &events, change);
     feed_reader_free(events.reader);
     return st;

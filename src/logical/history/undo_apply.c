@@ -7,6 +7,7 @@
  * the same steps with triggers, which are then rolled back. It shows that the caller gains nothing by passing the triggers.
  */
 #include "base/observe/relation_tally.h"
+#include "catalog/objects/values.h"
 #include "logical/history/undo_int.h"
 #include "types/portable_hash.h"
 
@@ -91,22 +92,13 @@ static Status put_insert(Applying *a, const UndoTable *t, const HeapValue *row)
     return ST_OK;
 }
 
-static bool is_same(const CatColumn *column, const HeapValue *x, const HeapValue *y)
-{
-    const PhysType phys = (PhysType)column->value_type.phys;
-    if (x->state != HEAP_PRESENT || y->state != HEAP_PRESENT) {
-        return x->state == y->state;
-    }
-    return phys == P_STR ? str_eq(cat_get_str(x), cat_get_str(y)) : memcmp(x->bytes, y->bytes, phys_bytes(phys)) == 0;
-}
-
 /* Leaves the text empty if the rows do not differ. */
 static Status put_update(Applying *a, const UndoTable *t, const HeapValue *found, const HeapValue *restored)
 {
     TRY(put_table(a, "UPDATE", t, true));
     for (uint16_t i = 0; i < t->rel->n_columns; i++) {
         const CatColumn *c = &t->rel->columns[i];
-        if (is_written(c) && !is_same(c, &found[i], &restored[i])) {
+        if (is_written(c) && !cat_same_value(&c->value_type, &found[i], &restored[i])) {
             put_assignment(a, a->n_params == 0 ? " SET " : ", ", c, restored);
         }
     }

@@ -16,5 +16,7 @@ STATUS references_settle_generation(Session *s, uint64_t *io_next);
  * event for every row, because the order of check and action decides whether the statement fails.
  */
 bool references_keep_order(const Session *s);
+/* The depth of the running statement. The statements of foreign keys belong to the one that caused them. */
+uint32_t statement_level(const Session *s);
 
 #endif

@@ -5,6 +5,7 @@
  * They share a TriggerTarget, so its statement triggers fire once and its transition tables have all their rows.
  */
 #include "expr/long_ref.h"
+#include "session/constraint/generations.h"
 #include "session/core.h"
 
 enum { TARGET_ARENA_BYTES = 1024 };
@@ -19,7 +20,7 @@ typedef struct TriggerRun {
 
 /* ---- targets ---- */
 
-static uint32_t current_level(const Session *s)
+uint32_t statement_level(const Session *s)
 {
     const Frame *f = s->own->frame;
     while (f->options.leaves_events) {
@@ -51,7 +52,7 @@ static Status new_target(Session *s, const CatRelation *rel, uint8_t event, uint
 Status trigger_target(Session *s, const CatRelation *rel, uint8_t event, uint32_t *out_index)
 {
     const Triggers *all = &s->own->triggers;
-    const uint32_t level = current_level(s);
+    const uint32_t level = statement_level(s);
     for (size_t i = all->targets.n; i-- > 0 && all->targets.v[i]->level == level;) {
         const TriggerTarget *target = all->targets.v[i];
         if (target->rel->oid == rel->oid && target->event == event && !target->closed) {
