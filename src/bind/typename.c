@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "bind/bind_int.h"
+#include "types/ops.h"
 #include "bind/routine/restore.h"
 #include "types/enum.h"
 #include "types/extensions/extension.h"
@@ -58,12 +59,11 @@ static Status find_type(Binder *b, const AstTypeName *t, Oid *out)
 
 /* ---- modifiers ---- */
 
-/* A constant or a name: its text is read as an integer. */
-static Status modifier(Binder *b, const AstTypeName *t, const AstNode *node, int32_t *out)
+/* A constant or a name. */
+static Status modifier(Binder *b, const AstTypeName *t, Oid type, const AstNode *node, int32_t *out)
 {
     const AstConst *c = (const AstConst *)node;
     const AstColumnRef *name = (const AstColumnRef *)node;
-    const ValueType int4 = value_type_of(OID_INT4);
     FnCtx fx = {.cx = b->cx, .arena = b->c.b.arena, .facts = b->c.facts};
     ExprValue v;
     Str text;
@@ -78,7 +78,7 @@ static Status modifier(Binder *b, const AstTypeName *t, const AstNode *node, int
         return bind_error(b, t->node.location, ST_SYNTAX_ERROR,
                           "type modifiers must be simple constants or identifiers");
     }
-    Status st = type_in(&fx, &int4, text, b->c.b.arena, &v);
+    Status st = type_read_modifier(&fx, type, text, &v.i32);
     if (st != ST_OK) {
         err_position(b->cx->err, t->node.location + 1);
         return st;
@@ -100,7 +100,7 @@ static Status modifiers(Binder *b, const AstTypeName *t, Oid oid, const TypeRow 
                           type_text(oid).s);
     }
     for (uint32_t i = 0; i < n && i < ARRAY_LEN(mods); i++) {
-        TRY(modifier(b, t, t->typmods.items[i], &mods[i]));
+        TRY(modifier(b, t, row->oid, t->typmods.items[i], &mods[i]));
     }
     Status st = type_typmod_in(row, mods, n < ARRAY_LEN(mods) ? n : ARRAY_LEN(mods), b->cx->err, out);
     if (st != ST_OK) {
@@ -142,7 +142,7 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         oid = stored_type(t->names.items[1], &by_key);
         if (oid != 0) {
             typmod = by_key ? ENUM_BY_KEY : -1;
-            TRY(t->typmods.count > 0 ? modifier(b, t, t->typmods.items[0], &typmod) : ST_OK);
+            TRY(t->typmods.count > 0 ? modifier(b, t, 0, t->typmods.items[0], &typmod) : ST_OK);
             TRY(bind_value_type(b, oid, typmod, out));
             out->typmod = by_key && type_is_composite(out) ? ENUM_BY_KEY : out->typmod;
             return ST_OK;

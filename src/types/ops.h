@@ -25,6 +25,9 @@ typedef struct TypeOps {
     /* Both or none. The first is type_typmod_in; the second makes values fit the typmod of the call's result. */
     Status (*read_modifier)(const TypeRow *row, const int32_t *mods, unsigned n, Error *err, int32_t *out_typmod);
     FnKernel *apply_modifier;
+    /* Both or none, for modifiers that are words. The first makes a number for read_modifier. The second appends "(...)". */
+    Status (*read_modifier_word)(Str word, Error *err, int32_t *out_mod);
+    void (*write_modifier)(int32_t typmod, StrBuf *out);
     const TypeSubscript *subscript; /* NULL = none */
     TypeOutFn *to_json;             /* NULL = as json_put_value decides, for most types a string */
     bool parses_in_parallel;        /* `in` neither asks the catalog nor tells the session anything */
@@ -33,6 +36,8 @@ typedef struct TypeOps {
 
 const TypeOps *type_ops(Oid oid);    /* NULL = none */
 const TypeOps *type_traits(Oid oid); /* the same, with an empty one in place of NULL */
+/* One modifier of the type, from its text. */
+STATUS type_read_modifier(FnCtx *fx, Oid oid, Str text, int32_t *out_mod);
 /* If the type or its element has read_modifier, adds "(typmod)" to its name at the end of `name`, before any "[]". */
 void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name);
 

@@ -89,6 +89,16 @@ Status type_typmod_in(const TypeRow *row, const int32_t *mods, unsigned n, Error
     }
 }
 
+Status type_read_modifier(FnCtx *fx, Oid oid, Str text, int32_t *out_mod)
+{
+    const ValueType int4 = value_type_of(OID_INT4);
+    const TypeOps *ops = type_traits(oid);
+    if (ops->read_modifier_word != NULL && text.len > 0 && !ascii_digit(text.p[text.len - 1])) {
+        return ops->read_modifier_word(text, fx->cx->err, out_mod);
+    }
+    return type_in(fx, &int4, text, fx->arena, out_mod);
+}
+
 void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name)
 {
     const TypeOps *ops = type_ops(type_element(oid) != 0 ? type_element(oid) : oid);
@@ -97,7 +107,12 @@ void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name)
     }
     const char *brackets = name->len > 2 && name->p[name->len - 1] == ']' ? "[]" : "";
     name->len -= strlen(brackets);
-    strbuf_printf(name, "(%d)%s", typmod, brackets);
+    if (ops->write_modifier != NULL) {
+        ops->write_modifier(typmod, name);
+    } else {
+        strbuf_printf(name, "(%d)", typmod);
+    }
+    strbuf_puts(name, brackets);
 }
 
 /* ---- functions ---- */
@@ -108,7 +123,7 @@ static const TypeRow *type_of_call(const FnCtx *fx)
     const char *name = fx->call->fn->name;
     const Extension *x = extension_of(fx->call->fn->oid);
     for (uint32_t i = 0; i < x->n_types; i++) {
-        if (strcmp(x->types[i].modin, name) == 0) {
+        if (strcmp(x->types[i].modin, name) == 0 || strcmp(x->types[i].modout, name) == 0) {
             return &x->types[i];
         }
     }
@@ -119,7 +134,6 @@ static const TypeRow *type_of_call(const FnCtx *fx)
 
 static Status read_modifiers(FnCtx *fx, const StrView *texts, int32_t *out_typmod)
 {
-    const ValueType int4 = value_type_of(OID_INT4);
     int32_t mods[MODIFIERS_MAX] = {0};
     ArrayView a;
     array_view(texts, &a);
@@ -132,7 +146,7 @@ static Status read_modifiers(FnCtx *fx, const StrView *texts, int32_t *out_typmo
             return err_set(fx->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "typmod array must not contain nulls");
         }
         array_element(&a, i, &text);
-        TRY(type_in(fx, &int4, strview_str(&text), fx->arena, &mods[i]));
+        TRY(type_read_modifier(fx, type_of_call(fx)->oid, strview_str(&text), &mods[i]));
     }
     return type_typmod_in(type_of_call(fx), mods, a.n, fx->cx->err, out_typmod);
 }
@@ -158,4 +172,4 @@ KERNEL1(k_typmod_out, int32_t, StrView, StrView text = {0}; FAIL_IF(write_modifi
 #define BOTH(type) K_F4(type "typmodin", k_typmod_in), K_F4(type "typmodout", k_typmod_out)
 KERNEL_LIST(typmod_kernel_list, BOTH("bit"), BOTH("bpchar"), BOTH("interval"), BOTH("numeric"), BOTH("time"),
             BOTH("timestamp"), BOTH("timestamptz"), BOTH("timetz"), BOTH("varbit"), BOTH("varchar"),
-            K("extension_typmod_in", k_typmod_in))
+            K("extension_typmod_in", k_typmod_in), K("extension_typmod_out", k_typmod_out))

@@ -50,15 +50,17 @@ static Status add_type(const Members *m, const TypeRow *row)
                        .category = row->category,
                        .align = row->align,
                        .storage = row->storage,
+                       .delimiter = row->delim,
                        .len = row->len,
                        .functions = {row->input, row->output, row->receive, row->send}};
     TRY(reject_duplicate_type(m->cx, m->v, m->schema, t.name, false));
     TRY(type_add(m->cx, m->v, &t));
     TRY(type_add_array(m->cx, m->v, &t));
-    TRY(catalog_set_type(m->cx, m->v, row->oid, pg_type_typcollation, cat_oid(row->collation)));
-    TRY(catalog_set_type(m->cx, m->v, row->array, pg_type_typcollation, cat_oid(row->collation)));
-    TRY(catalog_set_type(m->cx, m->v, row->oid, pg_type_typmodin, cat_oid(cat_function_named(row->modin))));
-    TRY(catalog_set_type(m->cx, m->v, row->array, pg_type_typmodin, cat_oid(cat_function_named(row->modin))));
+    for (Oid type = row->oid; type <= row->array; type++) {
+        TRY(catalog_set_type(m->cx, m->v, type, pg_type_typcollation, cat_oid(row->collation)));
+        TRY(catalog_set_type(m->cx, m->v, type, pg_type_typmodin, cat_oid(cat_function_named(row->modin))));
+        TRY(catalog_set_type(m->cx, m->v, type, pg_type_typmodout, cat_oid(cat_function_named(row->modout))));
+    }
     TRY(catalog_set_type_owner(m->cx, m->v, row->oid, OID_ADMIN));
     return depend(m, CAT_pg_type, row->oid);
 }

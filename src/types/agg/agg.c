@@ -402,7 +402,7 @@ const AggDef *agg_find(const AggDef *defs, size_t n, const char *name)
 }
 Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, Error *err, AggCall *out)
 {
-    AggCall c = {.fn = fn, .nargs = (uint16_t)(nargs < 3 ? nargs : 3)};
+    AggCall c = {.fn = fn, .nargs = (uint16_t)(nargs < AGG_ARGS_MAX ? nargs : AGG_ARGS_MAX)};
     Status st = value_type(result_oid, -1, err, &c.result);
     if (st != ST_OK) {
         return st;

@@ -11,6 +11,8 @@
 
 #include "types/func.h"
 
+enum { AGG_ARGS_MAX = 5 };
+
 typedef struct AggDef AggDef;
 typedef struct AggCall {
     const FnRow *fn;
@@ -18,7 +20,7 @@ typedef struct AggCall {
     CompareFn *compare; /* min, max */
     uint16_t nargs;
     uint16_t state_bytes; /* a multiple of 16; states must be 16-byte aligned */
-    ValueType args[3];    /* wanted representations */
+    ValueType args[AGG_ARGS_MAX]; /* wanted representations */
     ValueType result;
 } AggCall;
 

@@ -20,18 +20,21 @@
 
 /* Two rows: the type and that of its arrays. The type's functions are `prefix` with "in", "out", "recv" and "send". */
 #define TYPE(type, type_name, prefix, type_category, type_collation)                                                   \
-    TYPE_WITH(type, type_name, prefix, type_category, type_collation, 'x', "-")
-/* The same with pg_type's typstorage and typmodin. */
-#define TYPE_WITH(type, type_name, prefix, type_category, type_collation, type_storage, type_modin)                    \
+    TYPE_WITH(type, type_name, prefix, type_category, type_collation, 'x', ',', "-", "-")
+/* The same with pg_type's typstorage, typdelim, typmodin and typmodout. */
+#define TYPE_WITH(type, type_name, prefix, type_category, type_collation, type_storage, type_delim, type_modin,        \
+                  type_modout)                                                                                         \
     TYPE_ROW(type, type_name, prefix, type_collation, .category = (type_category), .array = (type) + 1,                \
-             .subscript = "-", .storage = (type_storage), .modin = (type_modin)),                                      \
+             .subscript = "-", .storage = (type_storage), .delim = (type_delim), .modin = (type_modin),                \
+             .modout = (type_modout)),                                                                                 \
         TYPE_ROW((type) + 1, "_" type_name, "array_", type_collation, .category = 'A', .elem = (type),                 \
-                 .subscript = "array_subscript_handler", .storage = 'x', .modin = (type_modin))
+                 .subscript = "array_subscript_handler", .storage = 'x', .delim = (type_delim), .modin = (type_modin), \
+                 .modout = (type_modout))
 #define TYPE_ROW(type, type_name, prefix, type_collation, ...)                                                         \
     {                                                                                                                  \
-        .oid = (type), .name = (type_name), .phys = P_STR, .len = -1, .kind = 'b', .align = 'i', .delim = ',',         \
+        .oid = (type), .name = (type_name), .phys = P_STR, .len = -1, .kind = 'b', .align = 'i',                       \
         .collation = (type_collation), .input = prefix "in", .output = prefix "out", .receive = prefix "recv",         \
-        .send = prefix "send", .modout = "-", __VA_ARGS__                                                              \
+        .send = prefix "send", __VA_ARGS__                                                                             \
     }
 
 /* ---- functions ---- */

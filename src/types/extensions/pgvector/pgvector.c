@@ -9,7 +9,7 @@
 enum { OID_CSTRING_ARRAY = 1263 };
 
 /* Values do not compress well, so they are stored as they are. */
-#define EMBEDDING_TYPE(type, name) TYPE_WITH(type, name, name "_", 'U', 0, 'e', name "_typmod_in")
+#define EMBEDDING_TYPE(type, name) TYPE_WITH(type, name, name "_", 'U', 0, 'e', ',', name "_typmod_in", "-")
 
 static const TypeRow types[] = {EMBEDDING_TYPE(OID_VECTOR, "vector"), EMBEDDING_TYPE(OID_HALFVEC, "halfvec"),
                                 EMBEDDING_TYPE(OID_SPARSEVEC, "sparsevec")};

@@ -1,0 +1,107 @@
+/*
+ * types/extensions/postgis/postgis.c: the objects of the extension. Each folder lists its functions in functions.def.
+ */
+#include "types/extensions/declare.h"
+#include "types/extensions/postgis/aggregates.h"
+#include "types/extensions/postgis/formats/formats.h"
+
+#define THIS EXTENSION_postgis
+
+/* Short names for the rows of functions.def. */
+enum { GEOM = OID_GEOMETRY, GEOG = OID_GEOGRAPHY, TEXT = OID_TEXT, INT = OID_INT4, REAL = OID_FLOAT8, BOOL = OID_BOOL };
+#define NAMED(names) .arg_names = (names)
+#define DEFAULTS(n, values) .ndefaults = (n), .defaults = (values)
+/* The result type and ARGS follow. */
+#define AGGREGATE_OF(n, name, ...)                                                                                     \
+    FUNCTION_ROW(n, name, "aggregate_dummy", __VA_ARGS__, .kind = 'a', .language = 'i', .parallel = 's',               \
+                 .volatility = 'i')
+#define AGGREGATE_ROW(n)                                                                                               \
+    {                                                                                                                  \
+        .fn = FUNCTION_OID(n), .kind = 'n', .trans_type = OID_INTERNAL, .trans_fn = "-", .final_fn = "-"               \
+    }
+
+static const TypeRow types[] = {
+    TYPE_WITH(GEOM, "geometry", "geometry_", 'U', 0, 'm', ':', "geometry_typmod_in", "geometry_typmod_out"),
+    TYPE_WITH(GEOG, "geography", "geography_", 'U', 0, 'm', ':', "geography_typmod_in", "geography_typmod_out"),
+    TYPE(OID_BOX2D, "box2d", "box2d_", 'U', 0),
+    TYPE(OID_BOX3D, "box3d", "box3d_", 'U', 0),
+    TYPE(OID_SPHEROID, "spheroid", "spheroid_", 'U', 0),
+};
+
+/* clang-format off */
+static const FnRow functions[] = {
+#include "types/extensions/postgis/formats/functions.def"
+#include "types/extensions/postgis/shapes/functions.def"
+#include "types/extensions/postgis/measures/functions.def"
+#include "types/extensions/postgis/library/functions.def"
+#include "types/extensions/postgis/tiles/functions.def"
+#include "types/extensions/postgis/index/functions.def"
+};
+/* clang-format on */
+
+static const CastRow casts[] = {
+#include "types/extensions/postgis/formats/casts.def"
+};
+
+static const AggRow aggregates[] = {
+    /* shapes/ */
+
+    /* tiles/ */
+};
+
+static const AggDef *find_aggregate(const char *name)
+{
+    const AggDef *def = shapes_aggregate(name);
+    return def != NULL ? def : tiles_aggregate(name);
+}
+
+static const OperRow operators[] = {
+    COMPARISON_OPERATORS(GEOM, "", 20),
+    OPERATOR_ROW(7, GEOG, "=", GEOG, BOOL, 27, 7, 8, true, "eqsel", "eqjoinsel"),
+    OPERATOR_ROW(8, GEOG, "<>", GEOG, BOOL, 28, 8, 7, false, "neqsel", "neqjoinsel"),
+    ORDER_OPERATORS(9, GEOG, "", 29),
+};
+
+static const ExtensionClass classes[] = {
+    OPERATOR_CLASS(0, "btree_geometry_ops", METHOD_BTREE, GEOM, true),
+    OPERATOR_CLASS(1, "hash_geometry_ops", METHOD_HASH, GEOM, true),
+    OPERATOR_CLASS(2, "btree_geography_ops", METHOD_BTREE, GEOG, true),
+};
+
+static const AmopRow amops[] = {BTREE_AMOPS(0, GEOM, 3), AMOP(1, METHOD_HASH, GEOM, 1, 1),
+                                BTREE_AMOPS_WITH(2, GEOG, 7, 9)};
+
+#define KERNELS_OF(name) extern const KernelList gis_##name##_kernels;
+#include "types/extensions/postgis/kernels.def"
+#undef KERNELS_OF
+static const KernelList *const kernels[] = {
+#define KERNELS_OF(name) &gis_##name##_kernels,
+#include "types/extensions/postgis/kernels.def"
+#undef KERNELS_OF
+    NULL};
+
+static const char script[] =
+#include "types/extensions/postgis/library/script.def"
+
+#include "types/extensions/postgis/shapes/script.def"
+
+#include "types/extensions/postgis/formats/script.def"
+    ;
+
+const Extension postgis_extension = {
+    .name = "postgis",
+    .version = "3.3.2",
+    .comment = "spatial types and functions: geometry and geography",
+    .format = 6,
+    .script = script,
+    .kernels = kernels,
+    .find_aggregate = find_aggregate,
+    TYPE_OPS(&GEOMETRY_OPS, &GEOGRAPHY_OPS, &GEOM_BOX_OPS, &GEOM_BOX_OPS, &SPHEROID_OPS),
+    LIST(types),
+    LIST(functions),
+    LIST(operators),
+    LIST(casts),
+    LIST(aggregates),
+    LIST(classes),
+    LIST(amops),
+};
