@@ -25,7 +25,7 @@
 #include "types/agg/agg_batch.h"
 #include "types/json/sql_json.h"
 
-enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
+enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192 };
 
 static const uint64_t ALL_DROPPED = UINT64_C(0x0101010101010101);
 
@@ -101,7 +101,7 @@ static STATUS open_calls(Op *op, size_t *out_bytes)
     }
     for (uint32_t i = 0; i < s->node->n_calls; i++) {
         const PhysicalAggregateCall *call = &s->node->calls[i];
-        ASSERT(call->call.nargs <= CALL_ARGS_MAX);
+        ASSERT(call->call.nargs <= AGG_ARGS_MAX);
         s->calls[i].call = call;
         s->calls[i].at = (uint32_t)at;
         at += call->call.state_bytes;
@@ -494,7 +494,7 @@ static STATUS run_sorted_call(Op *op, CallState *c)
         if (st != ST_OK || in == NULL) {
             break;
         }
-        const Vector *args[CALL_ARGS_MAX];
+        const Vector *args[AGG_ARGS_MAX];
         for (uint32_t i = 0; i < c->call->call.nargs; i++) {
             args[i] = &in->columns[1 + i];
         }

@@ -209,13 +209,19 @@ Status geom_read(RowCall *r, Str value, Geom *out)
     return at == value.len ? ctx_work(r->cx, value.len) : damaged(r->cx);
 }
 
+Status geom_check_depth(Ctx *cx, unsigned depth)
+{
+    if (depth > GEOM_DEPTH_MAX) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a geometry can nest at most %d deep", GEOM_DEPTH_MAX);
+    }
+    return ST_OK;
+}
+
 static Status put_node(Ctx *cx, const Geom *g, unsigned depth, StrBuf *out)
 {
     const uint32_t word = g->n << KIND_BITS | g->kind;
     ASSERT(g->kind != GEOM_ANY && (g->kind != GEOM_POINT || g->n <= 1));
-    if (depth > GEOM_DEPTH_MAX) { /* G2 */
-        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a geometry can nest at most %d deep", GEOM_DEPTH_MAX);
-    }
+    TRY(geom_check_depth(cx, depth)); /* G2 */
     strbuf_append(out, &word, sizeof word);
     if (!geom_has_parts(g) && g->n > 0) {
         strbuf_append(out, g->ordinates, g->n * vertex_bytes(g));

@@ -204,6 +204,7 @@ STATUS geom_to_geography(RowCall *r, Geom *io);
 /* A negative SRID is the unknown one. 22023 above SRID_MAX. */
 STATUS geom_set_srid(Ctx *cx, Geom *io, int64_t srid);
 STATUS geom_same_srid(Ctx *cx, int32_t a, int32_t b); /* 22023 */
+STATUS geom_check_depth(Ctx *cx, unsigned depth);     /* 54000; the root has the depth 1 */
 #define GEOM_INVALID(cx, ...) err_set((cx)->err, ST_INVALID_PARAMETER_VALUE, __VA_ARGS__)
 
 #endif
