@@ -4,6 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/postgis/aggregates.h"
 #include "types/extensions/postgis/formats/formats.h"
+#include "types/geometry/geometry.h"
 
 #define THIS EXTENSION_postgis
 

@@ -1,0 +1,42 @@
+"""The external forms and the casts, which must be equal to the byte."""
+import calls
+
+TOLERANCE = 0
+
+
+def damaged_wkt(rng):
+    text = calls.wkt(rng, calls.SIMPLE + calls.MULTI, rng.choice(("", "Z", "M", "ZM")), 0.1)
+    at = rng.randrange(len(text))
+    return "'" + text[:at] + rng.choice(("", "(", ")", ",")) + text[at + 1:] + "'"
+
+
+GENERATORS = {
+    "double": lambda rng: f"'{rng.uniform(-9, 9):.{rng.randint(0, 17)}f}e{rng.randint(-12, 15)}'::float8",
+    "digits": lambda rng: str(rng.randint(0, 15)),
+    "options": lambda rng: str(rng.randrange(64)),
+    "order": lambda rng: rng.choice(("'XDR'", "'NDR'")),
+    "modifier": lambda rng: (rng.choice(("Geometry", "Geometry", *calls.SIMPLE, *calls.MULTI))
+                             + rng.choice(("", "", "Z", "M", "ZM")) + rng.choice(("", ", 4326", ", 3857"))),
+    "placed": calls.geometries(calls.SIMPLE + calls.MULTI, ("", "Z"), 0, 3857),
+    "damaged": damaged_wkt,
+}
+TEMPLATES = [
+    "{any}", "{geog}", "array[{any}, {any}]", "{damaged}::geometry", "{any}::geometry({modifier})",
+    "{geom}::geometry({modifier})", "{geom}::geography", "{geog}::geometry", "{any}::text::geometry", "{any}::bytea",
+    "ST_AsText({any})", "ST_AsText({geog}, {digits})", "ST_AsEWKT({any}, {digits})", "ST_AsText({any}::text)",
+    "ST_AsText(point({double}, {double})::geometry, {digits})", "ST_GeomFromEWKT(ST_AsEWKT({any}))",
+    "ST_GeomFromText(ST_AsText({any}), {int})", "ST_PointFromText(ST_AsText({any}))",
+    "ST_GeogFromText(ST_AsText({any}))", "ST_AsBinary({any}, {order})", "ST_AsHEXEWKB({any}, {order})",
+    "ST_GeomFromWKB(ST_AsBinary({any}, {order}), 3857)", "ST_GeomFromEWKB(ST_AsEWKB({any}, {order}))",
+    "ST_GeogFromWKB(ST_AsBinary({geog}))",
+    "ST_AsGeoJSON({any})", "ST_AsGeoJSON({placed}, {digits}, {options})", "ST_AsGeoJSON({geog})", "{any}::json",
+    "{placed}::jsonb", "to_json({any})", "to_jsonb({geog})", "ST_GeomFromGeoJSON(ST_AsGeoJSON({any}))",
+    "ST_GeomFromGeoJSON({placed}::json::jsonb)", "ST_AsGeoJSON({any})::geometry",
+    "select ST_AsGeoJSON(t, 'g', {digits}, {bool}) from (select {geom} f, {any} g, {real} \"a\"\"\", null n) t",
+    "ST_AsGML({any})", "ST_AsGML(2, {placed}, {digits}, {options}, '')", "ST_AsGML(3, {geog})",
+    "ST_AsGML(3, {placed}, {digits}, {options}, 'p', 'i')", "ST_AsKML({placed}, 9, 'kml')", "ST_AsKML({geog_polygon})",
+    "ST_AsSVG({any})", "ST_AsSVG({any}, 1, 5)", "ST_GeoHash({any})", "ST_GeoHash({geog_point}, {digits})",
+    "{any}::box2d", "{any}::box3d", "{any}::box", "{any}::box2d::geometry", "{any}::box3d::box2d::box3d",
+    "{geom}::box3d::geometry", "{any}::box3d::text::box3d", "{any}::point::geometry", "{any}::path::geometry",
+    "{any}::polygon::geometry",
+]
