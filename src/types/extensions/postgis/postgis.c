@@ -10,6 +10,7 @@
 
 /* Short names for the rows of functions.def. */
 enum { GEOM = OID_GEOMETRY, GEOG = OID_GEOGRAPHY, TEXT = OID_TEXT, INT = OID_INT4, REAL = OID_FLOAT8, BOOL = OID_BOOL };
+enum { OID_CSTRING_ARRAY = 1263 };
 #define NAMED(names) .arg_names = (names)
 #define DEFAULTS(n, values) .ndefaults = (n), .defaults = (values)
 /* The result type and ARGS follow. */
@@ -48,6 +49,7 @@ static const AggRow aggregates[] = {
     /* shapes/ */
 
     /* tiles/ */
+    AGGREGATE_ROW(752), AGGREGATE_ROW(753), AGGREGATE_ROW(754), AGGREGATE_ROW(755), AGGREGATE_ROW(756),
 };
 
 static const AggDef *find_aggregate(const char *name)
