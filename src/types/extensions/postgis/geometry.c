@@ -165,7 +165,7 @@ Status geom_same_srid(Ctx *cx, int32_t a, int32_t b)
 
 static Status damaged(Ctx *cx)
 {
-    return err_set(cx->err, ST_CORRUPT, "a stored geometry is damaged");
+    return err_set(cx->err, ST_CORRUPTED, "a stored geometry is damaged");
 }
 
 /* *io has the dims and the SRID. */
