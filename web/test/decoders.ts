@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { encode, Message, MessageReader } from '../src/api/protocol';
 import { Reply, Result } from '../src/api/reply';
 import { delimited, inert } from '../src/grid/export';
+import { figuresOf } from '../src/grid/geometry';
 import { sortOrder } from '../src/grid/order';
 import { profileOf, sampleRows } from '../src/grid/profile';
 import { holdsPassword, spanOfPosition, statementAt, statements } from '../src/lib/sql';
@@ -112,4 +113,12 @@ test('rates and quantiles come from the difference of two readings', () => {
     [rate(before, after, 'n'), rate(after, before, 'n'), quantile(before, after, 'h', 0.6)],
     [5, null, 2],
   );
+});
+
+test('a geometry is the same from EWKB and from GeoJSON', () => {
+  const line = [{ dimension: 1, paths: [[0, 2, 2, 0]] }];
+  const [zero, two] = ['0'.repeat(16), '0000000000000040'];
+  assert.deepEqual(figuresOf(`010200000002000000${zero}${two}${two}${zero}`), line);
+  assert.deepEqual(figuresOf('{"type":"MultiLineString","coordinates":[[[0,2,9],[2,0,9]],[]]}'), line);
+  assert.deepEqual(['0102000000FFFFFFFF', '{a}', 'text'].flatMap(figuresOf), []);
 });

@@ -154,6 +154,31 @@ editorTest(
   },
 );
 
+editorTest(
+  'a map draws the geometries of a result, and asks no other host',
+  `create extension postgis; create view placed as select ${literal(ODD.text)} as name, unnest(array[null, 'POINT EMPTY',
+     'SRID=4326;POLYGON Z((0 0 1, 8 0 1, 8 4 1, 0 4 1, 0 0 1), (1 1 1, 2 1 1, 2 2 1, 1 1 1))',
+     'GEOMETRYCOLLECTION(MULTIPOINT(9 1, 10 2), LINESTRING(-1 0, -2 3))']::geometry[]) as geom`,
+  async (page) => {
+    const origins = new Set([new URL(page.url()).origin]);
+    page.on('request', (request) => origins.add(new URL(request.url()).origin));
+    const footer = () => page.locator('.result-chart footer').textContent();
+    await run(page, 'table placed');
+    await button(page, 'Map').click();
+    await eventually(footer, '2 rows drawn · x -2 to 10 · y 0 to 4');
+    assert.equal(await page.locator('.result-map path').count(), 4);
+    const area = page.locator('.result-map .area');
+    const width = async () => (await area.boundingBox())?.width ?? 0;
+    const before = await width();
+    await button(page, 'Zoom in').click();
+    await eventually(async () => Math.round((await width()) / before), 2);
+    await area.hover();
+    await eventually(footer, `row 3 · name ${ODD.shown}`);
+    assert.equal(origins.size, 1);
+    await sql('drop extension postgis cascade');
+  },
+);
+
 editorTest('the history outlasts the page and holds no password', '', async (page) => {
   await run(page, 'select 6 * 7');
   await run(page, "create role historian password 'hunter2'");

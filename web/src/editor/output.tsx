@@ -4,7 +4,9 @@ import { useMemo, useState } from 'preact/hooks';
 import type { Result } from '../api/reply';
 import { hasNumbers, ResultChart } from '../grid/chart';
 import { csvParts, download, jsonParts, spreadsheetParts } from '../grid/export';
+import { isSpatial } from '../grid/geometry';
 import { Grid, type Place, type Sort } from '../grid/grid';
+import { ResultMap } from '../grid/map';
 import { sortOrder } from '../grid/order';
 import { Profiles } from '../grid/profiles';
 import { ValueDialog } from '../grid/value_dialog';
@@ -103,7 +105,7 @@ function RowOutput({ run }: { run: Run }) {
   const { columns } = result;
   const [sort, setSort] = useState<Sort>();
   const [opened, setOpened] = useState<Place>();
-  const [asChart, setAsChart] = useState(false);
+  const [view, setView] = useState('Rows');
   const withProfiles = useStore(showsProfiles);
   const order = useMemo(() => sort && orderOf(result, sort), [sort]);
 
@@ -111,18 +113,11 @@ function RowOutput({ run }: { run: Run }) {
   const hasEnded = run.state !== 'running';
   const openedColumn = opened && columns[opened.column];
   const save = (name: string, parts: typeof csvParts) => download(name, parts(result, order ?? keptRows(result)));
+  const views = ['Rows', ...(hasNumbers(source) ? ['Chart'] : []), ...(columns.some(isSpatial) ? ['Map'] : [])];
   const actions = (
     <>
-      {hasNumbers(source) && (
-        <Segments
-          label="View"
-          options={[
-            [false, 'Rows'],
-            [true, 'Chart'],
-          ]}
-          value={asChart}
-          onChange={setAsChart}
-        />
+      {views.length > 1 && (
+        <Segments label="View" options={views.map((name) => [name, name])} value={view} onChange={setView} />
       )}
       <Button icon="download" kind="quiet" title="Export as CSV" onClick={() => save('result.csv', csvParts)}>
         CSV
@@ -142,8 +137,8 @@ function RowOutput({ run }: { run: Run }) {
         icon="chart"
         kind="quiet"
         title="Column profiles"
-        pressed={withProfiles && !asChart}
-        disabled={asChart}
+        pressed={withProfiles && view === 'Rows'}
+        disabled={view !== 'Rows'}
         onClick={() => showsProfiles.set(!withProfiles)}
       />
     </>
@@ -152,12 +147,14 @@ function RowOutput({ run }: { run: Run }) {
     <>
       <Head run={run}>{hasEnded && actions}</Head>
       <div class="beside">
-        {asChart ? (
+        {view === 'Map' ? (
+          <ResultMap {...source} />
+        ) : view === 'Chart' ? (
           <ResultChart {...source} />
         ) : (
           <Grid {...source} sort={sort} onSort={hasEnded ? setSort : undefined} onOpen={setOpened} />
         )}
-        {withProfiles && !asChart && hasEnded && source.rowCount > 1 && <Profiles {...source} />}
+        {withProfiles && view === 'Rows' && hasEnded && source.rowCount > 1 && <Profiles {...source} />}
       </div>
       {openedColumn && (
         <ValueDialog

@@ -9,7 +9,7 @@ const WINDOWS = ['WIN1250', 'WIN1251', 'WIN1252', 'WIN1253', 'WIN1254', 'WIN1255
 const OTHERS = ['LATIN1', 'LATIN2', 'LATIN9', 'KOI8R', 'WIN866', 'SJIS', 'EUC_JP', 'GB18030', 'BIG5', 'UHC'];
 
 const MENUS: [name: string, label: string, Options<string>][] = [
-  ['format', 'Format', same('csv', 'tsv', 'json', 'xlsx', 'parquet')],
+  ['format', 'Format', same('csv', 'tsv', 'json', 'geojson', 'xlsx', 'parquet')],
   ['encoding', 'Encoding', same('UTF8', 'UTF-16LE', 'UTF-16BE', ...WINDOWS, ...OTHERS)],
   ['separator', 'Separator', same('comma', 'semicolon', 'tab', 'pipe', 'space', 'none')],
   ['quote', 'Quote', same('"', "'", 'none')],

@@ -23,7 +23,7 @@ function DropZone({ onFile }: { onFile: (file: File | undefined) => void }) {
       <p>Its separator, encoding and column types are detected. You see a preview before anything is written.</p>
       <input
         type="file"
-        accept=".csv,.tsv,.txt,.jsonl,.ndjson,.json,.xlsx,.xlsm,.parquet,.gz,.zst,.zip,text/csv"
+        accept=".csv,.tsv,.txt,.jsonl,.ndjson,.json,.geojson,.xlsx,.xlsm,.parquet,.gz,.zst,.zip,text/csv"
         onChange={(event) => onFile(event.currentTarget.files?.[0])}
       />
     </label>
