@@ -34,5 +34,6 @@ fuzzers = files(
   'storage_fuzz_keyring.c',
   'sysinfo_fuzz_statements.c',
   'types_fuzz_extensions.c',
+  'types_fuzz_geometry.c',
   'types_fuzz_input.c',
 )

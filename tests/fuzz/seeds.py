@@ -107,6 +107,16 @@ def traffic():
         yield b"".join(m[:1].encode() + (len(m) + 3).to_bytes(4, "big") + m[1:].encode() for m in messages)
 
 
+WKB = "0107000020E610000002000000" "0101000000" + "00" * 16 + "0000000003" "00000001" "00000001" + "3F" * 16
+GEOMETRIES = [
+    WKB.encode(), bytes.fromhex(WKB), bytes.fromhex("010700000001000000" * 70), b"GEOMETRYCOLLECTION(" * 70,
+    b"SRID=3;GEOMETRYCOLLECTION M(MULTIPOINT(EMPTY, 1 2 3, (NaN 1e9 0)), MULTILINESTRING((0 0 0, -1 .5 2)))",
+    b"MULTIPOLYGON(((0 0, 1 0, 1 1, 0 0)), EMPTY)",
+    b'{"type": "GeometryCollection", "crs": {"properties": {"name": "EPSG:3857"}}, "geometries": [{"type": "Point", '
+    b'"coordinates": [1, "2", 3]}, {"type": "MultiPolygon", "coordinates": [[[[0, 0], [1, 1e-9]], []]]}]}',
+]
+
+
 def main():
     fuzzer, folder = sys.argv[1], pathlib.Path(sys.argv[2])
     seeds = []
@@ -136,6 +146,8 @@ def main():
         seeds = REQUESTS
     elif fuzzer == "types_fuzz_extensions":
         seeds = EXTENSION_CALLS
+    elif fuzzer == "types_fuzz_geometry":
+        seeds = GEOMETRIES
     for number, seed in enumerate(seeds):
         (folder / f"seed-{number}").write_bytes(seed)
 

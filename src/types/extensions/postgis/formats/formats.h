@@ -36,7 +36,7 @@ STATUS geojson_read(RowCall *r, Str text, Geom *out);
 enum { WKB_EXTENDED = 1, WKB_BIG_ENDIAN = 2, WKB_HEX = 4 };
 void wkb_write(const Geom *g, unsigned form, StrBuf *out);
 TypeOutFn geometry_to_json;
-/* "EPSG:4326" or its URN, in r->arena; empty if the SRID is not known. */
+/* "EPSG:4326" or its URN, in r->arena; empty if the SRID is not known. Without r->fx, each SRID is EPSG's. */
 STATUS srid_name(RowCall *r, int32_t srid, bool is_urn, Str *out);
 /* Gives a value that a function has read or cast, as its result type and the SRID in its second argument want. */
 STATUS geom_give_read(RowCall *r, Geom *g);

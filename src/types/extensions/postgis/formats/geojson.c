@@ -154,9 +154,11 @@ enum { WITH_BOX = 1, WITH_CRS = 2, WITH_URN = 4, WITH_UNUSUAL_CRS = 8, DECIMALS_
 
 Status srid_name(RowCall *r, int32_t srid, bool is_urn, Str *out)
 {
-    int32_t code = 0;
+    int32_t code = srid;
     *out = (Str){0};
-    if (srid != SRID_UNKNOWN) {
+    if (srid != SRID_UNKNOWN && r->fx == NULL) {
+        *out = STR_LIT("EPSG");
+    } else if (srid != SRID_UNKNOWN) {
         TRY(srid_authority(r, srid, out, &code));
     }
     if (out->len == 0) {
@@ -248,13 +250,17 @@ static Status put_object(RowCall *r, const Geom *g, int32_t decimals, int32_t op
     return ST_OK;
 }
 
+/* Feeds and protocols call it outside statements, so it does not read spatial_ref_sys. */
 Status geometry_to_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
 {
-    RowCall r = {.fx = fx, .cx = fx->cx, .arena = fx->arena};
+    const ArenaMark mark = arena_mark(fx->arena);
+    RowCall r = {.cx = fx->cx, .arena = fx->arena};
     Geom g;
     (void)t;
     TRY(geom_read(&r, strview_str(value), &g));
-    return put_object(&r, &g, DECIMALS_USUAL, WITH_CRS, sb);
+    TRY(put_object(&r, &g, DECIMALS_USUAL, WITH_CRS, sb));
+    arena_rewind(fx->arena, mark);
+    return ST_OK;
 }
 
 ROW_FN(as_geojson)
