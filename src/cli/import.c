@@ -27,7 +27,7 @@ static const Option options[] = {
      &given.table, NULL, false},
     {"dry-run", 'n', NULL, "reads the file and says what it found, but loads nothing", &given.dry_run, NULL, false},
     {"quiet", 'q', NULL, "prints only errors", &given.quiet, NULL, false},
-    {"format", 0, "FORMAT", "csv, tsv, json, xlsx or parquet", &given.words.format, NULL, false},
+    {"format", 0, "FORMAT", "csv, tsv, json, geojson, xlsx or parquet", &given.words.format, NULL, false},
     {"sheet", 0, "NAME", "the sheet of a workbook, also by its number", &given.words.sheet, NULL, false},
     {"member", 0, "NAME", "the file within a ZIP archive", &given.words.member, NULL, false},
     {"unpack-limit", 0, "MB", "the most that the file may unpack to; 0 = no limit", &given.words.unpack_limit, NULL,

@@ -148,9 +148,8 @@ static bool is_type_name(Str type)
         char c = type.p[i];
         if (c == (in_parentheses ? ')' : '(')) {
             in_parentheses = !in_parentheses;
-        } else if (!ascii_digit(c) && c != ' ' &&
-                   !(in_parentheses ? c == ','
-                                    : ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || strchr("_.[]", c) != NULL)) {
+        } else if (!ascii_digit(c) && c != ' ' && !((c | 0x20) >= 'a' && (c | 0x20) <= 'z') &&
+                   strchr(in_parentheses ? "," : "_.[]", c) == NULL) {
             return false;
         }
     }
@@ -204,6 +203,12 @@ static Status apply_options(Import *im)
     if (o->only_typed) {
         keep_typed(im);
         return ST_OK;
+    }
+    for (Column *c = im->columns.v; c < im->columns.v + im->columns.n; c++) {
+        if (o->has_features && !im->table->exists && str_eq(c->heading, STR_LIT(FEATURE_GEOMETRY))) {
+            c->type = "geometry";
+            c->type_given = true;
+        }
     }
     for (uint32_t i = 0; i < o->types.n; i++) {
         TRY(apply_type(im, o->types.v[i]));

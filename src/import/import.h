@@ -55,6 +55,7 @@ typedef struct ImportList {
 /* What the user has settled. Zero-initialized, everything is detected. */
 typedef struct ImportOptions {
     ImportFormat format;
+    bool has_features;          /* the JSON is GeoJSON, and each feature is a row */
     const char *member, *sheet; /* of a ZIP archive, and of a workbook */
     bool has_unpack_limit;
     uint64_t unpack_limit_mb; /* 0 = none */

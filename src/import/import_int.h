@@ -53,6 +53,7 @@ typedef struct Rows {
     JsonReader *json;
     ParquetPass *parquet; /* in the place of those two */
     JsonLayout layout;
+    FeatureReader features;
     StrBuf scratch;
     Record record;
     uint64_t count;       /* rows delivered */

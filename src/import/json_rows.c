@@ -21,8 +21,7 @@ static void take(TextReader *text, size_t bytes)
     text_take(text, bytes, text_count_lines((Str){text_window(text).p, bytes}));
 }
 
-/* Moves to the next character that is not white space; 0 at the end of the file. */
-static Status peek(TextReader *text, char *out)
+Status json_peek(TextReader *text, char *out)
 {
     for (;;) {
         const Str window = text_window(text);
@@ -49,57 +48,82 @@ static Status fail(const TextReader *text, const char *expected)
                    import_show(rest).text, expected);
 }
 
-/* The length of the object that the text begins with; 0 if it does not end there. */
-static size_t object_bytes(Str text)
+Status json_expect(TextReader *text, char wanted)
 {
+    char next;
+    TRY(json_peek(text, &next));
+    if (next != wanted) {
+        return fail(text, (char[]){'"', wanted, '"', '\0'});
+    }
+    take(text, 1);
+    return ST_OK;
+}
+
+/* The length of the value that the text begins with; 0 if it does not end there. */
+static size_t value_bytes(Str text)
+{
+    const char opener = text.p[0] == '[' ? '[' : '{', closer = text.p[0] == '[' ? ']' : '}';
     bool in_string = false;
     for (size_t at = 0, depth = 0; at < text.len; at++) {
         const char c = text.p[at];
+        if (depth == 0 && !in_string && at > 0 && strchr(",:]} \t\r\n", c) != NULL) {
+            return at;
+        }
         at += in_string && c == '\\';
         in_string ^= c == '"';
-        depth += !in_string && c == '{';
-        if (!in_string && c == '}' && --depth == 0) {
+        depth += !in_string && c == opener;
+        if (!in_string && c == closer && depth-- <= 1) {
             return at + 1;
         }
     }
     return 0;
 }
 
-static Status next_object(TextReader *text, bool may_end, Record *out)
+Status json_next_value(TextReader *text, Str *out)
 {
     char first;
     size_t bytes;
-    TRY(peek(text, &first));
-    if (first != '{') {
-        return first == '\0' && may_end ? ST_END : fail(text, "a JSON object");
+    TRY(json_peek(text, &first));
+    if (first == '\0') {
+        return fail(text, "a JSON value");
     }
-    while ((bytes = object_bytes(text_window(text))) == 0) {
+    while ((bytes = value_bytes(text_window(text))) == 0) {
         if (text->last) {
             return err_set(text->cx->err, ST_BAD_COPY_FILE_FORMAT,
                            "the file ends within the JSON object that begins on line %" PRIu64, text->line);
         }
         TRY(text_more(text));
     }
-    out->line = text->line;
-    out->raw = (Str){text_window(text).p, bytes};
+    *out = (Str){text_window(text).p, bytes};
     take(text, bytes);
     return ST_OK;
+}
+
+static Status next_object(TextReader *text, bool may_end, Record *out)
+{
+    char first;
+    TRY(json_peek(text, &first));
+    if (first != '{') {
+        return first == '\0' && may_end ? ST_END : fail(text, "a JSON object");
+    }
+    out->line = text->line;
+    return json_next_value(text, &out->raw);
 }
 
 static Status next_element(JsonLayout *layout, TextReader *text, Record *out)
 {
     const bool is_first = *layout == JSON_ARRAY;
     char next;
-    TRY(peek(text, &next));
+    TRY(json_peek(text, &next));
     if (is_first && next == '[') {
         take(text, 1);
         *layout = JSON_ARRAY_BEGUN;
-        TRY(peek(text, &next));
+        TRY(json_peek(text, &next));
     }
     if (*layout == JSON_ARRAY_BEGUN && next == ']') {
         take(text, 1);
         *layout = JSON_ARRAY_ENDED;
-        TRY(peek(text, &next));
+        TRY(json_peek(text, &next));
     }
     if (*layout == JSON_ARRAY_ENDED) {
         return next == '\0' ? ST_END : fail(text, "the end of the file");

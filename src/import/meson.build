@@ -15,6 +15,7 @@ import_sources = files(
   'data_set.c',
   'date.c',
   'dialect.c',
+  'features.c',
   'header.c',
   'import.c',
   'infer.c',

@@ -110,19 +110,25 @@ static Status take_count(const char *text, const char *option, uint64_t max, Err
 
 static Status take_dialect(const ImportWords *w, Error *err, ImportOptions *o)
 {
-    enum { TSV = -1 };
-    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},         {"tsv", TSV},
-                                   {"jsonl", IMPORT_FORMAT_JSONL},     {"ndjson", IMPORT_FORMAT_JSONL},
-                                   {"json", IMPORT_FORMAT_JSONL},      {"xlsx", IMPORT_FORMAT_XLSX},
-                                   {"parquet", IMPORT_FORMAT_PARQUET}, {NULL, 0}};
+    enum { TSV = -1, GEOJSON = -2 };
+    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},
+                                   {"tsv", TSV},
+                                   {"jsonl", IMPORT_FORMAT_JSONL},
+                                   {"ndjson", IMPORT_FORMAT_JSONL},
+                                   {"json", IMPORT_FORMAT_JSONL},
+                                   {"xlsx", IMPORT_FORMAT_XLSX},
+                                   {"parquet", IMPORT_FORMAT_PARQUET},
+                                   {"geojson", GEOJSON},
+                                   {NULL, 0}};
     static const Word escapes[] = {{"\\", '\\'}, {"backslash", '\\'}, {"none", IMPORT_NONE}, {NULL, 0}};
     int format = IMPORT_FORMAT_DETECT, escape = 0;
-    TRY(take_word(w->format, formats, "--format must be csv, tsv, json, xlsx or parquet", err, &format));
+    TRY(take_word(w->format, formats, "--format must be csv, tsv, json, geojson, xlsx or parquet", err, &format));
     TRY(take_word(w->escape, escapes, "--escape must be \\, backslash or none", err, &escape));
     TRY(take_character(w->separator, "--separator must be one ASCII character, tab, space or none", err,
                        &o->separator));
     TRY(take_character(w->quote, "--quote must be one ASCII character or none", err, &o->quote));
-    o->format = format == TSV ? IMPORT_FORMAT_CSV : (ImportFormat)format;
+    o->has_features = format == GEOJSON;
+    o->format = format == TSV ? IMPORT_FORMAT_CSV : format == GEOJSON ? IMPORT_FORMAT_JSONL : (ImportFormat)format;
     o->separator = (char)(format == TSV && o->separator == 0 ? '\t' : o->separator);
     o->escape = (char)escape;
     if (o->separator != IMPORT_NONE && o->separator == (o->quote != 0 ? o->quote : '"')) {

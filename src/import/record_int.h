@@ -72,6 +72,26 @@ typedef enum JsonLayout { JSON_LINES, JSON_INDENTED, JSON_ARRAY, JSON_ARRAY_BEGU
 JsonLayout json_layout_of(Str start);
 /* Sets the line and the raw text of the next record; ST_END after the last. */
 STATUS json_next_text(JsonLayout *layout, TextReader *text, Record *out_record);
+/* Each skips white space. A value is valid until the next call. */
+STATUS json_peek(TextReader *text, char *out); /* 0 at the end of the file */
+STATUS json_expect(TextReader *text, char wanted);
+STATUS json_next_value(TextReader *text, Str *out);
+
+/* ---- features.c ---- */
+
+#define FEATURE_GEOMETRY "geom" /* the key of the geometry */
+
+typedef struct FeatureReader {
+    char closer; /* of what is open: the outermost object or its list of features; 0 = nothing */
+    bool is_first, is_collection;
+    StrBuf outer; /* the members of the outermost object */
+    StrBuf crs;   /* that member with a comma; empty for WGS 84 */
+    StrBuf row;
+} FeatureReader;
+
+void features_init(FeatureReader *r, Budget *budget);
+void features_done(FeatureReader *r);
+STATUS features_next(FeatureReader *r, TextReader *text, Record *out_record); /* as json_next_text */
 
 /* ---- jsonl.c ---- */
 

@@ -10,6 +10,7 @@ void rows_done(Import *im)
     Rows *r = &im->rows;
     if (r->text.cx != NULL) {
         jsonl_free(r->json);
+        features_done(&r->features);
         strbuf_done(&r->scratch);
         text_done(&r->text);
     }
@@ -46,12 +47,20 @@ Status rows_open(Import *im, uint64_t limit)
     r->null_row = (Record){.fields = &r->null_field, .n = 1, .raw = STR_LIT("")};
     r->null_field.text = STR_LIT("");
     strbuf_init(&r->scratch, im->cx->budget);
+    features_init(&r->features, im->cx->budget);
     TRY(text_open(&r->text, im->cx, &im->content, &im->charset));
     if (im->is_json) {
         TRY(jsonl_open(im->cx, &im->keys, &r->json));
     }
     Status st = skip_to_data(im);
     return st == ST_END ? ST_OK : st;
+}
+
+static Status next_json(Import *im, Record *out)
+{
+    Rows *r = &im->rows;
+    return im->options->has_features ? features_next(&r->features, &r->text, out)
+                                     : json_next_text(&r->layout, &r->text, out);
 }
 
 /* As in files that were joined with cat. */
@@ -173,7 +182,7 @@ static Status next_in_footer(Import *im)
     if (!im->is_json) {
         TRY(next_delimited(im, &record));
     } else {
-        TRY(json_next_text(&r->layout, &r->text, record));
+        TRY(next_json(im, record));
     }
     seen_note(&r->footer, record->line);
     return ST_OK;
@@ -189,7 +198,7 @@ Status rows_next(Import *im, const Record **out_record)
     if (im->parquet != NULL) {
         TRY(parquet_rows_next(im, record));
     } else if (im->is_json) {
-        TRY(json_next_text(&r->layout, &r->text, record));
+        TRY(next_json(im, record));
         TRY(jsonl_parse(r->json, record));
     } else {
         TRY(next_delimited(im, &record));

@@ -87,5 +87,8 @@ Status text_read_options(FnCtx *fx, const char *format, Str object, TextOptions 
     io->import.ignores_layout = s != NULL && !setting_has_behavior(s->settings, BEHAVIOR_sheet_layout);
     io->import.loads_numbered_line = s != NULL && !setting_has_behavior(s->settings, BEHAVIOR_numbered_headings);
     io->import.only_typed = io->declared.n > 0;
+    if (io->import.has_features) {
+        return refuse(fx, STR_LIT("format"), "cannot be geojson here");
+    }
     return io->import.format != IMPORT_FORMAT_PARQUET ? ST_OK : refuse(fx, STR_LIT("format"), "cannot be parquet here");
 }

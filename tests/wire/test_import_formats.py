@@ -294,6 +294,37 @@ def level_0_3_reads_only_the_values():
     rows("ALTER DATABASE postgres RESET ALL")
 
 
+def geojson_features_become_rows():
+    def feature(n, **more):
+        return {"properties": {"n": n}, "geometry": {"type": "Point", "coordinates": [n, 2]}, "type": "Feature"} | more
+
+    def collection(*features, indent=None, **more):
+        return json.dumps({"type": "FeatureCollection", **more, "features": features, "size": 1, "bbox": [0, 0, 1, 1]},
+                          indent=indent).encode()
+
+    geojson = "--format", "geojson"
+    crs = {"type": "name", "properties": {"name": "urn:ogc:def:crs:EPSG::3857"}}
+    refused(collection(feature(1)), '"geometry" does not exist', *geojson)
+    rows("CREATE EXTENSION postgis")
+    assert len(loaded(collection(feature(1), feature(2)))) == 1
+    odd = feature(3, id="x", geometry=None, properties={"geom": '"}]'})
+    for indent in None, 2:
+        loaded(collection(feature(1), feature(2, properties=None), odd, indent=indent, crs=crs, name="]"), *geojson)
+        assert rows("SELECT n, ST_AsEWKT(geom), feature_id, property_geom FROM t") == [
+            ["1", "SRID=3857;POINT(1 2)", None, None], [None, "SRID=3857;POINT(2 2)", None, None],
+            [None, None, "x", '"}]']]
+    assert len(loaded(collection(*map(feature, range(20000))), *geojson)) == 20000
+    for start in "", "\x1e":
+        loaded("".join(f"{start}{json.dumps(feature(n))}\n" for n in (1, 2)).encode(), *geojson,
+               "--type", "geom=geography(Point, 4326)")
+        assert rows("SELECT sum(n), max(pg_typeof(geom)::text) FROM t") == [["3", "geography"]]
+    refused(collection(feature(1), feature(2, geometry={"type": "Point"}), indent=0), "line 17", *geojson)
+    refused(collection(feature(1), 5), "neither a Feature", *geojson)
+    refused(json.dumps({"features": [feature(1)], "crs": crs}).encode(), "move it before", *geojson)
+    for cut in 1, 12, 40, 60:
+        refused(collection(feature(1))[:-cut], "JSON", *geojson)
+
+
 with Server(PROGRAM) as server:
     tap.run(cells_keep_their_values_below_titles, escapes_are_units_of_utf16,
             a_cell_with_two_texts_has_the_one_that_its_type_names, the_header_is_the_row_that_the_workbook_sets_off,
@@ -303,4 +334,4 @@ with Server(PROGRAM) as server:
             one_sheet_is_chosen_or_asked_for, messages_name_the_row_of_the_sheet,
             a_damaged_or_encrypted_workbook_loads_nothing, packed_files_of_many_blocks,
             one_member_is_chosen_and_verified, what_unpacks_beyond_the_limit_is_refused,
-            level_0_3_reads_only_the_values)
+            level_0_3_reads_only_the_values, geojson_features_become_rows)
