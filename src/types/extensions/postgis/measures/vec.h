@@ -7,8 +7,8 @@
 #include "types/extensions/postgis/geometry.h"
 
 #define DEGREE (M_PI / 180)
-/* Places on the unit sphere that are closer than this are the same. On the earth it is 0.06 micrometres. */
-#define SPHERE_TOLERANCE 1e-14
+/* Places on the unit sphere that are closer than this are the same. On the earth it is 0.3 micrometres. */
+#define SPHERE_TOLERANCE 5e-14
 
 typedef union Vec3 {
     struct {
@@ -16,6 +16,11 @@ typedef union Vec3 {
     };
     double at[3];
 } Vec3;
+
+static inline Vec3 v3_flat(Vertex v)
+{
+    return (Vec3){{v.x, v.y, 0}};
+}
 
 /* a + factor * b */
 static inline Vec3 v3_add(Vec3 a, double factor, Vec3 b)

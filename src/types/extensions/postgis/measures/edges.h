@@ -1,0 +1,96 @@
+/*
+ * types/extensions/postgis/measures/edges.h: a geometry as a tree of its edges, and the searches in it.
+ *
+ * Key idea: the plane, space and the sphere all lie in three dimensions, so one tree of boxes serves them. On the sphere
+ * a distance is the chord, which grows with the arc. A node is split when a search first enters it.
+ */
+#ifndef RDB_TYPES_POSTGIS_EDGES_H
+#define RDB_TYPES_POSTGIS_EDGES_H
+
+#include "types/extensions/postgis/measures/vec.h"
+
+typedef enum Space { IN_PLANE, IN_SPACE, ON_SPHERE } Space;
+
+typedef struct Bounds {
+    Vec3 low, high;
+} Bounds;
+
+/* A polygon. A place is inside if a ray from it crosses the rings an odd number of times. */
+typedef struct Face {
+    const Vec3 *shell;
+    uint32_t n;
+    bool holds_ray_end; /* on the sphere, where that reverses the rule */
+    uint64_t odd_ray;   /* equals EdgeTree.rays while the current ray has crossed it an odd number of times */
+} Face;
+
+/* a and b point into EdgeTree.vertices. A point is an edge with a == b. */
+typedef struct Edge {
+    const Vec3 *a, *b;
+    Face *face; /* NULL: it is of no polygon */
+} Edge;
+
+typedef struct EdgeNode {
+    Bounds bounds;
+    Edge *edges;
+    uint32_t n, depth;
+    struct EdgeNode *halves; /* NULL: a leaf, or not yet split */
+} EdgeNode;
+
+/* Searches change it, and reorder its edges. */
+typedef struct EdgeTree {
+    Ctx *cx;
+    Arena *arena;
+    Space space;
+    EdgeNode root;
+    Vec3 *vertices;   /* in the order of the geometry */
+    uint32_t *starts; /* the first vertex of each point, line and ring */
+    Face *faces;
+    uint32_t n_vertices, n_starts, n_faces, n_holding_ray_end;
+    uint64_t rays;
+} EdgeTree;
+
+/* In r->arena. It does not refer to g. */
+STATUS edges_build(RowCall *r, const Geom *g, Space space, EdgeTree *out);
+/* The trees of the first two arguments, for a KERNEL_SITE kernel, which keeps them while an argument repeats. */
+STATUS edges_of_args(RowCall *r, Space space, EdgeTree *out[2]);
+STATUS edges_split(EdgeTree *t, EdgeNode *node); /* afterwards only a leaf has no halves */
+
+Bounds bounds_of(const Vec3 *vertices, size_t n);
+Bounds edge_bounds(Space space, const Edge *edge);
+double bounds_gap(const Bounds *a, const Bounds *b);
+
+/* Visits at least the edges within *reach of the bounds. A visit may lower *reach, and ends the search with -1. */
+typedef struct EdgeSearch {
+    Bounds bounds;
+    const double *reach;
+    Status (*visit)(void *arg, const Edge *edge);
+    void *arg;
+} EdgeSearch;
+STATUS edges_search(EdgeTree *t, const EdgeSearch *search);
+
+/* Is the place inside a polygon? The answer on a ring is arbitrary. Not IN_SPACE. */
+STATUS edges_enclose(EdgeTree *t, Vec3 place, bool *out);
+/* The same IN_SPACE, for a place in the plane of one face. */
+STATUS face_encloses(EdgeTree *t, const Face *face, Vec3 normal, Vec3 place, bool *out);
+
+/* ---- nearest.c ---- */
+
+typedef struct Nearest {
+    double distance; /* infinite: no pair was found */
+    Vec3 on[2];
+} Nearest;
+
+/*
+ * The nearest places of two geometries. It may miss a pair beyond `limit`, and stops at the first within `enough`.
+ * If `enough` is negative, it finds the first of equally near pairs.
+ */
+STATUS edges_nearest(EdgeTree *const trees[2], double enough, double limit, Nearest *out);
+/* How far from a (0) to b (1) the segment is nearest to the place. */
+double segment_share(Vec3 a, Vec3 b, Vec3 place);
+Vec3 segment_nearest(Vec3 a, Vec3 b, Vec3 place);
+
+/* ---- covers.c ---- */
+
+STATUS sphere_covers(RowCall *r, EdgeTree *outer, EdgeTree *inner, bool *out);
+
+#endif
