@@ -165,7 +165,7 @@ Status geom_same_srid(Ctx *cx, int32_t a, int32_t b)
 
 static Status damaged(Ctx *cx)
 {
-    return err_set(cx->err, ST_DATA_CORRUPTED, "a stored geometry is damaged");
+    return err_set(cx->err, ST_CORRUPTED, "a stored geometry is damaged");
 }
 
 /* *io has the dims and the SRID. */
@@ -209,13 +209,19 @@ Status geom_read(RowCall *r, Str value, Geom *out)
     return at == value.len ? ctx_work(r->cx, value.len) : damaged(r->cx);
 }
 
+Status geom_check_depth(Ctx *cx, unsigned depth)
+{
+    if (depth > GEOM_DEPTH_MAX) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a geometry can nest at most %d deep", GEOM_DEPTH_MAX);
+    }
+    return ST_OK;
+}
+
 static Status put_node(Ctx *cx, const Geom *g, unsigned depth, StrBuf *out)
 {
     const uint32_t word = g->n << KIND_BITS | g->kind;
     ASSERT(g->kind != GEOM_ANY && (g->kind != GEOM_POINT || g->n <= 1));
-    if (depth > GEOM_DEPTH_MAX) { /* G2 */
-        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a geometry can nest at most %d deep", GEOM_DEPTH_MAX);
-    }
+    TRY(geom_check_depth(cx, depth)); /* G2 */
     strbuf_append(out, &word, sizeof word);
     if (!geom_has_parts(g) && g->n > 0) {
         strbuf_append(out, g->ordinates, g->n * vertex_bytes(g));
