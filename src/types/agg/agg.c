@@ -591,7 +591,8 @@ Status agg_finalize_groups(FnCtx *fx, const AggCall *call, const char *base, siz
 bool agg_takes_any_order(const AggCall *call)
 {
     const bool of_floats = call->nargs > 0 && (call->args[0].phys == P_F32 || call->args[0].phys == P_F64);
-    return call->def->exact || (of_floats && call->def->save == NULL && call->def->combine != NULL); /* lists have `save` */
+    return call->def->exact || call->def->what == W_UNION ||
+           (of_floats && call->def->save == NULL && call->def->combine != NULL); /* lists have `save` */
 }
 
 bool agg_ignores_order(const AggCall *call)

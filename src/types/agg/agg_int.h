@@ -31,7 +31,8 @@ typedef enum What {
     W_SLOPE,
     W_INTERCEPT,
     W_DISCRETE,
-    W_CONTINUOUS
+    W_CONTINUOUS,
+    W_UNION /* of sets: another order of the rows may give another form of the same set */
 } What;
 
 struct AggDef {

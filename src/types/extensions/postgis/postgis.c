@@ -4,6 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/postgis/aggregates.h"
 #include "types/extensions/postgis/formats/formats.h"
+#include "types/extensions/postgis/shapes/shapes.h"
 #include "types/geometry/geometry.h"
 
 #define THIS EXTENSION_postgis
@@ -47,9 +48,16 @@ static const CastRow casts[] = {
 
 static const AggRow aggregates[] = {
     /* shapes/ */
+    AGGREGATE_ROW(380), AGGREGATE_ROW(381), AGGREGATE_ROW(382), AGGREGATE_ROW(383), AGGREGATE_ROW(384),
 
     /* tiles/ */
     AGGREGATE_ROW(752), AGGREGATE_ROW(753), AGGREGATE_ROW(754), AGGREGATE_ROW(755), AGGREGATE_ROW(756),
+};
+
+static const SrfDef srfs[] = {
+    {.fn = FUNCTION_OID(390), .start = gis_dump_start, .next_row = gis_dump_next, .end = gis_dump_end},
+    {.fn = FUNCTION_OID(391), .start = gis_dump_points_start, .next_row = gis_dump_next, .end = gis_dump_end},
+    {.fn = FUNCTION_OID(392), .start = gis_dump_rings_start, .next_row = gis_dump_next, .end = gis_dump_end},
 };
 
 static const AggDef *find_aggregate(const char *name)
@@ -105,6 +113,7 @@ const Extension postgis_extension = {
     LIST(operators),
     LIST(casts),
     LIST(aggregates),
+    LIST(srfs),
     LIST(classes),
     LIST(amops),
 };

@@ -103,7 +103,8 @@ static Status cut_lines(RowCall *r, Geom *io, double from, double to)
     for (uint32_t i = 0; i < io->n; i++) {
         const double end = passed + length_of(&io->parts[i]);
         if (io->parts[i].n > 0 && from <= end && to >= passed) {
-            TRY(cut_line(r, io->parts[i], from < end ? from - passed : HUGE_VAL, to < end ? to - passed : HUGE_VAL, &io->parts[kept]));
+            TRY(cut_line(r, io->parts[i], from < end ? from - passed : HUGE_VAL, to < end ? to - passed : HUGE_VAL,
+                         &io->parts[kept]));
             io->kind = io->parts[kept++].kind == GEOM_POINT ? GEOM_COLLECTION : io->kind;
         }
         passed = end;
@@ -164,7 +165,8 @@ static Status add_steps(RowCall *r, Space space, Vertex a, Vertex b, uint32_t n,
         const double share = (double)i / n;
         Vertex v = vertex_between(a, b, share);
         if (space == ON_SPHERE) {
-            const Vertex on_arc = sphere_degrees(v3_add(v3_times(start, cos(angle * share)), sin(angle * share), ahead));
+            const Vertex on_arc =
+                sphere_degrees(v3_add(v3_times(start, cos(angle * share)), sin(angle * share), ahead));
             v.x = on_arc.x;
             v.y = on_arc.y;
         }
@@ -193,7 +195,8 @@ static Status segmentize(RowCall *r, Geom *path, PathRole role, void *arg)
     TRY(geom_reserve(r, path, (size_t)fmin(n, UINT32_MAX)));
     geom_add_vertex(path, geom_vertex(&from, 0));
     for (uint32_t i = 0; i + 1 < from.n; i++) {
-        TRY(add_steps(r, steps->space, geom_vertex(&from, i), geom_vertex(&from, i + 1), (uint32_t)count_steps(steps, &from, i), path));
+        TRY(add_steps(r, steps->space, geom_vertex(&from, i), geom_vertex(&from, i + 1),
+                      (uint32_t)count_steps(steps, &from, i), path));
     }
     return ST_OK;
 }
@@ -209,3 +212,7 @@ ROW_FN(geography_segmentize)
     TRY(globe_of_arg(r, false, &sphere));
     return shape_give_changed(r, PATH_EDGES, segmentize, &(Steps){ON_SPHERE, row_f64(r, 1) / sphere.radius});
 }
+
+KERNEL_LIST(gis_along_kernels, K("gis_line_interpolate_point", k_line_interpolate_point),
+            K("gis_line_locate_point", k_line_locate_point), K("gis_line_substring", k_line_substring),
+            K("gis_segmentize", k_segmentize), K("gis_geography_segmentize", k_geography_segmentize))

@@ -288,7 +288,8 @@ static bool may_cross(Space space, const Ray *ray, const Bounds *b)
 {
     if (space != ON_SPHERE) {
         return b->low.at[ray->across] <= ray->from.at[ray->across] &&
-               b->high.at[ray->across] > ray->from.at[ray->across] && b->high.at[ray->along] >= ray->from.at[ray->along];
+               b->high.at[ray->across] > ray->from.at[ray->across] &&
+               b->high.at[ray->along] >= ray->from.at[ray->along];
     }
     const Vec3 n = ray->normal, positive = {{fabs(n.x), fabs(n.y), fabs(n.z)}};
     return fabs(v3_dot(n, v3_add(b->high, 1, b->low))) <= v3_dot(positive, v3_minus(b->high, b->low));

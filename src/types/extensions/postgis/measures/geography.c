@@ -23,7 +23,8 @@ double globe_angle(Vertex a, Vertex b)
 {
     const double north = sin((b.y - a.y) * (DEGREE / 2)), east = sin((b.x - a.x) * (DEGREE / 2));
     const double narrowing = cos(a.y * DEGREE) * cos(b.y * DEGREE), haversine = north * north + narrowing * east * east;
-    const double angle = narrowing >= 0 && haversine < 0.9 ? 2 * asin(sqrt(haversine)) : sphere_angle(sphere_place(a), sphere_place(b));
+    const double angle =
+        narrowing >= 0 && haversine < 0.9 ? 2 * asin(sqrt(haversine)) : sphere_angle(sphere_place(a), sphere_place(b));
     return angle <= SPHERE_TOLERANCE ? 0 : angle;
 }
 
@@ -33,7 +34,8 @@ Status globe_metres(RowCall *r, Spheroid s, Vertex a, Vertex b, double *out)
     if (s.flattening == 0) {
         *out = s.radius * globe_angle(a, b);
     } else {
-        TRY(geodesic_between(r, s, fabs(a.y) > 90 ? sphere_degrees(sphere_place(a)) : a, fabs(b.y) > 90 ? sphere_degrees(sphere_place(b)) : b, out, &azimuth));
+        TRY(geodesic_between(r, s, fabs(a.y) > 90 ? sphere_degrees(sphere_place(a)) : a,
+                             fabs(b.y) > 90 ? sphere_degrees(sphere_place(b)) : b, out, &azimuth));
     }
     return ctx_work(r->cx, GEODESIC_STEPS);
 }
@@ -76,11 +78,20 @@ static Status give_length(RowCall *r, unsigned roles)
     return give_sum(r, stored_kind(row_str(r, 0)) == GEOM_COLLECTION ? PATH_EDGES : roles, add_length, s);
 }
 
-ROW_FN(geography_length) { return give_length(r, PATH_LINE); }
+ROW_FN(geography_length)
+{
+    return give_length(r, PATH_LINE);
+}
 
-ROW_FN(geography_perimeter) { return give_length(r, PATH_RINGS); }
+ROW_FN(geography_perimeter)
+{
+    return give_length(r, PATH_RINGS);
+}
 
-ROW_FN(length_spheroid) { return give_sum(r, PATH_EDGES, add_length, spheroid_arg(r, 1)); }
+ROW_FN(length_spheroid)
+{
+    return give_sum(r, PATH_EDGES, add_length, spheroid_arg(r, 1));
+}
 
 ROW_FN(geography_area)
 {
@@ -187,3 +198,8 @@ ROW_FN(geography_centroid)
     const Vertex centre = sphere_degrees(v3_length(c.weighted) > 0 ? c.weighted : c.plain);
     return shape_give(r, &flat, GEOM_POINT, &centre, 1);
 }
+
+KERNEL_LIST(gis_geography_kernels, K("gis_geography_length", k_geography_length),
+            K("gis_geography_perimeter", k_geography_perimeter), K("gis_length_spheroid", k_length_spheroid),
+            K("gis_geography_area", k_geography_area), K("gis_geography_azimuth", k_geography_azimuth),
+            K("gis_geography_project", k_geography_project), K("gis_geography_centroid", k_geography_centroid))

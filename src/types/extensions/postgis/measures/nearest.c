@@ -61,7 +61,8 @@ static void offer_crossing(Space space, const Edge *e, const Edge *f, Nearest *i
     const Vec3 u = v3_minus(*e->b, *e->a), v = v3_minus(*f->b, *f->a), between = v3_minus(*f->a, *e->a);
     const Vec3 normal = space == IN_PLANE ? (Vec3){{0, 0, 1}} : v3_cross(u, v);
     const double whole = v3_dot(v3_cross(u, v), normal);
-    const double on_e = v3_dot(v3_cross(between, v), normal) / whole, on_f = v3_dot(v3_cross(between, u), normal) / whole;
+    const double on_e = v3_dot(v3_cross(between, v), normal) / whole,
+                 on_f = v3_dot(v3_cross(between, u), normal) / whole;
     if (on_e > 0 && on_e < 1 && on_f > 0 && on_f < 1) {
         /* For edges on one line the shares are rounding errors, so the bounds must confirm the crossing. */
         const Bounds of_e = edge_bounds(space, e), of_f = edge_bounds(space, f);

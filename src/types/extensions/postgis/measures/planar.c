@@ -80,9 +80,15 @@ static Status give_nearest(RowCall *r, GeomKind kind)
     return shape_give(r, &(Geom){.srid = stored_srid(row_str(r, 0))}, kind, ends, kind == GEOM_LINE ? 2 : 1);
 }
 
-ROW_FN(closest_point) { return give_nearest(r, GEOM_POINT); }
+ROW_FN(closest_point)
+{
+    return give_nearest(r, GEOM_POINT);
+}
 
-ROW_FN(shortest_line) { return give_nearest(r, GEOM_LINE); }
+ROW_FN(shortest_line)
+{
+    return give_nearest(r, GEOM_LINE);
+}
 
 ROW_FN(azimuth)
 {
@@ -123,12 +129,34 @@ static Status give_sum(RowCall *r, unsigned roles, PathFn *add, Space space)
     return shape_walk(r, &g, roles, add, &space);
 }
 
-ROW_FN(length) { return give_sum(r, PATH_LINE, add_length, IN_PLANE); }
+ROW_FN(length)
+{
+    return give_sum(r, PATH_LINE, add_length, IN_PLANE);
+}
 
-ROW_FN(length_3d) { return give_sum(r, PATH_LINE, add_length, IN_SPACE); }
+ROW_FN(length_3d)
+{
+    return give_sum(r, PATH_LINE, add_length, IN_SPACE);
+}
 
-ROW_FN(perimeter) { return give_sum(r, PATH_RINGS, add_length, IN_PLANE); }
+ROW_FN(perimeter)
+{
+    return give_sum(r, PATH_RINGS, add_length, IN_PLANE);
+}
 
-ROW_FN(perimeter_3d) { return give_sum(r, PATH_RINGS, add_length, IN_SPACE); }
+ROW_FN(perimeter_3d)
+{
+    return give_sum(r, PATH_RINGS, add_length, IN_SPACE);
+}
 
-ROW_FN(area) { return give_sum(r, PATH_RINGS, add_area, IN_PLANE); }
+ROW_FN(area)
+{
+    return give_sum(r, PATH_RINGS, add_area, IN_PLANE);
+}
+
+KERNEL_LIST(gis_planar_kernels, K("gis_distance", k_distance, KERNEL_SITE),
+            K("gis_distance_knn", k_distance, KERNEL_SITE), K("gis_dwithin", k_dwithin, KERNEL_SITE),
+            K("gis_distance_3d", k_distance_3d, KERNEL_SITE), K("gis_closest_point", k_closest_point, KERNEL_SITE),
+            K("gis_shortest_line", k_shortest_line, KERNEL_SITE), K("gis_azimuth", k_azimuth),
+            K("gis_length", k_length), K("gis_length_3d", k_length_3d), K("gis_perimeter", k_perimeter),
+            K("gis_perimeter_3d", k_perimeter_3d), K("gis_area", k_area))

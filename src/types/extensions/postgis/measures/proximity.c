@@ -162,6 +162,21 @@ static Status give_covers(RowCall *r, int outer)
     return ST_OK;
 }
 
-ROW_FN(geography_covers) { return give_covers(r, 0); }
+ROW_FN(geography_covers)
+{
+    return give_covers(r, 0);
+}
 
-ROW_FN(geography_coveredby) { return give_covers(r, 1); }
+ROW_FN(geography_coveredby)
+{
+    return give_covers(r, 1);
+}
+
+KERNEL_LIST(gis_proximity_kernels, K("gis_geography_distance", k_geography_distance, KERNEL_SITE),
+            K("gis_distance_sphere", k_distance_sphere, KERNEL_SITE),
+            K("gis_distance_spheroid", k_distance_spheroid, KERNEL_SITE),
+            K("gis_geography_distance_knn", k_geography_distance_knn, KERNEL_SITE),
+            K("gis_geography_dwithin", k_geography_dwithin, KERNEL_SITE),
+            K("gis_geography_intersects", k_geography_intersects, KERNEL_SITE),
+            K("gis_geography_covers", k_geography_covers, KERNEL_SITE),
+            K("gis_geography_coveredby", k_geography_coveredby, KERNEL_SITE))

@@ -79,7 +79,10 @@ static Status give_ring_count(RowCall *r, unsigned roles)
     return shape_walk(r, &g, roles, count_ring, NULL);
 }
 
-ROW_FN(nrings) { return give_ring_count(r, PATH_RINGS); }
+ROW_FN(nrings)
+{
+    return give_ring_count(r, PATH_RINGS);
+}
 
 ROW_FN(num_interior_rings)
 {
@@ -188,3 +191,11 @@ ROW_FN(collection_extract)
     found.n = extract(&g, kind, 0, found.parts);
     return geom_give(r, &found);
 }
+
+KERNEL_LIST(gis_accessors_kernels, K("gis_kind_in_capitals", k_kind_in_capitals), K("gis_kind", k_kind),
+            K("gis_dimension", k_dimension), K("gis_is_closed", k_is_closed), K("gis_npoints", k_npoints),
+            K("gis_num_points", k_num_points), K("gis_num_geometries", k_num_geometries), K("gis_nrings", k_nrings),
+            K("gis_num_interior_rings", k_num_interior_rings), K("gis_geometry_n", k_geometry_n),
+            K("gis_exterior_ring", k_exterior_ring), K("gis_interior_ring_n", k_interior_ring_n),
+            K("gis_point_n", k_point_n), K("gis_start_point", k_start_point),
+            K("gis_collection_extract", k_collection_extract))

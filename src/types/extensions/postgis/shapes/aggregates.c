@@ -26,7 +26,8 @@ static void widen(Extent *io, const GeomBox *by)
     io->any = true;
 }
 
-static Status extent_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args, uint32_t row)
+static Status extent_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                            uint32_t row)
 {
     (void)c, (void)arena;
     const Str value = strview_str(vec_at(args[0], row));
@@ -68,7 +69,8 @@ static Status extent_final(FnCtx *fx, const AggCall *c, const void *state, Arena
 
 /* ---- ST_Collect, ST_MakeLine and ST_Union. The state is the stored values, each after its length. ---- */
 
-static Status list_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args, uint32_t row)
+static Status list_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                          uint32_t row)
 {
     (void)c;
     const Str value = strview_str(vec_at(args[0], row));
@@ -123,15 +125,18 @@ static Status list_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
     return st;
 }
 
-#define EXTENT .state_bytes = ROUND16(sizeof(Extent)), .update = extent_update, .combine = extent_combine, .final = extent_final
-#define OF_LIST .state_bytes = ROUND16(sizeof(AggBytes)), .update = list_update, .combine = agg_bytes_combine, .final = list_final, .save = agg_bytes_save, .load = agg_bytes_load
+#define EXTENT                                                                                                         \
+    .state_bytes = ROUND16(sizeof(Extent)), .update = extent_update, .combine = extent_combine, .final = extent_final
+#define OF_LIST                                                                                                        \
+    .state_bytes = ROUND16(sizeof(AggBytes)), .update = list_update, .combine = agg_bytes_combine,                     \
+    .final = list_final, .save = agg_bytes_save, .load = agg_bytes_load
 
 const AggDef *shapes_aggregate(const char *name)
 {
     static const AggDef extents[] = {{"st_extent", EXTENT, .exact = true}, {"st_3dextent", EXTENT, .exact = true}};
     static const ListAggregate lists[] = {{{"st_collect", OF_LIST}, shape_give_collection},
                                           {{"st_makeline", OF_LIST}, shape_give_line},
-                                          {{"st_union", OF_LIST, .any_order = true}, geos_give_union}};
+                                          {{"st_union", OF_LIST, .what = W_UNION}, geos_give_union}};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         if (strcmp(lists[i].def.name, name) == 0) {
             return &lists[i].def;

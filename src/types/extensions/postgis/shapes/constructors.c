@@ -71,7 +71,8 @@ static bool joins_line(const Geom *g)
 /* A line that starts where *io ends does not repeat that vertex. */
 static void extend_line(Geom *io, const Geom *g)
 {
-    const bool goes_on = g->kind == GEOM_LINE && g->n > 0 && io->n > 0 && vertex_distance(geom_vertex(g, 0), geom_vertex(io, io->n - 1)) == 0;
+    const bool goes_on = g->kind == GEOM_LINE && g->n > 0 && io->n > 0 &&
+                         vertex_distance(geom_vertex(g, 0), geom_vertex(io, io->n - 1)) == 0;
     for (uint32_t i = goes_on; i < g->n; i++) {
         if (geom_has_parts(g)) {
             extend_line(io, &g->parts[i]);
@@ -150,7 +151,8 @@ ROW_FN(make_polygon)
         if (ring->kind != GEOM_LINE) {
             return shape_wrong_kind(r, "LineString", ring->kind);
         }
-        if (ring->n < path_vertices_min(PATH_SHELL) || vertex_distance(geom_vertex(ring, 0), geom_vertex(ring, ring->n - 1)) != 0) {
+        if (ring->n < path_vertices_min(PATH_SHELL) ||
+            vertex_distance(geom_vertex(ring, 0), geom_vertex(ring, ring->n - 1)) != 0) {
             return GEOM_INVALID(r->cx, "a ring needs at least four vertices, and must end where it starts");
         }
     }
@@ -169,7 +171,8 @@ ROW_FN(make_envelope)
 {
     Geom like = {0};
     TRY(geom_set_srid(r->cx, &like, row_i32(r, 4)));
-    return give_rectangle(r, &like, (Vertex){.x = row_f64(r, 0), .y = row_f64(r, 1)}, (Vertex){.x = row_f64(r, 2), .y = row_f64(r, 3)});
+    return give_rectangle(r, &like, (Vertex){.x = row_f64(r, 0), .y = row_f64(r, 1)},
+                          (Vertex){.x = row_f64(r, 2), .y = row_f64(r, 3)});
 }
 
 ROW_FN(envelope)
@@ -233,3 +236,8 @@ ROW_FN(expand)
     return give_rectangle(r, &g, (Vertex){b.low[0] - by.x, b.low[1] - by.y, b.low[2] - by.z, m[0] - by.m},
                           (Vertex){b.high[0] + by.x, b.high[1] + by.y, b.high[2] + by.z, m[1] + by.m});
 }
+
+KERNEL_LIST(gis_constructors_kernels, K("gis_collect", k_collect), K("gis_multi", k_multi),
+            K("gis_make_line", k_make_line), K("gis_add_point", k_add_point), K("gis_make_polygon", k_make_polygon),
+            K("gis_make_envelope", k_make_envelope), K("gis_envelope", k_envelope), K("gis_make_box2d", k_make_box2d),
+            K("gis_expand_box", k_expand_box), K("gis_expand", k_expand))

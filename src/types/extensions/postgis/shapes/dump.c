@@ -5,6 +5,7 @@
  */
 #include "types/extensions/postgis/shapes/shapes.h"
 
+enum { ROW_CHUNK_BYTES = 2048 };
 typedef enum DumpUnit { DUMP_MEMBERS, DUMP_RINGS, DUMP_POINTS } DumpUnit;
 
 typedef struct Dump {
@@ -13,7 +14,7 @@ typedef struct Dump {
     int depth; /* -1 at the end */
     const Geom *nodes[GEOM_DEPTH_MAX];
     uint32_t path[GEOM_DEPTH_MAX]; /* the children of each node that were begun */
-    ArenaMark before_row;
+    Arena of_row;
     StrView columns[2];
     const void *values[2];
 } Dump;
@@ -25,9 +26,12 @@ static Status start(FnCtx *fx, SrfState *state, Str value, DumpUnit unit)
     if (d == NULL) {
         return ST_OUT_OF_MEMORY;
     }
-    *d = (Dump){.unit = unit, .depth = stored_is_empty(value) ? -1 : 0, .nodes = {&d->root}, .values = {&d->columns[0], &d->columns[1]}};
+    *d = (Dump){.unit = unit,
+                .depth = stored_is_empty(value) ? -1 : 0,
+                .nodes = {&d->root},
+                .values = {&d->columns[0], &d->columns[1]}};
     TRY(geom_read(&r, (Str){memcpy(d + 1, value.p, value.len), value.len}, &d->root));
-    d->before_row = arena_mark(r.arena);
+    arena_init(&d->of_row, fx->cx->budget, ROW_CHUNK_BYTES);
     *srf_own(state) = d;
     return ST_OK;
 }
@@ -99,16 +103,24 @@ static Status make_row(RowCall *r, Dump *d, const Geom *g)
 
 Status gis_dump_next(FnCtx *fx, SrfState *state, const void *const **out_values)
 {
-    RowCall r = {.cx = fx->cx, .arena = srf_arena(state)};
     Dump *d = *srf_own(state);
+    RowCall r = {.cx = fx->cx, .arena = &d->of_row};
     Geom g;
     if (!advance(d, &g)) {
         return ST_END;
     }
-    arena_rewind(r.arena, d->before_row);
+    arena_reset(r.arena);
     strbuf_init(&r.text, fx->cx->budget);
     const Status st = make_row(&r, d, &g);
     strbuf_done(&r.text);
     *out_values = d->values;
     return st;
+}
+
+void gis_dump_end(SrfState *state)
+{
+    Dump *d = *srf_own(state);
+    if (d != NULL) {
+        arena_done(&d->of_row);
+    }
 }

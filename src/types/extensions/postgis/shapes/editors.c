@@ -43,13 +43,25 @@ static Status give_with_dims(RowCall *r, unsigned dims, double z, double m)
     return geom_give(r, &g);
 }
 
-ROW_FN(force_2d) { return give_with_dims(r, 0, 0, 0); }
+ROW_FN(force_2d)
+{
+    return give_with_dims(r, 0, 0, 0);
+}
 
-ROW_FN(force_3dz) { return give_with_dims(r, GEOM_Z, row_f64(r, 1), 0); }
+ROW_FN(force_3dz)
+{
+    return give_with_dims(r, GEOM_Z, row_f64(r, 1), 0);
+}
 
-ROW_FN(force_3dm) { return give_with_dims(r, GEOM_M, 0, row_f64(r, 1)); }
+ROW_FN(force_3dm)
+{
+    return give_with_dims(r, GEOM_M, 0, row_f64(r, 1));
+}
 
-ROW_FN(force_4d) { return give_with_dims(r, GEOM_Z | GEOM_M, row_f64(r, 1), row_f64(r, 2)); }
+ROW_FN(force_4d)
+{
+    return give_with_dims(r, GEOM_Z | GEOM_M, row_f64(r, 1), row_f64(r, 2));
+}
 
 static Vertex flip(const void *arg, Vertex v)
 {
@@ -57,7 +69,10 @@ static Vertex flip(const void *arg, Vertex v)
     return (Vertex){v.y, v.x, v.z, v.m};
 }
 
-ROW_FN(flip_coordinates) { return give_mapped(r, flip, NULL); }
+ROW_FN(flip_coordinates)
+{
+    return give_mapped(r, flip, NULL);
+}
 
 /* ---- affine maps ---- */
 
@@ -119,7 +134,10 @@ static Status give_rotated(RowCall *r, double x, double y)
     return give_mapped(r, apply, &a);
 }
 
-ROW_FN(rotate) { return give_rotated(r, number_arg_or(r, 2, 0), number_arg_or(r, 3, 0)); }
+ROW_FN(rotate)
+{
+    return give_rotated(r, number_arg_or(r, 2, 0), number_arg_or(r, 3, 0));
+}
 
 ROW_FN(rotate_around)
 {
@@ -175,8 +193,24 @@ static Status orient(RowCall *r, Geom *ring, PathRole role, void *clockwise_role
     return is_as_shell == (role == PATH_SHELL) ? ST_OK : reverse(r, ring, role, NULL);
 }
 
-ROW_FN(reverse) { return shape_give_changed(r, PATH_EDGES, reverse, NULL); }
+ROW_FN(reverse)
+{
+    return shape_give_changed(r, PATH_EDGES, reverse, NULL);
+}
 
-ROW_FN(force_clockwise) { return shape_give_changed(r, PATH_RINGS, orient, &(PathRole){PATH_SHELL}); }
+ROW_FN(force_clockwise)
+{
+    return shape_give_changed(r, PATH_RINGS, orient, &(PathRole){PATH_SHELL});
+}
 
-ROW_FN(force_counterclockwise) { return shape_give_changed(r, PATH_RINGS, orient, &(PathRole){PATH_HOLE}); }
+ROW_FN(force_counterclockwise)
+{
+    return shape_give_changed(r, PATH_RINGS, orient, &(PathRole){PATH_HOLE});
+}
+
+KERNEL_LIST(gis_editors_kernels, K("gis_force_2d", k_force_2d), K("gis_force_3dz", k_force_3dz),
+            K("gis_force_3dm", k_force_3dm), K("gis_force_4d", k_force_4d),
+            K("gis_flip_coordinates", k_flip_coordinates), K("gis_affine", k_affine), K("gis_translate", k_translate),
+            K("gis_rotate", k_rotate), K("gis_rotate_around", k_rotate_around), K("gis_scale", k_scale),
+            K("gis_scale_by_point", k_scale_by_point), K("gis_reverse", k_reverse),
+            K("gis_force_clockwise", k_force_clockwise), K("gis_force_counterclockwise", k_force_counterclockwise))

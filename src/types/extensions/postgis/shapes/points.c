@@ -18,7 +18,8 @@ static inline Status put_head(Ctx *cx, uint8_t first_byte, int32_t srid, char *o
 }
 
 /* The arguments are the ordinates, and optionally an SRID. */
-static inline Status make_points(unsigned dims, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+static inline Status make_points(unsigned dims, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                                 Vector *out)
 {
     const size_t stride = geom_stride(dims), bytes = GEOM_HEAD_BYTES + stride * sizeof(double);
     const Vector *srids = fx->call->nargs > stride ? args[stride] : NULL;
@@ -37,13 +38,25 @@ static inline Status make_points(unsigned dims, FnCtx *fx, const Vector *const *
     })
 }
 
-KERNEL_FN(k_make_point) { return make_points(0, fx, args, sel, n, out); }
+KERNEL_FN(k_make_point)
+{
+    return make_points(0, fx, args, sel, n, out);
+}
 
-KERNEL_FN(k_make_point_z) { return make_points(GEOM_Z, fx, args, sel, n, out); }
+KERNEL_FN(k_make_point_z)
+{
+    return make_points(GEOM_Z, fx, args, sel, n, out);
+}
 
-KERNEL_FN(k_make_point_m) { return make_points(GEOM_M, fx, args, sel, n, out); }
+KERNEL_FN(k_make_point_m)
+{
+    return make_points(GEOM_M, fx, args, sel, n, out);
+}
 
-KERNEL_FN(k_make_point_zm) { return make_points(GEOM_Z | GEOM_M, fx, args, sel, n, out); }
+KERNEL_FN(k_make_point_zm)
+{
+    return make_points(GEOM_Z | GEOM_M, fx, args, sel, n, out);
+}
 
 KERNEL2(k_set_srid, StrView, int32_t, StrView, {
     const Str value = strview_str(&a);
@@ -81,12 +94,12 @@ static Status no_ordinate(RowCall *r)
     return shape_arg(r, 0, GEOM_POINT, &point);
 }
 
-#define ORDINATE(name, needed, index) \
-    KERNEL1(name, StrView, double, { \
-        const Ordinate *p = stored_point(strview_str(&a)); \
-        const unsigned dims = stored_dims(strview_str(&a)); \
-        BY_ROW_UNLESS(p != NULL && (dims & (needed)) == (needed), no_ordinate); \
-        r = p[index]; \
+#define ORDINATE(name, needed, index)                                                                                  \
+    KERNEL1(name, StrView, double, {                                                                                   \
+        const Ordinate *p = stored_point(strview_str(&a));                                                             \
+        const unsigned dims = stored_dims(strview_str(&a));                                                            \
+        BY_ROW_UNLESS(p != NULL && (dims & (needed)) == (needed), no_ordinate);                                        \
+        r = p[index];                                                                                                  \
     })
 ORDINATE(k_x, 0, 0)
 ORDINATE(k_y, 0, 1)
@@ -94,11 +107,11 @@ ORDINATE(k_z, GEOM_Z, 2)
 ORDINATE(k_m, GEOM_M, geom_stride(dims) - 1)
 
 /* ST_Expand by a negative distance can turn a box inside out. */
-#define BOX_SIDE(name, choose, axis) \
-    KERNEL1(name, StrView, double, { \
-        GeomBox box; \
-        memcpy(&box, strview_str(&a).p, GEOM_BOX_BYTES); \
-        r = choose(box.low[axis], box.high[axis]); \
+#define BOX_SIDE(name, choose, axis)                                                                                   \
+    KERNEL1(name, StrView, double, {                                                                                   \
+        GeomBox box;                                                                                                   \
+        memcpy(&box, strview_str(&a).p, GEOM_BOX_BYTES);                                                               \
+        r = choose(box.low[axis], box.high[axis]);                                                                     \
     })
 BOX_SIDE(k_xmin, fmin, 0)
 BOX_SIDE(k_ymin, fmin, 1)
@@ -106,3 +119,11 @@ BOX_SIDE(k_zmin, fmin, 2)
 BOX_SIDE(k_xmax, fmax, 0)
 BOX_SIDE(k_ymax, fmax, 1)
 BOX_SIDE(k_zmax, fmax, 2)
+
+KERNEL_LIST(gis_points_kernels, K("gis_make_point", k_make_point), K("gis_make_point_z", k_make_point_z),
+            K("gis_make_point_m", k_make_point_m), K("gis_make_point_zm", k_make_point_zm),
+            K("gis_set_srid", k_set_srid), K("gis_geography_set_srid", k_geography_set_srid), K("gis_srid", k_srid),
+            K("gis_is_empty", k_is_empty), K("gis_is_collection", k_is_collection), K("gis_zmflag", k_zmflag),
+            K("gis_ndims", k_ndims), K("gis_mem_size", k_mem_size), K("gis_x", k_x), K("gis_y", k_y), K("gis_z", k_z),
+            K("gis_m", k_m), K("gis_xmin", k_xmin), K("gis_ymin", k_ymin), K("gis_zmin", k_zmin), K("gis_xmax", k_xmax),
+            K("gis_ymax", k_ymax), K("gis_zmax", k_zmax))

@@ -75,7 +75,8 @@ double shape_ring_area(const Geom *ring)
 {
     double twice = 0;
     for (uint32_t i = 1; i + 1 < ring->n; i++) {
-        twice += (geom_vertex(ring, i).x - ring->ordinates[0]) * (geom_vertex(ring, i - 1).y - geom_vertex(ring, i + 1).y);
+        twice +=
+            (geom_vertex(ring, i).x - ring->ordinates[0]) * (geom_vertex(ring, i - 1).y - geom_vertex(ring, i + 1).y);
     }
     return twice / 2;
 }

@@ -42,10 +42,10 @@ static inline unsigned stored_dims(Str value)
 }
 
 /* In the body of a KERNELn: unless the condition holds, the RowFn computes this row. */
-#define BY_ROW_UNLESS(condition, fn) \
-    if (!(condition)) { \
-        TRY(row_run(fn, fx, args, &(uint16_t){(uint16_t)row}, 1, out)); \
-        continue; \
+#define BY_ROW_UNLESS(condition, fn)                                                                                   \
+    if (!(condition)) {                                                                                                \
+        TRY(row_run(fn, fx, args, &(uint16_t){(uint16_t)row}, 1, out));                                                \
+        continue;                                                                                                      \
     }
 
 /* ---- vertices and parts ---- */
@@ -63,7 +63,8 @@ static inline double vertex_distance(Vertex a, Vertex b)
 
 static inline Vertex vertex_between(Vertex a, Vertex b, double share)
 {
-    return (Vertex){a.x + (b.x - a.x) * share, a.y + (b.y - a.y) * share, a.z + (b.z - a.z) * share, a.m + (b.m - a.m) * share};
+    return (Vertex){a.x + (b.x - a.x) * share, a.y + (b.y - a.y) * share, a.z + (b.z - a.z) * share,
+                    a.m + (b.m - a.m) * share};
 }
 
 /* The kind of a collection whose parts all have this kind. */
@@ -100,5 +101,6 @@ Status gis_dump_start(FnCtx *fx, SrfState *state, const void *const *values);
 Status gis_dump_points_start(FnCtx *fx, SrfState *state, const void *const *values);
 Status gis_dump_rings_start(FnCtx *fx, SrfState *state, const void *const *values);
 Status gis_dump_next(FnCtx *fx, SrfState *state, const void *const **out_values);
+void gis_dump_end(SrfState *state);
 
 #endif

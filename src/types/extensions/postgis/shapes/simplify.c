@@ -66,7 +66,8 @@ static Status give_snapped(RowCall *r, Grid grid)
 ROW_FN(snap_to_grid)
 {
     const Vertex first = {.x = row_f64(r, 1), .y = number_arg_or(r, 2, row_f64(r, 1))};
-    return give_snapped(r, r->n_args > 3 ? (Grid){first, {.x = row_f64(r, 3), .y = row_f64(r, 4)}} : (Grid){.size = first});
+    return give_snapped(r, r->n_args > 3 ? (Grid){first, {.x = row_f64(r, 3), .y = row_f64(r, 4)}}
+                                         : (Grid){.size = first});
 }
 
 ROW_FN(snap_to_grid_4d)
@@ -232,3 +233,6 @@ ROW_FN(remove_repeated_points)
     drop_empty_parts(&g);
     return geom_give(r, &g);
 }
+
+KERNEL_LIST(gis_simplify_kernels, K("gis_snap_to_grid", k_snap_to_grid), K("gis_snap_to_grid_4d", k_snap_to_grid_4d),
+            K("gis_simplify", k_simplify), K("gis_remove_repeated_points", k_remove_repeated_points))
