@@ -20,7 +20,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parents[1]), str(HERE.parents[1] / "support")]
 import server  # noqa: E402
-from clients.installs import detached, node_modules, unpacked  # noqa: E402
+from clients.installs import detached, node_modules, unpacked, upstream_source  # noqa: E402
 
 FOLDER = pathlib.Path(sys.argv[2]).resolve()
 DJANGO_DIFFERENCES = {
@@ -67,23 +67,6 @@ def run(*command, **options):
 
 def psql(script):
     return run("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", input=script).strip()
-
-
-def upstream_source(folder, package, release="$(RELEASE)"):
-    """The top folder of the upstream archive of a Debian package. The system's lists of packages stay as they are."""
-    if not (folder / "source").exists():
-        (folder / "lists/partial").mkdir(parents=True, exist_ok=True)
-        mirrors = run("apt-get", "indextargets", "--format", f"deb-src $(REPO_URI) {release} main",
-                      "Origin: Debian" if release == "$(RELEASE)" else "Label: Debian", "Identifier: Packages")
-        (folder / "sources.list").write_text("\n".join(set(mirrors.splitlines())), encoding="utf-8")
-        apt = ["apt-get", "-qq", "-o", f"Dir::Etc::SourceList={folder}/sources.list", "-o", "Dir::Etc::SourceParts=-",
-               "-o", f"Dir::State::Lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
-        run(*apt, "update")
-        files = [line.split() for line in run(*apt, "source", "--print-uris", package).splitlines()]
-        uri, name, _, checksum = next(file for file in files if ".orig.tar." in file[1])
-        run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
-        run("tar", "-xf", name, "--one-top-level=source", "--strip-components=1", cwd=folder)
-    return folder / "source"
 
 
 def from_npm(name):
