@@ -96,6 +96,27 @@ subdir('tools/pg_text')
 subdir('tools/glibc_order')
 subdir('src')
 
+# The sanitizers leave the plug-in out, since its compiler may be another than the program's.
+spatial_plugin = shared_module('rustdb-spatial', spatial_plugin_sources,
+  name_prefix: '',
+  c_args: '-fno-sanitize=all',
+  cpp_args: '-fno-sanitize=all',
+  link_args: ['-fno-sanitize=all', '-Wl,-z,relro,-z,now'],
+  override_options: ['cpp_std=gnu++20', 'optimization=2'],
+  include_directories: include_dirs,
+  dependencies: spatial_deps,
+  gnu_symbol_visibility: 'hidden',
+  install: true,
+  install_dir: 'lib/rustdb',
+)
+# Whatever may load the plug-in has it built. The stamp never changes, so nothing is linked again for it.
+with_spatial_plugin = custom_target('with_spatial_plugin',
+  input: spatial_plugin,
+  output: 'with_spatial_plugin',
+  command: ['true'],
+  capture: true,
+)
+
 # The library: librustdb.so, librustdb.a, rustdb.h, rustdb.pc. Both libraries show the names of rustdb.h and no other.
 
 # Threads of the host run the library's destructors of thread-local data when they end, so dlclose must not unmap it.
@@ -105,7 +126,7 @@ rustdb_shared = shared_library('rustdb',
   link_whole: module_libraries['lib'],
   dependencies: module_deps['lib'],
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'src/lib/rustdb.map', stay_loaded],
-  link_depends: files('src/lib/rustdb.map'),
+  link_depends: [files('src/lib/rustdb.map'), with_spatial_plugin],
   version: meson.project_version(),
   install: true,
 )
@@ -166,6 +187,7 @@ import('pkgconfig').generate(rustdb_shared,
 if is_variable('cli_main')
   rustdb_program = executable('rustdb', get_variable('cli_main'), covered == [] ? [] : files('tests/support/counted_kill.c'),
     dependencies: [engine_dep, jemalloc_dep],
+    link_depends: with_spatial_plugin,
     install: true,
   )
   if not sanitized and not meson.is_cross_build() # That runs the program, which needs a special environment then.

@@ -22,14 +22,52 @@ static const char *own_file(void)
     return map != NULL && map->l_name[0] != '\0' ? map->l_name : "/proc/self/exe";
 }
 
+static bool own_folder(char out_folder[PATH_MAX])
+{
+    char *slash = realpath(own_file(), out_folder) != NULL ? strrchr(out_folder, '/') : NULL;
+    if (slash == NULL && readlink(own_file(), memset(out_folder, 0, PATH_MAX), PATH_MAX - 1) > 0) {
+        slash = strrchr(out_folder, '/'); /* An upgrade has replaced the running program. */
+    }
+    if (slash != NULL) {
+        *slash = '\0';
+    }
+    return slash != NULL;
+}
+
+static bool is_readable(const char *folder, const char *place, const char *name, char out_path[PATH_MAX])
+{
+    return snprintf(out_path, PATH_MAX, "%s%s/%s", folder, place, name) < PATH_MAX && access(out_path, R_OK) == 0;
+}
+
 bool os_installed_path(const char *name, char out_path[PATH_MAX])
 {
-    char file[PATH_MAX];
+    char folder[PATH_MAX];
     ASSERT(name[0] != '/');
-    char *slash = realpath(own_file(), file) != NULL ? strrchr(file, '/') : NULL;
-    if (slash == NULL) {
-        return false;
+    return own_folder(folder) && is_readable(folder, "/../lib/rustdb", name, out_path);
+}
+
+Status os_find_plugin(const InstalledPlugin *plugin, Error *err, char out_path[PATH_MAX])
+{
+    const char *named = secure_getenv(plugin->variable);
+    char folder[PATH_MAX];
+    if (named != NULL && named[0] != '\0') {
+        if (realpath(named, out_path) == NULL) {
+            return err_set(err, ST_FILE_NOT_FOUND, "could not find \"%s\", which %s names: %m", named, plugin->variable);
+        }
+        return ST_OK;
     }
-    *slash = '\0';
-    return snprintf(out_path, PATH_MAX, "%s/../lib/rustdb/%s", file, name) < PATH_MAX && access(out_path, R_OK) == 0;
+    if (!own_folder(folder)) {
+        err_set(err, ST_FILE_NOT_FOUND, "could not find %s: the program's own path is unknown", plugin->file);
+        err_hint(err, "Mount /proc, or set %s to the path of the plug-in.", plugin->variable);
+        return ST_FILE_NOT_FOUND;
+    }
+    const bool is_multiarch = strstr(basename(folder), "-linux-") != NULL; /* as PREFIX/lib/x86_64-linux-gnu */
+    const char *place = is_multiarch ? "/../rustdb" : "/../lib/rustdb";
+    if (is_readable(folder, "", plugin->file, out_path) || is_readable(folder, place, plugin->file, out_path)) {
+        return ST_OK;
+    }
+    err_set(err, ST_FILE_NOT_FOUND, "could not find %s, which %s needs", plugin->file, plugin->user);
+    err_detail(err, "It is not readable in \"%s\" or \"%s%s\".", folder, folder, place);
+    err_hint(err, "%s", plugin->hint);
+    return ST_FILE_NOT_FOUND;
 }

@@ -7,10 +7,22 @@
 #include <limits.h>
 #include <stdbool.h>
 
+#include "base/status.h"
+
 /*
  * Gives the path of PREFIX/lib/rustdb/`name`, where this code is in a file of PREFIX/bin or PREFIX/lib. False: there is no
  * such file, and `out_path` holds nothing of use.
  */
 bool os_installed_path(const char *name, char out_path[PATH_MAX]);
+
+typedef struct InstalledPlugin {
+    const char *file;
+    const char *variable; /* of the environment; if it names a file, no other is tried */
+    const char *user;     /* who needs it */
+    const char *hint;     /* how to get it */
+} InstalledPlugin;
+
+/* Looks beside the file that has this code, and in PREFIX/lib/rustdb. 58P01 if it is not there. */
+STATUS os_find_plugin(const InstalledPlugin *plugin, Error *err, char out_path[PATH_MAX]);
 
 #endif

@@ -4,48 +4,17 @@
 #include "raft/plugin.h"
 
 #include <dlfcn.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <unistd.h>
 
 #include "base/try.h"
+#include "os/installed.h"
 #include "raft/group.h"
 
 #define PLUGIN_FILE "rustdb-raft.so"
 #define PLUGIN_HINT "Build it with \"make plugin\" from the sources of this program, or install the package."
 
-static STATUS find_file(Error *err, char out_path[PATH_MAX])
-{
-    const char *named = secure_getenv("RUSTDB_RAFT_PLUGIN");
-    if (named != NULL && named[0] != '\0') {
-        if (realpath(named, out_path) == NULL) {
-            return err_set(err, ST_FILE_NOT_FOUND, "could not find \"%s\", which RUSTDB_RAFT_PLUGIN names: %m", named);
-        }
-        return ST_OK;
-    }
-    char directory[PATH_MAX] = "";
-    char *slash = readlink("/proc/self/exe", directory, sizeof directory - 1) > 0 ? strrchr(directory, '/') : NULL;
-    if (slash == NULL) {
-        err_set(err, ST_FILE_NOT_FOUND, "could not find " PLUGIN_FILE ": the program's own path is unknown");
-        err_hint(err, "Mount /proc, or set RUSTDB_RAFT_PLUGIN to the path of the plug-in.");
-        return ST_FILE_NOT_FOUND;
-    }
-    *slash = '\0';
-    static const char *const PLACES[] = {"", "/../lib/rustdb"};
-    for (size_t i = 0; i < ARRAY_LEN(PLACES); i++) {
-        int len = snprintf(out_path, PATH_MAX, "%s%s/" PLUGIN_FILE, directory, PLACES[i]);
-        if (len < PATH_MAX && access(out_path, R_OK) == 0) {
-            return ST_OK;
-        }
-    }
-    err_set(err, ST_FILE_NOT_FOUND, "could not find " PLUGIN_FILE ", which a node of a cluster needs");
-    err_detail(err, "It is not readable in \"%s\" or \"%s%s\".", directory, directory, PLACES[1]);
-    err_hint(err, PLUGIN_HINT);
-    return ST_FILE_NOT_FOUND;
-}
+static const InstalledPlugin RAFT = {PLUGIN_FILE, "RUSTDB_RAFT_PLUGIN", "a node of a cluster", PLUGIN_HINT};
 
 /* ISO C has no conversion from an object pointer to a function pointer. */
 static bool resolve(void *library, const char *name, void *out_function)
@@ -77,7 +46,7 @@ static STATUS load(Error *err, void **out_library)
         return ST_OK;
     }
     char path[PATH_MAX];
-    TRY(find_file(err, path));
+    TRY(os_find_plugin(&RAFT, err, path));
     *out_library = open_with_slack(path);
     if (*out_library == NULL) {
         err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "could not load the Raft plug-in: %s", dlerror());

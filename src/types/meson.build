@@ -180,3 +180,11 @@ types_deps += spencer.get_variable('spencer_dep')
 types_sources += glibc_tables
 types_deps += [dependency('libcrypt'), dependency('zlib')]
 types_sources += files(run_command(extension_sources, 'types', check: true).stdout().split())
+
+# Only the spatial plug-in links these.
+spatial_deps = [dependency('geos', version: '>= 3.10'), dependency('proj', version: '>= 8.0')]
+foreach dep : spatial_deps
+  types_deps += declare_dependency(compile_args: dep.get_variable('includedir').endswith('/usr/include') ? []
+    : ['-isystem', dep.get_variable('includedir')])
+endforeach
+subdir('extensions/postgis/library/plugin')
