@@ -3,7 +3,7 @@
  *
  * It is Welzl's algorithm as three loops, in expected linear time. That of GEOS is quadratic and cannot be stopped.
  */
-#include "base/map.h"
+#include "base/rng.h"
 #include "types/extensions/postgis/geometry.h"
 
 typedef struct Place {
