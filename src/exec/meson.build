@@ -12,6 +12,7 @@ exec_sources = files(
   'group_cache.c',
   'groups.c',
   'join/band.c',
+  'join/box_search.c',
   'join/fallback.c',
   'join/hash_join.c',
   'join/stand_in.c',

@@ -1,6 +1,7 @@
 /*
  * plan/check.c: the verifier of plans: their columns, orders and parameters (P1 to P6 of physical.h).
  */
+#include "plan/box_condition.h"
 #include "plan/order.h"
 #include "plan/scan/late_fetch.h"
 #include "plan/scan/member_scan.h"
@@ -239,7 +240,7 @@ static void check_join(const Check *c, const Physical *n)
         ASSERT(rep_same(&j->left_keys.exprs[i]->type, &j->right_keys.exprs[i]->type));
     }
     ASSERT(n->kind != PHYSICAL_NESTED_LOOP || (j->kind != LOGICAL_RIGHT && j->kind != LOGICAL_FULL));
-    for (uint32_t i = 0; j->band != NULL && i < 2; i++) {
+    for (uint32_t i = 0; j->band != NULL && !band_is_of_boxes(j->band) && i < 2; i++) {
         ASSERT(!j->restarts && rep_same(&j->band->ends.exprs[i]->type, &j->band->bounds.exprs[i]->type));
     }
     if (j->fallback != NULL) {

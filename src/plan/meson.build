@@ -1,4 +1,5 @@
 plan_sources = files(
+  'box_condition.c',
   'build.c',
   'build_groups.c',
   'carried_keys.c',

@@ -6,6 +6,7 @@
  */
 #include "expr/fold.h"
 #include "os/thread.h"
+#include "plan/box_condition.h"
 #include "plan/guards.h"
 #include "plan/joint.h"
 #include "plan/sample.h"
@@ -75,6 +76,20 @@ static bool matches_everything(const OperRow *op, const Expr *e)
         n++;
     }
     return n > 0 && n == pattern.len;
+}
+
+/*
+ * In a join, the values of the smaller table tend to divide the space among them, as districts do. A search is for what
+ * fits on a map or in a list, unless a sample shows more.
+ */
+static double boxes_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    const double found = 50;
+    if (!(e->args[0]->facts & e->args[1]->facts & EXPR_HAS_COLUMN)) {
+        return fmin(SELECTIVITY_MATCH, found / fmax(1, rows));
+    }
+    const double a = cost_base_rows(p, e->args[0]), b = cost_base_rows(p, e->args[1]);
+    return fmin(SELECTIVITY_MATCH, a > 0 && b > 0 ? 1 / fmin(a, b) : found / fmax(1, fmax(rows, a + b)));
 }
 
 /* NOT of a condition on a column leaves out NULLs as the condition does. */
@@ -164,7 +179,7 @@ static double truth(const Planner *p, const Expr *column, double rows)
 static double guess_selectivity(const Planner *p, const Expr *e, double rows)
 {
     switch (e->kind) {
-    case EXPR_CALL: return call_selectivity(p, e, rows);
+    case EXPR_CALL: return box_condition_meets(e) ? boxes_selectivity(p, e, rows) : call_selectivity(p, e, rows);
     case EXPR_FIELDS_TEST:
     case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
     case EXPR_SUBPLAN: return subplan_selectivity(p, e, rows);

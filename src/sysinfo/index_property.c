@@ -75,7 +75,7 @@ static Status class_of_key(SysRow *r, const CatRow *index, uint32_t key, bool *o
     array_element(&classes, key, &oid);
     TRY(catalog_opclass(r->cx, r->view, oid, &opclass));
     const IndexClass *class = opclass.method != METHOD_BTREE ? opclass_code(&opclass, opclass.type) : NULL;
-    *out_has_distance = class == &INDEX_CLASS_POINT || class == &INDEX_CLASS_BOX;
+    *out_has_distance = class != NULL && class->boxes != NULL;
     *out_is_lossy = class != NULL && (!class->one_key || opclass.type == OID_ANYMULTIRANGE);
     return ST_OK;
 }

@@ -8,8 +8,10 @@
 
 #include "base/try.h"
 #include "base/work.h"
+#include "exec/join/box_search.h"
 #include "exec/sort/sorter.h"
 #include "expr/failure.h"
+#include "plan/box_condition.h"
 
 enum { FIRST, LAST, HIGH = FIRST, LOW = LAST };
 #define NO_PAGE UINT32_MAX
@@ -22,8 +24,9 @@ struct Band {
     ValueType *types; /* of sorted rows: the right side's columns, first, last */
     const Vector **columns;
     uint16_t *sel;
-    SorterKey key;
+    SorterKey keys[2];
     Sorter sorter;
+    BoxSearch *boxes; /* NULL: it is no band of boxes */
 
     RowStore *rows;
     RowReader reader;
@@ -51,20 +54,23 @@ Status band_open(Op *op, Band **out)
     b->node = op->node->u.join.band;
     b->n_right = n;
     b->types = ARENA_ARRAY(&e->arena, ValueType, n + 2);
-    b->columns = ARENA_ARRAY(&e->arena, const Vector *, n + 2);
+    b->columns = ARENA_ARRAY(&e->arena, const Vector *, n + BOX_COLUMNS);
     b->sel = SCRATCH(&e->arena, uint16_t, e->env->vector_size);
     if (b->types == NULL || b->columns == NULL || b->sel == NULL) {
         return ctx_nomem(e->cx, e->env->vector_size * sizeof *b->sel);
     }
     memcpy(b->types, right->types, n * sizeof *b->types);
+    if (band_is_of_boxes(b->node)) {
+        TRY(box_search_open(op, &b->boxes));
+    }
     for (uint32_t i = FIRST; i <= LAST; i++) {
-        b->types[n + i] = b->node->ends.exprs[i]->type;
+        b->types[n + i] = b->boxes != NULL ? value_type_of(OID_INT8) : b->node->ends.exprs[i]->type;
+        b->keys[i] = (SorterKey){.type = b->types[n + i], .never_null = b->boxes != NULL};
         TRY(tuples_open(&b->zones[i], op, &e->budget, &b->types[n + i], 1, false, 0));
     }
-    b->key = (SorterKey){.type = b->types[n + FIRST]};
     TRY(op_exprs_open(op, &b->node->ends, e->env->vector_size, &b->ends));
     TRY(op_exprs_open(op, &b->node->bounds, op->child[0]->capacity, &b->bounds));
-    return sorter_open(&b->sorter, op, b->types, n + 2, &b->key, 1, e->env->work_mem_bytes);
+    return sorter_open(&b->sorter, op, b->types, n + 2, b->keys, b->boxes != NULL ? 2 : 1, e->env->work_mem_bytes);
 }
 
 static void forget_rows(Band *b)
@@ -77,6 +83,9 @@ static void forget_rows(Band *b)
     mem_free(&b->op->exec->budget, b->tree, 2 * (size_t)b->n_leaves * sizeof *b->tree);
     b->tree = NULL;
     b->n_leaves = 0;
+    if (b->boxes != NULL) {
+        box_search_clear(b->boxes);
+    }
 }
 
 void band_restart(Band *b)
@@ -92,6 +101,9 @@ void band_end(Band *b)
 {
     if (b != NULL) {
         forget_rows(b);
+        if (b->boxes != NULL) {
+            box_search_end(b->boxes);
+        }
         sorter_end(&b->sorter);
         op_exprs_end(&b->ends);
         op_exprs_end(&b->bounds);
@@ -125,7 +137,12 @@ static Status add_rows(Band *b, const Chunk *in)
         b->sel[n] = (uint16_t)row;
         n += !vec_is_null(ends[FIRST], row) && !vec_is_null(ends[LAST], row);
     }
-    return n > 0 ? sorter_add(&b->sorter, b->columns, &ends[FIRST], b->sel, n) : ST_OK;
+    const Vector **keys = b->columns + b->n_right;
+    if (b->boxes != NULL) {
+        TRY(box_search_columns(b->boxes, ends, b->sel, n, keys));
+        keys += BOX_COLUMN_CURVE;
+    }
+    return n > 0 ? sorter_add(&b->sorter, b->columns, keys, b->sel, n) : ST_OK;
 }
 
 static Status write_pages(Band *b)
@@ -136,7 +153,7 @@ static Status write_pages(Band *b)
         width += phys_bytes((PhysType)b->types[i].phys);
     }
     TRY(rows_new_in(b->op, &e->budget, b->types, b->n_right + 2, e->env->spill_always ? 0 : e->env->work_mem_bytes,
-                    BAND_PAGE_ROWS * width, NULL, &b->rows));
+                    b->boxes != NULL ? BOX_PAGE_ROWS * width : BAND_PAGE_ROWS * width, NULL, &b->rows));
     TRY(sorter_finish(&b->sorter));
     for (;;) {
         Chunk *sorted;
@@ -209,10 +226,10 @@ static Status sort_rows(Band *b, RowReader *right, bool *out_sorted)
     TRY(write_pages(b));
     TRY(rows_read(&b->reader, &rows));
     while (rows != NULL) {
-        TRY(add_zone(b, rows));
+        TRY(b->boxes != NULL ? box_search_add_page(b->boxes, rows) : add_zone(b, rows));
         TRY(rows_read(&b->reader, &rows));
     }
-    return make_tree(b);
+    return b->boxes != NULL ? box_search_finish(b->boxes, &b->reader) : make_tree(b);
 }
 
 Status band_sort(Band *b, RowReader *right, bool *out_sorted)
@@ -230,8 +247,11 @@ Status band_left(Band *b, const Chunk *left)
     return evaluate(&b->bounds, left, &b->has_bounds);
 }
 
-void band_find(Band *b, uint32_t row)
+Status band_find(Band *b, uint32_t row)
 {
+    if (b->boxes != NULL) {
+        return box_search_find(b->boxes, b->has_bounds ? b->bounds.values : NULL, row);
+    }
     const bool has[2] = {[HIGH] = b->node->has_high, [LOW] = b->node->has_low};
     b->page = 0;
     for (uint32_t i = HIGH; i <= LOW; i++) {
@@ -239,6 +259,7 @@ void band_find(Band *b, uint32_t row)
         b->want[i] = bound != NULL ? vec_at(bound, row) : NULL;
         b->page = bound != NULL && vec_is_null(bound, row) ? NO_PAGE : b->page;
     }
+    return ST_OK;
 }
 
 static bool reaches_low(const Band *b, uint32_t node)
@@ -270,6 +291,9 @@ static uint32_t next_reaching(const Band *b, uint32_t from)
 
 Status band_next(Band *b, Chunk **out)
 {
+    if (b->boxes != NULL) {
+        return box_search_next(b->boxes, out);
+    }
     const uint32_t page = next_reaching(b, b->page);
     if (page == NO_PAGE || (b->want[HIGH] != NULL && compare(b, FIRST, zone(b, FIRST, page), b->want[HIGH]) > 0)) {
         b->page = NO_PAGE;

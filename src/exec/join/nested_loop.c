@@ -26,10 +26,12 @@
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/scan/lookup_ahead.h"
+#include "plan/box_condition.h"
 #include "plan/cost/cost_model.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
 enum { MATCH_PAIRS = 8 };    /* where one pair of so many matches, no other method is faster */
+enum { TREE_TURNS = 16 };    /* left rows whose tests of all boxes cost as much as an R-tree */
 
 typedef struct NestedLoop {
     OpExprs condition;
@@ -83,6 +85,9 @@ static Status pair_open(Op *op, NestedLoop *s)
 static double first_work_max(const Op *op)
 {
     const PhysicalJoin *j = &op->node->u.join;
+    if (band_is_of_boxes(j->band)) {
+        return 0;
+    }
     return j->fallback != NULL || j->band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
 }
 
@@ -181,8 +186,7 @@ static Status open_right(Op *op, NestedLoop *s)
         return merge_find(s->merge, sel_row(s->left->sel, s->row));
     }
     if (s->is_sorted) {
-        band_find(s->band, sel_row(s->left->sel, s->row));
-        return ST_OK;
+        return band_find(s->band, sel_row(s->left->sel, s->row));
     }
     s->work += j->restarts ? COST_LOOKUP : COST_TURN;
     if (!j->restarts) {
@@ -367,6 +371,9 @@ static double change_limit(const Op *op, const NestedLoop *s)
     const PhysicalJoin *j = &op->node->u.join;
     if (!j->restarts) {
         const double rows = (double)rows_count(s->kept);
+        if (band_is_of_boxes(j->band)) {
+            return chunk_rows(s->left) >= TREE_TURNS ? 0 : TREE_TURNS * (COST_TURN + rows * COST_PAIR);
+        }
         return j->fallback != NULL                           ? rows * COST_HASH_ROW
                : rows > op_threshold(op, 2 * BAND_PAGE_ROWS) ? rows * COST_SORT_ROW
                                                              : HUGE_VAL;

@@ -3,6 +3,7 @@
  */
 #include "exec/method/key_cursor.h"
 
+#include "access/btree/btree_place.h"
 #include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
@@ -12,7 +13,7 @@
 
 #define PAST_END UINT64_MAX
 
-enum { BATCH_MIN = 32, BATCH_MAX = 512, MERGED_PARTS_MAX = 32 };
+enum { BATCH_AFTER_SKIP = 12, BATCH_MIN = 32, BATCH_MAX = 512, MERGED_PARTS_MAX = 32 };
 
 typedef struct KeyBatch {
     Tid tids[BATCH_MAX];
@@ -250,6 +251,24 @@ static uint32_t sift(const KeyCursor *c, const KeyRange *range, BTreeBatch *b, G
     return n;
 }
 
+/* Moves the cursor over the keys behind the batch that the filter would reject. False: it would reject all. */
+static bool skip_rejected(const KeyCursor *c, const KeyTest *test, BTreeCursor *cursor, BTreeBatch *b)
+{
+    const size_t head = c->key.len + 1;
+    const Str last = tree_str(btree_batch_entry(b, b->n - 1).key), key = {last.p + head, last.len - head};
+    char next[BTREE_ENTRY_MAX + INDEX_KEY_BYTES];
+    if (test->filter(test->filter_arg, key)) {
+        return true;
+    }
+    const size_t len = test->skip(test->filter_arg, key, next + head);
+    if (str_cmp((Str){next + head, len}, key) > 0) {
+        memcpy(next, last.p, head);
+        btree_cursor_move(cursor, (BTreePlace){.key = tree_bytes((Str){next, head + len})});
+        b->max = BATCH_AFTER_SKIP;
+    }
+    return len > 0;
+}
+
 /* With `looks_ahead` it reads one entry more, to learn the gap behind the range. */
 static Status read_range(KeyReader *r, const KeyCursor *c, const KeyRange *range, bool looks_ahead, const TidSink *sink,
                          Gap *out_gap)
@@ -257,7 +276,8 @@ static Status read_range(KeyReader *r, const KeyCursor *c, const KeyRange *range
     BTreeRange keys = range->keys;
     BTreeCursor *cursor = NULL;
     const bool needs_keys = looks_ahead || (range->test != NULL && range->test->filter != NULL);
-    BTreeBatch b = {.tids = r->batch->tids, .max = needs_keys ? BATCH_MIN : BATCH_MAX};
+    const bool skips = range->test != NULL && range->test->skip != NULL;
+    BTreeBatch b = {.tids = r->batch->tids, .max = skips ? BATCH_AFTER_SKIP : needs_keys ? BATCH_MIN : BATCH_MAX};
     if (needs_keys) {
         b.items = r->batch->items;
         b.bytes = r->batch->bytes;
@@ -268,7 +288,13 @@ static Status read_range(KeyReader *r, const KeyCursor *c, const KeyRange *range
     Status st = btree_cursor_open(r->cx, r->tree, &keys, &cursor);
     while (st == ST_OK && out_gap->next.p == NULL && (st = btree_cursor_next(r->cx, cursor, &b)) == ST_OK && b.n > 0) {
         st = sink->add(sink->arg, b.tids, needs_keys ? sift(c, range, &b, out_gap) : b.n);
-        b.max = b.max < BATCH_MAX ? 2 * b.max : b.max;
+        b.max = 2 * b.max <= BATCH_MAX ? 2 * b.max : b.max;
+        if (skips && out_gap->next.p == NULL) {
+            out_gap->after = NULL; /* the cursor may pass over keys behind the range */
+            if (!skip_rejected(c, range->test, cursor, &b)) {
+                break;
+            }
+        }
     }
     btree_cursor_close(cursor);
     if (range->keys.lower.edge == BTREE_EXCLUSIVE || is_beyond(range->keys.lower.key, &range->keys.upper)) {

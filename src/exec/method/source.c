@@ -33,13 +33,17 @@ static Status search_index(Op *op, const TidSource *source, MethodSource *s, Key
     COUNT_PATH(index_method_search);
     const ExecEnv *env = op->exec->env;
     const MethodCondition *conditions = source->search;
+    search->class_search.is_recorded = exec_records_reads(env, source->scan.relation);
     for (uint32_t i = 0; i < source->scan.bounds.n; i++) {
         const Vector *value = s->values.values[i];
+        if (conditions[i].is_distance && !vec_is_null(value, 0)) {
+            search->class_search.distance = *(const double *)vec_at(value, 0);
+            continue;
+        }
         TRY(key_search_add(search, conditions[i].column, conditions[i].strategy, conditions[i].any,
                            &source->scan.bounds.exprs[i]->type, vec_is_null(value, 0) ? NULL : vec_at(value, 0)));
     }
-    TRY(key_search_run(search, exec_records_reads(env, source->scan.relation) ? env->txn : NULL,
-                       &(TidSink){add_to_set, io_set}));
+    TRY(key_search_run(search, search->class_search.is_recorded ? env->txn : NULL, &(TidSink){add_to_set, io_set}));
     io_set->inexact = io_set->inexact || !search->exact;
     return txn_snapshot_check(op->exec->cx, env->txn);
 }

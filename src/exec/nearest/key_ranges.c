@@ -1,126 +1,191 @@
 /*
- * exec/nearest/key_ranges.c: the search in a class that knows the least distance of a range of keys.
+ * exec/nearest/key_ranges.c: the search in a class whose keys are bounding boxes (types/opclass/box_keys.h).
  *
- * Key idea (Hjaltason and Samet: Distance Browsing in Spatial Databases, TODS 1999): ranges wait in a heap by their least
- * distance. The first is read if it has few entries, and else is halved at the first bit in which its keys differ. For
- * points, whose keys are in Z-order, the ranges are the cells of a quadtree. All keys of the class have one length.
+ * Key idea (Hjaltason and Samet: Distance Browsing in Spatial Databases, TODS 1999): ranges of keys and single entries
+ * wait in a heap by their least distance. A range is read if it has few entries, and else is halved at the first bit in
+ * which its keys differ. Keys are in Z-order, so the ranges are the cells of a quadtree for each size class in use.
  */
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
+#include "types/opclass/box_keys.h"
 
-enum { HEAD_BYTES = 2, KEY_BYTES_MAX = 32, FEW_ENTRIES = 32 };
+enum { HEAD_BYTES = 2, END_BYTES = HEAD_BYTES + BOX_KEY_CORNER_BYTES, FEW_ENTRIES = 32 };
+enum { LOW, HIGH, ENDS };
+#define IS_RANGE (UINT64_C(1) << 63)
 
 /* Both ends are included, and stand for all keys that begin with them. */
 typedef struct Range {
-    uint8_t low[KEY_BYTES_MAX], high[KEY_BYTES_MAX];
-    uint32_t len;
+    uint8_t ends[ENDS][END_BYTES];
+    bool is_used[ENDS]; /* an entry begins with this end */
 } Range;
 
 typedef struct Browser {
     Measured *m;
     Ctx *cx;
+    const BoxClass *class;
+    Rect query;
+    double unit; /* of box_least_distance */
     VEC(Range) ranges;
-    MinHeap heap; /* places in `ranges` */
+    MinHeap heap; /* TIDs, and with IS_RANGE places in `ranges` */
     BTreeCursor *cursor;
     BTreeBatch batch;
 } Browser;
 
-static double least_distance(const Browser *b, const uint8_t *low, const uint8_t *high, uint32_t len)
+static Status add(Browser *b, const uint8_t *low, const uint8_t *high, uint32_t len, uint64_t value)
 {
-    const IndexClass *class = b->m->index->sections->classes[b->m->plan->column];
-    return class->least_distance(b->m->query, (Str){(const char *)low + HEAD_BYTES, len - HEAD_BYTES},
-                                 (Str){(const char *)high + HEAD_BYTES, len - HEAD_BYTES});
+    const Rect keys = box_keys_between((Str){(const char *)low + HEAD_BYTES, len - HEAD_BYTES},
+                                       (Str){(const char *)high + HEAD_BYTES, len - HEAD_BYTES});
+    const MinItem item = {b->unit * box_least_distance(b->class, &b->query, &keys), value};
+    return item.priority > b->m->bound || min_heap_push(&b->heap, item) ? ST_OK
+                                                                        : ctx_nomem(b->cx, b->heap.n * sizeof item);
 }
 
 static Status add_range(Browser *b, const Range *r)
 {
-    const MinItem item = {least_distance(b, r->low, r->high, r->len), b->ranges.n};
-    return VEC_PUSH(&b->ranges, *r) && min_heap_push(&b->heap, item) ? ST_OK
-                                                                     : ctx_nomem(b->cx, b->ranges.n * sizeof *r);
+    TRY(add(b, r->ends[LOW], r->ends[HIGH], END_BYTES, IS_RANGE | b->ranges.n));
+    return VEC_PUSH(&b->ranges, *r) ? ST_OK : ctx_nomem(b->cx, b->ranges.n * sizeof *r);
 }
 
-/* Reads the first entries of the range, or its last one. */
-static Status begin_range(Browser *b, const Range *r, bool backward)
+/* Reads the entries at one end of the range. */
+static Status read_from(Browser *b, const Range *r, unsigned end, BTreeBatch *io_batch)
 {
-    const BTreeRange keys = {.lower = {BTREE_INCLUSIVE, true, {r->low, r->len}},
-                             .upper = {BTREE_INCLUSIVE, true, {r->high, r->len}},
-                             .backward = backward};
+    const BTreeRange keys = {.lower = {BTREE_INCLUSIVE, true, {r->ends[LOW], END_BYTES}},
+                             .upper = {BTREE_INCLUSIVE, true, {r->ends[HIGH], END_BYTES}},
+                             .backward = end == HIGH};
     btree_cursor_close(b->cursor);
     b->cursor = NULL;
-    b->batch.max = backward ? 1 : FEW_ENTRIES;
     TRY(btree_cursor_open(b->cx, b->m->index->tree, &keys, &b->cursor));
-    return btree_cursor_next(b->cx, b->cursor, &b->batch);
+    return btree_cursor_next(b->cx, b->cursor, io_batch);
 }
 
-static Status measure_range(Browser *b)
+static Status add_entries(Browser *b, const Range *r)
 {
+    b->batch.max = FEW_ENTRIES;
+    TRY(read_from(b, r, LOW, &b->batch));
     while (b->batch.n > 0) {
-        uint32_t n = 0;
         for (uint32_t i = 0; i < b->batch.n; i++) {
             const BTreeEntry e = btree_batch_entry(&b->batch, i);
-            b->batch.tids[n] = e.tid;
-            n += least_distance(b, e.key.p, e.key.p, e.key.len) <= b->m->bound;
+            ASSERT(e.key.len >= END_BYTES && e.tid.v < IS_RANGE);
+            TRY(add(b, e.key.p, e.key.p, e.key.len, e.tid.v));
         }
-        TRY(measured_add(b->m, b->batch.tids, n, NULL));
         TRY(btree_cursor_next(b->cx, b->cursor, &b->batch));
     }
     return ST_OK;
 }
 
-/* r->low is below r->high. */
+/* The range's ends differ. */
 static Status halve(Browser *b, const Range *r)
 {
     Range lower = *r, upper = *r;
+    const uint8_t *low = r->ends[LOW], *high = r->ends[HIGH];
     size_t at = 0;
-    while (r->low[at] == r->high[at]) {
+    while (low[at] == high[at]) {
         at++;
     }
-    const unsigned rest = (1U << (31 - __builtin_clz((unsigned)(r->low[at] ^ r->high[at])))) - 1;
-    memset(lower.high + at, 0xff, r->len - at);
-    memset(upper.low + at, 0, r->len - at);
-    lower.high[at] = (uint8_t)(r->low[at] | rest);
-    upper.low[at] = (uint8_t)(r->high[at] & ~rest);
+    const unsigned rest = (1U << (31 - __builtin_clz((unsigned)(low[at] ^ high[at])))) - 1;
+    memset(lower.ends[HIGH] + at, 0xff, END_BYTES - at);
+    memset(upper.ends[LOW] + at, 0, END_BYTES - at);
+    lower.ends[HIGH][at] = (uint8_t)(low[at] | rest);
+    upper.ends[LOW][at] = (uint8_t)(high[at] & ~rest);
+    lower.is_used[HIGH] = upper.is_used[LOW] = false;
     TRY(add_range(b, &lower));
     return add_range(b, &upper);
 }
 
-/* Entries that come or go between the two reads are of rows that the snapshot does not see. */
+/* Entries that come or go between the reads are of rows that the snapshot does not see. */
 static Status visit(Browser *b, Range r)
 {
-    TRY(begin_range(b, &r, false));
-    if (b->batch.n < FEW_ENTRIES || b->batch.items[0].key_len > KEY_BYTES_MAX) {
-        return measure_range(b);
+    BTreeBatch counted = {.tids = b->batch.tids, .max = FEW_ENTRIES};
+    TRY(read_from(b, &r, LOW, &counted));
+    if (counted.n < FEW_ENTRIES) {
+        return add_entries(b, &r);
     }
-    Range used = {.len = b->batch.items[0].key_len};
-    memcpy(used.low, b->batch.bytes, used.len);
-    TRY(begin_range(b, &r, true));
-    memcpy(used.high, b->batch.bytes, used.len);
-    if (b->batch.n > 0 && memcmp(used.low, used.high, used.len) < 0) {
-        return halve(b, &used);
+    b->batch.max = 1;
+    for (unsigned end = LOW; end < ENDS; end++) {
+        if (!r.is_used[end]) {
+            TRY(read_from(b, &r, end, &b->batch));
+            if (b->batch.n == 0) {
+                return ST_OK;
+            }
+            memcpy(r.ends[end], b->batch.bytes, END_BYTES);
+            r.is_used[end] = true;
+        }
     }
-    TRY(begin_range(b, &r, false));
-    return measure_range(b);
+    return memcmp(r.ends[LOW], r.ends[HIGH], END_BYTES) < 0 ? halve(b, &r) : add_entries(b, &r);
+}
+
+static Status measure_keyless(Browser *b)
+{
+    const uint8_t key[HEAD_BYTES] = {(uint8_t)b->m->plan->column, KEYLESS_MARK};
+    BTreeBatch batch = {.tids = b->batch.tids, .max = FEW_ENTRIES};
+    Tid from = TID_NONE;
+    for (bool more = true; more;) {
+        TRY(btree_lookup_from(b->cx, b->m->index->tree, (BTreeBytes){key, sizeof key}, from, &batch, &more));
+        from.v = more ? batch.tids[batch.n - 1].v + 1 : 0;
+        TRY(measured_add(b->m, batch.tids, batch.n, NULL));
+    }
+    return ST_OK;
+}
+
+/* ST_END: the query has no box, and the index is of no help. */
+static Status take_query(Browser *b)
+{
+    enum { SCRATCH_BYTES = 4096 };
+    const Measured *m = b->m;
+    Arena scratch;
+    FnCtx fx = {.cx = b->cx, .arena = &scratch, .facts = m->op->exec->env->facts};
+    arena_init(&scratch, b->cx->budget, SCRATCH_BYTES);
+    Status st = b->class->rect(&fx, m->plan->bounds[NEAREST_QUERY]->type.oid, m->query, &b->query);
+    if (st == ST_OK && b->class->globe_radius != NULL) {
+        st = b->class->globe_radius(&fx, m->query, &b->unit);
+    }
+    arena_done(&scratch);
+    return st == ST_OK && !rect_exists(&b->query) ? ST_END : st;
+}
+
+static Status browse(Browser *b)
+{
+    Measured *m = b->m;
+    const uint8_t section = (uint8_t)m->plan->column;
+    Tid next[NEAREST_BATCH];
+    size_t n = 0;
+    TRY(take_query(b));
+    if (b->class->boxless_may_match) {
+        TRY(measure_keyless(b));
+    }
+    TRY(visit(b, (Range){.ends = {{section, KEY_MARK, 0}, {section, KEY_MARK, UINT8_MAX}}}));
+    while (b->heap.n > 0 && b->heap.v[0].priority <= m->bound) {
+        const uint64_t value = min_heap_pop(&b->heap).value;
+        if (value & IS_RANGE) {
+            TRY(visit(b, b->ranges.v[value - IS_RANGE]));
+            continue;
+        }
+        next[n++].v = value;
+        if (n == m->k || n == NEAREST_BATCH) {
+            TRY(measured_add(m, next, n, NULL));
+            n = 0;
+        }
+    }
+    return measured_add(m, next, n, NULL);
 }
 
 Status nearest_by_key_ranges(Measured *m)
 {
     COUNT_PATH(nearest_key_ranges);
-    const uint8_t section = (uint8_t)m->plan->column;
     Exec *e = m->op->exec;
     Tid tids[FEW_ENTRIES];
     BTreeItem items[FEW_ENTRIES];
     uint8_t bytes[BTREE_ENTRY_MAX];
     Browser b = {.m = m,
                  .cx = e->cx,
+                 .class = m->index->sections->classes[m->plan->column]->boxes,
+                 .unit = 1,
                  .ranges = {.budget = &e->budget},
                  .heap = {.budget = &e->budget},
                  .batch = {.tids = tids, .items = items, .bytes = bytes, .bytes_max = sizeof bytes}};
-    Status st = visit(&b, (Range){{section, KEY_MARK}, {section, KEY_MARK}, HEAD_BYTES});
-    while (st == ST_OK && b.heap.n > 0 && b.heap.v[0].priority <= m->bound) {
-        st = visit(&b, b.ranges.v[min_heap_pop(&b.heap).value]);
-    }
+    const Status st = browse(&b);
     btree_cursor_close(b.cursor);
     VEC_DONE(&b.heap);
     VEC_DONE(&b.ranges);

@@ -44,6 +44,5 @@ static Status search_texts(Measured *m)
 
 Status nearest_in_inverted(Measured *m)
 {
-    return m->index->sections->classes[m->plan->column]->least_distance == NULL ? search_texts(m)
-                                                                                : nearest_by_key_ranges(m);
+    return m->index->sections->classes[m->plan->column]->boxes == NULL ? search_texts(m) : nearest_by_key_ranges(m);
 }

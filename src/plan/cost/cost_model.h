@@ -16,6 +16,10 @@
 #define COST_HASHED_PAIR 0.1   /* a pair with equal keys that a hash join tests */
 #define COST_TURN 0.3          /* starting over the kept rows for a left row */
 #define COST_SORT_ROW 0.4      /* a kept row that is sorted */
+#define COST_BOX_ROW 0.5       /* a kept row that enters an R-tree */
+#define COST_BOX_PROBE 2.0     /* a search in that tree */
+#define COST_BOX_LOOKUP 20.0   /* a search for a box in an index, or in such a tree whose rows are in a file */
+#define COST_BOX_FETCH 1.0     /* a row that the index finds */
 #define COST_ENTRY_ROW 0.1     /* a row that is made from an index entry */
 #define COST_ENTRY_TEST 0.04   /* an index entry that is read and fails a test of its later keys */
 #define COST_CHANGE 500        /* making the operators of another join method */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "os/thread.h"
+#include "plan/box_condition.h"
 #include "plan/explain/explain_int.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_nearest.h"
@@ -398,7 +399,8 @@ static void put_methods(Explain *x, const Shown *s)
     own_actual(x, s->node, &a);
     put_count(x, "Workers Launched", a.workers);
     put_count(x, "Changes to Hash Join", a.hashed);
-    put_count(x, "Changes to Sorted Search", a.sorted);
+    const bool by_boxes = s->node->kind == PHYSICAL_NESTED_LOOP && band_is_of_boxes(s->node->u.join.band);
+    put_count(x, by_boxes ? "Changes to R-Tree Search" : "Changes to Sorted Search", a.sorted);
     put_count(x, "Swaps of Sides", a.swapped);
     if (s->node->kind == PHYSICAL_SOURCE_SCAN) {
         put_count(x, "Parts", s->node->u.source->logical->u.source->table->n_parts);

@@ -225,6 +225,8 @@ static Status add_edge(Group *g, const Expr *e, uint64_t leaves, uint32_t owner)
     } else if (join_comparison(e) != 0) {
         TRY(join_leaves_of(g, e->args[0], &edge.ends[0]));
         TRY(join_leaves_of(g, e->args[1], &edge.ends[1]));
+    } else {
+        TRY(join_box_operands(g, e, edge.boxes));
     }
     return PUSH(g->p, &g->edges, edge);
 }

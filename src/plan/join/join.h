@@ -64,6 +64,7 @@ typedef struct Edge {
     uint64_t leaves;
     uint64_t sides[2];  /* of an equality that can be hashed: the leaves of both operands; 0, 0: it is something else */
     uint64_t ends[2];   /* likewise, of a comparison by < <= >= > */
+    uint64_t boxes[2];  /* likewise, of a condition for which two bounding boxes must meet */
     uint32_t owner;     /* number of the leaf whose outer, semi or anti join it belongs to, + 1; 0: inner */
     uint32_t equal;     /* class of equal columns: one such condition joins two sides, all others follow; 0: none */
     uint32_t skip;      /* number of the first condition behind those of the class that follow here; 0: none do */
@@ -262,6 +263,8 @@ STATUS join_make_full(Group *g, const Exprs *conds, Physical **out);
 
 /* The B+tree strategy, 1 for < to 5 for >, of a comparison by its type's own order; 0: it is something else. */
 int join_comparison(const Expr *e);
+/* Edge.boxes. A distance counts for the operand whose leaves it names, and else for the first. */
+STATUS join_box_operands(const Group *g, const Expr *e, uint64_t out[2]);
 /* Does a unique index see to it that there is one row at most, whatever the estimates say? */
 bool join_is_single_row(const Physical *n);
 STATUS join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Exprs *placed, Physical *loop);

@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "plan/box_condition.h"
 #include "plan/join/join.h"
 #include "plan/order.h"
 
@@ -96,11 +97,53 @@ static bool is_pair(const Limit *high, const Limit *low)
     return high->is_high && low->is_low && (high->end->hash == low->end->hash || high->bound->hash == low->bound->hash);
 }
 
+Status join_box_operands(const Group *g, const Expr *e, uint64_t out[2])
+{
+    uint64_t leaves[3] = {0};
+    const bool serves = !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) && box_condition_meets(e);
+    for (uint32_t i = 0; serves && i < e->nargs && i < ARRAY_LEN(leaves); i++) {
+        TRY(join_leaves_of(g, e->args[i], &leaves[i]));
+    }
+    leaves[(leaves[2] & leaves[1]) != 0] |= leaves[2];
+    memcpy(out, leaves, 2 * sizeof *out);
+    return ST_OK;
+}
+
+/* Leaves *out alone unless the condition is one between boxes of the two sides. */
+static Status make_box_band(Group *g, const JoinTree *t, const Expr *cond, const Expr *placed, PhysicalBand **out)
+{
+    const ValueType float8 = value_type_of(OID_FLOAT8);
+    uint64_t sides[2], of_distance = 0;
+    TRY(join_box_operands(g, cond, sides));
+    if (!join_is_between(sides, t->left->leaves, t->right->leaves) || !box_condition_meets(placed) ||
+        (placed->facts & EXPR_HAS_SUBLINK)) {
+        return ST_OK;
+    }
+    const bool turned = (sides[0] & t->left->leaves) != 0;
+    const Limit values = {placed->args[turned], placed->args[!turned], .is_high = true};
+    Limit distances = {.is_low = true};
+    TRY(expr_const(&g->p->b, &float8, &(double){0}, -1, &distances.end));
+    distances.bound = distances.end;
+    if (cond->nargs > 2) {
+        TRY(join_leaves_of(g, cond->args[2], &of_distance));
+        *(of_distance & t->right->leaves ? &distances.end : &distances.bound) = placed->args[2];
+    }
+    TRY(make_band(g->p, &values, &distances, out));
+    (*out)->has_high = (*out)->has_low = false;
+    return ST_OK;
+}
+
 Status join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Exprs *placed, Physical *loop)
 {
     Limit high = {0}, low = {0};
     if (facts_of_all(conds) & EXPR_HAS_VOLATILE) {
         return ST_OK; /* it is evaluated for every pair */
+    }
+    for (uint32_t i = 0; i < conds->n; i++) {
+        TRY(make_box_band(g, t, conds->v[i], placed->v[i], &loop->u.join.band));
+        if (loop->u.join.band != NULL) {
+            return ST_OK;
+        }
     }
     for (uint32_t i = 0; i < conds->n && !is_pair(&high, &low); i++) {
         Limit limit;
@@ -222,7 +265,7 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     JoinKeys keys = {0};
     bool may = j->restarts == (looked_up != NULL) && !t->has_right_order && may_fall_back(g, conds, loop);
     TRY(may && looked_up != NULL ? may_be_read_whole(g, looked_up, &may) : ST_OK);
-    if (!may) {
+    if (!may || band_is_of_boxes(j->band)) {
         return ST_OK;
     }
     const double right_rows = looked_up != NULL ? join_unfiltered_rows(g->p, looked_up) : loop->right->cost.rows;

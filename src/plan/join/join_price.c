@@ -196,6 +196,7 @@ typedef struct Tie {
     uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
     uint32_t n_ranges;         /* those of the others that compare the sides by < or > */
     const Edge *integer_key;     /* one of the equalities that compare integer columns; NULL = none */
+    const Edge *boxes;         /* the first of the others that compares boxes of the sides; NULL = none */
     double selectivity;        /* of them */
     double of_others;          /* of the others alone */
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
@@ -262,6 +263,7 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
             t.n_others++;
             t.of_others *= edge_selectivity(g, e);
             t.n_ranges += join_is_between(e->ends, left, right);
+            t.boxes = t.boxes == NULL && join_is_between(e->boxes, left, right) ? e : t.boxes;
         }
     }
     if (t.n_keys > 1) {
@@ -511,7 +513,8 @@ static void consider_saving(const Choice *c, JoinMethod method, PhysicalCost cos
     saved += c->left->saved + c->right->saved;
     const double risk = c->g->weighs_risk ? c->risk + join_method_risk(c->g, method, c->left, c->right) : 0;
     cost.rows = c->rows;
-    cost.total += c->rows * c->g->p->settings->cpu_tuple_cost + cost_rejected_pairs(c);
+    const bool by_boxes = c->tie.boxes != NULL && (method == JOIN_LOOP || method == JOIN_LOOKUP);
+    cost.total += c->rows * c->g->p->settings->cpu_tuple_cost + (by_boxes ? 0 : cost_rejected_pairs(c));
     if (c->io->leaves == 0 || price(c->g, &cost, saved, risk) < price(c->g, &c->io->cost, c->io->saved, c->io->risk)) {
         JoinTree *t = c->io;
         t->leaves = c->left->leaves | c->right->leaves;
@@ -661,7 +664,12 @@ static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost
     const Physical *scan = c->g->v[join_first((method == JOIN_LOOKUP ? c->right : c->left)->leaves)].plan;
     const double frozen = scan->kind == PHYSICAL_SEQ_SCAN ? cost_frozen_share(scan->u.scan.relation) : 0;
     const double more = frozen * keys->rows * fmax(0, COST_LOOKUP + each->rows * COST_FETCH - each->total);
-    consider_saving(c, method, join_loop_cost(c->g->p, keys, each, true, 0), -more);
+    PhysicalCost one = *each;
+    if (c->tie.boxes != NULL && c->tie.n_keys == 0) { /* at the prices of boxes_total, which it competes with */
+        one.total = one.startup + COST_BOX_LOOKUP + join_unfiltered_rows(c->g->p, &c->g->v[join_first(c->right->leaves)]) *
+                                                        c->tie.boxes->selectivity * COST_BOX_FETCH;
+    }
+    consider_saving(c, method, join_loop_cost(c->g->p, keys, &one, true, 0), -more);
 }
 
 static Status consider_lookups(const Choice *c)
@@ -696,6 +704,18 @@ static double band_total(const Choice *c)
     PhysicalCost near = join_sorted_cost(c->g->p, &c->right->cost);
     near.rows = PAGE_ROWS + near.rows / RANGES_IN_ALL;
     return join_loop_cost(c->g->p, left, &near, false, c->tie.n_keys + c->tie.n_others).total;
+}
+
+/* The same by an R-tree (exec/join/box_search.h). An operand of the kept side is computed again for each pair. */
+static double boxes_total(const Choice *c)
+{
+    const Edge *e = c->tie.boxes;
+    const PhysicalCost *left = &c->left->cost, *right = &c->right->cost;
+    const bool is_computed = e->cond->args[(e->boxes[1] & c->right->leaves) != 0]->kind != EXPR_COLUMN;
+    const double spill = cost_spill(c->g->p, right->rows, right->width);
+    const double pairs = left->rows * right->rows * e->selectivity;
+    return left->total + right->total + right->rows * COST_BOX_ROW + spill +
+           left->rows * (spill > 0 ? COST_BOX_LOOKUP : COST_BOX_PROBE) + pairs * (is_computed ? COST_BOX_ROW : COST_PAIR);
 }
 
 /*
@@ -761,6 +781,7 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     TRY(!again && p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
     PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
     loop.total = !again && c.tie.n_ranges > 1 ? fmin(loop.total, band_total(&c)) : loop.total;
+    loop.total = !again && c.tie.boxes != NULL ? fmin(loop.total, boxes_total(&c)) : loop.total;
     loop.total += again ? 0 : risk_of_all_pairs(&c);
     loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;
     consider(&c, JOIN_LOOP, loop);

@@ -8,6 +8,7 @@
 
 #include "catalog/method/method.h"
 #include "catalog/upgrade/earlier_keys.h"
+#include "plan/box_condition.h"
 #include "plan/order.h"
 #include "plan/sample.h"
 #include "plan/scan/scan_nearest.h"
@@ -148,7 +149,8 @@ static Status choose_by_guesses(Scan *s, const Exprs *written, Match *out)
 /* A sample takes about as long as reading a few thousand rows. It is of no use to a scan on its own that an index bounds anyway. */
 static bool is_worth_sampling(const Scan *s, const Match *m)
 {
-    const bool is_bounded = m->source != NULL || m->n_used > 0 || m->skips;
+    const bool is_window = m->source != NULL && box_condition_meets(m->source->condition); /* it may hold all rows */
+    const bool is_bounded = (m->source != NULL && !is_window) || m->n_used > 0 || m->skips;
     return m->cost.total > plan_threshold(s->p, WORTH_SAMPLE) && s->rare == NULL && s->common == NULL &&
            (s->p->in_join || !is_bounded);
 }

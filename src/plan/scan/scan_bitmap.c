@@ -182,8 +182,9 @@ static Status offer(Scan *s, uint32_t i, Candidate *io, bool *out_found)
     memset(io->covered, 0, s->conds->n * sizeof *io->covered);
     if (i < rel->n_indexes) {
         const CatIndex *x = &rel->indexes[i];
-        /* Without bitmap scans there is no other way to read such an index. */
-        const bool may = scan_may_use(s->p, s->relation, x) && (bitmaps || offer_of(x) != offer_ranges);
+        /* For the other methods than btree, a bitmap scan also stands for an index scan. */
+        const bool as_index_scan = offer_of(x) != offer_ranges && s->p->settings->enable_indexscan;
+        const bool may = scan_may_use(s->p, s->relation, x) && (bitmaps || as_index_scan);
         return may ? offer_of(x)(s, i, &io->source, io->covered, out_found) : ST_OK;
     }
     const uint32_t cond = i - rel->n_indexes;

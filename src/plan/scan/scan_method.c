@@ -11,6 +11,7 @@
 #include "base/testing/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
+#include "plan/box_condition.h"
 #include "plan/sample.h"
 #include "plan/scan/scan.h"
 
@@ -18,6 +19,7 @@ typedef struct Found {
     MethodCondition condition;
     const Expr *value; /* NULL: nothing was found */
     bool whole;        /* the condition says no more than this */
+    const Expr *distance; /* of BOX_NEAR; otherwise NULL */
 } Found;
 
 /* ---- one condition and one column ---- */
@@ -50,19 +52,24 @@ Status scan_is_method_key(const Scan *s, const Match *m, uint32_t k, const Expr 
 static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Expr *cond, Found *out)
 {
     const bool any = cond->kind == EXPR_ANY_ALL && cond->op == 0;
-    if ((cond->kind != EXPR_CALL && !any) || cond->nargs != 2) {
+    if ((cond->kind != EXPR_CALL && !any) || cond->nargs < 2) {
         return ST_OK;
     }
     const FnCall *call = &cond->u.call->call;
     const OperRow *oper = any ? oper_by_oid(cond->u.call->oper) : NULL;
     const FnRow *fn = oper != NULL ? fn_by_oid(oper->fn) : any ? NULL : call->fn;
     const Expr *const *args = cond->args;
+    const IndexClass *class = m->index->sections->classes[k];
+    const Expr *distance = cond->nargs > 2 ? args[2] : NULL;
     for (unsigned arg = 0; arg < (any ? 1U : 2U); arg++) {
-        const IndexOperator *known = index_class_operator(m->index->sections->classes[k], fn, arg);
-        bool is_key = known != NULL && (args[1 - arg]->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
+        const IndexOperator *known = class->boxes != NULL && !any ? box_condition_in(class, cond, arg)
+                                     : distance == NULL           ? index_class_operator(class, fn, arg)
+                                                                  : NULL;
+        const unsigned facts = args[1 - arg]->facts | (distance != NULL ? distance->facts : 0);
+        bool is_key = known != NULL && (facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
         TRY(is_key ? scan_is_method_key(s, m, k, cond, arg, &is_key) : ST_OK);
         if (is_key) {
-            *out = (Found){{k, known->strategy, any}, args[1 - arg], true};
+            *out = (Found){{k, known->strategy, any, false}, args[1 - arg], true, distance};
         }
     }
     return ST_OK;
@@ -76,7 +83,7 @@ static Status find_comparison(const Scan *s, const Match *m, uint32_t k, const E
     const bool equal = found && (b.kind == EXPR_BOUND_EQ || b.kind == EXPR_BOUND_IN);
     if (equal || (found && b.kind <= EXPR_BOUND_GT && m->index->method != METHOD_HASH)) {
         const int strategy = equal ? INDEX_EQ : INDEX_LT + (int)(b.kind - EXPR_BOUND_LT);
-        *out = (Found){{k, strategy, b.kind == EXPR_BOUND_IN}, b.value, b.exact};
+        *out = (Found){{k, strategy, b.kind == EXPR_BOUND_IN, false}, b.value, b.exact, NULL};
     }
     return ST_OK;
 }
@@ -141,6 +148,11 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
     for (uint32_t i = 0; *out_found && i < s->conds->n; i++) {
         Found found;
         TRY(find_condition(s, &m, s->conds->v[i], &found));
+        if (found.distance != NULL) {
+            const MethodCondition distance = {.column = found.condition.column, .is_distance = true};
+            TRY(PUSH(p, &conditions, distance));
+            TRY(PUSH(p, &values, found.distance));
+        }
         if (found.value != NULL) {
             TRY(PUSH(p, &conditions, found.condition));
             TRY(PUSH(p, &values, found.value));

@@ -11,6 +11,7 @@ typedef struct MethodCondition {
     unsigned column; /* of the index */
     int strategy;    /* of the column's IndexClass */
     bool any;
+    bool is_distance; /* the bound is IndexSearch.distance for the next condition */
 } MethodCondition;
 
 #endif

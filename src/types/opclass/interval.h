@@ -1,5 +1,5 @@
 /*
- * types/opclass/interval.h: finding intervals in an ordered index. Private to the classes of ranges and boxes.
+ * types/opclass/interval.h: finding intervals in an ordered index. For the classes of ranges and boxes.
  *
  * Key idea: intervals are grouped by size. Those of one size class are kept in the order of their lower ends, and their
  * sizes differ by a factor of at most four. So a condition on the upper end is also one on the lower end, and a search

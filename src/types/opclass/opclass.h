@@ -67,12 +67,18 @@ typedef struct KeyBound {
 
 /* Sees a key in its stored form. */
 typedef bool KeyFilter(const void *arg, Str key);
+/*
+ * For a key that the filter has rejected: writes up to INDEX_KEY_BYTES before which it accepts no later key, and
+ * returns their number. 0: it accepts no later key at all.
+ */
+typedef size_t KeySkip(const void *arg, Str key, char *out_next);
 
 typedef struct KeyTest {
     KeyTestKind kind;
     bool loose; /* rows may pass that the test as it was asked for would not let through */
     KeyBound low, high;
     KeyFilter *filter; /* NULL accepts all */
+    KeySkip *skip;     /* NULL: the whole range is read */
     const void *filter_arg;
     uint32_t least, n_parts;
     struct KeyTest *parts, *next; /* a test is a part of at most one other */
@@ -86,6 +92,8 @@ typedef struct IndexSearch {
     const ValueType *query_type;
     const void *query;       /* the other operand, a physical value that is not NULL; it outlives the test */
     double least_similarity; /* above 0 only in a search for one of the class's `distances` */
+    double distance;         /* the third argument of a function with the strategy BOX_NEAR */
+    bool is_recorded;        /* a SERIALIZABLE transaction counts all keys of the test's ranges as read */
     bool exact;              /* the class sets it if its test, loose parts aside, decides the condition */
     bool failed;             /* memory ran out */
     KeyTest spare;           /* what constructors then return */
@@ -136,9 +144,9 @@ typedef struct IndexClass {
     const IndexOperator *distances;
     uint32_t n_distances;
     const char *negated_distance; /* if its distance can be negative: the prosrc of its negation; otherwise NULL */
-    /* At most the distance between `query` and any value with a key from `low` to `high`.
+    /* If its keys are bounding boxes (box_keys.h).
      * NULL: the distance is 1 less a similarity, and `search` finds the values of s->least_similarity. */
-    double (*least_distance)(const void *query, Str low, Str high);
+    const struct BoxClass *boxes;
 } IndexClass;
 
 /* Of any type that has a type_key: hash, brin, and the scalar classes of gin and gist. */

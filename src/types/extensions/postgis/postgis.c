@@ -4,6 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/postgis/aggregates.h"
 #include "types/extensions/postgis/formats/formats.h"
+#include "types/extensions/postgis/index/index.h"
 #include "types/geometry/geometry.h"
 
 #define THIS EXTENSION_postgis
@@ -63,12 +64,40 @@ static const OperRow operators[] = {
     OPERATOR_ROW(7, GEOG, "=", GEOG, BOOL, 27, 7, 8, true, "eqsel", "eqjoinsel"),
     OPERATOR_ROW(8, GEOG, "<>", GEOG, BOOL, 28, 8, 7, false, "neqsel", "neqjoinsel"),
     ORDER_OPERATORS(9, GEOG, "", 29),
+    PREDICATE(20, GEOM, "&&", GEOM, 800, 20, NONE),
+    PREDICATE(21, GEOM, "~", GEOM, 801, 22, NONE),
+    PREDICATE(22, GEOM, "@", GEOM, 802, 21, NONE),
+    PREDICATE(23, GEOM, "~=", GEOM, 803, NONE, NONE),
+    PREDICATE(24, GEOM, "<<", GEOM, 804, 25, NONE),
+    PREDICATE(25, GEOM, ">>", GEOM, 805, 24, NONE),
+    PREDICATE(26, GEOM, "<<|", GEOM, 806, 27, NONE),
+    PREDICATE(27, GEOM, "|>>", GEOM, 807, 26, NONE),
+    PREDICATE(28, GEOM, "&<", GEOM, 808, NONE, NONE),
+    PREDICATE(29, GEOM, "&>", GEOM, 809, NONE, NONE),
+    PREDICATE(30, GEOM, "&<|", GEOM, 810, NONE, NONE),
+    PREDICATE(31, GEOM, "|&>", GEOM, 811, NONE, NONE),
+    PREDICATE(32, GEOM, "&&&", GEOM, 812, 32, NONE),
+    OPERATOR(33, GEOM, "<#>", GEOM, REAL, 813, 33),
+    OPERATOR(34, GEOM, "<->", GEOM, REAL, 400, 34),
+    PREDICATE(35, GEOG, "&&", GEOG, 814, 35, NONE),
+    OPERATOR(36, GEOG, "<->", GEOG, REAL, 401, 36),
 };
 
 static const ExtensionClass classes[] = {
     OPERATOR_CLASS(0, "btree_geometry_ops", METHOD_BTREE, GEOM, true),
     OPERATOR_CLASS(1, "hash_geometry_ops", METHOD_HASH, GEOM, true),
     OPERATOR_CLASS(2, "btree_geography_ops", METHOD_BTREE, GEOG, true),
+    OPERATOR_CLASS(3, "gist_geometry_ops_2d", METHOD_GIST, GEOM, true, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(4, "gist_geometry_ops_nd", METHOD_GIST, GEOM, false, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(5, "gist_geography_ops", METHOD_GIST, GEOG, true, .code = &INDEX_CLASS_GEOGRAPHY),
+    OPERATOR_CLASS(6, "spgist_geometry_ops_2d", METHOD_SPGIST, GEOM, true, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(7, "spgist_geometry_ops_3d", METHOD_SPGIST, GEOM, false, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(8, "spgist_geometry_ops_nd", METHOD_SPGIST, GEOM, false, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(9, "spgist_geography_ops_nd", METHOD_SPGIST, GEOG, true, .code = &INDEX_CLASS_GEOGRAPHY),
+    OPERATOR_CLASS(10, "brin_geometry_inclusion_ops_2d", METHOD_BRIN, GEOM, true, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(11, "brin_geometry_inclusion_ops_3d", METHOD_BRIN, GEOM, false, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(12, "brin_geometry_inclusion_ops_4d", METHOD_BRIN, GEOM, false, .code = &INDEX_CLASS_GEOMETRY),
+    OPERATOR_CLASS(13, "brin_geography_inclusion_ops", METHOD_BRIN, GEOG, true, .code = &INDEX_CLASS_GEOGRAPHY),
 };
 
 static const AmopRow amops[] = {BTREE_AMOPS(0, GEOM, 3), AMOP(1, METHOD_HASH, GEOM, 1, 1),

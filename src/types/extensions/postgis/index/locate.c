@@ -1,0 +1,197 @@
+/*
+ * types/extensions/postgis/index/locate.c: see locate.h.
+ *
+ * A ring holds a point if it winds around it, which the edges that cross a ray to the east tell. A large area that
+ * repeats gets an R-tree of short runs of edges, so that only those near the ray are read.
+ */
+#include "types/extensions/postgis/index/locate.h"
+
+enum { RUN_EDGES = 8, PREPARED_BYTES_MIN = 1024, PREPARED_AT_USE = 8 };
+
+void locator_init(Locator *l, Budget *budget)
+{
+    *l = (Locator){.runs.budget = budget, .tree.boxes.budget = budget};
+    strbuf_init(&l->prepared, budget);
+}
+
+void locator_done(Locator *l)
+{
+    VEC_DONE(&l->runs);
+    VEC_DONE(&l->tree.boxes);
+    strbuf_done(&l->prepared);
+}
+
+/* ---- the side of an edge (Shewchuk: Adaptive Precision Floating-Point Arithmetic, 1997) ---- */
+
+/* Adds a term to n numbers of rising size whose sum is exact, which makes n + 1 of them. */
+static void add_exactly(double *io_parts, size_t n, double term)
+{
+    for (size_t i = 0; i < n; i++) {
+        const double sum = term + io_parts[i], taken = sum - term;
+        io_parts[i] = (term - (sum - taken)) + (io_parts[i] - taken);
+        term = sum;
+    }
+    io_parts[n] = term;
+}
+
+static double exact_side(const Ordinate *a, const Ordinate *b, double x, double y)
+{
+    const double factors[][2] = {{a[0], b[1]}, {-a[0], y}, {-x, b[1]}, {-a[1], b[0]}, {a[1], x}, {y, b[0]}};
+    double parts[2 * ARRAY_LEN(factors)];
+    size_t n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(factors); i++) {
+        const double product = fma(factors[i][0], factors[i][1], 0); /* no compiler fuses this with a later sum */
+        add_exactly(parts, n++, fma(factors[i][0], factors[i][1], -product));
+        add_exactly(parts, n++, product);
+    }
+    while (n > 1 && parts[n - 1] == 0) {
+        n--;
+    }
+    return parts[n - 1];
+}
+
+/* Positive if the point is left of the line from a to b, and 0 if it is on it. */
+static double side_of(const Ordinate *a, const Ordinate *b, double x, double y)
+{
+    const double left = (a[0] - x) * (b[1] - y), right = (a[1] - y) * (b[0] - x), error = 0x1p-51;
+    return fabs(left - right) > error * (fabs(left) + fabs(right)) ? left - right : exact_side(a, b, x, y);
+}
+
+/* ---- a point ---- */
+
+/* True: the point is on one of the edges. */
+static bool wind(const Locator *l, const EdgeRun *run, double x, double y, int *io_winding)
+{
+    const Ordinate *a = (const Ordinate *)(l->area.p + run->at);
+    for (uint32_t i = 0; i < run->n_edges; i++, a += l->stride) {
+        const Ordinate *b = a + l->stride;
+        if (LIKELY((a[1] - y) * (b[1] - y) > 0) || (a[0] < x && b[0] < x) || (a[1] < y && b[1] < y) ||
+            (a[1] > y && b[1] > y)) {
+            continue;
+        }
+        const double side = side_of(a, b, x, y);
+        if (side == 0 && (a[0] <= x || b[0] <= x)) {
+            return true;
+        }
+        *io_winding += (side > 0 && a[1] <= y && y < b[1]) - (side < 0 && b[1] <= y && y < a[1]);
+    }
+    return false;
+}
+
+/* The runs that the ray may meet, in their order. */
+typedef struct Ray {
+    PackedSearch search;
+    size_t next;
+} Ray;
+
+static const EdgeRun *next_run(const Locator *l, Ray *ray)
+{
+    if (l->prepared.len > 0) {
+        return packed_search_next(&ray->search, &ray->next) ? &l->runs.v[ray->next] : NULL;
+    }
+    return ray->next < l->runs.n ? &l->runs.v[ray->next++] : NULL;
+}
+
+/* In an area that is not valid, the first polygon that has the point decides, and in it the first such hole. */
+static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edges)
+{
+    Ray ray = {.next = 0};
+    bool is_inside = false;
+    uint32_t shell = 0;
+    if (l->prepared.len > 0) {
+        packed_search_begin(&ray.search, &l->tree, (PackedBox){{(float)x, (float)y}, {INFINITY, (float)y}});
+    }
+    for (const EdgeRun *run = next_run(l, &ray); run != NULL && (!is_inside || run->shell == shell);) {
+        const uint32_t ring = run->ring;
+        int winding = 0;
+        shell = run->shell;
+        for (; run != NULL && run->ring == ring; run = next_run(l, &ray)) {
+            *io_edges += run->n_edges;
+            if ((ring == shell || is_inside) && wind(l, run, x, y, &winding)) {
+                return PLACE_BOUNDARY;
+            }
+        }
+        is_inside = winding != 0 ? ring == shell : is_inside;
+    }
+    return is_inside ? PLACE_INSIDE : PLACE_OUTSIDE;
+}
+
+/* ---- an area ---- */
+
+static Status add_ring(RowCall *r, Locator *l, const Geom *ring, EdgeRun run, uint32_t edges_max)
+{
+    for (uint32_t i = 0; i + 1 < ring->n; i += run.n_edges) {
+        run.at = (uint32_t)((const char *)(ring->ordinates + (size_t)i * l->stride) - l->area.p);
+        run.n_edges = ring->n - 1 - i < edges_max ? ring->n - 1 - i : edges_max;
+        if (!VEC_PUSH(&l->runs, run)) {
+            return ctx_nomem(r->cx, l->runs.n * sizeof run);
+        }
+    }
+    return ST_OK;
+}
+
+static Status read_runs(RowCall *r, Locator *l, uint32_t edges_max)
+{
+    Geom g;
+    strbuf_reset(&l->prepared);
+    TRY(geom_read(r, l->area, &g));
+    ASSERT(g.kind == GEOM_POLYGON || g.kind == GEOM_MULTIPOLYGON);
+    l->stride = geom_stride(g.dims);
+    l->runs.n = 0;
+    for (uint32_t i = 0, shell = 0; i < (g.kind == GEOM_POLYGON ? 1 : g.n); i++) {
+        const Geom *polygon = g.kind == GEOM_POLYGON ? &g : &g.parts[i];
+        for (uint32_t k = 0; k < polygon->n; k++) {
+            TRY(add_ring(r, l, &polygon->parts[k], (EdgeRun){.ring = shell + k, .shell = shell}, edges_max));
+        }
+        shell += polygon->n;
+    }
+    return ST_OK;
+}
+
+static Status prepare(RowCall *r, Locator *l)
+{
+    TRY(read_runs(r, l, RUN_EDGES));
+    l->tree.boxes.n = 0;
+    for (size_t i = 0; i < l->runs.n; i++) {
+        const Ordinate *p = (const Ordinate *)(l->area.p + l->runs.v[i].at);
+        PackedBox box = PACKED_NOWHERE;
+        for (uint32_t k = 0; k <= l->runs.v[i].n_edges; k++, p += l->stride) {
+            packed_widen(&box, &(PackedBox){{(float)p[0], (float)p[1]}, {(float)p[0], (float)p[1]}});
+        }
+        if (!VEC_PUSH(&l->tree.boxes, box)) {
+            return ctx_nomem(r->cx, i * sizeof box);
+        }
+        TRY(ctx_round(r->cx, i));
+    }
+    if (packed_tree_build(&l->tree)) {
+        strbuf_append(&l->prepared, l->area.p, l->area.len);
+    }
+    return l->prepared.len > 0 ? ST_OK : ctx_nomem(r->cx, l->area.len);
+}
+
+static Status take_area(RowCall *r, Locator *l, Str area)
+{
+    const FloatBox box = stored_box(area);
+    l->area = area;
+    if (l->prepared.len > 0 && str_eq(strbuf_str(&l->prepared), area)) {
+        return ctx_work(r->cx, area.len);
+    }
+    if (l->prepared.len > 0 || box.low[0] != l->box.low[0] || box.high[1] != l->box.high[1]) {
+        l->n_uses = 0;
+    }
+    l->box = box;
+    return read_runs(r, l, UINT32_MAX);
+}
+
+Status locator_place(RowCall *r, Locator *l, Str area, double x, double y, PointPlace *out)
+{
+    size_t edges = 0;
+    if (area.p != l->area.p) {
+        TRY(take_area(r, l, area));
+    }
+    if (area.len >= PREPARED_BYTES_MIN && l->prepared.len == 0 && ++l->n_uses >= PREPARED_AT_USE) {
+        TRY(prepare(r, l));
+    }
+    *out = place_of(l, x, y, &edges);
+    return ctx_work(r->cx, edges);
+}

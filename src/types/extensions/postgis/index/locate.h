@@ -1,0 +1,34 @@
+/*
+ * types/extensions/postgis/index/locate.h: where points lie in a polygon or multipolygon, an *area*.
+ */
+#ifndef RDB_TYPES_POSTGIS_LOCATE_H
+#define RDB_TYPES_POSTGIS_LOCATE_H
+
+#include "types/extensions/postgis/geometry.h"
+#include "types/opclass/packed_tree.h"
+
+typedef enum PointPlace { PLACE_OUTSIDE, PLACE_BOUNDARY, PLACE_INSIDE } PointPlace;
+
+/* Successive edges of one ring. Rings are numbered through the whole area. */
+typedef struct EdgeRun {
+    uint32_t at, n_edges; /* `at`: the offset of its first vertex in the stored value */
+    uint32_t ring, shell;
+} EdgeRun;
+
+/* What a call site knows of its last area. */
+typedef struct Locator {
+    Str area; /* The owner clears it before the bytes at this address may change. */
+    unsigned stride;
+    VEC(EdgeRun) runs;
+    FloatBox box;    /* with `n_uses`, it tells that an area is likely to repeat */
+    unsigned n_uses;
+    StrBuf prepared; /* a copy of the area, if `tree` has the boxes of its runs; otherwise empty */
+    PackedTree tree;
+} Locator;
+
+void locator_init(Locator *l, Budget *budget);
+void locator_done(Locator *l);
+/* `area` is a stored value that is not empty. The answer is exact unless products of coordinates leave double's range. */
+STATUS locator_place(RowCall *r, Locator *l, Str area, double x, double y, PointPlace *out);
+
+#endif

@@ -1,0 +1,82 @@
+/*
+ * types/opclass/box_keys.h: operator classes whose keys are bounding boxes.
+ *
+ * Key idea: such a class only says which box a value has, and what each of its functions implies for the boxes of two
+ * values. Keys, searches, scans by distance, the join of exec/join/box_search.h and estimates all follow from that.
+ *
+ * A box is an interval in each dimension (interval.h). A key is the size class of the longer side, the lower left
+ * corner in Z-order, and the upper right corner, unless the size class is 0. A value without a box has no key.
+ */
+#ifndef RDB_TYPES_OPCLASS_BOX_KEYS_H
+#define RDB_TYPES_OPCLASS_BOX_KEYS_H
+
+#include <math.h>
+
+#include "types/opclass/opclass.h"
+
+/* How the box of the indexed value lies to that of the other operand. Up to BOX_NEAR the two meet. */
+typedef enum BoxStrategy {
+    BOX_OVERLAPS,
+    BOX_CONTAINS,
+    BOX_CONTAINED,
+    BOX_SAME,
+    BOX_NEAR,       /* within the distance that is the function's third argument, a float8 */
+    BOX_BEFORE = 6, /* from here on, AXIS_X or AXIS_Y is added */
+    BOX_AFTER = 8,
+    BOX_NOT_BEYOND_END = 10,
+    BOX_NOT_BEYOND_START = 12
+} BoxStrategy;
+enum { AXIS_X, AXIS_Y, AXES };
+enum { BOX_KEY_CORNER_BYTES = 17 }; /* the size class and the lower left corner */
+
+typedef struct Rect {
+    double low[AXES], high[AXES];
+} Rect;
+
+/* A NaN or exchanged corners stand for no box. */
+static inline bool rect_exists(const Rect *r)
+{
+    return r->low[AXIS_X] <= r->high[AXIS_X] && r->low[AXIS_Y] <= r->high[AXIS_Y];
+}
+
+/* `value` is a physical value that is not NULL, and fx->arena is scratch. */
+typedef struct BoxClass {
+    Status (*rect)(FnCtx *fx, Oid type, const void *value, Rect *out);
+    /* The functions may take a coordinate c for any other within margin + |c| * relative_margin. */
+    double margin, relative_margin;
+    /* Otherwise a value without a box is only BOX_SAME as others of its kind, and is farther than all that have one. */
+    bool boxless_may_match;
+    /*
+     * NULL: the boxes lie in a plane. Otherwise they are degrees of longitude and latitude, whose high[AXIS_X] is above
+     * 180 across the antimeridian, and only BOX_OVERLAPS and BOX_NEAR apply. It gives the least length of a radian.
+     */
+    Status (*globe_radius)(FnCtx *fx, const void *value, double *out);
+} BoxClass;
+
+/* ---- box_keys.c ---- */
+
+/* IndexClass.keys and IndexClass.search. */
+STATUS box_keys(const BoxClass *class, FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys);
+STATUS box_search(const BoxClass *class, IndexSearch *s, KeyTest **out_test);
+/* Holds the boxes of all keys between two. Keys that are the same Str are whole; of others only the corner counts. */
+Rect box_keys_between(Str low, Str high);
+
+/* ---- box_class.c ---- */
+
+enum { BOX_TURNS_MAX = 3 };
+
+static inline double box_margin(const BoxClass *class, double at)
+{
+    return class->margin + (isfinite(at) ? fabs(at) * class->relative_margin : 0);
+}
+
+/* A box that meets that of each value within the distance, on a globe after one of box_turns. Margins are not in it. */
+STATUS box_reach(const BoxClass *class, FnCtx *fx, Oid type, const void *value, double distance, Rect *out);
+/* The box, and on a globe its copies a turn to the east and west. Returns their number. */
+unsigned box_turns(const BoxClass *class, const Rect *r, Rect out[BOX_TURNS_MAX]);
+/* At most the distance between values in the two boxes; on a globe in radians. */
+double box_least_distance(const BoxClass *class, const Rect *a, const Rect *b);
+/* The default class of the type for gist, if it has `boxes`; otherwise NULL. */
+const IndexClass *box_class_of(Oid type);
+
+#endif

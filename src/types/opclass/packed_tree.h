@@ -1,0 +1,56 @@
+/*
+ * types/opclass/packed_tree.h: an R-tree in memory that is built once, from boxes in an order that keeps neighbours
+ * together (Kamel and Faloutsos: On Packing R-trees, CIKM 1993).
+ *
+ * Each level is an array, and a node is the box around PACKED_FANOUT successive ones of the level below.
+ */
+#ifndef RDB_TYPES_OPCLASS_PACKED_TREE_H
+#define RDB_TYPES_OPCLASS_PACKED_TREE_H
+
+#include <math.h>
+
+#include "base/map.h"
+
+enum { PACKED_FANOUT = 8, PACKED_LEVELS_MAX = 12 };
+
+/* No coordinate is NaN. Rounding to the nearest float keeps the order of numbers, so boxes that met still do. */
+typedef struct PackedBox {
+    float low[2], high[2];
+} PackedBox;
+#define PACKED_NOWHERE ((PackedBox){{INFINITY, INFINITY}, {-INFINITY, -INFINITY}})
+#define PACKED_EVERYWHERE ((PackedBox){{-INFINITY, -INFINITY}, {INFINITY, INFINITY}})
+
+static inline bool packed_meet(const PackedBox *a, const PackedBox *b)
+{
+    return (a->low[0] <= b->high[0]) & (b->low[0] <= a->high[0]) & (a->low[1] <= b->high[1]) &
+           (b->low[1] <= a->high[1]);
+}
+
+static inline void packed_widen(PackedBox *io, const PackedBox *by)
+{
+    for (unsigned d = 0; d < 2; d++) {
+        io->low[d] = by->low[d] < io->low[d] ? by->low[d] : io->low[d];
+        io->high[d] = by->high[d] > io->high[d] ? by->high[d] : io->high[d];
+    }
+}
+
+typedef struct PackedTree {
+    VEC(PackedBox) boxes; /* the owner adds the leaves before packed_tree_build, and frees them */
+    size_t level_at[PACKED_LEVELS_MAX + 1];
+    unsigned top; /* the level that has at most PACKED_FANOUT nodes */
+} PackedTree;
+
+typedef struct PackedSearch {
+    const PackedTree *tree;
+    PackedBox wanted;
+    unsigned level;
+    size_t first;                         /* of the siblings on that level */
+    uint8_t unvisited[PACKED_LEVELS_MAX]; /* a bit for each sibling that meets `wanted` */
+} PackedSearch;
+
+MUST_CHECK bool packed_tree_build(PackedTree *t); /* false: no memory */
+void packed_search_begin(PackedSearch *s, const PackedTree *t, PackedBox wanted);
+/* The next leaf that meets the box, in the order in which they were added. False: there is none. */
+bool packed_search_next(PackedSearch *s, size_t *out_leaf);
+
+#endif
