@@ -81,6 +81,7 @@ wire_scripts = [
   'test_metrics',
   'test_named_keys',
   'test_nearest',
+  'test_spatial_indexes',
   'test_notify',
   'test_repeated',
   'test_overload',
