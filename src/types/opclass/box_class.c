@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "types/extensions/extension.h"
+#include "types/geometry/geometry.h"
 #include "types/opclass/box_keys.h"
 
 static const double DEGREE = M_PI / 180, ROUNDING = 1e-9;

@@ -8,6 +8,7 @@
 #include "types/opclass/box_keys.h"
 
 #include "base/try.h"
+#include "types/geometry/geometry.h"
 #include "types/opclass/interval.h"
 
 enum { KEY_LOW_AT = 1, KEY_HIGH_AT = BOX_KEY_CORNER_BYTES, KEY_BYTES = 33 };
