@@ -49,7 +49,7 @@ ROW_FN(line_interpolate_point)
     Geom line;
     uint32_t next = 0;
     TRY(check_fractions(r, fraction, 1));
-    TRY(shape_arg(r, 0, GEOM_LINE, &line));
+    TRY(arg_of_kind(r, 0, GEOM_LINE, &line));
     if (line.n == 0) {
         return shape_give(r, &line, GEOM_POINT, NULL, 0);
     }
@@ -62,7 +62,7 @@ ROW_FN(line_locate_point)
     Geom line;
     Vertex point;
     double least = HUGE_VAL, passed = 0, found = 0;
-    TRY(shape_arg(r, 0, GEOM_LINE, &line));
+    TRY(arg_of_kind(r, 0, GEOM_LINE, &line));
     TRY(vertex_arg(r, 1, &point));
     for (uint32_t i = 0; i + 1 < line.n; i++) {
         const Vec3 a = v3_flat(geom_vertex(&line, i)), b = v3_flat(geom_vertex(&line, i + 1));

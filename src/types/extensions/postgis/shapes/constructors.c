@@ -116,8 +116,8 @@ ROW_FN(make_line)
 ROW_FN(add_point)
 {
     Geom from, point;
-    TRY(shape_arg(r, 0, GEOM_LINE, &from));
-    TRY(shape_arg(r, 1, GEOM_POINT, &point));
+    TRY(arg_of_kind(r, 0, GEOM_LINE, &from));
+    TRY(arg_of_kind(r, 1, GEOM_POINT, &point));
     const uint32_t at = r->n_args > 2 && row_i32(r, 2) != -1 ? (uint32_t)row_i32(r, 2) : from.n;
     if (at > from.n) {
         return GEOM_INVALID(r->cx, "the position of the new point must be between 0 and %u, or -1", from.n);

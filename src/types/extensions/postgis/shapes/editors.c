@@ -142,7 +142,7 @@ ROW_FN(rotate)
 ROW_FN(rotate_around)
 {
     Geom centre;
-    TRY(shape_arg(r, 2, GEOM_POINT, &centre));
+    TRY(arg_of_kind(r, 2, GEOM_POINT, &centre));
     return centre.n > 0 ? give_rotated(r, centre.ordinates[0], centre.ordinates[1]) : row_give_null(r);
 }
 

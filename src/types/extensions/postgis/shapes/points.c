@@ -91,7 +91,7 @@ static Status no_ordinate(RowCall *r)
 {
     Geom point;
     r->is_null = true;
-    return shape_arg(r, 0, GEOM_POINT, &point);
+    return arg_of_kind(r, 0, GEOM_POINT, &point);
 }
 
 #define ORDINATE(name, needed, index)                                                                                  \

@@ -8,7 +8,7 @@ Status shape_wrong_kind(RowCall *r, const char *wanted, unsigned kind)
     return GEOM_INVALID(r->cx, "%s takes a %s, not a %s", r->fx->call->fn->name, wanted, geom_kind_names[kind]);
 }
 
-Status shape_arg(RowCall *r, unsigned i, GeomKind kind, Geom *out)
+Status arg_of_kind(RowCall *r, unsigned i, GeomKind kind, Geom *out)
 {
     TRY(geom_arg(r, i, out));
     return out->kind == kind ? ST_OK : shape_wrong_kind(r, geom_kind_names[kind], out->kind);
@@ -17,7 +17,7 @@ Status shape_arg(RowCall *r, unsigned i, GeomKind kind, Geom *out)
 Status vertex_arg(RowCall *r, unsigned i, Vertex *out)
 {
     Geom point;
-    TRY(shape_arg(r, i, GEOM_POINT, &point));
+    TRY(arg_of_kind(r, i, GEOM_POINT, &point));
     if (point.n == 0) {
         return GEOM_INVALID(r->cx, "%s takes no empty point", r->fx->call->fn->name);
     }
