@@ -73,7 +73,9 @@ static Status flatten(FeatureReader *r, TextReader *text, Record *io)
     }
     strbuf_puts(&r->row, "\"" FEATURE_GEOMETRY "\":");
     strbuf_putc(&r->row, f.geometry.p[0]);
-    strbuf_append(&r->row, r->crs.p, f.geometry.p[0] == '{' ? r->crs.len : 0);
+    if (f.geometry.p[0] == '{') {
+        strbuf_puts(&r->row, r->crs.len > 0 ? r->crs.p : "\"crs\":{\"properties\":{\"name\":\"EPSG:4326\"}},");
+    }
     strbuf_append(&r->row, f.geometry.p + 1, f.geometry.len - 1);
     strbuf_putc(&r->row, '}');
     io->raw = strbuf_str(&r->row);

@@ -1,8 +1,9 @@
 # Real clients and applications. The top Makefile includes this file.
 
-.PHONY: clients clients-drivers clients-applications clients-storage clients-packages
+.PHONY: clients clients-drivers clients-applications clients-storage clients-packages clients-spatial
 
-CLIENT_STEPS := $(RELEASES:%=upgrade-from-%) clients-drivers clients-applications clients-storage clients-packages
+CLIENT_STEPS := $(RELEASES:%=upgrade-from-%) clients-drivers clients-applications clients-storage clients-packages \
+    clients-spatial
 clients: $(CLIENT_STEPS)
 
 $(CLIENT_STEPS): plugin deps-test deps-oracle
@@ -21,6 +22,11 @@ clients-drivers:
 clients-applications:
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
+
+clients-spatial:
+	@tools/install-deps.sh spatial
+	tools/oracle.sh tests/clients/spatial/calls.py $(BUILD)/rustdb
+	tests/clients/spatial/programs.py $(BUILD)/rustdb $(BUILD)/applications
 
 clients-storage:
 	$(NINJA) -C $(BUILD) library tests/s3_test_service

@@ -17,7 +17,9 @@ GENERATORS = {
     "order": lambda rng: rng.choice(("'XDR'", "'NDR'")),
     "modifier": lambda rng: (rng.choice(("Geometry", "Geometry", *calls.SIMPLE, *calls.MULTI))
                              + rng.choice(("", "", "Z", "M", "ZM")) + rng.choice(("", ", 4326", ", 3857"))),
-    "placed": calls.geometries(calls.SIMPLE + calls.MULTI, ("", "Z"), 0, 3857),
+    # PostGIS leaves the heights of a polygon's holes out of its box.
+    "placed": lambda rng: rng.choice((calls.geometries(calls.SIMPLE + calls.MULTI, ("",), 0, 3857),
+                                      calls.geometries(calls.SIMPLE[:2] + calls.MULTI[:2], ("Z",), 0, 3857)))(rng),
     "damaged": damaged_wkt,
 }
 TEMPLATES = [
@@ -36,7 +38,7 @@ TEMPLATES = [
     "ST_AsGML({any})", "ST_AsGML(2, {placed}, {digits}, {options}, '')", "ST_AsGML(3, {geog})",
     "ST_AsGML(3, {placed}, {digits}, {options}, 'p', 'i')", "ST_AsKML({placed}, 9, 'kml')", "ST_AsKML({geog_polygon})",
     "ST_AsSVG({any})", "ST_AsSVG({any}, 1, 5)", "ST_GeoHash({any})", "ST_GeoHash({geog_point}, {digits})",
-    "{any}::box2d", "{any}::box3d", "{any}::box", "{any}::box2d::geometry", "{any}::box3d::box2d::box3d",
-    "{geom}::box3d::geometry", "{any}::box3d::text::box3d", "{any}::point::geometry", "{any}::path::geometry",
+    "{any}::box2d", "{placed}::box3d", "{any}::box", "{any}::box2d::geometry", "{any}::box3d::box2d::box3d",
+    "{geom}::box3d::geometry", "{placed}::box3d::text::box3d", "{any}::point::geometry", "{any}::path::geometry",
     "{any}::polygon::geometry",
 ]

@@ -104,6 +104,7 @@ ROW_FN(to_box)
     }
     if (r->fx->call->result.oid == OID_BOX2D || r->fx->call->args[0].oid == OID_BOX2D) {
         box.low[2] = box.high[2] = 0;
+        box.srid = SRID_UNKNOWN;
     }
     return box_give(r, &box);
 }
@@ -123,6 +124,8 @@ ROW_FN(from_box)
     TRY(geom_of_box(r, &box, &g));
     if (r->fx->call->args[0].oid == OID_BOX3D) {
         TRY(geom_map(r, &g, GEOM_Z, lift, &box));
+    } else {
+        g.srid = SRID_UNKNOWN;
     }
     return geom_give(r, &g);
 }

@@ -118,22 +118,27 @@ static Status read_crs(const JsonReader *j, Str text, Geom *io)
     TRY(find_member(j, text, STR_LIT("properties"), &text));
     TRY(find_member(j, text, STR_LIT("name"), &text));
     if (text.len == 0) {
-        code = SRID_WGS84;
-    } else if (take_text(&text, "\"EPSG:") || take_text(&text, "\"ESRI:") ||
-               take_text(&text, "\"urn:ogc:def:crs:EPSG::")) {
+        return ST_OK;
+    }
+    if (take_text(&text, "\"EPSG:") || take_text(&text, "\"ESRI:") || take_text(&text, "\"urn:ogc:def:crs:EPSG::")) {
         (void)take_number(&text, &code);
     }
     return geom_set_srid(j->r->cx, io, fabs(code) <= SRID_MAX ? (int64_t)code : SRID_UNKNOWN);
 }
 
-Status geojson_read(RowCall *r, Str text, Geom *out)
+static Status read_with_srid(RowCall *r, Str text, int32_t without_crs, Geom *out)
 {
     JsonReader j = {.r = r};
-    *out = (Geom){.dims = GEOM_Z};
+    *out = (Geom){.dims = GEOM_Z, .srid = without_crs};
     TRY(json_check(r->cx, text));
     TRY(read_object(&j, text, 1, out));
     TRY(read_crs(&j, text, out));
     return j.has_z ? ST_OK : geom_map(r, out, 0, NULL, NULL);
+}
+
+Status geojson_read(RowCall *r, Str text, Geom *out)
+{
+    return read_with_srid(r, text, SRID_UNKNOWN, out);
 }
 
 ROW_FN(from_geojson)
@@ -143,7 +148,7 @@ ROW_FN(from_geojson)
     if (r->text.failed) {
         return ctx_nomem(r->cx, r->text.len);
     }
-    TRY(geojson_read(r, strbuf_str(&r->text), &g));
+    TRY(read_with_srid(r, strbuf_str(&r->text), SRID_WGS84, &g));
     strbuf_reset(&r->text);
     return geom_give(r, &g);
 }
@@ -276,7 +281,7 @@ ROW_FN(cast_to_json)
     StrView json;
     Geom g;
     TRY(geom_arg(r, 0, &g));
-    TRY(put_object(r, &g, DECIMALS_USUAL, r->fx->call->result.oid == OID_JSON ? WITH_CRS : 0, &r->text));
+    TRY(put_object(r, &g, DECIMALS_USUAL, WITH_CRS, &r->text));
     if (r->text.failed) {
         return ctx_nomem(r->cx, r->text.len);
     }

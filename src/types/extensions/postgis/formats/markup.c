@@ -160,6 +160,9 @@ ROW_FN(as_gml)
     if (version != 2 && version != 3) {
         return GEOM_INVALID(r->cx, "the version of GML must be 2 or 3");
     }
+    if ((m.options & ~(WITH_URN | NO_DIMENSION | NO_CURVES | LATITUDE_FIRST | ONLY_BOX)) != 0) {
+        return GEOM_INVALID(r->cx, "the options of GML are a sum of 1, 2, 4, 16 and 32");
+    }
     if (r->args[at] != NULL) {
         TRY(geom_or_text_arg(r, at, &g));
     }
