@@ -52,7 +52,7 @@ static void put_property(void *arg, const JsonMember *m)
 
 static Status flatten(FeatureReader *r, TextReader *text, Record *io)
 {
-    Flattening f = {.row = &r->row, .geometry = STR_LIT("null")};
+    Flattening f = {.row = &r->row, .properties = STR_LIT(""), .geometry = STR_LIT("null")};
     const Status st = json_check(text->cx, io->raw);
     if (st != ST_OK) {
         return st == ST_INVALID_TEXT_REPRESENTATION ? fail(text, io->line, "a feature that is not valid JSON") : st;

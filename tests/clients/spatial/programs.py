@@ -30,6 +30,8 @@ COUNTRIES, CITIES, BOROUGHS = map(geopandas.datasets.get_path, ("naturalearth_lo
 DJANGO_SUITES = ("distapp", "geo3d", "geoapp", "geogapp", "relatedapp", "layermap", "inspectapp", "test_spatialrefsys",
                  "gis_migrations.test_operations")
 DJANGO_SETTINGS = """
+import sys
+sys.modules["psycopg"] = None  # Debian 12's is too old for this Django, which then takes psycopg2.
 from test_sqlite import *
 from django.contrib.gis.db.backends.postgis.features import DatabaseFeatures
 DatabaseFeatures.supports_raster = False
@@ -92,7 +94,7 @@ def gdal(db):
             db.run("ogr2ogr", mode, db.ogr, file, "-nln", name, *options)
         yield re.findall(r"^(?:Geometry|Feature|Extent|\w+: ).*", db.run("ogrinfo", "-so", db.ogr, name), re.M)[1:]
         found = db.run("ogr2ogr", "-f", "GeoJSONSeq", "/vsistdout/", db.ogr, name, "-spat", "-10", "35", "30", "60",
-                       "-spat_srs", "OGC:CRS84")
+                       "-spat_srs", "OGC:CRS84", "-clipdst", "-10", "38", "30", "60")  # Boxes of geographies differ.
         assert "Paris" in found or "France" in found
         yield from sorted(found.splitlines())
     yield sorted(re.findall(r"^\d+: (.*)", db.run("ogrinfo", db.ogr), re.M))
@@ -100,10 +102,10 @@ def gdal(db):
 
 
 def load_shapefiles(db):
-    db.sql(db.run("shp2pgsql", "-s", "4326", "-I", "-D", COUNTRIES, "country"))
-    db.sql(db.run("shp2pgsql", "-G", "-I", CITIES, "city"))
+    db.sql(db.run("shp2pgsql", "-W", "LATIN1", "-s", "4326", "-I", "-D", COUNTRIES, "country"))
+    db.sql(db.run("shp2pgsql", "-W", "LATIN1", "-G", "-I", CITIES, "city"))
     for mode in "-c", "-d":
-        db.sql(db.run("shp2pgsql", mode, "-s", "4326:3857", "-I", CITIES, "pin"))
+        db.sql(db.run("shp2pgsql", "-W", "LATIN1", mode, "-s", "4326:3857", "-I", CITIES, "pin"))
 
 
 @on_both
@@ -165,7 +167,7 @@ def geoalchemy(db):
                      Lake.pier.ST_DWithin(fifth.pier, 250000), Lake.shore.ST_Buffer(1).ST_Intersects(fifth.shore)):
             for row in session.query(Lake.shore, Lake.pier, Lake.shore.ST_AsGeoJSON()).filter(test).order_by(Lake.id):
                 yield from row
-    yield repr(sqlalchemy.Table("lake", sqlalchemy.MetaData(), autoload_with=engine))
+    yield [column.type for column in sqlalchemy.Table("lake", sqlalchemy.MetaData(), autoload_with=engine).columns]
     Lake.metadata.drop_all(engine)
 
 

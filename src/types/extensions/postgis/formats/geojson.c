@@ -21,7 +21,11 @@ static Status invalid(const JsonReader *j, const char *why)
 static Status find_member(const JsonReader *j, Str object, Str name, Str *out)
 {
     *out = (Str){0};
-    return json_first(object) == '{' ? json_member(j->r->cx, object, &name, 0, out) : ST_OK;
+    if (json_first(object) == '{') {
+        TRY(json_member(j->r->cx, object, &name, 0, out));
+    }
+    *out = out->p != NULL ? *out : STR_LIT("");
+    return ST_OK;
 }
 
 /* Programs also send numbers as strings. */
