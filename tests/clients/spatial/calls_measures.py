@@ -1,7 +1,20 @@
 """Templates for calls.py: measures in the plane, in space and on the globe."""
-from calls import geometries
+import random
+
+from calls import geometries, wkt
+
+
+def cap(rng: random.Random) -> str:
+    """A polygon around a pole."""
+    sign, start = rng.choice((1, -1)), rng.uniform(-180, -120)
+    ring = [f"{start + 60 * i:.3f} {sign * rng.uniform(78, 89):.3f}" for i in range(6)][::rng.choice((1, -1))]
+    return f"'POLYGON(({','.join(ring + ring[:1])}))'::geography"
+
 
 GENERATORS = {
+    "cap": cap,
+    "large": lambda rng: f"'{wkt(rng, ['POLYGON'], centre=rng.region, size=2.9)}'::geography",
+    "far": lambda rng: f"'{wkt(rng, centre=(rng.uniform(-180, 180), rng.uniform(-40, 40)), size=20)}'::geography",
     "lines": geometries(["LINESTRING", "MULTILINESTRING"], ("", "Z", "M", "ZM"), srid=4326),
     "wire": geometries(["POINT", "MULTIPOINT", "LINESTRING", "MULTILINESTRING"], ["Z"]),
 }
@@ -19,7 +32,7 @@ TEMPLATES = [
     "ST_3DDistance({wire}, {geom})",
     f"ST_3DDistance({{wire}}, {TILTED})",
     "ST_AsEWKT(ST_ClosestPoint({geom}, {point}))",
-    "ST_AsEWKT(ST_ClosestPoint({any}, {any}))",
+    "ST_Length(ST_ShortestLine({any}, {any}))",  # Shapes that meet have several closest points.
     "ST_AsEWKT(ST_ShortestLine({any}, ST_Translate({any}, 60, {real})))",
     "ST_Azimuth({point}, {point})",
     "ST_AsEWKT(ST_LineInterpolatePoint({lines}, {fraction}))",
@@ -27,24 +40,26 @@ TEMPLATES = [
     "ST_AsEWKT(ST_LineSubstring({lines}, {fraction}, {fraction}))",
     "ST_AsEWKT(ST_Segmentize({any}, 1 + {size}))",
     "ST_AsEWKT(ST_Segmentize({geog}, 50000 * (1 + {size})))",
-    *(f"ST_{name}({{geog}}, {{bool}})" for name in ("Length", "Perimeter")),
-    "ST_Area({geog})",
-    "ST_Area({geog}, false)",
+    *(f"ST_{name}({{geog}}, {{bool}})" for name in ("Length", "Perimeter", "Area")),
     f"ST_LengthSpheroid({{any}}, {BESSEL})",
     "ST_Azimuth({geog_point}, {geog_point})",
     "ST_AsEWKT(ST_Project({geog_point}, {real} * 1e6, {real}))",
-    "ST_AsEWKT(ST_Centroid({geog}))",
-    "ST_AsEWKT(ST_Centroid({geog}, false))",
+    "ST_AsEWKT(ST_Centroid({geog}, {bool}))",
     "ST_Distance({geog}, {geog}, {bool})",
     "ST_Distance(ST_Segmentize({geog}, 20000), ST_Segmentize({geog}, 20000))",
     "geography_distance_knn({geog}, {geog})",
     "ST_DistanceSphere({any}, {any})",
     "ST_DistanceSphere({point}, {line}, 1 + {size})",
-    f"ST_DistanceSpheroid({{polygon}}, {{line}}, {BESSEL})",
+    f"ST_DistanceSpheroid({{polygon}}, {{point}}, {BESSEL})",  # PostGIS misses crossing edges here.
     "ST_DWithin({geog}, {geog}, {size} * 50000, {bool})",
     "select ST_DWithin(a, b, ST_Distance(a, b) * (1 + {real} / 1000)) from (select {geog_point} a, {geog_point} b) t",
     "ST_Intersects({geog}, {geog})",
     "ST_Covers({geog_polygon}, {geog_point})",
     "ST_CoveredBy({geog_point}, {geog})",
-    "ST_Covers({geog}, {geog})",
+    "ST_Covers({large}, {geog_point})",
+    "ST_Covers({large}, {geog_line})",
+    "ST_Covers({large}, {geog_polygon})",
+    "ST_Distance({cap}, {geog})",
+    "ST_Distance({far}, {far})",
+    "ST_Area({cap})",
 ]

@@ -18,7 +18,7 @@ def reals(n: int) -> str:
 
 SHAPES = [
     *(f"ST_{name}({{any}})" for name in """Multi Envelope StartPoint EndPoint ExteriorRing CollectionExtract Force2D
-      Force3D Force3DM Force4D FlipCoordinates Reverse ForcePolygonCW ForcePolygonCCW ForceRHR
+      Force3D Force3DM Force4D FlipCoordinates Reverse ForcePolygonCW ForceRHR
       RemoveRepeatedPoints""".split()),
     *(f"ST_{name}({{any}}, {{int}})" for name in "SetSRID GeometryN PointN InteriorRingN CollectionExtract".split()),
     *(f"ST_{name}({{any}}, {reals(n)})" for name, counts in {
@@ -27,6 +27,7 @@ SHAPES = [
     *(f"ST_MakePoint({reals(n)})" for n in (2, 3, 4)),
     *(f"ST_{name}({reals(n)}, {{int}})"
       for name, n in {"Point": 2, "PointZ": 3, "PointM": 3, "PointZM": 4, "MakeEnvelope": 4}.items()),
+    "ST_ForcePolygonCCW({polygon})",  # PostGIS also reverses lines.
     "ST_MakePointM({real}, {real}, {real})",
     "ST_Collect({any}, {any})",
     "ST_Collect({any}, null)",
@@ -34,7 +35,7 @@ SHAPES = [
     "ST_MakeLine({path}, {path})",
     "ST_MakeLine({any_point}, {any_point})",
     "ST_MakeLine(array[{geom}, null, {geom}, {geom}])",
-    "ST_AddPoint({any_line}, {any_point})",
+    "ST_AddPoint({any_line}, {full_point})",
     "ST_AddPoint({any_line}, {full_point}, {int})",
     "ST_Polygon(ST_ExteriorRing({any_polygon}), {int})",
     "ST_MakePolygon(ST_ExteriorRing({any_polygon}), array[ST_ExteriorRing({any_polygon})])",
@@ -43,7 +44,7 @@ SHAPES = [
     "ST_Scale({any}, {full_point}, {full_point})",
     "ST_SnapToGrid({any}, {full_point}, {size}, {size}, {size}, {size})",
     "ST_Simplify({any}, 3 * {size}, true)",
-    "ST_Simplify(ST_SnapToGrid({geom}, 4), 0)",
+    "ST_Simplify(ST_SnapToGrid({geom}, 2), 0.1)",
     "ST_RemoveRepeatedPoints({any}, 2 * {size})",
     "ST_RemoveRepeatedPoints(ST_Scale({any}, 0, 1))",
     *(f"(select ST_{name}(g) from unnest(array[{{solid}}, null, {{solid}}]) g)" for name in ("Collect", "MakeLine")),

@@ -85,8 +85,6 @@ typedef struct Nearest {
  * If `enough` is negative, it finds the first of equally near pairs.
  */
 STATUS edges_nearest(EdgeTree *const trees[2], double enough, double limit, Nearest *out);
-/* How far from a (0) to b (1) the segment is nearest to the place. */
-double segment_share(Vec3 a, Vec3 b, Vec3 place);
 Vec3 segment_nearest(Vec3 a, Vec3 b, Vec3 place);
 
 /* ---- covers.c ---- */

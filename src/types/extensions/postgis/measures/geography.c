@@ -193,7 +193,7 @@ ROW_FN(geography_centroid)
     if (g.kind == GEOM_COLLECTION) {
         return shape_wrong_kind(r, "geography of one kind", g.kind);
     }
-    TRY(globe_of_arg(r, flag_arg(r, 1) || shape_dimension(&g) == 1, &c.spheroid));
+    TRY(globe_of_arg(r, flag_arg(r, 1), &c.spheroid));
     TRY(shape_walk(r, &g, PATH_ALL, weigh_path, &c));
     const Vertex centre = sphere_degrees(v3_length(c.weighted) > 0 ? c.weighted : c.plain);
     return shape_give(r, &flat, GEOM_POINT, &centre, 1);

@@ -25,7 +25,8 @@ static inline void offer(Nearest *io, Vec3 a, Vec3 b)
 
 /* ---- two edges ---- */
 
-double segment_share(Vec3 a, Vec3 b, Vec3 place)
+/* How far from a (0) to b (1) the segment is nearest to the place. */
+static double segment_share(Vec3 a, Vec3 b, Vec3 place)
 {
     const Vec3 along = v3_minus(b, a);
     const double reached = v3_dot(v3_minus(place, a), along), whole = v3_dot(along, along);

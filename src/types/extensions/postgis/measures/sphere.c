@@ -25,7 +25,10 @@ double sphere_angle(Vec3 a, Vec3 b)
     return 2 * atan2(v3_distance(a, b), v3_length(v3_add(a, 1, b)));
 }
 
-/* A fan of triangles around the antipode of `outside`, each by the formula of Van Oosterom and Strackee (1983). */
+/*
+ * The area of the side that does not hold `outside`: a fan of triangles around its antipode, each by the formula of
+ * Van Oosterom and Strackee (1983).
+ */
 static double ring_area(const Geom *ring, Vec3 outside)
 {
     double area = 0;

@@ -19,11 +19,35 @@ ROW_FN(kind)
     return row_give(r, str_from(geom_kind_names[stored_kind(row_str(r, 0))]));
 }
 
+static bool is_closed(const Geom *g)
+{
+    if (g->kind == GEOM_LINE && g->n > 0) {
+        const Vertex a = geom_vertex(g, 0), b = geom_vertex(g, g->n - 1);
+        return a.x == b.x && a.y == b.y && a.z == b.z;
+    }
+    for (uint32_t i = 0; geom_has_parts(g) && i < g->n; i++) {
+        if (!is_closed(&g->parts[i])) {
+            return false;
+        }
+    }
+    return g->n > 0;
+}
+
+static int dimension(const Geom *g)
+{
+    int most = g->kind == GEOM_COLLECTION ? 0 : (g->kind - GEOM_POINT) % GEOM_POLYGON;
+    for (uint32_t i = 0; g->kind == GEOM_COLLECTION && i < g->n; i++) {
+        const int of_part = dimension(&g->parts[i]);
+        most = of_part > most ? of_part : most;
+    }
+    return most;
+}
+
 ROW_FN(dimension)
 {
     Geom g;
     TRY(geom_arg(r, 0, &g));
-    r->value.i32 = shape_dimension(&g);
+    r->value.i32 = dimension(&g);
     return ST_OK;
 }
 
@@ -31,7 +55,7 @@ ROW_FN(is_closed)
 {
     Geom g;
     TRY(geom_arg(r, 0, &g));
-    r->value.b = shape_is_closed(&g);
+    r->value.b = is_closed(&g);
     return ST_OK;
 }
 

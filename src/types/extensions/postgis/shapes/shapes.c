@@ -46,30 +46,6 @@ Status shape_store(RowCall *r, Arena *heap, StrView *out)
     return ST_OK;
 }
 
-bool shape_is_closed(const Geom *g)
-{
-    if (g->kind == GEOM_LINE && g->n > 0) {
-        const Vertex a = geom_vertex(g, 0), b = geom_vertex(g, g->n - 1);
-        return a.x == b.x && a.y == b.y && a.z == b.z;
-    }
-    for (uint32_t i = 0; geom_has_parts(g) && i < g->n; i++) {
-        if (!shape_is_closed(&g->parts[i])) {
-            return false;
-        }
-    }
-    return g->n > 0;
-}
-
-int shape_dimension(const Geom *g)
-{
-    int most = g->kind == GEOM_COLLECTION ? 0 : (g->kind - GEOM_POINT) % GEOM_POLYGON;
-    for (uint32_t i = 0; g->kind == GEOM_COLLECTION && i < g->n; i++) {
-        const int of_part = shape_dimension(&g->parts[i]);
-        most = of_part > most ? of_part : most;
-    }
-    return most;
-}
-
 /* The shoelace formula. Measuring x from the first vertex keeps the digits of a ring that is far from the origin. */
 double shape_ring_area(const Geom *ring)
 {

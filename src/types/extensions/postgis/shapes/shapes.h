@@ -73,8 +73,6 @@ static inline GeomKind shape_multi_kind(unsigned kind)
     return kind <= GEOM_POLYGON ? (GeomKind)(kind + GEOM_POLYGON) : GEOM_COLLECTION;
 }
 
-bool shape_is_closed(const Geom *g);
-int shape_dimension(const Geom *g);
 double shape_ring_area(const Geom *ring); /* in the plane; positive if it runs clockwise */
 
 /* A path is a node with vertices. shape_walk visits those of a geometry in their order, but no empty one. */
