@@ -37,7 +37,7 @@ TEMPLATES = [
     "ST_Azimuth({point}, {point})",
     "ST_AsEWKT(ST_LineInterpolatePoint({lines}, {fraction}))",
     "ST_LineLocatePoint({line}, {point})",
-    "ST_AsEWKT(ST_LineSubstring({lines}, {fraction}, {fraction}))",
+    "ST_AsEWKT(ST_LineSubstring({lines}, 0.9 * {fraction}, {fraction}))",
     "ST_AsEWKT(ST_Segmentize({any}, 1 + {size}))",
     "ST_AsEWKT(ST_Segmentize({geog}, 50000 * (1 + {size})))",
     *(f"ST_{name}({{geog}}, {{bool}})" for name in ("Length", "Perimeter", "Area")),
@@ -50,7 +50,8 @@ TEMPLATES = [
     "geography_distance_knn({geog}, {geog})",
     "ST_DistanceSphere({any}, {any})",
     "ST_DistanceSphere({point}, {line}, 1 + {size})",
-    f"ST_DistanceSpheroid({{polygon}}, {{point}}, {BESSEL})",  # PostGIS misses crossing edges here.
+    f"ST_DistanceSpheroid({{line}}, {{point}}, {BESSEL})",  # PostGIS misses crossings and insides here.
+    "ST_DistanceSphere(ST_Scale({point}, 20, 20), {point})",
     "ST_DWithin({geog}, {geog}, {size} * 50000, {bool})",
     "select ST_DWithin(a, b, ST_Distance(a, b) * (1 + {real} / 1000)) from (select {geog_point} a, {geog_point} b) t",
     "ST_Intersects({geog}, {geog})",

@@ -78,8 +78,30 @@ ROW_FN(geography_distance)
     return ST_OK;
 }
 
+/* Replaces an argument that has a latitude beyond a pole by its cast to geography. */
+static Status bring_onto_globe(RowCall *r, unsigned i)
+{
+    const Str value = row_str(r, i);
+    Geom g;
+    if (stored_is_empty(value) || (stored_box(value).low[1] >= -90 && stored_box(value).high[1] <= 90)) {
+        return ST_OK;
+    }
+    TRY(geom_arg(r, i, &g));
+    TRY(geom_to_geography(r, &g));
+    g.srid = stored_srid(value);
+    TRY(geom_give(r, &g));
+    StrView *room = row_alloc(r, 1, sizeof *room);
+    r->args[i] = room;
+    return room != NULL ? shape_store(r, r->arena, room) : ST_OUT_OF_MEMORY;
+}
+
 ROW_FN(distance_sphere)
 {
+    if (r->n_args == 2) {
+        TRY(bring_onto_globe(r, 0));
+        TRY(bring_onto_globe(r, 1));
+        return geography_distance_row(r);
+    }
     if (!(row_f64(r, 2) > 0)) {
         return GEOM_INVALID(r->cx, "the radius of a sphere must be positive");
     }

@@ -9,7 +9,7 @@
 /* ---- arguments and results ---- */
 
 STATUS shape_wrong_kind(RowCall *r, const char *wanted, unsigned kind); /* 22023 */
-STATUS arg_of_kind(RowCall *r, unsigned i, GeomKind kind, Geom *out);     /* 22023 for another kind */
+STATUS arg_of_kind(RowCall *r, unsigned i, GeomKind kind, Geom *out);   /* 22023 for another kind */
 STATUS vertex_arg(RowCall *r, unsigned i, Vertex *out);                 /* of a point that is not empty */
 /* A point or a line with the dims and the SRID of `like`, or a polygon with this one ring. */
 STATUS shape_give(RowCall *r, const Geom *like, GeomKind kind, const Vertex *vertices, uint32_t n);
