@@ -21,20 +21,20 @@ group=${1-}
 
 # Debian's names. Of A|B, the first that apt offers is taken. A| is left out where apt does not offer it.
 build_packages='
-gcc binutils make meson ninja-build pkg-config|pkgconf python3 ca-certificates
+gcc g++ binutils make meson ninja-build pkg-config|pkgconf python3 ca-certificates
 libc6-dev libllhttp-dev|node-llhttp
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev liblzma-dev libxml2-dev
 libbrotli-dev libsnappy-dev
 libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev libzip-dev zlib1g-dev
 libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
-libcurl4-openssl-dev tzdata
+libcurl4-openssl-dev libgeos-dev libproj-dev tzdata
 '
 [ -e /usr/share/zoneinfo/US/Eastern ] || build_packages="$build_packages tzdata-legacy|"
 # The build does without these, so only root is asked for them.
 [ "$(id -u)" -ne 0 ] || build_packages="$build_packages liburing-dev"
 test_packages='
-ccache clang clang-format clang-tidy flake8 g++ libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
+ccache clang clang-format clang-tidy flake8 libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client python3-psycopg2
 git locales procps python3-pytest python3-venv valgrind
 curl iproute2 nginx-light|nginx python3-h2 python3-yaml
@@ -70,7 +70,7 @@ console) wanted="$build_packages $console_packages" ;;
 plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 dist) wanted="$build_packages $dist_packages" ;;
-cross) wanted="$build_packages $dist_packages gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user" ;;
+cross) wanted="$build_packages $dist_packages gcc-aarch64-linux-gnu g++-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user" ;;
 test) wanted="$build_packages $deb_packages $dist_packages $test_packages" ;;
 oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;
@@ -95,7 +95,7 @@ end_by_probing() {
     plugin) set -- go flock ;;
     deb) set -- dpkg-deb ;;
     dist) set -- patchelf dpkg-query ;;
-    cross) set -- patchelf dpkg-query aarch64-linux-gnu-gcc qemu-aarch64 ;;
+    cross) set -- patchelf dpkg-query aarch64-linux-gnu-gcc aarch64-linux-gnu-g++ qemu-aarch64 ;;
     *) set -- ;;
     esac
     exec "$(dirname "$0")/name_missing.sh" "$@"
@@ -105,16 +105,16 @@ end_by_probing() {
 
 # Libraries and most programs are asked for by what they provide, which stays when a package is renamed.
 wanted_of_dnf() {
-    echo gcc binutils make meson ninja-build python3 glibc-devel diffutils findutils tzdata /usr/bin/pkg-config \
+    echo gcc gcc-c++ binutils make meson ninja-build python3 glibc-devel diffutils findutils tzdata /usr/bin/pkg-config \
         /usr/bin/protoc /usr/bin/protoc-gen-c protobuf-devel libjwt-devel llhttp-devel wslay-devel
     printf 'pkgconfig(%s)\n' cmocka gmp icu-i18n jemalloc libbrotlienc libcrypt libcurl libedit liblz4 liblzma libnghttp2 \
-        libpcre2-8 libprotobuf-c libsodium libssl libxml-2.0 libxxhash libzip libzstd mpfr snappy yajl zlib
+        libpcre2-8 libprotobuf-c libsodium libssl libxml-2.0 libxxhash libzip libzstd mpfr snappy yajl zlib geos proj
     [ "$(id -u)" -ne 0 ] || echo 'pkgconfig(liburing)'
     case $group in
     console) command -v npm >/dev/null || echo /usr/bin/node /usr/bin/npm ;;
     plugin) echo golang /usr/bin/flock ;;
     test)
-        echo golang ccache clang clang-tools-extra compiler-rt gcc-c++ libasan libubsan llvm mold chromium git iproute nftables \
+        echo golang ccache clang clang-tools-extra compiler-rt libasan libubsan llvm mold chromium git iproute nftables \
             nginx openssl patchelf procps-ng strace util-linux valgrind valgrind-devel zstd python3-devel 'pkgconfig(fuse3)' \
             'pkgconfig(sqlite3)' /usr/bin/curl /usr/bin/psql /usr/bin/qemu-x86_64 /usr/bin/shellcheck
         printf 'python3dist(%s)\n' flake8 grpcio h2 mypy numpy openpyxl protobuf psycopg2 pytest pyyaml xlsxwriter

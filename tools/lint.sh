@@ -1,6 +1,6 @@
 #!/bin/bash
 # Format, linters and type checker. Files named in tools/lint_exempt.txt are passed over.
-#   tools/lint.sh format [FILE...]   rewrites C and Go sources into the common format
+#   tools/lint.sh format [FILE...]   rewrites C, C++ and Go sources into the common format
 #   tools/lint.sh check [FILE...]    changes nothing; fails when something is out of order
 #   tools/lint.sh changed            checks the files that differ from HEAD
 # Without files, all of the project's. JOBS bounds the parallel work. PLUGIN_DIR (build-raft) keeps the Go packages.
@@ -34,10 +34,11 @@ candidates() {
     fi
 }
 
-c_sources=() headers=() go_sources=() scripts=() node_scripts=() python=() typed=()
+c_sources=() cpp_files=() headers=() go_sources=() scripts=() node_scripts=() python=() typed=()
 while IFS= read -r file; do
     case $file in
     *.c) c_sources+=("$file") ;;
+    *.cc | *.hh) cpp_files+=("$file") ;;
     *.h) headers+=("$file") ;;
     *.go) go_sources+=("$file") ;;
     *.sh | *.bash) scripts+=("$file") ;;
@@ -53,6 +54,7 @@ c_files=("${c_sources[@]}" "${headers[@]}")
 
 if [ "$mode" = format ]; then
     [ ${#c_files[@]} -eq 0 ] || clang-format -i "${c_files[@]}"
+    [ ${#cpp_files[@]} -eq 0 ] || clang-format -i "${cpp_files[@]}"
     [ ${#go_sources[@]} -eq 0 ] || gofmt -w "${go_sources[@]}"
     exit
 fi
@@ -113,9 +115,11 @@ check_go() {
     ! gofmt -d "$@" 2>&1 | grep '' && tools/raft_plugin.sh vet "${PLUGIN_DIR:-build-raft}"
 }
 
-each clang-format --dry-run --Werror -- "${c_files[@]}"
+each clang-format --dry-run --Werror -- "${c_files[@]}" "${cpp_files[@]}"
 mapfile -t unchecked < <(printf '%s\n' "${c_files[@]}" | grep . | sort | comm -23 - <(checked_already))
 each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${unchecked[@]}"
+c_flags=(-xc++ -std=gnu++20 -Isrc)
+each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${cpp_files[@]}"
 each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"

@@ -17,7 +17,7 @@ required() {
 }
 
 missing=
-for program in cc ld objcopy meson ninja pkg-config python3 protoc protoc-gen-c "$@"; do
+for program in cc c++ ld objcopy meson ninja pkg-config python3 protoc protoc-gen-c "$@"; do
     command -v "$program" >/dev/null || missing="$missing $program"
 done
 report programs "$missing"

@@ -17,6 +17,7 @@
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/libraries.h"
 #include "txn/copy_table.h"
 #include "txn/snapshot.h"
 
@@ -82,6 +83,7 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
 static Status add_storage(Ctx *cx, const Copy *c, Oid oid, const CatStorage *storage, const StorageRow *old)
 {
     TRY(storage_add(cx, c->v, c->to->oid, oid, storage, TS_NONE, &old->shape));
+    TRY(storage_set_stamp(cx, c->v, c->to->oid, oid, storage_stamp(old->row.values)));
     return storage_set_corrected(cx, c->v, c->to->oid, oid, old->is_corrected);
 }
 

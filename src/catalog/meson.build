@@ -74,6 +74,7 @@ catalog_sources = files(
   'objects/routine.c',
   'objects/role_lock.c',
   'objects/rule.c',
+  'objects/libraries.c',
   'objects/search.c',
   'objects/sequence.c',
   'objects/stale_indexes.c',

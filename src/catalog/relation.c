@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/libraries.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
 #include "catalog/objects/publication.h"
@@ -365,6 +366,9 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
     st = st == ST_OK ? index_load_earlier_keys(l->cx, l->v, l->arena, l->rel, &s, x) : st;
     st = st == ST_OK ? index_load_version(l->cx, x, s.icu_version) : st;
+    if (st == ST_OK && storage_has_other_stamp(s.row.values)) {
+        x->stale_icu = STALE_BY_LIBRARY;
+    }
     return st == ST_OK ? index_load_method(l->cx, l->v, l->arena, &class_row.values[pg_class_reloptions], x) : st;
 }
 

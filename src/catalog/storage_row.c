@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/define/filled.h"
+#include "catalog/objects/libraries.h"
 #include "catalog/upgrade/features.h"
 #include "txn/objects.h"
 #include "txn/shared/birth.h"
@@ -25,7 +26,17 @@ static HeapValue versions(int32_t icu_version, bool is_corrected)
 
 int32_t storage_icu_version(const HeapValue *row)
 {
-    return versions_of(row) & ~CORRECTED;
+    return versions_of(row) & ~(CORRECTED | LIBRARY_STAMP_BITS);
+}
+
+int32_t storage_stamp(const HeapValue *row)
+{
+    return versions_of(row) & LIBRARY_STAMP_BITS;
+}
+
+bool storage_has_other_stamp(const HeapValue *row)
+{
+    return storage_stamp(row) != 0 && storage_stamp(row) != libraries_stamp();
 }
 
 bool storage_is_corrected(const HeapValue *row)
@@ -81,7 +92,8 @@ STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStor
     const HeapValue *r = old->row.values;
     Status st =
         make_row(cx, cat_get_oid(&r[rdb_storage_dbid]), cat_get_oid(&r[rdb_storage_relid]), s, valid_from, shape, row);
-    row[rdb_storage_icu_version] = versions(collator_library_version(), old->is_corrected);
+    const int32_t stamp = storage_stamp(r) != 0 ? libraries_stamp() : 0;
+    row[rdb_storage_icu_version] = versions(collator_library_version() | stamp, old->is_corrected);
     if (s->object.id.v == old->storage.object.id.v) {
         row[rdb_storage_icu_version] = r[rdb_storage_icu_version];
     }
@@ -92,8 +104,19 @@ STATUS storage_set_corrected(Ctx *cx, CatView *v, Oid database, Oid relid, bool 
 {
     StorageRow old;
     TRY(storage_find(cx, v, database, relid, &old));
-    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version, is_corrected)};
+    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | storage_stamp(old.row.values), is_corrected)};
     return old.is_corrected != is_corrected ? cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1) : ST_OK;
+}
+
+STATUS storage_set_stamp(Ctx *cx, CatView *v, Oid database, Oid relid, int32_t stamp)
+{
+    StorageRow old;
+    if (stamp == 0) {
+        return ST_OK;
+    }
+    TRY(storage_find(cx, v, database, relid, &old));
+    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | stamp, old.is_corrected)};
+    return cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1);
 }
 
 /* The timestamp of the commit is not known yet. So the row is inserted anew with a mark, and its birth tells the time. */

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/try.h"
+#include "os/installed.h"
 #include "session/engine/engine.h"
 
 enum { DEPTH_MAX = 4 }; /* of subdirectories in a data directory */
@@ -152,6 +153,7 @@ static Status enter(RunAs *r, int dir, Error *err)
     if (!r->only_reads) {
         TRY(claim_directory(r, dir, err));
     }
+    os_keep_installed_reachable();
     if (initgroups(r->name, r->gid) != 0 || !run_as_root(r, false)) {
         return failed(r, "give up root's rights on", r->path, err);
     }

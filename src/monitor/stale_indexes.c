@@ -28,8 +28,8 @@ static Status count_in_database(void *arg, Ctx *cx, const CatRow *row)
     stale->count += n;
     if (n > 0 && stale->log != NULL) {
         log_line(stale->log, LOG_WARNING,
-                 "database \"%.*s\" has %u %s built with another version of ICU: writes to their tables fail until "
-                 "REINDEX; the view rustdb_stale_indexes lists them",
+                 "database \"%.*s\" has %u %s built with another version of ICU, GEOS or PROJ: writes to their tables "
+                 "fail until REINDEX; the view rustdb_stale_indexes lists them",
                  (int)name.len, name.p, n, n == 1 ? "index that was" : "indexes that were");
     }
     return ST_OK;
@@ -57,6 +57,6 @@ void stale_indexes_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
         err_clear(cx->err);
         return;
     }
-    metrics_write_gauge(out, "rustdb_stale_indexes", "Indexes that were built with another version of ICU.",
-                        stale.count);
+    metrics_write_gauge(out, "rustdb_stale_indexes",
+                        "Indexes that were built with another version of ICU, GEOS or PROJ.", stale.count);
 }

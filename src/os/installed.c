@@ -4,6 +4,8 @@
 #include "os/installed.h"
 
 #include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,9 +24,14 @@ static const char *own_file(void)
     return map != NULL && map->l_name[0] != '\0' ? map->l_name : "/proc/self/exe";
 }
 
+static int kept_folder = -1; /* set before other threads start */
+
 static bool own_folder(char out_folder[PATH_MAX])
 {
     char *slash = realpath(own_file(), out_folder) != NULL ? strrchr(out_folder, '/') : NULL;
+    if (slash == NULL && errno == EACCES && kept_folder >= 0) {
+        return snprintf(out_folder, PATH_MAX, "/proc/self/fd/%d", kept_folder) > 0;
+    }
     if (slash == NULL && readlink(own_file(), memset(out_folder, 0, PATH_MAX), PATH_MAX - 1) > 0) {
         slash = strrchr(out_folder, '/'); /* An upgrade has replaced the running program. */
     }
@@ -32,6 +39,14 @@ static bool own_folder(char out_folder[PATH_MAX])
         *slash = '\0';
     }
     return slash != NULL;
+}
+
+void os_keep_installed_reachable(void)
+{
+    char folder[PATH_MAX];
+    if (kept_folder < 0 && own_folder(folder)) {
+        kept_folder = open(folder, O_PATH | O_CLOEXEC);
+    }
 }
 
 static bool is_readable(const char *folder, const char *place, const char *name, char out_path[PATH_MAX])
@@ -52,7 +67,8 @@ Status os_find_plugin(const InstalledPlugin *plugin, Error *err, char out_path[P
     char folder[PATH_MAX];
     if (named != NULL && named[0] != '\0') {
         if (realpath(named, out_path) == NULL) {
-            return err_set(err, ST_FILE_NOT_FOUND, "could not find \"%s\", which %s names: %m", named, plugin->variable);
+            return err_set(err, ST_FILE_NOT_FOUND, "could not find \"%s\", which %s names: %m", named,
+                           plugin->variable);
         }
         return ST_OK;
     }

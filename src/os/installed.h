@@ -15,6 +15,9 @@
  */
 bool os_installed_path(const char *name, char out_path[PATH_MAX]);
 
+/* Before the process changes its user: keeps the files reachable, even below a folder that is closed to that user. */
+void os_keep_installed_reachable(void);
+
 typedef struct InstalledPlugin {
     const char *file;
     const char *variable; /* of the environment; if it names a file, no other is tried */

@@ -55,7 +55,9 @@ def the_archive_needs_only_glibc():
                    if FOLDER not in pathlib.Path(path).resolve().parents}
         assert outside <= {"libc.so.6", "libm.so.6", "libresolv.so.2", "libdl.so.2", "libpthread.so.0"}, outside
     doc = FOLDER / "share/doc/rustdb"
-    assert all(list(doc.glob(f"licences/{name}*")) for name in ("libicu", "libssl", "tzdata", "rustdb-raft"))
+    assert all(list(doc.glob(f"licences/{name}*"))
+               for name in ("libicu", "libssl", "tzdata", "rustdb-raft", "libgeos", "libproj", "proj-data"))
+    assert not list(FOLDER.glob("lib/rustdb/libjbig*")), "it is under the GPL"
     assert not list(links.broken(list(doc.rglob("*.md"))))
 
 
@@ -66,6 +68,9 @@ def its_program_and_library_work_where_they_are_unpacked():
            " 'a' < 'B' collate \"de-x-icu\", length(encrypt('a', 'b', 'bf'))")
     assert run(work / "rustdb", "shell", "--data", work / "d", "-Atqc", "create extension pgcrypto", "-c", sql) == (
         "2024-07-01 08:00:00|'haus':1|t|8")
+    sql = "select ST_AsText(ST_Centroid(ST_Transform(ST_Point(9, 0, 4326), 32632)), 0)"
+    assert run(work / "rustdb", "shell", "--data", work / "d", "-Atqc", "create extension postgis", "-c", sql,
+               env=os.environ | {"PROJ_DATA": str(work)}) == "POINT(500000 0)"
     flags = run("pkg-config", "--cflags", "--libs", FOLDER / "lib/pkgconfig/rustdb.pc").split()
     run("gcc", ROOT / "examples/people.c", *flags, "-o", work / "people")
     assert "Ada" in run(work / "people", work / "d")

@@ -125,6 +125,7 @@ wire_scripts = [
   'test_search_pages',
   'test_setting_classes',
   'test_system',
+  'test_spatial_libraries',
   'test_settings',
   'test_extension_files',
   'test_jobs',

@@ -137,7 +137,8 @@ def main() -> None:
     (folder / "objects").mkdir(parents=True)
     for name in "librustdb.so", "librustdb.so.0":
         (folder / name).symlink_to(optimizer.shared)
-    (folder / "rustdb-raft.so").symlink_to("../rustdb-raft.so")
+    for name in "rustdb-raft.so", "rustdb-spatial.so":
+        (folder / name).symlink_to(f"../{name}")
     if "clang" in subprocess.check_output([optimizer.compiler, "--version"], text=True):
         print(f"{sys.argv[0]}: the optimisation needs gcc, so {folder} gets the build as it is", file=sys.stderr)
         for name in optimizer.products:

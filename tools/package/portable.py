@@ -1,7 +1,7 @@
 """Makes a folder of a finished build that runs with glibc 2.34, if it was built on Debian 12.
 
     bin/rustdb   include/rustdb.h   lib/librustdb.so.0   share/doc/rustdb/
-    lib/rustdb/  the plug-in, all shared libraries but glibc's, OpenSSL's legacy provider, and the time zones
+    lib/rustdb/  the plug-ins, all shared libraries but glibc's, OpenSSL's legacy provider, time zones, and proj.db
 
 The libraries are those that the dynamic linker finds for the build, so a new dependency needs no line here. Each gets
 another name: a Python or Node process that has loaded its own ICU or OpenSSL must neither lend us that nor get ours.
@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 import glibc
 from target import Target
@@ -19,6 +20,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 GLIBC = re.compile(r"(ld-linux.*|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl))\.so\.\d+")
 ELF_MACHINES = {62: "x86_64", 183: "aarch64"}
 ZONES = pathlib.Path("/usr/share/zoneinfo")
+PROJ_DATABASE = "/usr/share/proj/proj.db"
+# PROJ reads and fetches grids with these. The folder has no grids, and Debian's libtiff needs a library under the GPL.
+LEFT_OUT = re.compile(r"lib(tiff|curl-gnutls)\.so\.\d+")
 PKG_CONFIG = """prefix=${{pcfiledir}}/../..
 
 Name: rustdb
@@ -44,12 +48,31 @@ def machine_of(folder: pathlib.Path) -> str:
 
 
 def libraries_of(system: Target, binary: pathlib.Path) -> dict[str, pathlib.Path]:
-    """All that are loaded with the binary, except glibc's, by their sonames."""
+    """All that are loaded with the binary, except glibc's and those that only LEFT_OUT need, by their sonames."""
     listing = system.ldd(binary)
     if "not found" in listing:
         sys.exit(f"{binary} needs a library that is missing:\n{listing}")
-    found = re.findall(r"^\s*(\S+) => (/\S+)", listing, re.MULTILINE)
-    return {name: system.path(path) for name, path in found if not GLIBC.fullmatch(pathlib.Path(name).name)}
+    paths = dict(re.findall(r"^\s*(\S+) => (/\S+)", listing, re.MULTILINE))
+    found: dict[str, pathlib.Path] = {}
+    users = [binary]
+    while users:
+        for name in output("patchelf", "--print-needed", users.pop()).split():
+            if name not in found and not GLIBC.fullmatch(name):
+                found[name] = system.path(paths[name])
+                users += [] if LEFT_OUT.fullmatch(name) else [found[name]]
+    return found
+
+
+def build_stand_in(system: Target, source: pathlib.Path, target: pathlib.Path) -> None:
+    """A library with the functions of `source`. All return NULL, so nothing can be opened with it."""
+    versions = dict(re.findall(r" FUNC .* (\w+)@@(\S+)", glibc.readelf("--dyn-syms", source)))
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as script:
+        for version in sorted(set(versions.values())):
+            names = "".join(f"{name};" for name in versions if versions[name] == version)
+            print(f"{version} {{ {names} }};", file=script, flush=True)
+        subprocess.run([*system.compiler, "-shared", "-fPIC", "-xc", "-", "-o", target,
+                        f"-Wl,-soname,{target.name},--version-script,{script.name}"], text=True, check=True,
+                       input="".join(f"void *{name}(void) {{ return 0; }}\n" for name in versions))
 
 
 def private_name(soname: str) -> str:
@@ -112,7 +135,7 @@ def write_licences(build: pathlib.Path, system: Target, foreign_files: list[path
     (licences / "SOURCES.txt").write_text(
         "The files of lib/rustdb come from these source packages of Debian, which https://snapshot.debian.org keeps.\n"
         "The shared libraries differ from Debian's only in their names, search paths and references to glibc,\n"
-        f"and may be replaced. {glibc.COMPAT} is a part of RustDB.\n\n"
+        f"and may be replaced. {glibc.COMPAT} and the empty libtiff and libcurl-gnutls are parts of RustDB.\n\n"
         + "".join(f"{line}\n" for line in sorted(set(sources.splitlines()))), encoding="utf-8")
 
 
@@ -131,12 +154,15 @@ def make_folder(build: pathlib.Path, products: pathlib.Path, folder: pathlib.Pat
             (products / "rustdb", program, "/../lib/rustdb"),
             (products / f"librustdb.so.{version}", library, "/rustdb"),
             (build / "rustdb-raft.so", private / "rustdb-raft.so", ""),
+            (build / "rustdb-spatial.so", private / "rustdb-spatial.so", ""),
             (provider, private / "ossl-modules/legacy.so", "/..")):
         libraries |= libraries_of(system, source)
         copy_binary(source, target)
         if target in (program, library):
             output(system.strip, "--strip-debug", target)  # Backtraces need the symbols.
         relink(target, to_libraries)
+    for soname in list(filter(LEFT_OUT.fullmatch, libraries)):
+        build_stand_in(system, libraries.pop(soname), private / private_name(soname))
     for soname, source in libraries.items():
         target = private / private_name(soname)
         copy_binary(source, target)
@@ -146,11 +172,13 @@ def make_folder(build: pathlib.Path, products: pathlib.Path, folder: pathlib.Pat
     glibc.check(binaries_in(folder))
 
     shutil.copytree(ZONES, private / "zoneinfo", ignore=shutil.ignore_patterns("posix", "right", "localtime"))
+    (private / "proj").mkdir()
+    shutil.copy(system.path(PROJ_DATABASE), private / "proj")
     (folder / "lib/librustdb.so").symlink_to(library.name)
     shutil.copytree(ROOT / "include", folder / "include")
     (folder / "lib/pkgconfig").mkdir()
     (folder / "lib/pkgconfig/rustdb.pc").write_text(PKG_CONFIG.format(version=version), encoding="utf-8")
     doc = folder / "share/doc/rustdb"
-    write_licences(build, system, [*libraries.values(), provider, ZONES / "Etc/UTC"], doc)
+    write_licences(build, system, [*libraries.values(), provider, ZONES / "Etc/UTC", system.path(PROJ_DATABASE)], doc)
     output(sys.executable, ROOT / "tools/manual/stage.py", doc)
     assert output(*system.emulator, program, "--version").split()[1] == version

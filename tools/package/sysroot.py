@@ -67,6 +67,7 @@ def cross_file(root: pathlib.Path) -> str:
     sections: dict[str, dict[str, object]] = {
         "binaries": {
             "c": [*(["ccache"] if shutil.which("ccache") else []), f"{TRIPLET}-gcc", f"--sysroot={root}"],
+            "cpp": [f"{TRIPLET}-g++", f"--sysroot={root}"],
             **{tool: f"{TRIPLET}-{tool}" for tool in ("ar", "ld", "objcopy", "strip")},
             "pkgconfig": "pkg-config",
             "exe_wrapper": ["qemu-aarch64", "-cpu", EMULATED_CPU, "-L", str(root)],

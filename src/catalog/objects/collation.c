@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/newer_names.h"
+#include "catalog/objects/libraries.h"
 
 /* ---- collators ---- */
 
@@ -171,6 +172,9 @@ Status index_load_version(Ctx *cx, CatIndex *index, int32_t made_by)
 Status catalog_check_index_version(Ctx *cx, const CatIndex *index)
 {
     const int32_t now = collator_library_version();
+    if (index->stale_icu == STALE_BY_LIBRARY) {
+        return libraries_refuse_index(cx, index);
+    }
     if (index->stale_icu == 0) {
         return ST_OK;
     }

@@ -83,6 +83,37 @@ static STATUS load_config(Ctx *cx, CatView *v, Arena *arena, const HeapValue *oi
     return ST_OK;
 }
 
+static STATUS add_labels(Ctx *cx, CatView *v, Arena *arena, const Extension *x, TsLookup *io)
+{
+    const HeapValue name = cat_text(x->name), function = cat_oid(x->labelled_function);
+    CatRow installed;
+    CatRowSet rows;
+    TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &installed));
+    if (installed.values == NULL) {
+        return ST_OK;
+    }
+    TRY(cat_find(cx, v, pg_seclabel_object_index, &function, 1, &rows));
+    ExtensionLabel *labels = ARENA_ARRAY(arena, ExtensionLabel, io->n_labels + rows.n + 1U);
+    if (labels == NULL) {
+        return ctx_nomem(cx, rows.n * sizeof *labels);
+    }
+    for (uint32_t i = 0; i < io->n_labels; i++) {
+        labels[i] = io->labels[i];
+    }
+    io->labels = labels;
+    for (uint32_t i = 0; i < rows.n; i++) {
+        const Str provider = cat_get_str(&rows.rows[i].values[pg_seclabel_provider]);
+        const Str text = cat_get_str(&rows.rows[i].values[pg_seclabel_label]);
+        const ExtensionLabel label = {x->labelled_function, arena_strndup(arena, provider.p, provider.len),
+                                      arena_strndup(arena, text.p, text.len)};
+        if (label.provider == NULL || label.text == NULL) {
+            return ctx_nomem(cx, text.len);
+        }
+        labels[io->n_labels++] = label;
+    }
+    return ST_OK;
+}
+
 static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **out)
 {
     CatRowSet configs, dictionaries;
@@ -112,6 +143,11 @@ static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **ou
         const HeapValue *row = dictionaries.rows[i].values;
         if (cat_get_oid(&row[pg_ts_dict_oid]) >= OID_FIRST_NORMAL) {
             TRY(dictionary_of_row(cx, row, &own_dictionaries[lookup->dictionaries.n++]));
+        }
+    }
+    for (uint32_t i = 0; i < extension_count; i++) {
+        if (extensions[i]->labelled_function != 0) {
+            TRY(add_labels(cx, v, arena, extensions[i], lookup));
         }
     }
     *out = lookup;
@@ -211,6 +247,7 @@ typedef struct Uses {
     bool may_stem;     /* it names any object, or calls a user's function */
     bool names_object; /* itself, or a configuration that has it */
     bool computes_one;
+    bool may_read_labels;
 } Uses;
 
 static bool config_has(const struct TsLanguage *config, Oid dictionary)
@@ -227,7 +264,9 @@ static bool config_has(const struct TsLanguage *config, Oid dictionary)
 static ExprVisit note_use(void *arg, const Expr *e)
 {
     Uses *u = arg;
-    u->may_stem |= e->kind == EXPR_CALL && e->u.call->call.fn != NULL && user_fn(e->u.call->call.fn) != NULL;
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    u->may_stem |= fn != NULL && user_fn(fn) != NULL;
+    u->may_read_labels |= fn != NULL && extension_of(fn->oid)->labelled_function != 0;
     if (e->type.oid != OID_REGCONFIG && e->type.oid != OID_REGDICTIONARY) {
         return EXPR_DESCEND;
     }
@@ -252,7 +291,8 @@ Status search_load_for_index(Ctx *cx, CatView *v, Arena *arena, unsigned n_keys,
 {
     Uses uses = {0};
     TRY(find_uses(cx, io_computed, n_keys, &uses));
-    return uses.may_stem || uses.computes_one ? load_lookup(cx, v, arena, &io_computed->search) : ST_OK;
+    return uses.may_stem || uses.computes_one || uses.may_read_labels ? load_lookup(cx, v, arena, &io_computed->search)
+                                                                      : ST_OK;
 }
 
 Status search_index_uses(Ctx *cx, const CatIndex *index, Oid object, bool *out_uses)

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/libraries.h"
 #include "catalog/other_database.h"
 #include "storage/pool/damage.h"
 #include "types/text/collator.h"
@@ -48,7 +49,8 @@ Status catalog_each_stale_index(Ctx *cx, CatView *v, Oid database, StaleIndexFn 
         const HeapValue *row = storages.rows[i].values;
         Search search = {fn, arg, cat_get_oid(&row[rdb_storage_relid])};
         const bool is_table = row[rdb_storage_root].u64 == PAGE_NONE.v;
-        if (search.index >= OID_FIRST_NORMAL && !is_table && storage_icu_version(row) != current) {
+        if (search.index >= OID_FIRST_NORMAL && !is_table &&
+            (storage_icu_version(row) != current || storage_has_other_stamp(row))) {
             TRY(catalog_in_database(cx, v, database, visit_index, &search));
         }
     }

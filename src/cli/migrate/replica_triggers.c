@@ -8,7 +8,9 @@
 /* A partition has a row of its own for a trigger of its parent. Before PostgreSQL 15 that row is marked internal. */
 static const char ALL[] =
     "WITH t (id, mode, kind, name, relation) AS (SELECT oid, tgenabled, 'TRIGGER', tgname, tgrelid::regclass"
-    " FROM pg_trigger WHERE NOT tgisinternal OR (tgparentid <> 0 AND tgconstrindid = 0)"
+    " FROM pg_trigger WHERE (NOT tgisinternal OR (tgparentid <> 0 AND tgconstrindid = 0))"
+    " AND tgfoid NOT IN (SELECT objid FROM pg_depend JOIN pg_extension x ON x.oid = refobjid WHERE deptype = 'e'"
+    " AND classid = 'pg_proc'::regclass AND extname = 'postgis')" /* These make copied reference systems usable. */
     " UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM pg_rewrite)";
 
 /* The query gives statements, which run in one transaction. */

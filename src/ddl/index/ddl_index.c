@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "catalog/index_state.h"
+#include "catalog/objects/libraries.h"
 #include "ddl/locale/collation.h"
 #include "parse/old_strings.h"
 #include "os/thread.h"
@@ -72,6 +73,11 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
     table_counts_index_made(d->s, *out_oid);
     TRY(ddl_set_options(d, *out_oid, 'i', options, false));
     TRY(ddl_check_method(d, table, *out_oid, x->method != 0 ? x->method : METHOD_BTREE));
+    if (x->expressions.len + x->predicate.len > 0) {
+        const CatRelation *rel = NULL;
+        TRY(ddl_again(d, table, &rel));
+        TRY(libraries_note_index(d->cx, d->v, catalog_index_of(rel, *out_oid)));
+    }
     TRY(x->unique ? ddl_check_placement(d, table) : ST_OK);
     return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;
 }

@@ -3,6 +3,8 @@
  */
 #include "ddl/role/handover.h"
 
+#include "catalog/objects/publication.h"
+#include "catalog/objects/search.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
@@ -11,6 +13,7 @@
 #include "ddl/role/stand_in.h"
 #include "ddl/routine/routine_ddl.h"
 #include "session/access/code_privileges.h"
+#include "types/extensions/extension.h"
 
 /* ---- labels ---- */
 
@@ -224,9 +227,25 @@ static Status labelled_role(Ddl *d, Str name, Oid *out_role)
     return ST_OK;
 }
 
+/* See extension_label. Plans have folded calls, and indexes have copies of the labels. */
+static Status label_for_kernels(Ddl *d, const AstSecLabelStmt *q, CatAddress function)
+{
+    TRY(session_must_be_superuser(d->s, "must be superuser to change this security label"));
+    session_types_changed(d->s);
+    TRY(catalog_search_changed(d->cx, d->v));
+    TRY(catalog_touch_all_relations(d->cx, d->v));
+    return catalog_set_label(d->cx, d->v, function, q->provider.p, q->label);
+}
+
 Status ddl_security_label(Ddl *d, const AstSecLabelStmt *q)
 {
     CatAddress object = {0};
+    if (q->kind == AST_OBJECT_FUNCTION && q->provider.p != NULL) {
+        TRY(ddl_open_object(d, q->kind, q->object, &object));
+        if (extension_of(object.oid)->labelled_function == object.oid) {
+            return label_for_kernels(d, q, object);
+        }
+    }
     TRY(check_provider(d, q->provider));
     TRY(feature_require(d->v->catalog, FEATURE_AUTHORS, "SECURITY LABEL", d->cx->err));
     TRY(ddl_open_object(d, q->kind, q->object, &object));

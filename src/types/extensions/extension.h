@@ -64,6 +64,12 @@ typedef struct ExtensionClass {
     bool orders_bytes;          /* see opclass_orders_bytes */
 } ExtensionClass;
 
+/* Libraries whose results may change with their versions (catalog/objects/libraries.h). */
+typedef struct ExtensionLibraries {
+    bool (*decide_result)(const FnRow *fn);
+    Status (*hash_versions)(Error *err, uint64_t *io_hash); /* the hash is stored; `err` may be NULL */
+} ExtensionLibraries;
+
 typedef struct Extension {
     const char *name, *version, *comment;
     bool is_trusted;                         /* CREATE on the database is enough to create it */
@@ -78,6 +84,8 @@ typedef struct Extension {
     const char *script;                      /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
     const char *omitted;                     /* for extension_omitting: a pattern of FNM_EXTMATCH; NULL = none */
     const ExtensionDictionary *dictionary;   /* NULL = none */
+    const ExtensionLibraries *libraries;     /* NULL = none */
+    Oid labelled_function;                   /* kernels read its security labels, by extension_label; 0 = none */
     const struct KernelList *const *kernels; /* the last is NULL; NULL = none */
     const struct AggDef *(*find_aggregate)(const char *name); /* NULL = the built-in code of the same name serves */
     const TypeRow *types;                                     /* without gaps, in its first block */
@@ -104,5 +112,7 @@ Oid extension_function_named(const char *name); /* the first of any extension; 0
 /* The extension that has a function of this name in PostgreSQL but not here, such as an index's support function. */
 const Extension *extension_omitting(const char *function);
 const ExtensionClass *extension_class(Oid opclass); /* NULL = it is of no extension */
+/* How an extension's kernels get data of their database, also where no table can be read. NULL = there is none. */
+const char *extension_label(const SessionFacts *facts, Oid function, const char *provider);
 
 #endif

@@ -2,8 +2,10 @@
  * types/extensions/table.c: the table of extensions.
  */
 #include <fnmatch.h>
+#include <stdlib.h>
 
 #include "types/extensions/extension.h"
+#include "types/search/config.h"
 
 #define EXTENSION(name, first, blocks, parts) extern const Extension name##_extension;
 #include "types/extensions/extensions.def"
@@ -67,4 +69,21 @@ const Extension *extension_omitting(const char *function)
         }
     }
     return NULL;
+}
+
+static int compare_labels(const void *first, const void *second)
+{
+    const ExtensionLabel *a = first, *b = second;
+    return a->function != b->function ? (int)a->function - (int)b->function : strcmp(a->provider, b->provider);
+}
+
+const char *extension_label(const SessionFacts *facts, Oid function, const char *provider)
+{
+    const TsLookup *lookup = facts != NULL ? facts->search : NULL;
+    if (lookup == NULL || lookup->n_labels == 0) {
+        return NULL;
+    }
+    const ExtensionLabel key = {function, provider, NULL};
+    const ExtensionLabel *found = bsearch(&key, lookup->labels, lookup->n_labels, sizeof key, compare_labels);
+    return found != NULL ? found->text : NULL;
 }

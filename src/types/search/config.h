@@ -32,12 +32,19 @@ struct TsLanguage {
     TsDictionaries *map; /* of a user's: by token type, from 1. It has no other fields but `config` */
 };
 
+typedef struct ExtensionLabel {
+    Oid function;
+    const char *provider, *text;
+} ExtensionLabel;
+
 /* The objects of users in one database, each kind sorted by OID. It never changes. */
 typedef struct TsLookup {
     const struct TsLanguage *configs;
     uint32_t n_configs;
     TsDictionaries dictionaries;
-    bool stems_as_18; /* the database has the extension stemmers_18 */
+    bool stems_as_18;             /* the database has the extension stemmers_18 */
+    const ExtensionLabel *labels; /* for extension_label, sorted by function and provider */
+    uint32_t n_labels;
 } TsLookup;
 
 const struct TsLanguage *ts_users_config(const TsLookup *lookup, Oid config); /* NULL = none; `lookup` may be NULL */

@@ -5,6 +5,7 @@
  */
 #include "catalog/objects/collation.h"
 #include "catalog/database_copy.h"
+#include "catalog/objects/libraries.h"
 #include "catalog/objects/publication.h"
 #include "catalog/shard/seed/seed_int.h"
 
@@ -192,6 +193,7 @@ static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
     const Oid relation = cat_get_oid(&home[rdb_storage_relid]);
     TRY(storage_add(cx, v, v->database, relation, &storage, TS_NONE,
                     home[rdb_storage_layouts].state != HEAP_NULL ? &shape : NULL));
+    TRY(storage_set_stamp(cx, v, v->database, relation, storage_stamp(home) != 0 ? libraries_stamp() : 0));
     return storage_set_corrected(cx, v, v->database, relation, storage_is_corrected(home));
 }
 

@@ -4,6 +4,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/postgis/aggregates.h"
 #include "types/extensions/postgis/formats/formats.h"
+#include "types/extensions/postgis/library/library.h"
 #include "types/extensions/postgis/index/index.h"
 #include "types/extensions/postgis/shapes/shapes.h"
 #include "types/geometry/geometry.h"
@@ -49,10 +50,18 @@ static const CastRow casts[] = {
 
 static const AggRow aggregates[] = {
     /* shapes/ */
-    AGGREGATE_ROW(380), AGGREGATE_ROW(381), AGGREGATE_ROW(382), AGGREGATE_ROW(383), AGGREGATE_ROW(384),
+    AGGREGATE_ROW(380),
+    AGGREGATE_ROW(381),
+    AGGREGATE_ROW(382),
+    AGGREGATE_ROW(383),
+    AGGREGATE_ROW(384),
 
     /* tiles/ */
-    AGGREGATE_ROW(752), AGGREGATE_ROW(753), AGGREGATE_ROW(754), AGGREGATE_ROW(755), AGGREGATE_ROW(756),
+    AGGREGATE_ROW(752),
+    AGGREGATE_ROW(753),
+    AGGREGATE_ROW(754),
+    AGGREGATE_ROW(755),
+    AGGREGATE_ROW(756),
 };
 
 static const SrfDef srfs[] = {
@@ -134,6 +143,8 @@ const Extension postgis_extension = {
     .comment = "spatial types and functions: geometry and geography",
     .format = 6,
     .script = script,
+    .libraries = &SPATIAL_LIBRARIES,
+    .labelled_function = OID_STOCK_SRIDS,
     .kernels = kernels,
     .find_aggregate = find_aggregate,
     TYPE_OPS(&GEOMETRY_OPS, &GEOGRAPHY_OPS, &GEOM_BOX_OPS, &GEOM_BOX_OPS, &SPHEROID_OPS),

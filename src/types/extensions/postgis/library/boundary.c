@@ -89,11 +89,12 @@ static Status add_boundary(RowCall *r, const Geom *g, Geom *io_points, Geom *io_
 
 ROW_FN(boundary)
 {
-    static const uint8_t empty_kinds[GEOM_KINDS] = {GEOM_ANY, GEOM_POINT, GEOM_MULTIPOINT, GEOM_MULTILINE,
+    static const uint8_t empty_kinds[GEOM_KINDS] = {GEOM_ANY,        GEOM_POINT,      GEOM_MULTIPOINT, GEOM_MULTILINE,
                                                     GEOM_MULTIPOINT, GEOM_MULTIPOINT, GEOM_COLLECTION, GEOM_COLLECTION};
     Geom g;
     TRY(geom_arg(r, 0, &g));
-    Geom found[] = {geom_like(&g, GEOM_MULTIPOINT), geom_like(&g, GEOM_MULTILINE)}, all = geom_like(&g, GEOM_COLLECTION);
+    Geom found[] = {geom_like(&g, GEOM_MULTIPOINT), geom_like(&g, GEOM_MULTILINE)},
+         all = geom_like(&g, GEOM_COLLECTION);
     TRY(add_boundary(r, &g, &found[0], &found[1]));
     for (size_t i = 0; i < ARRAY_LEN(found); i++) {
         if (found[i].n > 0) {

@@ -80,7 +80,10 @@ static Status widen(Geos *g, void *buffer)
 
 ROW_FN(buffer)
 {
-    Buffer b = {.radius = row_f64(r, 1), .quarter_segments = 8, .mitre_limit = 5, .cap = GEOSBUF_CAP_ROUND,
+    Buffer b = {.radius = row_f64(r, 1),
+                .quarter_segments = 8,
+                .mitre_limit = 5,
+                .cap = GEOSBUF_CAP_ROUND,
                 .join = GEOSBUF_JOIN_ROUND};
     const char *plane = NULL;
     TRY(shape_arg(r, 0, &b.geom));

@@ -34,8 +34,9 @@ static bool must_stop(GeosMeter *meter, bool is_allocation)
         }
         g->stopped_us = os_monotonic_us();
     }
-    return !g->is_converting && (!is_allocation || is_too_deep || meter->used_bytes > meter->allowed_bytes + GRACE_BYTES ||
-                                 os_monotonic_us() > g->stopped_us + GRACE_US);
+    return !g->is_converting &&
+           (!is_allocation || is_too_deep || meter->used_bytes > meter->allowed_bytes + GRACE_BYTES ||
+            os_monotonic_us() > g->stopped_us + GRACE_US);
 }
 
 Status geos_run(RowCall *r, Status (*work)(Geos *g, void *arg), void *arg)
@@ -86,8 +87,14 @@ Status geos_answer(Geos *g, char answer, bool *out)
 
 /* ---- to GEOS ---- */
 
-static const int GEOS_TYPES[GEOM_KINDS] = {-1, GEOS_POINT, GEOS_LINESTRING, GEOS_POLYGON, GEOS_MULTIPOINT,
-                                           GEOS_MULTILINESTRING, GEOS_MULTIPOLYGON, GEOS_GEOMETRYCOLLECTION};
+static const int GEOS_TYPES[GEOM_KINDS] = {-1,
+                                           GEOS_POINT,
+                                           GEOS_LINESTRING,
+                                           GEOS_POLYGON,
+                                           GEOS_MULTIPOINT,
+                                           GEOS_MULTILINESTRING,
+                                           GEOS_MULTIPOLYGON,
+                                           GEOS_GEOMETRYCOLLECTION};
 
 /* The ordinates are copied, because GEOS needs them aligned. A line of one vertex gets it twice. */
 static Status make_vertices(Geos *g, const Geom *from, bool is_ring, GEOSGeometry **out)

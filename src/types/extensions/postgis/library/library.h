@@ -8,6 +8,10 @@
 
 #include "types/extensions/postgis/geometry.h"
 
+/* For postgis.c. The labels of _postgis_stock_srids are users' reference systems. */
+extern const ExtensionLibraries SPATIAL_LIBRARIES;
+enum { OID_STOCK_SRIDS = EXTENSION_OID(EXTENSION_postgis, BLOCK_FUNCTIONS, 710) };
+
 /* ---- GEOS ---- */
 
 typedef enum GeomRelation {

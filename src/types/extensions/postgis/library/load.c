@@ -62,6 +62,30 @@ Status library_refusal(Ctx *cx, const char *prefix, char *message)
 
 /* ---- versions ---- */
 
+static bool decide_result(const FnRow *fn)
+{
+    static const char of_other_folders[] =
+        "st_intersects st_disjoint st_contains st_containsproperly st_within st_covers st_coveredby st_touches "
+        "st_crosses st_overlaps st_equals st_distancespheroid st_lengthspheroid st_asmvtgeom st_askml";
+    static const char geodesic[] =
+        "st_area st_length st_perimeter st_distance st_dwithin st_azimuth st_project st_centroid";
+    const Str name = str_from(fn->name);
+    return (fn->oid >= EXTENSION_OID(EXTENSION_postgis, BLOCK_FUNCTIONS, 550) && fn->oid <= OID_STOCK_SRIDS) ||
+           option_place(name, of_other_folders) >= 0 ||
+           (option_place(name, geodesic) >= 0 && fn->args[0] == OID_GEOGRAPHY);
+}
+
+static Status hash_versions(Error *err, uint64_t *io_hash)
+{
+    const SpatialPlugin *plugin = NULL;
+    TRY(spatial_plugin(err, &plugin));
+    *io_hash += *plugin->proj_data_bytes;
+    *io_hash = index_hash(index_hash(*io_hash, str_from(plugin->geos_version())), str_from(plugin->proj_version()));
+    return ST_OK;
+}
+
+const ExtensionLibraries SPATIAL_LIBRARIES = {decide_result, hash_versions};
+
 static const char *own_version(void)
 {
     return extension_of(OID_GEOMETRY)->version;

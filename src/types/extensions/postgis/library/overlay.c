@@ -25,7 +25,8 @@ static Status combine(Geos *g, void *overlay)
     Overlay *o = overlay;
     const SpatialPlugin *p = g->plugin;
     const __typeof__(p->Union) exact[] = {p->Intersection, p->Difference, p->SymDifference, p->Union};
-    const __typeof__(p->UnionPrec) on_grid[] = {p->IntersectionPrec, p->DifferencePrec, p->SymDifferencePrec, p->UnionPrec};
+    const __typeof__(p->UnionPrec) on_grid[] = {p->IntersectionPrec, p->DifferencePrec, p->SymDifferencePrec,
+                                                p->UnionPrec};
     GEOSGeometry *a = NULL, *b = NULL;
     TRY(geos_input(g, &o->inputs[0], &a));
     TRY(geos_input(g, &o->inputs[1], &b));
@@ -131,7 +132,9 @@ ROW_FN(union_of_array)
             TRY(geom_same_srid(r->cx, all.parts[0].srid, stored_srid(value)));
         }
     }
-    return all.n == 0 ? row_give_null(r) : array.n == 1 ? geom_give(r, all.parts) : geos_give_union(r, all.parts, all.n);
+    return all.n == 0     ? row_give_null(r)
+           : array.n == 1 ? geom_give(r, all.parts)
+                          : geos_give_union(r, all.parts, all.n);
 }
 
 KERNEL_LIST(gis_overlay_kernels, K("gis_intersection", k_intersection), K("gis_difference", k_difference),

@@ -4,6 +4,7 @@
  * Kernels never read spatial_ref_sys. The stock systems are a table in the plug-in, and a trigger copies users' rows
  * into the catalog (script.def).
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "types/extensions/postgis/library/library_int.h"
@@ -18,7 +19,9 @@ static int by_srid(const void *srid, const void *system)
 static Status find_definitions(RowCall *r, int32_t srid, const char **out)
 {
     const SpatialPlugin *plugin = NULL;
-    *out = NULL;
+    char provider[sizeof "-2147483648"];
+    (void)snprintf(provider, sizeof provider, "%d", srid);
+    *out = extension_label(r->fx != NULL ? r->fx->facts : NULL, OID_STOCK_SRIDS, provider);
     if (*out != NULL || srid == SRID_UNKNOWN) {
         return ST_OK;
     }

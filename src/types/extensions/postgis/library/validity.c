@@ -128,7 +128,8 @@ static GEOSGeometry *repaired(Geos *g, const GEOSGeometry *input, const Repair *
     if (params == NULL) {
         return NULL;
     }
-    GEOS(g, MakeValidParams_setMethod, params, how->by_structure ? GEOS_MAKE_VALID_STRUCTURE : GEOS_MAKE_VALID_LINEWORK);
+    GEOS(g, MakeValidParams_setMethod, params,
+         how->by_structure ? GEOS_MAKE_VALID_STRUCTURE : GEOS_MAKE_VALID_LINEWORK);
     GEOS(g, MakeValidParams_setKeepCollapsed, params, how->keeps_collapsed);
     GEOSGeometry *result = GEOS(g, MakeValidWithParams, input, params);
     GEOS(g, MakeValidParams_destroy, params);
@@ -155,7 +156,8 @@ ROW_FN(make_valid)
 {
     Repair how = {.keeps_collapsed = true};
     Geom geom;
-    for (Str options = r->n_args > 1 ? row_str(r, 1) : STR_LIT(""), name, value; option_next(&options, &name, &value);) {
+    for (Str options = r->n_args > 1 ? row_str(r, 1) : STR_LIT(""), name, value;
+         option_next(&options, &name, &value);) {
         const int option = option_place(name, "method keepcollapsed");
         const int choice = option_place(value, option == 0 ? "linework structure" : "false true");
         if (option < 0 || choice < 0) {

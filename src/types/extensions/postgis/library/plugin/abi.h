@@ -58,6 +58,7 @@ typedef struct SpatialPlugin {
     const char *(*start)(const char *proj_folder);
     const char *(*geos_version)(void);
     const char *(*proj_version)(void);
+    const uint64_t *proj_data_bytes; /* of its database and grids, on which results depend too */
 
     /* Sets the calling thread's meter, which may be NULL, and returns its context; NULL = out of memory. */
     GEOSContextHandle_t (*geos_enter)(GeosMeter *meter);

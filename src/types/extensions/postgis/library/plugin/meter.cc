@@ -82,12 +82,12 @@ void *replacement_of(const char *symbol)
     static const struct {
         const char *symbol;
         void *function;
-    } replacements[] = {{"_Znwm", (void *)counted_new<operator new>},
-                        {"_Znam", (void *)counted_new<operator new[]>},
-                        {"_ZdlPv", (void *)counted_delete<operator delete>},
-                        {"_ZdaPv", (void *)counted_delete<operator delete[]>},
-                        {"_ZdlPvm", (void *)counted_delete<operator delete, size_t>},
-                        {"_ZdaPvm", (void *)counted_delete<operator delete[], size_t>}};
+    } replacements[] = {{"_Znwm", (void *)counted_new < operator new> },
+                         {"_Znam", (void *)counted_new < operator new[]> },
+                          {"_ZdlPv", (void *)counted_delete < operator delete> },
+                           {"_ZdaPv", (void *)counted_delete < operator delete[]> },
+                            {"_ZdlPvm", (void *)counted_delete<operator delete, size_t>},
+                            {"_ZdaPvm", (void *)counted_delete<operator delete[], size_t>}};
     for (const auto &r : replacements) {
         if (strcmp(r.symbol, symbol) == 0) {
             return r.function;
@@ -134,7 +134,8 @@ bool set_protection(const dl_phdr_info *object, int protection)
     for (const Elf64_Phdr *h = object->dlpi_phdr; h < object->dlpi_phdr + object->dlpi_phnum; h++) {
         if (h->p_type == PT_GNU_RELRO) {
             const uintptr_t start = object->dlpi_addr + h->p_vaddr, first = start & page_mask;
-            return mprotect(reinterpret_cast<void *>(first), ((start + h->p_memsz) & page_mask) - first, protection) == 0;
+            return mprotect(reinterpret_cast<void *>(first), ((start + h->p_memsz) & page_mask) - first, protection) ==
+                   0;
         }
     }
     return true;
@@ -180,7 +181,7 @@ struct Context {
 bool meter::start()
 {
     earlier_callback = GEOS_interruptRegisterCallback(check_interrupt);
-    const link_map *c_interface = library_of((void *)GEOSversion);
+    const link_map *c_interface = library_of((void *)GEOS_init_r);
     void *handle = c_interface != nullptr ? dlopen(c_interface->l_name, RTLD_NOW | RTLD_NOLOAD) : nullptr;
     return !new_uses_malloc() || (handle != nullptr && redirect(c_interface) &&
                                   redirect(library_of(dlsym(handle, "_ZN4geos4util9Interrupt7processEv"))));

@@ -25,6 +25,7 @@ extern "C" __attribute__((visibility("default"))) const SpatialPlugin rdb_spatia
     .start = start,
     .geos_version = GEOSversion,
     .proj_version = transformations::version,
+    .proj_data_bytes = &transformations::data_bytes,
     .geos_enter = meter::enter,
     SPATIAL_GEOS_FUNCTIONS(MEMBER).LineMergeDirected = GEOSLineMergeDirected_r,
     .systems = stock_systems,

@@ -14,6 +14,7 @@ GEOSContextHandle_t enter(GeosMeter *meter);
 
 namespace transformations
 {
+extern uint64_t data_bytes;
 bool start(const char *folder);
 const char *version();
 Transformation *find(const char *from, const char *to);

@@ -10,6 +10,7 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -146,7 +147,20 @@ const char *set_up(Transformation &t)
     return t.operation == nullptr ? "PROJ has no transformation between these reference systems" : nullptr;
 }
 
+uint64_t count_data_bytes()
+{
+    uint64_t bytes = 0;
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(data_folder, error), end; file != end; file.increment(error)) {
+        const auto kind = file->path().extension();
+        bytes += kind == ".db" || kind == ".gsb" || kind == ".gtx" || kind == ".tif" ? file->file_size(error) : 0;
+    }
+    return bytes;
+}
+
 } // namespace
+
+uint64_t transformations::data_bytes;
 
 bool transformations::start(const char *folder)
 {
@@ -156,6 +170,7 @@ bool transformations::start(const char *folder)
     if (slash != nullptr) {
         snprintf(data_folder, sizeof data_folder, "%.*s", int(slash - database), database);
         snprintf(loaded_version, sizeof loaded_version, "%s", proj_info().version);
+        data_bytes = count_data_bytes();
     }
     return slash != nullptr;
 }
