@@ -59,7 +59,8 @@ TEMPLATES = [
     "ST_CoveredBy({geog_point}, {geog})",
     "ST_Covers({large}, {geog_point})",
     "ST_Covers({large}, {geog_line})",
-    "ST_Covers({large}, {geog_polygon})",
+    # PostGIS finds no polygon with a hole covered.
+    "ST_Covers({large}, ST_MakePolygon(ST_ExteriorRing(ST_GeometryN({geog_polygon}::geometry, 1)))::geography)",
     "ST_Distance({cap}, {geog})",
     "ST_Distance({far}, {far})",
     "ST_Area({cap})",
