@@ -73,10 +73,12 @@ def limits_reach_into_geos() -> None:
 def bad_values_are_refused() -> None:
     c = SERVER.connect()
     for call in ("ST_Buffer(ST_Point('NaN', 0), 1)", f"ST_Buffer({ORIGIN}, 'inf')", f"ST_Buffer({ORIGIN}, 1, 'join')",
+                 "ST_SimplifyPreserveTopology('LINESTRING(1e99 8,-1e308 0,-8 5)', 2)",
                  f"ST_Transform({ORIGIN}, 77)", "ST_Transform(ST_Point(0, 99, 4326), 3857)",
                  f"ST_Transform({ORIGIN}, '+proj=none')", f"ST_Union({ORIGIN}, ST_Point(0, 0))"):
         fails(c, f"select {call}", "22023")
     fails(c, f"select ST_Buffer({ORIGIN}, 1, 2000000000)", "54000")
+    fails(c, f"select ST_ClipByBox2D('POLYGON(({'1 1,5 1,' * 6000}1 1))', 'BOX(0 0,2 2)')", "54000")
     expect(c, "select ST_AsText(ST_PointOnSurface('MULTIPOINT(1 1,EMPTY)'))", "POINT(1 1)")
 
 
@@ -124,7 +126,7 @@ def own_systems_work_wherever_keys_are_made() -> None:
     fails(c, add_system(98, 1), "42501")
     fails(c, "security label for \"4326\" on function _postgis_stock_srids() is 'EPSG:3857'", "42501")
     SERVER.stop()
-    subprocess.run([PROGRAM, "check", "--data", SERVER.data], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([PROGRAM, "check", SERVER.data], check=True, stdout=subprocess.DEVNULL)
     SERVER.start()
 
 

@@ -5,7 +5,9 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/search.h"
 #include "catalog/rights/role_rights.h"
+#include "types/extensions/extension.h"
 
 static Status find_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, CatRow *out_row)
 {
@@ -93,6 +95,9 @@ Status catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object)
     const HeapValue key[] = {cat_oid(object.oid), cat_oid(object.class_id)};
     CatRowSet labels;
     TRY(cat_find(cx, v, pg_seclabel_object_index, key, ARRAY_LEN(key), &labels));
+    if (labels.n > 0 && oid_is_of_extension(object.oid)) { /* Kernels have them cached (extension_label). */
+        TRY(catalog_search_changed(cx, v));
+    }
     for (uint32_t i = 0; i < labels.n; i++) {
         TRY(cat_delete(cx, v, CAT_pg_seclabel, &labels.rows[i]));
     }

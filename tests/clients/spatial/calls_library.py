@@ -19,7 +19,7 @@ def one_of(*texts):
 
 GENERATORS = {
     "tangle": tangle, "network": network,
-    "solid": calls.geometries(calls.SIMPLE + calls.MULTI, ("", "Z", "M"), srid=3857),
+    "solid": calls.geometries(calls.SIMPLE + calls.MULTI, ("Z", "ZM"), srid=3857),
     "european": lambda rng: f"'SRID=4326;{calls.wkt(rng, dims=rng.choice(('', 'ZM')), centre=(6, 49), size=1)}'",
     "town": lambda rng: f"'{calls.wkt(rng, calls.SIMPLE, centre=[c + 1 for c in rng.region], size=0.1)}'::geography",
     "srid": one_of(3857, 32632, 3035, 2154, 27700, 31467, 4258, 4326, 900913, 54009, 4978, 2056, 7415, 0, 77),

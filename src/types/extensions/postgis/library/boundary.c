@@ -7,7 +7,9 @@
 
 typedef struct End {
     Vertex at;
-    uint32_t number; /* twice that of its line, and 1 more for the last vertex */
+    uint32_t number;
+    uint32_t cancels; /* 1 + the number of an earlier end at the same place; 0 = none */
+    size_t slot;      /* in the result */
 } End;
 
 static int by_place(const End *a, const End *b)
@@ -26,6 +28,25 @@ static int by_place_and_number(const void *a, const void *b)
     return order != 0 ? order : by_number(a, b);
 }
 
+/* Lists the ends that are left, in the order of PostGIS's answers: the last one fills the gap of one that goes. */
+static size_t cancel_pairs(End *ends, size_t n, End **out_left)
+{
+    size_t n_left = 0;
+    qsort(ends, n, sizeof *ends, by_place_and_number);
+    for (size_t i = 1; i < n; i++) {
+        if (ends[i - 1].cancels == 0 && by_place(&ends[i - 1], &ends[i]) == 0) {
+            ends[i].cancels = ends[i - 1].number + 1;
+        }
+    }
+    qsort(ends, n, sizeof *ends, by_number);
+    for (End *end = ends; end < ends + n; end++) {
+        End *placed = end->cancels == 0 ? end : out_left[--n_left];
+        placed->slot = end->cancels == 0 ? n_left++ : ends[end->cancels - 1].slot;
+        out_left[placed->slot] = placed;
+    }
+    return n_left;
+}
+
 /* The room doubles whenever the count is a power of two. */
 static Status add_part(RowCall *r, Geom *io, Geom part)
 {
@@ -40,30 +61,24 @@ static Status add_part(RowCall *r, Geom *io, Geom part)
 static Status add_ends(RowCall *r, const Geom *lines, uint32_t n_lines, Geom *io_points)
 {
     End *ends = row_alloc(r, 2 * (size_t)n_lines, sizeof *ends);
-    size_t n = 0, n_odd = 0;
-    if (ends == NULL) {
+    End **odd = row_alloc(r, 2 * (size_t)n_lines, sizeof *odd);
+    size_t n = 0;
+    if (ends == NULL || odd == NULL) {
         return ST_OUT_OF_MEMORY;
     }
     for (uint32_t i = 0; i < 2 * n_lines; i++) {
         const Geom *line = &lines[i / 2];
         if (line->n > 0) {
             const Vertex v = geom_vertex(line, i % 2 * (line->n - 1));
-            ends[n++] = (End){{v.x + 0.0, v.y + 0.0, v.z + 0.0, v.m}, i}; /* Adding zero turns -0 into 0. */
+            ends[n] = (End){.at = {v.x + 0.0, v.y + 0.0, v.z + 0.0, v.m}, .number = (uint32_t)n}; /* -0 becomes 0. */
+            n++;
         }
     }
-    qsort(ends, n, sizeof *ends, by_place_and_number);
-    for (size_t i = 0; i < n; i++) {
-        if (i + 1 < n && by_place(&ends[i], &ends[i + 1]) == 0) {
-            i++;
-        } else {
-            ends[n_odd++] = ends[i];
-        }
-    }
-    qsort(ends, n_odd, sizeof *ends, by_number);
+    const size_t n_odd = cancel_pairs(ends, n, odd);
     for (size_t i = 0; i < n_odd; i++) {
         Geom point = geom_like(io_points, GEOM_POINT);
         TRY(geom_reserve(r, &point, 1));
-        geom_add_vertex(&point, ends[i].at);
+        geom_add_vertex(&point, odd[i]->at);
         TRY(add_part(r, io_points, point));
     }
     return ST_OK;

@@ -92,6 +92,11 @@ ROW_FN(simplify)
     if (!(row_f64(r, 1) >= 0)) {
         return GEOM_INVALID(r->cx, "the tolerance must be zero or more");
     }
+    const FloatBox box = stored_is_empty(row_str(r, 0)) ? (FloatBox){0} : stored_box(row_str(r, 0));
+    if (isinf(box.low[0]) || isinf(box.low[1]) || isinf(box.high[0]) ||
+        isinf(box.high[1])) { /* GEOS might never end. */
+        return GEOM_INVALID(r->cx, "cannot simplify a geometry with a coordinate beyond 3.4e38");
+    }
     return give_derived(r, simplify, GEOM_ANY);
 }
 
@@ -114,6 +119,40 @@ static GEOSGeometry *clip(Geos *g, const GEOSGeometry *input)
     return GEOS(g, ClipByRect, input, box.low[0], box.low[1], box.high[0], box.high[1]);
 }
 
+/* The edges of rings that are neither inside the box nor beyond one of its sides. */
+static size_t count_cut_edges(const Geom *g, bool is_ring, const GeomBox *box)
+{
+    size_t n = 0;
+    int before = 0;
+    for (uint32_t i = 0; i < g->n; i++) {
+        if (geom_has_parts(g)) {
+            n += count_cut_edges(&g->parts[i], g->kind == GEOM_POLYGON, box);
+        } else if (is_ring) {
+            const Vertex v = geom_vertex(g, i);
+            const int beyond = (v.x <= box->low[0]) | (v.x >= box->high[0]) << 1 | (v.y <= box->low[1]) << 2 |
+                               (v.y >= box->high[1]) << 3;
+            n += i > 0 && beyond != before && (beyond & before) == 0;
+            before = beyond;
+        }
+    }
+    return n;
+}
+
+/* GEOS joins the pieces in quadratic time, and hardly looks for interrupts meanwhile. */
+static Status give_clipped(RowCall *r, const GeomBox *box)
+{
+    enum { CUT_EDGES_MAX = 10000 };
+    Geom geom;
+    TRY(geom_arg(r, 0, &geom));
+    if (count_cut_edges(&geom, false, box) <= CUT_EDGES_MAX) {
+        return give_derived(r, clip, GEOM_ANY);
+    }
+    const Status st = err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
+                              "ST_ClipByBox2D can cut at most %d edges of polygons", CUT_EDGES_MAX);
+    err_hint(r->cx->err, "ST_Intersection has no such limit.");
+    return st;
+}
+
 ROW_FN(clip)
 {
     const Str value = row_str(r, 0);
@@ -129,7 +168,7 @@ ROW_FN(clip)
         }
         is_inside &= own.low[d] >= box.low[d] && own.high[d] <= box.high[d];
     }
-    return is_inside ? row_give(r, value) : give_derived(r, clip, GEOM_ANY);
+    return is_inside ? row_give(r, value) : give_clipped(r, &box);
 }
 
 KERNEL_LIST(gis_derived_kernels, K("gis_planar_centroid", k_centroid), K("gis_point_on_surface", k_point_on_surface),

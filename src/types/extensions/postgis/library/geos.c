@@ -198,13 +198,7 @@ static Status read_vertices(Geos *g, const GEOSGeometry *from, Geom *io)
     TRY(geom_reserve(g->r, io, n));
     double *ordinates = (double *)(uintptr_t)io->ordinates;
     io->n = n;
-    if (!GEOS(g, CoordSeq_copyToBuffer, vertices, ordinates, io->dims != 0, false)) {
-        return geos_failure(g);
-    }
-    for (size_t i = 0; io->dims != 0 && i < n; i++) { /* GEOS marks a vertex without Z by NaN. */
-        ordinates[3 * i + 2] = isnan(ordinates[3 * i + 2]) ? 0 : ordinates[3 * i + 2];
-    }
-    return ST_OK;
+    return GEOS(g, CoordSeq_copyToBuffer, vertices, ordinates, io->dims != 0, false) ? ST_OK : geos_failure(g);
 }
 
 /* *io has the dims and the SRID. */
