@@ -19,6 +19,7 @@ GENERATORS = {
     "wire": geometries(["POINT", "MULTIPOINT", "LINESTRING", "MULTILINESTRING"], ["Z"]),
 }
 TILTED = "ST_Affine(ST_Force3D({polygon}), 1, 0, 0, 0, 1, 0, {fraction}, {fraction}, 1, 0, 0, {real})"
+SHELL = "ST_MakePolygon(ST_ExteriorRing(ST_GeometryN(%s::geometry, 1)))::geography"
 BESSEL = """'SPHEROID["Bessel",6377397.155,299.1528128]'"""
 
 TEMPLATES = [
@@ -59,8 +60,7 @@ TEMPLATES = [
     "ST_CoveredBy({geog_point}, {geog})",
     "ST_Covers({large}, {geog_point})",
     "ST_Covers({large}, {geog_line})",
-    # PostGIS finds no polygon with a hole covered.
-    "ST_Covers({large}, ST_MakePolygon(ST_ExteriorRing(ST_GeometryN({geog_polygon}::geometry, 1)))::geography)",
+    f"ST_Covers({SHELL % '{large}'}, {SHELL % '{geog_polygon}'})",  # PostGIS misjudges holes here.
     "ST_Distance({cap}, {geog})",
     "ST_Distance({far}, {far})",
     "ST_Area({cap})",
