@@ -9,6 +9,7 @@
 #include "base/guard.h"
 #include "base/work.h"
 #include "bind/modify/modify_int.h"
+#include "bind/modify/settings_view.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
 #include "bind/routine/routine_int.h"
@@ -287,8 +288,8 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     }
     switch (stmt->tag) {
     case AST_SELECT_STMT: return bind_select(b, NULL, stmt, true, out);
+    case AST_UPDATE_STMT: return bind_update_statement(b, (AstUpdateStmt *)stmt, out);
     case AST_INSERT_STMT:
-    case AST_UPDATE_STMT:
     case AST_DELETE_STMT:
     case AST_MERGE_STMT: return bind_modify(b, NULL, stmt, out);
     case AST_CALL_STMT: return routine_bind_call_statement(b, (const AstCallStmt *)stmt, out);

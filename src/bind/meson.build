@@ -31,6 +31,7 @@ bind_sources = files(
   'modify/modify.c',
   'modify/returning.c',
   'modify/rule.c',
+  'modify/settings_view.c',
   'modify/updatable.c',
   'nullable.c',
   'overload.c',
