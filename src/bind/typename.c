@@ -95,7 +95,7 @@ static Status modifiers(Binder *b, const AstTypeName *t, Oid oid, const TypeRow 
     if (n == 0) {
         return ST_OK;
     }
-    if (strcmp(row->modin, "-") == 0) {
+    if (row == NULL || strcmp(row->modin, "-") == 0) {
         return bind_error(b, t->node.location, ST_SYNTAX_ERROR, "type modifier is not allowed for type \"%s\"",
                           type_text(oid).s);
     }
@@ -142,7 +142,12 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         oid = stored_type(t->names.items[1], &by_key);
         if (oid != 0) {
             typmod = by_key ? ENUM_BY_KEY : -1;
-            TRY(t->typmods.count > 0 ? modifier(b, t, 0, t->typmods.items[0], &typmod) : ST_OK);
+            if (t->typmods.count > 0 && t->typmods.items[0]->tag == AST_CONST) {
+                TRY(modifier(b, t, oid, t->typmods.items[0], &typmod));
+            } else if (t->typmods.count > 0) { /* The words of TypeOps.write_modifier. */
+                const Oid base = type_element(oid) != 0 ? type_element(oid) : oid;
+                TRY(modifiers(b, t, base, type_by_oid(base), &typmod));
+            }
             TRY(bind_value_type(b, oid, typmod, out));
             out->typmod = by_key && type_is_composite(out) ? ENUM_BY_KEY : out->typmod;
             return ST_OK;

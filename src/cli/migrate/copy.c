@@ -135,8 +135,22 @@ static Status copy_all(Migration *m, const Tables *tables, bool with_position, S
     return st;
 }
 
+/* The tables of extensions are copied last. But indexes and generated columns may need a user's reference system. */
+static Status copy_reference_systems(Migration *m)
+{
+    Tables all;
+    TRY(tables_to_move(m, TABLE_PRESENT, &all));
+    for (SourceTable *t = all.v; t < all.v + all.n; t++) {
+        if (t->is_of_extension && strstr(t->label, ".spatial_ref_sys") != NULL) {
+            return copy_all(m, &(Tables){t, 1}, false, copy_anew);
+        }
+    }
+    return ST_OK;
+}
+
 Status copy_first(Migration *m, const Tables *tables)
 {
+    TRY(copy_reference_systems(m));
     return copy_all(m, tables, !m->is_offline, copy_and_mark);
 }
 
@@ -159,6 +173,7 @@ Status copy_on_trial(Migration *m)
             " WHERE contype = 'c' AND NOT convalidated AND coninhcount = 0"));
     TRY(RUN(&m->target, "%s", rows_text(&drops, 0, 0)));
     TRY(replica_triggers_suspend(m));
+    TRY(copy_reference_systems(m));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
     return copy_all(m, &tables, false, copy_and_discard);
 }

@@ -94,7 +94,8 @@ def gdal(db):
             db.run("ogr2ogr", mode, db.ogr, file, "-nln", name, *options)
         yield re.findall(r"^(?:Geometry|Feature|Extent|\w+: ).*", db.run("ogrinfo", "-so", db.ogr, name), re.M)[1:]
         found = db.run("ogr2ogr", "-f", "GeoJSONSeq", "/vsistdout/", db.ogr, name, "-spat", "-10", "35", "30", "60",
-                       "-spat_srs", "OGC:CRS84", "-clipdst", "-10", "38", "30", "60")  # Boxes of geographies differ.
+                       "-spat_srs", "OGC:CRS84", "-t_srs", "OGC:CRS84",
+                       "-clipdst", "-10", "38", "30", "60")  # Boxes of geographies differ.
         assert "Paris" in found or "France" in found
         yield from sorted(found.splitlines())
     yield sorted(re.findall(r"^\d+: (.*)", db.run("ogrinfo", db.ogr), re.M))
@@ -197,7 +198,7 @@ def a_database_moves_in_and_back():
     x.run("verify")
     x.run("finish", "--way-back")
     after = dump(x.target, "--schema-only", "--no-comments", "--no-publications")
-    assert [line for line in set(before) ^ set(after) if not line.startswith("--")] == []
+    assert not (different := [line for line in set(before) ^ set(after) if not line.startswith("--")]), different
     x.here().query("update city set geog = ST_Project(geog, 1000, 1); update country set geom = ST_Reverse(geom)")
     for table in "country", "city", "pin", "near", "geometry_columns", "spatial_ref_sys where srid = 990000":
         columns = "f_table_name, srid, type" if table == "geometry_columns" else "*"
