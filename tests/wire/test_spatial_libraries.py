@@ -57,7 +57,7 @@ def limits_reach_into_geos() -> None:
     c.query(f"create table tangle as select {TANGLE} g; create role modest login; grant select on tangle to modest;"
             " alter role modest set role_memory_limit = '24MB'; set statement_timeout = 100")
     modest = SERVER.connect(user="modest")
-    for call in "ST_UnaryUnion(g)", "ST_Buffer(g, 0.001)", "ST_Relate(g, g)":
+    for call in "ST_UnaryUnion(g)", "ST_Buffer(g, 0.001)", "ST_ContainsProperly(g, g)":
         fails(c, f"select {call} from tangle", "57014")
         fails(modest, f"select {call} from tangle", "53200")
     expect(modest, f"select ST_NPoints(ST_Buffer({ORIGIN}, 1))", "33")
@@ -73,11 +73,12 @@ def limits_reach_into_geos() -> None:
 def bad_values_are_refused() -> None:
     c = SERVER.connect()
     for call in ("ST_Buffer(ST_Point('NaN', 0), 1)", f"ST_Buffer({ORIGIN}, 'inf')", f"ST_Buffer({ORIGIN}, 1, 'join')",
-                 "ST_SimplifyPreserveTopology('LINESTRING(1e99 8,-1e308 0,-8 5)', 2)",
                  f"ST_Transform({ORIGIN}, 77)", "ST_Transform(ST_Point(0, 99, 4326), 3857)",
                  f"ST_Transform({ORIGIN}, '+proj=none')", f"ST_Union({ORIGIN}, ST_Point(0, 0))"):
         fails(c, f"select {call}", "22023")
     fails(c, f"select ST_Buffer({ORIGIN}, 1, 2000000000)", "54000")
+    fails(c, "select ST_SimplifyPreserveTopology('LINESTRING(1e99 8,-1e308 0,-8 5)', 2)", "54000")
+    expect(c, "select ST_NPoints(ST_SimplifyPreserveTopology('LINESTRING(0 0,0 6,0 0,0 1e-170)', 1))", "3")
     fails(c, f"select ST_ClipByBox2D('POLYGON(({'1 1,5 1,' * 6000}1 1))', 'BOX(0 0,2 2)')", "54000")
     expect(c, "select ST_AsText(ST_PointOnSurface('MULTIPOINT(1 1,EMPTY)'))", "POINT(1 1)")
 

@@ -90,9 +90,8 @@ ROW_FN(buffer)
     if (r->n_args > 2) {
         TRY(read_style(r, &b));
     }
-    if (!isfinite(b.radius)) {
-        return GEOM_INVALID(r->cx, "the radius of a buffer must be finite");
-    }
+    TRY(geos_number(r->cx, "the radius of a buffer", &b.radius));
+    TRY(geos_number(r->cx, "mitre_limit", &b.mitre_limit));
     if (fabs(b.quarter_segments) > QUARTER_SEGMENTS_MAX) {
         return err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a quarter circle can have at most %d segments",
                        QUARTER_SEGMENTS_MAX);

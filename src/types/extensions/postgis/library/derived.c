@@ -92,24 +92,18 @@ ROW_FN(simplify)
     if (!(row_f64(r, 1) >= 0)) {
         return GEOM_INVALID(r->cx, "the tolerance must be zero or more");
     }
-    const FloatBox box = stored_is_empty(row_str(r, 0)) ? (FloatBox){0} : stored_box(row_str(r, 0));
-    if (isinf(box.low[0]) || isinf(box.low[1]) || isinf(box.high[0]) ||
-        isinf(box.high[1])) { /* GEOS might never end. */
-        return GEOM_INVALID(r->cx, "cannot simplify a geometry with a coordinate beyond 3.4e38");
-    }
     return give_derived(r, simplify, GEOM_ANY);
 }
 
 static GEOSGeometry *reduce_precision(Geos *g, const GEOSGeometry *input)
 {
-    return GEOS(g, Geom_setPrecision, input, row_f64(g->r, 1), 0);
+    return GEOS(g, Geom_setPrecision, input, g->r->value.f64, 0);
 }
 
 ROW_FN(reduce_precision)
 {
-    if (!isfinite(row_f64(r, 1))) {
-        return GEOM_INVALID(r->cx, "the size of a grid must be finite");
-    }
+    r->value.f64 = row_f64(r, 1);
+    TRY(geos_number(r->cx, "the size of a grid", &r->value.f64));
     return give_derived(r, reduce_precision, GEOM_ANY);
 }
 

@@ -10,6 +10,19 @@
 /* A failed allocation can leak, so GEOS gets this much to reach its next check for interrupts. */
 enum { GRACE_BYTES = 4 << 20, GRACE_US = 300 * 1000 };
 
+Status geos_number(Ctx *cx, const char *what, double *io)
+{
+    const double most = 1e40;
+    if (!isfinite(*io)) {
+        return GEOM_INVALID(cx, "%s must be finite", what);
+    }
+    if (fabs(*io) > most) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "%s must be between %g and %g", what, -most, most);
+    }
+    *io = fabs(*io) < 1 / most ? copysign(0, *io) : *io;
+    return ST_OK;
+}
+
 static Status charge_and_poll(Geos *g)
 {
     GeosMeter *m = &g->meter;
@@ -34,7 +47,7 @@ static bool must_stop(GeosMeter *meter, bool is_allocation)
         }
         g->stopped_us = os_monotonic_us();
     }
-    return !g->is_converting &&
+    return !g->is_converting && !(g->is_prepared && is_allocation) &&
            (!is_allocation || is_too_deep || meter->used_bytes > meter->allowed_bytes + GRACE_BYTES ||
             os_monotonic_us() > g->stopped_us + GRACE_US);
 }
@@ -104,9 +117,10 @@ static Status make_vertices(Geos *g, const Geom *from, bool is_ring, GEOSGeometr
     Geom copy = {.kind = GEOM_LINE, .dims = from->dims & GEOM_Z};
     TRY(geom_reserve(g->r, &copy, n));
     for (uint32_t i = 0; i < n; i++) {
-        const Vertex v = geom_vertex(from, i < from->n ? i : 0);
-        if (!g->takes_any && !(isfinite(v.x) && isfinite(v.y))) {
-            return GEOM_INVALID(g->r->cx, "the geometry has a coordinate that is not finite");
+        Vertex v = geom_vertex(from, i < from->n ? i : 0);
+        if (!g->takes_any || (isfinite(v.x) && isfinite(v.y))) {
+            TRY(geos_number(g->r->cx, "a coordinate", &v.x));
+            TRY(geos_number(g->r->cx, "a coordinate", &v.y));
         }
         geom_add_vertex(&copy, v);
     }

@@ -27,6 +27,7 @@ typedef struct Geos {
     Status stopped; /* why GEOS must stop; it stays set, because GEOS hides some failures */
     int64_t stopped_us;
     bool is_converting;  /* GEOS is not stopped meanwhile: it would lose the parts that it is given */
+    bool is_prepared;    /* only its checks may stop it: a prepared test crashes if an allocation fails */
     bool takes_any;      /* coordinates need not be finite */
     uint8_t result_dims; /* GEOM_Z if an input has it */
     int32_t srid;
@@ -36,6 +37,11 @@ typedef struct Geos {
 
 #define GEOS(g, function, ...) ((g)->plugin->function((g)->context, ##__VA_ARGS__))
 
+/*
+ * Every coordinate and length passes here: where its products overflow or vanish, GEOS loops or frees a block twice.
+ * A tiny number becomes 0. 22023 if it is not finite, and 54000 if it is huge.
+ */
+STATUS geos_number(Ctx *cx, const char *what, double *io);
 /* Runs `work` under the statement's interrupts and budget, and frees the geometries that it owns. */
 STATUS geos_run(RowCall *r, Status (*work)(Geos *g, void *arg), void *arg);
 /* The error after a function of GEOS has failed. */

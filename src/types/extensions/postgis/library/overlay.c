@@ -15,7 +15,7 @@ typedef struct Overlay {
 static Status grid_arg(RowCall *r, unsigned i, double *out)
 {
     *out = i < r->n_args ? row_f64(r, i) : -1;
-    return isfinite(*out) ? ST_OK : GEOM_INVALID(r->cx, "the size of a grid must be finite");
+    return geos_number(r->cx, "the size of a grid", out);
 }
 
 /* ---- of two geometries ---- */

@@ -78,6 +78,9 @@ void geos_cache_free(GeosCache *cache)
 
 /* ---- named relations ---- */
 
+/* A prepared test may compare all pairs of segments without a check for interrupts. */
+enum { PREPARED_PAIRS_MAX = 100 * 1000 * 1000 };
+
 typedef struct Question {
     GeosCache *cache;
     GeomRelation relation;
@@ -100,9 +103,14 @@ static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
                  [GEOM_OVERLAPS] = {p->Overlaps, NULL},
                  [GEOM_EQUALS] = {p->Equals, NULL}},
       test = tests[q->relation];
-    if (test.prepared == NULL || (test.plain != NULL && !a->repeats)) {
+    const bool is_large = q->a.len * q->b.len / sizeof(double[2]) / sizeof(double[2]) > PREPARED_PAIRS_MAX;
+    if (is_large && q->relation == GEOM_CONTAINS_PROPERLY) {
+        return geos_answer(g, GEOS(g, RelatePattern, a->geometry, b->geometry, "T**FF*FF*"), &q->answer);
+    }
+    if (test.plain != NULL && (test.prepared == NULL || is_large || !a->repeats)) {
         return geos_answer(g, test.plain(g->context, a->geometry, b->geometry), &q->answer);
     }
+    g->is_prepared = true;
     a->prepared = a->prepared != NULL ? a->prepared : GEOS(g, Prepare, a->geometry);
     if (a->prepared == NULL) {
         return geos_failure(g);

@@ -27,7 +27,7 @@ enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
     F(MakeValidParams_create) F(MakeValidParams_destroy) F(MakeValidParams_setKeepCollapsed) \
     F(MakeValidParams_setMethod) F(MakeValidWithParams) F(Overlaps) F(PointOnSurface) \
     F(Prepare) F(PreparedContains) F(PreparedContainsProperly) F(PreparedCovers) F(PreparedGeom_destroy) \
-    F(PreparedIntersects) F(RelateBoundaryNodeRule) F(SymDifference) F(SymDifferencePrec) \
+    F(PreparedIntersects) F(RelateBoundaryNodeRule) F(RelatePattern) F(SymDifference) F(SymDifferencePrec) \
     F(TopologyPreserveSimplify) F(Touches) F(UnaryUnion) F(UnaryUnionPrec) F(Union) F(UnionPrec) F(isEmpty) \
     F(isSimple) F(isValidDetail) F(isValidReason)
 /* clang-format on */
