@@ -8,6 +8,7 @@ PROJ needs 20 seconds to print them all. So the build does that, and keeps the r
 import contextlib
 import ctypes
 import hashlib
+import itertools
 import os
 import pathlib
 import re
@@ -40,7 +41,7 @@ class Database:
 
     def codes(self, authority: bytes, kind: int) -> list[int]:
         codes = self.call("get_codes_from_database", ctypes.POINTER(ctypes.c_char_p), authority, kind, 1)
-        return [int(code) for code in iter(iter(codes).__next__, None) if code.isdigit()]
+        return [int(code) for code in itertools.takewhile(bool, codes) if code.isdigit()]
 
     def wkt(self, system: Pointer) -> bytes:
         forms = (self.call("as_wkt", ctypes.c_char_p, system, form, ONE_LINE)

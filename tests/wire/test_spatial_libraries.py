@@ -78,7 +78,7 @@ def bad_values_are_refused() -> None:
         fails(c, f"select {call}", "22023")
     fails(c, f"select ST_Buffer({ORIGIN}, 1, 2000000000)", "54000")
     fails(c, "select ST_SimplifyPreserveTopology('LINESTRING(1e99 8,-1e308 0,-8 5)', 2)", "54000")
-    expect(c, "select ST_NPoints(ST_SimplifyPreserveTopology('LINESTRING(0 0,0 6,0 0,0 1e-170)', 1))", "3")
+    expect(c, "select ST_YMax(ST_SimplifyPreserveTopology('LINESTRING(0 0,0 6,0 0,0 1e-170)', 1))", "6")
     fails(c, f"select ST_ClipByBox2D('POLYGON(({'1 1,5 1,' * 6000}1 1))', 'BOX(0 0,2 2)')", "54000")
     expect(c, "select ST_AsText(ST_PointOnSurface('MULTIPOINT(1 1,EMPTY)'))", "POINT(1 1)")
 

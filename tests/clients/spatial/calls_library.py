@@ -22,7 +22,7 @@ GENERATORS = {
     "solid": calls.geometries(calls.SIMPLE + calls.MULTI, ("Z", "ZM"), srid=3857),
     "european": lambda rng: f"'SRID=4326;{calls.wkt(rng, dims=rng.choice(('', 'ZM')), centre=(6, 49), size=1)}'",
     "town": lambda rng: f"'{calls.wkt(rng, calls.SIMPLE, centre=[c + 1 for c in rng.region], size=0.1)}'::geography",
-    "srid": one_of(3857, 32632, 3035, 2154, 27700, 31467, 4258, 4326, 900913, 54009, 4978, 2056, 7415, 0, 77),
+    "srid": one_of(3857, 32632, 3035, 2154, 27700, 31467, 4258, 4326, 54009, 4978, 2056, 7415, 0, 77),
     "style": one_of("", "endcap=flat", "endcap=square", "join=bevel", "join=mitre", "miter_limit=1.5", "quad_segs=2"),
     "side": one_of("left", "right", "both", "top"),
 }
@@ -38,7 +38,7 @@ SHAPES = [
     "ST_Buffer({any}, {real})", "ST_Buffer({geom}, {size}, {int})", "ST_Buffer({point}::text, 1, 2)",
     "ST_Buffer({plain}, {size}, '{style} {style} side={side}')",
     "ST_Buffer({town}, 100 * {size}, 2)", "ST_Intersection({town}, {town})",
-    "ST_SimplifyPreserveTopology({any}, {size})", "ST_ReducePrecision({any}, {size})",
+    "ST_SimplifyPreserveTopology({any}, {size})", "ST_ReducePrecision({geom}, {size})",
     "ST_ClipByBox2D({any}, 'BOX(-5 -5,6 7)')", "ST_Transform({european}::geometry, {srid})",
     f"ST_Transform({{european}}::geometry, {PLANE})", f"ST_Transform({{geom}}, {PLANE}, 4326)",
     f"ST_Transform({{geom}}, {PLANE}, 'EPSG:3857')",

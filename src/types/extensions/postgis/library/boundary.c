@@ -72,6 +72,7 @@ static Status add_ends(RowCall *r, const Geom *lines, uint32_t n_lines, Geom *io
             const Vertex v = geom_vertex(line, i % 2 * (line->n - 1));
             ends[n] = (End){.at = {v.x + 0.0, v.y + 0.0, v.z + 0.0, v.m}, .number = (uint32_t)n}; /* -0 becomes 0. */
             n++;
+            n -= i % 2 == 1 && by_place(&ends[n - 2], &ends[n - 1]) == 0 ? 2 : 0; /* The line is closed. */
         }
     }
     const size_t n_odd = cancel_pairs(ends, n, odd);
