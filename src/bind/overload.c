@@ -11,6 +11,7 @@
 #include "bind/parent_row.h"
 #include "catalog/newer_names.h"
 #include "catalog/objects/record_domain.h"
+#include "types/extensions/extension.h"
 #include "types/json/sql_json.h"
 
 typedef struct Candidate {
@@ -679,9 +680,28 @@ static Status add_function(Candidates *c, const FnRow *fn, uint32_t place, const
     return ST_OK;
 }
 
+/* Fails if no schema has a function of this name, and an installed extension omits it. */
+static Status refuse_omitted(const Coercer *c, const char *name, int32_t location)
+{
+    const Extension *x = c->view != NULL ? extension_omitting(name) : NULL;
+    const FnRow *installed = NULL;
+    CatCandidates anywhere = {0};
+    if (x == NULL || x->format < 6 || x->n_functions == 0) { /* Programs may rely on the 42883 of older extensions. */
+        return ST_OK;
+    }
+    TRY(catalog_routine(c->b.cx, c->view, x->functions[0].oid, &installed));
+    TRY(catalog_routines_named(c->b.cx, c->view, str_from(name), &anywhere));
+    if (installed == NULL || anywhere.n > 0) {
+        return ST_OK;
+    }
+    return bind_error(c->param_arg, location, ST_FEATURE_NOT_SUPPORTED,
+                      "function %s is not supported by RustDB's extension \"%s\"", name, x->name);
+}
+
 static Status no_function(const Coercer *c, bool ambiguous, const char *name, const CallArgs *call)
 {
     StrBuf sb;
+    TRY(refuse_omitted(c, name, call->location));
     strbuf_init(&sb, c->b.cx->budget);
     for (uint32_t i = 0; i < call->n; i++) {
         if (call->args[i] == NULL) {

@@ -3,6 +3,8 @@
  */
 #include "types/extensions/postgis/geometry.h"
 
+#include "types/extensions/postgis/library/library.h"
+
 const char *const geom_kind_names[GEOM_KINDS] = {"Geometry",   "Point",           "LineString",   "Polygon",
                                                  "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection"};
 
@@ -139,6 +141,7 @@ Status geom_to_geography(RowCall *r, Geom *io)
     if (box.low[0] >= -180 && box.high[0] <= 180 && box.low[1] >= -90 && box.high[1] <= 90) {
         return ST_OK;
     }
+    TRY(srid_spheroid(r, io->srid, &(Spheroid){0})); /* Metres must not be wrapped as if they were degrees. */
     return geom_map(r, io, io->dims, onto_globe, NULL);
 }
 

@@ -143,6 +143,10 @@ const Extension postgis_extension = {
     .comment = "spatial types and functions: geometry and geography",
     .format = 6,
     .script = script,
+    .omitted = "@(?(_)@(st|postgis)_*|@(geometry|geography|pgis|gserialized|gidx|box2df)_*|geo*_brin_inclusion_*|"
+               "@(contains|is_contained)_2d|overlaps_@(2d|nd|geog)|box3dtobox|equals|get_proj4_from_srid|"
+               "dropgeometrytable|populate_geometry_columns|addauth|checkauth?(trigger)|gettransactionid|lockrow|"
+               "unlockrows|@(en|dis)ablelongtransactions|longtransactionsenabled)",
     .libraries = &SPATIAL_LIBRARIES,
     .labelled_function = OID_STOCK_SRIDS,
     .kernels = kernels,

@@ -8,6 +8,7 @@
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/tiles/tiles.h"
 #include "types/json/json.h"
+#include "types/text/text_format.h"
 
 enum { ARG_ROW, ARG_NAME, ARG_EXTENT, ARG_GEOMETRY, ARG_ID };
 static const uint32_t IS_ARGUMENT = 0x80000000, IS_NULL = 0x40000000, LENGTH_MASK = 0x3fffffff;
@@ -157,6 +158,7 @@ static Status put_member(Layer *l, Str name, Str value)
 {
     const char first = json_first(value);
     StrView text;
+    int64_t integer;
     double number;
     bool is_null = false;
     if (first == '"') {
@@ -164,6 +166,8 @@ static Status put_member(Layer *l, Str name, Str value)
         put_bytes(OF_STRING, strview_str(&text), &l->value);
     } else if (first == 't' || first == 'f') {
         put_number(OF_BOOL, first == 't', &l->value);
+    } else if (int_parse(NULL, value, INT64_MIN, INT64_MAX, "bigint", &integer) == ST_OK) {
+        put_integer(integer, &l->value);
     } else if (take_number(&value, &number)) {
         if (number == trunc(number) && fabs(number) < 0x1p63) {
             put_integer((int64_t)number, &l->value);
