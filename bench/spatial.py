@@ -10,21 +10,22 @@ import functools
 import os
 import pathlib
 import random
+import statistics
 import time
 from collections.abc import Iterator, Sequence
 
 from harness import REPORTS
-from harness.figures import Figure, medians
+from harness.figures import Figure
 from harness.systems import PostgreSQL, RustDB, System, thread_seconds
 
 SEARCH_AIM, JOIN_AIM, OTHER_AIM = 0.5, 0.2, 1.2
-TURNS, PLACES, STATEMENTS, TOWN_POINTS, REGIONS = 3, 2000, 500, 5000, 100
+TURNS, LONG_SECONDS, PLACES, STATEMENTS, TOWN_POINTS, REGIONS = 3, 3, 2000, 500, 5000, 100
 
 METHOD = """\
 Written by `make bench-spatial` on {date}, on two processors with a load average of {load:.0f}.
 Times are the server's CPU time, and ratios are RustDB's to those of PostGIS {version} on PostgreSQL 15. Queries are
-medians of three turns; loads and index builds run once. Both have `work_mem = 64MB`, frozen and analyzed tables, and no
-parallel workers. All their answers are equal.
+medians of three turns; loads, index builds and what takes over 3 s run once. Both have `work_mem = 64MB`, frozen and
+analyzed tables, and no parallel workers. All their answers are equal.
 
 Points lie in towns of 5,000, in random order. The polygons have 16 edges, and the 100 regions 2,000. A search
 "in one statement" is a `LATERAL` subquery for each of 2,000 places. One "as statements" is parsed and planned for each
@@ -87,7 +88,7 @@ class Session:
     def __init__(self, system: System) -> None:
         self.connection = system.session()
         self.pid = system.statement_process(self.connection)
-        self.answers: list[list[tuple[str, ...]]] = []
+        self.answers: list[list[tuple[bytes, ...]]] = []
 
     def seconds(self, statements: Sequence[str]) -> float:
         before = thread_seconds(self.pid)
@@ -97,7 +98,10 @@ class Session:
 
 def compare(work: str, sessions: Sequence[Session], statements: Sequence[str], aim: float) -> Figure:
     runs = [functools.partial(session.seconds, statements) for session in sessions]
-    ours, theirs = medians(runs, TURNS) if statements[0].startswith("select") else [run() for run in runs]
+    turns = [[run() for run in runs]]
+    if statements[0].startswith("select") and max(turns[0]) < LONG_SECONDS:
+        turns = [[run() for run in runs] for _ in range(TURNS)]
+    ours, theirs = (statistics.median(times) for times in zip(*turns))
     if sessions[0].answers != sessions[1].answers:
         raise RuntimeError(f"{work}: the answers differ")
     return Figure(work, f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", f"at most {aim} x", ours <= aim * theirs)
@@ -124,8 +128,9 @@ def measure(sessions: Sequence[Session], only: str) -> Iterator[Figure]:
     for work, sql in SEARCHES.items():
         if only in work:
             lateral = f"{PAIRS} places a, lateral ({sql.format(x='a.x', y='a.y')} offset 0) b"
+            statements = [sql.format(x=float(x), y=float(y)) for x, y in places]
             yield compare(f"{work}, in one statement", sessions, [lateral], SEARCH_AIM)
-            yield compare(f"{work}, as statements", sessions, [sql.format(x=x, y=y) for x, y in places], SEARCH_AIM)
+            yield compare(f"{work}, as statements", sessions, statements, SEARCH_AIM)
     for work, (sql, aim) in QUERIES.items():
         if only in work:
             yield compare(work, sessions, [sql], aim)

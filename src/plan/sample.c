@@ -8,6 +8,7 @@
 
 #include "base/testing/code_paths.h"
 #include "expr/fold.h"
+#include "plan/box_condition.h"
 #include "plan/facts.h"
 #include "types/search/search.h"
 
@@ -57,9 +58,25 @@ static ExprVisit inspect(void *arg, const Expr *e)
     return x->suits ? EXPR_DESCEND : EXPR_STOP;
 }
 
+/* A search for the boxes of a column that meet that of a constant: the column; otherwise NULL. */
+static const Expr *searched_column(const Expr *e)
+{
+    bool is_search = box_condition_meets(e);
+    const Expr *column = is_search ? e->args[expr_is_const(e->args[0])] : NULL;
+    for (uint32_t i = 0; is_search && i < e->nargs; i++) {
+        const Expr *arg = e->args[i];
+        is_search = i == expr_is_const(e->args[0]) ? arg->kind == EXPR_COLUMN : expr_is_const(arg) && arg->u.value != NULL;
+    }
+    return is_search ? column : NULL;
+}
+
 /* The one column that the expression is computed from; NULL: there is none, or the expression may not be evaluated here. */
 static const Expr *only_column(const Planner *p, const Expr *e)
 {
+    const Expr *searched = searched_column(e);
+    if (searched != NULL) {
+        return searched;
+    }
     const unsigned harmless = EXPR_HAS_LEAK | EXPR_HAS_STABLE;
     Inspection x = {.registry = p->b.registry, .suits = e->nargs > 0 && (e->facts & ~harmless) == EXPR_HAS_COLUMN};
     Error too_deep;
@@ -185,6 +202,36 @@ static Status evaluate(const Planner *p, const Expr *e, const Expr *column, cons
     return ST_OK;
 }
 
+/* The function itself may take far longer. So does the box of a long value on a globe, of which fewer are tested. */
+static Status evaluate_boxes(const Planner *p, const Expr *e, const Expr *column, const Facts *f, Run *run, Sampled *out)
+{
+    enum { GLOBE_BYTES_FOR_A_STEP = 64, STEP_MAX = 8 };
+    const BoxClass *class = box_class_of(column->type.oid)->boxes;
+    const Expr *query = e->args[e->args[0] == column];
+    FnCtx fx = {.cx = p->cx, .arena = &run->arena, .facts = run->env.facts};
+    uint8_t meets[VALUES_MAX] = {0};
+    Values *v = &run->values;
+    Rect r, turns[BOX_TURNS_MAX];
+    TRY(box_reach(class, &fx, query->type.oid, query->u.value, e->nargs > 2 ? e->args[2]->u.value->f64 : 0, &r));
+    const unsigned n_turns = rect_exists(&r) ? box_turns(class, &r, turns) : 0;
+    if (!chunk_init(&v->rows, &column->type, 1, VALUES_MAX, &run->arena)) {
+        return plan_nomem(p);
+    }
+    fill_values(f, v);
+    const uint32_t step = class->globe_radius != NULL ? (uint32_t)fmin(STEP_MAX, 1 + (double)f->s->width / GLOBE_BYTES_FOR_A_STEP) : 1;
+    v->bound_weight *= step;
+    for (uint32_t i = 1; i < v->rows.count; i += i < v->first_bound ? 1 : step) {
+        TRY(class->rect(&fx, column->type.oid, vec_at(&v->rows.columns[0], i), &r));
+        for (unsigned k = 0; k < n_turns; k++) {
+            meets[i] |= rect_exists(&r) && rects_meet(&r, &turns[k]);
+        }
+    }
+    weigh_truth(v, &(Vector){.phys = P_BOOL, .data = meets}, out);
+    out->distinct = 2;
+    out->is_known = true;
+    return ST_OK;
+}
+
 static void take_sample(const Planner *p, const Expr *e, const Expr *column, Sampled *out)
 {
     COUNT_PATH(plan_expression_sampled);
@@ -194,7 +241,7 @@ static void take_sample(const Planner *p, const Expr *e, const Expr *column, Sam
     }
     Run run = {.env.facts = p->statistics->facts};
     arena_init(&run.arena, p->cx->budget, SCRATCH_BYTES);
-    const Status st = evaluate(p, e, column, &f, &run, out);
+    const Status st = (searched_column(e) != NULL ? evaluate_boxes : evaluate)(p, e, column, &f, &run, out);
     expr_state_free(run.state);
     arena_done(&run.arena);
     if (expr_status_is_external(st)) {

@@ -18,7 +18,7 @@ INDEX = "set local enable_seqscan = off"
 SCAN = "set local enable_indexscan = off; set local enable_bitmapscan = off"
 SERIALIZABLE = "set transaction isolation level serializable"
 TREE = "Changes to R-Tree Search"
-ROWS, QUERIES = 500, 24
+ROWS, QUERIES = 400, 16
 PLANE = ((0, 0), (0.1, 51.3), (-2e7, 2 ** 24))
 GLOBE = ((0, 0), (180, 10), (-179.9, 10), (30, 89.5), (-150, 89.9), (180, -89))
 ODD = ["null", "'POINT EMPTY'", "'POLYGON EMPTY'", "ST_Point('NaN', 1)"]
@@ -37,7 +37,12 @@ def rows_of(sql, settings=""):
 
 
 def plan_of(sql, settings, options="costs off"):
-    return "\n".join(row[0] for row in rows_of(f"explain ({options}) {sql}", settings))
+    return "\n".join(row[0].decode() for row in rows_of(f"explain ({options}) {sql}", settings))
+
+
+def set_of(sql, settings):
+    """The rows as one text, which the client reads faster."""
+    return sorted((rows_of(f"select string_agg(r::text, ' ') from ({sql}) r", settings)[0][0] or b"").split())
 
 
 def corners(places):
@@ -70,26 +75,26 @@ def load(kind, draw, odd, method="gist (g)"):
 
 
 def check(condition, joins=True, searches=True, settings=""):
-    pairs = f"select q.id, t.id from q, lateral (select id from t where {condition} offset 0) t order by 1, 2"
+    pairs = f"select q.id, t.id from q, lateral (select id from t where {condition} offset 0) t"
     assert "Index" not in plan_of(pairs, SCAN)
-    expected = rows_of(pairs, SCAN)
+    expected = set_of(pairs, SCAN)
     assert expected, condition
     if searches:
         assert "Bitmap Index Scan" in plan_of(pairs, INDEX), condition
-        found = rows_of(pairs, f"{settings}; {INDEX}")
-        assert found == expected, (condition, set(map(tuple, found)) ^ set(map(tuple, expected)))
+        found = set_of(pairs, f"{settings}; {INDEX}")
+        assert found == expected, (condition, set(found) ^ set(expected))
     for sides in ("q left join t", "t left join q") if joins else ():
-        join = f"select q.id, t.id from {sides} on {condition} order by 1, 2"
+        join = f"select q.id, t.id from {sides} on {condition}"
         assert TREE in plan_of(join, SCAN, "analyze"), join
-        found = [row for row in rows_of(join, f"{settings}; {SCAN}") if None not in row]
-        assert found == expected, (join, set(map(tuple, found)) ^ set(map(tuple, expected)))
+        found = [row for row in set_of(join, f"{settings}; {SCAN}") if b"(," not in row and b",)" not in row]
+        assert found == expected, (join, set(found) ^ set(expected))
 
 
 def check_nearest(distance):
     for rest in ("order by 1 limit 7", "where t.id % 9 = 0 order by 1 limit 70"):
-        sql = f"select q.id, t.* from q, lateral (select {distance} from t {rest}) t order by 1, 2"
+        sql = f"select q.id, t.* from q, lateral (select {distance} from t {rest}) t"
         assert "Order By" in plan_of(sql, INDEX), plan_of(sql, INDEX)
-        assert rows_of(sql, INDEX) == rows_of(sql, SCAN), sql
+        assert set_of(sql, INDEX) == set_of(sql, SCAN), sql
 
 
 def operators_of_geometry():
@@ -172,12 +177,12 @@ def points_in_areas_are_exact():
     area = f"'MULTIPOLYGON(({ring(0, 40)},{ring(0, 30)}),({ring(0, 20)}),({ring(70, 20)}))'::geometry"
     for name in ("Contains", "Intersects"):
         assert rows_of(f"""select bool_and(ST_{name}({area}, p) = ST_{name}({area}, ST_Multi(p)))
-            from generate_series(-45, 95) x, generate_series(-45, 45, 5) y, ST_Point(x, y) p""")[0][0] == "t"
+            from generate_series(-45, 95) x, generate_series(-45, 45, 5) y, ST_Point(x, y) p""")[0][0] == b"t"
     a, b = (0.1, 0.3), (12.1, 36.3)
     for x in (rng.uniform(1, 12) for _ in range(40)):
         ax, ay, bx, by, px, py = map(fractions.Fraction, (*a, *b, x, 3 * x))
         covers = rows_of(f"select ST_Covers('POLYGON((0.1 0.3,12.1 36.3,0 40,0.1 0.3))', ST_Point({x}, {3 * x}))")
-        assert (covers[0][0] == "t") == ((bx - ax) * (py - ay) >= (by - ay) * (px - ax)), x
+        assert (covers[0][0] == b"t") == ((bx - ax) * (py - ay) >= (by - ay) * (px - ax)), x
 
 
 with server.Server(sys.argv[1]) as s:

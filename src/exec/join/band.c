@@ -65,9 +65,10 @@ Status band_open(Op *op, Band **out)
     }
     for (uint32_t i = FIRST; i <= LAST; i++) {
         b->types[n + i] = b->boxes != NULL ? value_type_of(OID_INT8) : b->node->ends.exprs[i]->type;
-        b->keys[i] = (SorterKey){.type = b->types[n + i], .never_null = b->boxes != NULL};
         TRY(tuples_open(&b->zones[i], op, &e->budget, &b->types[n + i], 1, false, 0));
     }
+    b->keys[0] = (SorterKey){.type = b->types[n + FIRST], .never_null = b->boxes != NULL};
+    b->keys[1] = (SorterKey){.type = value_type_of(OID_INT4), .never_null = true}; /* BOX_COLUMN_CURVE_REST */
     TRY(op_exprs_open(op, &b->node->ends, e->env->vector_size, &b->ends));
     TRY(op_exprs_open(op, &b->node->bounds, op->child[0]->capacity, &b->bounds));
     return sorter_open(&b->sorter, op, b->types, n + 2, b->keys, b->boxes != NULL ? 2 : 1, e->env->work_mem_bytes);
@@ -223,6 +224,7 @@ static Status sort_rows(Band *b, RowReader *right, bool *out_sorted)
         TRY(add_rows(b, rows));
         TRY(rows_read(right, &rows));
     }
+    rows_clear(right->rows);
     TRY(write_pages(b));
     TRY(rows_read(&b->reader, &rows));
     while (rows != NULL) {

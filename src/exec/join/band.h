@@ -20,7 +20,7 @@ STATUS band_open(Op *loop, Band **out); /* *out is for band_end, also after a fa
 void band_restart(Band *b);             /* forgets the rows. NULL is allowed */
 void band_end(Band *b);                 /* NULL is allowed */
 
-/* Takes all rows of `right`. *out_sorted false: an end cannot be computed for one of them, and the band is of no use. */
+/* Takes all rows out of `right`. *out_sorted false: an end cannot be computed for one of them, and they stay there. */
 STATUS band_sort(Band *b, RowReader *right, bool *out_sorted);
 /* The next chunk of the left side. */
 STATUS band_left(Band *b, const Chunk *left);

@@ -3,11 +3,13 @@
  */
 #include "exec/join/box_search.h"
 
+#include "base/cache.h"
 #include "base/try.h"
 #include "types/opclass/box_keys.h"
 #include "types/opclass/interval.h"
 #include "types/opclass/packed_tree.h"
 
+enum { CURVE_BITS = 48 }; /* of each axis: the sorter compares up to 96 bits as a number */
 enum { STEP_BITS = 4, STEP_SIDE = 1 << STEP_BITS, STEP_CELLS = STEP_SIDE * STEP_SIDE };
 enum { SWAPPED = 1, MIRRORED = 2, ORIENTATIONS = 4 };
 enum { SCRATCH_BYTES = 4096, GATHERED_ROW_BYTES_MAX = 256, GATHERED_FROM = 64 };
@@ -44,16 +46,27 @@ static uint16_t curve_step(unsigned orientation, unsigned x, unsigned y)
     return (uint16_t)(orientation * STEP_CELLS + rank);
 }
 
-/* Its place for 32 bits of x and y, as a signed number. *io_step carries on to the next 32. */
-static uint64_t curve_rank(const BoxSearch *s, uint32_t x, uint32_t y, unsigned *io_step)
+/* The middle of an interval in CURVE_BITS, which tell numbers up to 2^32 apart in steps from 2^-20 on. */
+static uint64_t curve_coordinate(float low, float high)
 {
-    uint64_t rank = 0;
-    for (int shift = 32 - STEP_BITS; shift >= 0; shift -= STEP_BITS) {
-        const unsigned cell = (x >> shift) % STEP_SIDE * STEP_SIDE + (y >> shift) % STEP_SIDE;
-        *io_step = s->steps[*io_step / STEP_CELLS * STEP_CELLS + cell];
-        rank = rank * STEP_CELLS + *io_step % STEP_CELLS;
+    const double middle = ((double)low + (double)high) / 2, most = 4e9;
+    const uint64_t at = coordinate_of_double(middle < -most ? -most : middle < most ? middle : most);
+    return (at >> 8) + (UINT64_C(1) << (CURVE_BITS - 1));
+}
+
+/* The box's place on the curve. */
+static UInt128 curve_rank(const BoxSearch *s, const PackedBox *box)
+{
+    const uint64_t x = curve_coordinate(box->low[AXIS_X], box->high[AXIS_X]);
+    const uint64_t y = curve_coordinate(box->low[AXIS_Y], box->high[AXIS_Y]);
+    UInt128 rank = 0;
+    size_t step = 0;
+    for (int shift = CURVE_BITS - STEP_BITS; shift >= 0; shift -= STEP_BITS) {
+        const size_t cell = (x >> shift) % STEP_SIDE * STEP_SIDE + (y >> shift) % STEP_SIDE;
+        step = s->steps[step / STEP_CELLS * STEP_CELLS + cell];
+        rank = rank * STEP_CELLS | step % STEP_CELLS;
     }
-    return rank ^ UINT64_C(1) << 63;
+    return rank;
 }
 
 /* ---- life ---- */
@@ -62,7 +75,7 @@ Status box_search_open(Op *op, BoxSearch **out)
 {
     Exec *e = op->exec;
     const Physical *right = op->node->right;
-    const ValueType int8 = value_type_of(OID_INT8), types[BOX_COLUMNS] = {int8, int8, int8, int8};
+    const ValueType int8 = value_type_of(OID_INT8), types[BOX_COLUMNS] = {int8, int8, int8, value_type_of(OID_INT4)};
     BoxSearch *s = *out = ARENA_NEW(&e->arena, BoxSearch);
     if (s == NULL) {
         return ctx_nomem(e->cx, sizeof *s);
@@ -132,17 +145,14 @@ Status box_search_columns(BoxSearch *s, const Vector *const *operands, const uin
     arena_reset(&s->scratch);
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel[i];
-        unsigned step = 0;
         Rect r;
         TRY(reach_of(s, &s->op->node->u.join.band->ends, operands, row, &r));
         const PackedBox box = packed(s->class, &r);
-        const uint64_t x = coordinate_of_double(((double)box.low[AXIS_X] + (double)box.high[AXIS_X]) / 2);
-        const uint64_t y = coordinate_of_double(((double)box.low[AXIS_Y] + (double)box.high[AXIS_Y]) / 2);
+        const UInt128 rank = curve_rank(s, &box);
         ((uint64_t *)columns[BOX_COLUMN_LOW].data)[row] = load_u64(box.low);
         ((uint64_t *)columns[BOX_COLUMN_HIGH].data)[row] = load_u64(box.high);
-        ((uint64_t *)columns[BOX_COLUMN_CURVE].data)[row] =
-            curve_rank(s, (uint32_t)(x >> 32), (uint32_t)(y >> 32), &step);
-        ((uint64_t *)columns[BOX_COLUMN_CURVE_REST].data)[row] = curve_rank(s, (uint32_t)x, (uint32_t)y, &step);
+        ((uint64_t *)columns[BOX_COLUMN_CURVE].data)[row] = (uint64_t)(rank >> 32) ^ UINT64_C(1) << 63;
+        ((uint32_t *)columns[BOX_COLUMN_CURVE_REST].data)[row] = (uint32_t)rank ^ UINT32_C(1) << 31;
     }
     for (unsigned i = 0; i < BOX_COLUMNS; i++) {
         out_columns[i] = &columns[i];
@@ -203,6 +213,11 @@ static void select_rows(const BoxSearch *s, Chunk *page)
         }
         sel[n] = (uint16_t)i;
         n += meets;
+    }
+    for (const Vector *v = page->columns; v < corners; v++) { /* the condition is about to read the strings */
+        for (uint32_t i = 0; v->phys == P_STR && i < n; i++) {
+            cache_prefetch(strview_ptr((const StrView *)v->data + sel[i]));
+        }
     }
     page->sel_count = n;
 }

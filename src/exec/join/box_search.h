@@ -10,7 +10,7 @@
 #include "exec/collect.h"
 
 enum { BOX_PAGE_ROWS = 64 };
-/* Columns of type int8: two corners, and two keys to sort by. */
+/* Two corners, each in an int8, and the keys to sort by: an int8 and an int4. */
 enum { BOX_COLUMN_LOW, BOX_COLUMN_HIGH, BOX_COLUMN_CURVE, BOX_COLUMN_CURVE_REST, BOX_COLUMNS };
 
 typedef struct BoxSearch BoxSearch;

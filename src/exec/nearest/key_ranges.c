@@ -19,6 +19,7 @@ enum { LOW, HIGH, ENDS };
 typedef struct Range {
     uint8_t ends[ENDS][END_BYTES];
     bool is_used[ENDS]; /* an entry begins with this end */
+    bool is_cell;       /* it is a part of one size class */
 } Range;
 
 typedef struct Browser {
@@ -75,8 +76,13 @@ static Status add_entries(Browser *b, const Range *r)
     return ST_OK;
 }
 
+static bool is_before(const uint8_t *key, const uint8_t *other)
+{
+    return memcmp(key, other, END_BYTES) < 0;
+}
+
 /* The range's ends differ. */
-static Status halve(Browser *b, const Range *r)
+static void halve(const Range *r, Range out[ENDS])
 {
     Range lower = *r, upper = *r;
     const uint8_t *low = r->ends[LOW], *high = r->ends[HIGH];
@@ -90,30 +96,68 @@ static Status halve(Browser *b, const Range *r)
     lower.ends[HIGH][at] = (uint8_t)(low[at] | rest);
     upper.ends[LOW][at] = (uint8_t)(high[at] & ~rest);
     lower.is_used[HIGH] = upper.is_used[LOW] = false;
-    TRY(add_range(b, &lower));
-    return add_range(b, &upper);
+    out[LOW] = lower;
+    out[HIGH] = upper;
+}
+
+/* Moves the ends to the first and the last entry. */
+static Status tighten(Browser *b, Range *io)
+{
+    b->batch.max = 1;
+    for (unsigned end = LOW; end < ENDS; end++) {
+        if (!io->is_used[end]) {
+            TRY(read_from(b, io, end, &b->batch));
+            memcpy(io->ends[end], b->batch.bytes, b->batch.n > 0 ? END_BYTES : 0);
+            io->is_used[end] = true;
+        }
+    }
+    return ST_OK;
+}
+
+/*
+ * Spares the search its way down through a whole size class. The entries that follow the query's own corner show how
+ * small a cell around it has some, and the cells beside the way are left for later, unread.
+ */
+static Status descend_to_query(Browser *b, Range r)
+{
+    Range rest = r, halves[ENDS];
+    uint8_t *own = rest.ends[LOW];
+    box_corner_key(&b->query, (char *)own + HEAD_BYTES);
+    own[HEAD_BYTES] = r.ends[LOW][HEAD_BYTES];
+    b->batch.max = FEW_ENTRIES / 2;
+    TRY(read_from(b, &rest, LOW, &b->batch));
+    r.is_cell = true;
+    while (b->batch.n > 0 && is_before(r.ends[LOW], r.ends[HIGH])) {
+        halve(&r, halves);
+        const bool side = is_before(halves[LOW].ends[HIGH], own);
+        if (side != is_before(halves[LOW].ends[HIGH], btree_batch_entry(&b->batch, b->batch.n - 1).key.p)) {
+            break;
+        }
+        TRY(add_range(b, &halves[!side]));
+        r = halves[side];
+    }
+    return add_range(b, &r);
 }
 
 /* Entries that come or go between the reads are of rows that the snapshot does not see. */
 static Status visit(Browser *b, Range r)
 {
     BTreeBatch counted = {.tids = b->batch.tids, .max = FEW_ENTRIES};
+    Range halves[ENDS];
     TRY(read_from(b, &r, LOW, &counted));
     if (counted.n < FEW_ENTRIES) {
+        return counted.n > 0 ? add_entries(b, &r) : ST_OK;
+    }
+    TRY(tighten(b, &r));
+    if (!is_before(r.ends[LOW], r.ends[HIGH])) {
         return add_entries(b, &r);
     }
-    b->batch.max = 1;
-    for (unsigned end = LOW; end < ENDS; end++) {
-        if (!r.is_used[end]) {
-            TRY(read_from(b, &r, end, &b->batch));
-            if (b->batch.n == 0) {
-                return ST_OK;
-            }
-            memcpy(r.ends[end], b->batch.bytes, END_BYTES);
-            r.is_used[end] = true;
-        }
+    if (!r.is_cell && r.ends[LOW][HEAD_BYTES] == r.ends[HIGH][HEAD_BYTES]) {
+        return descend_to_query(b, r);
     }
-    return memcmp(r.ends[LOW], r.ends[HIGH], END_BYTES) < 0 ? halve(b, &r) : add_entries(b, &r);
+    halve(&r, halves);
+    TRY(add_range(b, &halves[LOW]));
+    return add_range(b, &halves[HIGH]);
 }
 
 static Status measure_keyless(Browser *b)

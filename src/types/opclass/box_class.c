@@ -65,7 +65,7 @@ unsigned box_turns(const BoxClass *class, const Rect *r, Rect out[BOX_TURNS_MAX]
     return n;
 }
 
-static double gap(const BoxClass *class, const Rect *a, const Rect *b, unsigned axis, double turn)
+static inline double gap(const BoxClass *class, const Rect *a, const Rect *b, unsigned axis, double turn)
 {
     const double to = greater(a->low[axis] + turn, b->low[axis]);
     const double from = -greater(-a->high[axis] - turn, -b->high[axis]);

@@ -26,7 +26,7 @@ static uint64_t spread(uint64_t half)
     return (half | half << 1) & UINT64_C(0x5555555555555555);
 }
 
-static uint64_t gather(uint64_t word)
+static inline uint64_t gather(uint64_t word)
 {
     word &= UINT64_C(0x5555555555555555);
     word = (word | word >> 1) & UINT64_C(0x3333333333333333);
@@ -43,7 +43,7 @@ static void put_corner(unsigned size, uint64_t x, uint64_t y, char *out_key)
     store_be64(out_key + KEY_LOW_AT + 8, spread(x & UINT32_MAX) << 1 | spread(y & UINT32_MAX));
 }
 
-static uint64_t corner_of(Str key, unsigned dimension)
+static inline uint64_t corner_of(Str key, unsigned dimension)
 {
     const unsigned shift = dimension == AXIS_X ? 1 : 0;
     return gather(load_be64(key.p + KEY_LOW_AT) >> shift) << 32 | gather(load_be64(key.p + KEY_LOW_AT + 8) >> shift);
@@ -110,6 +110,11 @@ Status box_keys(const BoxClass *class, FnCtx *fx, const ValueType *t, const void
     store_be64(key + KEY_HIGH_AT + 8, y.to);
     index_keys_add(out_keys, (Str){key, size > 0 ? KEY_BYTES : KEY_HIGH_AT});
     return ST_OK;
+}
+
+void box_corner_key(const Rect *r, char out_key[BOX_KEY_CORNER_BYTES])
+{
+    put_corner(0, coordinate_of_double(r->low[AXIS_X]), coordinate_of_double(r->low[AXIS_Y]), out_key);
 }
 
 /* The corners between two lie in the rectangle of their common first bits. */

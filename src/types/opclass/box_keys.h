@@ -39,6 +39,12 @@ static inline bool rect_exists(const Rect *r)
     return r->low[AXIS_X] <= r->high[AXIS_X] && r->low[AXIS_Y] <= r->high[AXIS_Y];
 }
 
+static inline bool rects_meet(const Rect *a, const Rect *b)
+{
+    return a->low[AXIS_X] <= b->high[AXIS_X] && b->low[AXIS_X] <= a->high[AXIS_X] &&
+           a->low[AXIS_Y] <= b->high[AXIS_Y] && b->low[AXIS_Y] <= a->high[AXIS_Y];
+}
+
 /* `value` is a physical value that is not NULL, and fx->arena is scratch. */
 typedef struct BoxClass {
     Status (*rect)(FnCtx *fx, Oid type, const void *value, Rect *out);
@@ -58,6 +64,8 @@ typedef struct BoxClass {
 /* IndexClass.keys and IndexClass.search. */
 STATUS box_keys(const BoxClass *class, FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys);
 STATUS box_search(const BoxClass *class, IndexSearch *s, KeyTest **out_test);
+/* The key of the point at its lower left corner. */
+void box_corner_key(const Rect *r, char out_key[BOX_KEY_CORNER_BYTES]);
 /* Holds the boxes of all keys between two. Keys that are the same Str are whole; of others only the corner counts. */
 Rect box_keys_between(Str low, Str high);
 

@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "base/map.h"
+#include "base/str.h"
 
 enum { PACKED_FANOUT = 8, PACKED_LEVELS_MAX = 12 };
 
@@ -22,8 +23,11 @@ typedef struct PackedBox {
 
 static inline bool packed_meet(const PackedBox *a, const PackedBox *b)
 {
-    return (a->low[0] <= b->high[0]) & (b->low[0] <= a->high[0]) & (a->low[1] <= b->high[1]) &
-           (b->low[1] <= a->high[1]);
+    typedef float Floats __attribute__((vector_size(16)));
+    typedef uint64_t Halves __attribute__((vector_size(16)));
+    const Floats lows = (Floats)(Halves){load_u64(a->low), load_u64(b->low)};
+    const Halves apart = (Halves)(lows > (Floats)(Halves){load_u64(b->high), load_u64(a->high)});
+    return (apart[0] | apart[1]) == 0;
 }
 
 static inline void packed_widen(PackedBox *io, const PackedBox *by)

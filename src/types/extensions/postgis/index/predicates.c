@@ -38,17 +38,19 @@ static bool place_satisfies(GeomRelation relation, PointPlace place)
     }
 }
 
-/* Most values that a search finds in an area have all their vertices in it, and one is proof of an intersection. */
-static Status holds_first_vertex(RowCall *r, PredicateSite *site, Str area, Str other, bool *out)
+/* Most values that a search finds in an area have a vertex in it, which proves an intersection. It tries a few. */
+static Status holds_a_vertex(RowCall *r, PredicateSite *site, Str area, Str other, bool *out)
 {
+    enum { TRIED_MAX = 16 };
     PointPlace place = PLACE_OUTSIDE;
     Geom g;
     TRY(geom_read(r, other, &g));
     while (geom_has_parts(&g) && g.n > 0) {
         g = g.parts[0];
     }
-    if (g.n > 0) {
-        TRY(locator_place(r, &site->locator, area, g.ordinates[0], g.ordinates[1], &place));
+    for (uint32_t i = 0; i < g.n && place == PLACE_OUTSIDE; i += g.n / TRIED_MAX + 1) {
+        const Vertex v = geom_vertex(&g, i);
+        TRY(locator_place(r, &site->locator, area, v.x, v.y, &place));
     }
     *out = place != PLACE_OUTSIDE;
     return ST_OK;
@@ -68,7 +70,7 @@ static Status relates(RowCall *r, PredicateSite *site, GeomRelation relation, St
     if (relation == GEOM_EQUALS ? !a_holds || !b_holds : !a_holds && !is_symmetric(relation)) {
         return ST_OK;
     }
-    const bool turns = is_symmetric(relation) && (b_holds || stored_point(a) != NULL);
+    const bool turns = is_symmetric(relation) && (stored_point(a) != NULL || q.high[0] - q.low[0] > p.high[0] - p.low[0]);
     const Str outer = turns ? b : a, inner = turns ? a : b;
     const Ordinate *point = stored_point(inner), *other = stored_point(outer);
     PointPlace place = PLACE_OUTSIDE;
@@ -81,8 +83,8 @@ static Status relates(RowCall *r, PredicateSite *site, GeomRelation relation, St
         *out = place_satisfies(relation, place);
         return ST_OK;
     }
-    if (relation == GEOM_INTERSECTS && is_area(outer) && (a_holds || b_holds)) {
-        TRY(holds_first_vertex(r, site, outer, inner, out));
+    if (relation == GEOM_INTERSECTS && is_area(outer)) {
+        TRY(holds_a_vertex(r, site, outer, inner, out));
     }
     return *out ? ST_OK : geos_relates(r, &site->geos, relation, a, b, out);
 }
