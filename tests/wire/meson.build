@@ -125,6 +125,7 @@ wire_scripts = [
   'test_search_pages',
   'test_setting_classes',
   'test_system',
+  'test_spatial_libraries',
   'test_settings',
   'test_extension_files',
   'test_jobs',
@@ -191,7 +192,7 @@ if has_console
 endif
 
 foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_migrate_guarantees',
-                'test_stored_definitions', 'test_repeated_operands']
+                'test_stored_definitions', 'test_repeated_operands', 'test_spatial_features']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 foreach name : ['test_connection_strings', 'test_hosted_schemas', 'test_replay', 'test_replay_postgres']
