@@ -91,6 +91,11 @@ bench-vector-forms: optimized deps-test $(PEER_18) ## the ways to write a vector
 	@tools/install-deps.sh bench
 	bench/vector_forms.py $(PRODUCTS) --pgvector "$(abspath $(PG18))" $(KEPT_DATA) $(BENCH)
 
+.PHONY: bench-spatial
+bench-spatial: optimized deps-test ## spatial searches, joins and indexes, beside PostGIS, 30 minutes: bench/reports/SPATIAL.md
+	@tools/install-deps.sh bench
+	bench/spatial.py $(PRODUCTS) $(BENCH)
+
 .PHONY: bench-small
 bench-small: optimized deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/reports/SMALL.md
 	@tools/install-deps.sh bench

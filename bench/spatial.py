@@ -6,7 +6,6 @@
 With --only it prints the figures of the queries whose names contain the text, and writes nothing.
 """
 import argparse
-import functools
 import os
 import pathlib
 import random
@@ -19,7 +18,7 @@ from harness.figures import Figure
 from harness.systems import PostgreSQL, RustDB, System, thread_seconds
 
 SEARCH_AIM, JOIN_AIM, OTHER_AIM = 0.5, 0.2, 1.2
-TURNS, LONG_SECONDS, PLACES, STATEMENTS, TOWN_POINTS, REGIONS = 3, 3, 2000, 500, 5000, 100
+TURNS, LONG_SECONDS, PLACES, STATEMENTS, TOWN_POINTS, REGIONS = 4, 3, 1000, 250, 5000, 100
 
 METHOD = """\
 Written by `make bench-spatial` on {date}, on two processors with a load average of {load:.0f}.
@@ -27,9 +26,10 @@ Times are the server's CPU time, and ratios are RustDB's to those of PostGIS {ve
 medians of three turns; loads, index builds and what takes over 3 s run once. Both have `work_mem = 64MB`, frozen and
 analyzed tables, and no parallel workers. All their answers are equal.
 
-Points lie in towns of 5,000, in random order. The polygons have 16 edges, and the 100 regions 2,000. A search
-"in one statement" is a `LATERAL` subquery for each of 2,000 places. One "as statements" is parsed and planned for each
-of 500 places. [spatial.py](../spatial.py) has the queries.
+Points lie in towns of 5,000, in random order. The polygons have 16 edges, and the 100 regions 2,000. A *lateral*
+search is one statement with a subquery for each of 1,000 places. The others are 250 statements, for new places in each
+turn: `EXECUTE` of a *prepared* one, or texts with *literal* coordinates.
+[spatial.py](../spatial.py) has the queries.
 """
 
 WINDOW = "ST_MakeEnvelope({x}, {y}, {x} + 0.03, {y} + 0.03, 4326)"
@@ -96,14 +96,16 @@ class Session:
         return float(thread_seconds(self.pid) - before)
 
 
-def compare(work: str, sessions: Sequence[Session], statements: Sequence[str], aim: float) -> Figure:
-    runs = [functools.partial(session.seconds, statements) for session in sessions]
-    turns = [[run() for run in runs]]
-    if statements[0].startswith("select") and max(turns[0]) < LONG_SECONDS:
-        turns = [[run() for run in runs] for _ in range(TURNS)]
-    ours, theirs = (statistics.median(times) for times in zip(*turns))
-    if sessions[0].answers != sessions[1].answers:
-        raise RuntimeError(f"{work}: the answers differ")
+def compare(work: str, sessions: Sequence[Session], turns: Sequence[Sequence[str]], aim: float) -> Figure:
+    """The first turn counts only if it is the last."""
+    times = []
+    for statements in turns:
+        times.append([session.seconds(statements) for session in sessions])
+        if sessions[0].answers != sessions[1].answers:
+            raise RuntimeError(f"{work}: the answers differ")
+        if max(times[0]) > LONG_SECONDS:
+            break
+    ours, theirs = (statistics.median(own) for own in zip(*(times[1:] or times)))
     return Figure(work, f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", f"at most {aim} x", ours <= aim * theirs)
 
 
@@ -111,29 +113,33 @@ def load(systems: Sequence[System], sessions: Sequence[Session], points: int) ->
     for session in sessions:
         session.seconds(["create extension postgis", "set max_parallel_maintenance_workers = 0"])
     yield compare("making the tables", sessions,
-                  [f"create table {name} as select {rows}" for name, rows in tables(points).items()], OTHER_AIM)
+                  [[f"create table {name} as select {rows}" for name, rows in tables(points).items()]], OTHER_AIM)
     for system in systems:
         system.settle()
     for table, values in (("points", "points"), ("polygons", "polygons"), ("globe", "geographies")):
-        yield compare(f"index build, {values}", sessions, [f"create index on {table} using gist (g)"], SEARCH_AIM)
+        yield compare(f"index build, {values}", sessions, [[f"create index on {table} using gist (g)"]], SEARCH_AIM)
     yield compare("100,000 inserts into an index", sessions,
-                  ["create table added (like points including indexes)",
-                   "insert into added select * from points limit 100000", "drop table added"], OTHER_AIM)
+                  [["create table added (like points including indexes)",
+                    "insert into added select * from points limit 100000", "drop table added"]], OTHER_AIM)
     for system in systems:
         system.do("create index on regions using gist (g)", "checkpoint")
 
 
 def measure(sessions: Sequence[Session], only: str) -> Iterator[Figure]:
-    places = sessions[0].connection.query(f"select x, y from places where id <= {STATEMENTS}")[-1].rows
+    places = sessions[0].connection.query(f"select x, y from places where id <= {STATEMENTS * TURNS}")[-1].rows
     for work, sql in SEARCHES.items():
-        if only in work:
-            lateral = f"{PAIRS} places a, lateral ({sql.format(x='a.x', y='a.y')} offset 0) b"
-            statements = [sql.format(x=float(x), y=float(y)) for x, y in places]
-            yield compare(f"{work}, in one statement", sessions, [lateral], SEARCH_AIM)
-            yield compare(f"{work}, as statements", sessions, statements, SEARCH_AIM)
+        if only not in work:
+            continue
+        lateral = f"{PAIRS} places a, lateral ({sql.format(x='a.x', y='a.y')} offset 0) b"
+        yield compare(f"{work}, lateral", sessions, [[lateral]] * TURNS, SEARCH_AIM)
+        for session in sessions:
+            session.seconds(["deallocate all", f"prepare search (float8, float8) as {sql.format(x='$1', y='$2')}"])
+        for form, text in (("prepared", "execute search ({x}, {y})"), ("literal", sql)):
+            turns = [[text.format(x=float(x), y=float(y)) for x, y in places[i::TURNS]] for i in range(TURNS)]
+            yield compare(f"{work}, {form}", sessions, turns, SEARCH_AIM)
     for work, (sql, aim) in QUERIES.items():
         if only in work:
-            yield compare(work, sessions, [sql], aim)
+            yield compare(work, sessions, [[sql]] * TURNS, aim)
 
 
 def main() -> None:

@@ -76,7 +76,7 @@ oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;
 distros) wanted='debootstrap git' ;;
 bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
-    python3-faiss python3-psycopg libopenblas0-serial fuse3" ;;
+    python3-faiss python3-psycopg libopenblas0-serial fuse3 postgresql-15-postgis-3|" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 bench-apps) wanted="$build_packages $console_packages $measured_program_packages" ;;
 *)

@@ -265,13 +265,13 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     JoinKeys keys = {0};
     bool may = j->restarts == (looked_up != NULL) && !t->has_right_order && may_fall_back(g, conds, loop);
     TRY(may && looked_up != NULL ? may_be_read_whole(g, looked_up, &may) : ST_OK);
-    if (!may || band_is_of_boxes(j->band)) {
+    if (!may) {
         return ST_OK;
     }
     const double right_rows = looked_up != NULL ? join_unfiltered_rows(g->p, looked_up) : loop->right->cost.rows;
     double pairs = 0;
     TRY(safe_keys(g, conds, left, right, right_rows, &keys, &pairs));
-    if (keys.left.n == 0) {
+    if (keys.left.n == 0 || (band_is_of_boxes(j->band) && pairs * COST_HASHED_PAIR > COST_BOX_PROBE)) {
         return ST_OK;
     }
     TRY(join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
