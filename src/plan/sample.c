@@ -65,7 +65,8 @@ static const Expr *searched_column(const Expr *e)
     const Expr *column = is_search ? e->args[expr_is_const(e->args[0])] : NULL;
     for (uint32_t i = 0; is_search && i < e->nargs; i++) {
         const Expr *arg = e->args[i];
-        is_search = i == expr_is_const(e->args[0]) ? arg->kind == EXPR_COLUMN : expr_is_const(arg) && arg->u.value != NULL;
+        is_search =
+            i == expr_is_const(e->args[0]) ? arg->kind == EXPR_COLUMN : expr_is_const(arg) && arg->u.value != NULL;
     }
     return is_search ? column : NULL;
 }
@@ -203,7 +204,8 @@ static Status evaluate(const Planner *p, const Expr *e, const Expr *column, cons
 }
 
 /* The function itself may take far longer. So does the box of a long value on a globe, of which fewer are tested. */
-static Status evaluate_boxes(const Planner *p, const Expr *e, const Expr *column, const Facts *f, Run *run, Sampled *out)
+static Status evaluate_boxes(const Planner *p, const Expr *e, const Expr *column, const Facts *f, Run *run,
+                             Sampled *out)
 {
     enum { GLOBE_BYTES_FOR_A_STEP = 64, STEP_MAX = 8 };
     const BoxClass *class = box_class_of(column->type.oid)->boxes;
@@ -218,7 +220,8 @@ static Status evaluate_boxes(const Planner *p, const Expr *e, const Expr *column
         return plan_nomem(p);
     }
     fill_values(f, v);
-    const uint32_t step = class->globe_radius != NULL ? (uint32_t)fmin(STEP_MAX, 1 + (double)f->s->width / GLOBE_BYTES_FOR_A_STEP) : 1;
+    const uint32_t step =
+        class->globe_radius != NULL ? (uint32_t)fmin(STEP_MAX, 1 + (double)f->s->width / GLOBE_BYTES_FOR_A_STEP) : 1;
     v->bound_weight *= step;
     for (uint32_t i = 1; i < v->rows.count; i += i < v->first_bound ? 1 : step) {
         TRY(class->rect(&fx, column->type.oid, vec_at(&v->rows.columns[0], i), &r));

@@ -17,8 +17,8 @@
 
 typedef struct Found {
     MethodCondition condition;
-    const Expr *value; /* NULL: nothing was found */
-    bool whole;        /* the condition says no more than this */
+    const Expr *value;    /* NULL: nothing was found */
+    bool whole;           /* the condition says no more than this */
     const Expr *distance; /* of BOX_NEAR; otherwise NULL */
 } Found;
 

@@ -27,7 +27,8 @@ static Status shape_rect(FnCtx *fx, Oid type, const void *value, Rect *out)
 }
 
 /* The margins are the tolerance of the operators, and more than their rounding adds to it. */
-static const BoxClass SHAPES = {.rect = shape_rect, .margin = 4e-6, .relative_margin = 1e-15, .boxless_may_match = true};
+static const BoxClass SHAPES = {
+    .rect = shape_rect, .margin = 4e-6, .relative_margin = 1e-15, .boxless_may_match = true};
 
 static Status shape_keys(FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys)
 {

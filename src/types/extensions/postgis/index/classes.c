@@ -10,7 +10,11 @@
 
 #define NO_RECT ((Rect){{1, 1}, {0, 0}})
 /* Two rows: the strategies if the indexed value is the first argument, and if it is the second. */
-#define EITHER(kernel, first, second) {"gis_" kernel, 0, first}, {"gis_" kernel, 1, second}
+#define EITHER(kernel, first, second)                                                                                  \
+    {"gis_" kernel, 0, first},                                                                                         \
+    {                                                                                                                  \
+        "gis_" kernel, 1, second                                                                                       \
+    }
 #define SYMMETRIC(kernel, strategy) EITHER(kernel, strategy, strategy)
 
 /* ---- geometry ---- */

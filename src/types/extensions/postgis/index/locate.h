@@ -20,7 +20,7 @@ typedef struct Locator {
     Str area; /* The owner clears it before the bytes at this address may change. */
     unsigned stride;
     VEC(EdgeRun) runs;
-    FloatBox box;    /* with `n_uses`, it tells that an area is likely to repeat */
+    FloatBox box; /* with `n_uses`, it tells that an area is likely to repeat */
     unsigned n_uses;
     StrBuf prepared; /* a copy of the area, if `tree` has the boxes of its runs; otherwise empty */
     PackedTree tree;

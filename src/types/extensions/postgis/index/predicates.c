@@ -70,7 +70,8 @@ static Status relates(RowCall *r, PredicateSite *site, GeomRelation relation, St
     if (relation == GEOM_EQUALS ? !a_holds || !b_holds : !a_holds && !is_symmetric(relation)) {
         return ST_OK;
     }
-    const bool turns = is_symmetric(relation) && (stored_point(a) != NULL || q.high[0] - q.low[0] > p.high[0] - p.low[0]);
+    const bool turns =
+        is_symmetric(relation) && (stored_point(a) != NULL || q.high[0] - q.low[0] > p.high[0] - p.low[0]);
     const Str outer = turns ? b : a, inner = turns ? a : b;
     const Ordinate *point = stored_point(inner), *other = stored_point(outer);
     PointPlace place = PLACE_OUTSIDE;
