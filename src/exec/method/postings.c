@@ -12,8 +12,6 @@ enum { COLUMN_KEY, COLUMN_FIRST, COLUMN_LIST, COLUMNS }; /* LIST: the TIDs behin
 enum { LIST_TIDS_MAX = 512, SLOTS_MIN = 1024, ARENA_BYTES = 16 * 1024 };
 /* Beyond this the hash table and the lists leave the processor's cache, and gathering gets slower. */
 enum { GATHERED_BYTES_MAX = 16 << 20 };
-/* If no key of so many rows repeats, as with points, gathering more would not pay for leaving the cache. */
-enum { UNREPEATED_ROWS_MAX = 4096 };
 
 typedef struct Term {
     StrView key;
@@ -245,8 +243,7 @@ Status postings_add(Postings *p, const IndexKeys *keys, Tid tid, uint64_t *io_en
     }
     p->rows.v[p->rows.n++] = (Row){tid, p->occurrences.n};
     *io_entries += p->occurrences.n - before;
-    const bool is_futile = p->rows.n >= UNREPEATED_ROWS_MAX && p->terms.n == p->occurrences.n;
-    return is_futile || gathered_bytes(p) > p->memory_bytes ? flush(p) : ST_OK;
+    return gathered_bytes(p) > p->memory_bytes ? flush(p) : ST_OK;
 }
 
 Status postings_finish(Postings *p)

@@ -163,6 +163,25 @@ static STATUS make_payload(Build *b, const HeapValue *row, uint32_t at)
                : ctx_nomem(b->env->cx, e.payload.len);
 }
 
+/* Also of an inverted index that has one entry at most for a row. */
+static STATUS make_key(Build *b, const HeapValue *row, BTreeBytes *out_key, CatKeyKind *out_kind)
+{
+    Writer *w = &b->writer;
+    if (b->index->sections == NULL) {
+        TRY(write_key(w, b->number, row, out_key, out_kind));
+        *out_key = (BTreeBytes){(const uint8_t *)w->key.p, (uint32_t)w->key.len};
+        return ST_OK;
+    }
+    const IndexKeys *keys = &w->entries.keys;
+    TRY(catalog_index_collect(&w->cx, &w->keys, b->number, row, &w->entries));
+    ASSERT(keys->spans.n <= 1);
+    *out_kind = keys->spans.n > 0 ? CAT_KEY_SHARED : CAT_KEY_ABSENT;
+    if (keys->spans.n > 0) {
+        *out_key = (BTreeBytes){(const uint8_t *)keys->bytes.p + keys->spans.v[0].at, keys->spans.v[0].len};
+    }
+    return ST_OK;
+}
+
 /* *out_n: as many rows are in the index. */
 static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, uint32_t *out_n)
 {
@@ -172,17 +191,17 @@ static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, 
     uint8_t *alone = b->rows.columns[COLUMN_ALONE].data;
     uint32_t at = 0;
     for (uint32_t i = 0; i < n; i++) {
-        BTreeBytes key;
+        BTreeBytes key = {0};
         CatKeyKind kind;
-        Status st = write_key(w, b->number, write_row(w, rows, i), &key, &kind);
+        Status st = make_key(b, write_row(w, rows, i), &key, &kind);
         if (st != ST_OK) {
             return st;
         }
         if (kind == CAT_KEY_ABSENT) {
             continue;
         }
-        if (!heap_str(&b->keys, w->key.p, w->key.len, &keys[at])) {
-            return ctx_nomem(b->env->cx, w->key.len);
+        if (!heap_str(&b->keys, (const char *)key.p, key.len, &keys[at])) {
+            return ctx_nomem(b->env->cx, key.len);
         }
         TRY(b->index->has_payloads ? make_payload(b, write_row(w, rows, i), at) : ST_OK);
         tids[at] = *(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i));
@@ -341,6 +360,10 @@ static Status add_postings(Build *b, const HeapValue *row, Tid tid)
 
 Status build_inverted(Build *b)
 {
+    if (b->index->n_keys == 1 && b->index->sections->classes[0]->boxes != NULL) { /* such keys rarely repeat */
+        TRY(sort_table(b));
+        return b->load(b);
+    }
     TRY(postings_open(b->exec->root, &b->postings));
     TRY(each_row(b, add_postings));
     build_report(b, BUILD_SORTING);
