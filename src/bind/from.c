@@ -172,6 +172,29 @@ Status bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelat
 
 enum { SYSTEM_COLUMNS = 7 };
 
+/* Binds a catalog as a view with the text of version_query. */
+static Status catalog_as_view(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelation *rel, RangeItem **out_item,
+                              Logical **out)
+{
+    CatRelation view = *rel;
+    view.view_text = (char *)(uintptr_t)version_query(b, rv, rel);
+    TRY(bind_view_item(b, s, rv, &view, out_item, out));
+    RangeItem *item = *out_item;
+    const LogicalColumns all = (*out)->columns;
+    RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, item->n_columns + SYSTEM_COLUMNS);
+    item->rel = rel;
+    if (columns == NULL) {
+        return ctx_nomem(b->cx, item->n_columns * sizeof *columns);
+    }
+    item->columns = memcpy(columns, item->columns, item->n_columns * sizeof *columns);
+    for (const LogicalColumn *c = all.v + rel->n_columns; c < all.v + all.n; c++) {
+        b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = item, .name = c->name};
+        columns[item->n_columns] = (RangeColumn){.name = c->name, .unlisted = true};
+        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &columns[item->n_columns++].expr));
+    }
+    return ST_OK;
+}
+
 Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, AclMode want, RangeItem **out_item,
                   Logical **out)
 {
@@ -190,6 +213,11 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     bool bound = b->notes == NULL || rel->oid < OID_FIRST_NORMAL;
     if ((is_view || refreshed) && mode == LOCK_ACCESS_SHARE && bound) {
         TRY(bind_view_item(b, s, rv, rel, out_item, out));
+        (*out_item)->held = held;
+        return ST_OK;
+    }
+    if (mode == LOCK_ACCESS_SHARE && version_query(b, rv, rel) != NULL) {
+        TRY(catalog_as_view(b, s, rv, rel, out_item, out));
         (*out_item)->held = held;
         return ST_OK;
     }
@@ -261,6 +289,7 @@ static Status named_relation(Binder *b, Scope *s, const AstRangeVar *rv, RangeIt
     TRY(bind_table(b, s, rv, LOCK_ACCESS_SHARE, ACL_SELECT, out_item, out));
     TRY(show_rule_tree(b, *out_item));
     TRY(bind_given_row(b, rv, *out_item, out));
+    TRY(bind_version_filter(b, *out_item, out));
     return row_security_filter(b, *out_item, ACL_SELECT | ACL_UPDATE, out);
 }
 

@@ -1,4 +1,6 @@
 catalog_sources = files(
+  'default_name.c',
+  'objects/not_null.c',
   'rights/acl.c',
   'rights/acl_change.c',
   'bootstrap.c',

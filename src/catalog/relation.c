@@ -432,6 +432,7 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     c->is_local = r[pg_constraint_conislocal].u8 != 0;
     c->inherited = (int16_t)r[pg_constraint_coninhcount].u32;
     c->parent = cat_get_oid(&r[pg_constraint_conparentid]);
+    c->match = (char)r[pg_constraint_confmatchtype].u8;
     c->index = cat_get_oid(&r[pg_constraint_conindid]);
     c->ref_table = cat_get_oid(&r[pg_constraint_confrelid]);
     Status st = keep_text(l, &r[pg_constraint_conname], &c->name);
@@ -450,7 +451,6 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     l->rel->has_foreign_key = true;
     c->on_update = (char)r[pg_constraint_confupdtype].u8;
     c->on_delete = (char)r[pg_constraint_confdeltype].u8;
-    c->match = (char)r[pg_constraint_confmatchtype].u8;
     st = st == ST_OK ? triggers_load(l->cx, l->v, c) : st;
     return st == ST_OK ? keep_int2s(l, &r[pg_constraint_confdelsetcols], &c->n_reset_keys, &c->reset_keys) : st;
 }

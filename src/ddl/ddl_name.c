@@ -3,27 +3,9 @@
  */
 #include <stdio.h>
 
+#include "catalog/default_name.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
-
-/* name1_name2_label: the longer one of the first two loses bytes, at character boundaries, until all fit. */
-static Str make_name(const char *name1, const char *name2, const char *label, char out[CAT_NAME_MAX + 1])
-{
-    size_t n1 = strlen(name1), n2 = name2 != NULL ? strlen(name2) : 0;
-    size_t more = (name2 != NULL ? 1 : 0) + (label != NULL ? strlen(label) + 1 : 0);
-    while (n1 + n2 + more > CAT_NAME_MAX) {
-        if (n1 > n2) {
-            n1--;
-        } else {
-            n2--;
-        }
-    }
-    n1 = utf8_clip(name1, strlen(name1), n1);
-    n2 = name2 != NULL ? utf8_clip(name2, strlen(name2), n2) : 0;
-    int len = snprintf(out, CAT_NAME_MAX + 1, "%.*s%s%.*s%s%s", (int)n1, name1, name2 != NULL ? "_" : "", (int)n2,
-                       name2 != NULL ? name2 : "", label != NULL ? "_" : "", label != NULL ? label : "");
-    return (Str){out, (size_t)len};
-}
 
 void ddl_join_names(const char *const *names, unsigned n, char out[DDL_JOINED_BYTES])
 {
@@ -78,7 +60,7 @@ STATUS ddl_choose_next_name(Ddl *d, Oid schema, const char *name1, const char *n
         const unsigned number = (*io_number)++;
         bool taken = false;
         (void)snprintf(numbered, sizeof numbered, number == 0 ? "%s" : "%s%u", label, number);
-        *out = make_name(name1, name2, numbered, name);
+        *out = default_name(name1, name2, numbered, name);
         TRY(tape_replays(d->v) ? ST_OK : is_taken(d, schema, *out, use, &taken));
         if (!taken) {
             out->p = arena_strndup(d->cx->arena, out->p, out->len);

@@ -4,6 +4,7 @@
 #include "catalog/extension/members.h"
 #include "catalog/rights/authorship.h"
 #include "ddl/object_class.h"
+#include "ddl/table/not_null.h"
 #include "ddl/trigger/table_part.h"
 
 /* The relation with the new schema, where none is written; another is refused. */
@@ -226,6 +227,7 @@ static Status relation_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
                                     last.p, rel->name);
     }
     if (q->kind == AST_OBJECT_TABCONSTRAINT) {
+        TRY(not_null_store_name(d, last, &rel));
         for (uint32_t i = 0; i < rel->n_constraints; i++) {
             if (str_eq(str_from(rel->constraints[i].name), last)) {
                 *out = (Commented){.class_id = CLASS_CONSTRAINT, .oid = rel->constraints[i].oid};

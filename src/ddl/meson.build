@@ -15,6 +15,7 @@ ddl_sources = files(
   'object_class.c',
   'renew.c',
   'support_objects.c',
+  'table/not_null.c',
   'wrong_kind.c',
   'extension/contents.c',
   'extension/ddl_extension.c',

@@ -4,7 +4,7 @@
 #include "catalog/partition/partition.h"
 #include "feed/feed_int.h"
 
-enum { COLUMN_IN_KEY = 1, COLUMN_IN_IDENTITY = 2, COLUMN_GENERATED = 4, COLUMN_HAS_TEXT = 8 };
+enum { COLUMN_IN_KEY = 1, COLUMN_IN_IDENTITY = 2, COLUMN_GENERATED = 4, COLUMN_HAS_TEXT = 8, COLUMN_NOT_NULL = 16 };
 enum { TABLE_HAS_KEY = 1, TABLE_IS_PERMANENT = 2 };
 
 /* ---- encoding ---- */
@@ -88,7 +88,8 @@ static Status put_column(const Encoding *e, const CatColumn *c)
     const bool has_text = t->oid >= OID_FIRST_NORMAL || type_holds_records(t->oid);
     const uint64_t numbers[] = {
         (index_has(e->key, c->attnum) ? COLUMN_IN_KEY : 0u) | (in_identity ? COLUMN_IN_IDENTITY : 0u) |
-            (c->generated != '\0' ? COLUMN_GENERATED : 0u) | (has_text ? COLUMN_HAS_TEXT : 0u),
+            (c->generated != '\0' ? COLUMN_GENERATED : 0u) | (has_text ? COLUMN_HAS_TEXT : 0u) |
+            (c->not_null ? COLUMN_NOT_NULL : 0u),
         (uint16_t)c->attnum,
         c->type,
         (uint32_t)c->typmod,
@@ -153,6 +154,7 @@ static void take_column(Input *in, FeedColumn *c)
     c->in_key = (flags & COLUMN_IN_KEY) != 0;
     c->in_identity = (flags & COLUMN_IN_IDENTITY) != 0;
     c->generated = (flags & COLUMN_GENERATED) != 0;
+    c->not_null = (flags & COLUMN_NOT_NULL) != 0;
     c->has_text = (flags & COLUMN_HAS_TEXT) != 0;
     c->attnum = (int16_t)take_number(in);
     c->type = (Oid)take_number(in);

@@ -42,7 +42,7 @@ typedef struct FeedColumn {
     ValueType value_type; /* of its values; without collation */
     bool in_key;          /* part of the primary key */
     bool in_identity;     /* part of the replica identity; true of all columns under FULL */
-    bool generated;
+    bool generated, not_null;
     bool has_text; /* the type is a user's (enum, composite, range, arrays of them): FeedRow.texts has its values */
 } FeedColumn;
 

@@ -13,7 +13,7 @@ enum { ARENA_BYTES = 2048, RIGHTS_MAX = 4096 };
 
 const OutputPlugin *output_plugin_named(Str name)
 {
-    static const OutputPlugin *const plugins[] = {&PGOUTPUT_PLUGIN, &TEST_DECODING_PLUGIN};
+    static const OutputPlugin *const plugins[] = {&PGOUTPUT_PLUGIN, &TEST_DECODING_PLUGIN, &WAL2JSON_PLUGIN};
     for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
         if (str_eq(name, str_from(plugins[i]->name))) {
             return plugins[i];

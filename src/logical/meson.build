@@ -25,4 +25,6 @@ logical_sources = files(
   'subscriber/workers.c',
   'test_decoding.c',
   'views.c',
+  'wal2json.c',
+  'wal2json_options.c',
 )

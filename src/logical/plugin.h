@@ -20,7 +20,7 @@ typedef struct OutputPlugin {
     bool sends_only_published;
 } OutputPlugin;
 
-extern const OutputPlugin PGOUTPUT_PLUGIN, TEST_DECODING_PLUGIN;
+extern const OutputPlugin PGOUTPUT_PLUGIN, TEST_DECODING_PLUGIN, WAL2JSON_PLUGIN;
 const OutputPlugin *output_plugin_named(Str name); /* NULL: there is none */
 
 struct Decoder {

@@ -9,6 +9,7 @@
 
 #include "base/try.h"
 #include "catalog/shard/placement.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "feed/forward.h"
 #include "session/audit/audit.h"
@@ -345,8 +346,11 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
     if (plugin == NULL) {
         (void)err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "output plugin \"%.*s\" is not supported",
                       (int)plugin_name.len, plugin_name.p);
-        err_hint(&s->error, "The output plugins are pgoutput and test_decoding.");
+        err_hint(&s->error, "The output plugins are pgoutput, test_decoding and wal2json.");
         return ST_FEATURE_NOT_SUPPORTED;
+    }
+    if (plugin == &WAL2JSON_PLUGIN) {
+        TRY(feature_require(s->view.catalog, FEATURE_WAL2JSON, plugin->name, &s->error));
     }
     if (session_group(s) != GROUP_HOME) {
         return placement_refuse(&s->cx, "Connect with cluster_route = leader.",

@@ -187,13 +187,35 @@ static void unqualify_json_object(const Conv *cv, AstFuncCall *d)
     }
 }
 
-/* See tokens.h. With NOT VALID or NO INHERIT the constraint stays a CHECK, which can have those. */
-static void recognize_not_null(const Conv *cv, AstConstraint *d)
+static bool is_word(const Scanner *s, ScanToken t, const char *word)
 {
-    (void)cv;
-    if (d->kind == AST_CONSTRAINT_CHECK && d->expr->tag == AST_NULL_TEST && d->expr->location < 0 && !d->skip_validation && !d->no_inherit) {
-        const AstNode *column = ((const AstNullTest *)d->expr)->arg;
-        *d = (AstConstraint){.node = d->node, .kind = AST_CONSTRAINT_NOT_NULL, .keys = AST_CAST(column, ColumnRef, COLUMN_REF)->names};
+    return str_eq_ascii_nocase((Str){s->text + t.begin, t.len}, str_from(word));
+}
+
+/* Does `word` follow the first `last` that is outside parentheses in the text of the constraint? */
+static bool follows(const Conv *cv, const AstConstraint *d, const char *last, const char *word)
+{
+    Scanner s = scan_begin(cv->text + d->node.location, cv->len - (size_t)d->node.location);
+    ScanToken t;
+    int depth = 0;
+    do {
+        t = scan_next(&s);
+        depth += is_word(&s, t, "(") - is_word(&s, t, ")");
+    } while (t.kind != SCAN_END && t.kind != SCAN_ERROR && (depth > 0 || !is_word(&s, t, last)));
+    return is_word(&s, scan_next(&s), word);
+}
+
+/* Restores what the grammar was not told (tokens.h). */
+static void restore_later_syntax(const Conv *cv, AstConstraint *d)
+{
+    if (d->kind == AST_CONSTRAINT_GENERATED) {
+        d->generated_when = follows(cv, d, ")", "stored") ? 's' : 'v';
+    } else if (d->kind == AST_CONSTRAINT_NOT_NULL) {
+        d->no_inherit |= follows(cv, d, "null", "no");
+    } else if (d->kind == AST_CONSTRAINT_CHECK && d->expr->tag == AST_NULL_TEST && d->expr->location < 0) {
+        d->kind = AST_CONSTRAINT_NOT_NULL;
+        d->keys = AST_CAST(((const AstNullTest *)d->expr)->arg, ColumnRef, COLUMN_REF)->names;
+        d->expr = NULL;
     }
 }
 
@@ -204,7 +226,6 @@ static void set_not_null(const Conv *cv, AstAlterTableCmd *d)
     if (c != NULL && c->kind == AST_CONSTRAINT_NOT_NULL) {
         d->kind = AST_ALTER_SET_NOT_NULL;
         d->name = c->keys.items[0];
-        d->def = NULL;
     }
 }
 
@@ -575,6 +596,7 @@ static Status conv_node(Conv *cv, const Node *node, AstNode **out)
 /* clang-format off */
 #define NODE(N, P, T) case T_##P: return conv_##P(cv, (const P *)node, out);
 #include "parse/ast_nodes_all.h"
+#include "parse/scan.h"
     /* clang-format on */
     case T_A_Const: return conv_A_Const(cv, (const A_Const *)node, out);
     case T_ColumnRef: return conv_ColumnRef(cv, (const ColumnRef *)node, out);

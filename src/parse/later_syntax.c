@@ -20,9 +20,7 @@ static const Pattern patterns[] = {
     {"ENFORCED", {[AT] = "enforced"}},
     {"WITHOUT OVERLAPS", {[AT] = "without", "overlaps"}},
     {"PERIOD in a foreign key", {[AT - 2] = ",", "period", "?", ")"}},
-    {"NO INHERIT on a column's NOT NULL", {[AT - 2] = "not", "null", "no", "inherit"}},
     {"ALTER CONSTRAINT ... INHERIT", {[AT - 3] = "alter", "constraint", "?", "inherit"}},
-    {"RETURNING WITH", {[AT - 1] = "returning", "with", "("}},
     {"ONLY in VACUUM", {[AT - 1] = "vacuum", "only"}},
     {"ONLY in ANALYZE", {[AT - 1] = "analyze", "only"}},
     {"ALTER DEFAULT PRIVILEGES ... ON LARGE OBJECTS", {[AT - 1] = "on", "large", "objects"}},
@@ -48,24 +46,12 @@ static bool matches(const char *text, const ScanToken window[WINDOW], const Patt
 
 const char *later_syntax_at(const char *text, size_t len, size_t offset)
 {
-    static const Pattern generated = {NULL, {[AT - 3] = "generated", "always", "as", "("}};
     ScanToken window[WINDOW] = {0};
     Scanner s = scan_begin(text, len);
-    size_t depth = 0; /* of parentheses, from that of GENERATED ALWAYS AS ( */
-    bool after_generated;
     do {
-        after_generated = false;
-        if (depth > 0 || matches(text, window, &generated)) {
-            depth += is_word(text, &window[AT], "(");
-            depth -= is_word(text, &window[AT], ")");
-            after_generated = depth == 0;
-        }
         memmove(window, window + 1, sizeof window - sizeof *window);
         window[WINDOW - 1] = scan_next(&s);
     } while (window[AT].begin < offset);
-    if (after_generated) {
-        return "a virtual generated column";
-    }
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
         if (matches(text, window, &patterns[i])) {
             return patterns[i].feature;

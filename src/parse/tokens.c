@@ -14,6 +14,19 @@
 /* Per thread, as all state of the library is: the scanner's interface has no room for an argument. */
 static __thread TokenFilter *current;
 
+typedef struct Token {
+    int kind;
+    YYLTYPE location;
+    core_YYSTYPE value;
+} Token;
+
+/* Tokens that come before the scanner's next. RETURNING WITH needs the most: six for each of its two options. */
+static __thread struct {
+    Token v[12];
+    unsigned n, next;
+    YYLTYPE *location; /* the grammar's: the scanner keeps this address, and reports errors at what it holds */
+} queue;
+
 int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner);
 
 void tokens_set_filter(TokenFilter *filter)
@@ -21,6 +34,8 @@ void tokens_set_filter(TokenFilter *filter)
     current = filter;
     if (filter != NULL) {
         filter->place = AT_STATEMENT;
+        filter->recent[0] = filter->generated_depth = 0;
+        queue.n = queue.next = 0;
     }
 }
 
@@ -87,6 +102,104 @@ static int scan_token(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scan
     }
     current->met_new_keyword |= is_new;
     return token;
+}
+
+/* ---- VIRTUAL, NO INHERIT and RETURNING WITH ---- */
+
+static Token scan(core_yyscan_t scanner)
+{
+    Token t = {0};
+    t.kind = scan_token(&t.value, queue.location, scanner);
+    t.location = *queue.location;
+    return t;
+}
+
+static void require(bool is_valid, core_yyscan_t scanner)
+{
+    if (!is_valid) {
+        scanner_yyerror("syntax error", scanner);
+    }
+}
+
+static void push(Token token)
+{
+    queue.v[queue.n++] = token;
+}
+
+static void push_name(const char *name, YYLTYPE location)
+{
+    push((Token){IDENT, location, {.str = pstrdup(name)}});
+}
+
+static void push_kind_of_generated(core_yyscan_t scanner)
+{
+    const Token next = scan(scanner);
+    const bool is_virtual =
+        next.kind == IDENT && strcmp(next.value.str, "virtual") == 0 && (current->text[next.location] | 0x20) == 'v';
+    push((Token){STORED, next.location, {.keyword = "stored"}});
+    if (next.kind != STORED && !is_virtual) {
+        push(next);
+    }
+}
+
+static void push_row_aliases(core_yyscan_t scanner)
+{
+    int first = 0, end = ',';
+    require(scan(scanner).kind == '(', scanner);
+    for (int i = 0; i < 2 && end == ','; i++) {
+        const Token row = scan(scanner);
+        require((row.kind == OLD || row.kind == NEW) && row.kind != first, scanner);
+        first = row.kind;
+        push_name("", row.location);
+        push((Token){.kind = '.', .location = row.location});
+        push_name(row.value.keyword, row.location);
+        const Token as = scan(scanner);
+        require(as.kind == AS, scanner);
+        push(as);
+        const Token alias = scan(scanner);
+        require(alias.kind == IDENT || alias.kind >= ABORT_P, scanner);
+        push_name(alias.kind == IDENT ? alias.value.str : alias.value.keyword, alias.location);
+        push((Token){.kind = ',', .location = alias.location});
+        end = scan(scanner).kind;
+    }
+    require(end == ')', scanner);
+}
+
+/* Queues the scanner's next token, or those that stand for it. */
+static void refill(TokenFilter *f, core_yyscan_t scanner)
+{
+    const Token t = scan(scanner);
+    const int *recent = f->recent;
+    queue.n = queue.next = 0;
+    if (t.kind == WITH && recent[0] == RETURNING && recent[1] != AS && recent[1] != '.') {
+        push_row_aliases(scanner);
+    } else if (t.kind == NO && recent[0] == NULL_P && recent[1] == NOT && recent[2] != SET && recent[2] != DROP &&
+               f->place == AT_REST_OF_ELEMENT && f->depth == 0) {
+        require(scan(scanner).kind == INHERIT, scanner);
+        push(scan(scanner));
+    } else {
+        push(t);
+    }
+    if (f->generated_depth > 0 || (t.kind == '(' && recent[0] == AS && recent[1] == ALWAYS && recent[2] == GENERATED)) {
+        f->generated_depth += (t.kind == '(') - (t.kind == ')');
+        if (f->generated_depth == 0) {
+            push_kind_of_generated(scanner);
+        }
+    }
+}
+
+static int next_token(TokenFilter *f, core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
+{
+    if (queue.next == queue.n) {
+        queue.location = location;
+        refill(f, scanner);
+    }
+    const Token *t = &queue.v[queue.next++];
+    memmove(f->recent + 1, f->recent, sizeof f->recent - sizeof *f->recent);
+    f->recent[0] = t->kind;
+    *value = t->value;
+    *location = t->location;
+    return t->kind;
 }
 
 /* ---- NOT NULL as a table constraint ---- */
@@ -157,7 +270,7 @@ int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
     if (f->place >= AT_NULL) {
         return next_of_not_null(f, value, location, scanner);
     }
-    const int token = scan_token(value, location, scanner);
+    const int token = next_token(f, value, location, scanner);
     if (token == ';' || f->place != AT_OTHER_STATEMENT) {
         f->place = token == ';' ? AT_STATEMENT : place_after(f, token);
     }

@@ -4,7 +4,12 @@
  * Key idea: PostgreSQL 16 and 17 made keywords of words that were names before (json_value, merge_action, format). A text
  * that uses one as a name is a syntax error to their grammar. It is parsed once more with all of those words as names.
  *
- * The grammar lacks PostgreSQL 18's table constraint NOT NULL c. It is given CHECK (c NOTNULL), whose test has no location.
+ * The grammar lacks some syntax of PostgreSQL 18, and is given other tokens for it:
+ *
+ *   NOT NULL c, of a table               CHECK (c NOTNULL), whose test has no location
+ *   NOT NULL NO INHERIT, of a column     NOT NULL; convert.c finds the rest in the text
+ *   GENERATED ALWAYS AS (e) [VIRTUAL]    GENERATED ALWAYS AS (e) STORED; likewise
+ *   RETURNING WITH (OLD AS o) list       RETURNING "".old AS o, list; no text can have an empty name
  */
 #ifndef RDB_PARSE_TOKENS_H
 #define RDB_PARSE_TOKENS_H
@@ -35,7 +40,9 @@ typedef struct TokenFilter {
     /* Private. */
     TokenPlace place;
     bool alters;
-    int depth; /* of brackets within the element */
+    int depth;           /* of brackets within the element */
+    int recent[3];       /* the last tokens, newest first */
+    int generated_depth; /* of parentheses, from that of GENERATED ALWAYS AS ( */
 } TokenFilter;
 
 /* The filter of the calling thread's parser, until the next call. NULL between parses. */

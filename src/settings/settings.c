@@ -518,7 +518,7 @@ static SettingValue shown_value(const SessionSettings *s, SettingId id, const Se
     static const struct {
         const char *text;
         int64_t number;
-    } releases[] = {{"15.18", 150018}, {"16.14", 160014}, {"17.10", 170010}};
+    } releases[] = {{"15.18", 150018}, {"16.14", 160014}, {"17.10", 170010}, {"18.6", 180006}};
     SettingValue shown = *v;
     if (id == SETTING_server_version || id == SETTING_server_version_num) {
         const int64_t at = setting_i64(s, SETTING_postgres_version);

@@ -8,6 +8,7 @@
 #include "bind/stored/change.h"
 #include "bind/stored/row_condition.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/not_null.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/rule.h"
 #include "catalog/index_state.h"
@@ -368,6 +369,10 @@ static Status put_constraint(SysRow *r, const CatRelation *rel, const CatConstra
         TRY(put_foreign_key(r, rel, k, row, sb));
     } else if (k->type == 't') {
         strbuf_puts(sb, "TRIGGER");
+    } else if (k->type == 'n' || (cat_is_not_null_check(k) && r->fx->facts->postgres_version >= 18)) {
+        strbuf_puts(sb, "NOT NULL ");
+        (void)put_column(rel, k->keys[0], sb);
+        strbuf_puts(sb, k->type == 'c' && k->no_inherit ? " NO INHERIT" : "");
     } else if (k->type == 'c') {
         strbuf_puts(sb, "CHECK (");
         TRY(put_expression(r, rel, str_from(k->text), r->n_args > 1 && sys_bool(r, 1), sb));
@@ -407,13 +412,25 @@ static Status put_domain_check(SysRow *r, const HeapValue *row)
     return ST_OK;
 }
 
+static Status put_implied_not_null(SysRow *r)
+{
+    const char *column = NULL;
+    TRY(catalog_implied_not_null(r->cx, r->view, sys_oid(r, 0), &column));
+    if (column == NULL) {
+        return sys_null(r);
+    }
+    strbuf_puts(&r->text, "NOT NULL ");
+    catalog_quote(str_from(column), &r->text);
+    return ST_OK;
+}
+
 SYS_SQL_FN(get_constraintdef)
 {
     CatRow row;
     CatRelation *rel;
     TRY(sys_find(r, pg_constraint_oid_index, sys_oid(r, 0), &row));
     if (row.values == NULL) {
-        return sys_null(r);
+        return put_implied_not_null(r);
     }
     if (cat_get_oid(&row.values[pg_constraint_conrelid]) == 0) {
         return put_domain_check(r, row.values);

@@ -23,6 +23,7 @@ sysinfo_sources = files(
   'keys/manage.c',
   'keys/values.c',
   'names.c',
+  'not_null.c',
   'notify.c',
   'object_address.c',
   'partition.c',

@@ -12,6 +12,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_type_input_list,
         &sys_restore_statistics_list,
         &sys_partition_list,
+        &sys_not_null_list,
         &sys_joint_statistics_list,
         &sys_publication_list,
         &sys_archiver_list,

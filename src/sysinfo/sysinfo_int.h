@@ -28,7 +28,7 @@ extern const SysList sys_visible_list, sys_describe_list, sys_names_list, sys_de
     sys_privilege_list, sys_session_list, sys_size_list, sys_statistics_list, sys_transaction_list, sys_rows_list,
     sys_random_list, sys_notify_list, sys_sequence_list, sys_advisory_list, sys_trigger_list, sys_upgrade_list;
 extern const SysList sys_statements_list, sys_extensions_list;
-extern const SysList sys_partition_list, sys_joint_statistics_list, sys_publication_list;
+extern const SysList sys_partition_list, sys_joint_statistics_list, sys_publication_list, sys_not_null_list;
 extern const SysList sys_collation_list, sys_large_object_list;
 extern const SysList sys_resources_list;
 extern const SysList sys_backends_list, sys_directory_list, sys_reshape_list;

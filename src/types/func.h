@@ -80,7 +80,7 @@ typedef struct SessionFacts {
     bool bytea_escape;         /* bytea_output = escape */
     bool dollar_currency;      /* lc_monetary is en_US; otherwise C, whose symbol is a blank */
     int8_t extra_float_digits; /* -15..3 */
-    uint8_t postgres_version;  /* 15, 16 or 17: whose catalogs a client is shown */
+    uint8_t postgres_version;  /* 15 to 18: whose catalogs a client is shown */
     bool has_older_nodes;      /* of release 0.2, in the cluster: no value may be made that they cannot read */
     Oid text_search_config;    /* default_text_search_config; 0 = it names none */
     double trigram_thresholds[3]; /* the settings of pg_trgm, by TrigramMeasure */

@@ -52,6 +52,7 @@ class Trial:
     change: str  # after it, `use` needs the new format
     refusal: str | None  # the SQLSTATE of `change` until then; None: it is not refused, and waits for the format
     old_misreads: bool = False  # the old program takes `change`, and stores it wrongly
+    old_refusal: str = "0A000"  # what the old program may answer instead of `refusal`
 
 
 TRIALS = {
@@ -150,6 +151,24 @@ TRIALS = {
     "ZONES": Trial(
         "CREATE VIEW {0}.nodes AS SELECT * FROM rustdb_nodes", "SELECT count(*) >= 3 FROM {0}.nodes",
         "SELECT zone FROM rustdb_zones", "42P01"),
+    "VIRTUAL_COLUMNS": Trial(
+        "CREATE TABLE {0}.derived (id int) {1}; INSERT INTO {0}.derived SELECT generate_series(1, 20)",
+        "SELECT count(*) = 20 FROM {0}.derived d WHERE d IS NOT NULL",
+        "ALTER TABLE {0}.derived ADD twice int GENERATED ALWAYS AS (2 * id)", "55000"),
+    "NAMED_NOT_NULL": Trial(
+        "CREATE TABLE {0}.required (id int NOT NULL, n int CONSTRAINT needs_n NOT NULL) {1}",
+        "SELECT count(*) = 0 FROM pg_constraint WHERE conrelid = '{0}.required'::regclass",
+        "ALTER TABLE {0}.required RENAME CONSTRAINT required_id_not_null TO needs_id", "55000", old_refusal="42704"),
+    "POSTGRES_18": Trial(
+        "CREATE VIEW {0}.enforced AS SELECT true AS yes", "SELECT yes FROM {0}.enforced",
+        """SET LOCAL postgres_version = 18;
+           CREATE OR REPLACE VIEW {0}.enforced AS SELECT bool_and(conenforced) AS yes FROM pg_constraint""",
+        "55000", old_refusal="22023"),
+    "WAL2JSON": Trial(
+        "CREATE VIEW {0}.slots AS SELECT plugin FROM pg_replication_slots",
+        "SELECT count(*) = 0 FROM {0}.slots WHERE plugin = 'wal2json'",
+        "SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot('as_json', 'wal2json')",
+        "55000"),
     "HEALTH": Trial(
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),
@@ -279,7 +298,7 @@ def try_features(leader: Node, are_active: bool) -> None:
             if are_active:
                 leader.rows(trial.change.format(schema))
             elif trial.refusal and not (trial.old_misreads and leader.program == OLD):
-                refusals = (trial.refusal, "0A000") if leader.program == OLD else (trial.refusal,)
+                refusals = (trial.refusal, trial.old_refusal) if leader.program == OLD else (trial.refusal,)
                 assert failure(leader, trial.change.format(schema)) in refusals, trial
             assert value(leader, trial.use.format(schema)) == "t", trial
 

@@ -3,7 +3,7 @@
 
     tests/clients/versions.py PROGRAM [FOLDER]
 
-Speaks TAP. The programs of 16 and 17 come from conda-forge. They stay in FOLDER, if one is given;
+Speaks TAP. The programs of 16 to 18 come from conda-forge. They stay in FOLDER, if one is given;
 the user postgres must be able to read it.
 """
 import difflib
@@ -57,10 +57,17 @@ def psql_describes(version):
 
 
 def the_dump_restores(version):
-    script = "".join((HERE / name).read_text(encoding="utf-8") for name in ("dump_restore.sql", "versions.sql"))
+    names = ["dump_restore.sql", "versions.sql", *(["versions_18.sql"] if version >= 18 else [])]
+    script = "".join((HERE / name).read_text(encoding="utf-8") for name in names)
     dump = on_rustdb(version, LOAD_AND_DUMP, script)
     assert_same(on_postgresql(version, LOAD_AND_DUMP, script), on_postgresql(version, LOAD_AND_DUMP, dump))
     assert_same(dump, on_rustdb(version, LOAD_AND_DUMP, dump))
+
+
+def a_dump_of_postgresql_18_restores_and_dumps_equal():
+    command = LOAD_AND_DUMP.replace("pg_dumpall --no-role-passwords", "pg_dump")
+    dump = on_postgresql(18, command, (HERE / "versions_18.sql").read_text(encoding="utf-8"))
+    assert_same(dump, on_rustdb(18, command, dump))
 
 
 def under(version, check):
@@ -72,4 +79,5 @@ def under(version, check):
 with tempfile.TemporaryDirectory() as scratch:
     os.chmod(scratch, 0o755)
     FOLDER = pathlib.Path(sys.argv[2] if len(sys.argv) > 2 else scratch)
-    tap.run(*(under(version, check) for version in (15, 16, 17) for check in (psql_describes, the_dump_restores)))
+    tap.run(*(under(version, check) for version in range(15, 19) for check in (psql_describes, the_dump_restores)),
+            a_dump_of_postgresql_18_restores_and_dumps_equal)

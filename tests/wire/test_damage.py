@@ -179,6 +179,17 @@ def lose_a_write_of_the_index(d, *statements):
     return d.command("check")
 
 
+def amcheck_finds_damage_in_a_running_server(d):
+    lose_a_write_of_the_index(d, "CREATE EXTENSION amcheck", "INSERT INTO small VALUES ('the second key')")
+    break_row(d)
+    d.break_pages(lambda page: page.kind == INDEX and b"label number" in page.content)
+    d.start().run("SELECT bt_index_check('small_pkey'), bt_index_parent_check('item_pkey')")
+    assert 'has no entry in index "small_pkey"' in error_of(d, "SELECT bt_index_check('small_pkey', true)")
+    error_of(d, "SELECT bt_index_check('item_item_label_key')")
+    (block,), = d.run("SELECT blkno FROM verify_heapam('item', check_toast => true)")
+    assert d.run(f"SELECT msg FROM verify_heapam('item', startblock => {block} + 1)") == []
+
+
 def rows_of_prepared_transactions_are_checked(d):
     d.options += ("--set", "max_prepared_transactions=2")
     status, output = lose_a_write_of_the_index(
@@ -491,6 +502,7 @@ TESTS = [
     a_page_of_another_long_value_is_damage,
     a_repair_begins_the_history_anew,
     a_repair_that_changes_no_row_keeps_histories_and_slots,
+    amcheck_finds_damage_in_a_running_server,
     rows_of_prepared_transactions_are_checked,
     purge_removes_an_entry_that_has_another_key,
     a_copy_with_holes_gets_its_blocks_back,

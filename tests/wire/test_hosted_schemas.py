@@ -4,6 +4,7 @@
 """
 import itertools
 import pathlib
+import subprocess
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
@@ -49,11 +50,27 @@ def not_null_is_a_table_constraint():
     assert value(c, "select string_agg(attname, ',' order by attname) from pg_attribute where attnotnull and attnum > 0"
                     " and attrelid in ('child'::regclass, 'two'::regclass)") == "A b,g,id,name"
     fails(c, "alter table log add not null name", "contains null values")
-    fails(c, 'insert into log ("A b") values (1)', '"later"')
-    fails(c, "alter table log validate constraint later", '"later"')
+    fails(c, 'insert into log ("A b") values (1)', "23502")
+    fails(c, "alter table log validate constraint later", "23502")
     fails(c, "create table t (not null a)", "does not exist")
     for rest in ("not null", "not null)", "not a a)", "not null 'a')", "not null a.a)", "not null a + 1)"):
         fails(c, f"create table t (a int, {rest}", "syntax error")
+
+
+def earlier_versions_see_no_names_of_not_null():
+    c, _ = database("""
+        create table t (a int constraint same not null, b int constraint same not null, c int not null, d int,
+                        e int constraint kept not null, v int generated always as (a + 1));
+        alter table t add constraint same check (a > 0), drop constraint if exists t_c_not_null;
+        alter table t add constraint t_c_not_null check (c is not null), add constraint later not null d not valid""")
+    names = "select string_agg(conname, ' ' order by conname) from pg_constraint where conrelid = 't'::regclass"
+    assert value(c, names) == "later same t_c_not_null"
+    dump = subprocess.check_output(["pg_dump", "-h", ours.host, "-p", str(ours.port), "-U", "postgres",
+                                    value(c, "select current_database()")], text=True)
+    for text in "c integer NOT NULL", "AS ((a + 1)) STORED", "later CHECK ((d IS NOT NULL)) NOT VALID":
+        assert text in dump, dump
+    c.query("set postgres_version = 18")
+    assert value(c, names + " and contype = 'n'") == "kept later t_a_not_null t_b_not_null t_c_not_null1"
 
 
 def a_restricted_function_can_be_granted():
@@ -184,4 +201,4 @@ with server.Server(sys.argv[1]) as ours:
     tap.run(not_null_is_a_table_constraint, a_restricted_function_can_be_granted, a_built_in_function_can_be_revoked,
             grants_on_support_functions_are_skipped, each_database_has_its_stemmers, indexes_follow_the_stemmers,
             ts_stat_counts_what_its_caller_may_read, system_rows_gives_so_many_rows, pg_prewarm_reads_pages,
-            copy_shows_its_progress)
+            copy_shows_its_progress, earlier_versions_see_no_names_of_not_null)

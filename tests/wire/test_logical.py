@@ -114,7 +114,7 @@ def bad_requests_name_their_cause() -> None:
     for code, sql in (("42710", "select pg_create_logical_replication_slot('s', 'pgoutput')"),
                       ("42602", "select pg_create_logical_replication_slot('S', 'pgoutput')"),
                       ("42602", "select pg_create_logical_replication_slot('', 'pgoutput')"),
-                      ("0A000", "select pg_create_logical_replication_slot('x', 'wal2json')"),
+                      ("0A000", "select pg_create_logical_replication_slot('x', 'decoderbufs')"),
                       ("0A000", "select pg_create_logical_replication_slot('x', 'pgoutput', false, true)"),
                       ("25001", "insert into t values (1); select pg_create_logical_replication_slot('x', 'pgoutput')"),
                       ("42704", "select pg_drop_replication_slot('x')"),

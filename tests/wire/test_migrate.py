@@ -27,6 +27,7 @@ from streams import rows, value, wait_until  # noqa: E402
 
 SCALE, KILLS = os.environ.get("RDB_SCALE", "1"), int(os.environ.get("RDB_KILLS", "8"))
 RATE = os.environ.get("RDB_RATE", "100")
+IS_VERSION_18 = int(value(oracle.connect(), "show server_version_num")) >= 180000  # by RDB_ORACLE_BIN
 
 EVERYTHING = r"""
     set password_encryption = 'scram-sha-256';
@@ -108,7 +109,7 @@ def everything_moves_and_the_source_follows_back():
     assert x.is_equal("select matviewname, ispopulated from pg_matviews")
     here, app = x.here(), x.here(user="app", password="open-sesame")
     assert rows(here, "select nextval('unused'), n = (select count(*) + 1 from keyless) from a_more") == [["50", "t"]]
-    assert value(here, "show postgres_version") == str(min(17, max(15, version)))
+    assert value(here, "show postgres_version") == str(min(18, max(15, version)))
     assert rows(app, "select current_setting('search_path'), current_setting('work_mem'),"
                      " has_database_privilege(current_database(), 'temp'),"
                      " pg_has_role('odd \" role', 'member'), b from keyless") == [['"odd schema", public', "7MB", "f",
@@ -153,6 +154,18 @@ def changed_definitions_are_named():
     assert "OPTION --accept-ddl" in findings(events, "warning")
     assert "VIEW public.v" in findings(x.run("finish", "--accept", "VIEW public.v"), "warning")
     assert x.is_equal("table t") and x.traces() == []
+
+
+def a_schema_of_version_18_moves():
+    x = Move((TESTS / "clients/versions_18.sql").read_text(encoding="utf-8"))
+    x.run("check")
+    x.run("start")
+    x.there.query("update eighteen.parent set a = 9, c = 'x'; update eighteen.whole set n = 1")
+    x.run("finish", "--way-back")
+    assert x.is_equal("table eighteen.parent") and dump(x.source, "-n", "eighteen") == dump(x.target, "-n", "eighteen")
+    x.here().query("update eighteen.parent set a = 10")
+    x.run("back")
+    assert x.is_equal("table eighteen.parent")
 
 
 def generated_columns_in_an_identity_break_no_writes():
@@ -473,4 +486,4 @@ with ours:
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,
             pgbench_moves_while_it_writes_and_all_are_killed, pgcopydb_clones_and_follows,
             check_warns_of_the_differences_that_the_schema_shows, event_triggers_may_rely_on_the_search_path,
-            level_0_3_minds_only_changes_of_the_source)
+            level_0_3_minds_only_changes_of_the_source, *([a_schema_of_version_18_moves] if IS_VERSION_18 else []))

@@ -91,6 +91,18 @@ def key_in(c: Connection, table: str, group: int) -> str:
                   f"and group_id = {group} and shard = rustdb_shard_of('{table}', k)")
 
 
+def not_null_has_its_name_in_all_groups() -> None:
+    c = fresh("required")
+    c.query("""set postgres_version = 18; create table t (k int not null, n int) with (distributed_by = 'k');
+               insert into t select generate_series(1, 20)""")
+    c.query("alter table t add not null n not valid, add twice int generated always as (2 * k)")
+    fails(c, f"insert into t values ({key_in(c, 't', 2)})", "23502")
+    fails(c, "alter table t validate constraint t_n_not_null", "23502")
+    c.query("update t set n = twice; alter table t validate constraint t_n_not_null; alter table t rename to u")
+    c.query("alter table u drop constraint t_n_not_null, validate constraint t_k_not_null")
+    expect(c, "insert into u select generate_series(1, 20); select sum(n) from u", "420")
+
+
 def an_event_trigger_hears_of_a_renamed_key() -> None:
     c = fresh("renamed")
     expect(c, """begin; create table t (k int) with (distributed_by = 'k'); create table heard (what text);
@@ -288,7 +300,7 @@ def all_groups_have_the_same_catalogs() -> None:
 if __name__ == "__main__":
     with Shards(PROGRAM) as SERVER:
         tap.run(all_kinds_of_definitions_run, an_event_trigger_hears_of_a_renamed_key,
-                each_group_checks_its_own_rows, rewrites_keep_all_rows,
+                each_group_checks_its_own_rows, rewrites_keep_all_rows, not_null_has_its_name_in_all_groups,
                 all_copies_of_a_reference_table_get_the_same_new_values,
                 locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
                 an_older_snapshot_is_refused_after_undistribute,

@@ -68,6 +68,7 @@ STATUS modify_insert_row(Modify *m, const AstList *names, const AstList *cells, 
 
 /* returning.c. `row` is the row that is written (DELETE: the old one), as the statement sees it. */
 STATUS modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *out);
+bool modify_renames_rows(const AstList *returning); /* is it RETURNING WITH? */
 void modify_show_system_columns(Modify *m, RangeItem *row);
 
 /* members.c: gives m->l the target's hierarchy, once it has its row_columns. */

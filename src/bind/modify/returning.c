@@ -5,7 +5,8 @@
  * it among the system columns. Where a statement does different things to different rows, one more system column tells
  * which, and a row that does not exist is hidden by CASE.
  *
- * The two names give way to whatever else has them: a FROM item, or the variable of a trigger.
+ * The two names give way to whatever else has them: a FROM item, or the variable of a trigger. Those that
+ * RETURNING WITH chooses do not.
  */
 #include "bind/modify/modify_int.h"
 #include "bind/json/json.h"
@@ -143,7 +144,7 @@ static Status hide(Binder *b, const Expr *action, const char *without, RangeItem
     return only_if(b, exists, &io->witness);
 }
 
-static Status add_version(Modify *m, int version, RangeItem *row)
+static Status add_version(Modify *m, int version, const char *name, RangeItem *row)
 {
     const LogicalModify *change = &m->l->u.modify;
     const LogicalModifyKind without = version == OLD ? LOGICAL_INSERT : LOGICAL_DELETE;
@@ -151,7 +152,7 @@ static Status add_version(Modify *m, int version, RangeItem *row)
     TRY(bind_require_format(m->b, version == OLD ? "RETURNING old" : "RETURNING new"));
     if (m->b->notes != NULL) { /* the text tells the rows apart by their columns */
         const ColumnId *ids = NULL;
-        TRY(modify_row(m, NAMES[version], &ids, &row));
+        TRY(modify_row(m, name, &ids, &row));
         row->returned = ARENA_NEW(m->b->c.b.arena, LogicalColumns);
         TRY(row->returned != NULL ? ST_OK : ctx_nomem(m->b->cx, sizeof *row->returned));
         TRY(PUSH(m->b, &m->b->notes->rows, row));
@@ -167,14 +168,49 @@ static Status add_version(Modify *m, int version, RangeItem *row)
     if (item == NULL) {
         return ctx_nomem(m->b->cx, sizeof *row);
     }
-    item->name = NAMES[version];
+    item->name = name;
     if (action != NULL || change->kind == without) {
         TRY(hide(m->b, action, version == OLD ? "INSERT" : "DELETE", item));
     }
     return PUSH(m->b, &m->s->names, ((ScopeEntry){.item = item, .table_visible = true}));
 }
 
-static Status add_names(Modify *m, RangeItem *row, const AstList *list)
+/* The row that an item of the list renames (parse/tokens.h), or VERSIONS. */
+static int renamed_by(const AstNode *item)
+{
+    const AstNode *value = AST_CAST(item, ResTarget, RES_TARGET)->value;
+    const AstNames *names = value->tag == AST_COLUMN_REF ? &((const AstColumnRef *)value)->names : NULL;
+    if (names == NULL || names->count != 2 || names->items[0].len > 0) {
+        return VERSIONS;
+    }
+    return str_eq(names->items[1], str_from(NAMES[OLD])) ? OLD : NEW;
+}
+
+bool modify_renames_rows(const AstList *returning)
+{
+    return returning->count > 0 && renamed_by(returning->items[0]) != VERSIONS;
+}
+
+/* Takes the options of RETURNING WITH off the list, and adds their rows. */
+static Status add_aliases(Modify *m, RangeItem *row, AstList *io_list, RangeItem *out_aliased[VERSIONS])
+{
+    for (; modify_renames_rows(io_list); io_list->items++, io_list->count--) {
+        const AstResTarget *option = AST_CAST(io_list->items[0], ResTarget, RES_TARGET);
+        const int version = renamed_by(&option->node);
+        if (is_taken(m->s, option->name.p)) {
+            return bind_error(m->b, option->node.location, ST_DUPLICATE_ALIAS,
+                              "table name \"%s\" specified more than once", option->name.p);
+        }
+        if (m->b->notes != NULL && is_taken(m->s, NAMES[version])) {
+            return bind_unsupported(m->b, option->node.location, "a stored RETURNING WITH beside another old or new");
+        }
+        TRY(add_version(m, version, option->name.p, row));
+        out_aliased[version] = m->s->names.v[m->s->names.n - 1].item;
+    }
+    return ST_OK;
+}
+
+static Status add_names(Modify *m, RangeItem *row, AstList *list, RangeItem *out_aliased[VERSIONS])
 {
     Named named = {.b = m->b};
     for (uint32_t i = 0; i < m->s->names.n; i++) {
@@ -189,8 +225,11 @@ static Status add_names(Modify *m, RangeItem *row, const AstList *list)
         TRY(note_name(&named, list->items[i]));
     }
     TRY(m->l->u.modify.kind == LOGICAL_MERGE && list->count > 0 ? deliver_action(m, &m->s->merge_action) : ST_OK);
+    TRY(add_aliases(m, row, list, out_aliased));
     for (int v = OLD; v < VERSIONS; v++) {
-        TRY(named.version[v] && !named.is_variable[v] && !is_taken(m->s, NAMES[v]) ? add_version(m, v, row) : ST_OK);
+        if (out_aliased[v] == NULL && named.version[v] && !named.is_variable[v] && !is_taken(m->s, NAMES[v])) {
+            TRY(add_version(m, v, NAMES[v], row));
+        }
     }
     return ST_OK;
 }
@@ -199,8 +238,15 @@ Status modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *ou
 {
     Binder *b = m->b;
     Targets t = {0};
-    TRY(add_names(m, row, list));
-    TRY(bind_targets(b, m->s, list, PLACE_RETURNING, &t));
+    AstList targets = *list;
+    RangeItem *aliased[VERSIONS] = {0};
+    TRY(add_names(m, row, &targets, aliased));
+    TRY(bind_targets(b, m->s, &targets, PLACE_RETURNING, &t));
+    for (int v = OLD; v < VERSIONS; v++) {
+        if (aliased[v] != NULL) { /* stored text has no WITH */
+            aliased[v]->name = NAMES[v];
+        }
+    }
     if (t.n > ROW_COLUMNS_MAX) {
         return bind_error(b, -1, ST_TOO_MANY_COLUMNS, "number of columns (%u) exceeds limit (%d)", t.n,
                           ROW_COLUMNS_MAX);

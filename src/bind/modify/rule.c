@@ -435,6 +435,9 @@ static Status bind_returned(Modify *m, RangeItem *row, bool sees_from, const Ast
     if (conditions == NULL || s == NULL) {
         return ctx_nomem(b->cx, sizeof *s);
     }
+    if (modify_renames_rows(returning)) {
+        return bind_unsupported(b, -1, "RETURNING WITH through an INSTEAD rule");
+    }
     row->name = m->target->name;
     row->by_number = m->by_number;
     for (uint32_t i = 0; i < row->n_columns; i++) {

@@ -1,5 +1,5 @@
 /*
- * bind/range/version_shape.c: what PostgreSQL 16 and 17 have changed in the catalogs and system views (version_shape.h).
+ * bind/range/version_shape.c: what PostgreSQL 16 to 18 have changed in the catalogs and system views (version_shape.h).
  */
 #include "bind/range/version_shape.h"
 
@@ -54,10 +54,14 @@ typedef struct ColumnChange {
         17, relation, prefix "locale", prefix "ctype", prefix "iculocale", BARE_LOCALE(prefix)                         \
     }
 
-/* The time of a scan is not recorded. */
+/* The time of a scan is not recorded, nor the time that maintenance has taken. */
 #define TABLE_STATISTICS(relation)                                                                                     \
     UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
-        UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz"), MOVED_ROWS(relation, "rustdb_moved_rows")
+        UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz"), MOVED_ROWS(relation, "rustdb_moved_rows"),  \
+        UNKNOWN(18, relation, "total_vacuum_time", "autoanalyze_count", "float8"),                                     \
+        UNKNOWN(18, relation, "total_autovacuum_time", "total_vacuum_time", "float8"),                                 \
+        UNKNOWN(18, relation, "total_analyze_time", "total_autovacuum_time", "float8"),                                \
+        UNKNOWN(18, relation, "total_autoanalyze_time", "total_analyze_time", "float8")
 #define UPDATE_STATISTICS(relation) MOVED_ROWS(relation, "rustdb_xact_moved_rows")
 #define MOVED_ROWS(relation, function)                                                                                 \
     {                                                                                                                  \
@@ -78,6 +82,9 @@ static const ColumnChange CHANGES[] = {
            "THEN rustdb_inherited_identity(attrelid, attname) ELSE attidentity END"),
     RETYPE(17, "pg_attribute", "attstattarget", "attcollation",
            "CASE WHEN attnum > 0 AND NOT attisdropped AND attstattarget >= 0 THEN attstattarget::int2 END"),
+    REMOVE(18, "pg_attribute", "attcacheoff"),
+    RETYPE(18, "pg_attribute", "attnotnull", "attcompression",
+           "attnotnull OR rustdb_not_null_checks(attrelid, attnum) > 0"),
 
     /* From 16 on a grantor must have the admin option or be the first superuser, and pg_dumpall insists on it. */
     {16, "pg_auth_members", "oid", "", NULL, "((roleid::int8 * 65599 + member::int8) % 4294967296)::oid"},
@@ -85,9 +92,19 @@ static const ColumnChange CHANGES[] = {
     {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "rustdb_membership_option(roleid, member, true)"},
     {16, "pg_auth_members", "set_option", "inherit_option", NULL, "rustdb_membership_option(roleid, member, false)"},
 
+    UNKNOWN(18, "pg_backend_memory_contexts", "type", "ident", "text"),
+    REMOVE(18, "pg_backend_memory_contexts", "parent"),
+    UNKNOWN(18, "pg_backend_memory_contexts", "path", "level", "int4[]"),
+
+    CONSTANT(18, "pg_class", "relallfrozen", "relallvisible", "oid", "0"),
+    RETYPE(18, "pg_class", "relchecks", "relnatts",
+           "CASE WHEN relchecks > 0 THEN (relchecks - rustdb_not_null_checks(oid, 0))::int2 ELSE relchecks END"),
+
     ICU_COLUMNS("pg_collation", "coll"),
 
     RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
+    CONSTANT(18, "pg_constraint", "conenforced", "condeferred", "oid", "true"),
+    CONSTANT(18, "pg_constraint", "conperiod", "connoinherit", "oid", "false"),
 
     ICU_COLUMNS("pg_database", "dat"),
     {17, "pg_database", "dathasloginevt", "datallowconn", NULL, "rustdb_has_login_trigger(oid)"},
@@ -99,12 +116,15 @@ static const ColumnChange CHANGES[] = {
 
     UNKNOWN(16, "pg_prepared_statements", "result_types", "parameter_types", "regtype[]"),
 
+    CONSTANT(18, "pg_publication", "pubgencols", "pubviaroot", "oid", "'n'::\"char\""),
+
     {16, "pg_replication_slots", "conflicting", "two_phase", NULL, "CASE WHEN slot_type = 'logical' THEN false END"},
     UNKNOWN(17, "pg_replication_slots", "inactive_since", "two_phase", "timestamptz"),
     {17, "pg_replication_slots", "invalidation_reason", "conflicting", "wal_status",
      "CASE WHEN wal_status = 'lost' THEN 'wal_removed'::text END"},
     CONSTANT(17, "pg_replication_slots", "failover", "invalidation_reason", "slot_name", "false"),
     CONSTANT(17, "pg_replication_slots", "synced", "failover", "slot_name", "false"),
+    UNKNOWN(18, "pg_replication_slots", "two_phase_at", "two_phase", "pg_lsn"),
 
     INDEX_STATISTICS("pg_stat_all_indexes"),
     INDEX_STATISTICS("pg_stat_sys_indexes"),
@@ -124,6 +144,16 @@ static const ColumnChange CHANGES[] = {
     REMOVE(17, "pg_stat_bgwriter", "buffers_backend"),
     REMOVE(17, "pg_stat_bgwriter", "buffers_backend_fsync"),
 
+    UNKNOWN(18, "pg_stat_checkpointer", "num_done", "num_requested", "int8"),
+    UNKNOWN(18, "pg_stat_checkpointer", "slru_written", "buffers_written", "int8"),
+    UNKNOWN(18, "pg_stat_database", "parallel_workers_to_launch", "sessions_killed", "int8"),
+    UNKNOWN(18, "pg_stat_database", "parallel_workers_launched", "parallel_workers_to_launch", "int8"),
+
+    {18, "pg_stat_io", "read_bytes", "reads", "reads", "reads::numeric * op_bytes"},
+    {18, "pg_stat_io", "write_bytes", "writes", "writes", "writes::numeric * op_bytes"},
+    UNKNOWN(18, "pg_stat_io", "extend_bytes", "extends", "numeric"),
+    REMOVE(18, "pg_stat_io", "op_bytes"),
+
     CONSTANT(16, "pg_stat_database_conflicts", "confl_active_logicalslot", "confl_deadlock", "datid", "0::int8"),
     CONSTANT(16, "pg_stat_gssapi", "credentials_delegated", "encrypted", "pid", "false"),
     CONSTANT(17, "pg_stat_progress_copy", "tuples_skipped", "tuples_excluded", "relid",
@@ -134,6 +164,8 @@ static const ColumnChange CHANGES[] = {
     RENAME(17, "pg_stat_progress_vacuum", "num_dead_tuples", "num_dead_item_ids", "dead_tuple_bytes"),
     UNKNOWN(17, "pg_stat_progress_vacuum", "indexes_total", "num_dead_item_ids", "int8"),
     UNKNOWN(17, "pg_stat_progress_vacuum", "indexes_processed", "indexes_total", "int8"),
+    UNKNOWN(18, "pg_stat_progress_vacuum", "delay_time", "indexes_processed", "float8"),
+    UNKNOWN(18, "pg_stat_progress_analyze", "delay_time", "current_child_table_relid", "float8"),
 
     /* Some monitors go by the server's version and some by the extension's, so the old names stay beside the new. */
     {17, "pg_stat_statements", "shared_blk_read_time", "blk_write_time", "blk_read_time", "blk_read_time + 0"},
@@ -144,9 +176,25 @@ static const ColumnChange CHANGES[] = {
     CONSTANT(17, "pg_stat_statements", "jit_deform_time", "jit_deform_count", "calls", "0::float8"),
     UNKNOWN(17, "pg_stat_statements", "stats_since", "jit_deform_time", "timestamptz"),
     UNKNOWN(17, "pg_stat_statements", "minmax_stats_since", "stats_since", "timestamptz"),
+    UNKNOWN(18, "pg_stat_statements", "wal_buffers_full", "wal_bytes", "int8"),
+    UNKNOWN(18, "pg_stat_statements", "parallel_workers_to_launch", "jit_deform_time", "int8"),
+    UNKNOWN(18, "pg_stat_statements", "parallel_workers_launched", "parallel_workers_to_launch", "int8"),
 
     UNKNOWN(16, "pg_stat_subscription", "leader_pid", "pid", "int4"),
     UNKNOWN(17, "pg_stat_subscription", "worker_type", "subname", "text"),
+
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_insert_exists", "sync_error_count", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_update_origin_differs", "confl_insert_exists", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_update_exists", "confl_update_origin_differs", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_update_missing", "confl_update_exists", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_delete_origin_differs", "confl_update_missing", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_delete_missing", "confl_delete_origin_differs", "int8"),
+    UNKNOWN(18, "pg_stat_subscription_stats", "confl_multiple_unique_conflicts", "confl_delete_missing", "int8"),
+
+    REMOVE(18, "pg_stat_wal", "wal_write"),
+    REMOVE(18, "pg_stat_wal", "wal_sync"),
+    REMOVE(18, "pg_stat_wal", "wal_write_time"),
+    REMOVE(18, "pg_stat_wal", "wal_sync_time"),
 
     RETYPE(17, "pg_statistic_ext", "stxstattarget", "stxkeys", "NULLIF(stxstattarget, -1)::int2"),
 
@@ -252,13 +300,31 @@ static Status apply(Binder *b, Scope *s, RangeItem *item, const ColumnChange *c,
     return ST_OK;
 }
 
+/* A pg_dump before 18 would write the expression of a virtual column as a default. It is shown a stored column. */
+static Status hide_virtual_from_dumps(Binder *b, RangeItem *item)
+{
+    const Expr *kind = NULL;
+    TRY(bind_value(b, item,
+                   "CASE WHEN attgenerated = 'v' AND current_setting('application_name') = 'pg_dump' THEN 's' "
+                   "ELSE attgenerated END",
+                   &kind));
+    item->columns[pg_attribute_attgenerated].expr = kind;
+    return ST_OK;
+}
+
 Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem *item)
 {
     const unsigned version = item->rel->oid < OID_FIRST_NORMAL ? version_of(b, rv) : 0;
     const Changes changes = version > 15 ? changes_of(item->rel->name, version) : (Changes){0};
     uint32_t n = item->n_columns;
+    if (item->rel->oid == cat_table_defs[CAT_pg_attribute].oid && version < 18 && b->stored == 0 && b->notes == NULL) {
+        TRY(hide_virtual_from_dumps(b, item));
+    }
     if (changes.n == 0) {
         return ST_OK;
+    }
+    if (version >= 18 && b->c.view != NULL) {
+        TRY(feature_require(b->c.view->catalog, FEATURE_POSTGRES_18, item->rel->name, b->cx->err));
     }
     if (b->notes != NULL && b->stored == 0 && b->c.view != NULL) {
         TRY(feature_require(b->c.view->catalog, FEATURE_VERSIONED_CATALOGS, item->rel->name, b->cx->err));
@@ -280,4 +346,36 @@ Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem 
     item->version = (uint8_t)version;
     item->version_names = names;
     return ST_OK;
+}
+
+/* ---- the rows of pg_constraint ---- */
+
+static bool reads_constraints(const Binder *b, const CatRelation *rel)
+{
+    return rel->oid == cat_table_defs[CAT_pg_constraint].oid && b->notes == NULL;
+}
+
+const char *version_query(const Binder *b, const AstRangeVar *rv, const CatRelation *rel)
+{
+    if (!reads_constraints(b, rel) || version_of(b, rv) < 18) {
+        return NULL;
+    }
+    return "SELECT *, tableoid, xmin FROM pg_catalog.pg_constraint WHERE confmatchtype <> 'n' UNION ALL "
+           "SELECT k.oid, k.name, c.relnamespace, 'n', false, false, k.validated, c.oid, '0', '0', '0', '0', ' ', ' ', "
+           "' ', k.islocal, k.inhcount::int4, k.noinherit, ARRAY[k.attnum], NULL, NULL, NULL, NULL, NULL, NULL, NULL, "
+           "'2606', c.xmin FROM pg_catalog.pg_class c, pg_catalog.rustdb_not_null_constraints(c.oid) k "
+           "WHERE c.relkind IN ('r', 'p') AND c.oid >= '16384'";
+}
+
+Status bind_version_filter(Binder *b, const RangeItem *item, Logical **io)
+{
+    if (!reads_constraints(b, item->rel) || item->scan == NULL) {
+        return ST_OK;
+    }
+    const LogicalColumn *column = &item->scan->columns.v[pg_constraint_contype];
+    RangeColumn type = {.name = "contype"}; /* the item's own may have an alias */
+    RangeItem row = {.columns = &type, .n_columns = 1};
+    TRY(expr_column(&b->c.b, column->id, &column->type, -1, &type.expr));
+    TRY(bind_logical(b, LOGICAL_FILTER, *io, NULL, io));
+    return bind_value(b, &row, "contype <> 'n'", &(*io)->u.filter.condition);
 }

@@ -16,6 +16,14 @@
 /* Gives the item of a relation the shape that `rv` means. It is called before the item gets its alias. */
 STATUS bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem *item);
 
+/*
+ * Only pg_constraint also has other rows (catalog/objects/not_null.h). Under version 18 it is this query, which gives
+ * the stored columns and then some system columns. NULL: the relation is scanned.
+ */
+const char *version_query(const Binder *b, const AstRangeVar *rv, const CatRelation *rel);
+/* Filters the rows that no version shows as they are stored out of the item's scan, *io. */
+STATUS bind_version_filter(Binder *b, const RangeItem *item, Logical **io);
+
 /* The place of column i in a list of aliases, from 1. */
 static inline int16_t item_column_number(const RangeItem *item, uint32_t i)
 {

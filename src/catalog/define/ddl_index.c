@@ -487,7 +487,7 @@ static STATUS constraint_row(Ctx *cx, CatView *v, const CatRelation *rel, Oid oi
     r[pg_constraint_confrelid] = cat_oid(c->ref_table);
     r[pg_constraint_confupdtype] = cat_char(foreign ? c->on_update : ' ');
     r[pg_constraint_confdeltype] = cat_char(foreign ? c->on_delete : ' ');
-    r[pg_constraint_confmatchtype] = cat_char(foreign ? c->match : ' ');
+    r[pg_constraint_confmatchtype] = cat_char(c->match != '\0' ? c->match : ' ');
     r[pg_constraint_conislocal] = cat_bool(true);
     r[pg_constraint_connoinherit] = cat_bool(c->type != 'c' || c->no_inherit);
     r[pg_constraint_conbin] = text_or_null(c->text);

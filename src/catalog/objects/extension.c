@@ -96,7 +96,7 @@ static Status restrict_function(const Members *m, Oid oid, HeapValue *out_acl)
 {
     enum { ROLE_STAT_SCAN_TABLES = 3377 };
     AclItem items[] = {{OID_ADMIN, OID_ADMIN, ACL_EXECUTE, 0}, {ROLE_STAT_SCAN_TABLES, OID_ADMIN, ACL_EXECUTE, 0}};
-    TRY(acl_write(m->cx, &(Acl){items, ARRAY_LEN(items), ARRAY_LEN(items)}, out_acl));
+    TRY(acl_write(m->cx, &(Acl){items, m->x->is_for_monitors ? 2 : 1, ARRAY_LEN(items)}, out_acl));
     const HeapValue row[] = {
         [pg_init_privs_objoid] = cat_oid(oid),  [pg_init_privs_classoid] = cat_oid(cat_table_defs[CAT_pg_proc].oid),
         [pg_init_privs_objsubid] = cat_int4(0), [pg_init_privs_privtype] = cat_char('e'),

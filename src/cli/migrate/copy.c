@@ -156,7 +156,7 @@ Status copy_on_trial(Migration *m)
     TRY(ASK(&m->target, &drops,
             "SELECT string_agg(format('ALTER %%s DROP CONSTRAINT %%I;', CASE conrelid WHEN 0 THEN 'DOMAIN ' ||"
             " contypid::regtype ELSE 'TABLE ' || conrelid::regclass END, conname), '') FROM pg_constraint"
-            " WHERE contype = 'c' AND NOT convalidated AND coninhcount = 0"));
+            " WHERE contype IN ('c', 'n') AND NOT convalidated AND coninhcount = 0"));
     TRY(RUN(&m->target, "%s", rows_text(&drops, 0, 0)));
     TRY(replica_triggers_suspend(m));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));

@@ -27,7 +27,8 @@ static Status give_identity(Endpoint *c, const char *name, const SourceTable *t)
 Status publication_create(Endpoint *c, const char *name, const Tables *tables)
 {
     /* Version 18 refuses the updates of a table whose identity has a generated column that is not published. */
-    const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
+    const bool is_postgres_18 = c->client->version >= 18 && c->address->postgres_version == 0;
+    const char *options = is_postgres_18 ? "WITH (publish_generated_columns = stored)" : "";
     ClientRows found;
     TRY(ASK(c, &found, "SELECT FROM pg_publication WHERE pubname = %L", name));
     if (found.n == 0) {

@@ -144,7 +144,7 @@ static Status check_tables(Migration *m)
         if (!t->can_be_followed) {
             report_finding(m->report, SEVERITY_NOTE, object,
                            "it is not followed: it is unlogged, belongs to an extension, or has a generated column in "
-                           "its replica identity",
+                           "its replica identity, or a virtual one and no key",
                            "finish copies it, which takes its time.");
         } else if (t->lacks_identity) {
             report_finding(m->report, SEVERITY_NOTE, object,

@@ -6,6 +6,7 @@
 /*
  * An extension creates its tables with their rows, but for those that it has marked as its users'.
  * Before version 18 no generated column is published, so a key that has one identifies no row.
+ * A virtual one never is, and PostgreSQL refuses to update a published table that has one under REPLICA IDENTITY FULL.
  * The planner evaluates the functions in the expressions of indexes and statistics (M8).
  * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
  * replicating them, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
@@ -26,7 +27,8 @@ static const char TABLES[] =
     " with_code) AS is_compared FROM pg_attribute) a LEFT JOIN keys k ON indrelid = attrelid WHERE attnum > 0 AND NOT"
     " attisdropped GROUP BY attrelid) SELECT format('%I.%I', nspname, relname), nspname || '.' || relname, x.filter,"
     " a.stored, a.compared, a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p'"
-    " AND x.id IS NULL AND (i.is_chosen AND NOT i.is_usable) IS NOT TRUE, c.oid IN (SELECT prrelid FROM"
+    " AND x.id IS NULL AND (i.is_chosen AND NOT i.is_usable) IS NOT TRUE AND (i.is_usable IS TRUE OR c.oid NOT IN"
+    " (SELECT attrelid FROM pg_attribute WHERE attgenerated = 'v')), c.oid IN (SELECT prrelid FROM"
     " pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given WHERE pubname = publication), relreplident"
     " <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL, c.oid IN (TABLE with_code), ARRAY[nspname, relname],"
     " c.oid || ' ' || v.version FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON"

@@ -4,6 +4,7 @@
  * All children get CHECK and NOT NULL. Only partitions get keys and foreign keys.
  */
 #include "ddl/partition/hierarchy.h"
+#include "ddl/table/not_null.h"
 #include "parse/parse.h"
 
 static Status must_reach_children(Ddl *d)
@@ -64,6 +65,7 @@ STATUS ddl_inherit_check(Ddl *d, Oid child, const CatConstraint *check, bool row
 {
     const CatRelation *rel = NULL;
     const Str name = str_from(check->name);
+    TRY(not_null_release_name(d, child, name));
     TRY(ddl_again(d, child, &rel));
     const CatConstraint *own = ddl_constraint_named(rel, name);
     if (own != NULL) {
@@ -75,6 +77,7 @@ STATUS ddl_inherit_check(Ddl *d, Oid child, const CatConstraint *check, bool row
     }
     AstConstraint clause = {
         .node = {AST_CONSTRAINT, -1}, .kind = AST_CONSTRAINT_CHECK, .name = name, .skip_validation = !check->validated};
+    clause.fk_match = check->match;
     TRY(parse_expr(&parse_stored, d->cx, check->text, strlen(check->text), &clause.expr));
     TRY(ddl_add_constraint(d, child, &clause, (Str){0}, rows));
     TRY(ddl_again(d, child, &rel));
@@ -138,7 +141,9 @@ static Status pass_on_check(Ddl *d, const CatRelation *rel, const CatConstraint 
     DdlTables children;
     TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
     for (uint32_t i = 0; i < children.n; i++) {
-        TRY(ddl_inherit_check(d, children.v[i]->oid, check, rows));
+        if (!not_null_is_met(rel, check, children.v[i])) {
+            TRY(ddl_inherit_check(d, children.v[i]->oid, check, rows));
+        }
     }
     return ST_OK;
 }

@@ -90,6 +90,7 @@ STATUS ddl_inherited_column(Ddl *d, const CatColumn *c, DdlColumn *out)
         return ctx_nomem(d->cx, sizeof *clause);
     }
     *clause = (AstConstraint){.node = {AST_CONSTRAINT, -1},
+                              .generated_when = c->generated,
                               .kind = c->generated != '\0' ? AST_CONSTRAINT_GENERATED : AST_CONSTRAINT_DEFAULT};
     *(c->generated != '\0' ? &out->generated : &out->default_value) = clause;
     return parse_expr(&parse_stored, d->cx, c->default_text, strlen(c->default_text), &clause->expr);
@@ -149,7 +150,7 @@ static Status merge_inherited(Merge *m, const CatColumn *c)
     Inherited *known = &m->defaults[first - m->columns];
     session_notice(d->s, "NOTICE", ST_OK, NULL, "merging multiple inherited definitions of column \"%s\"", c->name);
     TRY(check_same_type(d, "inherited column", &first->as_new, &column.as_new));
-    if ((first->generated != NULL) != (column.generated != NULL)) {
+    if ((first->generated != NULL ? first->generated->generated_when : '\0') != c->generated) {
         return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "inherited column \"%s\" has a generation conflict", c->name);
     }
     first->inherited++;

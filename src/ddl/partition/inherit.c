@@ -5,6 +5,7 @@
 #include "catalog/objects/trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/history.h"
+#include "ddl/table/not_null.h"
 #include "parse/parse.h"
 
 static Status text_of_copy(Ddl *d, const CatRelation *table, const char *text, Str *out)
@@ -43,7 +44,7 @@ static Status adopt_column(Ddl *d, const CatColumn *c, const CatRelation *child,
                         same_type ? "collation" : "type", c->name);
     }
     bool is_same = false;
-    if (c->generated != '\0' && own->generated != '\0') {
+    if (c->generated != '\0' && own->generated == c->generated) {
         TRY(ddl_same_expression(d, child, c->default_text, own->default_text, &is_same));
     }
     const char *problem = c->not_null && !own->not_null ? "must be marked NOT NULL"
@@ -93,13 +94,16 @@ STATUS ddl_adopt_definitions(Ddl *d, const CatRelation *parent, const CatRelatio
     }
     for (uint16_t i = 0; i < parent->n_constraints; i++) {
         const CatConstraint *k = &parent->constraints[i];
-        TRY(k->type == 'c' && !k->no_inherit ? adopt_check(d, k, child, is_partition) : ST_OK);
+        if (k->type == 'c' && !k->no_inherit && !not_null_is_met(parent, k, child)) {
+            TRY(adopt_check(d, k, child, is_partition));
+        }
     }
-    return ST_OK;
+    return not_null_keep_names(d, child, child->oid);
 }
 
 STATUS ddl_release_child(Ddl *d, const CatRelation *parent, const CatRelation *child)
 {
+    TRY(not_null_keep_names(d, child, child->oid));
     for (uint16_t i = 0; i < child->n_columns; i++) {
         const CatColumn *c = &child->columns[i];
         if (!c->dropped && c->inherited > 0 && ddl_column(parent, str_from(c->name)) != NULL) {

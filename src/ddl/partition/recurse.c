@@ -6,6 +6,7 @@
  */
 #include "bind/range/hierarchy.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/table/not_null.h"
 
 static Status invalid(Ddl *d, const char *what, const char *name)
 {
@@ -161,7 +162,7 @@ static Status disinherit(Dropping *p, Oid oid)
     TRY(ddl_again(d, oid, &child));
     const CatColumn *c = p->is_column ? ddl_column(child, p->name) : NULL;
     const CatConstraint *k = p->is_column ? NULL : ddl_constraint_named(child, p->name);
-    if (c == NULL && k == NULL) {
+    if (c == NULL && (k == NULL || k->type != 'c')) {
         return ST_OK;
     }
     const int inherited = (c != NULL ? c->inherited : k->inherited) - 1;
@@ -358,7 +359,13 @@ STATUS ddl_after_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *
         return ddl_column(before, name) == NULL ? pass_on_column(d, before->oid, name) : ST_OK;
     }
     for (uint32_t i = 1; i < tables->n && is_repeated(cmd->kind); i++) {
-        TRY(ddl_alter_one(d, tables->v[i]->oid, cmd));
+        bool stays = false;
+        if (cmd->kind == AST_ALTER_DROP_NOT_NULL) {
+            TRY(not_null_stays(d, tables->v[i]->oid, cmd->name, &stays));
+        }
+        if (!stays) {
+            TRY(ddl_alter_one(d, tables->v[i]->oid, cmd));
+        }
     }
     return ST_OK;
 }

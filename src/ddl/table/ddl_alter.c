@@ -9,6 +9,7 @@
 #include "catalog/objects/record_domain.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
+#include "ddl/table/not_null.h"
 #include "ddl/type/stored_records.h"
 #include "ddl/table/typed_table.h"
 #include "ddl/wrong_kind.h"
@@ -203,7 +204,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     TRY(ddl_default_depends(d, table, attnum, &value));
     TRY(ddl_column_sequence(d, table, attnum, &c));
     if (c.generated != NULL) {
-        TRY(catalog_set_generated(d->cx, d->v, table, attnum, 's'));
+        TRY(catalog_set_generated(d->cx, d->v, table, attnum, c.generated->generated_when));
         TRY(ddl_set_generated(d, table, attnum, c.generated->expr));
     }
     TRY(ddl_again(d, table, &rel));
@@ -369,7 +370,7 @@ static Status drop_not_null(Alter *a, const CatRelation *rel, const CatColumn *c
         return ddl_fail(a->d, -1, ST_INVALID_TABLE_DEFINITION, "column \"%s\" is in index used as replica identity",
                         c->name);
     }
-    return catalog_set_not_null(a->d->cx, a->d->v, a->oid, c->attnum, false);
+    return not_null_drop(a->d, rel, c);
 }
 
 static Status change_column(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
@@ -403,7 +404,9 @@ static Status change_column(Alter *a, const CatRelation *rel, const AstAlterTabl
     case AST_ALTER_RESET_OPTIONS:
     case AST_ALTER_SET_STORAGE:
     case AST_ALTER_SET_COMPRESSION: return ddl_tune_column(a->d, rel, c, cmd);
-    default: return ddl_set_not_null(a->d, rel, c, true);
+    default:
+        return cmd->def != NULL ? not_null_add(a->d, rel, AST_CAST(cmd->def, Constraint, CONSTRAINT), cmd->name, true)
+                                : ddl_set_not_null(a->d, rel, c, true);
     }
 }
 
@@ -570,14 +573,19 @@ STATUS ddl_alter_one(Ddl *d, Oid table, const AstAlterTableCmd *cmd)
     return run_command(&(Alter){.d = d, .oid = table}, cmd);
 }
 
-static Status run_with_children(Alter *a, const DdlTables *tables, const AstAlterTableCmd *cmd)
+static Status run_with_children(Alter *a, const DdlTables *tables, const AstAlterTableCmd *written)
 {
     const CatRelation *rel = NULL;
+    AstAlterTableCmd cmd = *written;
     bool done = false;
     TRY(ddl_again(a->d, a->oid, &rel));
-    TRY(ddl_before_subcommand(a->d, tables, rel, cmd, &done));
-    TRY(done ? ST_OK : run_command(a, cmd));
-    return ddl_after_subcommand(a->d, tables, rel, cmd);
+    TRY(not_null_alter(a->d, tables, rel, &cmd, &done));
+    if (done) {
+        return ST_OK;
+    }
+    TRY(ddl_before_subcommand(a->d, tables, rel, &cmd, &done));
+    TRY(done ? ST_OK : run_command(a, &cmd));
+    return ddl_after_subcommand(a->d, tables, rel, &cmd);
 }
 
 static Status run_passes(Ddl *d, const CatRelation *rel, const AstAlterTableStmt *q, LockMode mode)
@@ -856,6 +864,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
 static Status rename_constraint(Ddl *d, const CatRelation *rel, const CatConstraint *c, Str name)
 {
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, str_from(c->name)));
+    TRY(not_null_release_name(d, rel->oid, name));
     if (c->index != 0 && c->type != 'f') {
         TRY(catalog_rename_relation(d->cx, d->v, c->index, name));
     }
@@ -873,6 +882,15 @@ static Status rename_table_constraint(Ddl *d, const CatRelation *rel, const AstR
 static Status rename_part(Ddl *d, const CatRelation *rel, const AstRenameStmt *q)
 {
     DdlTables tables;
+    bool done = false;
+    if (q->kind == AST_OBJECT_COLUMN) {
+        TRY(not_null_keep_names(d, rel, rel->oid));
+    } else {
+        TRY(not_null_rename(d, rel, q, &done));
+    }
+    if (done) {
+        return ST_OK;
+    }
     TRY(ddl_renamed_tables(d, rel, q, &tables));
     for (uint32_t i = 0; i < tables.n; i++) {
         TRY(q->kind == AST_OBJECT_COLUMN ? rename_column(d, tables.v[i], q) : rename_table_constraint(d, tables.v[i], q));
@@ -886,6 +904,7 @@ static Status rename_whole(Ddl *d, const CatRelation *rel, Str name)
     TRY(ddl_may_create_in(d, rel->schema));
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, str_from(rel->name)));
     TRY(capture_alter(d->s, rel, 0));
+    TRY(not_null_keep_names(d, rel, rel->oid));
     return catalog_rename_relation(d->cx, d->v, rel->oid, name);
 }
 

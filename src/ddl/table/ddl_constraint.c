@@ -7,7 +7,7 @@
 #include "catalog/objects/record_domain.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
-#include "ddl/table/proof.h"
+#include "ddl/table/not_null.h"
 #include "ddl/shard/place.h"
 #include "session/access/code_privileges.h"
 
@@ -15,34 +15,8 @@
 
 STATUS ddl_set_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, bool rows)
 {
-    bool any = false;
     TRY(ddl_pass_on_not_null(d, rel, c, rows));
-    if (c->not_null) {
-        return ST_OK;
-    }
-    if (rows) {
-        StrBuf name;
-        strbuf_init(&name, d->cx->budget);
-        catalog_quote(str_from(c->name), &name);
-        /* A record whose fields are all null IS NULL, but no null. */
-        bool composite = type_is_composite(&c->value_type);
-        const char *sql =
-            name.failed ? NULL : ddl_text(d, composite ? "0 < pg_catalog.num_nulls(%s)" : "%s IS NULL", name.p);
-        Status st = name.failed ? ctx_nomem(d->cx, name.len) : ddl_any_row_where(d, 0, rel, sql, &any);
-        strbuf_done(&name);
-        if (st != ST_OK) {
-            return st;
-        }
-    }
-    if (any) {
-        Str schema;
-        TRY(ddl_schema_text(d, rel->schema, &schema));
-        Status st = ddl_fail(d, -1, ST_NOT_NULL_VIOLATION, "column \"%s\" of relation \"%s\" contains null values",
-                             c->name, rel->name);
-        err_object(d->cx->err, schema.p, rel->name, c->name, NULL);
-        return st;
-    }
-    return catalog_set_not_null(d->cx, d->v, rel->oid, c->attnum, true);
+    return not_null_set(d, rel, c, rows);
 }
 
 /* ---- CHECK ---- */
@@ -94,6 +68,7 @@ static Status add_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, 
                           .keys = def.attributes,
                           .n_keys = def.n_attributes,
                           .text = def.text,
+                          .match = c->fk_match,
                           .no_inherit = c->no_inherit,
                           .not_valid = c->skip_validation && rows};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
@@ -709,6 +684,11 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
 {
     const CatRelation *rel = NULL;
     bool merged = false;
+    if (c->kind == AST_CONSTRAINT_NOT_NULL) {
+        TRY(ddl_again(d, table, &rel));
+        return not_null_add(d, rel, c, column, rows);
+    }
+    TRY(not_null_release_name(d, table, c->name));
     TRY(ddl_again(d, table, &rel));
     TRY(ddl_prepare_constraint(d, rel, c, rows, &merged));
     TRY(merged ? ST_OK : add_constraint(d, rel, c, column, rows));

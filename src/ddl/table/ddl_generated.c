@@ -1,6 +1,6 @@
 /*
  * ddl/table/ddl_generated.c: what columns GENERATED ALWAYS AS (...) STORED say: as definitions; rows get their values from the binder
- * (bind/modify/generated.c).
+ * (bind/modify/generated.c). A VIRTUAL column is stored too: its expression is immutable, so readers get the same values.
  *
  * The expression stands where a default does, in pg_attrdef, and attgenerated tells them apart. It depends on the columns it reads and is a part
  * of its own, so that pg_depend leads from a column that is dropped to the generated one.

@@ -7,6 +7,7 @@
 #include "catalog/index_text.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
+#include "ddl/table/not_null.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -85,7 +86,8 @@ static Status expand_columns(Ddl *d, const DdlLike *like)
         const CatColumn *c = &like->from->columns[i];
         if (!c->dropped && c->generated != '\0' && like->options & AST_LIKE_GENERATED) {
             TRY(ddl_again(d, like->table, &now));
-            TRY(catalog_set_generated(d->cx, d->v, like->table, ddl_column(now, str_from(c->name))->attnum, 's'));
+            const int16_t attnum = ddl_column(now, str_from(c->name))->attnum;
+            TRY(catalog_set_generated(d->cx, d->v, like->table, attnum, c->generated));
         }
     }
     TRY(ddl_again(d, like->table, &now));
@@ -112,6 +114,7 @@ static Status copy_check(Ddl *d, const DdlLike *like, const CatConstraint *k)
     AstConstraint check = {.node = {AST_CONSTRAINT, -1},
                            .kind = AST_CONSTRAINT_CHECK,
                            .name = str_from(k->name),
+                           .fk_match = k->match,
                            .no_inherit = k->no_inherit};
     TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &check.expr));
     TRY(ddl_add_constraint(d, like->table, &check, (Str){0}, false));
@@ -235,6 +238,7 @@ STATUS ddl_like_expand(Ddl *d, const DdlLike *like)
     const CatRelation *from = like->from;
     TRY(handover_copy(d, from, like->table, (uint32_t)like->options));
     TRY(expand_columns(d, like));
+    TRY(not_null_keep_names(d, from, like->table));
     for (uint16_t i = 0; i < from->n_constraints && like->options & AST_LIKE_CONSTRAINTS; i++) {
         TRY(from->constraints[i].type == 'c' ? copy_check(d, like, &from->constraints[i]) : ST_OK);
     }

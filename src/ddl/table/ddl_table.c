@@ -5,6 +5,7 @@
  * what the catalog says, as ALTER TABLE does, and the two share their code.
  */
 #include "catalog/extension/members.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
 #include "ddl/table/history.h"
 #include "ddl/ddl_int.h"
@@ -56,7 +57,7 @@ static Status nullability(Ddl *d, const char *table, const AstConstraint *c, Nul
     }
     seen->null |= !not_null;
     seen->not_null |= not_null;
-    out->as_new.not_null |= not_null;
+    out->as_new.not_null |= not_null && !c->no_inherit;
     return ST_OK;
 }
 
@@ -91,6 +92,9 @@ static Status generated(Ddl *d, const char *table, const AstConstraint *c, DdlCo
         return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR,
                         "multiple generation clauses specified for column \"%s\" of table \"%s\"", out->as_new.name.p,
                         table);
+    }
+    if (c->generated_when == 'v') {
+        TRY(feature_require(d->v->catalog, FEATURE_VIRTUAL_COLUMNS, out->as_new.name.p, d->cx->err));
     }
     out->generated = c;
     return out->default_value != NULL ? both(d, table, c->node.location, "both default and generation expression", out)
@@ -161,8 +165,13 @@ static Status defer(Ddl *d, const AstConstraint *c, DdlColumn *out)
 static Status column_constraint(Ddl *d, const char *table, const AstConstraint *c, NullWords *seen, DdlColumn *out)
 {
     switch (c->kind) {
-    case AST_CONSTRAINT_NULL:
-    case AST_CONSTRAINT_NOT_NULL: return nullability(d, table, c, seen, out);
+    case AST_CONSTRAINT_NULL: return nullability(d, table, c, seen, out);
+    case AST_CONSTRAINT_NOT_NULL:
+        TRY(nullability(d, table, c, seen, out));
+        if (c->name.p == NULL && !c->no_inherit && d->s->facts.postgres_version < 18) {
+            return ST_OK;
+        }
+        break;
     case AST_CONSTRAINT_DEFAULT:
         if (out->default_value != NULL) {
             return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR,
@@ -413,29 +422,6 @@ static Status mark_inherited(Create *c)
     return ST_OK;
 }
 
-/* A table constraint NOT NULL becomes that of its column, which may be an inherited one. */
-static Status fold_not_null(Create *c)
-{
-    uint32_t kept = 0;
-    for (const NewConstraint *n = c->constraints; n < c->constraints + c->n_constraints; n++) {
-        if (n->c->kind != AST_CONSTRAINT_NOT_NULL) {
-            c->constraints[kept++] = *n;
-            continue;
-        }
-        const Str name = n->c->keys.items[0];
-        uint32_t i = 0;
-        while (i < c->n_columns && !str_eq(c->as_new[i].name, name)) {
-            i++;
-        }
-        if (i == c->n_columns) {
-            return ddl_fail(c->d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", name.p, c->table);
-        }
-        c->as_new[i].not_null = true;
-    }
-    c->n_constraints = kept;
-    return ST_OK;
-}
-
 static Status one_primary_key(Create *c)
 {
     bool seen = false;
@@ -454,8 +440,10 @@ static Status one_primary_key(Create *c)
 static Status add_generated(Create *c)
 {
     for (uint32_t i = 0; i < c->n_columns; i++) {
-        TRY(c->columns[i].generated != NULL ? catalog_set_generated(c->d->cx, c->d->v, c->oid, (int16_t)(i + 1), 's')
-                                            : ST_OK);
+        const AstConstraint *clause = c->columns[i].generated;
+        if (clause != NULL) {
+            TRY(catalog_set_generated(c->d->cx, c->d->v, c->oid, (int16_t)(i + 1), clause->generated_when));
+        }
     }
     for (uint32_t i = 0; i < c->n_columns; i++) {
         TRY(c->columns[i].generated != NULL
@@ -621,7 +609,6 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
         TRY(read_element(&c, q->elements.items[i]));
     }
     TRY(parents.n > 0 || q->of_type != NULL ? inherit_columns(&c, q, &parents) : ST_OK);
-    TRY(fold_not_null(&c));
     TRY(one_primary_key(&c));
     TRY(exists_already(d, q, schema, &exists));
     TRY(catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));

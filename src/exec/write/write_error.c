@@ -5,6 +5,7 @@
  * (for want of memory, say) costs the DETAIL and not the error.
  */
 #include "catalog/index_state.h"
+#include "catalog/objects/not_null.h"
 #include "catalog/rights/policy.h"
 #include "exec/write/writer.h"
 
@@ -177,6 +178,12 @@ STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row)
 
 STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue *row)
 {
+    for (unsigned i = 0; !view && constraint != NULL && i < w->rel->n_constraints; i++) {
+        const CatConstraint *k = &w->rel->constraints[i];
+        if (cat_is_not_null_check(k) && strcmp(k->name, constraint) == 0) {
+            return write_not_null_error(w, (uint32_t)k->keys[0] - 1, row);
+        }
+    }
     Report r;
     report_begin(&r, w);
     if (view) {

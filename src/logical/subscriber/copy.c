@@ -68,6 +68,10 @@ static Status published_columns(Copier *c, const char *published, const char **o
 {
     Client *client = c->publisher.client;
     const char *list = "";
+    /* RustDB publishes no generated column, whichever version it reports. */
+    const char *generated = client->version < 18
+                                ? "AND a.attgenerated = ''"
+                                : "AND (a.attgenerated = '' OR to_regproc('pg_catalog.rustdb_format_version') IS NULL)";
     ClientRows rows;
     TRY(client_query(
         client,
@@ -75,8 +79,7 @@ static Status published_columns(Copier *c, const char *published, const char **o
                    "SELECT a.attname FROM pg_attribute a WHERE a.attnum > 0 AND NOT a.attisdropped %s"
                    " AND a.attrelid = (SELECT format('%%I.%%I', schemaname, tablename) %s LIMIT 1)::regclass"
                    " AND a.attname IN (SELECT %s %s) ORDER BY a.attnum",
-                   client->version < 18 ? "AND a.attgenerated = ''" : "", published,
-                   client->version < 15 ? "a.attname" : "unnest(attnames)", published),
+                   generated, published, client->version < 15 ? "a.attname" : "unnest(attnames)", published),
         &c->arena, &c->session->error, &rows));
     for (size_t i = 0; list != NULL && i < rows.n; i++) {
         if (!is_generated(c->rel, rows_text(&rows, i, 0))) {

@@ -73,6 +73,7 @@ typedef struct Extension {
     bool has_routines;                       /* its library has functions that the language c runs (src/contrib) */
     bool stems_as_18;                        /* it sets TsLookup.stems_as_18 for its database */
     uint8_t format;                          /* of the data directory, from which on it exists; 0 = any */
+    bool is_for_monitors;                    /* though it is restricted, pg_stat_scan_tables may call its functions */
     const char *schema;                      /* its default one, from which it cannot be moved; NULL = relocatable */
     const char *requires;                    /* as in a control file; NULL = nothing */
     const char *script;                      /* SQL that makes further objects, which get ordinary OIDs; NULL = none */

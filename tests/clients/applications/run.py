@@ -16,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parents[1]), str(HERE.parents[1] / "support")]
@@ -187,6 +188,15 @@ def extension_suite(name):
     return application
 
 
+def pgmq(_):
+    """Debian has no package of it, so its script comes from the data beside the source tree."""
+    script = HERE.parents[3] / "shared/corpus/schemas/pgmq.sql"
+    if not script.exists():
+        raise unittest.SkipTest("there is no ../shared/corpus/schemas")
+    psql(script.read_text(encoding="utf-8"))
+    psql((HERE / "pgmq.sql").read_text(encoding="utf-8"))
+
+
 def asyncpg(_):
     source = upstream_source(FOLDER / "asyncpg", "asyncpg", "trixie")
     if not any(source.glob("asyncpg/protocol/*.so")):
@@ -246,7 +256,7 @@ APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, psycopg, mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, pgmq, asyncpg, psycopg, mediawiki, zabbix)}}
 
 
 def main():
@@ -260,6 +270,8 @@ def main():
             os.environ.update(PGHOST=s.host, PGPORT=str(s.port), PGUSER="postgres", PGDATABASE="application")
             try:
                 verdict, lines = "ok", (APPLICATIONS[name](pathlib.Path(scratch)) or "").splitlines()[-4:]
+            except unittest.SkipTest as reason:
+                verdict, lines, name = "ok", [], f"{name} # SKIP {reason}"
             except AssertionError as error:
                 verdict, lines = "not ok", str(error).splitlines()
                 failed += 1

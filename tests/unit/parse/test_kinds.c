@@ -165,14 +165,10 @@ static void comments_do_not_part_words(void **state)
 static void syntax_of_18_is_named(void **state)
 {
     static const char *const cases[][2] = {
-        {"create table t (a int, b int generated always as ((a) + 1) virtual)", "a virtual generated column"},
-        {"create table t (a int, b int generated always as (a))", "a virtual generated column"},
         {"create table t (a int check (a > 0) not enforced)", "NOT ENFORCED"},
         {"alter table t add foreign key (a) references u not enforced", "NOT ENFORCED"},
         {"create table t (a int, primary key (a, b without overlaps))", "WITHOUT OVERLAPS"},
         {"create table t (a int, foreign key (a, period b) references u)", "PERIOD"},
-        {"alter table t add a int not null no inherit", "NO INHERIT on a column's NOT NULL"},
-        {"delete from t returning with (old as o) o.a", "RETURNING WITH"},
         {"vacuum only t", "ONLY in VACUUM"},
     };
     Fixture *f = *state;

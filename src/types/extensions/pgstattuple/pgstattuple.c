@@ -39,5 +39,6 @@ const Extension pgstattuple_extension = {.name = "pgstattuple",
                                          .version = "1.5",
                                          .comment = PG_TEXT_EXTENSION_pgstattuple,
                                          .is_restricted = true,
+                                         .is_for_monitors = true,
                                          .omitted = "pgstat@(gin|hash)index",
                                          LIST(functions)};

@@ -297,7 +297,8 @@ const constraintsOf = (oid: string): Source => ({
 /** What follows the name in CREATE TABLE, up to the options. */
 function tableDefinition(oid: string): string {
   const column = `concat(${COLUMN}, ${when('attnotnull', `' NOT NULL'`)},
-    case attgenerated when 's' then ' GENERATED ALWAYS AS (' || ${DEFAULT} || ') STORED' else ' DEFAULT ' || ${DEFAULT} end)`;
+    case attgenerated when 's' then ' GENERATED ALWAYS AS (' || ${DEFAULT} || ') STORED'
+    when 'v' then ' GENERATED ALWAYS AS (' || ${DEFAULT} || ') VIRTUAL' else ' DEFAULT ' || ${DEFAULT} end)`;
   const elements = `(
     ${step(columnsOf(oid), `attnum, ${when('attislocal or c.relispartition', column)}`)} union all
     ${step(constraintsOf(oid), `null, ${when(`not ${IS_ADDED_LATER}`, constraint('o'))}`)}) e (place, line)`;

@@ -1,0 +1,78 @@
+"""The extension amcheck on sound relations. test_damage.py plants damage for it.
+
+    tests/wire/test_amcheck.py PROGRAM
+"""
+import concurrent.futures
+import pathlib
+import sys
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from streams import refusal, rows  # noqa: E402
+
+
+def check(table: str) -> None:
+    assert rows(root, f"select bt_index_check(indexrelid, true) from pg_index where indrelid = '{table}'::regclass")
+    assert not rows(root, f"select * from verify_heapam('{table}', check_toast => true)")
+
+
+def writers_cause_no_findings() -> None:
+    fill = """insert into t select i, i % 7, repeat(md5(i::text), case i % 50 when 0 then 900 else 1 end)
+              from generate_series(1, 600) i on conflict do nothing"""
+    root.query(f"""create table t (gone int, id int primary key, n int, body text); alter table t drop gone;
+                   alter table t alter body set storage external; create index on t (n) include (id);
+                   create index on t (md5(body) desc) where n > 2; {fill}""")
+
+    def write() -> None:
+        c = ours.connect()
+        for sql in 5 * ["update t set n = n + 1, body = body || 'x'", "delete from t where id > 40", "vacuum t",
+                        f"begin; {fill}; rollback", fill, "vacuum freeze t"]:
+            c.query(sql)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = pool.submit(write)
+        while not writer.done():
+            check("t")
+        writer.result()
+    check("t")
+    check("pg_class")
+
+
+def execute_is_the_only_privilege_needed() -> None:
+    root.query("create table secret (id int primary key); create user watcher")
+    watcher = ours.connect("watcher")
+    for call in "bt_index_check('secret_pkey')", "bt_index_parent_check('secret_pkey')", "verify_heapam('secret')":
+        assert "42501" in refusal(watcher.query, f"select {call}")
+    root.query("create user monitor in role pg_monitor")
+    assert "42501" in refusal(ours.connect("monitor").query, "select bt_index_check('secret_pkey')")
+    root.query("grant execute on function bt_index_check(regclass) to watcher")
+    watcher.query("select bt_index_check('secret_pkey')")
+
+
+def functions_of_an_index_run_as_their_owner() -> None:
+    root.query("create user app; create schema authorization app")
+    ours.connect("app").query("""
+        create function who(int) returns text immutable language plpgsql as 'begin return current_user; end';
+        create table own as select 1 n; create index on own (who(n))""")
+    check("app.own")
+
+
+def bad_arguments_are_refused() -> None:
+    root.query("""create table b as select 1 n; create index hashed on b using hash (n); create view v as table b;
+                  create table p (n int primary key) partition by list (n)""")
+    for sqlstate, calls in {
+        "42809": ["bt_index_check('b')", "bt_index_check('p_pkey')", "verify_heapam('v')", "verify_heapam('hashed')"],
+        "0A000": ["bt_index_check('hashed')", "verify_heapam('b', skip => 'all-frozen')"],
+        "22023": ["verify_heapam(null)", "verify_heapam('b', startblock => -1)", "verify_heapam('b', endblock => 99)"],
+        "42P01": ["bt_index_check(1)", "verify_heapam(1)"],
+    }.items():
+        for call in calls:
+            assert sqlstate in refusal(root.query, f"select {call}"), call
+
+
+with server.Server(sys.argv[1]) as ours:
+    root = ours.connect()
+    root.query("create extension amcheck")
+    tap.run(writers_cause_no_findings, execute_is_the_only_privilege_needed, functions_of_an_index_run_as_their_owner,
+            bad_arguments_are_refused)
