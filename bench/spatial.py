@@ -85,7 +85,7 @@ def tables(points: int) -> dict[str, str]:
 
 
 class Session:
-    def __init__(self, system: System) -> None:
+    def __init__(self, system: RustDB | PostgreSQL) -> None:
         self.connection = system.session()
         self.pid = system.statement_process(self.connection)
         self.answers: list[list[tuple[bytes, ...]]] = []

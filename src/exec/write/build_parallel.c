@@ -194,7 +194,7 @@ static Status make_parts(Build *b)
 
 Status build_parts_sort(Build *b)
 {
-    ASSERT(b->parts == NULL && b->index->sections == NULL);
+    ASSERT(b->parts == NULL && b->postings == NULL);
     if (b->env->parallel.helpers == 0 || b->env->records_reads || b->index->computed != NULL) {
         return ST_OK;
     }
