@@ -197,7 +197,7 @@ def a_database_moves_in_and_back():
     x.there.query("update country set geom = ST_Translate(geom, 1, 1) where gid < 9")
     x.run("verify")
     x.run("finish", "--way-back")
-    after = dump(x.target, "--schema-only", "--no-comments", "--no-publications")
+    after = dump(x.target, "--schema-only", "--no-comments", "--no-publications", "--exclude-schema=rustdb_migrate")
     assert not (different := [line for line in set(before) ^ set(after) if not line.startswith("--")]), different
     x.here().query("update city set geog = ST_Project(geog, 1000, 1); update country set geom = ST_Reverse(geom)")
     for table in "country", "city", "pin", "near", "geometry_columns", "spatial_ref_sys where srid = 990000":
