@@ -12,6 +12,7 @@
 #   tools/install-deps.sh distros  what `make distros` needs
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 #   tools/install-deps.sh applications  and what the applications of `make clients` need
+#   tools/install-deps.sh spatial       and PostGIS, and the spatial programs of `make clients`
 #   tools/install-deps.sh bench-apps    and what the programs of `make bench-apps` need
 # Without root it names what is missing and the command that installs it. On other systems it names what a build lacks.
 # With --list after the group, it prints the names of its installed Debian packages instead.
@@ -78,9 +79,11 @@ distros) wanted='debootstrap git' ;;
 bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
     python3-faiss python3-psycopg libopenblas0-serial fuse3 postgresql-15-postgis-3|" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
+spatial) wanted="$build_packages $oracle_packages postgresql-15-postgis-3 postgis gdal-bin osm2pgsql python3-asgiref
+    python3-sqlparse python3-geoalchemy2 python3-geopandas" ;;
 bench-apps) wanted="$build_packages $console_packages $measured_program_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | bench-apps]" >&2
+    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | spatial | bench-apps]" >&2
     exit 2
     ;;
 esac

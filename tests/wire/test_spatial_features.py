@@ -55,7 +55,8 @@ def new_database(name):
 
 def frozen_partitions_and_their_dump():
     c = filled(new_database("parted"), f"""{TABLE} partition by range (id);
-        create table low partition of place for values from (0) to (900); create table high partition of place default""")
+        create table low partition of place for values from (0) to (900);
+        create table high partition of place default""")
     c.query("vacuum freeze analyze place")
     assert answers(c) == expected
     copy, address = new_database("restored"), f"host=127.0.0.1 port={server.port} user=postgres dbname="
@@ -106,7 +107,7 @@ def a_follower_answers():
     with Cluster(PROGRAM) as cluster:
         filled(cluster.leader().connect())
         follower = cluster.followers()[0]
-        wait_until(lambda: rows(follower.local(), "select from pg_indexes where tablename = 'place' offset 3"), "replay")
+        wait_until(lambda: rows(follower.local(), "select from pg_indexes where indexname ~ '^place_st'"), "replay")
         assert answers(follower.local()) == expected
 
 

@@ -95,7 +95,7 @@ bool take_number(Str *io, double *out)
 {
     const Str s = after_blanks(*io);
     size_t len = 0;
-    while (len < s.len && (ascii_digit(s.p[len]) || memchr(".-+eE", s.p[len], 5) != NULL)) {
+    while (len < s.len && (ascii_digit(s.p[len]) || (s.p[len] != '\0' && strchr(".-+eE", s.p[len]) != NULL))) {
         len++;
     }
     if (len == 0 && take_text(io, "NaN")) {
