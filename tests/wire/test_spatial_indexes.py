@@ -110,7 +110,7 @@ def operators_of_geometry():
 
 
 def functions_of_geometry():
-    load("geometry", lambda: shape(PLANE), ODD, "spgist (g)")
+    load("geometry", lambda: shape(PLANE), ODD + EXTREME[:4], "spgist (g)")
     for name in "Intersects Contains ContainsProperly Within Covers CoveredBy Touches Crosses Overlaps Equals".split():
         check(f"ST_{name}(t.g, q.g)")
         check(f"ST_{name}(q.g, t.g)", joins=False)
@@ -123,7 +123,7 @@ def functions_of_geometry():
 
 
 def geography_at_the_poles_and_the_antimeridian():
-    load("geography", lambda: shape(GLOBE), ODD[:3] + POLAR)
+    load("geography", lambda: shape(GLOBE), ODD + POLAR)
     for condition in ("t.g && q.g", "ST_Intersects(t.g, q.g)", "ST_Covers(t.g, q.g)", "ST_CoveredBy(t.g, q.g)",
                       "ST_DWithin(t.g, q.g, 11058)", "ST_DWithin(q.g, t.g, q.d * 111200, false)"):
         check(condition)
