@@ -159,7 +159,7 @@ def main() -> None:
                 for f in figures:
                     lines.append(f"| {f.work} | {f.aim} | {f.result} | {f.verdict} |")
                     print(lines[-1], flush=True)
-            version = sessions[1].connection.query("select postgis_lib_version()")[-1].rows[0][0]
+            version = sessions[1].connection.query("select postgis_lib_version()")[-1].rows[0][0].decode()
         lines.append("")
     if not options.only:
         method = METHOD.format(date=time.strftime("%F"), load=os.getloadavg()[1], version=version)

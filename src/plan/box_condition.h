@@ -7,8 +7,6 @@
 #include "plan/physical.h"
 #include "types/opclass/box_keys.h"
 
-/* The row of the class for a call whose argument `arg` is the indexed value; NULL: it has none. */
-const IndexOperator *box_condition_in(const IndexClass *class, const Expr *call, unsigned arg);
 /* Does it hold only if the boxes of its first two arguments meet, or with further ones are within the third? */
 bool box_condition_meets(const Expr *e);
 

@@ -58,11 +58,15 @@ const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
     return type_has_key(type) ? &INDEX_CLASS_SCALAR : NULL;
 }
 
-/* The source of a user's function may read like the name of a kernel. */
+/*
+ * The source of a user's function may read like the name of a kernel. `takes_calls`: an extension's function also counts
+ * when it is called by its name, and so has a row that was read from pg_proc.
+ */
 static const IndexOperator *find_operator(const IndexOperator *operators, uint32_t n, const FnRow *fn,
-                                          unsigned column_arg)
+                                          unsigned column_arg, bool takes_calls)
 {
-    for (uint32_t i = 0; fn != NULL && fn == fn_by_oid(fn->oid) && i < n; i++) {
+    const FnRow *known = fn != NULL ? fn_by_oid(fn->oid) : NULL;
+    for (uint32_t i = 0; known != NULL && (fn == known || takes_calls) && i < n; i++) {
         if (operators[i].column_arg == column_arg && strcmp(operators[i].src, fn->src) == 0) {
             return &operators[i];
         }
@@ -72,12 +76,12 @@ static const IndexOperator *find_operator(const IndexOperator *operators, uint32
 
 const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg)
 {
-    return find_operator(class->operators, class->n_operators, fn, column_arg);
+    return find_operator(class->operators, class->n_operators, fn, column_arg, class->boxes != NULL);
 }
 
 const IndexOperator *index_class_distance(const IndexClass *class, const FnRow *fn, unsigned column_arg)
 {
-    return find_operator(class->distances, class->n_distances, fn, column_arg);
+    return find_operator(class->distances, class->n_distances, fn, column_arg, false);
 }
 
 /* ---- rows ---- */

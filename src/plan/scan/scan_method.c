@@ -11,7 +11,6 @@
 #include "base/testing/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
-#include "plan/box_condition.h"
 #include "plan/sample.h"
 #include "plan/scan/scan.h"
 
@@ -62,9 +61,8 @@ static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Exp
     const IndexClass *class = m->index->sections->classes[k];
     const Expr *distance = cond->nargs > 2 ? args[2] : NULL;
     for (unsigned arg = 0; arg < (any ? 1U : 2U); arg++) {
-        const IndexOperator *known = class->boxes != NULL && !any ? box_condition_in(class, cond, arg)
-                                     : distance == NULL           ? index_class_operator(class, fn, arg)
-                                                                  : NULL;
+        const IndexOperator *known =
+            distance == NULL || class->boxes != NULL ? index_class_operator(class, fn, arg) : NULL;
         const unsigned facts = args[1 - arg]->facts | (distance != NULL ? distance->facts : 0);
         bool is_key = known != NULL && (facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
         TRY(is_key ? scan_is_method_key(s, m, k, cond, arg, &is_key) : ST_OK);
