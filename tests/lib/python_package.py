@@ -31,6 +31,8 @@ def raises(kind, text=""):
 
 
 def optional(name):
+    if name == "pandas":
+        optional("pyarrow")  # The package reaches pandas through it.
     try:
         return importlib.import_module(name)
     except ImportError:
