@@ -124,7 +124,8 @@ static Status make_vertices(Geos *g, const Geom *from, bool is_ring, GEOSGeometr
         }
         geom_add_vertex(&copy, v);
     }
-    GEOSCoordSequence *vertices = GEOS(g, CoordSeq_copyFromBuffer, copy.ordinates, n, copy.dims != 0, false);
+    GEOSCoordSequence *vertices =
+        GEOS(g, CoordSeq_copyFromBuffer, (const void *)copy.ordinates, n, copy.dims != 0, false);
     arena_rewind(g->r->arena, mark);
     *out = vertices == NULL           ? NULL
            : from->kind == GEOM_POINT ? GEOS(g, Geom_createPoint, vertices)
