@@ -119,7 +119,9 @@ each clang-format --dry-run --Werror -- "${c_files[@]}" "${cpp_files[@]}"
 mapfile -t unchecked < <(printf '%s\n' "${c_files[@]}" | grep . | sort | comm -23 - <(checked_already))
 each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${unchecked[@]}"
 c_flags=(-xc++ -std=gnu++20 -Isrc)
-each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${cpp_files[@]}"
+# The clients' headers come from conda-forge.
+mapfile -t unchecked_cpp < <(printf '%s\n' "${cpp_files[@]}" | grep . | grep -v '^tests/clients/')
+each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${unchecked_cpp[@]}"
 each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"

@@ -77,14 +77,16 @@ static void statements()
     expect(update("INSERT INTO parent VALUES (1, 'one'), (2, 'two')"), "2");
     expect(rows(client->Execute(call, "SELECT * FROM parent ORDER BY a")), "1 one |2 two |");
     const arrow::Status error = client->Execute(call, "SELECT * FROM missing").status();
-    expect(error.message().find("relation \"missing\" does not exist") != std::string::npos ? "" : error.ToString(), "");
+    expect(error.message().find("relation \"missing\" does not exist") != std::string::npos ? "" : error.ToString(),
+           "");
 }
 
 static void prepared_statements()
 {
     auto insert = client->Prepare(call, "INSERT INTO parent VALUES ($1, $2)").ValueOrDie();
     expect(insert->parameter_schema()->ToString(), "$1: int32\n$2: string");
-    expect(insert->SetParameters(batch_of("SELECT g::int8, 'n' || g FROM generate_series(3, 1002) g")).ToString(), "OK");
+    expect(insert->SetParameters(batch_of("SELECT g::int8, 'n' || g FROM generate_series(3, 1002) g")).ToString(),
+           "OK");
     expect(std::to_string(insert->ExecuteUpdate(call).ValueOrDie()), "1000");
     expect(insert->Close(call).ToString(), "OK");
 
@@ -171,6 +173,7 @@ int main(int argc, char **argv)
     catalog();
     expect(flight::ToString(client->CloseSession(call, {}).ValueOrDie().status), "Closed");
     client.reset();
-    std::cout << "libarrow-flight-sql " << ARROW_VERSION_STRING << ": " << failures << " of " << checks << " checks failed\n";
+    std::cout << "libarrow-flight-sql " << ARROW_VERSION_STRING << ": " << failures << " of " << checks
+              << " checks failed\n";
     return failures > 0;
 }

@@ -12,7 +12,6 @@
 
 #include "base/try.h"
 #include "catalog/method/method.h"
-#include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
 #include "txn/snapshot.h"
 

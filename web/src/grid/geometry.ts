@@ -39,7 +39,8 @@ interface GeoJson {
 }
 
 function readJson({ type, coordinates = [], geometries }: GeoJson, out: Figure[]): void {
-  if (geometries) return geometries.forEach((part) => readJson(part, out));
+  for (const part of geometries ?? []) readJson(part, out);
+  if (geometries) return;
   const dimension = ['Point', 'LineString', 'Polygon'].findIndex((name) => type.endsWith(name));
   for (const part of type.startsWith('Multi') ? coordinates : [coordinates]) {
     const rings = [[[part]], [part], part][dimension] as number[][][];
