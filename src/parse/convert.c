@@ -22,6 +22,7 @@
 #include "os/thread.h"
 #include "parse/convert_int.h"
 #include "parse/parse.h"
+#include "parse/scan.h"
 
 /* A list of VALUES may have millions of rows; interrupts are polled between so many items. */
 enum { POLL_EVERY = 1024 };
@@ -596,7 +597,6 @@ static Status conv_node(Conv *cv, const Node *node, AstNode **out)
 /* clang-format off */
 #define NODE(N, P, T) case T_##P: return conv_##P(cv, (const P *)node, out);
 #include "parse/ast_nodes_all.h"
-#include "parse/scan.h"
     /* clang-format on */
     case T_A_Const: return conv_A_Const(cv, (const A_Const *)node, out);
     case T_ColumnRef: return conv_ColumnRef(cv, (const ColumnRef *)node, out);

@@ -455,6 +455,24 @@ static void put_on_conflict(Printer *p, const AstOnConflict *c)
     put_clause(p, " WHERE ", c->where);
 }
 
+/* The options of RETURNING WITH are its first items (parse/tokens.h). */
+static void put_returning(Printer *p, AstList list)
+{
+    bool has_options = false;
+    for (; list.count > 0; list.items++, list.count--, has_options = true) {
+        const AstResTarget *target = (const AstResTarget *)list.items[0];
+        const AstColumnRef *row = target->value->tag == AST_COLUMN_REF ? (const AstColumnRef *)target->value : NULL;
+        if (row == NULL || row->names.count != 2 || row->names.items[0].len > 0) {
+            break;
+        }
+        put(p, has_options ? ", " : " RETURNING WITH (");
+        put(p, row->names.items[1].p);
+        put(p, " AS ");
+        put_ident(p, target->name);
+    }
+    put_list_clause(p, has_options ? ") " : " RETURNING ", &list, put_target);
+}
+
 static void put_insert(Printer *p, const AstInsertStmt *s)
 {
     put_with(p, s->with);
@@ -471,7 +489,7 @@ static void put_insert(Printer *p, const AstInsertStmt *s)
     if (s->on_conflict != NULL) {
         put_on_conflict(p, s->on_conflict);
     }
-    put_list_clause(p, " RETURNING ", &s->returning, put_target);
+    put_returning(p, s->returning);
 }
 
 static void put_update(Printer *p, const AstUpdateStmt *s)
@@ -483,7 +501,7 @@ static void put_update(Printer *p, const AstUpdateStmt *s)
     put_assignments(p, &s->targets);
     put_list_clause(p, " FROM ", &s->from, put_from_item);
     put_clause(p, " WHERE ", s->where);
-    put_list_clause(p, " RETURNING ", &s->returning, put_target);
+    put_returning(p, s->returning);
 }
 
 static void put_delete(Printer *p, const AstDeleteStmt *s)
@@ -493,7 +511,7 @@ static void put_delete(Printer *p, const AstDeleteStmt *s)
     put_range_var(p, s->relation);
     put_list_clause(p, " USING ", &s->using, put_from_item);
     put_clause(p, " WHERE ", s->where);
-    put_list_clause(p, " RETURNING ", &s->returning, put_target);
+    put_returning(p, s->returning);
 }
 
 static void put_merge_action(Printer *p, const AstMergeWhen *w)
@@ -534,7 +552,7 @@ static void put_merge(Printer *p, const AstMergeStmt *s)
     put_from_item(p, s->source);
     put_clause(p, " ON ", s->on);
     put_list(p, &s->whens, "", put_merge_when);
-    put_list_clause(p, " RETURNING ", &s->returning, put_target);
+    put_returning(p, s->returning);
 }
 
 void put_query(Printer *p, const AstNode *node)
