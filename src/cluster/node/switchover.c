@@ -231,7 +231,9 @@ static Status drain_and_transfer(Ctx *cx, const Switchover *s, uint64_t target)
     const bool has_sent = s->kind != SWITCHOVER_URGENT && node_statistics_send(cx, s->node, target);
     router_stop_accepting(cluster_node_router(s->node), atomic_load(&s->node->stop) != STOP_NOT_ASKED);
     const Status st = raft_transfer(cx, s->node->group, target);
-    if (!has_sent && s->kind != SWITCHOVER_URGENT && raft_state(s->node->group).role != RAFT_LEADER) {
+    /* The engine can be deposed, and interrupt that wait, before the group has synced and published its new role. */
+    const bool has_ended = st == ST_OK || engine_state(s->node->engine, NULL) != ST_OK;
+    if (has_ended && !has_sent && s->kind != SWITCHOVER_URGENT) {
         engine_keep_statistics(s->node->engine);
     }
     return st;
