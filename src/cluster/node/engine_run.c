@@ -322,7 +322,8 @@ static NodeStep lead(EngineRun *t)
         }
         if (is_deposed(t) || engine_state(node->engine, NULL) != ST_OK) {
             /* Raft stops the engine before it announces the end of the term, so only a short term counts as a failure. */
-            t->has_failed = !is_deposed(t) && os_monotonic_us() - begin_us < NODE_RETRY_US;
+            const bool hands_over = raft_state(node->group).transferee != 0;
+            t->has_failed = !hands_over && !is_deposed(t) && os_monotonic_us() - begin_us < NODE_RETRY_US;
             return STEP_NEXT_ENGINE;
         }
         hand_over_if_unfit(t);
