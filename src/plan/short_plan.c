@@ -4,8 +4,10 @@
 #include "plan/short_plan.h"
 
 #include "os/thread.h"
+#include "plan/scan/scan_nearest.h"
 #include "plan/subplan/subplan.h"
 #include "plan/walk.h"
+#include "types/opclass/box_keys.h"
 
 enum { ROWS_MAX = 2 * VECTOR_SIZE };
 
@@ -19,7 +21,8 @@ static bool needs_whole_vectors(const Physical *n)
     case PHYSICAL_RECURSIVE:
     case PHYSICAL_REMOTE:
     case PHYSICAL_ROUTE: return true;
-    case PHYSICAL_INDEX_SCAN: return n->u.scan.nearest != NULL;
+    case PHYSICAL_INDEX_SCAN:
+        return n->u.scan.nearest != NULL && box_class_of(n->u.scan.nearest->bounds[NEAREST_QUERY]->type.oid) == NULL;
     default: return false;
     }
 }

@@ -92,6 +92,7 @@ session_sources = files(
   'statement/frame_query.c',
   'statement/frame_statement.c',
   'statement/kept_plans.c',
+  'statement/literals.c',
   'statement/names.c',
   'statement/other_database.c',
   'statement/param_rows.c',

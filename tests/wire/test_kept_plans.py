@@ -135,6 +135,7 @@ def hundreds_of_texts_are_planned_twice_each():
     assert 300 <= plans_made(many) <= 330
     assert plans_made(lambda i: [rows(f"select body from note where id = {i} limit {k}") for k in range(3)]) <= 7
     assert plans_made(lambda i: rows(f"select body from note where key = '{i:032}'::uuid")) == 2
+    assert plans_made(lambda i: rows(f"select body, id * {i}.5 from note where id = abs({i})")) == 3
 
 
 def an_unnamed_statement_means_what_a_new_one_would():

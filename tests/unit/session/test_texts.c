@@ -13,6 +13,10 @@ static int setup(void **state)
         "INSERT INTO t VALUES (1, 'one', '2024-01-01', 1.5, 1, 'x', 1), (2, 'two', '2024-02-01', 2.25, 2, 'y', -2),"
         "(3, NULL, NULL, NULL, NULL, NULL, NULL), (4, '4', '2025-01-01', -4, -4, '', 4000000000)",
         "CREATE TABLE\nINSERT 0 4\n");
+    SQL(&fixture,
+        "SET my.ticks = ''; CREATE FUNCTION tick() RETURNS int"
+        " RETURN length(set_config('my.ticks', concat(current_setting('my.ticks', true), 'x'), true))",
+        "SET\nCREATE FUNCTION\n");
     *state = &fixture;
     return 0;
 }
@@ -47,6 +51,17 @@ static const struct {
     {"UPDATE t SET b = %s, a = a + 10 WHERE a = 1 RETURNING a, b", {"'q'", "'r'", "'toolong'", "NULL", "1"}},
     {"UPDATE t SET d = d + %s WHERE a = 2 RETURNING d", {"1", "2", "0.005", "'3'", "100000"}},
     {"DELETE FROM t WHERE a > %s RETURNING a", {"1", "3", "2", "'x'"}},
+    {"SELECT a, pg_typeof(%s), %s, d / %s FROM t WHERE a = 1", {"1.5", "2.50", "1e3", "0.0", "5000000000", "6000000000"}},
+    {"SELECT pg_typeof(-%s), -%s::text::int8, 1 -%s FROM t", {"1", "2", "2147483648", "2147483649", "9223372036854775808"}},
+    {"SELECT a FROM t WHERE d BETWEEN -%s AND 2.0 OR e IN (%s, 7)", {"4.0", "3.999", "2.0", "1e40", "1e999999"}},
+    {"SELECT a, abs(d - %s) FROM t ORDER BY abs(d - %s), 1", {"1.0", "3.25", "-5.5", "-0.5"}},
+    {"SELECT DISTINCT round(d, %s) FROM t ORDER BY round(d, %s)", {"1", "0", "2"}},
+    {"SELECT round(d, %s), count(*) FROM t GROUP BY round(d, %s) ORDER BY 1", {"1", "0", "2"}},
+    {"SELECT a, e FROM t ORDER BY %s", {"1", "2", "1", "3"}},
+    {"SELECT 1.255::numeric(6, %s), %s::text FROM t WHERE a = 1", {"1", "2", "3"}},
+    {"SELECT a * %s + tick() FROM t ORDER BY a * %s + tick()", {"1.5", "2.5", "3.5"}},
+    {"INSERT INTO t (a, b, d, e) VALUES (10, %s, %s, %s) RETURNING *", {"1.50", "2.5", "1e3", "1e5", "0.005"}},
+    {"UPDATE t SET (d, e) = (%s, 1), g = %s WHERE a = abs(%s) RETURNING *", {"1.0", "2.0", "2.5"}},
     {"SELECT '%s'::date - '2024-01-01'::date FROM t WHERE a = 1", {"2024-01-02", "2024-01-03", "x"}},
 };
 
@@ -65,9 +80,12 @@ static void kept_equals_fresh(void **state)
         for (int round = 0; round < 3; round++) {
             for (int v = 0; v < 8 && cases[i].values[v] != NULL; v++) {
                 char text[512], kept[1024], fresh[1024];
-                const char *mark = strstr(cases[i].text, "%s");
-                (void)snprintf(text, sizeof text, "%.*s%s%s", (int)(mark - cases[i].text), cases[i].text,
-                               cases[i].values[v], mark + 2);
+                (void)snprintf(text, sizeof text, "%s", cases[i].text);
+                for (char *mark; (mark = strstr(text, "%s")) != NULL;) {
+                    const size_t len = strlen(cases[i].values[v]);
+                    memmove(mark + len, mark + 2, strlen(mark + 2) + 1);
+                    memcpy(mark, cases[i].values[v], len);
+                }
                 answer_of(q, q->session, text, kept, sizeof kept);
                 Session *s = sql_session(q);
                 answer_of(q, s, text, fresh, sizeof fresh);
