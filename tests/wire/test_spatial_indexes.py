@@ -1,3 +1,4 @@
+#!/usr/bin/python3
 """Searches, scans by distance and joins of bounding boxes give the rows that a test of all pairs gives.
 
     tests/wire/test_spatial_indexes.py PROGRAM [SEED]

@@ -18,8 +18,8 @@ enum { LOW, HIGH, ENDS };
 /* Both ends are included, and stand for all keys that begin with them. */
 typedef struct Range {
     uint8_t ends[ENDS][END_BYTES];
-    bool is_used[ENDS]; /* an entry begins with this end */
-    bool is_cell;       /* it is a part of one size class */
+    bool is_tight; /* an entry begins with the high end */
+    bool is_cell;  /* it is a part of one size class */
 } Range;
 
 typedef struct Browser {
@@ -61,10 +61,15 @@ static Status read_from(Browser *b, const Range *r, unsigned end, BTreeBatch *io
     return btree_cursor_next(b->cx, b->cursor, io_batch);
 }
 
-static Status add_entries(Browser *b, const Range *r)
+static Status read_few(Browser *b, const Range *r)
 {
     b->batch.max = FEW_ENTRIES;
-    TRY(read_from(b, r, LOW, &b->batch));
+    return read_from(b, r, LOW, &b->batch);
+}
+
+/* Those that were just read, and the rest of their range. */
+static Status add_entries(Browser *b)
+{
     while (b->batch.n > 0) {
         for (uint32_t i = 0; i < b->batch.n; i++) {
             const BTreeEntry e = btree_batch_entry(&b->batch, i);
@@ -95,21 +100,20 @@ static void halve(const Range *r, Range out[ENDS])
     memset(upper.ends[LOW] + at, 0, END_BYTES - at);
     lower.ends[HIGH][at] = (uint8_t)(low[at] | rest);
     upper.ends[LOW][at] = (uint8_t)(high[at] & ~rest);
-    lower.is_used[HIGH] = upper.is_used[LOW] = false;
+    lower.is_tight = false;
     out[LOW] = lower;
     out[HIGH] = upper;
 }
 
-/* Moves the ends to the first and the last entry. */
+/* Moves the ends to the first entry, which was just read, and to the last. */
 static Status tighten(Browser *b, Range *io)
 {
-    b->batch.max = 1;
-    for (unsigned end = LOW; end < ENDS; end++) {
-        if (!io->is_used[end]) {
-            TRY(read_from(b, io, end, &b->batch));
-            memcpy(io->ends[end], b->batch.bytes, b->batch.n > 0 ? END_BYTES : 0);
-            io->is_used[end] = true;
-        }
+    memcpy(io->ends[LOW], b->batch.bytes, END_BYTES);
+    if (!io->is_tight) {
+        b->batch.max = 1;
+        TRY(read_from(b, io, HIGH, &b->batch));
+        memcpy(io->ends[HIGH], b->batch.bytes, b->batch.n > 0 ? END_BYTES : 0);
+        io->is_tight = true;
     }
     return ST_OK;
 }
@@ -142,15 +146,15 @@ static Status descend_to_query(Browser *b, Range r)
 /* Entries that come or go between the reads are of rows that the snapshot does not see. */
 static Status visit(Browser *b, Range r)
 {
-    BTreeBatch counted = {.tids = b->batch.tids, .max = FEW_ENTRIES};
     Range halves[ENDS];
-    TRY(read_from(b, &r, LOW, &counted));
-    if (counted.n < FEW_ENTRIES) {
-        return counted.n > 0 ? add_entries(b, &r) : ST_OK;
+    TRY(read_few(b, &r));
+    if (b->batch.n < FEW_ENTRIES) {
+        return add_entries(b);
     }
     TRY(tighten(b, &r));
     if (!is_before(r.ends[LOW], r.ends[HIGH])) {
-        return add_entries(b, &r);
+        TRY(read_few(b, &r));
+        return add_entries(b);
     }
     if (!r.is_cell && r.ends[LOW][HEAD_BYTES] == r.ends[HIGH][HEAD_BYTES]) {
         return descend_to_query(b, r);

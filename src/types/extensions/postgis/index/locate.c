@@ -2,11 +2,13 @@
  * types/extensions/postgis/index/locate.c: see locate.h.
  *
  * A ring holds a point if it winds around it, which the edges that cross a ray to the east tell. A large area that
- * repeats gets an R-tree of short runs of edges, so that only those near the ray are read.
+ * repeats gets an R-tree of short runs of edges, so that only those near the ray are read. It also gets a grid: a
+ * cell that no edge comes near keeps the answer for its first point.
  */
 #include "types/extensions/postgis/index/locate.h"
 
 enum { RUN_EDGES = 8, PREPARED_BYTES_MIN = 1024, PREPARED_AT_USE = 8 };
+enum { CELL_MIXED = PLACE_BOUNDARY, CELL_UNKNOWN = PLACE_INSIDE + 1 };
 
 void locator_init(Locator *l, Budget *budget)
 {
@@ -116,10 +118,37 @@ static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edge
     return is_inside ? PLACE_INSIDE : PLACE_OUTSIDE;
 }
 
+static PointPlace place_by_grid(Locator *l, double x, double y, size_t *io_edges)
+{
+    const PackedBox point = {{(float)x, (float)y}, {(float)x, (float)y}};
+    PackedBox cell;
+    size_t at = 0, run = 0;
+    for (unsigned d = 0; d < 2; d++) {
+        const float step = (l->box.high[d] - l->box.low[d]) / GRID_SIDE,
+                    i = floorf((point.low[d] - l->box.low[d]) / step);
+        cell.low[d] = l->box.low[d] + i * step;
+        cell.high[d] = cell.low[d] + step;
+        if (!(i >= 0 && i < GRID_SIDE && cell.low[d] <= point.low[d] && point.low[d] <= cell.high[d])) {
+            return place_of(l, x, y, io_edges);
+        }
+        at = at * GRID_SIDE + (size_t)i;
+    }
+    if (l->cells[at] == CELL_UNKNOWN) {
+        PackedSearch search;
+        packed_search_begin(&search, &l->tree, cell);
+        l->cells[at] = packed_search_next(&search, &run) ? CELL_MIXED : (uint8_t)place_of(l, x, y, io_edges);
+    }
+    return l->cells[at] == CELL_MIXED ? place_of(l, x, y, io_edges) : (PointPlace)l->cells[at];
+}
+
 /* ---- an area ---- */
 
 static Status add_ring(RowCall *r, Locator *l, const Geom *ring, EdgeRun run, uint32_t edges_max)
 {
+    if (ring->n > 0) {
+        const Ordinate *first = ring->ordinates, *last = first + (size_t)(ring->n - 1) * l->stride;
+        l->has_open_ring |= first[0] != last[0] || first[1] != last[1];
+    }
     for (uint32_t i = 0; i + 1 < ring->n; i += run.n_edges) {
         run.at = (uint32_t)((const char *)(ring->ordinates + (size_t)i * l->stride) - l->area.p);
         run.n_edges = ring->n - 1 - i < edges_max ? ring->n - 1 - i : edges_max;
@@ -138,6 +167,7 @@ static Status read_runs(RowCall *r, Locator *l, uint32_t edges_max)
     ASSERT(g.kind == GEOM_POLYGON || g.kind == GEOM_MULTIPOLYGON);
     l->stride = geom_stride(g.dims);
     l->runs.n = 0;
+    l->has_open_ring = false;
     for (uint32_t i = 0, shell = 0; i < (g.kind == GEOM_POLYGON ? 1 : g.n); i++) {
         const Geom *polygon = g.kind == GEOM_POLYGON ? &g : &g.parts[i];
         for (uint32_t k = 0; k < polygon->n; k++) {
@@ -151,6 +181,7 @@ static Status read_runs(RowCall *r, Locator *l, uint32_t edges_max)
 static Status prepare(RowCall *r, Locator *l)
 {
     TRY(read_runs(r, l, RUN_EDGES));
+    memset(l->cells, l->has_open_ring ? CELL_MIXED : CELL_UNKNOWN, sizeof l->cells);
     l->tree.boxes.n = 0;
     for (size_t i = 0; i < l->runs.n; i++) {
         const Ordinate *p = (const Ordinate *)(l->area.p + l->runs.v[i].at);
@@ -192,6 +223,6 @@ Status locator_place(RowCall *r, Locator *l, Str area, double x, double y, Point
     if (area.len >= PREPARED_BYTES_MIN && l->prepared.len == 0 && ++l->n_uses >= PREPARED_AT_USE) {
         TRY(prepare(r, l));
     }
-    *out = place_of(l, x, y, &edges);
+    *out = l->prepared.len > 0 ? place_by_grid(l, x, y, &edges) : place_of(l, x, y, &edges);
     return ctx_work(r->cx, edges);
 }

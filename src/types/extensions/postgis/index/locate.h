@@ -15,6 +15,8 @@ typedef struct EdgeRun {
     uint32_t ring, shell;
 } EdgeRun;
 
+enum { GRID_SIDE = 24 };
+
 /* What a call site knows of its last area. */
 typedef struct Locator {
     Str area; /* The owner clears it before the bytes at this address may change. */
@@ -24,6 +26,9 @@ typedef struct Locator {
     unsigned n_uses;
     StrBuf prepared; /* a copy of the area, if `tree` has the boxes of its runs; otherwise empty */
     PackedTree tree;
+    bool has_open_ring;
+    uint8_t
+        cells[GRID_SIDE * GRID_SIDE]; /* of a prepared area's box: the place of all points of each, if it is known */
 } Locator;
 
 void locator_init(Locator *l, Budget *budget);
