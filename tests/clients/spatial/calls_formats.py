@@ -35,6 +35,7 @@ TEMPLATES = [
     "{placed}::jsonb", "to_json({any})", "to_jsonb({geog})", "ST_GeomFromGeoJSON(ST_AsGeoJSON({any}))",
     "ST_GeomFromGeoJSON({placed}::json::jsonb)", "ST_AsGeoJSON({any})::geometry",
     "select ST_AsGeoJSON(t, 'g', {digits}, {bool}) from (select {geom} f, {any} g, {real} \"a\"\"\", null n) t",
+    "ST_AsTWKB({any})", "ST_AsTWKB({placed})", "ST_AsTWKB({any}, {digits} % 9, 1, 2, {bool}, {bool})",
     "ST_AsGML({any})", "ST_AsGML(2, {placed}, {digits}, {options}, '')", "ST_AsGML(3, {geog})",
     "ST_AsGML(3, {placed}, {digits}, {options}, 'p', 'i')", "ST_AsKML({placed}, 9, 'kml')", "ST_AsKML({geog_polygon})",
     "ST_AsSVG({any})", "ST_AsSVG({any}, 1, 5)", "ST_GeoHash({any})", "ST_GeoHash({geog_point}, {digits})",

@@ -19,4 +19,5 @@ TEMPLATES = [
     f"ST_AsText(ST_AsMVTGeom({{line}}, {TILE}, clip_geom => false))",
     (f"coalesce(ST_Length(ST_AsMVTGeom({{lines}}, {TILE})), 0) / 4096", 0.002),
     (f"coalesce(ST_Area(ST_AsMVTGeom({{polygon}}, {TILE}, 4096, 64, {{bool}})), 0) / 4096 ^ 2", 0.002),
+    f"ST_IsValid(ST_AsMVTGeom({{drawn}}, {TILE}, 16, 1)) is not false",
 ]

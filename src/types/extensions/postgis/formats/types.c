@@ -43,6 +43,9 @@ static Status read_modifier(const TypeRow *row, const int32_t *mods, unsigned n,
     if (n > 2 || !is_word(mods[0]) || is_word(srid) || srid > SRID_MAX) {
         return bad_modifier(err);
     }
+    if (row->oid == OID_GEOGRAPHY && srid > 0) {
+        TRY(srid_refuse_projected(err, srid));
+    }
     *out = (srid > 0 ? srid : usual) << SRID_SHIFT | (mods[0] - WORD_MARK);
     return ST_OK;
 }

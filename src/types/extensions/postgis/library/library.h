@@ -30,13 +30,17 @@ typedef struct GeosCache GeosCache;
 void geos_cache_free(GeosCache *cache);
 /* a and b are stored values with one SRID, and neither is empty. io_cache may be NULL. */
 STATUS geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out);
-/* The part of any polygons, valid or not, within the box: a valid geometry whose coordinates are integers. */
-STATUS geos_clip_to_grid(RowCall *r, const Geom *g, const GeomBox *box, Geom *out);
+/* Repairs a polygon, or a multipolygon of valid polygons. The coordinates are integers, before and after. */
+STATUS geos_repair_on_grid(RowCall *r, const Geom *g, Geom *out);
 
 /* ---- reference systems. WGS 84 needs neither the table nor the plug-in. ---- */
 
 /* 22023: the SRID is not known, or has no longitudes and latitudes. */
 STATUS srid_spheroid(RowCall *r, int32_t srid, Spheroid *out);
+/* Likewise, but a system without longitudes and latitudes gives the radius 0. */
+STATUS srid_find_spheroid(RowCall *r, int32_t srid, Spheroid *out);
+/* 22023 if it is one of PROJ's projected systems. Users' systems pass, because a dump has them after its tables. */
+STATUS srid_refuse_projected(Error *err, int32_t srid);
 /* auth_name and auth_srid; the name is empty if the SRID is not known. */
 STATUS srid_authority(RowCall *r, int32_t srid, Str *out_name, int32_t *out_code);
 STATUS geom_transform(RowCall *r, Geom *io, int32_t srid);

@@ -121,8 +121,9 @@ ROW_FN(full_version)
 {
     const SpatialPlugin *plugin = NULL;
     TRY(spatial_plugin(r->cx->err, &plugin));
-    strbuf_printf(&r->text, "POSTGIS=\"%s RustDB\" [EXTENSION] GEOS=\"%s\" PROJ=\"%s\"", own_version(),
-                  plugin->geos_version(), plugin->proj_version());
+    strbuf_printf(&r->text, "POSTGIS=\"%s RustDB\" [EXTENSION] PGSQL=\"%d0\" GEOS=\"%s\" PROJ=\"%s\"", own_version(),
+                  r->fx->facts != NULL ? r->fx->facts->postgres_version : 15, plugin->geos_version(),
+                  plugin->proj_version());
     return ST_OK;
 }
 

@@ -59,6 +59,20 @@ Status srid_authority(RowCall *r, int32_t srid, Str *out_name, int32_t *out_code
     return ST_OK;
 }
 
+Status srid_refuse_projected(Error *err, int32_t srid)
+{
+    const SpatialPlugin *plugin = NULL;
+    if (srid == SRID_WGS84) {
+        return ST_OK;
+    }
+    TRY(spatial_plugin(err, &plugin));
+    const StockSystem *stock = bsearch(&srid, plugin->systems, *plugin->n_systems, sizeof *stock, by_srid);
+    if (stock != NULL && (strstr(stock->wkt, "PROJCS[") != NULL || strstr(stock->wkt, "PROJCRS[") != NULL)) {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "SRID %d has no longitudes and latitudes", srid);
+    }
+    return ST_OK;
+}
+
 /* ---- for filling spatial_ref_sys ---- */
 
 ROW_FN(stock_srids)

@@ -99,7 +99,7 @@ Status geom_transform(RowCall *r, Geom *io, int32_t srid)
     return st;
 }
 
-Status srid_spheroid(RowCall *r, int32_t srid, Spheroid *out)
+Status srid_find_spheroid(RowCall *r, int32_t srid, Spheroid *out)
 {
     const char *system = NULL;
     Borrowed b = {0};
@@ -109,9 +109,15 @@ Status srid_spheroid(RowCall *r, int32_t srid, Spheroid *out)
     }
     TRY(srid_definitions(r, srid, &system));
     TRY(borrow(r->cx, system, "", &b));
-    const bool is_geographic = b.plugin->ellipsoid(b.transformation, &out->radius, &out->flattening);
+    b.plugin->ellipsoid(b.transformation, &out->radius, &out->flattening);
     give_back(&b);
-    return is_geographic ? ST_OK : GEOM_INVALID(r->cx, "SRID %d has no longitudes and latitudes", srid);
+    return ST_OK;
+}
+
+Status srid_spheroid(RowCall *r, int32_t srid, Spheroid *out)
+{
+    TRY(srid_find_spheroid(r, srid, out));
+    return out->radius > 0 ? ST_OK : GEOM_INVALID(r->cx, "SRID %d has no longitudes and latitudes", srid);
 }
 
 /* ---- kernels ---- */

@@ -171,30 +171,52 @@ ROW_FN(make_valid)
     return geos_run(r, give_repaired, &how);
 }
 
-typedef struct Clip {
-    Geom geom, box;
-} Clip;
+/* ---- polygons whose coordinates are integers ---- */
 
-static Status clip_to_grid(Geos *g, void *clip)
+/* Rounding the vertices that a repair adds can make new crossings. Snap rounding never does, but is far slower. */
+enum { PLAIN_REPAIRS_MAX = 2 };
+
+typedef struct GridRepair {
+    Geom *geom;
+    bool has_valid_parts, snaps, is_done;
+} GridRepair;
+
+static Vertex rounded(const void *unused, Vertex v)
 {
-    Clip *c = clip;
-    GEOSGeometry *input = NULL, *box = NULL;
-    TRY(geos_input(g, &c->box, &box));
-    TRY(geos_input(g, &c->geom, &input));
-    if (GEOS(g, isValidDetail, input, 0, NULL, NULL) != 1) {
-        input = repaired(g, input, &(Repair){.by_structure = true});
-        TRY(geos_own(g, input));
-    }
-    return geos_output(g, GEOS(g, IntersectionPrec, input, box, 1), &c->geom);
+    (void)unused;
+    return (Vertex){.x = rint(v.x), .y = rint(v.y)};
 }
 
-Status geos_clip_to_grid(RowCall *r, const Geom *g, const GeomBox *box, Geom *out)
+static Status repair_on_grid(Geos *g, void *repair)
 {
-    Clip clip;
-    TRY(well_formed(r, g, false, &clip.geom));
-    TRY(geom_of_box(r, box, &clip.box));
-    TRY(geos_run(r, clip_to_grid, &clip));
-    *out = clip.geom;
+    GridRepair *p = repair;
+    GEOSGeometry *input = NULL;
+    TRY(geos_input(g, p->geom, &input));
+    TRY(geos_answer(g, GEOS(g, isValidDetail, input, 0, NULL, NULL), &p->is_done));
+    if (p->is_done) {
+        return ST_OK;
+    }
+    /* A buffer of width 0 is the cheapest union. */
+    GEOSGeometry *valid =
+        p->has_valid_parts ? GEOS(g, Buffer, input, 0, 1) : repaired(g, input, &(Repair){.by_structure = true});
+    if (p->snaps) {
+        TRY(geos_own(g, valid));
+        valid = GEOS(g, Geom_setPrecision, valid, 1, 0);
+        p->is_done = true;
+    }
+    TRY(geos_output(g, valid, p->geom));
+    return geom_map(g->r, p->geom, 0, rounded, NULL);
+}
+
+Status geos_repair_on_grid(RowCall *r, const Geom *g, Geom *out)
+{
+    GridRepair repair = {.geom = out};
+    TRY(well_formed(r, g, false, out));
+    for (unsigned n = 0; !repair.is_done; n++) {
+        repair.has_valid_parts = n == 0 && g->kind == GEOM_MULTIPOLYGON;
+        repair.snaps = n == PLAIN_REPAIRS_MAX;
+        TRY(geos_run(r, repair_on_grid, &repair));
+    }
     return ST_OK;
 }
 

@@ -78,17 +78,19 @@ ROW_FN(geography_distance)
     return ST_OK;
 }
 
-/* Replaces an argument that has a latitude beyond a pole by its cast to geography. */
+/* Replaces an argument by its cast to geography if it has a latitude beyond a pole, or if only it lacks an SRID. */
 static Status bring_onto_globe(RowCall *r, unsigned i)
 {
     const Str value = row_str(r, i);
     Geom g;
-    if (stored_is_empty(value) || (stored_box(value).low[1] >= -90 && stored_box(value).high[1] <= 90)) {
+    const bool needs_srid = stored_srid(value) == SRID_UNKNOWN && stored_srid(row_str(r, 1 - i)) != SRID_UNKNOWN;
+    if (!needs_srid &&
+        (stored_is_empty(value) || (stored_box(value).low[1] >= -90 && stored_box(value).high[1] <= 90))) {
         return ST_OK;
     }
     TRY(geom_arg(r, i, &g));
     TRY(geom_to_geography(r, &g));
-    g.srid = stored_srid(value);
+    g.srid = needs_srid ? g.srid : stored_srid(value);
     TRY(geom_give(r, &g));
     StrView *room = row_alloc(r, 1, sizeof *room);
     r->args[i] = room;

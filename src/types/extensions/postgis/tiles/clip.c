@@ -73,10 +73,14 @@ static Vertex onto_grid(const void *arg, Vertex v)
                     .y = rint(v.y * grid->scale[1] + grid->offset[1])};
 }
 
+static bool is_collinear(Vertex a, Vertex v, Vertex b)
+{
+    return (v.x - a.x) * (b.y - v.y) == (v.y - a.y) * (b.x - v.x);
+}
+
 static bool is_between(Vertex a, Vertex v, Vertex b)
 {
-    return (v.x - a.x) * (b.y - v.y) == (v.y - a.y) * (b.x - v.x) &&
-           (v.x - a.x) * (b.x - v.x) + (v.y - a.y) * (b.y - v.y) >= 0;
+    return is_collinear(a, v, b) && (v.x - a.x) * (b.x - v.x) + (v.y - a.y) * (b.y - v.y) >= 0;
 }
 
 /* Adds a vertex, and drops what the line then does not need. */
@@ -150,6 +154,57 @@ static Status clip_line(RowCall *r, const Geom *line, const GeomBox *box, Geom *
     return ST_OK;
 }
 
+/* A ring needs no spikes either. They are the usual reason why it is invalid after rounding. */
+static void extend_ring(Geom *io, Vertex v)
+{
+    while (io->n > 1 && is_collinear(geom_vertex(io, io->n - 2), geom_vertex(io, io->n - 1), v)) {
+        io->n--;
+    }
+    extend(io, v);
+}
+
+/* Keeps the side of a ring where ordinate d is at least (sign 1) or at most (-1) `edge`. Sutherland and Hodgman, 1974. */
+static Status cut_ring(RowCall *r, int d, double sign, double edge, Geom *io)
+{
+    const Geom ring = *io;
+    io->n = 0;
+    TRY(geom_reserve(r, io, 2 * (size_t)ring.n));
+    for (size_t i = 0, previous = (size_t)ring.n - 1; i < ring.n; previous = i++) {
+        const Ordinate *a = ring.ordinates + 2 * previous, *b = ring.ordinates + 2 * i;
+        const bool keeps_a = sign * (a[d] - edge) >= 0, keeps_b = sign * (b[d] - edge) >= 0;
+        if (keeps_a != keeps_b) { /* From the inner end, so that neighbouring polygons get the same vertex. */
+            const Ordinate *in = keeps_a ? a : b, *out = keeps_a ? b : a;
+            const double cut = rint(in[!d] + (out[!d] - in[!d]) * ((edge - in[d]) / (out[d] - in[d])));
+            geom_add_vertex(io, (Vertex){.x = d == 0 ? edge : cut, .y = d == 0 ? cut : edge});
+        }
+        if (keeps_b) {
+            geom_add_vertex(io, (Vertex){.x = b[0], .y = b[1]});
+        }
+    }
+    return ST_OK;
+}
+
+/* The pieces of a concave ring stay joined along the box, until the repair separates them. */
+static Status clip_ring(RowCall *r, const GeomBox *box, Geom *io)
+{
+    const GeomBox own = geom_box(io);
+    for (int d = 0; d < 2; d++) {
+        if (own.low[d] < box->low[d]) {
+            TRY(cut_ring(r, d, 1, box->low[d], io));
+        }
+        if (own.high[d] > box->high[d]) {
+            TRY(cut_ring(r, d, -1, box->high[d], io));
+        }
+    }
+    const Geom ring = *io;
+    io->n = 0;
+    TRY(geom_reserve(r, io, (size_t)ring.n + 1));
+    for (uint32_t i = 0; ring.n > 0 && i <= ring.n; i++) {
+        extend_ring(io, geom_vertex(&ring, i % ring.n));
+    }
+    return ST_OK;
+}
+
 /* The specification wants a positive area for the first ring, and negative ones for the holes. */
 static Status orient(RowCall *r, Geom *io_polygon)
 {
@@ -171,17 +226,36 @@ static Status orient(RowCall *r, Geom *io_polygon)
     return ST_OK;
 }
 
+/* Each polygon is repaired by itself, because most need no repair. Then those that rounding has joined are merged. */
+static Status clip_polygons(RowCall *r, Geom all, const GeomBox *box, Geom *io)
+{
+    Geom valid;
+    for (uint32_t i = 0; i < all.n; i++) {
+        for (uint32_t k = 0; k < all.parts[i].n; k++) {
+            TRY(clip_ring(r, box, &all.parts[i].parts[k]));
+        }
+    }
+    thin_out(&all);
+    for (uint32_t i = 0; i < all.n; i++) {
+        TRY(geos_repair_on_grid(r, &all.parts[i], &valid));
+        TRY(tile_gather(r, &valid, io));
+    }
+    if (all.n > 1) {
+        TRY(geos_repair_on_grid(r, io, &valid));
+        *io = geom_like(io, io->kind);
+        TRY(tile_gather(r, &valid, io));
+    }
+    for (uint32_t i = 0; i < io->n; i++) {
+        TRY(orient(r, &io->parts[i]));
+    }
+    return ST_OK;
+}
+
 static Status clip(RowCall *r, const Geom *g, const GeomBox *box, Geom *out)
 {
     *out = geom_like(g, g->kind);
     if (g->kind == GEOM_MULTIPOLYGON) {
-        Geom valid;
-        TRY(geos_clip_to_grid(r, g, box, &valid));
-        TRY(tile_gather(r, &valid, out));
-        for (uint32_t i = 0; i < out->n; i++) {
-            TRY(orient(r, &out->parts[i]));
-        }
-        return ST_OK;
+        return clip_polygons(r, *g, box, out);
     }
     for (uint32_t i = 0; i < g->n; i++) {
         if (g->kind == GEOM_MULTILINE) {

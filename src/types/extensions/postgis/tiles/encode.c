@@ -54,18 +54,10 @@ enum { FEATURE_ID = 0x08, FEATURE_TAGS = 0x12, FEATURE_TYPE = 0x18, FEATURE_GEOM
 enum { OF_STRING = 0x0a, OF_FLOAT = 0x15, OF_DOUBLE = 0x19, OF_UNSIGNED = 0x28, OF_SIGNED = 0x30, OF_BOOL = 0x38 };
 enum { MOVE_TO = 1, LINE_TO = 2, CLOSE_PATH = 7, COUNT_SHIFT = 3 };
 
-static void put_varint(uint64_t v, StrBuf *out)
-{
-    for (; v >= 0x80; v >>= 7) {
-        strbuf_putc(out, (char)(v | 0x80));
-    }
-    strbuf_putc(out, (char)v);
-}
-
 static void put_number(char field, uint64_t v, StrBuf *out)
 {
     strbuf_putc(out, field);
-    put_varint(v, out);
+    geom_put_varint(v, out);
 }
 
 static void put_bytes(char field, Str bytes, StrBuf *out)
@@ -80,11 +72,6 @@ static void move_bytes(char field, StrBuf *io, StrBuf *out)
     put_bytes(field, strbuf_str(io), out);
     out->failed |= io->failed;
     strbuf_reset(io);
-}
-
-static uint64_t zigzag(int64_t v)
-{
-    return (uint64_t)v << 1 ^ (uint64_t)(v >> 63);
 }
 
 /* ---- properties ---- */
@@ -125,8 +112,8 @@ static void add_tag(Layer *l, Str key)
 {
     const uint64_t number = number_of(&l->keys, LAYER_KEY, key);
     if (l->value.len > 0) {
-        put_varint(number, &l->list);
-        put_varint(number_of(&l->values, LAYER_VALUE, strbuf_str(&l->value)), &l->list);
+        geom_put_varint(number, &l->list);
+        geom_put_varint(number_of(&l->values, LAYER_VALUE, strbuf_str(&l->value)), &l->list);
     }
     l->r.text.failed |= l->value.failed;
     strbuf_reset(&l->value);
@@ -134,7 +121,7 @@ static void add_tag(Layer *l, Str key)
 
 static void put_integer(int64_t v, StrBuf *out)
 {
-    put_number(v < 0 ? OF_SIGNED : OF_UNSIGNED, v < 0 ? zigzag(v) : (uint64_t)v, out);
+    put_number(v < 0 ? OF_SIGNED : OF_UNSIGNED, v < 0 ? geom_zigzag(v) : (uint64_t)v, out);
 }
 
 static void put_real(const void *v, size_t bytes, StrBuf *out)
@@ -218,7 +205,7 @@ static void move_pen(Layer *l, Vertex v)
 {
     for (int d = 0; d < 2; d++) {
         const int64_t to = (int64_t)fmax(INT32_MIN, fmin(INT32_MAX, d == 0 ? v.x : v.y));
-        put_varint(zigzag((int32_t)(to - l->pen[d])), &l->list);
+        geom_put_varint(geom_zigzag((int32_t)(to - l->pen[d])), &l->list);
         l->pen[d] = to;
     }
 }
@@ -226,11 +213,12 @@ static void move_pen(Layer *l, Vertex v)
 static void draw(Layer *l, const Geom *g, bool is_ring)
 {
     if (g->kind == GEOM_MULTIPOINT) {
-        put_varint(g->n << COUNT_SHIFT | MOVE_TO, &l->list);
+        geom_put_varint(g->n << COUNT_SHIFT | MOVE_TO, &l->list);
     }
     for (uint32_t i = 0; i + is_ring < g->n; i++) {
         if (g->kind == GEOM_LINE && i < 2) {
-            put_varint(i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO, &l->list);
+            geom_put_varint(i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO,
+                            &l->list);
         }
         if (geom_has_parts(g)) {
             draw(l, &g->parts[i], g->kind == GEOM_POLYGON);
@@ -239,7 +227,7 @@ static void draw(Layer *l, const Geom *g, bool is_ring)
         }
     }
     if (is_ring && g->n > 1) {
-        put_varint(1 << COUNT_SHIFT | CLOSE_PATH, &l->list);
+        geom_put_varint(1 << COUNT_SHIFT | CLOSE_PATH, &l->list);
     }
 }
 

@@ -29,7 +29,7 @@ enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
     F(Prepare) F(PreparedContains) F(PreparedContainsProperly) F(PreparedCovers) F(PreparedGeom_destroy) \
     F(PreparedIntersects) F(RelateBoundaryNodeRule) F(RelatePattern) F(SymDifference) F(SymDifferencePrec) \
     F(TopologyPreserveSimplify) F(Touches) F(UnaryUnion) F(UnaryUnionPrec) F(Union) F(UnionPrec) F(isEmpty) \
-    F(isSimple) F(isValidDetail) F(isValidReason)
+    F(isSimple) F(isValidDetail) F(isValidReason) F(Buffer)
 /* clang-format on */
 
 /* Follows one thread's work in GEOS. */
@@ -78,8 +78,8 @@ typedef struct SpatialPlugin {
     Transformation *(*create)(const char *from, const char *to, char *out_message);
     void (*release)(Transformation *t);
     bool (*transform)(Transformation *t, double *io_xyz, char *out_message);
-    /* False: the system has no longitudes and latitudes. */
-    bool (*ellipsoid)(const Transformation *t, double *out_radius, double *out_flattening);
+    /* The radius is 0 if the system has no longitudes and latitudes. */
+    void (*ellipsoid)(const Transformation *t, double *out_radius, double *out_flattening);
 
     __typeof__(geod_init) *geodesic_init;
     __typeof__(geod_inverse) *geodesic_inverse;

@@ -21,7 +21,7 @@ Transformation *find(const char *from, const char *to);
 Transformation *create(const char *from, const char *to, char *out_message);
 void release(Transformation *t);
 bool transform(Transformation *t, double *io_xyz, char *out_message);
-bool ellipsoid(const Transformation *t, double *out_radius, double *out_flattening);
+void ellipsoid(const Transformation *t, double *out_radius, double *out_flattening);
 } // namespace transformations
 
 #endif

@@ -237,9 +237,8 @@ try {
     return false;
 }
 
-bool transformations::ellipsoid(const Transformation *t, double *out_radius, double *out_flattening)
+void transformations::ellipsoid(const Transformation *t, double *out_radius, double *out_flattening)
 {
     *out_radius = t->radius;
     *out_flattening = t->inverse_flattening != 0 ? 1 / t->inverse_flattening : 0;
-    return t->radius > 0;
 }
