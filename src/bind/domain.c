@@ -10,6 +10,7 @@
 #include "bind/routine/authors.h"
 #include "catalog/objects/record_domain.h"
 #include "types/extensions/extension.h"
+#include "types/system_row.h"
 
 struct BoundDomain {
     Oid oid;
@@ -194,7 +195,7 @@ Status bind_domain_default(Binder *b, Oid domain, const char **out_text)
 Status bind_value_type(Binder *b, Oid oid, int32_t typmod, ValueType *out)
 {
     const BindCatalog *c = b->env->catalog;
-    return oid < OID_FIRST_NORMAL || oid >= OID_EXTENSION_FIRST || c->value_type == NULL
+    return !type_needs_catalog(oid) || c->value_type == NULL
                ? value_type(oid, typmod, b->cx->err, out)
                : c->value_type(c->arg, b->cx, oid, typmod, out);
 }

@@ -241,6 +241,22 @@ Status bind_composite_of(Binder *b, const ValueType *type, const Expr *const *fi
     return PUSH(b, &b->shapes, shape);
 }
 
+/* The row type of a system relation has PostgreSQL 15's columns. Those that the item's later version lacks are NULL. */
+static Status row_of_version_15(Binder *b, const RangeItem *item, const CatComposite *type, const Expr **io_row)
+{
+    const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, type->n);
+    if (fields == NULL) {
+        return ctx_nomem(b->cx, type->n * sizeof *fields);
+    }
+    for (uint32_t i = 0; i < type->n; i++) {
+        TRY(expr_const_null(&b->c.b, &type->types[i], &fields[i]));
+        for (uint32_t k = 0; k < (*io_row)->nargs; k++) {
+            fields[i] = strcmp(item->version_names[k], type->names[i]) == 0 ? (*io_row)->args[k] : fields[i];
+        }
+    }
+    return expr_row(&b->c.b, fields, NULL, type->n, (*io_row)->location, io_row);
+}
+
 Status bind_composite(void *arg, const Expr *record, const ValueType *to, CoerceContext context, int32_t location,
                       const Expr **out)
 {
@@ -253,6 +269,10 @@ Status bind_composite(void *arg, const Expr *record, const ValueType *to, Coerce
     }
     int32_t at = location >= 0 ? location : row->location;
     TRY(c->composite(c->arg, b->cx, to->domain, &type));
+    const RangeItem *item = bind_record_item(b, row);
+    if (item != NULL && item->version != 0 && item->rel->row_type == to->domain) {
+        TRY(row_of_version_15(b, item, &type, &row));
+    }
     if (row->nargs != type.n) {
         return cannot_cast(b, to, at,
                            row->nargs < type.n ? "Input has too few columns." : "Input has too many columns.");

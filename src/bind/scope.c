@@ -216,7 +216,7 @@ static Status found_column(Binder *b, const RangeColumn *c, int32_t location, co
     return ST_OK;
 }
 
-/* Those of system relations are no types of values here: their rows are records. */
+/* The rows of system relations are records, as their columns depend on postgres_version. bind_composite converts them. */
 static Oid row_type_of(const Binder *b, const RangeItem *item)
 {
     const bool typed =

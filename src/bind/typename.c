@@ -9,6 +9,8 @@
 #include "types/enum.h"
 #include "types/extensions/extension.h"
 #include "types/numeric/numeric.h"
+#include "catalog/upgrade/features.h"
+#include "types/system_row.h"
 
 static void name_text(const AstNames *n, char out[256])
 {
@@ -109,13 +111,17 @@ static Status modifiers(Binder *b, const AstTypeName *t, Oid oid, const TypeRow 
     return st;
 }
 
-/* Domains; the type of their arrays is known to the catalog alone. */
-static Status type_of_users(Binder *b, const AstTypeName *t, Oid oid, ValueType *out)
+/* Domains and composite types; the type of their arrays is known to the catalog alone. */
+static Status type_of_catalog(Binder *b, const AstTypeName *t, Oid oid, ValueType *out)
 {
     const BindCatalog *c = b->env->catalog;
     if (t->typmods.count > 0) {
         return bind_error(b, t->node.location, ST_SYNTAX_ERROR, "type modifier is not allowed for type \"%s\"",
                           type_text(oid).s);
+    }
+    if (oid < OID_FIRST_NORMAL && b->c.view != NULL) {
+        TRY(feature_require(b->c.view->catalog, FEATURE_SYSTEM_ROW_TYPES, t->names.items[t->names.count - 1].p,
+                            b->cx->err));
     }
     if (t->array_bounds.count > 0) {
         TRY(c->array_type(c->arg, b->cx, oid, &oid));
@@ -154,8 +160,8 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         }
     }
     TRY(find_type(b, t, &oid));
-    if (oid >= OID_FIRST_NORMAL && oid < OID_EXTENSION_FIRST) {
-        return type_of_users(b, t, oid, out);
+    if (type_needs_catalog(oid)) {
+        return type_of_catalog(b, t, oid, out);
     }
     const TypeRow *row = type_by_oid(oid);
     if (row == NULL) {

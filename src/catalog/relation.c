@@ -91,7 +91,7 @@ static STATUS column_type(Load *l, CatColumn *c)
         l->cx->err = outer;
     }
     if (st == ST_UNDEFINED_OBJECT || st == ST_FEATURE_NOT_SUPPORTED) {
-        /* Only dropped columns and pg_statistic_ext_data.stxdexpr, which are NULL. The binder needs a type with code. */
+        /* Such a column is dropped, or is always NULL. The binder needs a type with code. */
         c->value_type =
             c->dropped ? (ValueType){.oid = c->type, .typmod = -1, .phys = P_STR} : value_type_of(OID_ANYARRAY);
         return ST_OK;

@@ -14,6 +14,7 @@
 #include "types/array/record.h"
 #include "types/user_fn.h"
 #include "types/ops.h"
+#include "types/system_row.h"
 
 typedef struct Deparse {
     Ctx *cx;
@@ -247,7 +248,7 @@ void expr_put_type(const ValueType *t, StrBuf *out)
 static Status put_type(Deparse *d, const ValueType *t, bool literal)
 {
     strbuf_puts(d->out, "::");
-    if (type_declared(t) >= OID_FIRST_NORMAL) {
+    if (type_declared(t) >= OID_FIRST_NORMAL || type_is_system_row(t)) {
         return put_user_type(d, t, literal);
     }
     expr_put_type(t, d->out);
@@ -258,7 +259,7 @@ Status expr_deparse_type(Ctx *cx, const ValueType *t, const NameHooks *hooks, St
 {
     const ExprNames names = {.hooks = hooks};
     Deparse d = {.cx = cx, .names = &names, .out = out, .fx = {.cx = cx, .arena = cx->arena}};
-    if (type_declared(t) >= OID_FIRST_NORMAL) {
+    if (type_declared(t) >= OID_FIRST_NORMAL || type_is_system_row(t)) {
         return put_user_type(&d, t, false);
     }
     expr_put_type(t, out);

@@ -338,6 +338,9 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
         return syntax_call(b, EXPR_SUBSCRIPT, false, &part, args, n + 1, location, out);
     }
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));
+    if (slice && (t.oid == OID_INT2VECTOR || t.oid == OID_OIDVECTOR)) { /* A slice begins at 1, and a vector at 0. */
+        t.oid = type_array(type_element(t.oid));
+    }
     t.typmod = array->type.typmod;
     type_copy_collation(&t, &array->type);
     t.domain = 0; /* what holds for the whole need not hold for a slice */

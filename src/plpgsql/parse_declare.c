@@ -101,8 +101,7 @@ Status pl_relation_shape(PlParser *p, const CatRelation *rel, PlVar *io_var)
     if (names == NULL || types == NULL) {
         return ctx_nomem(&p->s->cx, rel->n_columns * sizeof *types);
     }
-    *shape =
-        (PlShape){.composite = rel->row_type >= OID_FIRST_NORMAL ? rel->row_type : 0, .names = names, .types = types};
+    *shape = (PlShape){.composite = rel->row_type, .names = names, .types = types};
     for (uint16_t i = 0; i < rel->n_columns; i++) {
         if (rel->columns[i].dropped) {
             continue;
@@ -211,7 +210,7 @@ static Status take_percent_type(PlParser *p, PlVar *io_var)
     return st == ST_NOT_FOUND ? err_set(&p->s->error, ST_SYNTAX_ERROR, "syntax error at or near \"%%\"") : st;
 }
 
-/* SQL has no values of the row types of catalogs, but a variable can have their fields. */
+/* A variable can have the fields of a catalog before FEATURE_SYSTEM_ROW_TYPES is active. */
 static bool is_system_row(const AstTypeName *name)
 {
     const Str last = name->names.items[name->names.count - 1];
@@ -237,7 +236,7 @@ static Status take_type(PlParser *p, PlVar *io_var)
     ValueType type;
     TRY(parse_type_name(NULL, &p->s->cx, text.p, text.len, &name));
     const Status st = bind_type(&p->s->cx, &env, name, &type);
-    if (st == ST_FEATURE_NOT_SUPPORTED && name->array_bounds.count == 0 && is_system_row(name)) {
+    if (st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE && name->array_bounds.count == 0 && is_system_row(name)) {
         err_clear(&p->s->error);
         return take_row_type(p, name->names.items, name->names.count, io_var);
     }

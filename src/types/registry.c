@@ -839,7 +839,7 @@ void type_format(Oid oid, int32_t typmod, StrBuf *out)
 void type_name_text(Oid oid, char out[TYPE_NAME_BYTES])
 {
     const TypeRow *row = type_by_oid(oid);
-    if (oid >= OID_FIRST_NORMAL) {
+    if (oid >= OID_FIRST_NORMAL || (row == NULL && oid != 0)) {
         (void)snprintf(out, TYPE_NAME_BYTES, "%c%u%c", TYPE_MARK, oid, TYPE_MARK);
         return;
     }

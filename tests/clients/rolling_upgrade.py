@@ -253,6 +253,11 @@ TRIALS = {
         "SELECT key = 'a' FROM {0}.json_keys",
         "CREATE OR REPLACE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key GROUP BY 1",
         "55000"),
+    "SYSTEM_ROW_TYPES": Trial(
+        """CREATE FUNCTION {0}.first_schema() RETURNS name LANGUAGE plpgsql AS
+           'DECLARE n pg_namespace; BEGIN SELECT * INTO n FROM pg_namespace ORDER BY oid; RETURN n.nspname; END'""",
+        "SELECT {0}.first_schema() = 'pg_catalog'",
+        "CREATE FUNCTION {0}.all_schemas() RETURNS SETOF pg_namespace LANGUAGE sql AS 'TABLE pg_namespace'", "55000"),
     "COMPACT_PAGES": Trial(
         """CREATE TABLE {0}.optional (id int, note text, done date) {1};
            INSERT INTO {0}.optional SELECT i, nullif(i % 3, 0) || 'n' FROM generate_series(1, 3000) i""",

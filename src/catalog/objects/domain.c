@@ -13,6 +13,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "os/thread.h"
 #include "types/extensions/extension.h"
+#include "types/system_row.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CONSTRAINT_CLASS = 2606, OID_NAMESPACE_CLASS = 2615 };
 
@@ -52,7 +53,7 @@ static STATUS array_value_type(Ctx *cx, CatView *v, Oid oid, Oid element, ValueT
 STATUS catalog_value_type(Ctx *cx, CatView *v, Oid oid, int32_t typmod, ValueType *out)
 {
     CatRow row;
-    if (oid < OID_FIRST_NORMAL || oid >= OID_EXTENSION_FIRST) {
+    if (!type_needs_catalog(oid)) {
         return value_type(oid, typmod, cx->err, out);
     }
     if (!os_stack_ok(OS_STACK_RESERVE)) {
@@ -63,6 +64,9 @@ STATUS catalog_value_type(Ctx *cx, CatView *v, Oid oid, int32_t typmod, ValueTyp
         return st;
     }
     const HeapValue *r = row.values;
+    if (r[pg_type_typtype].u8 == 'd' && oid < OID_FIRST_NORMAL) { /* information_schema's stand for their base types. */
+        return value_type(cat_get_oid(&r[pg_type_typbasetype]), -1, cx->err, out);
+    }
     if (r[pg_type_typtype].u8 == 'd') {
         Oid collation = cat_get_oid(&r[pg_type_typcollation]);
         st = catalog_value_type(cx, v, cat_get_oid(&r[pg_type_typbasetype]), (int32_t)r[pg_type_typtypmod].u32, out);

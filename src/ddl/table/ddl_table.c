@@ -371,8 +371,13 @@ static Status read_like(Create *c)
         if (k->dropped) {
             continue;
         }
+        Oid type = k->type;
+        if (from->oid < OID_FIRST_NORMAL) { /* The domains of information_schema become their base types. */
+            type = type_declared(&k->value_type);
+            TRY(ddl_keep_type(c->d, type));
+        }
         c->columns[c->n_columns] = (DdlColumn){.as_new = {.name = str_from(k->name),
-                                                          .type = k->type,
+                                                          .type = type,
                                                           .typmod = k->typmod,
                                                           .collation = k->collation,
                                                           .not_null = k->not_null}};

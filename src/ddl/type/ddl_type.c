@@ -10,6 +10,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
 #include "types/geometry/geometry.h"
+#include "types/system_row.h"
 
 /* ---- names and locks ---- */
 
@@ -59,6 +60,9 @@ STATUS ddl_keep_type(Ddl *d, Oid type)
     const CatRelation *row;
     TRY(keep(d, type, &row));
     TRY(may_use(d, type));
+    if (type < OID_FIRST_NORMAL && type_needs_catalog(type)) {
+        return ddl_unsupported(d, -1, "a column of a system relation's row type");
+    }
     return row == NULL || row->kind != 'v' ? ST_OK : ddl_unsupported(d, -1, "a column of a view's row type");
 }
 
