@@ -7,13 +7,14 @@
 #include "http/cluster/cluster.h"
 #include "http/http_int.h"
 #include "net/protocol_guard.h"
+#include "session/replica/replica.h"
 
 enum { EXCHANGE_ARENA_BYTES = 2048 };
 
 static void each_buffer(HttpExchange *x, void (*fn)(StrBuf *b, Budget *budget))
 {
     StrBuf *const all[] = {&x->head,  &x->mailbox.in, &x->mailbox.out, &x->link.sending, &x->body,
-                           &x->piece, &x->headers,    &x->trailers,    &x->out};
+                           &x->piece, &x->headers,    &x->trailers,    &x->out,          &x->returned};
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         fn(all[i], server_budget(x->server));
     }
@@ -135,6 +136,9 @@ static Status step(HttpExchange *x, uint32_t signals)
         TRY(check_time(x));
     }
     if ((signals & SIGNAL_TERMINATE) != 0 && (x->is_placed || !server_is_deposed(x->server))) {
+        if (UNLIKELY(x->is_fenced) && server_is_deposed(x->server)) {
+            TRY(cluster_admit(x)); /* It tells the client if nothing has run. */
+        }
         return err_set(&x->error, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
     }
     if ((signals & SIGNAL_INTERRUPT) != 0 && x->session != NULL && session_poll(pool_session(x->session)) != ST_OK) {
@@ -235,6 +239,9 @@ static void advance(HttpExchange *x, uint32_t signals, bool is_dropped)
     if (st != ST_WOULD_BLOCK) {
         end(x);
     }
+    if (UNLIKELY(x->is_fenced)) {
+        cluster_end_step(x);
+    }
     /* In a cluster it may wait for a leader instead, or for the node that logs its client in. */
     const bool is_served_here = x->relay == NULL && (x->is_placed || server_cluster(x->server) == NULL);
     anonymous_note(x, !x->has_ended && !x->has_principal && is_served_here);
@@ -262,6 +269,9 @@ Turn exchange_run(Connection *task, uint32_t signals)
         return TURN_DONE;
     }
     (void)answer_hand_over(x, true);
+    if (UNLIKELY(x->owes_answer)) {
+        engine_note_answered(server_engine(x->server));
+    }
     task_end(task);
     connection_wake_after(task, x->connection, SIGNAL_WAKE);
     exchange_release(x);

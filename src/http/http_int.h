@@ -151,6 +151,7 @@ struct HttpExchange {
     Ctx cx;
     Arena arena;
     StrBuf body, piece;
+    StrBuf returned; /* the start of the body, which another node has declined; it is read again first */
     bool has_body;
     bool has_principal;
     bool waits_anonymously;
@@ -160,6 +161,9 @@ struct HttpExchange {
     ClusterRoute cluster_route;
     bool is_placed;        /* cluster_place has succeeded */
     bool is_fenced;        /* the route runs here, behind the task's fence */
+    bool had_session;      /* so the route may have run a statement */
+    bool is_declined;      /* the node is giving up the lead or stopping, and the route has had no effect */
+    bool owes_answer;      /* see engine_owe_answer */
     HttpRelay *relay;      /* NULL unless another node runs the route */
     int64_t deadline_us;   /* http_set_deadline; 0 = none */
     int64_t not_before_us; /* the connection holds back the answer to a refused login so long; 0 = none */

@@ -8,6 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "http/cluster/cluster.h"
 #include "http/http_int.h"
 
 enum { IDLE_US = 2 * 1000 * 1000, IDLE_SESSIONS_MAX = 256 };
@@ -266,6 +267,7 @@ Status http_session_attach(HttpExchange *x, HttpSession *session)
 {
     ASSERT(x->session == NULL);
     x->session = session;
+    x->had_session = true;
     set_task(session, x->task);
     x->task->cx = session_ctx(session->session);
     if (!connection_register(x->task, session_pid(session->session))) {
@@ -281,6 +283,9 @@ Status http_session(HttpExchange *x, Session **out_session)
     if (x->session == NULL) {
         HttpSession *hs = NULL;
         TRY(login_confirm(x->task, &x->principal, &x->error));
+        if (UNLIKELY(x->is_fenced)) {
+            TRY(cluster_admit(x));
+        }
         if (task_admit(x->task, x->principal.superuser) != ST_OK) {
             return exchange_await(x, AWAITS_PLACE);
         }

@@ -255,6 +255,12 @@ static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
         atomic_store(&x->has_updates, true);
         connection_wake(x->server, x->connection, SIGNAL_WAKE);
     }
+    if (UNLIKELY(x->returned.len > 0) && !x->piece.failed) {
+        strbuf_append(&x->returned, x->piece.p, x->piece.len);
+        strbuf_done(&x->piece);
+        x->piece = x->returned;
+        strbuf_init(&x->returned, server_budget(x->server));
+    }
     *out_ended = ended;
     return x->piece.failed ? ctx_nomem(&x->cx, x->piece.len) : ST_OK;
 }

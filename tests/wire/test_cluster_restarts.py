@@ -163,6 +163,39 @@ def a_login_that_is_under_way_outlasts_the_hold():
     s.close()
 
 
+def http_requests_in_the_hold_run_once_or_are_declined():
+    """Each request has begun before the hold, and its body ends in it. A request waits for a leader for 10 s."""
+    def begin(node):
+        connection = stack.enter_context(contextlib.closing(web.connect(node)))
+        connection.request("POST", "/query", start, {**web.authorization(), "Content-Length": str(len(start) + 2)})
+        connection.sock.settimeout(PATIENCE_SECONDS)
+        return connection
+
+    def relayed():
+        metrics = web.request(old, "GET", "/metrics").body
+        return int(re.findall(rb"\nrustdb_cluster_relayed_connections (\d+)", metrics)[0])
+
+    old, (target, front), start = c.leader(), c.followers(), b"insert into requested values ("
+    old.rows("create table requested (k int)")
+    wait_until(lambda: relayed() == 0, "the end of earlier clients")
+    began, requests = time.monotonic(), [begin(node) for node in (old, target, front)]
+    wait_until(lambda: relayed() == 2, "the relayed requests")
+    with contextlib.closing(old.connect()) as obstacle, contextlib.closing(front.connect()):
+        prolong_hold(obstacle)
+        with awaiting(old, "handing the lead to"):
+            old.rows(f"select rustdb_switchover({target.node_id()})")
+        wait_until(lambda: relayed() <= 2, "the hold, which sends the idle session away")
+        for k, request in enumerate(requests):
+            request.send(b"%d)" % k)
+        wait_until(lambda: relayed() == 0, "the return of the relayed requests")
+    with contextlib.suppress(ConnectionError):  # A deposed server has only a moment for its last answers.
+        assert requests[0].getresponse().status == 503
+    statuses = {k: requests[k].getresponse().status for k in (1, 2)}
+    assert set(statuses.values()) <= ({200} if time.monotonic() - began < 10 else {200, 503}), statuses
+    await_switch(target)
+    assert target.rows("select k from requested order by k") == [(str(k),) for k in statuses if statuses[k] == 200]
+
+
 # ---- drains ----
 
 @contextlib.contextmanager
@@ -362,7 +395,7 @@ with contextlib.ExitStack() as stack:
     tap.run(the_former_leader_replays_little, statistics_follow_the_lead_and_count_once,
             only_a_temporary_object_that_exists_pins, an_open_transaction_holds_nobody_up,
             an_overdue_transaction_is_ended, a_login_that_is_under_way_outlasts_the_hold,
-            a_drained_node_answers_checks_and_logins_with_an_error,
+            http_requests_in_the_hold_run_once_or_are_declined, a_drained_node_answers_checks_and_logins_with_an_error,
             a_drained_node_closes_connections_only_between_transactions,
             a_prepared_check_that_has_passed_keeps_the_connection, a_leader_behind_a_balancer_hands_over_first,
             a_dismissed_client_gets_its_last_answer, a_rolling_restart_fails_no_transaction,

@@ -9,6 +9,8 @@
  *     answer    HEAD (two bytes of status, the fields)                   DATA ... PUSH ...   END (the trailers), or ABORT
  *
  * PUSH stands where the route has passed its output on. The relaying node passes on only there, so its client sees the same pieces.
+ * DECLINED precedes the error of a request that has had no effect, and may be sent to another node. Release 0.4 does not know
+ * that frame, and does not set REQUEST_MAY_BE_DECLINED.
  */
 #ifndef RDB_HTTP_CLUSTER_CLUSTER_H
 #define RDB_HTTP_CLUSTER_CLUSTER_H
@@ -20,6 +22,12 @@
 
 /* Before the route's first step: finds the node for the exchange, and on a follower passes the fence. */
 STATUS cluster_place(HttpExchange *x);
+/*
+ * Before a fenced exchange takes a session from the pool (H4). ST_OK: a switchover waits for the rest of this step. While
+ * one holds transactions back: ST_WOULD_BLOCK, or 57P03 if the exchange is relayed or the lead has gone.
+ */
+STATUS cluster_admit(HttpExchange *x);
+void cluster_end_step(HttpExchange *x); /* after each step of a fenced exchange */
 /*
  * For an exchange that has ended: replaces an answer that cannot be confirmed, and then returns true. `is_deliverable`: it has passed
  * its gate and its fence.
@@ -36,9 +44,10 @@ typedef enum FrameType {
     FRAME_DATA = 'D',
     FRAME_PUSH = 'P',
     FRAME_END = 'E',
+    FRAME_DECLINED = 'N',
     FRAME_ABORT = 'A'
 } FrameType;
-enum { REQUEST_IS_HTTP2 = 1u << 0, REQUEST_IS_UPGRADED = 1u << 1 };
+enum { REQUEST_IS_HTTP2 = 1u << 0, REQUEST_IS_UPGRADED = 1u << 1, REQUEST_MAY_BE_DECLINED = 1u << 2 };
 
 typedef struct FrameInput {
     StrBuf bytes;

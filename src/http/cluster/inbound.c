@@ -11,6 +11,7 @@ typedef struct Inbound {
     HttpExchange *x;
     bool is_in_request; /* between HEAD and END; the exchange may have ended before */
     bool must_push;     /* something of the answer has been sent since the last PUSH */
+    bool may_decline;   /* the other node knows FRAME_DECLINED */
 } Inbound;
 
 static void drop_exchange(Inbound *h)
@@ -41,6 +42,7 @@ static bool begin_request(Connection *c, Str payload)
     h->x->cluster_route = from.route;
     h->x->link.has_request = true;
     h->is_in_request = true;
+    h->may_decline = (flags & REQUEST_MAY_BE_DECLINED) != 0;
     link_add_text(h->x, fields);
     return true;
 }
@@ -90,7 +92,11 @@ static bool take_input(Connection *c)
 
 static void put_head(Connection *c, HttpExchange *x)
 {
+    const Inbound *h = c->state;
     char status[2];
+    if (x->is_declined && h->may_decline) {
+        frames_put(&c->out, FRAME_DECLINED, STR_LIT(""));
+    }
     store_be16(status, (uint16_t)x->status);
     frames_put(&c->out, FRAME_HEAD, (Str){status, sizeof status});
     frames_put(&c->out, FRAME_HEAD, strbuf_str(&x->headers));

@@ -1,15 +1,18 @@
 /*
  * http/cluster/outbound.c: an exchange whose route runs on another node. Its task moves the request up the uplink and the answer down.
  *
- * The other node keeps the time limits of the route. The request is sent once: if the uplink ends early, the outcome is unknown.
+ * The other node keeps the time limits of the route. The request is sent again only if that node has declined it. If the
+ * uplink ends early, the outcome is unknown.
  */
 #include "http/cluster/cluster.h"
 
-enum { ANSWER_FIELDS_MAX = 40, TRAILERS_MAX = 20 };
+enum { ANSWER_FIELDS_MAX = 40, TRAILERS_MAX = 20, KEPT_BYTES_MAX = 1 << 20 };
 
 struct HttpRelay {
     FrameInput in;
     StrBuf head; /* of the answer, until that begins: an error can still take its place */
+    StrBuf kept; /* the body that has been sent, up to KEPT_BYTES_MAX */
+    size_t sent_bytes;
     bool has_sent_all, must_push, is_answered;
 };
 
@@ -26,10 +29,11 @@ Status relay_begin_exchange(HttpExchange *x, const RelayedClient *client)
     }
     strbuf_init(&relay->in.bytes, x->cx.budget);
     strbuf_init(&relay->head, x->cx.budget);
+    strbuf_init(&relay->kept, server_budget(x->server));
     x->relay = relay;
     relayed_client_encode(client, &relay->head);
-    strbuf_putc(&relay->head,
-                (char)((x->is_http2 ? REQUEST_IS_HTTP2 : 0) | (x->is_upgraded ? REQUEST_IS_UPGRADED : 0)));
+    strbuf_putc(&relay->head, (char)(REQUEST_MAY_BE_DECLINED | (x->is_http2 ? REQUEST_IS_HTTP2 : 0) |
+                                     (x->is_upgraded ? REQUEST_IS_UPGRADED : 0)));
     strbuf_append(&relay->head, x->head.p, x->head.len);
     if (relay->head.failed) {
         return ctx_nomem(&x->cx, x->head.len);
@@ -49,6 +53,7 @@ void relay_close(HttpExchange *x)
     }
     strbuf_done(&relay->in.bytes);
     strbuf_done(&relay->head);
+    strbuf_done(&relay->kept);
 }
 
 /* ---- the request ---- */
@@ -65,6 +70,8 @@ static Status send_request(HttpExchange *x)
         }
         if (data.len > 0) {
             frames_put(out, FRAME_DATA, data);
+            relay->sent_bytes += data.len;
+            strbuf_append(&relay->kept, data.p, relay->sent_bytes <= KEPT_BYTES_MAX ? data.len : 0);
         }
         if (relay->has_sent_all) {
             frames_put(out, FRAME_END, STR_LIT(""));
@@ -101,6 +108,25 @@ static Status begin_answer(HttpExchange *x)
     return ST_OK;
 }
 
+/* ST_WOULD_BLOCK: the exchange's next turn places it anew. ST_OK: the client gets the other node's error. */
+static Status take_back(HttpExchange *x)
+{
+    HttpRelay *relay = x->relay;
+    if (x->has_begun || x->returned.len > 0 || relay->kept.failed || relay->kept.len != relay->sent_bytes ||
+        os_monotonic_us() >= x->task->since_us + CLUSTER_PATIENCE_US) {
+        return ST_OK;
+    }
+    const StrBuf empty = x->returned;
+    x->returned = relay->kept;
+    relay->kept = empty;
+    uplink_expect_refusals(x->task);
+    relay_close(x);
+    x->relay = NULL;
+    x->is_placed = false;
+    connection_wake(x->server, connection_key(x->task), SIGNAL_WAKE);
+    return ST_WOULD_BLOCK;
+}
+
 static Status take_frame(HttpExchange *x, FrameType type, Str payload)
 {
     HttpRelay *relay = x->relay;
@@ -113,6 +139,7 @@ static Status take_frame(HttpExchange *x, FrameType type, Str payload)
         strbuf_append(&x->trailers, payload.p, payload.len);
         relay->is_answered = true;
         return ST_OK;
+    case FRAME_DECLINED: return take_back(x);
     case FRAME_ABORT: return err_set(&x->error, ST_CONNECTION_FAILURE, "the other node has aborted its answer");
     }
     return refuse_frame(x);

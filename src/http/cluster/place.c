@@ -5,6 +5,8 @@
 #include "session/replica/replica.h"
 #include "settings/value.h"
 
+enum { HELD_POLL_US = 20 * 1000 };
+
 unsigned cluster_route_flags(HttpExchange *x)
 {
     return x->route->flags | (x->route->more_flags != NULL ? x->route->more_flags(x) : 0);
@@ -50,6 +52,7 @@ Status cluster_place(HttpExchange *x)
         return ST_OK;
     }
     if (server_is_draining(x->server)) {
+        x->is_declined = true;
         return server_is_deposed(x->server) ? fence_not_begun(&x->error)
                                             : err_set(&x->error, ST_CANNOT_CONNECT_NOW, NULL);
     }
@@ -68,6 +71,35 @@ Status cluster_place(HttpExchange *x)
     }
     x->is_placed = x->is_fenced = true;
     return ST_OK;
+}
+
+Status cluster_admit(HttpExchange *x)
+{
+    Engine *engine = server_engine(x->server);
+    if (x->had_session || x->has_begun || engine_is_follower(engine) || (cluster_route_flags(x) & ROUTE_ENDLESS) != 0) {
+        return ST_OK;
+    }
+    x->is_declined = !engine_begin_series(engine);
+    if (!x->is_declined) {
+        return ST_OK;
+    }
+    if (x->is_from_peer || server_is_draining(x->server)) {
+        x->is_fenced = false; /* The refusal shows no data. */
+        return fence_not_begun(&x->error);
+    }
+    task_wake_at(x->task, os_monotonic_us() + HELD_POLL_US);
+    return ST_WOULD_BLOCK;
+}
+
+void cluster_end_step(HttpExchange *x)
+{
+    Engine *engine = server_engine(x->server);
+    ASSERT(!x->owes_answer);
+    if (x->has_ended && x->had_session && !engine_is_follower(engine)) {
+        x->owes_answer = true;
+        engine_owe_answer(engine);
+    }
+    engine_end_series(engine);
 }
 
 void cluster_answer_unknown(HttpExchange *x)
