@@ -12,7 +12,8 @@ enum { HURRIED_TICKS = 3 };
 static void log_role(RaftGroup *g, const RaftState *before)
 {
     if (g->leader != 0 && (g->leader != before->leader || g->vote.term != before->term)) {
-        g->counts.elections++;
+        g->counts.elections += g->vote.term != g->counted_term;
+        g->counted_term = g->vote.term;
         log_line(g->logger, LOG_INFO, "node %llu%s leads the cluster in term %llu", (unsigned long long)g->leader,
                  g->leader == g->id ? " (this node)" : "", (unsigned long long)g->vote.term);
     } else if (g->leader == 0 && before->leader != 0 && !group_has_ended(g->condition)) {

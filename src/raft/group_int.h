@@ -162,6 +162,7 @@ struct RaftGroup {
     int64_t promised_until_us; /* until then this replica supports no election, not even its own (lease.c) */
     uint64_t depositions;
     RaftCounts counts;
+    uint64_t counted_term; /* the last one in counts.elections: a replica may lose and find the same leader */
 
     /* The library, and what its last Ready said. `node` is 0 while it is closed. */
     uintptr_t node;

@@ -662,13 +662,30 @@ static void a_replica_that_lost_entries_stops(Rig *rig)
     rig_write(rig, 5);
 }
 
-static void a_full_follower_stalls_and_returns(Rig *rig)
+static void fill_disk(Rig *rig, const Replica *full)
 {
-    const Replica *full = &rig->at[3];
     simdisk_set_capacity(full->f->disk, simdisk_used_bytes(full->f->disk));
     rig->record_bytes = 8000;
     rig_write(rig, 60);
     WAIT_UNTIL(raft_state(full->group).condition == RAFT_STALLED);
+}
+
+static void finding_the_same_leader_again_is_no_election(Rig *rig)
+{
+    const Replica *full = &rig->at[3];
+    RaftStatus status;
+    fill_disk(rig, full);
+    simdisk_set_capacity(full->f->disk, 0);
+    rig_write(rig, 5);
+    rig_check_all(rig);
+    raft_status(full->group, &status);
+    ASSERT(status.counts.elections < status.state.term); /* The first leader has term 2. */
+}
+
+static void a_full_follower_stalls_and_returns(Rig *rig)
+{
+    const Replica *full = &rig->at[3];
+    fill_disk(rig, full);
 
     /* With the other follower gone nothing commits, and the leader must notice. */
     replica_stop(&rig->at[2]);
@@ -744,6 +761,7 @@ int main(void)
         STORY(a_replica_behind_the_log_needs_a_base_copy, 3),
         STORY(a_replica_that_lost_entries_stops, 3),
         STORY(a_full_follower_stalls_and_returns, 3),
+        STORY(finding_the_same_leader_again_is_no_election, 3),
         STORY(a_failed_sync_ends_the_replica, 3),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
