@@ -10,7 +10,7 @@ groups:
           severity: critical
         annotations:
           summary: A node knows no leader
-          description: "{{ $labels.instance }} is cut off, or the cluster has no majority. It serves no statements."
+          description: "{{ $labels.instance }} is cut off, its disk is full, or the cluster has no majority."
 
       - alert: RustDBClusterMajorityAtRisk
         expr: rustdb_cluster_failure_tolerance < 1 and rustdb_cluster_voters_wanted > 2
@@ -19,7 +19,7 @@ groups:
           severity: critical
         annotations:
           summary: The cluster would not survive the loss of another voter
-          description: "See rustdb_nodes on {{ $labels.instance }}. Start the nodes that are down, or add a node."
+          description: "See rustdb_health on {{ $labels.instance }}. Start or repair the nodes, or add one."
 
       - alert: RustDBGroupHasNoLeader
         expr: rustdb_group_has_leader == 0
@@ -47,6 +47,26 @@ groups:
         annotations:
           summary: The leader does not hear a node
           description: "Node {{ $labels.node }} does not answer {{ $labels.instance }}, or is copying the data."
+
+      - alert: RustDBClusterNodeUnhealthy
+        expr: >-
+          rustdb_cluster_member_healthy == 0 and rustdb_cluster_member_up == 1
+          and on (job, instance) rustdb_cluster_is_leader == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node is up, but its disk is slow, full or damaged, or it is behind
+          description: "See node {{ $labels.node }} in rustdb_health on {{ $labels.instance }}."
+
+      # A damaged node rejoins under a new id, often too quickly for any other alert.
+      - alert: RustDBClusterNodeRejoined
+        expr: changes(rustdb_cluster_node_id[6h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A node has discarded its data and copied them again
+          description: "Unless you have replaced {{ $labels.instance }}, its files were damaged. Check its disk."
 
       - alert: RustDBClusterLacksVoters
         expr: rustdb_cluster_voters < rustdb_cluster_voters_wanted and rustdb_cluster_is_leader == 1

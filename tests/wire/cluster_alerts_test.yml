@@ -19,6 +19,12 @@ tests:
       - {series: 'rustdb_cluster_voters_wanted{instance="ill"}', values: 3+0x40}
       - {series: 'rustdb_cluster_member_up{instance="well", node="2"}', values: 1+0x40}
       - {series: 'rustdb_cluster_member_up{instance="ill", node="2"}', values: 0+0x40}
+      - {series: 'rustdb_cluster_member_up{instance="ill", node="3"}', values: 1+0x40}
+      - {series: 'rustdb_cluster_member_healthy{instance="well", node="2"}', values: 1+0x40}
+      - {series: 'rustdb_cluster_member_healthy{instance="ill", node="2"}', values: 0+0x40}
+      - {series: 'rustdb_cluster_member_healthy{instance="ill", node="3"}', values: 0+0x40}
+      - {series: 'rustdb_cluster_node_id{instance="well"}', values: 1+0x10 stale _x9 1+0x20}
+      - {series: 'rustdb_cluster_node_id{instance="ill"}', values: 1+0x10 stale _x9 4+0x20}
       - {series: 'rustdb_cluster_elections_total{instance="well"}', values: 3+0x40}
       - {series: 'rustdb_cluster_elections_total{instance="ill"}', values: 0+1x40}
       - {series: 'rustdb_cluster_replay_lag_seconds{instance="well", node="2"}', values: 0+0x40}
@@ -42,4 +48,4 @@ tests:
         eval_time: 35m
         exp_samples:
           - {labels: '{instance="alone"}', value: 1}
-          - {labels: '{instance="ill"}', value: 12}
+          - {labels: '{instance="ill"}', value: 14}

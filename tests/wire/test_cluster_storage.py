@@ -7,7 +7,9 @@ tests/unit/storage/test_failover.c has the cases that need a leader to stop at a
 import contextlib
 import os
 import pathlib
+import re
 import signal
+import subprocess
 import sys
 import tempfile
 from typing import Any
@@ -140,11 +142,32 @@ def other_programs_refuse_a_nodes_directory() -> None:
     assert value(node.start(), ROWS, cluster_route="local") == "1 2 3 4"
 
 
+def damage_that_a_backup_finds_is_healed() -> None:
+    """No statement finds it, because the page stays in the buffer pool."""
+    def backup_fails() -> bool:
+        leader.rows("checkpoint")
+        with open(pathlib.Path(leader.data, "data"), "r+b") as data:
+            for found in re.finditer(b"cold" * 9, data.read()):
+                os.pwrite(data.fileno(), b"warm", found.start())
+        command = [PROGRAM, "backup", "--host", leader.host, "--port", str(leader.port), "-U", "postgres",
+                   "--to", tempfile.mkdtemp(dir=folder)]
+        return subprocess.run(command, capture_output=True, check=False).returncode != 0
+
+    leader = nodes.leader()
+    former = leader.node_id()
+    leader.rows("create table cold with (autovacuum_enabled = off) as select repeat('cold', 9) as note")
+    wait_until(backup_fails, "damage that no write of the page has covered")
+    wait_until(lambda: leader.node_id() > former, "the new id")
+    nodes.settle()
+    assert value(leader, "table cold", cluster_route="local") == "cold" * 9
+
+
 with tempfile.TemporaryDirectory() as name:
     folder = pathlib.Path(name)
     key, archive = folder / "master.key", folder / "archive"
     key.touch(0o600)
     key.write_text("0123456789abcdef" * 4 + "\n", encoding="ascii")
     with Cluster(PROGRAM, "--set", f"archive_directory={archive}") as nodes:
-        tap.run(encryption_is_turned_on_at_every_node, keys_go_on_after_a_failover,
-                the_archive_of_several_leaders_is_restored, other_programs_refuse_a_nodes_directory)
+        tap.run(damage_that_a_backup_finds_is_healed, encryption_is_turned_on_at_every_node,
+                keys_go_on_after_a_failover, the_archive_of_several_leaders_is_restored,
+                other_programs_refuse_a_nodes_directory)

@@ -182,6 +182,7 @@ static Status take_damaged(Ctx *cx, const StoreCopy *copy, uint8_t *page, PageId
     if (!in_use) {
         memset(page, 0, PAGE_BYTES);
     } else if (copy->verifies) {
+        atomic_fetch_add(&copy->store->damaged_reads, 1);
         return page_damaged(cx, copy->store, id, (ObjId){page_header_const(page)->object},
                             "it has a wrong checksum, and cannot be backed up");
     }

@@ -36,6 +36,7 @@ void zero_pages_note(StoreCopy *copy, const uint8_t *page, PageId id)
 
 static Status refuse(Ctx *cx, Store *s, PageId id, ObjId object)
 {
+    atomic_fetch_add(&s->damaged_reads, 1);
     return page_damaged(cx, s, id, object, "it is all zeros on disk, and cannot be backed up");
 }
 

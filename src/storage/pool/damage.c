@@ -43,7 +43,11 @@ Status page_damaged(Ctx *cx, Store *s, PageId id, ObjId object, const char *what
     if (object.v != 0) {
         err_detail(cx->err, "The page belongs to object %llu.", (unsigned long long)object.v);
     }
-    damage_hint(cx->err);
+    if (s->config.entry_log != NULL) {
+        err_hint(cx->err, "Unless this node rejoins its cluster by itself, replace the node or restore a backup.");
+    } else {
+        damage_hint(cx->err);
+    }
     return st;
 }
 

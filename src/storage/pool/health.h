@@ -10,7 +10,7 @@
 typedef struct StoreHealth {
     bool is_read_only;          /* a write of the data file has failed */
     uint64_t refused_for_space; /* operations that failed with ST_DISK_FULL */
-    uint64_t damaged_reads;     /* of pages that are not empty, and fail their checksum or their authentication */
+    uint64_t damaged_reads;     /* of pages that fail their checksum or authentication; zeroed ones only in a copy */
 } StoreHealth;
 
 StoreHealth store_health(Store *s); /* any thread; takes no lock */
