@@ -15,6 +15,10 @@
  * Past work_mem no more groups are made. Rows of groups that exist are aggregated as before; the others are written to files by
  * hash, with all their inputs, and become the input of further passes, part by part. Where equal keys come side by side, groups are complete when
  * others begin: then they are given out between two chunks, or within one, and nothing is written.
+ *
+ * The state of a list, such as array_agg, grows with every row. Once the states are too large, its further rows are
+ * sorted by group too. Sorted rows reach their states only just before the group is given out, so few groups are
+ * complete at a time.
  */
 #include "exec/aggregate.h"
 
@@ -73,9 +77,8 @@ static STATUS open_sorter(Op *op, CallState *c)
             keys[n_keys++] = (SorterKey){.type = types[1 + i]};
         }
     }
-    c->sorted = true;
     Status st = sorter_open(&c->sorter, op, types, 1 + n_args, keys, n_keys, op->exec->env->work_mem_bytes);
-    c->sorter.unique = call->distinct || (call->order_flags[0] & EXPR_ORDER_UNIQUE) != 0;
+    c->sorter.unique = call->distinct || (call->n_order > 0 && (call->order_flags[0] & EXPR_ORDER_UNIQUE) != 0);
     return st;
 }
 
@@ -105,7 +108,8 @@ static STATUS open_calls(Op *op, size_t *out_bytes)
         s->calls[i].call = call;
         s->calls[i].at = (uint32_t)at;
         at += call->call.state_bytes;
-        Status st = call->distinct || call->n_order > 0 ? open_sorter(op, &s->calls[i]) : ST_OK;
+        s->calls[i].sorted = s->calls[i].defers = call->distinct || call->n_order > 0;
+        Status st = s->calls[i].sorted ? open_sorter(op, &s->calls[i]) : ST_OK;
         st = st != ST_OK ? st : open_seen(op, &s->calls[i]);
         if (st != ST_OK) {
             return st;
@@ -193,6 +197,7 @@ static Status aggregate_open(Op *op)
     s->node = node;
     budget_init(&s->budget, "aggregate", &op->exec->budget, 0, BUDGET_QUANTUM);
     arena_init(&s->states, &s->budget, STATES_CHUNK_BYTES);
+    arena_init(&s->completed, &s->budget, STATES_CHUNK_BYTES);
     arena_init(&s->scratch, &op->exec->budget, SCRATCH_CHUNK_BYTES);
     s->n_sets = node->grouping_sets != NULL ? node->n_grouping_sets : 0;
     s->plain = node->n_keys == 0 && s->n_sets == 0;
@@ -267,7 +272,7 @@ static STATUS take_unseen(Op *op, CallState *c, const uint16_t *sel, uint32_t n,
     return others > 0 ? sorter_add(&c->sorter, c->columns, c->keys, s->others, others) : ST_OK;
 }
 
-/* Rows for a call with DISTINCT or ORDER BY. */
+/* Rows for a call that defers them. */
 static STATUS collect_for_call(Op *op, CallState *c, const Vector *const *args, const Vector *const *order,
                                const uint32_t *group, const uint16_t *sel, uint32_t n)
 {
@@ -314,7 +319,7 @@ static STATUS update_call(Op *op, CallState *c, const Vector *const *inputs, con
         n = filter_rows(inputs[call->filter], sel, n, s->filtered);
         sel = s->filtered;
     }
-    if (c->sorted || n == 0) {
+    if (c->defers || n == 0) {
         return n == 0 ? ST_OK : collect_for_call(op, c, inputs + call->first_arg, inputs + call->first_order, group, sel, n);
     }
     FnCtx fx = function_ctx(op);
@@ -360,10 +365,33 @@ static STATUS update_calls(Op *op, const Vector *const *inputs, const uint32_t *
     bool split = split_rows(s, group, sel, n, room);
     for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK; i++) {
         CallState *c = &s->calls[i];
-        st = split && !c->sorted ? update_split(op, c, inputs, room) : update_call(op, c, inputs, group, 0, sel, n);
+        st = split && !c->defers ? update_split(op, c, inputs, room) : update_call(op, c, inputs, group, 0, sel, n);
     }
     arena_reset(&s->scratch);
     return st;
+}
+
+/* The states may take twice the memory at which no more groups are made, so that short lists need no sort. */
+static STATUS defer_lists_if_full(Op *op)
+{
+    AggregateState *s = op->state;
+    const bool is_full = op->exec->env->spill_always
+                             ? s->states.total_bytes > 0
+                             : collect_is_full(op, s->states.total_bytes / 2, op->exec->env->work_mem_bytes);
+    if (!is_full || s->node->sorted) {
+        return ST_OK;
+    }
+    for (CallState *c = s->calls; c < s->calls + s->node->n_calls; c++) {
+        if (c->defers || !agg_is_list(&c->call->call)) {
+            continue;
+        }
+        ASSERT(!s->is_partial && !s->defers_sets);
+        if (c->sorter.op == NULL) {
+            TRY(open_sorter(op, c));
+        }
+        c->defers = true;
+    }
+    return ST_OK;
 }
 
 /* Rows as they lie in `spread`, in s->row: to their groups, or to a file. `hashes` NULL: they have none yet. */
@@ -389,6 +417,7 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
         return st;
     }
     if (g->tuples.count == g->max) {
+        TRY(defer_lists_if_full(op));
         uint32_t kept = 0;
         uint32_t others = 0;
         for (uint32_t i = 0; i < n; i++) {
@@ -483,15 +512,24 @@ static STATUS add_empty_groups(Op *op)
     return ST_OK;
 }
 
-/* Calls that wanted their rows in order get them. */
-static STATUS run_sorted_call(Op *op, CallState *c)
+static STATUS read_deferred(CallState *c)
 {
-    COUNT_PATH(aggregate_sorted_call);
+    c->pending_at = 0;
+    return sorter_read(&c->sorter, &c->pending);
+}
+
+/* Adds the deferred rows of the groups before `end` to their states, which grow in `arena`. */
+static STATUS apply_deferred(Op *op, CallState *c, uint32_t end, Arena *arena)
+{
     AggregateState *s = op->state;
-    Status st = sorter_finish(&c->sorter);
-    for (Chunk *in = NULL; st == ST_OK;) {
-        st = sorter_read(&c->sorter, &in);
-        if (st != ST_OK || in == NULL) {
+    while (c->pending != NULL) {
+        const Chunk *in = c->pending;
+        const uint32_t *group = in->columns[0].data;
+        uint32_t n = 0;
+        while (c->pending_at < in->count && group[c->pending_at] < end) {
+            s->filtered[n++] = (uint16_t)c->pending_at++;
+        }
+        if (n == 0) {
             break;
         }
         const Vector *args[AGG_ARGS_MAX];
@@ -499,12 +537,51 @@ static STATUS run_sorted_call(Op *op, CallState *c)
             args[i] = &in->columns[1 + i];
         }
         FnCtx fx = function_ctx(op);
-        st = agg_update(&fx, &c->call->call, &s->states, states_of(s, c, 0), s->groups.tuples.stride,
-                        in->columns[0].data, args, NULL, in->count);
+        TRY(agg_update(&fx, &c->call->call, arena, states_of(s, c, 0), s->groups.tuples.stride, group, args,
+                       n < in->count ? s->filtered : NULL, n));
         arena_reset(&s->scratch);
+        if (c->pending_at == in->count) {
+            TRY(read_deferred(c));
+        }
+        if (c->pending == NULL) {
+            sorter_clear(&c->sorter);
+        }
     }
-    sorter_clear(&c->sorter);
-    return st;
+    return ST_OK;
+}
+
+/* A hashed call's states are completed at once, since they may be combined with those of workers. */
+static STATUS sort_deferred(Op *op, CallState *c)
+{
+    COUNT_PATH(aggregate_sorted_call);
+    AggregateState *s = op->state;
+    TRY(sorter_finish(&c->sorter));
+    TRY(read_deferred(c));
+    if (c->pending == NULL) {
+        sorter_clear(&c->sorter);
+    }
+    return c->hashed || s->plain ? apply_deferred(op, c, GROUP_NONE, &s->states) : ST_OK;
+}
+
+/* Completes the groups from `at` to *out_end: at least one, and no more than each sorter's current chunk reaches. */
+static STATUS complete_groups(Op *op, uint32_t *out_end)
+{
+    AggregateState *s = op->state;
+    uint32_t end = s->groups.tuples.count;
+    for (const CallState *c = s->calls; c < s->calls + s->node->n_calls; c++) {
+        if (c->pending != NULL) {
+            const uint32_t last = ((const uint32_t *)c->pending->columns[0].data)[c->pending->count - 1];
+            ASSERT(last >= s->at && s->dropped == NULL);
+            end = last < end ? last + 1 : end;
+            end = end - s->at > op->capacity ? s->at + op->capacity : end;
+        }
+    }
+    arena_reset(&s->completed);
+    for (CallState *c = s->calls; c < s->calls + s->node->n_calls; c++) {
+        TRY(apply_deferred(op, c, end, &s->completed));
+    }
+    *out_end = end;
+    return ST_OK;
 }
 
 /* The groups have all of their rows. */
@@ -513,7 +590,7 @@ static STATUS finish_calls(Op *op)
     AggregateState *s = op->state;
     Status st = ST_OK;
     for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK; i++) {
-        st = s->calls[i].sorted ? run_sorted_call(op, &s->calls[i]) : ST_OK;
+        st = s->calls[i].defers ? sort_deferred(op, &s->calls[i]) : ST_OK;
     }
     s->collected = true;
     s->at = 0;
@@ -590,7 +667,10 @@ static void forget_groups(AggregateState *s)
     }
     for (uint32_t i = 0; i < s->node->n_calls && s->calls != NULL; i++) {
         groups_clear(&s->calls[i].seen);
+        s->calls[i].defers = s->calls[i].sorted;
+        s->calls[i].pending = NULL;
     }
+    arena_done(&s->completed);
     arena_done(&s->states);
     arena_init(&s->states, &s->budget, STATES_CHUNK_BYTES);
 }
@@ -637,8 +717,9 @@ Status aggregate_next_groups(Op *op, Chunk **io_chunk)
 {
     AggregateState *s = op->state;
     const Tuples *t = &s->groups.tuples;
-    uint32_t n = 0;
-    for (; s->at < t->count && n < op->capacity; s->at++) {
+    uint32_t n = 0, end = 0;
+    TRY(complete_groups(op, &end));
+    for (; s->at < end && n < op->capacity; s->at++) {
         while (s->dropped != NULL && s->at + sizeof(uint64_t) < t->count && load_u64(s->dropped + s->at) == ALL_DROPPED) {
             s->at += sizeof(uint64_t);
         }

@@ -10,8 +10,11 @@ enum { SPLIT_GROUPS = 16, READY_CHUNKS = 8 };
 
 typedef struct CallState {
     const PhysicalAggregateCall *call;
-    uint32_t at; /* of the state, behind the keys */
-    bool sorted;
+    uint32_t at;                    /* of the state, behind the keys */
+    bool sorted;                    /* it has DISTINCT or ORDER BY */
+    bool defers;                    /* its rows go to the sorter: it is sorted, or a list that has run out of memory */
+    Chunk *pending;                 /* the sorter's current chunk, or NULL; */
+    uint32_t pending_at;            /* its rows from this one on have not reached their states */
     Sorter sorter;                  /* rows: group, arguments */
     const Vector **columns, **keys; /* of the sorter */
     bool hashed;                    /* DISTINCT in any order: */
@@ -26,6 +29,7 @@ typedef struct AggregateState {
     Groups groups; /* keys: number of the grouping set, if there are sets; keys */
     Arena states;  /* what the states point to */
     Arena scratch;
+    Arena completed; /* what deferred rows have added to the states of the chunk that is given out */
     CallState *calls;
     Spread spread; /* rows: hash, number of the grouping set if there are sets, inputs */
     bool plain;    /* one group */

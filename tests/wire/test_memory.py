@@ -72,6 +72,22 @@ def operators_spill_and_the_bound_holds():
         assert SANITIZED or peak <= POOL * 1.03 + limit + 8, peak
 
 
+def lists_of_many_groups_exceed_the_memory() -> None:
+    """All groups begin in the first rows, so making no further groups does not help."""
+    lists = {"string_agg(v, '')": "l", "array_agg(v)": "array_to_string(l, '')", "string_agg(v, '' order by i)": "l"}
+    with small_server(80) as s:
+        c = s.connect()
+        for call, text in lists.items():
+            assert value(c, f"""
+                select count(*) from (
+                    select g, {text} t from (
+                        select i % 500 g, {call} l from (
+                            select i, (10000 + i) || repeat('.', 1995) v from generate_series(0, 29999) i) x
+                        group by 1) x) x
+                where octet_length(t) = 120000 and starts_with(t, (10000 + g)::text)
+                    and (g % 50 > 0 or right(t, 2000) like (39500 + g) || '%')""") == "500", call
+
+
 def a_greedy_session_leaves_room_for_others():
     with small_server(64) as s:
         other, greedy = s.connect(), s.connect()
@@ -165,5 +181,6 @@ def long_literals_mean_what_short_ones_do():
         assert value(c, "execute p") == long[1:-1]
 
 
-tap.run(operators_spill_and_the_bound_holds, a_greedy_session_leaves_room_for_others,
+tap.run(lists_of_many_groups_exceed_the_memory,
+        operators_spill_and_the_bound_holds, a_greedy_session_leaves_room_for_others,
         deep_statements_give_their_stack_back, long_values_go_in_and_out, long_literals_mean_what_short_ones_do)

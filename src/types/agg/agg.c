@@ -603,6 +603,11 @@ bool agg_ignores_order(const AggCall *call)
            (call->def->combine != extreme_combine || orders_as_integer(t) || (is_text && !takes_equal(t)));
 }
 
+bool agg_is_list(const AggCall *call)
+{
+    return call->def->save != NULL && !agg_takes_any_order(call);
+}
+
 bool agg_is_exact(const AggCall *call)
 {
     return call->def->exact;

@@ -13,6 +13,9 @@ STATUS agg_finalize_groups(FnCtx *fx, const AggCall *call, const char *base, siz
 /* Is the result the same in every byte however the rows are divided and ordered? Not so for min of 1.0 and 1.00. */
 bool agg_ignores_order(const AggCall *call);
 
+/* Does the state depend on the order of the rows, and may it grow with each? */
+bool agg_is_list(const AggCall *call);
+
 /*
  * For a call whose argument is a product of two numerics of these types. If true, the call now takes the two factors as its
  * arguments, and sums their products as integers where the product itself would have the variable form.
