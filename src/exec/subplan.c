@@ -20,6 +20,8 @@
 #include "base/try.h"
 #include "exec/repeat/answers.h"
 #include "exec/resting.h"
+#include "exec/subplan.h"
+#include "expr/long_ref.h"
 #include "plan/cost/cost_model.h"
 #include "plan/subplan/reserve.h"
 #include "types/agg/agg.h"
@@ -694,6 +696,18 @@ Status exec_subplan_compute(Exec *e, const PhysicalSubplan *constant)
     ASSERT(subplan_is_constant(constant));
     Status st = get_subplan(e, (uint32_t)(constant - e->plan->subplans), &s);
     return st != ST_OK ? st : answer_row(e, s, NULL, 0, &unused);
+}
+
+Status subplan_put_answer(void *exec, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    const ExecSubplan *all = ((const Exec *)exec)->subplans;
+    const ExecSubplan *s = e->kind == EXPR_SUBPLAN && all != NULL ? &all[e->u.number] : NULL;
+    if (s == NULL || !s->known || !subplan_is_constant(s->plan) ||
+        (e->type.phys == P_STR && !s->answer.is_null && is_long_ref(&s->answer.value.str))) {
+        *out = e;
+        return ST_OK;
+    }
+    return expr_const(b, &e->type, s->answer.is_null ? NULL : &s->answer.value, -1, out);
 }
 
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,

@@ -1,5 +1,6 @@
 expr_sources = files(
   'compile.c',
+  'computed.c',
   'deparse.c',
   'deparse_json.c',
   'eval.c',

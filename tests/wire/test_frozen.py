@@ -14,7 +14,7 @@ sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
 from cluster import Cluster, wait_until  # noqa: E402
-from pgwire import PgError  # noqa: E402
+from pgwire import Connection, PgError  # noqa: E402
 
 PROGRAM = sys.argv[1]
 PAGE_BYTES, GROUP_PAGE, TYPE_AT, FLAGS_AT = 16384, 11, 44, 46
@@ -212,10 +212,12 @@ def freezing_again_notices_each_changed_column():
             assert [rows(s, q) for q in queries] == expected
 
 
+def pages_of(c: Connection, sql: str) -> int:
+    plan = json.loads(c.query(f"explain (analyze, buffers, format json) {sql}")[0].rows[0][0])[0]["Plan"]
+    return int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"])
+
+
 def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
-    def pages(sql):
-        plan = json.loads(c.query(f"explain (analyze, buffers, format json) {sql}")[0].rows[0][0])[0]["Plan"]
-        return plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]
     queries = ["select ctid, * from t where price between 3 and 5 order by id",
                "select count(*) from t where price = 7", "select note from t where price = 9 or id = 77777 order by id"]
     with (server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=8MB", "--set", "enable_seqscan=off") as s,
@@ -225,8 +227,8 @@ def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
         expected = [rows(s, q) for q in queries]
         freeze(s)
         assert [rows(s, q) for q in queries] == expected
-        assert pages("select count(*) from t where price = 60") < 100
-        assert pages("select sum(few) from t where price = 90") < 3 * 150
+        assert pages_of(c, "select count(*) from t where price = 60") < 100
+        assert pages_of(c, "select sum(few) from t where price = 90") < 3 * 150
 
         # The cursor has read index entries whose rows are then purged, and their pages frozen.
         rows(s, "insert into t select i, 1, 500 from generate_series(150001, 190000) i "
@@ -240,6 +242,44 @@ def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
         rows(s, "vacuum freeze t")
         rows(s, "select max(xmin::text) from t where id < 150000")
         assert found + len(c.query("fetch all from k")[0].rows) == 32000
+
+
+def policies_skip_row_groups() -> None:
+    def pages(condition: str) -> int:
+        c.query(f"reset role; alter policy p on t using ({condition}); set role app")
+        assert c.query("select count(note), min(id) from t")[0].rows == expected, condition
+        return pages_of(c, "table t")
+    with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
+        c.query(TABLE.replace(" primary key", "") + """; create role app; grant select on t to app;
+            alter table t enable row level security; create policy p on t using (true);
+            set app.day = '2020-01-03'; set max_parallel_workers_per_gather = 0""")
+        freeze(s)
+        expected = rows(s, "select 100, 200")
+        day = "current_setting('app.day')::date"
+        assert pages(f"day + id * 0 = {day}") > (least := pages("day = '2020-01-03'")) + 10
+        for condition in (f"day = {day}", f"day = (select {day})",
+                          f"day = {day} or current_setting('app.day') = 'all'",
+                          f"day = {day} and (id % 1 = 0 or id = (select current_setting('app.unset')::int))"):
+            assert (n := pages(condition)) <= least + 5, (condition, n, least)
+        c.query("reset role; set plan_cache_mode = force_generic_plan; prepare q as select * from t where day = $1")
+        assert pages_of(c, "execute q('2020-01-03')") <= least + 5
+
+
+def analyze_reads_only_the_sampled_columns() -> None:
+    def pages_read(sql: str) -> int:
+        rows(s, sql)
+        metrics = opener.open(f"http://{s.host}:{s.port}/metrics").read().decode()
+        return int(re.findall(r"(?m)^rustdb_buffer_read_pages_total (\d+)", metrics)[0])
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=4MB", "--set", "autovacuum=off") as s:
+        rows(s, "create table t as select i % 3 few, repeat(i % 1000 || ' words', 20) from generate_series(1, 60000) i")
+        rows(s, "".join(f"create statistics s{i} on (few + {i}) from t;" for i in range(12)))  # a pass for each
+        freeze(s)
+        start = pages_read("create table fills_the_pool as select repeat('x', 1000) from generate_series(1, 6000)")
+        scanned = pages_read("select count(xmin) from t")  # rebuilds each page once
+        analyzed = pages_read("set default_statistics_target = 4; analyze t")
+        assert analyzed - scanned < 6 * (scanned - start), (start, scanned, analyzed)
+        assert rows(s, "select n_distinct from pg_stats where attname = 'few'") == rows(s, "select 3")
 
 
 def nodes_of(c, sql):
@@ -490,4 +530,4 @@ tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend
         extremes_and_the_newest_rows_are_found_without_reading_all, frozen_rows_are_counted_with_changed_ones,
         a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows, repair_keeps_frozen_rows,
         a_frozen_table_beyond_the_pool_is_scanned_sooner, followers_freeze_and_thaw_with_the_leader,
-        a_frozen_row_takes_one_round_of_reads)
+        a_frozen_row_takes_one_round_of_reads, policies_skip_row_groups, analyze_reads_only_the_sampled_columns)

@@ -24,6 +24,7 @@
 #include "session/engine/table_counts.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
+#include "txn/freeze/freeze.h"
 
 enum { ROWS_PER_ENTRY = 300, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
 enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 64 * 1024 * 1024 };
@@ -217,8 +218,13 @@ static Status read_row(Pass *p, Tid tid)
 {
     const CatRelation *rel = p->rel;
     bool found = false;
-    TRY(txn_fetch(p->d->cx, p->d->v->txn, rel->table, &rel->shape, tid, p->physical, p->read.n, p->read.values,
-                  &found));
+    Ctx *cx = p->d->cx;
+    Txn *txn = p->d->v->txn;
+    Status st = txn_fetch_frozen(cx, txn, rel->table, &rel->shape, tid, 0, p->physical, p->read.n, p->read.values, &found);
+    if (st == ST_NOT_FOUND) {
+        st = txn_fetch(cx, txn, rel->table, &rel->shape, tid, p->physical, p->read.n, p->read.values, &found);
+    }
+    TRY(st);
     return found ? take_row(p) : ST_OK;
 }
 
@@ -226,7 +232,10 @@ static Status read_own_rows(Pass *p)
 {
     Ddl *d = p->d;
     const RowSample *rows = &p->rows->own;
-    const RowsWanted wanted = {.table = txn_table_object(p->rel->table), .layout = heap_newest(&p->rel->shape)};
+    const RowsWanted wanted = {.table = txn_table_object(p->rel->table),
+                               .layout = heap_newest(&p->rel->shape),
+                               .columns = p->physical,
+                               .n_columns = p->read.n};
     ReadWindow window = {0};
     Status st = ST_OK;
     d->cx->arena = rows->scratch;

@@ -114,10 +114,15 @@ typedef struct ScanTests {
     bool decide_filter; /* a row that passes them unmarked passes the plan's filter */
     Arena arena;        /* of those of the parameters */
     struct ScanTrials *trials;
+    bool awaits_values;       /* the filter has stable calls or subqueries, which have not been looked at yet */
+    uint32_t n_computed;      /* the last of `fixed` are made from their values, */
+    uint64_t settings_serial; /* under these settings */
 } ScanTests;
 
 /* Whenever the scan starts. Predicates of an earlier start are freed. */
 STATUS scan_tests_start(Op *scan, uint32_t n_pages, ScanTests *t);
+/* Between two fills, after `filter` has seen rows: adds predicates from what it has computed once for all rows. */
+STATUS scan_tests_add_computed(Op *scan, const OpExprs *filter, ScanTests *t);
 /* Before pages are read, and after all rows of earlier pages have been observed. */
 void scan_tests_refresh(Op *scan, ScanTests *t);
 /* For each chunk that the scan gives. */

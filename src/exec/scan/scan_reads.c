@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "exec/scan/scan.h"
+#include "expr/computed.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
 
@@ -22,16 +23,27 @@ Status scan_put_parameter(void *arg, const ExprBuilder *b, const Expr *e, const 
     return expr_const(b, &e->type, param->is_null ? NULL : &param->value, -1, out);
 }
 
+/* A scan that stands in for a projection, as in SELECT *, has that one's ids. Its conditions keep the original ones. */
+static uint32_t position_of(const Physical *node, ColumnId id)
+{
+    for (uint32_t i = 0; i < node->n_columns; i++) {
+        if (node->ids[i] == id) {
+            return i;
+        }
+    }
+    const uint32_t in_filter = expr_column_position(node->u.scan.filter.program, id);
+    return in_filter != UINT32_MAX ? in_filter : expr_column_position(node->u.scan.recheck.program, id);
+}
+
 static bool physical_column(void *arg, ColumnId id, uint16_t *out_column)
 {
     const Physical *node = ((const Op *)arg)->node;
-    for (uint32_t i = 0; i < node->n_columns; i++) {
-        if (node->ids[i] == id && node->u.scan.attributes[i] > 0) {
-            *out_column = node->u.scan.relation->columns[node->u.scan.attributes[i] - 1].physical;
-            return true;
-        }
+    const uint32_t i = position_of(node, id);
+    if (i >= node->n_columns || node->u.scan.attributes[i] <= 0) {
+        return false;
     }
-    return false;
+    *out_column = node->u.scan.relation->columns[node->u.scan.attributes[i] - 1].physical;
+    return true;
 }
 
 Status scan_predicates_now(Op *op, const Expr *condition, Arena *arena, HeapPredicate **out_preds, uint32_t *out_n,

@@ -392,6 +392,9 @@ static void next_stretch(SeqScan *s)
 
 static Status refill(Op *op, SeqScan *s)
 {
+    if (s->n_rows > 0 && (s->page < s->n_pages || s->first_left < s->end_left)) {
+        TRY(scan_tests_add_computed(op, &s->filter.filter, &s->tests));
+    }
     if (UNLIKELY(op->runtime_links != NULL) && s->stretch_pages == 0 && s->page + GROUP_PAGES < s->n_pages &&
         op->exec->env->shared_pipeline == NULL && runtime_filters_are_outrun(op)) {
         s->first_left = s->page;
