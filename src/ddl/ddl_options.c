@@ -59,6 +59,7 @@ static const OptionDef option_defs[] = {
     {"check_option", OPTION_CHECK, 0, 0, "v"},
     {"n_distinct", OPTION_REAL, -1, DBL_MAX, "a"},
     {"n_distinct_inherited", OPTION_REAL, -1, DBL_MAX, "a"},
+    {"pg_attver", OPTION_REAL, 0, DBL_MAX, "a"}, /* PostgreSQL 15.20 sets it, and an older pg_dump writes it out */
 };
 
 /* ---- values ---- */

@@ -23,9 +23,10 @@ typedef struct Announced {
 
 typedef struct Pgoutput {
     PgoutputOptions options;
-    bool has_begun;   /* Begin has been emitted */
-    U64Map routes;    /* id of a description -> Route */
-    U64Map announced; /* table -> Announced */
+    bool is_of_migration; /* the stream is the failback of `rustdb migrate` */
+    bool has_begun;       /* Begin has been emitted */
+    U64Map routes;        /* id of a description -> Route */
+    U64Map announced;     /* table -> Announced */
     VEC(Oid) truncated;
 } Pgoutput;
 
@@ -125,6 +126,28 @@ static Status route_of(Decoder *d, const FeedTable *table, Route **out_route)
     const bool kept = u64map_put(&p->routes, table->id, (uintptr_t)*out_route);
     ASSERT(kept);
     return (*out_route)->actions == 0 ? pgoutput_check_publications(d, &p->options.publications) : ST_OK;
+}
+
+/*
+ * Does the stream send this action of the table? A failback leaves out the backlog of a table that has left the
+ * publication since: it is dropped or will be copied again, and PostgreSQL may no longer have its old name and columns.
+ */
+static Status sends_action(Decoder *d, const Route *route, uint8_t action, bool *out_sends)
+{
+    const Pgoutput *p = d->state;
+    *out_sends = (route->actions & action) != 0;
+    if (!*out_sends || !p->is_of_migration) {
+        return ST_OK;
+    }
+    CatRelation *rel = NULL;
+    const Status st = catalog_relation(d->cx, &d->session->view, route->as.oid, &rel);
+    *out_sends = false;
+    for (uint32_t i = 0; st == ST_OK && rel->publishing != NULL && i < rel->publishing->n; i++) {
+        *out_sends |= strcmp(rel->publishing->v[i].name, p->options.publications.names[0]) == 0;
+    }
+    catalog_release(rel);
+    TRY(st == ST_UNDEFINED_TABLE ? ST_OK : st);
+    return *out_sends ? ST_OK : pgoutput_check_publications(d, &p->options.publications);
 }
 
 static Status put_relation(Decoder *d, const Route *route, const FeedTable *table)
@@ -281,7 +304,10 @@ static Status row_changed(Decoder *d, const FeedChange *change, uint8_t action)
     FeedChange shown = *change;
     bool passes = false;
     TRY(route_of(d, change->table, &route));
-    TRY((route->actions & action) != 0 ? decoder_authorize(d, route->as.oid, &shown, &passes) : ST_OK);
+    TRY(sends_action(d, route, action, &passes));
+    if (passes) {
+        TRY(decoder_authorize(d, route->as.oid, &shown, &passes));
+    }
     TRY(passes ? route_filter(route, action, &shown, &passes) : ST_OK);
     return passes ? send_row_change(d, route, &shown) : ST_OK;
 }
@@ -309,7 +335,10 @@ static Status table_truncated(Decoder *d, const FeedChange *change)
     FeedChange shown = *change;
     bool visible = false;
     TRY(route_of(d, change->table, &route));
-    TRY((route->actions & PUBLISH_TRUNCATE) != 0 ? decoder_authorize(d, route->as.oid, &shown, &visible) : ST_OK);
+    TRY(sends_action(d, route, PUBLISH_TRUNCATE, &visible));
+    if (visible) {
+        TRY(decoder_authorize(d, route->as.oid, &shown, &visible));
+    }
     if (visible) {
         TRY(announce(d, route, change->table));
         TRY(VEC_PUSH(&p->truncated, route->as.oid) ? ST_OK : ctx_nomem(d->cx, sizeof(Oid)));
@@ -354,7 +383,10 @@ static Status start(Decoder *d, const DecoderOption *options, uint32_t n)
     u64map_init(&p->routes, &d->session->budget);
     u64map_init(&p->announced, &d->session->budget);
     p->truncated.budget = &d->session->budget;
-    return pgoutput_read_options(d, options, n, &p->options);
+    TRY(pgoutput_read_options(d, options, n, &p->options));
+    const Publications *wanted = &p->options.publications;
+    p->is_of_migration = wanted->n == 1 && strncmp(wanted->names[0], "rustdb_migrate_", strlen("rustdb_migrate_")) == 0;
+    return ST_OK;
 }
 
 static void stop(Decoder *d)

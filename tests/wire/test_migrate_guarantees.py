@@ -534,15 +534,57 @@ def a_table_goes_back_anew_with_each_row_once():
     here, holder = x.here(), oracle.connect(x.name)
     holder.query("begin; lock held in share mode")
     here.query("insert into t values (1); insert into held values (1); insert into t values (2)")
-    wait_until(lambda: rows(x.there, "select from pg_locks where not granted"), "the worker waits")
+    waiting = "select pid from pg_locks where not granted and relation = 'held'::regclass"
+    wait_until(lambda: rows(x.there, waiting), "the worker waits")
+    worker = value(x.there, waiting)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         copying = pool.submit(x.run, "start", "--copy-again", "t")
-        wait_until(lambda: copying.done() or rows(x.there, "select from pg_subscription_rel where srsubstate <> 'r'"),
-                   "t is subscribed to anew")
+        wait_until(lambda: copying.done() or not rows(x.there, f"select from pg_locks where pid = {worker}"),
+                   "the worker has been ended")
         holder.query("commit")
         copying.result()
     here.query("drop table replaced; create table replaced (a float8); insert into replaced values (0.1::float8 + 0.2)")
     x.run("back")
+
+
+def an_upgrade_that_ran_on_both_sides_is_survived():
+    """Its changes have names of tables and columns that exist neither before nor after it."""
+    x = Move("create table t0 (id int primary key, c0 int); insert into t0 values (0, 0); create table kept (a int);"
+             "create table gone0 (a int); create table gone1 (a int)")
+    x.run("start")
+    for i, (sender, receiver) in enumerate([(x.there, x.here()), (x.here(), x.there)]):
+        upgrade = f"""alter table t{i} add spare int; update t{i} set spare = 1; alter table t{i} drop spare;
+            alter table t{i} rename c{i} to c{i + 1}; alter table t{i} rename to t{i + 1};
+            insert into t{i + 1} values ({i + 1}); truncate gone{i}; insert into gone{i} values (1);
+            drop table gone{i}"""
+        receiver.query(upgrade)
+        sender.query(f"{upgrade}; insert into kept values ({i}); insert into t{i + 1} values ({i + 10})")
+        if sender is x.there:
+            sender.query("alter table kept rename to away; insert into away values (5);"
+                         "alter table away rename to kept")
+            x.run("finish", "--way-back", "--no-verify")
+        else:
+            x.run("start", "--copy-again", "t2")
+            x.run("back", "--no-verify")
+        assert x.is_equal(f"table t{i + 1}") and x.is_equal("table kept")
+
+
+def versions_of_columns_in_a_dump_are_no_difference():
+    """The script writes pg_attver as a pg_dump does that is older than the server. Its value differs in each run."""
+    x = Move("create table t (a int, b int, c int); alter table t alter a set (n_distinct = 1),"
+             " alter b set (n_distinct = 2), alter c set statistics 3")
+    with tempfile.TemporaryDirectory() as folder:
+        program = pathlib.Path(folder, "pg_dump")
+        program.write_text("""#!/bin/sh
+            pg_dump "$@" | sed "s/(n_distinct=1/(pg_attver=$$, n_distinct=1/; s/n_distinct=2/&, pg_attver=$$/
+                                s/STATISTICS 3/(pg_attver=$$)/"
+            """, encoding="utf-8")
+        program.chmod(0o700)
+        x.run("start", "--offline", "--pg-dump", str(program))
+        x.run("status", "--pg-dump", str(program))
+    options = "select attoptions from pg_attribute where attrelid = 't'::regclass and attnum > 0 order by attnum"
+    assert rows(x.here(), options) == [["{n_distinct=1}"], ["{n_distinct=2}"], [None]]
+    x.here().query("alter table only t alter column c set (pg_attver=5000000000)")  # as psql restores such a dump
 
 
 def a_backlog_is_not_dropped_in_silence():
@@ -573,4 +615,5 @@ with ours:
             later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
             an_interrupted_switch_advances_sequences, two_starts_create_one_target,
             a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values,
-            writes_after_a_failed_switch_go_back, keyless_rows_that_print_alike_stay_apart)
+            writes_after_a_failed_switch_go_back, keyless_rows_that_print_alike_stay_apart,
+            an_upgrade_that_ran_on_both_sides_is_survived, versions_of_columns_in_a_dump_are_no_difference)

@@ -6,6 +6,8 @@
 
 enum { FAILURES_TOLERATED = 1 }; /* a connection may have broken once */
 
+#define COPY_AGAIN_HINT "If a table refuses a change, define it alike on both sides and name it in start --copy-again."
+
 Status follow_pause(Migration *m, const char *lsn)
 {
     TRY(lsn != NULL ? rules_require(m, AT_PAUSE) : ST_OK);
@@ -46,8 +48,10 @@ Status follow_await(Migration *m, const char *lsn)
         failures = failures < 0 || applied > reached ? rows_number(&now, 0, 3) : failures;
         reached = applied > reached ? applied : reached;
         if (rows_number(&now, 0, 3) > failures + FAILURES_TOLERATED) {
-            return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the target cannot follow the source: %s",
-                           rows_text(&now, 0, 2));
+            (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the target cannot follow the source: %s",
+                          rows_text(&now, 0, 2));
+            err_hint(&m->err, COPY_AGAIN_HINT);
+            return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
         }
         arena_rewind(&m->target.arena, mark);
     }
@@ -62,7 +66,8 @@ static Status catch_up_back(Migration *m)
         return ST_OK;
     }
     (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the source has not applied all changes of the target");
-    err_hint(&m->err, "If it is stuck, the source's log has the cause. Otherwise run the step again, or give --wait.");
+    err_hint(&m->err, "If it is stuck, the source's log has the cause. Otherwise run the step again, or give "
+                      "--wait. " COPY_AGAIN_HINT);
     return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
 }
 

@@ -79,17 +79,17 @@ static Phase phase_of(Str type, Phase previous)
     return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
 }
 
-/* Is `words` in the statement, outside of quotes? pg_dump quotes every name that has a capital letter. */
-static bool has_keywords(Str sql, const char *words)
+/* Finds `words` in the statement, outside of quotes. pg_dump quotes every name that has a capital letter. */
+static const char *find_keywords(Str sql, const char *words)
 {
     for (char quote = '\0'; sql.len > 0;) {
         if (quote == '\0' && begins(sql, words)) {
-            return true;
+            return sql.p;
         }
         const char c = message_byte(&sql);
         quote = (char)(c == quote ? '\0' : quote == '\0' && (c == '"' || c == '\'') ? c : quote);
     }
-    return false;
+    return NULL;
 }
 
 /* Can an entry of this type begin with this statement? */
@@ -120,7 +120,7 @@ static bool is_type_of(Str type, Str sql)
                str_eq(type, (Str){sql.p + n - type.len - 1, type.len});
     }
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
-        if (has_keywords(sql, types[i][0])) {
+        if (find_keywords(sql, types[i][0]) != NULL) {
             return str_eq(type, str_from(types[i][1]));
         }
     }
@@ -183,6 +183,26 @@ static bool is_ignored(const Reader *r, Str sql)
     return text != NULL && rows_find(r->ignored, text) != NULL;
 }
 
+/*
+ * Appends a statement to the entry, without the column option pg_attver. PostgreSQL 15.20 gives that to every column,
+ * with a value that differs between servers. A pg_dump of an earlier minor release takes it for a user's option.
+ */
+static void append_statement(Reader *r, Str sql)
+{
+    const char *option = begins(sql, "ALTER ") && text_ends(sql, ");") ? find_keywords(sql, "pg_attver=") : NULL;
+    if (option == NULL) {
+        strbuf_printf(&r->sql, "%.*s\n", (int)sql.len, sql.p);
+        return;
+    }
+    const Str before = message_bytes(&sql, (size_t)(option - sql.p));
+    (void)take_until(&sql, ", ");
+    if (sql.len > 0) {
+        strbuf_printf(&r->sql, "%.*s%.*s\n", (int)before.len, before.p, (int)sql.len, sql.p);
+    } else if (text_ends(before, ", ")) {
+        strbuf_printf(&r->sql, "%.*s);\n", (int)(before.len - strlen(", ")), before.p);
+    }
+}
+
 static Status take_statement(Reader *r, Str sql)
 {
     Str header = {"", 0};
@@ -206,7 +226,7 @@ static Status take_statement(Reader *r, Str sql)
     if (begins(sql, "CREATE USER MAPPING ")) { /* entries are stored, and its options hold a password */
         sql = take_until(&sql, " OPTIONS (");
     }
-    strbuf_printf(&r->sql, "%.*s\n", (int)sql.len, sql.p);
+    append_statement(r, sql);
     if (r->has_headers) {
         return ST_OK;
     }

@@ -10,6 +10,7 @@
  * The planner evaluates the functions in the expressions of indexes and statistics (M8).
  * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
  * replicating them, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
+ * The row of its type shows that it has had another name, under which the target leaves out its changes.
  */
 static const char TABLES[] =
     " identities AS (SELECT indrelid, t.relreplident = 'i' AS is_chosen, indisvalid AND indimmediate AND NOT EXISTS"
@@ -41,8 +42,10 @@ Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
 {
     ClientRows rows;
     TRY(ASK(c, &rows, "WITH given (publication) AS (SELECT %L::name), versions (id, version) AS (%s),%s", publication,
-            c->address->postgres_version != 0 ? "SELECT 0::oid, 0"
-                                              : "SELECT attrelid, sum(xmin::text::int8) FROM pg_attribute GROUP BY 1",
+            c->address->postgres_version != 0
+                ? "SELECT 0::oid, 0"
+                : "SELECT attrelid, sum(xmin::text::int8) FROM (SELECT attrelid, xmin FROM pg_attribute"
+                  " UNION ALL SELECT typrelid, xmin FROM pg_type) r GROUP BY 1",
             TABLES));
     SourceTable *tables = ARENA_ARRAY(&c->arena, SourceTable, rows.n + 1);
     TRY(tables != NULL ? ST_OK : err_set(c->err, ST_OUT_OF_MEMORY, NULL));

@@ -330,21 +330,22 @@ static Status prepare_new_table(Migration *m, const char *name)
     return subscribed.n > 0 ? forget_table(m, name) : ST_OK;
 }
 
+/* M11. The tables that are followed already may need a replica identity, which must not wait for the source. */
 static Status follow_new_tables(Migration *m)
 {
     Tables tables;
-    size_t n_new = 0;
-    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
-    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        if (t->state == TABLE_NEW) {
-            TRY(n_new++ == 0 ? way_back_refuse_code(m) : ST_OK);
-            TRY(prepare_new_table(m, t->name));
-        }
-    }
+    TRY(tables_to_move(m, TABLE_CURRENT, &tables));
     TRY(publication_create(&m->target, m->back_name, &tables));
-    if (n_new == 0) {
+    TRY(tables_to_move(m, TABLE_NEW, &tables));
+    if (tables.n == 0) {
         return ST_OK;
     }
+    TRY(way_back_refuse_code(m));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        TRY(prepare_new_table(m, t->name));
+    }
+    TRY(follow_catch_up(m));
+    TRY(publication_create(&m->target, m->back_name, &tables));
     TRY(choose_applying_role(m, m->back_name));
     TRY(warn_of_unfindable_rows(m));
     return refresh_subscription(m);

@@ -136,6 +136,13 @@ static Status lock_table(Applier *a, Target *t)
         catalog_open_relation(&s->cx, &s->view, str_from(t->schema), str_from(t->name), LOCK_ROW_EXCLUSIVE, &rel);
     if (st == ST_UNDEFINED_TABLE || st == ST_INVALID_SCHEMA_NAME) {
         err_clear(&s->error);
+        if (a->attempt->worker->is_of_migration) { /* W8 */
+            forget_table(s, t);
+            t->locked_in = a->group;
+            t->from_lsn = UINT64_MAX;
+            a->missing_rows++; /* so `rustdb migrate status` asks for a comparison */
+            return ST_OK;
+        }
         return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "logical replication target relation \"%s.%s\" does not exist", t->schema, t->name);
     }
