@@ -448,6 +448,8 @@ NEW_TABLES = """create table job_2 partition of job for values in (2); update jo
     alter table job add foreign key (month) references month; alter table month add check (id > 1) not valid;
     revoke all on month from pg_monitor; revoke all on tenant_id_seq from public; grant usage on type size to public;
     insert into kind values (2); insert into tenant (size, kind) values ('s', 2)"""
+if VERSION >= 18:
+    NEW_TABLES += "; alter table month add name text; alter table month add not null name not valid"
 
 
 def new_tables_are_followed_and_one_is_copied_again():

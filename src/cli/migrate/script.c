@@ -61,20 +61,21 @@ static Status close_entry(Reader *r)
 }
 
 /*
- * Foreign keys hold only once all tables are at one position. A check with its own entry may be NOT VALID, so it must not
+ * Foreign keys hold only once all tables are at one position. A constraint that is NOT VALID must not
  * see rows that are copied or applied late. A comment follows its object.
  */
-static Phase phase_of(Str type, Phase previous)
+static Phase phase_of(Str type, Str sql, Phase previous)
 {
+    if (str_eq(type, STR_LIT("FK CONSTRAINT")) || str_eq(type, STR_LIT("CHECK CONSTRAINT")) ||
+        text_ends(sql, " NOT VALID;")) {
+        return PHASE_CONSISTENT;
+    }
     static const char *const later[] = {"CONSTRAINT", "INDEX",        "STATISTICS",  "RULE",          "TRIGGER",
                                         "POLICY",     "ROW SECURITY", "DEFAULT ACL", "EVENT TRIGGER", "PUBLICATION"};
     for (size_t i = 0; i < ARRAY_LEN(later); i++) {
         if (str_eq(type, str_from(later[i]))) {
             return PHASE_AFTER_ROWS;
         }
-    }
-    if (str_eq(type, STR_LIT("FK CONSTRAINT")) || str_eq(type, STR_LIT("CHECK CONSTRAINT"))) {
-        return PHASE_CONSISTENT;
     }
     return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
 }
@@ -159,7 +160,7 @@ static Status take_header(Reader *r, Str line, Str sql)
     const bool is_about_other = text_ends(type, "ACL") || begins(type, "COMMENT");
     TRY(close_entry(r));
     r->has_headers = true;
-    r->phase = phase_of(type, r->phase);
+    r->phase = phase_of(type, sql, r->phase);
     r->object = arena_printf(&r->migration->arena, "%.*s %.*s%s%.*s", (int)type.len, type.p,
                              has_schema ? (int)schema.len : 0, schema.p,
                              !has_schema      ? ""
