@@ -446,6 +446,7 @@ NEW_TABLES = """create table job_2 partition of job for values in (2); update jo
     create type size as enum ('s'); create table tenant (id serial, size size, kind int references kind);
     create table month (id int primary key); insert into month values (1), (2);
     alter table job add foreign key (month) references month; alter table month add check (id > 1) not valid;
+    alter table tenant add plan varchar(9) check (plan in ('free', 'paid'));
     revoke all on month from pg_monitor; revoke all on tenant_id_seq from public; grant usage on type size to public;
     insert into kind values (2); insert into tenant (size, kind) values ('s', 2)"""
 if VERSION >= 18:

@@ -4,6 +4,7 @@
  * Key idea: equal objects mostly have equal dumps. But servers may word one expression differently, even PostgreSQL after
  * a restore. So if texts differ, the source's entries are run in a temporary server, and its dump stands in for them.
  * A clause that RustDB drops is missing there too, so wording.c looks for those.
+ * On the way back the source has restored objects of the target, so the target's entries are reworded in the same way.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,8 +17,10 @@
 
 typedef struct Definitions {
     Script source, target;
-    Script differing; /* an entry of either side for each text that the other lacks */
-    Script reworded;  /* the temporary server's dump, and the entries that it has refused */
+    Script differing;                        /* an entry of either side for each text that the other lacks */
+    Script reworded;                         /* the temporary server's dump, and the entries that it has refused */
+    Script reworded_target;                  /* the same for the target's entries; empty until it is needed */
+    Script source_in_order, target_in_order; /* of creation */
 } Definitions;
 
 static int by_object(const void *a, const void *b)
@@ -111,6 +114,7 @@ static Status read_both(Migration *m, Definitions *d)
 {
     ClientRows there, here, triggers, ignored;
     d->source.budget = d->target.budget = d->differing.budget = d->reworded.budget = &m->budget;
+    d->reworded_target.budget = d->source_in_order.budget = d->target_in_order.budget = &m->budget;
     TRY(publication_changed_statements(&m->source, m->name, &there));
     TRY(publication_changed_statements(&m->target, m->back_name, &here));
     TRY(replica_triggers_statements(m, &triggers));
@@ -129,6 +133,9 @@ static void definitions_done(Definitions *d)
     VEC_DONE(&d->target);
     VEC_DONE(&d->differing);
     VEC_DONE(&d->reworded);
+    VEC_DONE(&d->reworded_target);
+    VEC_DONE(&d->source_in_order);
+    VEC_DONE(&d->target_in_order);
 }
 
 /* ---- what is missing ---- */
@@ -349,14 +356,31 @@ static Status name_difference(Migration *m, const Definitions *d, const Entry *e
     return ST_OK;
 }
 
+/* Does the object differ only in its wording? The source's entries have been reworded. */
+static Status is_only_reworded(Migration *m, Definitions *d, const Entry *e, bool *out_is)
+{
+    *out_is = agree(&d->reworded, &d->target, e);
+    if (*out_is || !m->is_back || find(&d->reworded, e, by_object) == NULL) {
+        return ST_OK;
+    }
+    if (d->reworded_target.n == 0) {
+        TRY(reword(m, &d->target_in_order, &d->reworded_target));
+    }
+    *out_is = agree(&d->reworded, &d->reworded_target, e);
+    return ST_OK;
+}
+
 /* The record remembers differences that have proved to be of wording, so that finish seldom needs the temporary server. */
-static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severity of_globals)
+static Status compare(Migration *m, Definitions *d, Severity of_globals)
 {
     uint64_t digest = 0;
     ClientRows known;
     TRY(read_both(m, d));
     for (size_t i = 0; i < d->source.n; i++) {
-        TRY(append(m, io_in_order, d->source.v[i]));
+        TRY(append(m, &d->source_in_order, d->source.v[i]));
+    }
+    for (size_t i = 0; i < d->target.n; i++) {
+        TRY(append(m, &d->target_in_order, d->target.v[i]));
     }
     sort_entries(&d->source);
     sort_entries(&d->target);
@@ -364,14 +388,20 @@ static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severit
     const char *text = arena_printf(&m->arena, "%" PRIx64, digest);
     TRY(ASK(&m->target, &known, "SELECT FROM rustdb_migrate.state WHERE equal_scripts = %L", text));
     bool is_proved = digest != 0 && known.n == 0;
-    TRY(is_proved ? reword(m, io_in_order, &d->reworded) : ST_OK);
+    if (is_proved) {
+        TRY(reword(m, &d->source_in_order, &d->reworded));
+    }
     for (size_t i = 0; i < d->differing.n; i++) {
         const Entry *e = &d->differing.v[i];
         const bool may_be = may_be_wording(m, d, e);
         if (i > 0 && by_object(e - 1, e) == 0) {
             continue;
         }
-        if (may_be && (known.n > 0 || agree(&d->reworded, &d->target, e))) {
+        bool is_wording = may_be;
+        if (may_be && known.n == 0) {
+            TRY(is_only_reworded(m, d, e, &is_wording));
+        }
+        if (is_wording) {
             TRY(name_lost_clauses(m, &d->source, &d->target, e));
         } else {
             TRY(name_difference(m, d, e, of_globals));
@@ -384,9 +414,7 @@ static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severit
 Status definitions_compare(Migration *m, Severity of_globals)
 {
     Definitions d = {0};
-    Script in_order = {.budget = &m->budget};
-    const Status st = compare(m, &d, &in_order, of_globals);
-    VEC_DONE(&in_order);
+    const Status st = compare(m, &d, of_globals);
     definitions_done(&d);
     TRY(st);
     TRY(target_compare(m));
