@@ -6,16 +6,6 @@
 #include "base/try.h"
 #include "import/record_int.h"
 
-JsonLayout json_layout_of(Str start)
-{
-    start = str_trim(start);
-    if (start.len > 0 && start.p[0] == '[') {
-        return JSON_ARRAY;
-    }
-    return start.len > 1 && start.p[0] == '{' && (start.p[1] == '\n' || start.p[1] == '\r') ? JSON_INDENTED
-                                                                                            : JSON_LINES;
-}
-
 static void take(TextReader *text, size_t bytes)
 {
     text_take(text, bytes, text_count_lines((Str){text_window(text).p, bytes}));
@@ -77,6 +67,16 @@ static size_t value_bytes(Str text)
         }
     }
     return 0;
+}
+
+JsonLayout json_layout_of(Str start)
+{
+    start = str_trim(start);
+    if (start.len == 0 || start.p[0] != '{') {
+        return start.len > 0 && start.p[0] == '[' ? JSON_ARRAY : JSON_LINES;
+    }
+    const Str first = {start.p, value_bytes(start)};
+    return first.len > 0 && text_count_lines(first) == 0 ? JSON_LINES : JSON_INDENTED;
 }
 
 Status json_next_value(TextReader *text, Str *out)

@@ -55,6 +55,16 @@ static Status report_format(Import *im)
     return report_add(im, "format", "%s%s%s", separated, quoted, packed);
 }
 
+static Status report_geojson(Import *im)
+{
+    uint32_t column;
+    if (im->options->has_features || im->rows.count != 1 || !nameset_find(&im->keys, STR_LIT("type"), &column) ||
+        !nameset_find(&im->keys, STR_LIT("features"), &column)) {
+        return ST_OK;
+    }
+    return report_add(im, "note", "this looks like GeoJSON; --format geojson loads each feature as a row");
+}
+
 static Status report_start(Import *im)
 {
     const Shape *shape = &im->shape;
@@ -63,7 +73,7 @@ static Status report_start(Import *im)
                        shape->title.text[0] != '\0' ? ": " : "", shape->title.text));
     }
     if (im->is_json) {
-        return ST_OK;
+        return report_geojson(im);
     }
     if (shape->numbered_line > 0) {
         TRY(report_add(im, IMPORT_TOPIC_NUMBERED,

@@ -233,8 +233,12 @@ static Status check_sheet_options(const Import *im)
     const ImportOptions *o = im->options;
     const bool is_sheet = im->content.packing == PACKED_SHEET;
     if (o->format != IMPORT_FORMAT_DETECT && is_sheet != (o->format == IMPORT_FORMAT_XLSX)) {
-        return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "--format is wrong: the file is %s workbook (.xlsx)",
-                       is_sheet ? "a" : "no");
+        (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "--format is wrong: the file is %s workbook (.xlsx)",
+                      is_sheet ? "a" : "no");
+        if (is_sheet) {
+            err_hint(im->cx->err, "Use --format xlsx, or in a query read_csv(path, '{\"format\": \"xlsx\"}').");
+        }
+        return ST_INVALID_PARAMETER_VALUE;
     }
     if (is_sheet && (o->encoding != NULL || o->separator != 0 || o->quote != 0 || o->escape != 0)) {
         return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "a workbook has no use for %s",

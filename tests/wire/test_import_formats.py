@@ -294,6 +294,17 @@ def level_0_3_reads_only_the_values():
     rows("ALTER DATABASE postgres RESET ALL")
 
 
+def an_object_may_break_its_lines_anywhere():
+    for gap in b"\n", b"\r\n", b" " * 2**21 + b"\n":
+        assert loaded(b'{"a": "}",%b"b": 1}\n{"b": 2}' % gap) == [["}", "1"], [None, "2"]]
+    refused(b'{"a": 1\n{"a": 2}\n', "line 1")
+
+
+def the_format_that_fits_is_named():
+    assert "--format geojson" in run(b'{"type": "FeatureCollection", "features": [\n]}', ()).stdout
+    refused(workbook(parts=PARTS), '{"format": "xlsx"}', "--format", "csv")
+
+
 def geojson_features_become_rows():
     def feature(n, **more):
         return {"properties": {"n": n}, "geometry": {"type": "Point", "coordinates": [n, 2]}, "type": "Feature"} | more
@@ -334,4 +345,5 @@ with Server(PROGRAM) as server:
             one_sheet_is_chosen_or_asked_for, messages_name_the_row_of_the_sheet,
             a_damaged_or_encrypted_workbook_loads_nothing, packed_files_of_many_blocks,
             one_member_is_chosen_and_verified, what_unpacks_beyond_the_limit_is_refused,
-            level_0_3_reads_only_the_values, geojson_features_become_rows)
+            level_0_3_reads_only_the_values, geojson_features_become_rows, an_object_may_break_its_lines_anywhere,
+            the_format_that_fits_is_named)
