@@ -138,6 +138,24 @@ def a_date_takes_no_time_from_the_values_below_it():
     assert loaded(frame, "") == [noon.replace(hour=0), None, noon]
 
 
+def strings_among_other_values_make_text():
+    pd = optional("pandas")
+    frame = pd.DataFrame({"a": [1776, "Up", math.nan, 0.5, None, datetime.date(2024, 1, 2), True]})
+    assert loaded(frame, "") == loaded(frame, "text") == ["1776", "Up", None, "0.5", None, "2024-01-02", "True"]
+    assert loaded(frame[:2], "jsonb") == [1776, "Up"]
+    assert loaded(pd.DataFrame({"a": ["1", 2]}), "int") == [1, 2]
+
+
+def the_distinct_values_of_a_column_are_a_parameter():
+    pd, pl = optional("pandas"), optional("polars")
+    with ENGINE.connect() as c:
+        for items, dtype, kind in ((["a", None], "string", "text"), (["a", None], "category", "text"),
+                                   ([1, None], "Int64", "int"), ([], "string", "text"),
+                                   ([datetime.datetime(2024, 1, 2), None], "datetime64[ns]", "timestamp")):
+            for column in pd.Series(items, dtype=dtype).unique(), pl.Series(items):
+                assert one(c, f"select %s::{kind}[]", column) == items
+
+
 def uuids_load_as_what_they_are():
     pa, pd, pl = optional("pyarrow"), optional("pandas"), optional("polars")
     key = uuid.uuid4()
@@ -248,5 +266,6 @@ run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_a
     a_numeric_becomes_the_nearest_float, frames_for_analyses_keep_their_types_and_show_notices,
     whole_floats_fill_integers, uuids_load_as_what_they_are, dictionaries_and_lists_load_unchanged,
     categories_keep_the_type_of_their_values, lists_keep_their_nulls_and_zones,
-    a_date_takes_no_time_from_the_values_below_it,
+    a_date_takes_no_time_from_the_values_below_it, strings_among_other_values_make_text,
+    the_distinct_values_of_a_column_are_a_parameter,
     a_column_rounds_no_value, older_libraries_get_the_ipc_stream, level_0_3_has_the_types_of_the_ipc_stream)

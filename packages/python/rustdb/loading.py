@@ -46,14 +46,15 @@ def sql_type(field: Field, column: str) -> str:
         found = SQL_TYPES.get(start)
     if found is None:
         kind = field.extension or {"+u": "union", "e": "float16"}.get(start, field.format)
-        raise errors.NotSupportedError(f'column "{column}" has the type {kind}, which cannot be loaded')
+        advice = "; astype(str) makes text of it" if kind.startswith("pandas.") else ""
+        raise errors.NotSupportedError(f'column "{column}" has the type {kind}, which cannot be loaded{advice}')
     return found
 
 
 def fields_of(stream: Any) -> list[Field]:
     root = Field(*native.core().stream_schema(stream))
     if root.format != "+s" or not root.children:
-        raise errors.ProgrammingError("a frame must have columns")
+        raise errors.ProgrammingError("a frame must have columns; to_frame() makes one of a Series")
     return [Field(*child) for child in root.children]
 
 

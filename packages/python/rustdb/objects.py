@@ -1,9 +1,11 @@
-"""Columns that Arrow cannot carry into SQL unchanged: dictionaries, structs, irregular lists and UUID objects.
+"""Columns that Arrow cannot carry into SQL unchanged: dictionaries, structs, irregular lists, UUIDs and mixed types.
 
 They are loaded as texts. Arrow would give each dictionary the keys of all others, and one type for each key.
 """
+import datetime
 import json
 import math
+import numbers
 import uuid
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -12,6 +14,7 @@ from . import errors, values
 
 JSON_NAMES = "json", "jsonb"
 LISTS = list, tuple, set, frozenset
+CELLS = str, numbers.Number, datetime.date, datetime.time  # what a column of a spreadsheet may mix
 NOT_FINITE = {"nan": "null", "inf": '"Infinity"', "-in": '"-Infinity"'}  # by the first three letters
 Texts = list[str | None]
 
@@ -95,4 +98,6 @@ def encode(column: str, items: list[Any], declared: str | None) -> tuple[str, Te
     is_mixed = len(depths) > 1 or {(), (0,)} <= shapes or (len(types) > 1 and not types.isdisjoint({str, bool}))
     if dict in types or (is_mixed and (shapes != {()} or declared in JSON_NAMES)):
         return "jsonb", json_texts(column, items, declared)
+    if is_mixed and str in types and all(issubclass(kind, CELLS) for kind in types):
+        return "text", [None if is_missing(item) else str(item) for item in items]
     return None

@@ -91,7 +91,7 @@ def from_numpy_time(value: Any) -> Any:
 
 
 def plain(value: Any) -> Any:
-    """Gives Python's own value for a path, or for a value of numpy or pandas. Any other one stays."""
+    """Gives Python's own value for a path, or for a value of numpy, pandas or polars. Any other one stays."""
     if type(value) in WRITERS:
         return value
     if is_of(value, "numpy", "datetime64", "timedelta64"):
@@ -100,6 +100,10 @@ def plain(value: Any) -> Any:
         return list(value) if value.ndim else plain(value[()])
     if is_of(value, "numpy", "ndarray", "generic") or is_of(value, "pandas", "Series", "Index"):
         return value.tolist()
+    if is_of(value, "pandas.api.extensions", "ExtensionArray"):  # from unique(); it may write NULL as NaN
+        return [None if is_missing else item for item, is_missing in zip(value, value.isna())]
+    if is_of(value, "polars", "Series"):
+        return value.to_list()
     if any(value is getattr(sys.modules.get("pandas"), name, None) for name in ("NaT", "NA")):
         return None
     if getattr(value, "nanosecond", 0) or getattr(value, "nanoseconds", 0):
