@@ -150,6 +150,11 @@ editorTest(
     await page.getByLabel('Series').selectOption('by kind');
     assert.deepEqual(await footer.locator('b').allTextContents(), [` ${ODD.shown}`, ' a']);
     await topLeft(`n 1 · kind ${ODD.shown} · ${ODD.shown} 1`);
+    await run(page, "select kind, date '2024-01-01' + n / 2 as day, n from plotted");
+    await page.getByRole('columnheader').first().waitFor();
+    await button(page, 'Chart').click();
+    await footer.getByText('6 rows drawn').waitFor();
+    assert.deepEqual(await footer.locator('b').allTextContents(), [` ${ODD.shown}`, ' a']);
     await sql('drop view plotted');
   },
 );

@@ -5,6 +5,7 @@ import { Field, Segments, Select } from '../ui/controls';
 import { Bars } from './bars';
 import type { Source } from './grid';
 import { Plot } from './plot';
+import { groupingColumn } from './points';
 import { kindOf } from './values';
 
 const SHAPES = [
@@ -22,10 +23,10 @@ export function ResultChart(source: Source) {
   const [shape, setShape] = useState<(typeof SHAPES)[number][0]>(kinds.includes('time') ? 'line' : 'bar');
   const [chosenX, setX] = useState<string>();
   const [y, setY] = useState(numeric.at(-1)?.[0] ?? '0');
-  const [series, setSeries] = useState('one');
 
   const label = all[kinds.indexOf('time')] ?? all.find((_, i) => kinds[i] !== 'number');
   const x = chosenX ?? ((shape === 'scatter' ? numeric.at(-2) : undefined) ?? label)?.[0] ?? '0';
+  const [series, setSeries] = useState(() => String(groupingColumn(source, Number(x)) ?? 'one'));
   const ys = series === 'numbers' ? numeric.map(([i]) => i).filter((i) => i !== x || i === y) : [y];
   const axes = { x: Number(x), ys: ys.map(Number), group: /^\d/.test(series) ? Number(series) : undefined };
   const seriesOptions = [

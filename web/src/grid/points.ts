@@ -1,7 +1,7 @@
 // The rows of a result as the points of a line or scatter chart.
 import type { Source } from './grid';
 import { sampleRows } from './profile';
-import { magnitudeFor } from './values';
+import { kindOf, magnitudeFor } from './values';
 
 export const POINTS_MAX = 50_000;
 export const SERIES_MAX = 6;
@@ -30,6 +30,17 @@ export interface Points {
 function numberOf<Key>(numbers: Map<Key, number>, key: Key): number {
   if (!numbers.has(key)) numbers.set(key, numbers.size);
   return numbers.get(key) ?? 0;
+}
+
+/** If values of `x` repeat, the column of labels that tells those rows apart. One line through them would zigzag. */
+export function groupingColumn({ columns, rowCount, cells }: Source, x: number): number | undefined {
+  const rows = sampleRows(rowCount, POINTS_MAX).map((row) => cells(row));
+  const distinct = (...key: number[]) => new Set(rows.map((row) => JSON.stringify(key.map((i) => row[i])))).size;
+  if (distinct(x) === rows.length) return undefined;
+  const found = columns.findIndex(
+    ({ type }, i) => kindOf(type) !== 'number' && distinct(i) <= SERIES_MAX && distinct(x, i) === rows.length,
+  );
+  return found < 0 ? undefined : found;
 }
 
 /** The arithmetic of an axis needs room above its values. */
