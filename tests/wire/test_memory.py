@@ -88,6 +88,19 @@ def lists_of_many_groups_exceed_the_memory() -> None:
                     and (g % 50 > 0 or right(t, 2000) like (39500 + g) || '%')""") == "500", call
 
 
+def spilled_lists_keep_the_order_of_their_rows() -> None:
+    """The sorts have too many runs for one merge. Lists of one group must match, also where sort keys are equal."""
+    with small_server(80) as s:
+        c = s.connect()
+        c.query("set work_mem = '64kB'; set enable_sort = off")
+        for order in ("", "order by i < 0"):
+            assert value(c, f"""
+                select count(*) from (
+                    select i % 50 g, array_agg(i {order}) a, array_agg(i || repeat(' ', 100) {order}) b
+                    from generate_series(0, 39999) i group by 1) x
+                where a = b::int[] and a = array(select generate_series(g, 39999, 50))""") == "50", order
+
+
 def a_greedy_session_leaves_room_for_others():
     with small_server(64) as s:
         other, greedy = s.connect(), s.connect()
@@ -181,6 +194,6 @@ def long_literals_mean_what_short_ones_do():
         assert value(c, "execute p") == long[1:-1]
 
 
-tap.run(lists_of_many_groups_exceed_the_memory,
+tap.run(lists_of_many_groups_exceed_the_memory, spilled_lists_keep_the_order_of_their_rows,
         operators_spill_and_the_bound_holds, a_greedy_session_leaves_room_for_others,
         deep_statements_give_their_stack_back, long_values_go_in_and_out, long_literals_mean_what_short_ones_do)

@@ -5,7 +5,7 @@
  * when the rows given before are not needed any more.
  *
  * Runs that are too many to be read at a time are merged into fewer first; when very many wait, while rows still come. That bounds
- * the pages in memory, and the open files.
+ * the pages in memory, and the open files. Only adjacent runs are merged, so rows with equal keys keep their order.
  */
 #include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
@@ -121,8 +121,8 @@ static STATUS next_page(SorterRun *run)
     return st;
 }
 
-/* Begins to read the first n runs. */
-static STATUS open_runs(Sorter *s, uint32_t n)
+/* Begins to read n runs, from `first` on. */
+static STATUS open_runs(Sorter *s, uint32_t first, uint32_t n)
 {
     if (n > s->heap_max) {
         uint32_t *heap = mem_realloc(&s->budget, s->heap, s->heap_max * sizeof *heap, n * sizeof *heap);
@@ -133,7 +133,7 @@ static STATUS open_runs(Sorter *s, uint32_t n)
         s->heap_max = n;
     }
     s->n_heap = 0;
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = first; i < first + n; i++) {
         SorterRun *run = &s->runs[i];
         Status st = rows_read_begin(run->rows, &run->reader);
         st = st != ST_OK ? st : next_page(run);
@@ -227,13 +227,34 @@ Status sort_merge_read(Sorter *s, uint32_t *out_n)
     return st;
 }
 
-/* The first n runs become one, the last. */
+/* The first of the n adjacent runs that have the fewest rows. */
+static uint32_t shortest_runs(const Sorter *s, uint32_t n)
+{
+    ASSERT(n > 1 && n <= s->n_runs);
+    uint32_t first = 0;
+    uint64_t rows = 0, fewest = UINT64_MAX;
+    for (uint32_t end = 1; end <= s->n_runs; end++) {
+        rows += rows_count(s->runs[end - 1].rows);
+        if (end < n) {
+            continue;
+        }
+        if (rows < fewest) {
+            fewest = rows;
+            first = end - n;
+        }
+        rows -= rows_count(s->runs[end - n].rows);
+    }
+    return first;
+}
+
+/* Replaces n adjacent runs by one. */
 static STATUS merge_some(Sorter *s, uint32_t n)
 {
     COUNT_PATH(sort_merges_in_passes);
+    const uint32_t first = shortest_runs(s, n);
     SorterRun *into;
     Status st = add_run(s, &into); /* first: it may move the runs */
-    st = st != ST_OK ? st : open_runs(s, n);
+    st = st != ST_OK ? st : open_runs(s, first, n);
     s->has_last = false;
     for (uint32_t rows = 1; st == ST_OK && rows > 0;) {
         st = sort_merge_read(s, &rows);
@@ -243,10 +264,11 @@ static STATUS merge_some(Sorter *s, uint32_t n)
     st = st == ST_OK ? rows_finish(into->rows) : st;
     if (st == ST_OK) {
         for (uint32_t i = 0; i < n; i++) {
-            close_run(&s->runs[i]);
+            close_run(&s->runs[first + i]);
         }
-        memmove(s->runs, s->runs + n, (s->n_runs - n) * sizeof *s->runs);
+        s->runs[first] = *into;
         s->n_runs -= n;
+        memmove(s->runs + first + 1, s->runs + first + n, (s->n_runs - first - 1) * sizeof *s->runs);
     }
     s->has_last = false;
     return st;
@@ -293,5 +315,5 @@ Status sort_merge_begin(Sorter *s)
             return st;
         }
     }
-    return open_runs(s, s->n_runs);
+    return open_runs(s, 0, s->n_runs);
 }
