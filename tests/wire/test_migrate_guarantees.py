@@ -476,9 +476,11 @@ def a_record_of_an_earlier_release_is_finished():
     x = Move("create table t as select 1 as a", "encoding 'LATIN1' template template0")
     x.run("start")
     here = x.here(client_encoding="UTF8")
+    version = value(x.there, "select attrelid || ' ' || sum(xmin::text::int8) from pg_attribute"
+                             " where attrelid = 't'::regclass group by attrelid")
     here.query(f"""set search_path = rustdb_migrate; alter database new_{x.name} reset client_encoding;
         delete from entries where object = 'SETTING client_encoding';
-        update entries set sql = '-- version ' || version || chr(10) || sql from copied where object = 'TABLE public.t';
+        update entries set sql = '-- version {version}' || chr(10) || sql where object = 'TABLE public.t';
         drop table accepted; alter table copied drop version; alter table state drop equal_scripts""")
     copied_at = value(here, "select lsn from copied")
     assert "SETTING client_encoding" in findings(x.run("finish"), "note")
@@ -572,6 +574,25 @@ def an_upgrade_that_ran_on_both_sides_is_survived():
         assert x.is_equal(f"table t{i + 1}") and x.is_equal("table kept")
 
 
+def changes_under_a_temporary_name_are_not_lost():
+    tables = ["s.filled", "s.emptied", "hidden", "one", "two", "s.idle"]
+    x = Move("create schema s;" + "".join(f"create table {t} as select 0 as a;" for t in tables))
+    x.run("start")
+    here, idle = x.here(), "select lsn from rustdb_migrate.copied where name = 's.idle'"
+    copied_at = value(here, idle)
+    swap = "alter table one rename to away; alter table two rename to one; alter table away rename to two"
+    here.query("alter table hidden rename to away")
+    x.there.query("alter schema s rename to away")
+    x.there.query(f"""insert into away.filled values (1); truncate away.emptied; insert into hidden values (1);
+        {swap}; insert into one values (1); {swap}""")
+    x.there.query("alter schema away rename to s")
+    wait_until(lambda: rows(here, "select from one where a = 1"), "the transaction is applied")
+    here.query("alter table away rename to hidden")
+    x.run("finish", "--no-verify")
+    assert [t for t in tables if not x.is_equal(f"table {t}")] == []
+    assert value(here, idle) == copied_at
+
+
 def versions_of_columns_in_a_dump_are_no_difference():
     """The script writes pg_attver as a pg_dump does that is older than the server. Its value differs in each run."""
     x = Move("create table t (a int, b int, c int); alter table t alter a set (n_distinct = 1),"
@@ -619,4 +640,5 @@ with ours:
             an_interrupted_switch_advances_sequences, two_starts_create_one_target,
             a_table_goes_back_anew_with_each_row_once, the_way_back_refuses_settings_that_misread_values,
             writes_after_a_failed_switch_go_back, keyless_rows_that_print_alike_stay_apart,
-            an_upgrade_that_ran_on_both_sides_is_survived, versions_of_columns_in_a_dump_are_no_difference)
+            an_upgrade_that_ran_on_both_sides_is_survived, versions_of_columns_in_a_dump_are_no_difference,
+            changes_under_a_temporary_name_are_not_lost)

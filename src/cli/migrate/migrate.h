@@ -331,13 +331,14 @@ typedef enum TableState {
 } TableState;
 
 typedef struct SourceTable {
-    const char *name;     /* quoted */
-    const char *label;    /* unquoted, as pg_dump names it; it need not be unique */
-    const char *key;      /* unique, and the same on both sides */
-    const char *version;  /* of its definition */
-    const char *filter;   /* "", or the WHERE clause of an extension's table */
-    const char *stored;   /* the columns that are not generated */
-    const char *compared; /* all columns, those of the key first */
+    const char *name;           /* quoted */
+    const char *label;          /* unquoted, as pg_dump names it; it need not be unique */
+    const char *key;            /* unique, and the same on both sides */
+    const char *version;        /* of its definition */
+    const char *copied_version; /* in the target's record; NULL = none */
+    const char *filter;         /* "", or the WHERE clause of an extension's table */
+    const char *stored;         /* the columns that are not generated */
+    const char *compared;       /* all columns, those of the key first */
     unsigned n_keys;
     int64_t rows; /* estimated */
     bool can_be_followed, is_followed, lacks_identity, is_of_extension;

@@ -10,7 +10,7 @@
  * The planner evaluates the functions in the expressions of indexes and statistics (M8).
  * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
  * replicating them, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
- * The row of its type shows that it has had another name, under which the target leaves out its changes.
+ * The row of its type shows that it has had another name, under which its changes may have reached another table.
  */
 static const char TABLES[] =
     " identities AS (SELECT indrelid, t.relreplident = 'i' AS is_chosen, indisvalid AND indimmediate AND NOT EXISTS"
@@ -44,8 +44,8 @@ Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
     TRY(ASK(c, &rows, "WITH given (publication) AS (SELECT %L::name), versions (id, version) AS (%s),%s", publication,
             c->address->postgres_version != 0
                 ? "SELECT 0::oid, 0"
-                : "SELECT attrelid, sum(xmin::text::int8) FROM (SELECT attrelid, xmin FROM pg_attribute"
-                  " UNION ALL SELECT typrelid, xmin FROM pg_type) r GROUP BY 1",
+                : "SELECT attrelid, sum(a.xmin::text::int8) || '/' || min(t.xmin::text) FROM pg_attribute a"
+                  " JOIN pg_type t ON typrelid = attrelid GROUP BY 1",
             TABLES));
     SourceTable *tables = ARENA_ARRAY(&c->arena, SourceTable, rows.n + 1);
     TRY(tables != NULL ? ST_OK : err_set(c->err, ST_OUT_OF_MEMORY, NULL));
@@ -84,6 +84,12 @@ static Status list_received(Migration *m, ClientRows *out_rows)
     return ST_OK;
 }
 
+/* Releases up to 0.4 have recorded a version without the part for the table's type. */
+static bool has_version(const SourceTable *t, const char *copied)
+{
+    return strcmp(copied, t->version) == 0 || str_eq(str_from(copied), (Str){t->version, strcspn(t->version, "/")});
+}
+
 static TableState state_of(const Migration *m, const SourceTable *t, const char *const *received)
 {
     const bool follows = m->is_back || !m->is_offline;
@@ -93,7 +99,7 @@ static TableState state_of(const Migration *m, const SourceTable *t, const char 
     if ((follows && (!t->is_followed || received[1][0] != 't')) || (!m->is_back && received[2] == NULL)) {
         return TABLE_NEW;
     }
-    return m->is_back || strcmp(received[2], t->version) == 0 ? TABLE_CURRENT : TABLE_ALTERED;
+    return m->is_back || has_version(t, received[2]) ? TABLE_CURRENT : TABLE_ALTERED;
 }
 
 Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
@@ -105,6 +111,7 @@ Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
     for (SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
         const char *const *row = rows_find(&received, t->key);
         t->state = row != NULL ? state_of(m, t, row) : TABLE_ABSENT;
+        t->copied_version = row != NULL ? row[2] : NULL;
         cron_adapt_table(t);
         if ((t->state & states) != 0 &&
             (row != NULL || !(t->is_of_extension || is_accepted(m, sql_format(&m->arena, "TABLE %s", t->label))))) {

@@ -269,7 +269,7 @@ static Status choose_tables(Migration *m, bool is_final, Tables *out_tables)
     return ST_OK;
 }
 
-/* An altered table that has proved equal needs no new copy. */
+/* An altered table that has proved equal needs no new copy, unless the subscription has marked it as stale since. */
 Status verify_data(Migration *m, bool is_final)
 {
     const bool is_in_use = !is_final && (m->is_back || !m->is_offline);
@@ -282,7 +282,9 @@ Status verify_data(Migration *m, bool is_final)
     TRY(st);
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
         if (t->state == TABLE_ALTERED && !t->differs) {
-            TRY(RUN(&m->target, "UPDATE rustdb_migrate.copied SET version = %L WHERE name = %L", t->version, t->name));
+            TRY(RUN(&m->target,
+                    "UPDATE rustdb_migrate.copied SET version = %L WHERE name = %L AND concat(version) = %L",
+                    t->version, t->name, t->copied_version));
         }
     }
     TRY(is_in_use ? ST_OK : large_objects_compare(m, false));

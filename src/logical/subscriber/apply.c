@@ -1,6 +1,8 @@
 /*
  * logical/subscriber/apply.c: the messages that change rows (see apply.h).
  */
+#include <inttypes.h>
+
 #include "logical/subscriber/apply.h"
 
 enum { KEY_VALUE_BYTES_SHOWN = 64 };
@@ -79,16 +81,38 @@ Status applier_describe(Applier *a, Str body)
     return ST_OK;
 }
 
+/*
+ * W8. A version begins with the publisher's OID, which survives renames. The new version matches no table, and differs
+ * from every earlier one. A copy that is newer than the transaction has its changes.
+ */
+static Status mark_copy_stale(Applier *a, uint32_t publishers_oid)
+{
+    TRY(become_owner(a, a->attempt->sub.owner));
+    const char *sql = arena_printf(a->session->cx.arena,
+                                   "UPDATE rustdb_migrate.copied SET version = '%u stale %" PRIu64 "'"
+                                   " WHERE version LIKE '%u %%' AND lsn - '0/0'::pg_lsn <= %" PRIu64,
+                                   publishers_oid, a->commit_lsn, publishers_oid, a->commit_lsn);
+    const Status st =
+        sql != NULL ? frame_query(a->session, NULL, sql, NULL, NULL, NULL) : ctx_nomem(&a->session->cx, 1);
+    return applier_end(a, st);
+}
+
 /* *out_target NULL: its changes are left out. */
 static Status take_target(Applier *a, Str *io, Target **out_target)
 {
     uint64_t value = 0;
     bool applies = false;
-    if (!u64map_get(&a->targets, message_u32(io), &value)) {
+    const uint32_t oid = message_u32(io);
+    if (!u64map_get(&a->targets, oid, &value)) {
         return malformed(a, "a change of a table that it has not described");
     }
-    TRY(target_lock(a, target_at(value), &applies));
-    *out_target = applies ? target_at(value) : NULL;
+    Target *t = target_at(value);
+    TRY(target_lock(a, t, &applies));
+    if (a->attempt->worker->is_of_migration && t->from_lsn == UINT64_MAX && t->stale_lsn != a->commit_lsn) {
+        t->stale_lsn = a->commit_lsn;
+        TRY(mark_copy_stale(a, oid));
+    }
+    *out_target = applies ? t : NULL;
     return ST_OK;
 }
 

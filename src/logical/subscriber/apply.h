@@ -34,6 +34,7 @@ typedef struct Target {
     CatRelation *rel;
     uint64_t locked_in; /* Applier.group */
     uint64_t from_lsn;  /* earlier transactions are left out; UINT64_MAX: it is not subscribed to */
+    uint64_t stale_lsn; /* the last transaction for which its copy has been marked as stale (W8) */
     bool is_mapped;     /* the fields below, and `local` and `is_key` of its columns, are of `rel` */
     bool sets_keys;     /* also those that an update leaves as they are */
     bool compares_rows; /* it has no key, so one row is looked for that has all the old values */

@@ -140,7 +140,6 @@ static Status lock_table(Applier *a, Target *t)
             forget_table(s, t);
             t->locked_in = a->group;
             t->from_lsn = UINT64_MAX;
-            a->missing_rows++; /* so `rustdb migrate status` asks for a comparison */
             return ST_OK;
         }
         return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
