@@ -52,11 +52,21 @@ static Status start(FnCtx *fx, const AggCall *c, Arena *arena, Ordered *s, const
     return ST_OK;
 }
 
+/* Adds an 8-byte value if there is room. Nothing here reads the builder's NULL flags. */
+static inline bool add_word(ArrayBuilder *b, const void *words, size_t i)
+{
+    if (b->n == b->cap || (b->elem_phys != P_F64 && b->elem_phys != P_I64)) {
+        return false;
+    }
+    memcpy((uint64_t *)(void *)b->values + b->n++, (const uint64_t *)words + i, sizeof(uint64_t));
+    return true;
+}
+
 static Status ordered_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
                              uint32_t row)
 {
     Ordered *s = state;
-    if (vec_is_null(args[0], row)) {
+    if (vec_is_null(args[0], row) || add_word(&s->values, args[0]->data, row & vec_mask(args[0]))) {
         return ST_OK;
     }
     const void *fraction = c->nargs > 1 && !vec_is_null(args[1], row) ? vec_at(args[1], row) : NULL;
@@ -75,7 +85,9 @@ static Status ordered_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *i
     const Ordered *b = from;
     Status st = b->started ? start(fx, c, arena, a, b->has_fraction ? &b->fraction : NULL) : ST_OK;
     for (uint32_t i = 0; b->started && i < b->values.n && st == ST_OK; i++) {
-        st = array_builder_add(&a->values, value_at(b, i), true) ? ST_OK : ctx_nomem(fx->cx, 0);
+        if (!add_word(&a->values, b->values.values, i) && !array_builder_add(&a->values, value_at(b, i), true)) {
+            return ctx_nomem(fx->cx, 0);
+        }
     }
     return st;
 }
