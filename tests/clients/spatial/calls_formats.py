@@ -13,7 +13,7 @@ def damaged_wkt(rng):
 GENERATORS = {
     "double": lambda rng: f"'{rng.uniform(-9, 9):.{rng.randint(0, 17)}f}e{rng.randint(-12, 15)}'::float8",
     "digits": lambda rng: str(rng.randint(0, 15)),
-    "options": lambda rng: str(rng.randrange(64)),
+    "options": lambda rng: str(rng.randrange(32)),
     "order": lambda rng: rng.choice(("'XDR'", "'NDR'")),
     "modifier": lambda rng: (rng.choice(("Geometry", "Geometry", *calls.SIMPLE, *calls.MULTI))
                              + rng.choice(("", "", "Z", "M", "ZM")) + rng.choice(("", ", 4326", ", 3857"))),
@@ -37,6 +37,8 @@ TEMPLATES = [
     "select ST_AsGeoJSON(t, 'g', {digits}, {bool}) from (select {geom} f, {any} g, {real} \"a\"\"\", null n) t",
     "ST_AsTWKB({any})", "ST_AsTWKB({placed})", "ST_AsTWKB({any}, {digits} % 9, 1, 2, {bool}, {bool})",
     "ST_AsGML({any})", "ST_AsGML(2, {placed}, {digits}, {options}, '')", "ST_AsGML(3, {geog})",
+    # PostGIS rounds the envelope to single precision.
+    ("ST_AsGML(2, {placed}, 15, 32 + {options}, '')", 1e-6), ("ST_AsGML(3, {placed}, 15, 32 + {options}, 'p')", 1e-6),
     "ST_AsGML(3, {placed}, {digits}, {options}, 'p', 'i')", "ST_AsKML({placed}, 9, 'kml')", "ST_AsKML({geog_polygon})",
     "ST_AsSVG({any})", "ST_AsSVG({any}, 1, 5)", "ST_GeoHash({any})", "ST_GeoHash({geog_point}, {digits})",
     "{any}::box2d", "{placed}::box3d", "{any}::box", "{any}::box2d::geometry", "{any}::box3d::box2d::box3d",
