@@ -45,6 +45,8 @@ SEARCHES = {
     "10 nearest geographies": f"select id from globe order by g <-> {POINT}::geography limit 10",
 }
 PAIRS = "select count(*), sum(a.id # b.id) from"
+TILE_BOX = "ST_MakeEnvelope(a.x - 0.1, a.y - 0.1, a.x + 0.1, a.y + 0.1, 4326)"
+TILE = f"select ST_AsMVT(t) from (select id, ST_AsMVTGeom(g, {TILE_BOX}) from polygons where g && {TILE_BOX}) t"
 QUERIES = {
     "join of points in polygons": (f"{PAIRS} polygons a join points b on ST_Contains(a.g, b.g)", JOIN_AIM),
     "join of points in regions": (f"{PAIRS} regions a join points b on ST_Intersects(a.g, b.g)", JOIN_AIM),
@@ -52,6 +54,8 @@ QUERIES = {
     "window over all points": ("select sum(id) from points where g && ST_MakeEnvelope(-180, -90, 180, 90)", OTHER_AIM),
     "areas of all polygons": ("select sum(ST_Area(g))::numeric(12, 3) from polygons", OTHER_AIM),
     "all polygons as WKB": ("select sum(length(ST_AsBinary(g))) from polygons", OTHER_AIM),
+    # The servers round a cut differently, so only the number of tiles is compared.
+    "vector tiles of polygons": (f"select count(*) from places a where id <= 200 and length(({TILE})) > 0", OTHER_AIM),
 }
 
 
