@@ -355,7 +355,8 @@ static bool is_better_hashed(const Planner *p, const PhysicalWindow *w, double r
     bool suits = w->n_order == 0 && !(w->frame & AST_FRAME_NONDEFAULT) && rows >= plan_threshold(p, ROWS_MIN) &&
                  p->settings->enable_hashagg;
     for (uint32_t i = 0; suits && i < w->n_calls; i++) {
-        suits = w->calls[i].fn == WINDOW_AGGREGATE && w->calls[i].filter < 0 && agg_takes_any_order(&w->calls[i].aggregate);
+        suits = w->calls[i].fn == WINDOW_AGGREGATE && w->calls[i].aggregate.fn->kind != 'w' &&
+                w->calls[i].filter < 0 && agg_takes_any_order(&w->calls[i].aggregate);
     }
     for (uint32_t i = 0; suits && i < w->n_partition; i++) {
         suits = type_is_hashable(w->inputs.exprs[i]->type.oid);

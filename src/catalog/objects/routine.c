@@ -180,11 +180,14 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
     return ST_OK;
 }
 
-/* An extension's function has privileges and can be altered, so its row of pg_proc counts. Its aggregates have kernels. */
+/*
+ * An extension's function has privileges and can be altered, so its row of pg_proc counts. Its aggregates and window
+ * functions have kernels.
+ */
 static const FnRow *fixed_function(Oid oid)
 {
     const FnRow *fn = fn_by_oid(oid);
-    return fn != NULL && (oid < OID_FIRST_NORMAL || fn->kind == 'a') ? fn : NULL;
+    return fn != NULL && (oid < OID_FIRST_NORMAL || fn->kind == 'a' || fn->kind == 'w') ? fn : NULL;
 }
 
 static Status function_of_row(Ctx *cx, CatView *v, const HeapValue *row, const FnRow **out_fn)

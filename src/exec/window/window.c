@@ -60,7 +60,7 @@ static void look_for(WindowState *s, const PhysicalWindowCall *c)
         f->has_peers |= !(s->node->frame & AST_FRAME_ROWS) || has_exclusion(s->node->frame);
         f->reads_frame |= c->fn != WINDOW_AGGREGATE || has_exclusion(s->node->frame) ||
                           !(s->node->frame & AST_FRAME_START_UNBOUNDED_PRECEDING);
-        look = frame_look(s->node);
+        look = window_takes_partition(c) ? LOOK_PARTITION : frame_look(s->node);
     }
     s->look = look > s->look ? look : s->look;
 }

@@ -107,6 +107,12 @@ typedef struct WindowFrames {
 
 /* ---- calls ---- */
 
+/* An extension's window function is an aggregate over the partition that is finalized once for each row, in order. */
+static inline bool window_takes_partition(const PhysicalWindowCall *c)
+{
+    return c->fn == WINDOW_AGGREGATE && c->aggregate.fn->kind == 'w';
+}
+
 /* An aggregate over rows that are added at their end. */
 typedef struct WindowFold {
     char *state;

@@ -389,6 +389,13 @@ static STATUS aggregate_with_exclusion(Op *op, WindowCall *c, uint32_t first, ui
 Status window_aggregates(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vector *out)
 {
     const WindowState *s = op->state;
+    if (window_takes_partition(c->call)) {
+        for (uint32_t i = 0; i < n; i++) {
+            const WindowPlace *p = &s->frames.places[i];
+            TRY(aggregate_frame(op, c, p, (const WindowSpan[3]){p->partition}, first + i, out));
+        }
+        return ST_OK;
+    }
     if (s->node->frame & (AST_FRAME_EXCLUDE_CURRENT_ROW | AST_FRAME_EXCLUDE_GROUP | AST_FRAME_EXCLUDE_TIES)) {
         return aggregate_with_exclusion(op, c, first, n, out);
     }

@@ -416,7 +416,7 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
         def = agg_user_find(&c);
     } else if (row != NULL && row->kind == 'o' && nargs >= 1) {
         def = agg_ordered_find(fn->name, &c);
-    } else if (def == NULL && nargs >= 1 && row != NULL && row->kind == 'n') {
+    } else if (def == NULL && nargs >= 1 && (fn->kind == 'w' || (row != NULL && row->kind == 'n'))) {
         const Extension *x = extension_of(fn->oid);
         def = x->find_aggregate != NULL ? x->find_aggregate(fn->name) : NULL;
         def = def != NULL ? def : agg_sum_find(fn->name, &c);

@@ -14,4 +14,6 @@ const AggDef *tiles_aggregate(const char *name);
 /* Gives the union of n > 0 geometries with one SRID. */
 STATUS geos_give_union(RowCall *r, const Geom *all, uint32_t n);
 
+extern const AggDef CLUSTER_DBSCAN;
+
 #endif

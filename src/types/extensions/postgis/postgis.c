@@ -72,7 +72,7 @@ static const SrfDef srfs[] = {
 
 static const AggDef *find_aggregate(const char *name)
 {
-    const AggDef *def = shapes_aggregate(name);
+    const AggDef *def = strcmp(name, CLUSTER_DBSCAN.name) == 0 ? &CLUSTER_DBSCAN : shapes_aggregate(name);
     return def != NULL ? def : tiles_aggregate(name);
 }
 

@@ -85,6 +85,72 @@ ROW_FN(union_of_two)
     return give_overlay(r, UNION);
 }
 
+/* ---- ST_Subdivide ---- */
+
+enum { PIECE_VERTICES_MIN = 5, CUTS_MAX = 50 };
+
+/* The lower half of g's box, with a margin. A polygon is cut at the vertex nearest to the middle, to add fewer. */
+static GeomBox lower_half(const Geom *g)
+{
+    GeomBox box = geom_box(g);
+    const size_t d = box.high[1] - box.low[1] > box.high[0] - box.low[0];
+    const double side = box.high[d] - box.low[d], middle = box.low[d] + side / 2;
+    double cut = HUGE_VAL;
+    for (uint32_t k = 0; g->kind == GEOM_POLYGON && k < g->n; k++) {
+        for (size_t i = 0; i < g->parts[k].n; i++) {
+            const double v = g->parts[k].ordinates[i * geom_stride(g->dims) + d];
+            cut = v > box.low[d] && v < box.high[d] && fabs(v - middle) < fabs(cut - middle) ? v : cut;
+        }
+    }
+    box.low[0] -= side;
+    box.low[1] -= side;
+    box.high[!d] += side;
+    box.high[d] = isinf(cut) ? middle : cut;
+    return box;
+}
+
+/* Parts of a kind below `least` are where a shape only touches a cut. */
+static Status add_pieces(RowCall *r, const Geom *g, unsigned least, unsigned n_cuts, ArrayBuilder *io)
+{
+    const unsigned kind = g->kind == GEOM_MULTIPOINT ? GEOM_POINT : g->kind;
+    for (uint32_t i = 0; kind > GEOM_POLYGON && i < g->n; i++) {
+        TRY(add_pieces(r, &g->parts[i], least, n_cuts, io));
+    }
+    if (kind > GEOM_POLYGON || kind < least || geom_vertex_count(g) == 0) {
+        return ST_OK;
+    }
+    Overlay o = {.inputs = {*g}};
+    o.inputs[0].srid = stored_srid(row_str(r, 0));
+    const GeomBox half = lower_half(&o.inputs[0]);
+    if (geom_vertex_count(g) <= (size_t)row_i32(r, 1) || n_cuts == CUTS_MAX || half.low[0] == half.high[0]) {
+        strbuf_reset(&r->text);
+        TRY(geom_give(r, &o.inputs[0]));
+        return r->text.failed ? ctx_nomem(r->cx, r->text.len) : array_add_string(r->cx, io, strbuf_str(&r->text));
+    }
+    TRY(grid_arg(r, 2, &o.grid));
+    TRY(geom_of_box(r, &half, &o.inputs[1]));
+    for (o.operation = INTERSECTION; o.operation <= DIFFERENCE; o.operation++) {
+        TRY(geos_run(r, combine, &o));
+        TRY(add_pieces(r, &o.result, kind, n_cuts + 1, io));
+    }
+    return ST_OK;
+}
+
+/* (geom, maxvertices, gridsize) */
+ROW_FN(subdivide)
+{
+    Geom g;
+    ArrayBuilder pieces;
+    if (row_i32(r, 1) < PIECE_VERTICES_MIN) {
+        return GEOM_INVALID(r->cx, "maxvertices must be at least %d", PIECE_VERTICES_MIN);
+    }
+    TRY(geom_arg(r, 0, &g));
+    array_builder_init(&pieces, r->arena, OID_GEOMETRY);
+    TRY(add_pieces(r, &g, GEOM_POINT, 0, &pieces));
+    strbuf_reset(&r->text);
+    return row_give_array(r, &pieces);
+}
+
 /* ---- of many ---- */
 
 static Status give_dissolved(Geos *g, void *overlay)
@@ -139,4 +205,5 @@ ROW_FN(union_of_array)
 
 KERNEL_LIST(gis_overlay_kernels, K("gis_intersection", k_intersection), K("gis_difference", k_difference),
             K("gis_sym_difference", k_sym_difference), K("gis_union_of_two", k_union_of_two),
-            K("gis_unary_union", k_unary_union), K("gis_union_of_array", k_union_of_array))
+            K("gis_unary_union", k_unary_union), K("gis_union_of_array", k_union_of_array),
+            K("gis_subdivide", k_subdivide))
