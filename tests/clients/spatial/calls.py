@@ -89,6 +89,11 @@ GENERATORS = {
 }
 
 
+def fill(rng, template, generators):
+    rng.region = rng.choice(REGIONS)
+    return re.sub(r"\{([a-z_0-9]+)\}", lambda name: generators[name[1]](rng), template)
+
+
 def answer(cursor, call):
     try:
         cursor.execute(f"select ({call})::text")
@@ -110,8 +115,7 @@ def differences(cursors, template, tolerance, generators, options):
     rng = random.Random(f"{options.seed} {template}")
     found, has_succeeded = [], False
     for _ in range(options.rounds):
-        rng.region = rng.choice(REGIONS)
-        call = re.sub(r"\{([a-z_0-9]+)\}", lambda name: generators[name[1]](rng), template)
+        call = fill(rng, template, generators)
         ours, theirs = (answer(cursor, call) for cursor in cursors)
         has_succeeded |= isinstance(ours, str)
         if not agree(ours, theirs, tolerance):
