@@ -22,6 +22,7 @@ static Status evaluate_using(PlRun *run, const PlQuery *query, FrameArguments *o
         types[out->n] = *value.type;
         if (value.type->collation != 0 && value.type->domain == 0 && !wants_earlier_results) {
             types[out->n].collation = value_type_of(value.type->oid).collation; /* USING passes only the type. */
+            types[out->n].collator = NULL;                                      /* The binder looks it up. */
         }
         values[out->n++] = value.v;
     }
