@@ -166,6 +166,10 @@ def plans_follow_the_sizes():
     assert re.search(r"Bitmap Index Scan.*rows=9 loops", generic), generic
     join = "select count(*) from grid a join grid b on ST_DWithin(a.g, b.g, 0.5)"
     assert TREE in plan_of(join, "", "analyze") and "Bitmap" in plan_of(f"{join} where a.id = 7", "")
+    c.query("create table discs as select ST_Buffer(g, 1) g from grid where id < 2000; analyze discs")
+    # The inner side comes last. Each point would read the discs from a file.
+    plan = plan_of("select count(*) from discs d join grid p on ST_Contains(d.g, p.g)", "set local work_mem = '512kB'")
+    assert plan.index("on discs") < plan.index("on grid"), plan
 
 
 def points_in_areas_are_exact():

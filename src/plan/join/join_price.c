@@ -711,8 +711,10 @@ static double boxes_total(const Choice *c)
 {
     const Edge *e = c->tie.boxes;
     const PhysicalCost *left = &c->left->cost, *right = &c->right->cost;
-    const bool is_computed = e->cond->args[(e->boxes[1] & c->right->leaves) != 0]->kind != EXPR_COLUMN;
-    const double spill = cost_spill(c->g->p, right->rows, right->width);
+    const Expr *kept = e->cond->args[(e->boxes[1] & c->right->leaves) != 0];
+    const bool is_computed = kept->kind != EXPR_COLUMN;
+    const CatStatistics *known = facts_of(c->g->p, kept, 1, true).s; /* The type does not tell a point from a country. */
+    const double spill = cost_spill(c->g->p, right->rows, right->width + (known != NULL ? known->width : 0));
     const double pairs = left->rows * right->rows * e->selectivity;
     return left->total + right->total + right->rows * COST_BOX_ROW + spill +
            left->rows * (spill > 0 ? COST_BOX_LOOKUP : COST_BOX_PROBE) + pairs * (is_computed ? COST_BOX_ROW : COST_PAIR);
