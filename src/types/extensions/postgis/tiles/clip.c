@@ -226,6 +226,29 @@ static Status orient(RowCall *r, Geom *io_polygon)
     return ST_OK;
 }
 
+/* 1 or -1 by the side of the edge on which the vertex lies; 0 if it is on its line, or within rounding of that. */
+static int side_of(const Ordinate *edge, const Ordinate *v)
+{
+    const double left = (edge[2] - edge[0]) * (v[1] - edge[1]), right = (edge[3] - edge[1]) * (v[0] - edge[0]);
+    return (left > right) - (left < right);
+}
+
+/* Most polygons of a tile are one short ring whose edges do not meet. That is found sooner than GEOS has a copy. */
+static bool is_plainly_valid(const Geom *polygon)
+{
+    enum { VERTICES_MAX = 48 };
+    const Geom *ring = polygon->parts;
+    bool is = polygon->n == 1 && ring->n >= 4 && ring->n <= VERTICES_MAX &&
+              side_of(ring->ordinates, ring->ordinates + 4) != 0;
+    for (size_t i = 2; is && i + 1 < ring->n; i++) {
+        for (size_t k = i + 2 == ring->n; is && k + 1 < i; k++) {
+            const Ordinate *a = ring->ordinates + 2 * i, *b = ring->ordinates + 2 * k;
+            is = side_of(a, b) * side_of(a, b + 2) > 0 || side_of(b, a) * side_of(b, a + 2) > 0;
+        }
+    }
+    return is;
+}
+
 /* Each polygon is repaired by itself, because most need no repair. Then those that rounding has joined are merged. */
 static Status clip_polygons(RowCall *r, Geom all, const GeomBox *box, Geom *io)
 {
@@ -237,7 +260,10 @@ static Status clip_polygons(RowCall *r, Geom all, const GeomBox *box, Geom *io)
     }
     thin_out(&all);
     for (uint32_t i = 0; i < all.n; i++) {
-        TRY(geos_repair_on_grid(r, &all.parts[i], &valid));
+        valid = all.parts[i];
+        if (!is_plainly_valid(&valid)) {
+            TRY(geos_repair_on_grid(r, &all.parts[i], &valid));
+        }
         TRY(tile_gather(r, &valid, io));
     }
     if (all.n > 1) {
