@@ -53,6 +53,7 @@ access_sources = files(
   'heap/heap_width.c',
   'heap/heap_write.c',
   'heap/rows_ahead.c',
+  'heap/rows_prefetch.c',
   'long/long_compress.c',
   'long/long_value.c',
   'long/overflow.c',

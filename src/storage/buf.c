@@ -19,6 +19,7 @@
 #include "storage/follow/follow_int.h"
 #include "base/rng.h"
 #include "storage/frozen/frozen_int.h"
+#include "storage/pool/page_hash.h"
 #include "storage/pool/page_latch.h"
 #include "storage/prefetch.h"
 #include "storage/seal/encryption_int.h"
@@ -27,16 +28,10 @@ enum { CHAIN_LIMIT = 64, CLEAN_WAIT_US = 10000 };
 
 /* ---- table ---- */
 
-/* Its low bits are the bucket, and the lowest of those the stripe: a page stays in its stripe when the table grows. */
-static uint32_t hash_of(uint64_t id)
-{
-    return (uint32_t)((id * UINT64_C(0x9e3779b97f4a7c15)) >> 32);
-}
-
 /* Acquire: the buckets of a larger table are filled before its mask is published. */
 static uint32_t likely_bucket(const BufPool *p, uint64_t id)
 {
-    return hash_of(id) & atomic_load_explicit(&p->bucket_mask, memory_order_acquire);
+    return page_hash(id) & atomic_load_explicit(&p->bucket_mask, memory_order_acquire);
 }
 
 static SpinLock *bucket_lock(BufPool *p, uint32_t bucket)
@@ -47,7 +42,7 @@ static SpinLock *bucket_lock(BufPool *p, uint32_t bucket)
 /* Locks the page's bucket and returns it. */
 static uint32_t lock_bucket(BufPool *p, uint64_t id)
 {
-    const uint32_t hash = hash_of(id);
+    const uint32_t hash = page_hash(id);
     spin_lock(bucket_lock(p, hash));
     return hash & p->stripe_masks[hash % BUF_LOCKS];
 }
@@ -114,7 +109,7 @@ static void rehash_stripe(BufPool *p, uint32_t stripe, uint32_t mask)
             BufFrame *f = &p->frames[i];
             const uint64_t id = buf_page_id(f).v;
             i = atomic_load_explicit(&f->next, memory_order_relaxed);
-            table_insert_locked(p, hash_of(id) & mask, f, id);
+            table_insert_locked(p, page_hash(id) & mask, f, id);
         }
     }
     p->stripe_masks[stripe] = mask;
@@ -847,6 +842,17 @@ void buf_hint_dirty(BufFrame *f)
 #define RDB_NO_OPTIMISTIC 1
 #endif
 #endif
+
+const uint8_t *buf_peek(Store *s, PageId id)
+{
+#ifdef RDB_NO_OPTIMISTIC
+    (void)s, (void)id;
+    return NULL;
+#else
+    const BufFrame *f = table_find(&s->pool, likely_bucket(&s->pool, id.v), id.v, false);
+    return f != NULL ? f->page : NULL;
+#endif
+}
 
 bool buf_opt_begin(Store *s, PageId id, BufOpt *out)
 {

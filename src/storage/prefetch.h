@@ -10,5 +10,7 @@
 #include "storage/storage.h"
 
 void buf_prefetch(const Store *s, const PageId *ids, unsigned n);
+/* Where the page probably lies, or NULL. As with buf_opt_begin, its bytes may be anything, and sanitizer builds give none. */
+const uint8_t *buf_peek(Store *s, PageId id);
 
 #endif

@@ -8,14 +8,14 @@
  * A row is rechecked against the source's condition if the source is not exact, or if the row comes from a whole page of a lossy set. A
  * pinned scan asks no source: its address is given, and it is rechecked too.
  */
+#include "access/heap/rows_prefetch.h"
 #include "base/try.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "exec/scan/tid_source.h"
-#include "storage/prefetch.h"
 #include "txn/purge/page_tids.h"
 
-enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
+enum { STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
 
 typedef struct BitmapScan {
     ScanMap map;
@@ -85,15 +85,11 @@ static Status start(Op *op, BitmapScan *s)
     return tid_set_sort(&s->set);
 }
 
-static void prefetch_pages(const Op *op, BitmapScan *s)
+static void prefetch_rows(const Op *op, const BitmapScan *s)
 {
-    PageId pages[PREFETCH_TIDS];
-    unsigned n = 0;
-    for (size_t i = s->at; i < s->set.n && i < s->at + PREFETCH_TIDS; i++) {
-        pages[n] = tid_page(s->set.v[i]);
-        n += n == 0 || !page_eq(pages[n - 1], pages[n]);
-    }
-    buf_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), pages, n);
+    const ScanMap *map = s->exact ? &s->lean : &s->map;
+    rows_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), s->set.v + s->at, s->set.n - s->at,
+                  map->physical, map->n);
 }
 
 static void read_ahead(const Op *op, BitmapScan *s)
@@ -122,9 +118,9 @@ static Status next_tid(Op *op, BitmapScan *s, Tid *out_tid, bool *out_recheck)
         if (s->at == s->set.n) {
             return ST_OK;
         }
-        if (s->at % PREFETCH_TIDS == 0) {
+        if (s->at % ROWS_PREFETCHED == 0) {
             TRY(ctx_poll(op->exec->cx));
-            prefetch_pages(op, s);
+            prefetch_rows(op, s);
         }
         if (s->at == 0 || !page_eq(tid_page(s->set.v[s->at - 1]), tid_page(s->set.v[s->at]))) {
             read_ahead(op, s);

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "helper_store.h"
+#include "storage/pool/page_hash.h"
 
 enum { LEAST = 64, MOST = 1024, PAGES = 600 };
 
@@ -229,11 +230,27 @@ static void a_waiter_follows_its_page_out_of_a_frame(void **state)
     finish(f, o);
 }
 
+/* A table has at least two buckets for each frame. */
+static void consecutive_pages_rarely_share_a_bucket_at_any_size(void **state)
+{
+    (void)state;
+    for (uint32_t n_buckets = 256; n_buckets <= 1 << 23; n_buckets *= 2) {
+        uint8_t *lengths = test_calloc(n_buckets, 1);
+        uint32_t collisions = 0;
+        for (uint32_t id = 0; id < n_buckets / 2; id++) {
+            collisions += lengths[page_hash(id) & (n_buckets - 1)]++;
+        }
+        test_free(lengths);
+        assert_in_range(collisions, 0, n_buckets / 20);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(dirty_pages_outlast_any_size, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_larger_table_finds_every_page, setup_sim, teardown),
+        cmocka_unit_test(consecutive_pages_rarely_share_a_bucket_at_any_size),
         cmocka_unit_test_setup_teardown(frames_are_never_unmapped, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(versions_follow_their_page, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_waiter_follows_its_page_out_of_a_frame, setup_sim, teardown),
