@@ -30,13 +30,14 @@ X86, VERSION = str(BUILD / "rustdb"), portable.version_of(BUILD / "dist/rustdb-a
 
 # Whatever is stored by a hash, an order or a computation in floating point.
 SCHEMA = """
-CREATE EXTENSION vector; CREATE EXTENSION pg_trgm;
+CREATE EXTENSION vector; CREATE EXTENSION pg_trgm; CREATE EXTENSION postgis;
 CREATE TABLE t (id int, name text COLLATE "de-x-icu", flag "char", x float8, n numeric, doc jsonb, p point,
-                v vector(20), body text) {};
+                v vector(20), body text, route geography) {};
 CREATE INDEX ON t (id); CREATE INDEX ON t (name); CREATE INDEX ON t (flag); CREATE INDEX ON t (x);
 CREATE INDEX ON t ((p <-> line '{{0.3,0.7,0.1}}')); CREATE INDEX ON t USING hash (n); CREATE INDEX ON t USING gin (doc);
 CREATE INDEX ON t USING gin (name gin_trgm_ops); CREATE INDEX ON t USING gin (to_tsvector('german', name));
 CREATE INDEX ON t USING gist (p); CREATE INDEX ON t USING hnsw (v vector_l2_ops);
+CREATE INDEX ON t USING gist (route); CREATE INDEX ON t USING gist ((route::geometry));
 CREATE TABLE h (name text, x float8) PARTITION BY HASH (name, x);
 CREATE TABLE h0 PARTITION OF h FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 CREATE TABLE h1 PARTITION OF h FOR VALUES WITH (MODULUS 2, REMAINDER 1)"""
@@ -45,13 +46,16 @@ INSERT INTO t SELECT i, 'Häuser ' || md5(i::text), (i % 256 - 128)::"char",
     CASE i % 50 WHEN 0 THEN float8 'Infinity' * (i % 50) WHEN 1 THEN NULL ELSE i / 7::float8 END, i / 8.0,
     CASE WHEN i % 3 = 0 THEN jsonb_build_object('é', i % 10) END, point(i / 3.0, i % 17 / 7.0),
     ARRAY(SELECT hashint4(i * 20 + k) / 1e9 FROM generate_series(1, 20) k)::vector,
-    CASE WHEN i % 200 = 0 THEN (SELECT string_agg(md5(i || '.' || k), '') FROM generate_series(1, 1000) k) END
+    CASE WHEN i % 200 = 0 THEN (SELECT string_agg(md5(i || '.' || k), '') FROM generate_series(1, 1000) k) END,
+    ST_MakeLine(ST_Point(i % 997 / 7.0, i % 211 / 3.0), ST_Point(i % 997 / 7.0 + 9, i % 211 / 3.0))
 FROM generate_series({0}, {1}) i;
 INSERT INTO h SELECT name, x FROM t WHERE id BETWEEN {0} AND {1};
 UPDATE t SET n = n + 1, p = p + '(1,1)' WHERE id % 7 = 0; DELETE FROM t WHERE id % 11 = {0} % 11"""
 CONDITIONS = ["id BETWEEN 90 AND 3100", "name < 'häuser 4'", "flag > 'a'", "x = 'NaN'", "n = 100",
               "p <-> line '{0.3,0.7,0.1}' < 50", """doc @> '{"é": 3}'""", "name LIKE '%äuser a%'",
-              "to_tsvector('german', name) @@ 'haus'", "p <@ box '(0,0),(500,1)'"]
+              "to_tsvector('german', name) @@ 'haus'", "p <@ box '(0,0),(500,1)'",
+              "ST_DWithin(route, 'POINT(50 30)', 900000)",
+              "ST_Crosses(route::geometry, 'SRID=4326;LINESTRING(0 1,90 60)')"]
 QUERIES = [
     *(f"SELECT md5(string_agg(t::text, '' ORDER BY id)) FROM t WHERE {condition}" for condition in CONDITIONS),
     "SELECT md5(string_agg((p <-> line '{0.3,0.7,0.1}')::text, '' ORDER BY id)) FROM t",
