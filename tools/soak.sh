@@ -15,7 +15,7 @@ dir=${BUILD:-build}-$build
 case $build in
 asan) setup='-Doptimization=1 -Db_sanitize=address,undefined' ;;
 tsan) setup='-Doptimization=1 -Db_sanitize=thread' ;;
-release) setup='' ;;
+release) setup='-Dc_args=-g1 -Dwerror=false -Dwarning_level=0' ;; # as `make` has it, so that ccache has the objects
 *) echo "unknown build $build" >&2; exit 2 ;;
 esac
 # The sanitizers cannot place their shadow in a very random address space.
