@@ -108,7 +108,7 @@ cluster-history: plugin deps-test ## the same on three nodes under all faults, f
 
 test-via-follower: all plugin deps-test ## the SQL, isolation and client suites through a follower of three nodes, then the SQL suite with its queries offloaded
 	RDB_VIA_FOLLOWER=on tests/sql/run.py $(BUILD)/rustdb
-	RDB_VIA_FOLLOWER=on tests/isolation/run.py $(BUILD)/rustdb
+	RDB_VIA_FOLLOWER=on tests/isolation/run.py $(BUILD)/rustdb --one-server
 	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
 

@@ -64,10 +64,17 @@ def judge_rustdb(spec, results, record):
     def deliberate(blocks):
         return {key: lines for key, lines in blocks.items() if lines != theirs.get(key) and (spec.only_rustdb or spec.differences_of(*key))}
 
-    if record:
+    in_cluster = bool(os.environ.get("RDB_VIA_FOLLOWER"))
+    if record and not in_cluster:
         write_results(path, deliberate(results))
     ours = deliberate(read_results(path))
-    yield from compare({**theirs, **ours}, results)
+    expected = {**theirs, **ours}
+    if in_cluster:  # one read-write conflict fails a writer there
+        stricter = spec.path.with_suffix(".cluster.out")
+        if record:
+            write_results(stricter, {key: lines for key, lines in results.items() if key[1] == "serializable" and lines != expected.get(key)})
+        expected |= read_results(stricter)
+    yield from compare(expected, results)
     for difference in spec.differences:
         if not any(difference in spec.differences_of(*key) for key in ours):
             yield f"no difference is recorded for: {difference.reason}"
