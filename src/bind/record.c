@@ -12,6 +12,7 @@
 #include "catalog/index_text.h"
 #include "catalog/objects/record_domain.h"
 #include "types/srf.h"
+#include "types/system_row.h"
 
 Status bind_record(Binder *b, const Expr *const *fields, const char *const *names, uint32_t n, int32_t location,
                    const Expr **out)
@@ -293,7 +294,15 @@ Status bind_composite(void *arg, const Expr *record, const ValueType *to, Coerce
         TRY(st);
     }
     TRY(bind_composite_of(b, to, fields, type.names, type.n, row->location, out));
-    return context == COERCE_ASSIGNMENT ? note_part(b, *out, *out) : ST_OK; /* see text_assigned_row */
+    if (context == COERCE_ASSIGNMENT) {
+        TRY(note_part(b, *out, *out)); /* see text_assigned_row */
+    }
+    if (!type_is_system_row(to)) {
+        return ST_OK;
+    }
+    /* In PostgreSQL the row of a system relation has this type already, so a missing one stays NULL. */
+    TRY(note_part(b, (*out)->args, record)); /* see put_whole_row */
+    return record->kind == EXPR_CASE ? bind_record_guard(b, record->args[GUARD_TEST]->args[0], out) : ST_OK;
 }
 
 Status bind_counterpart(void *arg, const ValueType *t, Oid *out_type)

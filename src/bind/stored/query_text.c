@@ -10,6 +10,7 @@
 #include "catalog/upgrade/features.h"
 #include "expr/fold.h"
 #include "types/ops.h"
+#include "types/system_row.h"
 
 #define VALUES_NAME "\"*VALUES*\"" /* what PostgreSQL calls the rows of VALUES */
 
@@ -127,6 +128,14 @@ static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_d
         if (s->record_sets.v[i].record == row) {
             *out_done = true;
             return put_record_call(t, &s->record_sets.v[i], out);
+        }
+    }
+    const Expr *uncast = type_is_system_row(&row->type) ? note_find(t->b->notes, row->args) : NULL;
+    if (uncast != NULL) { /* ROW(...) would not be NULL where an outer join lacks the row. */
+        TRY(put_whole_row(t, uncast, out, out_done));
+        if (*out_done) {
+            strbuf_puts(out, "::");
+            return expr_deparse_type(t->b->cx, &row->type, t->form->hooks, out);
         }
     }
     if (t->b->notes->is_change && note_find(t->b->notes, row) != NULL) {
