@@ -12,6 +12,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
 #include "ddl/table/typed_table.h"
+#include "types/system_row.h"
 
 /* ---- column definitions ---- */
 
@@ -372,8 +373,8 @@ static Status read_like(Create *c)
             continue;
         }
         Oid type = k->type;
-        if (from->oid < OID_FIRST_NORMAL) { /* The domains of information_schema become their base types. */
-            type = type_declared(&k->value_type);
+        if (from->oid < OID_FIRST_NORMAL || type_is_system_row(&k->value_type)) {
+            type = type_declared(&k->value_type); /* The domains of information_schema become their base types. */
             TRY(ddl_keep_type(c->d, type));
         }
         c->columns[c->n_columns] = (DdlColumn){.as_new = {.name = str_from(k->name),
