@@ -29,6 +29,8 @@ def run_scripts(scripts, folder):
     for script in sorted(scripts):
         text = script.read_text(encoding="utf-8").replace("\\set ON_ERROR_STOP true", "")
         output = psql("-v", "ON_ERROR_ROLLBACK=1", input=text.replace("\\i test/setup.sql", "BEGIN;"), cwd=folder)
+        # The names of partitions have the time, and the other server runs later.
+        output = re.sub(r"_p20\d{6}(_\d{6})?", "_pTIME", output)
         for verdict, description in re.findall(r"^ *(ok|not ok) \d+(.*)", output, re.MULTILINE):
             print(f"{script.stem}: {verdict}{description}")
 
