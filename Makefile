@@ -249,8 +249,9 @@ lint-all: ### clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go v
 lint-new: ### the same, but clang-tidy takes only the files that differ from the last release, and leaves out its path analysis
 lint-new: export CHECKED_AT := $(LAST_RELEASE)
 
+# What lint-new leaves out concerns only C and C++.
 lint-all-%: deps-test $(NODE_MODULES)
-	@git ls-files | sed -n '$*~4p' | JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) xargs -d '\n' tools/lint.sh check
+	@git ls-files '*.[ch]' '*.cc' '*.hh' | sed -n '$*~4p' | JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) xargs -d '\n' tools/lint.sh check
 
 lint-all lint-new: deps-test $(NODE_MODULES)
 	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh check

@@ -33,8 +33,8 @@ static bool is_short(const Planner *p, const Physical *n, bool ends_early)
     const bool is_cheap = n->cost.total <= plan_threshold(p, WORTH_FULL_VECTORS);
     const bool has_few_rows = n->cost.rows <= plan_threshold(p, ROWS_MAX) && (is_cheap || n->kind != PHYSICAL_SEQ_SCAN);
     bool is = (ends_early || has_few_rows) && !needs_whole_vectors(n) && os_stack_ok(OS_STACK_RESERVE);
-    for (uint32_t i = 0; is && physical_child(n, i) != NULL; i++) {
-        const Physical *child = physical_child(n, i);
+    const Physical *child;
+    for (uint32_t i = 0; is && (child = physical_child(n, i)) != NULL; i++) {
         is = is_short(p, child,
                       ends_early || (n->kind == PHYSICAL_LIMIT && is_cheap) || child == physical_fallback_scan(n));
     }

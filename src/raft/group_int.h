@@ -167,9 +167,9 @@ struct RaftGroup {
     /* The library, and what its last Ready said. `node` is 0 while it is closed. */
     uintptr_t node;
     RaftRole role;
+    bool has_more;
     EntryVote vote;
     uint64_t leader, commit, last_index;
-    bool has_more;
 
     RaftMembers members;
     Link links[RAFT_MEMBERS_MAX]; /* in the order of `members` */

@@ -197,6 +197,7 @@ static Status add_aliases(Modify *m, RangeItem *row, AstList *io_list, RangeItem
     for (; modify_renames_rows(io_list); io_list->items++, io_list->count--) {
         const AstResTarget *option = AST_CAST(io_list->items[0], ResTarget, RES_TARGET);
         const int version = renamed_by(&option->node);
+        ASSERT(version != VERSIONS);
         if (is_taken(m->s, option->name.p)) {
             return bind_error(m->b, option->node.location, ST_DUPLICATE_ALIAS,
                               "table name \"%s\" specified more than once", option->name.p);

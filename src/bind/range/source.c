@@ -121,6 +121,7 @@ static Status read_definitions(Binder *b, const AstList *definitions, RecordFiel
 
 static Status new_rows(Binder *b, Scope *s, LogicalKind kind, const RecordFields *fields, Rows *io)
 {
+    ASSERT(fields != NULL);
     const BindCatalog *catalog = b->env->catalog;
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, fields->n);
     if (columns == NULL) {

@@ -155,6 +155,7 @@ static Status pass_login(Relay *r)
     for (;;) {
         Str packet = {0};
         TRY(read_packet(&r->server.stream, 1, r->server.buffer, BUFFER_BYTES, &r->err, &packet));
+        ASSERT(packet.len >= MESSAGE_HEAD_BYTES);
         Str body = str_after(packet, MESSAGE_HEAD_BYTES);
         const char type = packet.p[0];
         const uint32_t code = message_u32(&body);

@@ -240,7 +240,7 @@ static Status label_for_kernels(Ddl *d, const AstSecLabelStmt *q, CatAddress fun
 Status ddl_security_label(Ddl *d, const AstSecLabelStmt *q)
 {
     CatAddress object = {0};
-    if (q->kind == AST_OBJECT_FUNCTION && q->provider.p != NULL) {
+    if (q->kind == AST_OBJECT_FUNCTION && q->provider.len > 0) {
         TRY(ddl_open_object(d, q->kind, q->object, &object));
         if (extension_of(object.oid)->labelled_function == object.oid) {
             return label_for_kernels(d, q, object);

@@ -193,6 +193,7 @@ static Status add_checked(Ddl *d, const CatRelation *rel, const CatColumn *c, co
         TRY(refuse_nulls(d, rel, c));
     }
     TRY(null_test(d, c, false, &test));
+    ASSERT(test != NULL);
     TRY(parse_expr(&parse_stored, d->cx, test, strlen(test), &check.expr));
     return ddl_add_constraint(d, rel->oid, &check, (Str){0}, rows);
 }

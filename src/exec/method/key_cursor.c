@@ -262,6 +262,7 @@ static bool skip_rejected(const KeyCursor *c, const KeyTest *test, BTreeCursor *
     }
     const size_t len = test->skip(test->filter_arg, key, next + head);
     if (str_cmp((Str){next + head, len}, key) > 0) {
+        ASSERT(last.p != NULL);
         memcpy(next, last.p, head);
         btree_cursor_move(cursor, (BTreePlace){.key = tree_bytes((Str){next, head + len})});
         b->max = BATCH_AFTER_SKIP;

@@ -134,7 +134,7 @@ static Status descend_to_query(Browser *b, Range r)
     while (b->batch.n > 0 && is_before(r.ends[LOW], r.ends[HIGH])) {
         halve(&r, halves);
         const bool side = is_before(halves[LOW].ends[HIGH], own);
-        if (side != is_before(halves[LOW].ends[HIGH], btree_batch_entry(&b->batch, b->batch.n - 1).key.p)) {
+        if (side != is_before(halves[LOW].ends[HIGH], b->batch.bytes + b->batch.items[b->batch.n - 1].key_at)) {
             break;
         }
         TRY(add_range(b, &halves[!side]));

@@ -102,6 +102,7 @@ static Status open_level(Router *r, const Member *m, RouteLevel **out)
 
 static Status read_key(Exec *e, RouteLevel *level, const Chunk *rows, uint16_t row)
 {
+    ASSERT(level != NULL);
     const CatIndex *key = partition_routing_key(level->rel->partitioning);
     const Vector *computed[PARTITION_KEYS_MAX];
     if (exec_met_long_values(e)) {

@@ -190,7 +190,7 @@ static Status descend(Choice *c, Physical *n, double rows)
     Physical *children[] = {n->left, n->right};
     for (size_t i = 0; i < ARRAY_LEN(children); i++) {
         if (children[i] != NULL && hands_on(n, children[i])) {
-            TRY(descend(c, children[i], n->kind == PHYSICAL_SORT ? n->left->cost.rows : rows));
+            TRY(descend(c, children[i], n->kind == PHYSICAL_SORT ? children[i]->cost.rows : rows));
         }
     }
     c->named.n = n_named;

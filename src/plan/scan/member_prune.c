@@ -315,6 +315,7 @@ static Status exclude_value(Search *s, const PruneTerm *t, const ValueType *type
         return ST_OK;
     }
     TRY(make_key(s, STR_LIT(""), &v, -1, &key));
+    ASSERT(key.p != NULL);
     const uint32_t at = partition_listed_from(s->p, key);
     if (at < s->p->n_listed && str_eq(s->p->listed[at].key, key)) {
         io_excluded[at] = true;

@@ -331,8 +331,8 @@ struct Portal {
     TxnView view; /* of `exec`, while `aside` */
     bool aside;   /* other statements have begun since: it goes on under its own view */
     /* The chunk that is being given out, and how much of it was. */
-    const Chunk *chunk;
     uint32_t given;
+    const Chunk *chunk;
     Chunk slice;
     uint16_t *slice_rows;
     /* PORTAL_ROWS: rows of texts, or what executions gave; NULL: none */

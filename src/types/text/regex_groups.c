@@ -97,6 +97,7 @@ static Status decode(RegexGroups *g, Str s)
     if (!VEC_RESERVE(&g->text, s.len + 1)) {
         return ctx_nomem(g->cx, s.len * sizeof *g->text.v);
     }
+    ASSERT(g->text.v != NULL);
     for (size_t at = 0; at < s.len;) {
         const uint8_t first = (uint8_t)s.p[at];
         unsigned bytes = 1;

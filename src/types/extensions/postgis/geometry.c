@@ -187,6 +187,7 @@ static Status read_node(RowCall *r, Str value, size_t *io_at, unsigned depth, Ge
         return ST_OK;
     }
     TRY(geom_reserve(r, io, n));
+    ASSERT(io->parts != NULL);
     for (; io->n < n; io->n++) {
         io->parts[io->n] = geom_like(io, GEOM_ANY);
         TRY(read_node(r, value, io_at, depth + 1, &io->parts[io->n]));

@@ -333,6 +333,7 @@ ROW_FN(row_as_geojson)
     RowFeature feature;
     const char *between = "";
     TRY(feature_read(r, &r->fx->call->args[0], r->args[0], row_str(r, 1), &feature));
+    ASSERT(feature.geometry != NULL);
     strbuf_puts(&r->text, "{\"type\": \"Feature\", \"geometry\": ");
     if (feature.geometry->is_null) {
         strbuf_puts(&r->text, "{\"type\": null}");

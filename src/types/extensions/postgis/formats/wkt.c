@@ -152,7 +152,7 @@ ROW_FN(from_text)
 #define FROM_TEXT(name, wanted)                                                                                        \
     ROW_FN(name)                                                                                                       \
     {                                                                                                                  \
-        Geom g;                                                                                                        \
+        Geom g = {0};                                                                                                  \
         TRY(wkt_read(r, row_str(r, 0), &g));                                                                           \
         return g.kind == (wanted) ? geom_give_read(r, &g) : row_give_null(r);                                          \
     }
