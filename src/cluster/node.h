@@ -49,10 +49,10 @@ enum {
     NODE_IS_ENCRYPTED = 1u << 2,
     NODE_IS_DAMAGED = 1u << 3, /* it has met a damaged page, and will return under a new id */
     /*
-     * Its program has a later format than its group. The programs of two successive formats use different
-     * bits, or the earlier one would wait in rustdb_cluster_wait() for an upgrade that it holds up itself.
+     * Its program has a later format than its group. The program of each format uses another bit,
+     * or an earlier one would wait in rustdb_cluster_wait() for an upgrade that it holds up itself.
      */
-    NODE_IS_UPGRADING = 1u << (4 + CATALOG_FORMAT % 2),
+    NODE_IS_UPGRADING = 1u << (4 + (CATALOG_FORMAT - 4) % 7), /* of bits 4 to 10 */
     /* From FEATURE_HEALTH; see health/health.h. */
     NODE_DISK_IS_SLOW = 1u << 11,
     NODE_REPLAY_LAGS = 1u << 12,

@@ -53,6 +53,7 @@ class Trial:
     refusal: str | None  # the SQLSTATE of `change` until then; None: it is not refused, and waits for the format
     old_misreads: bool = False  # the old program takes `change`, and stores it wrongly
     old_refusal: str = "0A000"  # what the old program may answer instead of `refusal`
+    least_format: int = 4  # that `prepare` needs
 
 
 TRIALS = {
@@ -209,7 +210,8 @@ TRIALS = {
     "AUTHORS": Trial(
         "CREATE FUNCTION {0}.who() RETURNS name LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'",
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",
-        """CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
+        """SET LOCAL compatibility_level = '0.4';
+           CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
            SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
     "STORED_DEFAULTS": Trial(  # the old program lacks the settings
         "SELECT", """SELECT coalesce(current_setting('compatibility_level', true) < '0.5'
@@ -242,7 +244,7 @@ TRIALS = {
            CREATE FUNCTION {0}.first_id() RETURNS int RETURN (SELECT id FROM {0}.aboard());
            ALTER TABLE {0}.crew ADD later int""",
         "SELECT (id, r.miles, m.miles, {0}.first_id()) = (2, 4, 4, 2) FROM {0}.roster r, {0}.many m",
-        "ALTER TABLE {0}.crew DROP spare; ALTER TYPE {0}.leg DROP ATTRIBUTE wind", "2BP01"),
+        "ALTER TABLE {0}.crew DROP spare; ALTER TYPE {0}.leg DROP ATTRIBUTE wind", "2BP01", least_format=5),
     "INDEXED_RECORDS": Trial(
         """CREATE TYPE {0}.extent AS (width int); CREATE TABLE {0}.crate (id int, e {0}.extent) {1};
            INSERT INTO {0}.crate VALUES (1, ROW(2))""",
@@ -288,7 +290,8 @@ def newer_trials() -> list[Trial]:
     """A feature without a trial fails the test. The trials begin with format 5, and need format 4."""
     table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
     features = re.findall(r"(?m)^FEATURE\((\w+), (\d+),", table)
-    return [trial for name, since in features if int(since) > OLD_FORMAT > 3 and (trial := TRIALS[name])]
+    trials = [TRIALS[name] for name, since in features if int(since) > OLD_FORMAT > 3]
+    return [trial for trial in trials if trial and trial.least_format <= OLD_FORMAT]
 
 
 def prepare_features(leader: Node, schema: str, placement: str = "") -> None:
