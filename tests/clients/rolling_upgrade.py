@@ -625,7 +625,7 @@ def an_old_node_does_not_take_an_author_for_the_owner_of_an_index():
         second.start()
         make_leader(cluster, second)
         cluster.settle()
-        second.rows("INSERT INTO t SELECT generate_series(1, 40)")
+        second.rows("SET code_privileges = author; INSERT INTO t SELECT generate_series(1, 40)")
         new, old = (re.findall(r"noted by (\w+)", log) for log in (second.log(), first.log() + third.log()))
         print(f"# {len(old)} of the calls ran on old nodes")
         assert set(new) <= {"dev"} and set(old) <= {"postgres"} and len(new + old) >= 40, (new, old)
