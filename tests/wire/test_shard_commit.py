@@ -9,6 +9,7 @@ import contextlib
 import pathlib
 import random
 import sys
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
@@ -70,6 +71,11 @@ def reset():
     with connect() as c:
         c.query(f"update accounts set balance = {BALANCE}")
     return KEYS[2][0], KEYS[3][0]
+
+
+def let_group_3_get_ahead():
+    """After a start all groups are at a logged ceiling, which its clock passes within half a second."""
+    time.sleep(1)
 
 
 def balances(c):
@@ -263,6 +269,8 @@ def a_kill_leaves_all_or_nothing():
         with connect() as c:
             c.query("truncate log")
             assert balances(c) == (BALANCE, BALANCE)
+            if step == "raise":
+                let_group_3_get_ahead()
             if step == "forget":
                 wait_until(lambda: not listed(c, "committed"), "the deletion of earlier decisions")
             with STEPS.doing("kill", (step, group)):
@@ -324,6 +332,7 @@ def finding(plant, case):
     def is_found():
         SERVER.environment["RDB_PLANT"] = plant
         SERVER.restart(kill=True)
+        let_group_3_get_ahead()
         try:
             case()
         except AssertionError:
