@@ -274,6 +274,17 @@ def a_time_between_the_steps_of_a_commit_has_none_of_it():
         assert "group 2: archive" in refusal(backup, "--archive", archive)
 
 
+def turn_all_accounts(c):
+    """Its transaction id. Transfers lock their rows in another order, so it can deadlock with them."""
+    for _ in range(30):
+        try:
+            return one(c, "update account set turn = 1; insert into transfer select where false; select txid_current()")
+        except PgError as e:
+            if e.sqlstate != "40P01":
+                raise
+    raise AssertionError("every attempt has deadlocked")
+
+
 def every_time_under_transfers_and_moves_is_consistent():
     for skew_ms in 0, -40:
         with temporary_folder() as folder:
@@ -289,8 +300,7 @@ def every_time_under_transfers_and_moves_is_consistent():
                     for _ in range(4):
                         await_transfer(s)
                         times.append((count_transfers(s), now(c), count_transfers(s)))
-                    xid = one(c, "update account set turn = 1; insert into transfer select where false;"
-                                 "select txid_current()")
+                    xid = turn_all_accounts(c)
                     await_transfer(s)
                 total = count_transfers(s)
                 c.query("select pg_switch_wal()")
@@ -339,6 +349,7 @@ def groups_come_and_go_after_the_backup():
         s.groups = groups
         c = s.restart().connect(timeout=300)
         c.query("select rustdb_cluster_wait()")
+        c.query("select pg_sleep(1)")  # right after a start, commits are dated ahead of the clock
         c.query(transfer(1, 2))
         time = now(c)
         c.query("select pg_switch_wal()")
