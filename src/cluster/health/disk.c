@@ -98,7 +98,7 @@ static void note_calls(DiskState *d, const DiskSample *s, IoClass c)
     } else if (counts) {
         add_slowness(t, lesser(lesser(spent_us, t->unused_us), SAMPLE_WEIGHT_US_MAX), s->limit_us);
     }
-    d->delays.of[c] = delay >= d->delays.of[c] ? delay : (uint8_t)((delay + d->delays.of[c]) / 2);
+    d->delays.of[c] = (uint8_t)(delay >= d->delays.of[c] ? delay : (delay + d->delays.of[c]) / 2);
     *t = (DiskTrend){.slow_us = t->slow_us, .is_slow = t->is_slow};
 }
 

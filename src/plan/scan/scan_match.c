@@ -200,7 +200,7 @@ static bool is_key(const Scan *s, const Match *m, uint32_t k, const Expr *e)
 
 static bool has_one_value(const Match *m, uint32_t k)
 {
-    return k < m->n_equal ? !(m->lists >> k & 1) : m->fixed >> k & 1;
+    return k < m->n_equal ? (m->lists >> k & 1) == 0 : (m->fixed >> k & 1) != 0;
 }
 
 static Status is_fixed(const Scan *s, const Match *m, const Expr *e, bool *out)
