@@ -44,6 +44,7 @@ static Status as_parameter(Finishing *f, const Expr *e, const Expr **out)
     return expr_param(&f->c->p.b, EXPR_PARAM_EXTERN, index + 1, &e->type, e->location, out);
 }
 
+/* Cutting may repeat a sublink, as on both sides of a UNION. Its query is then shared, as if the binder had repeated it. */
 static Status finish_sublink(Finishing *f, const Expr *link, const Expr **out)
 {
     Cutter *c = f->c;
@@ -51,6 +52,7 @@ static Status finish_sublink(Finishing *f, const Expr *link, const Expr **out)
     const uint32_t serial = f->fragment != NULL ? f->fragment->serial : 0;
     for (uint32_t i = c->finished.n; i-- > 0;) {
         if (c->finished.v[i].from == from && c->finished.v[i].fragment == serial) {
+            ((LogicalQuery *)(uintptr_t)c->finished.v[i].to)->shared = true;
             return sublink_with(c, link, c->finished.v[i].to, out);
         }
     }
