@@ -192,6 +192,18 @@ def the_values_of_parameters_decide_which_rows_travel():
         c.query("ROLLBACK")
 
 
+def a_fragment_has_other_parameters_than_its_statement():
+    """The long list makes a variant of the plan, which is estimated by the values of that execution."""
+    db.both("BEGIN; SET LOCAL debug_threshold_divisor = 1000")
+    for n, test in enumerate(["a.g = ANY ($3)", "a.t = $4", "a.k > $1 AND a.g = ANY ($3) AND a.t <> $4"]):
+        db.both(f"""PREPARE mixed{n} (int, int[], int[], text) AS
+                    SELECT count(*) FROM big JOIN a ON a.r = big.v WHERE id > $1 AND id = ANY ($2) AND {test}""")
+        for length in 1, 200:
+            sql = f"EXECUTE mixed{n} (7, ARRAY{list(range(8, 8 + length))}, '{{1, 2}}', 'row 3')"
+            assert db.difference(sql) is None, db.difference(sql)
+    db.both("ROLLBACK")
+
+
 def a_correlated_subquery_is_repeated_only_if_that_is_cheaper() -> None:
     db.both("""CREATE TABLE sale (k int, item int, day int);
                INSERT INTO sale SELECT i, i % 3000, i % 100 FROM generate_series(1, 60000) i;
@@ -424,7 +436,7 @@ with Shards(sys.argv[1]) as server:
     tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
             a_cached_plan_finds_its_groups_each_time, the_values_of_parameters_decide_which_rows_travel,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
-            a_subquery_goes_into_both_sides_of_a_set_operation,
+            a_subquery_goes_into_both_sides_of_a_set_operation, a_fragment_has_other_parameters_than_its_statement,
             a_group_expects_the_rows_that_an_input_joins, a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,

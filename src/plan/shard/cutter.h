@@ -116,7 +116,6 @@ struct Cutter {
     /* For memory, column ids and estimates. Of a Column, `uses` says that something names it, and `at` and `place` are stamps. */
     Planner p;
     const SplitOptions *options;
-    const PlanStatistics *with_values; /* as p.statistics, but with the values of parameters, if they are known */
     const LogicalStatement *statement;
     SplitStatement *split;
     Survey survey;

@@ -75,15 +75,6 @@ static double leaf_rows(Cutter *c, const Logical *l)
     return rows > 0 ? rows : UNKNOWN_ROWS;
 }
 
-static Status put_values(Cutter *c, const Expr **io_condition)
-{
-    const PlanStatistics *for_any = c->p.statistics;
-    c->p.statistics = c->with_values;
-    const Status st = params_put(&c->p, *io_condition, io_condition);
-    c->p.statistics = for_any;
-    return st;
-}
-
 static Status unary_rows(Cutter *c, const Logical *l, double *io_rows)
 {
     Exprs conds = {0};
@@ -91,7 +82,7 @@ static Status unary_rows(Cutter *c, const Logical *l, double *io_rows)
     double limit;
     if (l->kind == LOGICAL_FILTER) {
         const Expr *condition = l->u.filter.condition;
-        TRY(put_values(c, &condition));
+        TRY(params_put(&c->p, condition, &condition));
         TRY(tree_conjuncts(c, condition, &conds));
         *io_rows *= cost_conditions(&c->p, &conds, *io_rows);
     } else if (l->kind == LOGICAL_AGGREGATE) {

@@ -236,6 +236,15 @@ static bool is_built_in(const FnRow *fn)
     return user_fn(fn) == NULL;
 }
 
+/* A fragment numbers its parameters in its own way, so none of the statement's values is for it. */
+static Status plan_fragment(Cutter *c, const Fragment *fragment, PhysicalPlan *plan)
+{
+    PlanStatistics for_any = *c->p.statistics;
+    for_any.params = for_any.typical = NULL;
+    for_any.wants_guards = false;
+    return plan_fill(&c->p.b, fragment->statement, c->p.settings, &for_any, plan);
+}
+
 Status fragment_end(Cutter *c, Making *m, FragmentCall *out_call)
 {
     Fragment *fragment = ARENA_NEW(c->p.b.arena, Fragment);
@@ -248,7 +257,7 @@ Status fragment_end(Cutter *c, Making *m, FragmentCall *out_call)
     TRY(put_bytes(c, fragment));
     fragment->is_harmless = fragment->statement->read_only && logical_calls_only(fragment->statement, is_not_volatile);
     fragment->calls_users = !fragment->is_harmless && !logical_calls_only(fragment->statement, is_built_in);
-    TRY(plan_fill(&c->p.b, fragment->statement, c->p.settings, c->p.statistics, plan));
+    TRY(plan_fragment(c, fragment, plan));
     for (uint32_t i = 0; i < m->values.n; i++) {
         const Expr *e;
         TRY(finish_expr(&(Finishing){.c = c}, m->values.v[i], &e));

@@ -218,7 +218,7 @@ static Status list_remotes(Planner *p, PhysicalPlan *plan, SplitStatement *io)
     return ST_OK;
 }
 
-static Status split_and_plan(Cutter *c, const PlanStatistics *statistics, PhysicalPlan *plan)
+static Status split_and_plan(Cutter *c, PhysicalPlan *plan)
 {
     LogicalStatement *s = arena_copy(&plan->arena, c->statement, sizeof *s);
     c->split = ARENA_NEW(&plan->arena, SplitStatement);
@@ -230,7 +230,7 @@ static Status split_and_plan(Cutter *c, const PlanStatistics *statistics, Physic
     plan->statement = s;
     TRY(rewrite(c, s));
     s->split = c->options->rows == SPLIT_ALL && (c->options->in_cluster || c->split->is_cut) ? c->split : NULL;
-    TRY(plan_fill(&c->p.b, s, c->p.settings, statistics, plan));
+    TRY(plan_fill(&c->p.b, s, c->p.settings, c->p.statistics, plan));
     return c->split->is_cut ? list_remotes(&c->p, plan, c->split) : ST_OK;
 }
 
@@ -252,8 +252,6 @@ Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
     }
     PhysicalPlan *plan;
     TRY(plan_allocate(cx, &plan));
-    PlanStatistics for_any = *statistics; /* a fragment numbers its parameters in its own way */
-    for_any.params = NULL;
     Status failed = ST_OK;
     Samples samples = {.n = 0};
     Cutter c = {.p = {.cx = cx,
@@ -261,13 +259,12 @@ Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
                       .b = {.cx = cx, .arena = &plan->arena, .registry = registry},
                       .plan = plan,
                       .settings = settings,
-                      .statistics = &for_any,
+                      .statistics = statistics,
                       .loops = 1,
                       .failed = &failed},
                 .options = options,
-                .with_values = statistics,
                 .statement = s};
-    const Status st = GUARDED(cx, split_and_plan(&c, statistics, plan));
+    const Status st = GUARDED(cx, split_and_plan(&c, plan));
     if (st != ST_OK) {
         plan_release(plan);
         return st;
