@@ -60,8 +60,10 @@ def value(of, floats=FLOATS):
 
 
 def damaged(good):
+    """A comma between two numbers stays: PostgreSQL may do without it (docs/reference/DIFFERENCES.md)."""
     at = rng.randrange(len(good) + 1)
-    return good[:at] + rng.choice(["", "", *" ,().:$x9["]) + good[at + rng.randrange(2):]
+    stays = good[at:at + 1] == "," and good[at + 1:at + 2].isalnum() and good[at - 1].isalnum()
+    return good[:at] + rng.choice(["", "", *" ,().:$x9["]) + good[at + rng.randrange(2) * (not stays):]
 
 
 def query(functions, operators):
