@@ -12,6 +12,7 @@ access_sources = files(
   'btree/btree_scan.c',
   'btree/btree_shape.c',
   'btree/btree_shared.c',
+  'btree/btree_shared_merge.c',
   'btree/btree_split.c',
   'btree/btree_write.c',
   'btree/entry_list.c',

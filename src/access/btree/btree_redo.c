@@ -261,22 +261,29 @@ static bool run_fits(const Node *n, BTreeBytes data, uint32_t *out_bytes)
     return *out_bytes > 0;
 }
 
-/* Room for all comes first, since a record that does not fit must change nothing. */
+/* A single entry is cheaper to insert in place. */
 static bool insert_shared(const Node *n, uint8_t *page, BTreeBytes data)
 {
     SharedRoom room;
+    SharedMerge merge;
     LeafData d;
-    bool ok = true;
+    BTreeBytes others = data;
+    bool ok = next_leaf_data(&others, &d);
+    if (ok && others.len == 0) {
+        const NodeEntry e = leaf_entry(n, &d);
+        return shared_insert(page, d.slot, &e);
+    }
     shared_room_begin(n, &room);
     for (BTreeBytes rest = data; ok && next_leaf_data(&rest, &d);) {
         const NodeEntry e = leaf_entry(n, &d);
         ok = shared_room_take(&room, n, d.slot, &e);
     }
-    for (uint32_t done = 0; ok && next_leaf_data(&data, &d); done++) {
+    shared_merge_begin(n, &room, &merge);
+    while (ok && next_leaf_data(&data, &d)) {
         const NodeEntry e = leaf_entry(n, &d);
-        ok = shared_insert(page, d.slot + done, &e);
+        ok = shared_merge_add(&merge, d.slot, &e);
     }
-    return ok;
+    return ok && shared_merge_end(&merge, page);
 }
 
 static Status redo_leaf_insert(const WalPage *ref, uint8_t *page, Error *err)

@@ -10,6 +10,7 @@
 
 #include "access/btree/btree_ahead.h"
 #include "access/btree/btree_int.h"
+#include "access/btree/btree_shared.h"
 #include "base/cache.h"
 #include "base/try.h"
 
@@ -20,7 +21,8 @@ typedef struct Removal {
     bool is_undo;
     StoreOp op;
     LatchedNode leaf;
-    uint32_t n; /* slots of the leaf that are to go */
+    uint32_t n;   /* slots of the leaf that are to go */
+    uint32_t run; /* for node_cell_near */
     uint8_t data[REMOVE_DATA_MAX];
     /* A key of each leaf that waits for a merge. */
     NodeKey small[SMALL_MAX];
@@ -86,14 +88,14 @@ static Status leaf_begin(Ctx *cx, Removal *r, NodeKey key, size_t most)
     if (st != ST_OK) {
         op_end(&r->op);
     }
-    r->n = 0;
+    r->n = r->run = 0;
     return st;
 }
 
 static bool add_slot(Removal *r, uint32_t slot)
 {
     NodeCell cell;
-    if (r->n == NODE_COUNT_MAX || !node_cell(&r->leaf.node, slot, &cell)) {
+    if (r->n == NODE_COUNT_MAX || !node_cell_near(&r->leaf.node, slot, &r->run, &cell)) {
         return false;
     }
     store_u16(r->data + remove_data_bytes(r->n++), (uint16_t)slot);

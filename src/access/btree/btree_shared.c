@@ -1,152 +1,9 @@
 /*
  * access/btree/btree_shared.c: reading and changing a shared leaf; btree_shared.h has the format.
  */
-#include "access/btree/btree_shared.h"
+#include "access/btree/btree_shared_int.h"
 
 enum { SLOT_BITS_MAX = 16, GENERATION_BITS_MAX = 8, PAGE_BITS_MAX = 40 };
-
-/* ---- TIDs ---- */
-
-static uint8_t bits_of(uint64_t value)
-{
-    return value == 0 ? 0 : (uint8_t)(64 - __builtin_clzll(value));
-}
-
-static inline TidBounds bounds_of(const uint8_t *page)
-{
-    TidBounds b;
-    memcpy(&b, page + NODE_SLOTS_AT, sizeof b);
-    return b;
-}
-
-static inline void bounds_add(TidBounds *b, bool is_first, Tid tid)
-{
-    const uint64_t page = tid_page(tid).v;
-    const uint8_t slot_bits = bits_of(tid_slot(tid)), generation_bits = bits_of(tid_generation(tid));
-    if (is_first) {
-        *b = (TidBounds){.page_min = page};
-    }
-    b->page_min = page < b->page_min ? page : b->page_min;
-    b->page_max = page > b->page_max ? page : b->page_max;
-    b->slot_bits = slot_bits > b->slot_bits ? slot_bits : b->slot_bits;
-    b->generation_bits = generation_bits > b->generation_bits ? generation_bits : b->generation_bits;
-}
-
-static inline uint32_t width_for(const TidBounds *b)
-{
-    const uint32_t width = (bits_of(b->page_max - b->page_min) + 7U + b->slot_bits + b->generation_bits) / 8;
-    return width < SHARED_WIDTH_MIN ? SHARED_WIDTH_MIN : width > NODE_TID_BYTES ? NODE_TID_BYTES : width;
-}
-
-typedef struct Codec {
-    uint64_t page_min, page_mask;
-    uint32_t width, slot_shift, page_shift;
-} Codec;
-
-/* The shifts are defined for any bounds. */
-static inline Codec codec_for(const TidBounds *b, uint32_t width)
-{
-    const uint32_t slot_shift = b->generation_bits & 15U, page_shift = slot_shift + (b->slot_bits & 31U);
-    return (Codec){b->page_min, UINT64_MAX >> (64 - 8 * width) >> page_shift, width, slot_shift, page_shift};
-}
-
-static inline Codec codec_of(const Node *n)
-{
-    const TidBounds b = bounds_of(n->page);
-    return codec_for(&b, node_tid_width(&n->h));
-}
-
-static inline size_t tids_at(const NodeHeader *h)
-{
-    return SHARED_RUNS_AT + (size_t)h->n_keys * SHARED_RUN_BYTES;
-}
-
-/* Eight bytes are read, for which the page's trailer leaves room. */
-static inline uint64_t tid_read(const Codec *c, const uint8_t *tids, size_t slot)
-{
-    const uint64_t word = load_u64(tids + slot * c->width);
-    const uint64_t page = c->page_min + (((word >> c->page_shift) - c->page_min) & c->page_mask);
-    const uint64_t low = word & ((UINT64_C(1) << c->page_shift) - 1);
-    return tid_make((PageId){page}, (unsigned)(low >> c->slot_shift), (unsigned)low & ((1U << c->slot_shift) - 1)).v;
-}
-
-static inline void tid_write(const Codec *c, uint8_t *tids, size_t slot, Tid tid)
-{
-    const uint64_t word =
-        tid_page(tid).v << c->page_shift | (uint64_t)tid_slot(tid) << c->slot_shift | tid_generation(tid);
-    memcpy(tids + slot * c->width, &word, c->width);
-}
-
-/* ---- runs ---- */
-
-typedef struct Run {
-    uint32_t first, end; /* slots */
-    BTreeBytes suffix;
-} Run;
-
-/* Entries (low half) and bytes of suffixes before a run, which is at most n_keys. Relaxed: one load, never repeated. */
-static inline uint32_t sums_before(const uint8_t *page, size_t run)
-{
-    return __atomic_load_n((const uint32_t *)(const void *)(page + SHARED_RUNS_AT) + run - 1, __ATOMIC_RELAXED);
-}
-
-static inline bool run_read(const Node *n, uint32_t run, Run *out)
-{
-    if (run >= n->h.n_keys) {
-        return false;
-    }
-    const uint32_t before = sums_before(n->page, run), after = sums_before(n->page, run + 1);
-    const uint32_t first = (uint16_t)before, end = (uint16_t)after, len = (after >> 16) - (before >> 16);
-    if (first >= end || end > n->h.count || after >> 16 > n->cells_end - n->h.heap_at ||
-        len > (uint32_t)BTREE_ENTRY_MAX - n->h.prefix_len) {
-        return false;
-    }
-    *out = (Run){first, end, {n->page + n->cells_end - (after >> 16), len}};
-    return true;
-}
-
-/* The run that has the slot, or n_keys. */
-static uint32_t run_of(const Node *n, uint32_t slot)
-{
-    uint32_t low = slot >= n->h.count ? n->h.n_keys : 0, high = n->h.n_keys;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        if ((uint16_t)sums_before(n->page, middle + 1) <= slot) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-static inline bool run_near(const Node *n, uint32_t slot, uint32_t *io_run, Run *out)
-{
-    if (!run_read(n, *io_run, out)) {
-        return false;
-    }
-    if (slot >= out->first && slot < out->end) {
-        return true;
-    }
-    *io_run = slot == out->end ? *io_run + 1 : slot + 1 == out->first ? *io_run - 1 : run_of(n, slot);
-    return run_read(n, *io_run, out) && slot >= out->first && slot < out->end;
-}
-
-static bool run_has_key(const Run *r, const NodeEntry *e)
-{
-    return r->suffix.len == e->a.len + e->b.len && bytes_cmp(r->suffix.p, e->a.p, e->a.len) == 0 &&
-           bytes_cmp(r->suffix.p + e->a.len, e->b.p, e->b.len) == 0;
-}
-
-/* Does an entry at `slot` join a run? *out_run is that run, or the position of a new one. */
-static bool joins_run(const Node *n, uint32_t slot, const NodeEntry *e, uint32_t *out_run)
-{
-    Run r;
-    const uint32_t run = run_of(n, slot);
-    const bool joins_left = run > 0 && run_read(n, run - 1, &r) && r.end == slot && run_has_key(&r, e);
-    *out_run = run - joins_left;
-    return joins_left || (run_read(n, run, &r) && run_has_key(&r, e));
-}
 
 /* ---- reading ---- */
 
@@ -261,12 +118,17 @@ bool shared_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot,
 
 bool shared_cmp_entry(const Node *n, uint32_t slot, NodeKey key, int *out)
 {
-    NodeCell c;
-    uint32_t run = n->h.n_keys - 1U;
-    if (!shared_cell(n, slot, &run, &c)) {
+    Run r;
+    const uint32_t run = slot + 1 == n->h.count ? n->h.n_keys - 1U : run_of(n, slot);
+    if (!run_read(n, run, &r) || slot < r.first || slot >= r.end) {
         return false;
     }
-    *out = node_key_cmp(node_key(c.suffix, (Tid){c.tid}), node_key(suffix_of(n, key), (Tid){key.tid}));
+    *out = node_key_cmp(node_key(r.suffix, TID_NONE), node_key(suffix_of(n, key), TID_NONE));
+    if (*out == 0) {
+        const Codec c = codec_of(n);
+        const uint64_t tid = tid_read(&c, n->page + tids_at(&n->h), slot);
+        *out = (tid > key.tid) - (tid < key.tid);
+    }
     return true;
 }
 
@@ -283,11 +145,6 @@ uint32_t shared_size_bytes(const SharedSize *size)
 {
     return (uint32_t)sizeof(TidBounds) + size->keys * SHARED_RUN_BYTES + size->key_bytes +
            size->entries * width_for(&size->bounds);
-}
-
-static SharedSize size_of(const Node *n)
-{
-    return (SharedSize){bounds_of(n->page), n->h.count, n->h.n_keys, n->cells_end - n->h.heap_at};
 }
 
 static bool size_takes(SharedSize *size, const Node *n, bool is_new_key, const NodeEntry *e)
@@ -438,23 +295,6 @@ bool shared_remove(uint8_t *page, uint32_t slot)
     }
     memcpy(page + PAGE_HEADER_BYTES, &n.h, sizeof n.h);
     return true;
-}
-
-bool shared_remove_many(const Node *n, uint8_t *page, const uint8_t *slots, uint32_t n_slots)
-{
-    uint32_t run = 0;
-    Run r;
-    for (size_t i = 0; i < n_slots; i++) {
-        const uint32_t slot = load_u16(slots + 2 * i);
-        if ((i > 0 && slot <= load_u16(slots + 2 * (i - 1))) || !run_near(n, slot, &run, &r)) {
-            return false;
-        }
-    }
-    bool is_sound = true;
-    for (size_t i = n_slots; is_sound && i-- > 0;) { /* from the end, so that only the entries that stay are moved */
-        is_sound = shared_remove(page, load_u16(slots + 2 * i));
-    }
-    return is_sound;
 }
 
 /* ---- checking (B13) ---- */

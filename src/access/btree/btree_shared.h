@@ -61,6 +61,22 @@ void shared_room_begin(const Node *n, SharedRoom *out_room);
 /* Counts an entry that belongs at `slot` of the leaf as it is. False: it does not fit, and `room` is spent. */
 MUST_CHECK bool shared_room_take(SharedRoom *room, const Node *n, uint32_t slot, const NodeEntry *e);
 
+/* Adds the entries that a SharedRoom has taken, in one pass. The leaf changes only in shared_merge_end. */
+typedef struct SharedMerge {
+    const Node *from;
+    SharedSize size;                   /* of the result */
+    uint32_t run, slot;                /* the first ones of `from` that are not copied yet */
+    uint32_t n_keys, count, key_bytes; /* of the copy so far */
+    uint32_t delta;                    /* by which the sums of the following runs change */
+    BTreeBytes last;                   /* the suffix of the entry before */
+    bool is_in_new_run;                /* that entry */
+    uint8_t page[PAGE_BYTES];
+} SharedMerge;
+
+void shared_merge_begin(const Node *n, const SharedRoom *room, SharedMerge *out);
+MUST_CHECK bool shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e);
+MUST_CHECK bool shared_merge_end(SharedMerge *m, uint8_t *page);
+
 /* The slot behind a run that shared_cell has found. */
 uint32_t shared_run_end(const Node *n, uint32_t run);
 /* Appends entries to the last run. False: no room, and nothing has changed. */

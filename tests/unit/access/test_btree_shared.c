@@ -129,6 +129,79 @@ static void runs_that_grow_side_by_side_fill_their_leaves(void **state)
     bt_close(&f);
 }
 
+enum { POOL = 600 };
+
+typedef struct PoolEntry {
+    NodeEntry entry;
+    bool is_in;
+    uint8_t key[3];
+} PoolEntry;
+
+/* Ascending entries. Later TIDs are wider, so that a merge may have to rewrite all. */
+static void fill_pool(Rng *r, PoolEntry pool[POOL])
+{
+    const uint64_t run_length = 1 + rng_below(r, 30);
+    for (uint32_t i = 0, key = 0; i < POOL; i++) {
+        key += rng_below(r, run_length) == 0;
+        pool[i] = (PoolEntry){.key = {(uint8_t)(key >> 8), (uint8_t)key}};
+        const Tid tid = tid_make((PageId){1 + (uint64_t)i * i * i}, (unsigned)rng_below(r, 1 + i), 0);
+        pool[i].entry = (NodeEntry){.b = {pool[i].key, 2 + key % 2}, .tid = tid.v};
+    }
+}
+
+/* Adds or removes some of the first `end` entries: in `page` all at once, in `wanted` one by one. */
+static void change_both(Rng *r, PoolEntry *pool, uint32_t end, bool adds, uint8_t *page, uint8_t *wanted)
+{
+    static SharedMerge merge;
+    const NodeEntry *chosen[POOL];
+    uint8_t slots[2 * POOL];
+    const uint64_t one_in = 1 + rng_below(r, 8);
+    size_t n = 0;
+    SharedRoom room;
+    Node node;
+    assert_true(node_load(page, &node));
+    shared_room_begin(&node, &room);
+    for (uint32_t i = 0, slot = 0; i < end; i++) {
+        const bool was_in = pool[i].is_in;
+        if (was_in != adds && rng_below(r, one_in) == 0) {
+            assert_true(adds ? node_insert(wanted, slot + (uint32_t)n, &pool[i].entry)
+                             : node_remove(wanted, slot - (uint32_t)n));
+            assert_true(!adds || shared_room_take(&room, &node, slot, &pool[i].entry));
+            store_u16(slots + 2 * n, (uint16_t)slot);
+            chosen[n++] = &pool[i].entry;
+            pool[i].is_in = adds;
+        }
+        slot += was_in;
+    }
+    shared_merge_begin(&node, &room, &merge);
+    for (size_t i = 0; adds && i < n; i++) {
+        assert_true(shared_merge_add(&merge, load_u16(slots + 2 * i), chosen[i]));
+    }
+    assert_true(adds ? shared_merge_end(&merge, page) : node_remove_many(page, slots, (uint32_t)n));
+}
+
+static void many_changes_at_once_equal_single_ones(void **state)
+{
+    static _Alignas(8) uint8_t page[PAGE_BYTES], wanted[PAGE_BYTES];
+    static PoolEntry pool[POOL];
+    Rng r;
+    Node n;
+    (void)state;
+    rng_seed(&r, 1);
+    for (unsigned round = 0; round < 100; round++) {
+        fill_pool(&r, pool);
+        page_init(page, (PageId){5}, (ObjId){2}, 1, PAGE_INDEX, NODE_FORMAT);
+        node_format(page, &(NodeSpec){.high_inf = true, .form = FORM_SHARED});
+        memcpy(wanted, page, PAGE_BYTES);
+        for (uint32_t end = 30; end <= POOL; end += 30) {
+            change_both(&r, pool, end, end == 30 || rng_below(&r, 3) > 0, page, wanted);
+            assert_true(node_load(page, &n));
+            assert_memory_equal(page, wanted, n.front_end);
+            assert_memory_equal(page + n.h.heap_at, wanted + n.h.heap_at, PAGE_BYTES - n.h.heap_at);
+        }
+    }
+}
+
 static void read_anywhere(const uint8_t *page, Rng *r)
 {
     static Tid tids[NODE_COUNT_MAX];
@@ -145,7 +218,30 @@ static void read_anywhere(const uint8_t *page, Rng *r)
     assert_true(!node_cell(&n, slot, &c) || (c.suffix.p >= page && c.suffix.p + c.suffix.len <= page + PAGE_BODY_END));
 }
 
-static void readers_of_garbage_stay_within_the_page(void **state)
+/* A change of many entries that fails must leave the page as it was. */
+static void change_anywhere(uint8_t *page, Rng *r)
+{
+    static uint8_t before[PAGE_BYTES];
+    static SharedMerge merge;
+    const uint8_t slots[] = {(uint8_t)rng_below(r, 30), 0, (uint8_t)(30 + rng_below(r, 30)), 0}, key = 100;
+    const NodeEntry e = {.b = {&key, 1}, .tid = rng_next(r) >> 30};
+    SharedRoom room;
+    Node n;
+    if (!node_load(page, &n) || !node_is_shared(&n) || slots[2] > n.h.count) {
+        return;
+    }
+    memcpy(before, page, PAGE_BYTES);
+    shared_room_begin(&n, &room);
+    const bool fits =
+        rng_below(r, 2) == 0 && shared_room_take(&room, &n, slots[0], &e) && shared_room_take(&room, &n, slots[2], &e);
+    shared_merge_begin(&n, &room, &merge);
+    const bool is_done = fits ? shared_merge_add(&merge, slots[0], &e) && shared_merge_add(&merge, slots[2], &e) &&
+                                    shared_merge_end(&merge, page)
+                              : node_remove_many(page, slots, 2);
+    assert_true(is_done || memcmp(page, before, PAGE_BYTES) == 0);
+}
+
+static void garbage_is_read_and_changed_within_the_page(void **state)
 {
     static _Alignas(8) uint8_t sound[PAGE_BYTES], page[PAGE_BYTES];
     unsigned noticed = 0;
@@ -166,6 +262,7 @@ static void readers_of_garbage_stay_within_the_page(void **state)
         }
         read_anywhere(page, &r);
         noticed += node_problem(page) != NULL;
+        change_anywhere(page, &r);
     }
     assert_true(noticed > 18000);
 }
@@ -175,7 +272,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(shared_leaves_answer_as_an_array),
         cmocka_unit_test(runs_that_grow_side_by_side_fill_their_leaves),
-        cmocka_unit_test(readers_of_garbage_stay_within_the_page),
+        cmocka_unit_test(many_changes_at_once_equal_single_ones),
+        cmocka_unit_test(garbage_is_read_and_changed_within_the_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
