@@ -170,14 +170,16 @@ def subqueries_run_beside_their_rows_or_once():
     SELECT k FROM a WHERE (SELECT max(v) FROM c WHERE c.v = a.g) BETWEEN 2 AND 3 => all: a; all: c""")
 
 
-def a_subquery_goes_into_both_sides_of_a_set_operation():
-    """It does so beside a condition that may fail."""
-    sides = ["SELECT k, g FROM a WHERE g > 2", "SELECT k, v FROM n", "SELECT k, v FROM c WHERE k = 9", "TABLE big"]
+def a_subquery_goes_into_each_side_of_a_set_operation():
+    """It does so beside a condition that may fail, in the form that the site of that side needs."""
+    sides = ["SELECT k, g FROM a WHERE g > 2", "SELECT k, v FROM n", "SELECT k, v FROM c WHERE k = 9", "TABLE big",
+             "SELECT id, id FROM r"]
     tests = ["g IN (SELECT v FROM c)", "k IN (SELECT k FROM b)", "k IN (SELECT id FROM h)", "g IN (SELECT id FROM r)",
              "k NOT IN (SELECT a FROM c)", "(k, g) IN (SELECT k, v FROM b WHERE j IN (SELECT v FROM c))"]
-    pairs = itertools.combinations_with_replacement(sides, 2)
-    for (left, right), how, test in itertools.product(pairs, ["UNION ALL", "INTERSECT"], tests):
-        sql = f"SELECT * FROM ({left} {how} {right}) u (k, g) WHERE 1000 / (k + 1) > 4 AND {test}"
+    sources = [how.join(chosen) for how, n in ((" UNION ALL ", 2), (" INTERSECT ", 2), (" UNION ALL ", 3))
+               for chosen in itertools.combinations_with_replacement(sides, n)]
+    for source, test in itertools.product(sources, tests):
+        sql = f"SELECT * FROM ({source}) u (k, g) WHERE 1000 / (k + 1) > 4 AND {test}"
         assert db.difference(sql) is None, db.difference(sql)
 
 
@@ -436,7 +438,7 @@ with Shards(sys.argv[1]) as server:
     tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
             a_cached_plan_finds_its_groups_each_time, the_values_of_parameters_decide_which_rows_travel,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
-            a_subquery_goes_into_both_sides_of_a_set_operation, a_fragment_has_other_parameters_than_its_statement,
+            a_subquery_goes_into_each_side_of_a_set_operation, a_fragment_has_other_parameters_than_its_statement,
             a_group_expects_the_rows_that_an_input_joins, a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,

@@ -98,7 +98,9 @@ typedef struct PinnedCall {
 } PinnedCall;
 
 typedef struct FinishedQuery {
-    const LogicalQuery *from, *to;
+    const void *identity; /* of its sublink */
+    const LogicalQuery *from;
+    LogicalQuery *to;
     uint32_t fragment;
 } FinishedQuery;
 

@@ -44,24 +44,28 @@ static Status as_parameter(Finishing *f, const Expr *e, const Expr **out)
     return expr_param(&f->c->p.b, EXPR_PARAM_EXTERN, index + 1, &e->type, e->location, out);
 }
 
-/* Cutting may repeat a sublink, as on both sides of a UNION. Its query is then shared, as if the binder had repeated it. */
+/* Cutting may repeat a sublink, as in each side of a UNION, and in several forms. All have the same columns, so they are shared queries. */
 static Status finish_sublink(Finishing *f, const Expr *link, const Expr **out)
 {
     Cutter *c = f->c;
-    const LogicalQuery *from = link->u.sublink->query, *to;
+    const LogicalQuery *from = link->u.sublink->query, *to = NULL;
+    const void *identity = expr_sublink_identity(link->u.sublink);
     const uint32_t serial = f->fragment != NULL ? f->fragment->serial : 0;
-    for (uint32_t i = c->finished.n; i-- > 0;) {
-        if (c->finished.v[i].from == from && c->finished.v[i].fragment == serial) {
-            ((LogicalQuery *)(uintptr_t)c->finished.v[i].to)->shared = true;
-            return sublink_with(c, link, c->finished.v[i].to, out);
+    LogicalQuery asked = *from;
+    for (uint32_t i = 0; i < c->finished.n; i++) {
+        const FinishedQuery *other = &c->finished.v[i];
+        if ((other->from == from || other->identity == identity) && other->fragment == serial) {
+            asked.shared = other->to->shared = true;
+            to = other->from == from ? other->to : to;
         }
     }
-    Finishing inner = *f;
-    inner.repeats |= from->n_outer > 0 || link->nargs > 0;
-    LogicalQuery asked = *from;
-    asked.output.n = link->op == EXPR_SUBLINK_EXISTS ? 0 : asked.output.n;
-    TRY(finish_query(&inner, &asked, &to));
-    TRY(ADD(c, &c->finished, ((FinishedQuery){from, to, serial})));
+    if (to == NULL) {
+        Finishing inner = *f;
+        inner.repeats |= from->n_outer > 0 || link->nargs > 0;
+        asked.output.n = link->op == EXPR_SUBLINK_EXISTS ? 0 : asked.output.n;
+        TRY(finish_query(&inner, &asked, &to));
+        TRY(ADD(c, &c->finished, ((FinishedQuery){identity, from, (LogicalQuery *)(uintptr_t)to, serial})));
+    }
     return sublink_with(c, link, to, out);
 }
 
