@@ -278,12 +278,16 @@ static bool insert_shared(const Node *n, uint8_t *page, BTreeBytes data)
         const NodeEntry e = leaf_entry(n, &d);
         ok = shared_room_take(&room, n, d.slot, &e);
     }
-    shared_merge_begin(n, &room, &merge);
-    while (ok && next_leaf_data(&data, &d)) {
-        const NodeEntry e = leaf_entry(n, &d);
-        ok = shared_merge_add(&merge, d.slot, &e);
+    if (!ok) {
+        return false;
     }
-    return ok && shared_merge_end(&merge, page);
+    shared_merge_begin(n, &room, &merge);
+    while (next_leaf_data(&data, &d)) {
+        const NodeEntry e = leaf_entry(n, &d);
+        shared_merge_add(&merge, d.slot, &e);
+    }
+    shared_merge_end(&merge, page);
+    return true;
 }
 
 static Status redo_leaf_insert(const WalPage *ref, uint8_t *page, Error *err)

@@ -65,7 +65,8 @@ MUST_CHECK bool shared_room_take(SharedRoom *room, const Node *n, uint32_t slot,
 typedef struct SharedMerge {
     const Node *from;
     SharedSize size;                   /* of the result */
-    uint32_t run, slot;                /* the first ones of `from` that are not copied yet */
+    uint32_t width;                    /* of its TIDs */
+    uint32_t run, slot, suffix_bytes;  /* of `from` that are passed */
     uint32_t n_keys, count, key_bytes; /* of the copy so far */
     uint32_t delta;                    /* by which the sums of the following runs change */
     BTreeBytes last;                   /* the suffix of the entry before */
@@ -74,8 +75,8 @@ typedef struct SharedMerge {
 } SharedMerge;
 
 void shared_merge_begin(const Node *n, const SharedRoom *room, SharedMerge *out);
-MUST_CHECK bool shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e);
-MUST_CHECK bool shared_merge_end(SharedMerge *m, uint8_t *page);
+void shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e);
+void shared_merge_end(SharedMerge *m, uint8_t *page);
 
 /* The slot behind a run that shared_cell has found. */
 uint32_t shared_run_end(const Node *n, uint32_t run);

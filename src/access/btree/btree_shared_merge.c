@@ -2,7 +2,9 @@
  * access/btree/btree_shared_merge.c: adding or removing many entries of a shared leaf.
  *
  * Key idea: a change in place moves all that stands behind the entry. So for several entries the leaf is copied once, in
- * pieces, and the copy takes its place. A damaged leaf stays as it is.
+ * pieces, and the copy takes its place.
+ *
+ * This runs after the record is logged, so it refuses nothing that the writer has not tested. Damage stays within the page.
  */
 #include "access/btree/btree_shared_int.h"
 
@@ -10,7 +12,8 @@ void shared_merge_begin(const Node *n, const SharedRoom *room, SharedMerge *out)
 {
     out->from = n;
     out->size = room->size;
-    out->run = out->slot = out->delta = out->n_keys = out->count = out->key_bytes = 0;
+    out->width = width_for(&room->size.bounds);
+    out->run = out->slot = out->suffix_bytes = out->delta = out->n_keys = out->count = out->key_bytes = 0;
     out->last = (BTreeBytes){0};
 }
 
@@ -25,18 +28,24 @@ static void put_suffixes(SharedMerge *m, const uint8_t *p, uint32_t len)
     bytes_copy(m->page + m->from->cells_end - m->key_bytes, p, len);
 }
 
+/* Moves on to the suffix of `run`. Returns the bytes that it has passed. */
+static uint32_t pass_suffixes(SharedMerge *m, uint32_t run)
+{
+    const uint32_t all = m->from->cells_end - m->from->h.heap_at, sum = sums_before(m->from->page, run) >> 16;
+    const uint32_t len = sum >= m->suffix_bytes && sum <= all ? sum - m->suffix_bytes : 0;
+    m->suffix_bytes += len;
+    return len;
+}
+
 /* Copies the runs before `run`. */
-static bool copy_runs(SharedMerge *m, uint32_t run)
+static void copy_runs(SharedMerge *m, uint32_t run)
 {
     const Node *n = m->from;
     if (run <= m->run) {
-        return run == m->run;
+        return;
     }
-    const uint32_t before = sums_before(n->page, m->run) >> 16, after = sums_before(n->page, run) >> 16;
-    if (after < before || after > n->cells_end - n->h.heap_at) {
-        return false;
-    }
-    put_suffixes(m, n->page + n->cells_end - after, after - before);
+    const uint32_t len = pass_suffixes(m, run);
+    put_suffixes(m, n->page + n->cells_end - m->suffix_bytes, len);
     uint8_t *to = merged_sums(m, m->n_keys);
     const uint32_t delta = m->delta;
     for (uint32_t i = m->run; i < run; i++, to += SHARED_RUN_BYTES) {
@@ -44,7 +53,6 @@ static bool copy_runs(SharedMerge *m, uint32_t run)
     }
     m->n_keys += run - m->run;
     m->run = run;
-    return true;
 }
 
 /* Copies the TIDs before `slot`. */
@@ -68,10 +76,10 @@ static void copy_tids(SharedMerge *m, const Codec *to, uint32_t slot)
 
 static Codec merged_codec(const SharedMerge *m)
 {
-    return codec_for(&m->size.bounds, width_for(&m->size.bounds));
+    return codec_for(&m->size.bounds, m->width);
 }
 
-bool shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e)
+void shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e)
 {
     const Codec c = merged_codec(m);
     uint32_t run = 0;
@@ -79,9 +87,7 @@ bool shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e)
         run = m->run;
     } else {
         m->is_in_new_run = !joins_run(m->from, slot, e, &run);
-        if (!copy_runs(m, run)) {
-            return false;
-        }
+        copy_runs(m, run);
         if (m->is_in_new_run) {
             put_suffixes(m, e->b.p, e->b.len);
             m->delta += e->b.len << 16;
@@ -95,17 +101,14 @@ bool shared_merge_add(SharedMerge *m, uint32_t slot, const NodeEntry *e)
     }
     copy_tids(m, &c, slot);
     tid_write(&c, merged_sums(m, m->size.keys), m->count++, (Tid){e->tid});
-    return true;
 }
 
-bool shared_merge_end(SharedMerge *m, uint8_t *page)
+void shared_merge_end(SharedMerge *m, uint8_t *page)
 {
     const Codec c = merged_codec(m);
     const uint32_t cells_end = m->from->cells_end;
     NodeHeader h = m->from->h;
-    if (!copy_runs(m, h.n_keys) || m->key_bytes != m->size.key_bytes) {
-        return false;
-    }
+    copy_runs(m, h.n_keys);
     copy_tids(m, &c, h.count);
     ASSERT(m->count == m->size.entries && m->n_keys == m->size.keys);
     h.count = (uint16_t)m->count;
@@ -116,7 +119,6 @@ bool shared_merge_end(SharedMerge *m, uint8_t *page)
     memcpy(page + NODE_SLOTS_AT, &m->size.bounds, sizeof m->size.bounds);
     memcpy(page + SHARED_RUNS_AT, m->page + SHARED_RUNS_AT, node_front_end(&h) - SHARED_RUNS_AT);
     memcpy(page + h.heap_at, m->page + h.heap_at, m->key_bytes);
-    return true;
 }
 
 /* Finds the run of slots[0], and counts the slots of the list that are in it. Returns 0 if they do not ascend. */
@@ -135,19 +137,14 @@ static uint32_t count_in_run(const Node *n, const uint8_t *slots, uint32_t n_slo
 }
 
 /* Takes `count` entries from a run. */
-static bool drop_from_run(SharedMerge *m, uint32_t run, const Run *r, uint32_t count)
+static void drop_from_run(SharedMerge *m, uint32_t run, const Run *r, uint32_t count)
 {
-    if (!copy_runs(m, run)) {
-        return false;
-    }
+    copy_runs(m, run);
     m->delta -= count;
-    if (count == r->end - r->first) {
-        m->delta -= r->suffix.len << 16;
+    if (count == r->end - r->first && run == m->run) {
+        m->delta -= pass_suffixes(m, ++m->run) << 16;
         m->size.keys--;
-        m->size.key_bytes -= r->suffix.len;
-        m->run++;
     }
-    return true;
 }
 
 /* B14 */
@@ -159,20 +156,20 @@ bool shared_remove_many(const Node *n, uint8_t *page, const uint8_t *slots, uint
         return shared_remove(page, load_u16(slots));
     }
     shared_merge_begin(n, &(SharedRoom){.size = size_of(n)}, &m);
+    m.width = node_tid_width(&n->h);
     const Codec c = merged_codec(&m);
-    if (c.width != node_tid_width(&n->h)) {
-        return false;
-    }
     for (uint32_t i = 0, run = 0, count = 0; i < n_slots; i += count) {
         count = count_in_run(n, slots + (size_t)2 * i, n_slots - i, &run, &r);
-        if (count == 0 || !drop_from_run(&m, run, &r, count)) {
+        if (count == 0) {
             return false;
         }
+        drop_from_run(&m, run, &r, count);
     }
     m.size.entries -= n_slots;
     for (size_t i = 0; i < n_slots; i++) {
         copy_tids(&m, &c, load_u16(slots + 2 * i));
         m.slot++;
     }
-    return shared_merge_end(&m, page);
+    shared_merge_end(&m, page);
+    return true;
 }

@@ -173,11 +173,15 @@ static void change_both(Rng *r, PoolEntry *pool, uint32_t end, bool adds, uint8_
         }
         slot += was_in;
     }
-    shared_merge_begin(&node, &room, &merge);
-    for (size_t i = 0; adds && i < n; i++) {
-        assert_true(shared_merge_add(&merge, load_u16(slots + 2 * i), chosen[i]));
+    if (!adds) {
+        assert_true(node_remove_many(page, slots, (uint32_t)n));
+        return;
     }
-    assert_true(adds ? shared_merge_end(&merge, page) : node_remove_many(page, slots, (uint32_t)n));
+    shared_merge_begin(&node, &room, &merge);
+    for (size_t i = 0; i < n; i++) {
+        shared_merge_add(&merge, load_u16(slots + 2 * i), chosen[i]);
+    }
+    shared_merge_end(&merge, page);
 }
 
 static void many_changes_at_once_equal_single_ones(void **state)
@@ -218,27 +222,30 @@ static void read_anywhere(const uint8_t *page, Rng *r)
     assert_true(!node_cell(&n, slot, &c) || (c.suffix.p >= page && c.suffix.p + c.suffix.len <= page + PAGE_BODY_END));
 }
 
-/* A change of many entries that fails must leave the page as it was. */
+/* What a writer has tested must not fail when its record is applied. */
 static void change_anywhere(uint8_t *page, Rng *r)
 {
-    static uint8_t before[PAGE_BYTES];
     static SharedMerge merge;
     const uint8_t slots[] = {(uint8_t)rng_below(r, 30), 0, (uint8_t)(30 + rng_below(r, 30)), 0}, key = 100;
     const NodeEntry e = {.b = {&key, 1}, .tid = rng_next(r) >> 30};
+    uint32_t run = 0;
     SharedRoom room;
+    NodeCell c;
     Node n;
     if (!node_load(page, &n) || !node_is_shared(&n) || slots[2] > n.h.count) {
         return;
     }
-    memcpy(before, page, PAGE_BYTES);
     shared_room_begin(&n, &room);
-    const bool fits =
-        rng_below(r, 2) == 0 && shared_room_take(&room, &n, slots[0], &e) && shared_room_take(&room, &n, slots[2], &e);
-    shared_merge_begin(&n, &room, &merge);
-    const bool is_done = fits ? shared_merge_add(&merge, slots[0], &e) && shared_merge_add(&merge, slots[2], &e) &&
-                                    shared_merge_end(&merge, page)
-                              : node_remove_many(page, slots, 2);
-    assert_true(is_done || memcmp(page, before, PAGE_BYTES) == 0);
+    if (rng_below(r, 2) == 0 && shared_room_take(&room, &n, slots[0], &e) &&
+        shared_room_take(&room, &n, slots[2], &e)) {
+        shared_merge_begin(&n, &room, &merge);
+        shared_merge_add(&merge, slots[0], &e);
+        shared_merge_add(&merge, slots[2], &e);
+        shared_merge_end(&merge, page);
+    } else if (shared_cell(&n, slots[0], &run, &c) && shared_cell(&n, slots[2], &run, &c)) {
+        assert_true(node_remove_many(page, slots, 2));
+    }
+    assert_true(node_load(page, &n));
 }
 
 static void garbage_is_read_and_changed_within_the_page(void **state)
