@@ -26,7 +26,8 @@ step b_reindex: REINDEX INDEX seen
 
 session c
 step c_begin: BEGIN READ ONLY; SELECT v FROM rate
-step c_deferrable: BEGIN READ ONLY DEFERRABLE; SELECT sum(v) FROM t; COMMIT
+# It must not see b without a. Where b has failed, it does not wait, and may come before or after a.
+step c_deferrable: BEGIN READ ONLY DEFERRABLE; SELECT sum(v) = 1 OR (SELECT v FROM rate) = 1 FROM t; COMMIT
 step c_other: SELECT count(*) FROM other
 step c_report: SELECT count(*) FROM t WHERE v = 0
 step c_by_index: SET LOCAL enable_seqscan = off; SELECT count(*) FROM t WHERE seen = 5
