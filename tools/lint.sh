@@ -92,13 +92,15 @@ fi
 c_flags+=(-isystem subprojects/libpg_query-*/src/postgres/include)
 
 # Headers are checked as sources of their own, which also shows that each includes what it uses.
-# Many files go in batches, because starting clang-tidy costs a sixth of checking a file.
+# Many files go in batches, because starting clang-tidy costs a sixth of checking a file. The path analysis gets a process for
+# each file: after the first file of a process, it can take an ordinary call for va_start.
 # shellcheck disable=SC2317 # called through each
 tidy() {
-    local checks=$1
+    local checks=$1 batch=1
     shift
+    [ -z "${CHECKED_AT-}" ] || batch=$(($# / 100 + 1))
     printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
-    printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n $(($# / 100 + 1)) \
+    printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n "$batch" \
         clang-tidy --quiet "--checks=$checks" -p "$generated" 2>&1 |
         { grep -v ' generated\.$' || true; }
     return "${PIPESTATUS[1]}"
