@@ -40,6 +40,12 @@ create publication changing for table account, whole, root, even (id, note) wher
     with (publish_via_partition_root);
 create publication growing with (publish = 'insert, truncate');
 """
+# Holds the initial copies. If the publisher dies just as one ends, PostgreSQL can stall on that table.
+HOLD_COPIES = """
+create function hold() returns trigger language plpgsql
+    as $$ begin perform pg_advisory_xact_lock_shared(1); return null; end $$;
+""" + "".join(f"create trigger hold before insert on {name} execute function hold(); "
+              f"alter table {name} enable always trigger hold; " for name in ("account", "whole", "root", "even"))
 # What must be equal; the subscriber has no row that the filter leaves out.
 TABLES = {"account": "select * from account", "journal": "select * from journal", "whole": "select * from whole",
           "root": "select k, v from root", "even": "select id, note from even"}
@@ -170,11 +176,16 @@ def the_initial_copy_meets_the_stream() -> None:
     ask(SCHEMA + "alter table whole replica identity full; create table root (v int, k int primary key)")
     ask("alter system set wal_retrieve_retry_interval = '50ms'")
     ask("select pg_reload_conf()")
-    with load() as writers:
+    ask(HOLD_COPIES)
+    with load() as writers, contextlib.closing(subscriber()) as holder:
+        holder.query("select pg_advisory_lock(1)")
         ask(f"create subscription s connection 'host={ours.host} port={ours.port} user=postgres dbname=postgres' "
             "publication changing, growing")
         progress(writers)
-        kill_publisher()  # most likely while tables are being copied
+        wait_until(lambda: ask("select count(*) from pg_locks where locktype = 'advisory' and not granted") != "0",
+                   "a table is being copied")
+        kill_publisher()
+        holder.query("select pg_advisory_unlock(1)")
         progress(writers)
         ours.connect().query("alter publication growing add table journal")
         ask("alter subscription s refresh publication")
