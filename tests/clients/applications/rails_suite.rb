@@ -17,6 +17,7 @@ CONFIGURATION = Tempfile.new(%w[config .yml])
 CONFIGURATION.write(YAML.dump("connections" => { "postgresql" => connections }))
 CONFIGURATION.flush
 ENV.update("ARCONFIG" => CONFIGURATION.path, "ARCONN" => "postgresql")
+ENV["MT_NO_PLUGINS"] = "1" # where railties is installed, its plug-in would report failures in another form
 
 # These two connect to another place than the server.
 ARGV.push("--exclude", "/#test_(re)?connection_error$/", "--seed", "1")
