@@ -6,10 +6,9 @@
 import pathlib
 import sys
 
-import seaweed
-
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
+import seaweed  # noqa: E402
 import tap  # noqa: E402
 from server import Server  # noqa: E402
 from pgwire import PgError  # noqa: E402

@@ -10,13 +10,13 @@ import json
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 
 import conda
+from server import free_port
 
 KEY_ID, SECRET = "test-key-id", "test-secret-of-the-vault"
 PORTS = [f"{part}.port{kind}" for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")]
@@ -28,16 +28,11 @@ def program(folder):
     return (conda.environment(folder, "seaweedfs=4.18") or sys.exit("micromamba is missing")) / "weed"
 
 
-def free_ports(n):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(n)]
-
-
 class Service:
     def __init__(self, weed):
         self.weed, self.process = weed, None
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="rustdb-s3-"))
-        self.ports = dict(zip(PORTS, free_ports(len(PORTS))))
+        self.ports = {name: free_port() for name in PORTS}
         self.port = self.ports["s3.port"]
         self.endpoint = f"http://127.0.0.1:{self.port}"
         identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}

@@ -31,7 +31,7 @@ class Network:
         host, port = address.split(":")
         listener = socket.create_server((host, int(port)))
         listener.setblocking(False)
-        behind = next(p for p in iter(free_port, None) if p != int(port))
+        behind = free_port()
         self.listeners.append(listener)
         self.loop.call_soon_threadsafe(self.loop.add_reader, listener, self._accept, listener, host, behind)
         return f"{host}:{behind}"

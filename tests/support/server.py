@@ -15,10 +15,21 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from pgwire import Connection  # noqa: E402
 
 
+RESERVATIONS_MAX = 200  # each takes a descriptor
+reservations = []
+
+
 def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+    """A port that the kernel gives to no other test, also while its server has not started or is down.
+
+    A socket stays bound to it and never listens. A server that sets SO_REUSEADDR, as all do, can listen beside it."""
+    s = socket.socket()
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    s.bind(("", 0))  # nodes of a cluster use further loopback addresses
+    reservations.append(s)
+    if len(reservations) > RESERVATIONS_MAX:
+        reservations.pop(0).close()
+    return s.getsockname()[1]
 
 
 class Server:

@@ -301,9 +301,8 @@ def a_broken_join_is_undone_and_the_voters_follow_their_setting() -> None:
         configure(cluster, "cluster_replicas = 1")
         becomes(first, "select string_agg(role, ' ' order by role) from rustdb_replicas", "leader learner")
         broken = cluster.invite()
-        with socket.socket() as taken:  # The node uses its token, and then cannot listen.
-            taken.bind((broken.peer_host, int(broken.address.split(":")[1])))
-            taken.listen()
+        # The node uses its token, and then cannot listen.
+        with socket.create_server((broken.peer_host, int(broken.address.split(":")[1]))):
             broken.launch()
             assert broken.process.wait(PATIENCE_SECONDS) != 0
         becomes(first, "select state, detail from rustdb_cluster_jobs where node = 3", "running|copying the data")
