@@ -202,21 +202,28 @@ static bool looks_back(const LogicalWindow *w)
     return true;
 }
 
+/* The bound as a number. A parameter is none: before a large sort, each execution is then planned for its value. */
+static bool is_known(Planner *p, const ExprBound *bound, const Physical *sort, double *out)
+{
+    enum { ROWS_MIN = 10000 };
+    p->plan->wants_params |= (bound->value->facts & EXPR_HAS_PARAM) != 0 && sort->cost.rows >= plan_threshold(p, ROWS_MIN);
+    return cost_integer(bound->value, out);
+}
+
 /* row_number() <= 10: no more rows than that need be sorted for the window. */
 static Status limit_sort(Planner *p, const LogicalWindow *w, const ExprBound *bound, Physical *window)
 {
     const Expr **count = ARENA_ARRAY(p->b.arena, const Expr *, 1);
-    const Expr *value = bound->value;
     ValueType int8 = value_type_of(OID_INT8);
+    double rows = 0;
     if (count == NULL) {
         return plan_nomem(p);
     }
-    bool known =
-        expr_is_const(value) && value->u.value != NULL && (value->type.oid == OID_INT4 || value->type.oid == OID_INT8);
-    if (!known || window->left->kind != PHYSICAL_SORT || !looks_back(w)) {
+    if (window->left->kind != PHYSICAL_SORT || !looks_back(w) || !is_known(p, bound, window->left, &rows) ||
+        rows > UINT32_MAX) {
         return ST_OK;
     }
-    ExprValue n = {.i64 = value->type.oid == OID_INT4 ? value->u.value->i32 : value->u.value->i64};
+    ExprValue n = {.i64 = (int64_t)fmax(0, rows)};
     TRY(expr_const(&p->b, &int8, &n, -1, count));
     COUNT_PATH(plan_window_limits_sort);
     window->left->u.sort.top = (PhysicalExprs){.exprs = count, .n = 1};
@@ -262,14 +269,10 @@ static Status is_sorted_for(Planner *p, const Physical *window, bool *out_yes)
 static Status limit_partitions(Planner *p, const LogicalWindow *w, const ExprBound *bound, Physical *window)
 {
     enum { RANKS_MAX = 100 };
-    const Expr *value = bound->value;
     bool sorted = false;
-    if (!expr_is_const(value) || value->u.value == NULL || (value->type.oid != OID_INT4 && value->type.oid != OID_INT8)) {
-        return ST_OK;
-    }
-    const int64_t ranks = value->type.oid == OID_INT4 ? value->u.value->i32 : value->u.value->i64;
-    TRY(ranks >= 1 && ranks <= RANKS_MAX && w->n_order > 0 && looks_back(w) ? is_sorted_for(p, window, &sorted) : ST_OK);
-    if (sorted) {
+    double ranks = 0;
+    TRY(w->n_order > 0 && looks_back(w) ? is_sorted_for(p, window, &sorted) : ST_OK);
+    if (sorted && is_known(p, bound, window->left, &ranks) && ranks >= 1 && ranks <= RANKS_MAX) {
         COUNT_PATH(plan_window_limits_partitions);
         window->left->u.sort.n_partition = w->partition.n;
         window->left->u.sort.ranks_wanted = (uint32_t)ranks;

@@ -362,7 +362,7 @@ double cost_group_rows(const Planner *p, const Expr *const *keys, uint32_t n);
 double cost_spill(const Planner *p, double rows, double width);
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows);
 void cost_node(const Planner *p, Physical *n);
-bool cost_integer(const Expr *e, double *out); /* false: it is no constant of int4 or int8 */
+bool cost_integer(const Expr *e, double *out); /* false: it is no constant integer */
 double cost_type_width(const ValueType *t);
 
 /* ---- layout.c ---- */

@@ -3,6 +3,7 @@
 
     tests/wire/test_kept_plans.py PROGRAM
 """
+import json
 import pathlib
 import struct
 import sys
@@ -242,6 +243,23 @@ def a_partition_key_or_a_page_key_needs_no_custom_plan():
     assert number("select sum(custom_plans) from pg_prepared_statements where name in ('of_queue', 'page_after')") == 0
 
 
+def a_bound_on_a_rank_limits_a_large_sort():
+    ranked = "select count(*) from (select {} over ({} order by body) place from note where {}) x where place {}"
+    for call, by, bound, answer in (("row_number()", "partition by id % 10", "<= $1", 30),
+                                    ("row_number()", "", "< $1", 2), ("rank()", "partition by id % 10", "= $1", 10)):
+        for kind in "int2", "int4", "int8":
+            c.query(f"prepare ranks({kind}) as " + ranked.format(call, by, "true", bound))
+            assert [number(f"execute ranks({n})") for n in (3, 0, -1, "null", 3)] == [answer, 0, 0, 0, answer]
+            plan = json.loads(rows("explain (analyze, format json) execute ranks(3)")[0][0])[0]["Plan"]
+            while plan["Node Type"] != "Sort":
+                plan = plan["Plans"][0]
+            assert plan["Actual Rows"] < 1500, (call, by, kind, plan)
+            c.query("deallocate ranks")
+    c.query("prepare few(int) as " + ranked.format("rank()", "partition by id % 10", "id <= 100", "<= $1"))
+    assert [number(f"execute few({n})") for n in (1, 2, 3)] == [10, 20, 30]
+    assert number("select custom_plans from pg_prepared_statements where name = 'few'") == 0
+
+
 def a_plan_for_few_rows_copes_with_many():
     c.query("""prepare grows(int) as select count(*), sum(n.id), count(distinct i % 1000)
         from generate_series(1, $1) i left join (select id from note where id <= 100) n on n.id = i""")
@@ -260,4 +278,4 @@ with server.Server(sys.argv[1]) as node:
             an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,
             plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text,
             short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
-            a_plan_for_few_rows_copes_with_many)
+            a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many)

@@ -178,9 +178,12 @@ static uint32_t operations(const PhysicalExprs *e)
 
 bool cost_integer(const Expr *e, double *out)
 {
-    const bool known = expr_is_const(e) && e->u.value != NULL && (e->type.oid == OID_INT4 || e->type.oid == OID_INT8);
-    *out = !known ? 0 : e->type.oid == OID_INT4 ? e->u.value->i32 : (double)e->u.value->i64;
-    return known;
+    switch (expr_is_const(e) && e->u.value != NULL ? e->type.oid : 0) {
+    case OID_INT2: *out = e->u.value->i16; return true;
+    case OID_INT4: *out = e->u.value->i32; return true;
+    case OID_INT8: *out = (double)e->u.value->i64; return true;
+    default: *out = 0; return false;
+    }
 }
 
 /* The arguments of unnest and generate_series tell more than the catalog. */
