@@ -80,6 +80,7 @@ class Writer(threading.Thread):
         while not self.stop.wait(0.02):
             with contextlib.suppress(OSError), contextlib.closing(ours.connect(deadlock_timeout="20ms")) as c:
                 c.query(f"set synchronous_commit = {'on' if self.number % 2 else 'off'}")
+                c.query("set lock_timeout = '500ms'")  # or a TRUNCATE behind a held copy stops all writers
                 while not self.stop.wait(0.005):
                     self.transaction(c)
 
@@ -90,7 +91,7 @@ class Writer(threading.Thread):
             c.query("; ".join(["begin", *body, entry, "commit" if self.random.random() < 0.9 else "rollback"]))
             self.commits += 1
         except PgError as e:
-            if e.sqlstate not in ("23505", "40P01", "40001"):
+            if e.sqlstate not in ("23505", "40P01", "40001", "55P03"):
                 self.errors.append(e)
             c.query("rollback")
 
