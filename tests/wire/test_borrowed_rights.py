@@ -600,6 +600,7 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
         assert sqlstate(armed, sql) in ("", "42501"), sql
     log = server.log()[logged:]
     assert "ran good_ann" in log and "ran bad_ann" not in log
+    wait_until("select count(*) > 0 from rustdb_audit where protocol = 'worker' and class = 'denied'")
     records = rows(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
     assert ["postgres", "write", "public.good_copy"] in records, records
     assert ["ann", "denied"] in [r[:2] for r in records], records
