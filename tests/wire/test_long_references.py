@@ -312,6 +312,7 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off", "--set", "memory_limi
     db.connect().query(FUNCTIONS)
     db.connect().query(SCHEMA.format(name="short", rows=ROWS, k=1, m=1))
     db.connect(timeout=120).query(SCHEMA.format(name="long", rows=ROWS, k=100, m=VALUE_BYTES // 1000))
+    db.connect(timeout=120).query("vacuum")  # Until then, a lookup in a new index also visits the table.
     for name in ("short", "long"):  # This fills the catalog's cache, and the scans learn which pages have no rows.
         connect(name).query("select count(*) from doc, part")
     tap.run(a_page_reads_its_own_values, joins_carry_references, rejected_rows_and_tests_for_null_read_nothing,
