@@ -579,8 +579,21 @@ def wait_until(sql):
         time.sleep(0.05)
 
 
+def wait_until_refusals_get_records(c):
+    """The other cases cause hundreds of refusals a second, and the audit log only counts those beyond the first 100."""
+    deadline = time.monotonic() + 120
+    newest = "select object from rustdb_audit where class = 'denied' order by seq desc limit 1"
+    while True:
+        time.sleep(1.1)  # so the next refusal is the first of its second
+        assert sqlstate(c, "select from pg_statistic") == "42501"
+        if rows(root, newest) == [["pg_statistic"]]:
+            return
+        assert time.monotonic() < deadline
+
+
 def workers_and_maintenance_lend_nothing_and_are_audited():
     ann = server.connect("ann")
+    wait_until_refusals_get_records(ann)
     logged = len(server.log())
     root.query("alter system set audit = 'write, denied'")
     root.query("select pg_reload_conf(); alter role postgres set test.armed = on")
@@ -600,7 +613,6 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
         assert sqlstate(armed, sql) in ("", "42501"), sql
     log = server.log()[logged:]
     assert "ran good_ann" in log and "ran bad_ann" not in log
-    wait_until("select count(*) > 0 from rustdb_audit where protocol = 'worker' and class = 'denied'")
     records = rows(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
     assert ["postgres", "write", "public.good_copy"] in records, records
     assert ["ann", "denied"] in [r[:2] for r in records], records
