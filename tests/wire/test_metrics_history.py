@@ -51,6 +51,12 @@ def leave_mark(c: Connection, name: str) -> None:
     wait_until(lambda: calls(c, name) == 1, f"a sample has {name}")
 
 
+def await_new_sample(c: Connection) -> None:
+    """A sample keeps the 20 most costly statements. After this, earlier ones take none of those places."""
+    since = rows(c, "select now()")[0]
+    wait_until(lambda: rows(c, f"select from rustdb_metric_history() where start_time > '{since}'"), "a new sample")
+
+
 def restart(s: Server) -> Connection:
     assert s.stop() == 0
     return s.start().connect()
@@ -112,6 +118,7 @@ def the_most_costly_are_kept_also_if_evicted_but_not_the_consoles_polling() -> N
 
 def long_texts_are_cut_when_a_file_is_full() -> None:
     c = shared.connect()
+    await_new_sample(c)
     for batch in range(7):
         c.query(";".join(f"select 1 as long{batch}, 1 as n{n}" + f', 1 as "{"é" * 30}"' * 110 for n in range(15)))
         wait_until(lambda name=f"long{batch}": calls(c, name) == 15, "all are sampled")
@@ -161,6 +168,7 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
         create policy p on t using (b <> 77)""")
     function = "create or replace function f() returns int immutable language plpgsql as 'begin {}; end'"
     bob.query(function.format("return 1"))
+    await_new_sample(admin)
     bob.query("""select b as keyed from t where a = 5 and now() > date '2000-01-01'; select f() as folded;
         select 1 + 2 as "numérals" from generate_series(1, 3) where now() > current_date - 7;
         select date_trunc('day', to_timestamp(a)) as daily, b / 9, count(*) from t
@@ -186,6 +194,7 @@ def a_plan_runs_nothing_and_is_made_as_the_statements_role() -> None:
     assert failure(admin, plan("keyed", "xml")) == "22023" and failure(admin, plan("^analyze")) == "0A000"
     pathlib.Path(shared.folder, "f.csv").write_text("a\n1\n")
     admin.query(f"create view f as select * from read_csv('{shared.folder}/f.csv')")
+    await_new_sample(admin)
     admin.query("select from f as filed")
     wait_until(lambda: calls(admin, "filed") == 1, "it is sampled")
     assert failure(admin, plan("as filed")) == "0A000"
