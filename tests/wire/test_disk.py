@@ -163,6 +163,15 @@ def a_full_disk():
         shutil.rmtree(folder, ignore_errors=True)
 
 
+def exit_status(s, seconds):
+    """Of a server that is to end by itself. If it does not, the failure shows its log and where its threads wait."""
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        return s.process.wait(seconds)
+    threads = [f"{(task / 'comm').read_text().strip()} in {(task / 'wchan').read_text()}"
+               for task in pathlib.Path(f"/proc/{s.process.pid}/task").iterdir()]
+    raise AssertionError("\n".join(["the server has not ended", *s.log().splitlines()[-4:], ", ".join(threads)]))
+
+
 def a_log_that_cannot(what):
     """The outcome of commits under way is unknown: no reply. What was acknowledged is there after the restart."""
     s = server.Server(PROGRAM)
@@ -195,8 +204,8 @@ def a_log_that_cannot(what):
         flag.write_text(what, encoding="ascii")
         for t in threads:
             t.join(30)
-        assert s.process.wait(30) == 1
         assert not with_error and acknowledged, with_error
+        assert exit_status(s, 30) == 1
         assert s.log().count("PANIC") == 1 and f"could not {what} file" in s.log() and ".wal" in s.log(), s.log()
         flag.unlink()
         s.start()
