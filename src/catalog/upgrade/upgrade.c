@@ -91,6 +91,7 @@ static const Step steps[] = {
     {4, "collations only on types that have them", whole_note_gathering, drop_needless_collations},
     {5, "rules and routine bodies are stored bound", NULL, set_frozen_xids},
     {6, "defaults of the earlier release, exact dependencies", NULL, NULL},
+    {7, "character classes of new databases", NULL, NULL},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
