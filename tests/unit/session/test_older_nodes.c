@@ -192,6 +192,9 @@ static const Oid KERNELS_OF_4[][2] = {
 static const Oid KERNELS_OF_5[][2] = {
 #include "kernels_of_format_5.inc"
 };
+static const Oid KERNELS_OF_6[][2] = {
+#include "kernels_of_format_6.inc"
+};
 
 static void compare_with_release(const Registry *r, int format, const Oid (*ranges)[2], size_t n)
 {
@@ -218,6 +221,7 @@ static void since_format_agrees_with_the_releases(void **state)
     compare_with_release(&q.engine->registry, 3, KERNELS_OF_3, ARRAY_LEN(KERNELS_OF_3));
     compare_with_release(&q.engine->registry, 4, KERNELS_OF_4, ARRAY_LEN(KERNELS_OF_4));
     compare_with_release(&q.engine->registry, 5, KERNELS_OF_5, ARRAY_LEN(KERNELS_OF_5));
+    compare_with_release(&q.engine->registry, 6, KERNELS_OF_6, ARRAY_LEN(KERNELS_OF_6));
     sql_close(&q);
 }
 
