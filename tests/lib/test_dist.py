@@ -32,6 +32,15 @@ BUILD = pathlib.Path(sys.argv[1]).resolve()
 IS_ALL = sys.argv[2:] == ["all"]
 EXAMPLES = re.findall(r"^```(python|js)\n(.*?)^```", (ROOT / "docs/connect/PYTHON_AND_NODE.md").read_text("utf-8"),
                       re.MULTILINE | re.DOTALL)
+# GEOS, PROJ and Arrow all format numbers with the streams of their libstdc++.
+SPATIAL_BESIDE_ARROW = """
+import rustdb
+c = rustdb.connect(autocommit=True)
+c.execute("create extension postgis")
+c.df("select 1.5 as price").to_parquet("prices.parquet")
+print(*c.execute("select ST_IsValidReason('POLYGON((0 0, 2 2, 2 0, 0 2, 0 0))'),"
+                 " ST_X(ST_Transform(ST_Point(9, 0, 4326), 32632))::int").fetchone())
+"""
 os.environ["COMPRESSION"] = "0"
 
 
@@ -54,6 +63,7 @@ def the_archive_needs_only_glibc():
         outside = {name for name, path in re.findall(r"(\S+) => (\S+)", run("ldd", binary))
                    if FOLDER not in pathlib.Path(path).resolve().parents}
         assert outside <= {"libc.so.6", "libm.so.6", "libresolv.so.2", "libdl.so.2", "libpthread.so.0"}, outside
+        assert " UNIQUE " not in run("readelf", "--wide", "--dyn-syms", binary), f"{binary} shares symbols"
     doc = FOLDER / "share/doc/rustdb"
     assert all(list(doc.glob(f"licences/{name}*"))
                for name in ("libicu", "libssl", "tzdata", "rustdb-raft", "libgeos", "libproj", "proj-data"))
@@ -134,6 +144,10 @@ def try_python(base, source, has_all):
         if has_all or not lacking:
             (work / "test_example.py").write_text(text, encoding="utf-8")
             run(python, *(["-m", "pytest"] if "import pytest" in text else []), "test_example.py", cwd=work)
+    if has_all:
+        for first in "rustdb", "pandas":
+            printed = run(python, "-c", f"import {first}\n{SPATIAL_BESIDE_ARROW}", cwd=work)
+            assert printed == "Self-intersection[1 1] 500000"
     a_killed_program_leaves_no_server(
         work, python, "-c", "import rustdb, time; print(rustdb.start().pid, flush=True); time.sleep(200)")
 

@@ -5,10 +5,12 @@
 
 The libraries are those that the dynamic linker finds for the build, so a new dependency needs no line here. Each gets
 another name: a Python or Node process that has loaded its own ICU or OpenSSL must neither lend us that nor get ours.
+For the same reason no symbol stays unique to the process (`unshare_symbols`).
 """
 import pathlib
 import re
 import shutil
+import struct
 import subprocess
 import sys
 import tempfile
@@ -19,6 +21,8 @@ from target import Target
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GLIBC = re.compile(r"(ld-linux.*|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl))\.so\.\d+")
 ELF_MACHINES = {62: "x86_64", 183: "aarch64"}
+SYMBOL_BYTES, SYMBOL_INFO_AT = struct.calcsize("=IBBHQQ"), 4  # of Elf64_Sym
+STB_GLOBAL, STB_GNU_UNIQUE = 1, 10
 ZONES = pathlib.Path("/usr/share/zoneinfo")
 PROJ_DATABASE = "/usr/share/proj/proj.db"
 # PROJ reads and fetches grids with these. The folder has no grids, and Debian's libtiff needs a library under the GPL.
@@ -85,9 +89,23 @@ def copy_binary(source: pathlib.Path, target: pathlib.Path) -> None:
     target.chmod(0o755)
 
 
+def unshare_symbols(binary: pathlib.Path) -> None:
+    """Makes its STB_GNU_UNIQUE symbols ordinary global ones, in place.
+
+    The loader binds a unique symbol to the first definition in the process, whatever the library's name and scope. Two
+    copies of libstdc++ would then share a part of their state, such as the numbers of the locales' facets."""
+    ((offset, size),) = re.findall(r" DYNSYM +\w+ (\w+) (\w+)", glibc.readelf("--section-headers", binary))
+    data = bytearray(binary.read_bytes())
+    for at in range(int(offset, 16) + SYMBOL_INFO_AT, int(offset, 16) + int(size, 16), SYMBOL_BYTES):
+        if data[at] >> 4 == STB_GNU_UNIQUE:
+            data[at] = STB_GLOBAL << 4 | data[at] & 0xf
+    binary.write_bytes(data)
+
+
 def relink(binary: pathlib.Path, to_libraries: str) -> None:
     """Makes it need the private libraries, at the relative path `to_libraries`."""
     needed = [name for name in output("patchelf", "--print-needed", binary).split() if not GLIBC.fullmatch(name)]
+    unshare_symbols(binary)
     needs_compat = glibc.lower(binary)
     if needs_compat:
         output("patchelf", "--add-needed", glibc.COMPAT, binary)
@@ -134,8 +152,9 @@ def write_licences(build: pathlib.Path, system: Target, foreign_files: list[path
         sources += source
     (licences / "SOURCES.txt").write_text(
         "The files of lib/rustdb come from these source packages of Debian, which https://snapshot.debian.org keeps.\n"
-        "The shared libraries differ from Debian's only in their names, search paths and references to glibc,\n"
-        f"and may be replaced. {glibc.COMPAT} and the empty libtiff and libcurl-gnutls are parts of RustDB.\n\n"
+        "The shared libraries differ from Debian's only in their names, search paths, references to glibc and\n"
+        "the binding of their unique symbols, and may be replaced.\n"
+        f"{glibc.COMPAT} and the empty libtiff and libcurl-gnutls are parts of RustDB.\n\n"
         + "".join(f"{line}\n" for line in sorted(set(sources.splitlines()))), encoding="utf-8")
 
 
