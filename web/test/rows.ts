@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
 import { ident, literal } from '../src/lib/sql';
 import { applyTyping, indentJson } from '../src/schema/rows/text_edits';
-import { button, consoleTest, eventually, newPage, ODD, ORIGIN, signIn, sql } from './browser';
+import { button, consoleTest, eventually, newPage, ODD, ORIGIN, post, signIn, sql } from './browser';
 import { test } from './tap';
 
 const odd = ident(ODD.text);
@@ -112,6 +112,40 @@ consoleTest('one of several equal rows is changed where no key tells them apart'
   await submit(page, 'Delete');
   assert.deepEqual(await sql('select id from elder'), [[1]]);
   await sql('drop table log, elder, heir');
+});
+
+const AWAITED = `create table awaited (id int primary key, name text); insert into awaited values (1, 'pen')`;
+
+consoleTest('a dialog that waits names the blocker, and closing it cancels', 'Tables', AWAITED, async (page) => {
+  const dialog = page.locator('dialog');
+  const waiting = () => sql('select count(*) from pg_locks where not granted');
+  const holder = post('select from awaited for update; select pg_sleep(600)');
+  const holders = () => sql(`select pid from pg_stat_activity where wait_event = 'PgSleep'`);
+  await eventually(async () => (await holders()).length, 1);
+  const pid = Number((await holders())[0]?.[0]);
+  const giveUp = async (verb: string, close: () => Promise<unknown>) => {
+    await button(dialog, verb).click();
+    await dialog.getByText(`Waiting for a lock of session ${pid} (postgres`).waitFor();
+    await close();
+    await dialog.waitFor({ state: 'detached' });
+    await eventually(waiting, [[0]]);
+  };
+  try {
+    await openTable(page, 'awaited');
+    await cell(page, 'pen').dblclick();
+    await retype(input(page, 'name'), 'given up');
+    await giveUp('Save', () => page.keyboard.press('Escape'));
+    await cell(page, 'pen').click();
+    await button(page, 'Delete row').click();
+    await giveUp('Delete', () => button(dialog.locator('footer'), 'Close').click());
+    await button(page, 'Delete row').click();
+    await giveUp('Delete', () => page.goto(`${ORIGIN}/#/`));
+  } finally {
+    await sql(`select pg_cancel_backend(${pid})`);
+    await holder;
+  }
+  assert.deepEqual(await sql('select name from awaited for update'), [['pen']]);
+  await sql('drop table awaited');
 });
 
 const LINKED = `

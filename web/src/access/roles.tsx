@@ -1,7 +1,7 @@
 // The list of roles, and the dialogs that create, change and drop one.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import type { Loaded } from '../api/hooks';
+import type { Task } from '../api/task';
 import { dateTime, oneLine } from '../lib/format';
 import { ident, literal } from '../lib/sql';
 import { Button, Check, Field, Input } from '../ui/controls';
@@ -44,7 +44,7 @@ function RoleDialog({ role, onDone, onClose }: { role?: Role; onDone: () => void
   const [canLogin, setCanLogin] = useState(role?.canLogin ?? true);
   const [level, setLevel] = useState(role ? (held.at(-1) ?? '') : 'pg_readonly');
 
-  const action = async () => {
+  const action = async (task: Task) => {
     const target = ident(name);
     const options = [
       canLogin !== role?.canLogin && (canLogin ? 'login' : 'nologin'),
@@ -55,7 +55,7 @@ function RoleDialog({ role, onDone, onClose }: { role?: Role; onDone: () => void
       level !== '' && !held.includes(level) && `grant ${level} to ${target}`,
       ...held.map((other) => other !== level && `revoke ${other} from ${target}`),
     ];
-    await execute(changes.filter(Boolean).join('; '));
+    await task.execute(changes.filter(Boolean).join('; '));
     onDone();
   };
   return (
@@ -159,7 +159,7 @@ export function Roles({ data }: { data: Loaded<Role> }) {
           isDangerous
           title={`Drop ${oneLine(opened.role.name)}?`}
           verb="Drop"
-          action={() => execute(`drop role ${ident(opened.role.name)}`).then(data.reload)}
+          action={(task) => task.execute(`drop role ${ident(opened.role.name)}`).then(data.reload)}
           onClose={close}
         >
           <p>Its tokens end. The server refuses if the role still owns objects or has privileges on them.</p>

@@ -1,7 +1,8 @@
 // The tokens that the user may see, and the dialogs that create and revoke one.
 import { useEffect, useState } from 'preact/hooks';
-import { createToken, execute, login } from '../api/client';
+import { createToken, login } from '../api/client';
 import { useRows } from '../api/hooks';
+import type { Task } from '../api/task';
 import { dateTime, oneLine } from '../lib/format';
 import { Button, Field, Input, Select } from '../ui/controls';
 import { Dialog, FormDialog } from '../ui/dialog';
@@ -37,7 +38,7 @@ function NewToken({
   const [role, setRole] = useState(login.value?.user ?? '');
   const [lifetime, setLifetime] = useState('1 day');
   const [password, setPassword] = useState('');
-  const action = () => createToken(role, lifetime, password).then(onCreated);
+  const action = (task: Task) => createToken(role, lifetime, password, task.signal).then(onCreated);
   return (
     <FormDialog title="New token" verb="Create" action={action} onClose={onClose}>
       <Field label="Role">
@@ -110,7 +111,7 @@ export function Tokens({ roles, version }: { roles: string[]; version: unknown }
           isDangerous
           title="Revoke this token?"
           verb="Revoke"
-          action={() => execute('select rustdb_revoke_token($1)', [opened.id]).then(data.reload)}
+          action={(task) => task.execute('select rustdb_revoke_token($1)', [opened.id]).then(data.reload)}
           onClose={close}
         >
           <p>

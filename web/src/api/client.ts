@@ -110,8 +110,13 @@ export const post = (query: string, params: Cell[], signal?: AbortSignal) =>
   request(route('query'), { ...statement(query, params), signal });
 
 /** By the user's password, because a token that the console's token has created would end with it. */
-export async function createToken(role: string, lifetime: string, password: string): Promise<string> {
-  const init = statement(`${CATALOG_PATH}select rustdb_create_token($1, $2)`, [role, lifetime]);
+export async function createToken(
+  role: string,
+  lifetime: string,
+  password: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const init = { ...statement(`${CATALOG_PATH}select rustdb_create_token($1, $2)`, [role, lifetime]), signal };
   const response = await accepted(await send(route('query'), basic(login.value?.user ?? '', password), init));
   return String(((await response.json()) as Answer).rows[0]?.[0]);
 }

@@ -1,6 +1,5 @@
 // The incremental materialized views of the database.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
 import { duration, oneLine } from '../lib/format';
 import { qualified } from '../lib/sql';
@@ -73,8 +72,8 @@ export function Projections() {
         <FormDialog
           title="Rebuild this projection?"
           verb="Rebuild"
-          action={() =>
-            execute(`refresh materialized view ${qualified(rebuilt.schema, rebuilt.name)}`).then(data.reload)
+          action={(task) =>
+            task.execute(`refresh materialized view ${qualified(rebuilt.schema, rebuilt.name)}`).then(data.reload)
           }
           onClose={() => setRebuilt(undefined)}
         >

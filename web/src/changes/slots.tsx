@@ -1,6 +1,5 @@
 // The replication slots of all databases.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
 import { bytes, oneLine } from '../lib/format';
 import { Button } from '../ui/controls';
@@ -60,7 +59,7 @@ export function Slots() {
           isDangerous
           title="Drop this slot?"
           verb="Drop"
-          action={() => execute('select pg_drop_replication_slot($1)', [dropped.name]).then(data.reload)}
+          action={(task) => task.execute('select pg_drop_replication_slot($1)', [dropped.name]).then(data.reload)}
           onClose={() => setDropped(undefined)}
         >
           <p>The consumer of {dropped.name} loses its place, and must copy its tables again.</p>

@@ -1,6 +1,6 @@
 // The dialogs that add, drain and remove a node, and move the lead.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
+import type { Task } from '../api/task';
 import { shellWord } from '../lib/format';
 import { Button, Field, Input } from '../ui/controls';
 import { Dialog, FormDialog } from '../ui/dialog';
@@ -46,7 +46,7 @@ export function OrderDialog({ order, onClose }: { order: Order; onClose: () => v
       isDangerous={order.kind === 'remove'}
       title={title(order.node)}
       verb={verb}
-      action={() => execute(query, [String(order.node)])}
+      action={(task) => task.execute(query, [String(order.node)])}
       onClose={onClose}
     >
       <p>{effect}</p>
@@ -81,8 +81,8 @@ export function Invitation({ address, token, onClose }: Invited & { onClose: () 
 
 export function AddNode({ onInvited, onClose }: { onInvited: (invited: Invited) => void; onClose: () => void }) {
   const [address, setAddress] = useState('');
-  const invite = async () => {
-    const { rows } = await execute('select rustdb_add_node($1)', [address]);
+  const invite = async (task: Task) => {
+    const { rows } = await task.execute('select rustdb_add_node($1)', [address]);
     onInvited({ address, token: String(rows[0]?.[0]) });
   };
   return (

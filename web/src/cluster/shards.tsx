@@ -1,6 +1,5 @@
 // The groups of a cluster, and the shards of this database's distributed tables. Shown once there are any.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
 import { Button } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
@@ -117,7 +116,7 @@ function Groups({ groups }: { groups: Group[] }) {
         <FormDialog
           title="Spread the shards evenly?"
           verb="Rebalance"
-          action={() => execute('select rustdb_rebalance()')}
+          action={(task) => task.execute('select rustdb_rebalance()')}
           onClose={() => setAsks(false)}
         >
           <p>This concerns all databases, and also the shards that were moved by hand.</p>

@@ -1,7 +1,8 @@
 // Who is connected, what they run, and who waits for whom.
 import { useState } from 'preact/hooks';
-import { execute, OWN_MARK } from '../api/client';
+import { OWN_MARK } from '../api/client';
 import { useRows } from '../api/hooks';
+import type { Task } from '../api/task';
 import { duration, oneLine, plural } from '../lib/format';
 import { Button, Check, matches, Search } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
@@ -58,8 +59,8 @@ interface Signal {
 
 function SignalDialog({ kind, session, onDone, onClose }: Signal & { onDone: () => void; onClose: () => void }) {
   const { title, verb, effect } = SIGNALS[kind];
-  const action = async () => {
-    const { rows } = await execute(`select pg_${kind}_backend($1)`, [String(session.pid)]);
+  const action = async (task: Task) => {
+    const { rows } = await task.execute(`select pg_${kind}_backend($1)`, [String(session.pid)]);
     toast(
       rows[0]?.[0] === true ? `Session ${session.pid} was told to stop` : `Session ${session.pid} has ended already`,
     );

@@ -1,6 +1,6 @@
 // The statements that take the most time, from pg_stat_statements.
 import { useState } from 'preact/hooks';
-import { execute, OWN_MARK } from '../api/client';
+import { OWN_MARK } from '../api/client';
 import { useRows, useSettled } from '../api/hooks';
 import { Button, Check, Search, Segments } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
@@ -52,7 +52,7 @@ export function StatementsPage() {
           isDangerous
           title="Reset the statistics?"
           verb="Reset"
-          action={() => execute('select pg_stat_statements_reset()').then(data.reload)}
+          action={(task) => task.execute('select pg_stat_statements_reset()').then(data.reload)}
           onClose={close}
         >
           <p>The counts of all statements start again at zero, for every role and database.</p>

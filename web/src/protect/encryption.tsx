@@ -1,6 +1,5 @@
 // The encryption of the data directory, and the named keys.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
 import { bytes } from '../lib/format';
 import { Button, Field, Select } from '../ui/controls';
@@ -28,7 +27,7 @@ function EncryptDialog({ now, onDone, onClose }: { now: Encryption; onDone: () =
     <FormDialog
       title={isOff ? 'Encrypt the data directory?' : 'Rotate the data key?'}
       verb={isOff ? 'Encrypt' : 'Rotate'}
-      action={() => execute('select rustdb_encrypt($1)', [cipher]).then(onDone)}
+      action={(task) => task.execute('select rustdb_encrypt($1)', [cipher]).then(onDone)}
       onClose={onClose}
     >
       <Field label="Cipher">

@@ -1,7 +1,7 @@
 // The named keys that the user manages or may use.
 import { useState } from 'preact/hooks';
-import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
+import type { Task } from '../api/task';
 import { dateTime, oneLine } from '../lib/format';
 import { Button, Check, Field, Input, Select } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
@@ -30,7 +30,7 @@ interface DialogProps {
 function NewKey({ onDone, onClose }: DialogProps) {
   const [name, setName] = useState('');
   const [cipher, setCipher] = useState('aes-256-gcm');
-  const action = () => execute('select rustdb_create_key($1, $2)', [name, cipher]).then(onDone);
+  const action = (task: Task) => task.execute('select rustdb_create_key($1, $2)', [name, cipher]).then(onDone);
   return (
     <FormDialog title="New key" verb="Create" action={action} onClose={onClose}>
       <Field label="Name">
@@ -52,7 +52,7 @@ function Grants({ of, onDone, onClose }: DialogProps & { of: Key }) {
   const roles = useRows<{ name: string }>(ROLES);
   const [changes, setChanges] = useState(new Map<string, boolean>());
   const list = JSON.stringify([...changes].map(([name, granted]) => ({ name, granted })));
-  const action = () => execute(SET_GRANTS, [of.name, list]).then(onDone);
+  const action = (task: Task) => task.execute(SET_GRANTS, [of.name, list]).then(onDone);
   return (
     <FormDialog title="Who may use this key" verb="Save" action={action} onClose={onClose}>
       <Await data={roles}>
@@ -72,7 +72,7 @@ function Grants({ of, onDone, onClose }: DialogProps & { of: Key }) {
 }
 
 function Rotate({ of, onDone, onClose }: DialogProps & { of: Key }) {
-  const action = () => execute('select rustdb_rotate_key($1)', [of.name]).then(onDone);
+  const action = (task: Task) => task.execute('select rustdb_rotate_key($1)', [of.name]).then(onDone);
   return (
     <FormDialog title="Rotate this key?" verb="Rotate" action={action} onClose={onClose}>
       <p>New values of {of.name} use a new version. The older ones stay readable.</p>
@@ -82,9 +82,9 @@ function Rotate({ of, onDone, onClose }: DialogProps & { of: Key }) {
 
 function Drop({ of, onDone, onClose }: DialogProps & { of: Key }) {
   const [typed, setTyped] = useState('');
-  const action = async () => {
+  const action = async (task: Task) => {
     if (typed !== oneLine(of.name)) throw new Error('That is not the name of the key.');
-    await execute('select rustdb_drop_key($1)', [of.name]);
+    await task.execute('select rustdb_drop_key($1)', [of.name]);
     onDone();
   };
   return (

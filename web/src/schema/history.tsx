@@ -1,9 +1,9 @@
 // The newest changes of a table, by transaction, and undoing one.
 import { useState } from 'preact/hooks';
 import type { Relation } from '../api/catalog';
-import { execute } from '../api/client';
 import { members } from '../api/events';
 import { useRows } from '../api/hooks';
+import type { Task } from '../api/task';
 import { count, dateTime, oneLine, plural } from '../lib/format';
 import { literal, qualified } from '../lib/sql';
 import { Button, Field, Select } from '../ui/controls';
@@ -84,8 +84,8 @@ const DRY_RUN = `
 
 function UndoDialog({ xid, onDone, onClose }: { xid: string; onDone: () => void; onClose: () => void }) {
   const plan = useRows<Step>(DRY_RUN, [xid]);
-  const action = async () => {
-    await execute('select count(*) from rustdb_undo($1::bigint)', [xid]);
+  const action = async (task: Task) => {
+    await task.execute('select count(*) from rustdb_undo($1::bigint)', [xid]);
     toast(`Transaction ${xid} is undone`);
     onDone();
   };
@@ -206,7 +206,7 @@ function NoHistory({ relation, onChanged }: { relation: Relation; onChanged: () 
         <FormDialog
           title="Keep this table's history?"
           verb="Keep"
-          action={() => execute(statement).then(onChanged)}
+          action={(task) => task.execute(statement).then(onChanged)}
           onClose={() => setIsOpen(false)}
         >
           <Field label="For">

@@ -1,7 +1,7 @@
 // The dialogs that add, change and delete a row.
 import { useState } from 'preact/hooks';
-import { execute } from '../../api/client';
 import type { Cell } from '../../api/result';
+import type { Task } from '../../api/task';
 import { oneLine } from '../../lib/format';
 import { FormDialog } from '../../ui/dialog';
 import { Facts } from '../../ui/layout';
@@ -15,8 +15,13 @@ interface Props {
   onClose: () => void;
 }
 
-async function changeOneRow({ query, params }: Statement, done: string, onChanged: () => void): Promise<void> {
-  const { tag } = await execute(query, params);
+async function changeOneRow(
+  task: Task,
+  { query, params }: Statement,
+  done: string,
+  onChanged: () => void,
+): Promise<void> {
+  const { tag } = await task.execute(query, params);
   onChanged();
   if (tag === 'INSERT 0 0') toast('A trigger or a rule has redirected or skipped the row');
   else if (!tag.endsWith(' 0')) toast(done);
@@ -30,10 +35,10 @@ async function changeOneRow({ query, params }: Statement, done: string, onChange
 export function RowDialog({ shape, row, focused, onChanged, onClose }: Props & { row?: Cell[]; focused?: number }) {
   const initial = row ?? shape.columns.map((): Draft => DEFAULT);
   const [drafts, setDrafts] = useState<Draft[]>(initial);
-  const action = async () => {
-    if (!row) await changeOneRow(insertRow(shape, drafts), 'Row added', onChanged);
+  const action = async (task: Task) => {
+    if (!row) await changeOneRow(task, insertRow(shape, drafts), 'Row added', onChanged);
     else if (drafts.some((draft, i) => draft !== row[i]))
-      await changeOneRow(updateRow(shape, row, drafts), 'Row saved', onChanged);
+      await changeOneRow(task, updateRow(shape, row, drafts), 'Row saved', onChanged);
   };
   return (
     <FormDialog wide title={row ? 'Edit row' : 'Add row'} verb="Save" action={action} onClose={onClose}>
@@ -53,7 +58,7 @@ export function RowDialog({ shape, row, focused, onChanged, onClose }: Props & {
 }
 
 export function DeleteDialog({ shape, row, onChanged, onClose }: Props & { row: Cell[] }) {
-  const action = () => changeOneRow(deleteRow(shape, row), 'Row deleted', onChanged);
+  const action = (task: Task) => changeOneRow(task, deleteRow(shape, row), 'Row deleted', onChanged);
   return (
     <FormDialog isDangerous title="Delete this row?" verb="Delete" action={action} onClose={onClose}>
       <Facts facts={shape.columns.map(({ name }, i) => [name, oneLine(row[i] ?? 'NULL', 100)])} />
