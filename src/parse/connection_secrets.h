@@ -4,6 +4,9 @@
  *     postgres://anna:secret@db/shop      postgres://anna:***@db/shop
  *     host=db password=secret             host=db password=***          also `passwd` and `pwd`, in any case
  *
+ * In SQL every form of literal counts, and so do comments. A literal is hidden whole if it shows its password only
+ * once its escapes are resolved and its parts joined.
+ *
  * The text may have been cut anywhere, so what runs up to its end and may be a password counts as one.
  */
 #ifndef RDB_PARSE_CONNECTION_SECRETS_H
@@ -12,11 +15,11 @@
 #include "base/str.h"
 
 typedef enum TextKind {
-    TEXT_IS_SQL,   /* password=x counts only within quotes, because outside of them it is a comparison */
+    TEXT_IS_SQL,   /* password=x counts only in literals and comments, because elsewhere it is a comparison */
     TEXT_IS_PLAIN, /* a value or a message */
 } TextKind;
 
-/* False: hide_connection_secrets would not change this SQL. It is much cheaper than that. */
+/* False: the SQL has neither a URI nor a password's keyword, as it is spelled. This is much cheaper than hiding. */
 bool sql_may_have_connection_secret(Str sql);
 /* Replaces each password by up to three stars, in place, and returns the new length. */
 size_t hide_connection_secrets(char *text, size_t len, TextKind kind);

@@ -352,6 +352,8 @@ def logins_pass_and_no_password_is_recorded():
                   "do $$ begin execute format('alter role r password %L', 'c-secret'); end $$",
                   "alter /* d */ role r password /* d-secret */ $x$e-secret$x$", "set app.db_password = 'f-secret'",
                   "select 'host=h password=g-secret', 'postgres://u:h-secret@h/d'",
+                  "select $$host=h password=i-secret$$, E'it\\'s', $c$pwd = j-secret$c$, 'pass'\n'word=k-secret'",
+                  "do $$ begin perform $c$host=h password=l-secret$c$; end $$",
                   "select 'kept' as password, 'create user'")
     data = file.read_bytes()
     assert b"secret" not in data and b"'kept' as password" in data and file.stat().st_mode & 0o777 == 0o600, data

@@ -137,7 +137,7 @@ bool put_without_passwords(Str sql, StrBuf *out)
     } else {
         strbuf_append(out, sql.p, sql.len);
     }
-    if (out->len > begin && sql_may_have_connection_secret(sql)) {
+    if (out->len > begin) {
         out->len = begin + hide_connection_secrets(out->p + begin, out->len - begin, TEXT_IS_SQL);
     }
     return sets_password || behind(sql, "dblink").p != NULL;

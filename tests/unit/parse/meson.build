@@ -1,4 +1,5 @@
 parse_tests = files(
+  'test_connection_secrets.c',
   'test_corpus.c',
   'test_deep.c',
   'test_deparse.c',
