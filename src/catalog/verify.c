@@ -142,17 +142,11 @@ static Status make_row_keys(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
 /* To find who is to blame: does the index have this entry? */
 static Status look_for_entry(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x, BTreeBytes key, Tid tid)
 {
-    BTreeBound bound = {.edge = BTREE_INCLUSIVE, .key = key};
-    BTreeRange range = {.lower = bound, .upper = bound, .only_tid = tid};
-    BTreeCursor *cur = NULL;
     Tid found;
     BTreeBatch b = {.tids = &found, .max = 1};
-    Status st = btree_cursor_open(cx, x->tree, &range, &cur);
-    if (st == ST_OK) {
-        st = btree_cursor_next(cx, cur, &b);
-    }
-    btree_cursor_close(cur);
-    if (st == ST_OK && b.n == 0 && t->blamed++ < BLAMED_MAX) {
+    bool more = false;
+    const Status st = btree_lookup_from(cx, x->tree, key, tid, &b, &more);
+    if (st == ST_OK && (b.n == 0 || found.v != tid.v) && t->blamed++ < BLAMED_MAX) {
         problem(t->check, "database \"%s\", table \"%s\": row (%llu,%u) has no entry in index \"%s\"", t->database,
                 t->name, (unsigned long long)page_number(tid_page(tid)), tid_slot(tid) + 1, x->name);
     }

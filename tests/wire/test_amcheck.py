@@ -3,6 +3,7 @@
     tests/wire/test_amcheck.py PROGRAM
 """
 import concurrent.futures
+import json
 import pathlib
 import sys
 
@@ -39,6 +40,21 @@ def writers_cause_no_findings() -> None:
     check("pg_class")
 
 
+def repeated_keys_cost_no_more_pages_than_distinct_ones() -> None:
+    root.query("""create table job as select i as id, i % 2 as state, null::int as owner
+                  from generate_series(1, 12000) i;
+                  create index by_id on job (id); create index by_state on job (state);
+                  create index by_owner on job (owner)""")
+
+    def pages(index: str) -> int:
+        (plan,) = root.query(f"explain (analyze, buffers, format json) select bt_index_check('{index}', true)")[0].rows
+        return int(json.loads(plan[0])[0]["Plan"]["Shared Hit Blocks"])
+    counts = [pages(index) for index in ("by_id", "by_state", "by_owner")]
+    assert 0 < max(counts) < 1.1 * counts[0], counts
+    for skip in "all-visible", "all-frozen":
+        assert not rows(root, f"select * from verify_heapam('job', skip => '{skip}')")
+
+
 def execute_is_the_only_privilege_needed() -> None:
     root.query("create table secret (id int primary key); create user watcher")
     watcher = ours.connect("watcher")
@@ -63,8 +79,9 @@ def bad_arguments_are_refused() -> None:
                   create table p (n int primary key) partition by list (n)""")
     for sqlstate, calls in {
         "42809": ["bt_index_check('b')", "bt_index_check('p_pkey')", "verify_heapam('v')", "verify_heapam('hashed')"],
-        "0A000": ["bt_index_check('hashed')", "verify_heapam('b', skip => 'all-frozen')"],
-        "22023": ["verify_heapam(null)", "verify_heapam('b', startblock => -1)", "verify_heapam('b', endblock => 99)"],
+        "0A000": ["bt_index_check('hashed')"],
+        "22023": ["verify_heapam(null)", "verify_heapam('b', startblock => -1)", "verify_heapam('b', endblock => 99)",
+                  "verify_heapam('b', skip => 'some')"],
         "42P01": ["bt_index_check(1)", "verify_heapam(1)"],
     }.items():
         for call in calls:
@@ -74,5 +91,5 @@ def bad_arguments_are_refused() -> None:
 with server.Server(sys.argv[1]) as ours:
     root = ours.connect()
     root.query("create extension amcheck")
-    tap.run(writers_cause_no_findings, execute_is_the_only_privilege_needed, functions_of_an_index_run_as_their_owner,
-            bad_arguments_are_refused)
+    tap.run(writers_cause_no_findings, repeated_keys_cost_no_more_pages_than_distinct_ones,
+            execute_is_the_only_privilege_needed, functions_of_an_index_run_as_their_owner, bad_arguments_are_refused)

@@ -74,16 +74,12 @@ static Status begin(const SysRow *r, const CatRelation *table, const CatIndex *i
 
 static Status require_entry(Check *c, BTreeBytes key, Tid tid)
 {
-    const BTreeBound bound = {.edge = BTREE_INCLUSIVE, .key = key};
-    const BTreeRange range = {.lower = bound, .upper = bound, .only_tid = tid};
-    BTreeCursor *cursor = NULL;
     Tid found;
     BTreeBatch batch = {.tids = &found, .max = 1};
-    TRY(btree_cursor_open(c->cx, c->index->tree, &range, &cursor));
-    const Status st = btree_cursor_next(c->cx, cursor, &batch);
-    btree_cursor_close(cursor);
-    if (st != ST_OK || batch.n > 0) {
-        return st;
+    bool more = false;
+    TRY(btree_lookup_from(c->cx, c->index->tree, key, tid, &batch, &more));
+    if (batch.n > 0 && found.v == tid.v) {
+        return ST_OK;
     }
     return err_set(c->cx->err, ST_CORRUPTED, "row (%llu,%u) of table \"%s\" has no entry in index \"%s\"",
                    (unsigned long long)page_number(tid_page(tid)), tid_slot(tid) + 1, c->table->name, c->index->name);
@@ -258,14 +254,13 @@ static Status check_arguments(Ctx *cx, const void *const *values)
             return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "only startblock and endblock may be null");
         }
     }
+    /* There is no visibility map, so no page is marked as one that `skip` may leave out. */
     const Str skip = strview_str(values[ARG_SKIP]);
-    if (str_eq_ascii_nocase(skip, STR_LIT("none"))) {
+    if (str_eq_ascii_nocase(skip, STR_LIT("none")) || str_eq_ascii_nocase(skip, STR_LIT("all-visible")) ||
+        str_eq_ascii_nocase(skip, STR_LIT("all-frozen"))) {
         return ST_OK;
     }
-    const bool is_known =
-        str_eq_ascii_nocase(skip, STR_LIT("all-visible")) || str_eq_ascii_nocase(skip, STR_LIT("all-frozen"));
-    return err_set(cx->err, is_known ? ST_FEATURE_NOT_SUPPORTED : ST_INVALID_PARAMETER_VALUE,
-                   "skip must be \"none\", because there is no visibility map");
+    return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "skip must be \"none\", \"all-visible\" or \"all-frozen\"");
 }
 
 static Status table_rows(FnCtx *fx, SrfState *state, const void *const *values)
