@@ -35,8 +35,9 @@ static size_t ops_max(const Exec *e)
 static Status make(Exec *e, const Physical *node, const OpClass *class, Op *const child[2], uint32_t first, Op **out_op)
 {
     ASSERT(class != NULL);
-    Op *op = ARENA_NEW(&e->arena, Op);
-    void *state = class->state_bytes == 0 ? NULL : arena_alloc0(&e->arena, class->state_bytes);
+    Arena *arena = e->ops_arena != NULL ? e->ops_arena : &e->arena;
+    Op *op = ARENA_NEW(arena, Op);
+    void *state = class->state_bytes == 0 ? NULL : arena_alloc0(arena, class->state_bytes);
     if (op == NULL || (state == NULL && class->state_bytes != 0)) {
         return ctx_nomem(e->cx, class->state_bytes);
     }
@@ -46,6 +47,7 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
                .node = node,
                .class = class,
                .state = state,
+               .arena = e->ops_arena,
                .capacity = child[0] == NULL && e->leaf_capacity > 0 ? e->leaf_capacity : e->env->vector_size,
                .wanted = UINT32_MAX,
                .first = first};
@@ -316,8 +318,8 @@ bool op_renew_by_restart(Op *op)
 Status op_new_chunk(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk)
 {
     Exec *e = op->exec;
-    Chunk *c = ARENA_NEW(&e->arena, Chunk);
-    if (c == NULL || !chunk_init(c, types, n, op->capacity, &e->arena)) {
+    Chunk *c = ARENA_NEW(op_arena(op), Chunk);
+    if (c == NULL || !chunk_init(c, types, n, op->capacity, op_arena(op))) {
         return ctx_nomem(e->cx, (size_t)n * op->capacity * sizeof(uint64_t));
     }
     *out_chunk = c;
@@ -327,8 +329,8 @@ Status op_new_chunk(Op *op, const ValueType *types, uint32_t n, Chunk **out_chun
 Status op_new_view(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk)
 {
     Exec *e = op->exec;
-    Chunk *c = ARENA_NEW(&e->arena, Chunk);
-    Vector *columns = ARENA_ARRAY(&e->arena, Vector, n);
+    Chunk *c = ARENA_NEW(op_arena(op), Chunk);
+    Vector *columns = ARENA_ARRAY(op_arena(op), Vector, n);
     if (c == NULL || columns == NULL) {
         return ctx_nomem(e->cx, n * sizeof *columns);
     }
@@ -389,11 +391,11 @@ Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpEx
     if (exprs->n == 0) {
         return ST_OK;
     }
-    out->values = ARENA_ARRAY(&e->arena, const Vector *, exprs->n);
+    out->values = ARENA_ARRAY(op_arena(op), const Vector *, exprs->n);
     if (out->values == NULL) {
         return ctx_nomem(e->cx, exprs->n * sizeof *out->values);
     }
-    return expr_state_new(e->cx, exprs->program, &e->expr, capacity, &e->arena, &out->state);
+    return expr_state_new(e->cx, exprs->program, &e->expr, capacity, op_arena(op), &out->state);
 }
 
 /* What is the same for all rows, such as a setting, may have been changed for the row before. */

@@ -11,7 +11,7 @@
  * the operator has set op->out, which stays valid until its next step. `in` stays valid until the step that answers EXEC_INPUT for the
  * same child: an operator may answer EXEC_OUTPUT several times on one input. When it is asked again without new input, `in` is NULL.
  *
- * Memory: op->arena lives as long as the execution (states, vectors); what a collecting operator keeps for one run hangs on an
+ * Memory: op_arena(op) lives as long as the operator (states, vectors); what a collecting operator keeps for one run hangs on an
  * arena or budget of its own, under op->budget, and is freed by restart and end.
  */
 #ifndef RDB_EXEC_EXEC_INT_H
@@ -56,6 +56,7 @@ struct Op {
     const Physical *node;
     const OpClass *class;
     void *state;
+    Arena *arena; /* see op_arena; NULL = the execution's */
     Op *child[2];
     bool ended[2];
     uint8_t wants;     /* child whose chunk EXEC_INPUT asks for */
@@ -113,6 +114,7 @@ struct Exec {
     const ExecEnv *env; /* own_env */
     ExecEnv own_env;
     uint32_t leaf_capacity; /* of the scans that are being made for a partition; 0 = env->vector_size */
+    Arena *ops_arena;       /* of the operators that op_tree_in is making; NULL = `arena` */
     uint32_t n_full_chunks; /* that operators have given in this run, of SHORT_VECTOR_ROWS or more */
     Ctx *cx;
     RelationTally *tally; /* env->tally, of which it is a user */
@@ -151,6 +153,12 @@ STATUS exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *roo
 static inline bool exec_met_long_values(const Exec *e)
 {
     return UNLIKELY(atomic_load_explicit(&e->plan->met_long_values, memory_order_relaxed));
+}
+
+/* The arena for what the operator keeps until its end. One that can be part of a member's scan must use no other. */
+static inline Arena *op_arena(const Op *op)
+{
+    return op->arena != NULL ? op->arena : &op->exec->arena;
 }
 
 /* A size from which the operator works in another way. */
@@ -217,7 +225,7 @@ STATUS op_tree_in(Exec *e, Arena *arena, const Physical *root, Op **out_op);
 STATUS op_tree_free(Op *root, uint32_t n_nodes);
 void exec_swap_arena(Exec *e, Arena *other);
 
-/* An output chunk of the node's types in the execution's arena, of op->capacity rows. `end` calls chunk_done (NULL: nothing). */
+/* An output chunk of the node's types in the operator's arena, of op->capacity rows. `end` calls chunk_done (NULL: nothing). */
 STATUS op_new_chunk(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk);
 /* A chunk whose columns have no memory of their own: they look at other vectors (vec_ref). Needs no chunk_done. */
 STATUS op_new_view(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk);

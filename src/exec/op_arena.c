@@ -1,8 +1,8 @@
 /*
  * exec/op_arena.c: operators that are freed before their execution ends.
  *
- * Operators allocate from the execution's arena while they open. To give some of them an arena of their own, that one
- * takes its place meanwhile. What they allocate later stays in the execution's arena.
+ * The operators of a member's scan allocate from op_arena, which op_tree_in chooses. Those that write to a partition
+ * allocate from the execution's arena, whose place another one takes while they open (exec_swap_arena).
  */
 #include "exec/exec_int.h"
 #include "exec/long_values/outlet.h"
@@ -19,13 +19,10 @@ Status op_tree_in(Exec *e, Arena *arena, const Physical *root, Op **out_op)
 {
     Op *remains = e->ops[root->id];
     e->ops[root->id] = NULL;
-    if (arena != NULL) {
-        exec_swap_arena(e, arena);
-    }
+    ASSERT(e->ops_arena == NULL);
+    e->ops_arena = arena;
     const Status st = op_tree_plain(e, root, out_op);
-    if (arena != NULL) {
-        exec_swap_arena(e, arena);
-    }
+    e->ops_arena = NULL;
     if (st == ST_OK && remains != NULL) {
         (*out_op)->stats = remains->stats;
         (*out_op)->remains = remains;

@@ -14,7 +14,7 @@ typedef struct OrderKey {
 
 Status order_check_open(Op *op)
 {
-    op->last_keys = ARENA_ARRAY(&op->exec->arena, OrderKey, op->node->order.n_checked);
+    op->last_keys = ARENA_ARRAY(op_arena(op), OrderKey, op->node->order.n_checked);
     return op->last_keys != NULL ? ST_OK : ctx_nomem(op->exec->cx, sizeof(OrderKey));
 }
 

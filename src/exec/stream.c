@@ -20,7 +20,7 @@ typedef struct Input {
 static Status input_open(Op *op, Input *p)
 {
     op->capacity = op->child[0]->capacity;
-    p->rest = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
+    p->rest = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     return p->rest != NULL ? ST_OK : ctx_nomem(op->exec->cx, op->capacity * sizeof *p->rest);
 }
 
@@ -65,7 +65,7 @@ static Status filter_open(Op *op)
 {
     FilterState *s = op->state;
     Status st = input_open(op, &s->input);
-    s->sel = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
+    s->sel = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     if (st != ST_OK || s->sel == NULL) {
         return st != ST_OK ? st : ctx_nomem(op->exec->cx, op->capacity * sizeof *s->sel);
     }
@@ -278,8 +278,8 @@ static STATUS open_ties(Op *op)
 {
     LimitState *s = op->state;
     const PhysicalExprs *ties = &op->node->u.limit.ties;
-    ValueType *types = ARENA_ARRAY(&op->exec->arena, ValueType, ties->n);
-    s->marks = SCRATCH(&op->exec->arena, uint8_t, op->capacity);
+    ValueType *types = ARENA_ARRAY(op_arena(op), ValueType, ties->n);
+    s->marks = SCRATCH(op_arena(op), uint8_t, op->capacity);
     if (types == NULL || s->marks == NULL) {
         return ctx_nomem(op->exec->cx, ties->n * sizeof *types);
     }
@@ -295,7 +295,7 @@ static Status limit_open(Op *op)
     LimitState *s = op->state;
     const Physical *p = op->node;
     op->capacity = op->child[0]->capacity;
-    s->sel = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
+    s->sel = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     if (s->sel == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *s->sel);
     }

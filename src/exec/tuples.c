@@ -50,7 +50,7 @@ static TupleEqual equality_of(const ValueType *t)
 
 Status tuples_open(Tuples *t, Op *op, Budget *budget, const ValueType *types, uint32_t n, bool heads, size_t tail_bytes)
 {
-    TupleColumn *columns = ARENA_ARRAY(&op->exec->arena, TupleColumn, n);
+    TupleColumn *columns = ARENA_ARRAY(op_arena(op), TupleColumn, n);
     if (columns == NULL) {
         return ctx_nomem(op->exec->cx, n * sizeof *columns);
     }
@@ -442,7 +442,7 @@ uint32_t tuples_match(const Tuples *t, uint32_t column, const Vector *v, const u
 Status chunk_room(Op *op, const ValueType *types, uint32_t n_columns, uint32_t rows, Chunk **io_chunk)
 {
     Chunk *old = *io_chunk;
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     if (old != NULL && old->capacity >= rows) {
         return ST_OK;
     }

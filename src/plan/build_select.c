@@ -464,8 +464,9 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     }
     unsigned facts = (r->count != NULL ? r->count->facts : 0u) | (r->offset != NULL ? r->offset->facts : 0u);
     const Physical *top = n->kind == PHYSICAL_PROJECT ? n->left : n;
-    if ((top->kind != PHYSICAL_SORT && top->kind != PHYSICAL_MERGE_APPEND) || r->count == NULL ||
-        (facts & EXPR_HAS_VOLATILE)) { /* they are evaluated again */
+    const bool may_sort = top->kind == PHYSICAL_SORT || top->kind == PHYSICAL_MERGE_APPEND ||
+                          (top->kind == PHYSICAL_MEMBER_SCAN && top->order.n > 0);
+    if (!may_sort || r->count == NULL || (facts & EXPR_HAS_VOLATILE)) { /* they are evaluated again */
         return ST_OK;
     }
     const Expr *both[2] = {r->count, r->offset};

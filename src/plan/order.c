@@ -5,6 +5,7 @@
 
 #include "plan/build.h"
 #include "plan/nearest.h"
+#include "plan/scan/member_scan.h"
 
 PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
 {
@@ -118,6 +119,10 @@ Status order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top)
     } else if (n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_MERGE_APPEND) {
         TRY(order_bound_sorts(p, n->left, top));
         TRY(n->right != NULL ? order_bound_sorts(p, n->right, top) : ST_OK);
+    } else if (n->kind == PHYSICAL_MEMBER_SCAN) {
+        for (uint32_t i = 0; i < n->u.members->n_scans; i++) {
+            TRY(order_bound_sorts(p, n->u.members->scans[i].node, top));
+        }
     }
     return ST_OK;
 }

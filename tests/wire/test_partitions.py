@@ -4,12 +4,14 @@
 """
 import pathlib
 import random
+import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
+import web  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
 WORD = "a text that is too long to be inline "
@@ -153,6 +155,46 @@ def a_running_copy_takes_partitions_as_they_are_when_their_rows_come():
     b.query("commit; reset lock_timeout")
 
 
+def make_days():
+    a.query("""create table days (day int, sensor int, note text) partition by range (day);
+               do $$ begin for d in 0..11 loop
+               execute format('create table days%s partition of days for values from (%s) to (%s)', d, d, d + 1);
+               end loop; end $$;
+               insert into days select g / 40, g % 40, 'note ' || g from generate_series(0, 479) g;
+               create index on days (sensor, day); analyze days""")
+
+
+def a_limit_reads_only_the_first_partitions_of_the_order():
+    make_days()
+    for order, first, expected in ("day desc, note", "days11", [11, 11, 10]), ("day, note", "days0", [0, 0, 1]):
+        sql = f"select day from days where sensor in (3, 23) order by {order} limit 3"
+        assert [int(day) for (day,) in answer(a, sql)] == expected
+        assert [int(day) for (day,) in answer(a, f"{sql} offset 1")][:2] == expected[1:]
+        read = [line for (line,) in answer(a, f"explain (analyze) {sql}") if b" on days" in line and b"loops=" in line]
+        assert len(read) == 2 and any(f" on {first} ".encode() in line for line in read), read
+
+
+def repeated_scans_of_partitions_need_no_more_memory():
+    """With the divisor, no partition's scan is kept from one loop to the next."""
+    def used_after(subquery, loops):
+        a.query(f"begin; declare c cursor for select ({subquery}) from generate_series(1, 1000) g; move {loops} c")
+        metrics = web.request(s, "GET", "/metrics", user=None).body.decode()
+        a.query("rollback")
+        return float(re.findall(r"^rustdb_memory_used_bytes (.*)", metrics, re.MULTILINE)[0])
+    a.query("set debug_threshold_divisor = 1000000; set max_parallel_workers_per_gather = 0")
+    for switches, subquery in (
+            ("indexscan bitmapscan", "select max(note) from days where upper(note) ~ ('1' || g + random()::int)"),
+            ("indexscan bitmapscan", "select day from days where sensor + random() > 40 + g order by day desc limit 1"),
+            ("seqscan indexscan", "select max(note) from days where sensor in (1, g) and random() < 2"),
+            ("seqscan bitmapscan", "select max(lower(note)) from days where sensor < g % 3 and random() < 2"),
+            ("", "select count(*) from days where sensor = (select g + random()::int) or note in (select 'x')")):
+        for switch in "seqscan", "indexscan", "bitmapscan":
+            a.query(f"set enable_{switch} = {switch not in switches}")
+        few, many = used_after(subquery, 10), used_after(subquery, 300)
+        assert many < few + (2 << 20), (subquery, few, many)
+    a.query("reset all")
+
+
 with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
                    "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
@@ -161,4 +203,5 @@ with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
             a_new_referenced_partition_does_not_read_the_keys_to_its_siblings, between_and_in_keep_their_plan,
             rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it,
             a_foreign_key_goes_to_the_partition_of_its_key,
-            a_running_copy_takes_partitions_as_they_are_when_their_rows_come)
+            a_running_copy_takes_partitions_as_they_are_when_their_rows_come,
+            a_limit_reads_only_the_first_partitions_of_the_order, repeated_scans_of_partitions_need_no_more_memory)

@@ -63,7 +63,7 @@ static const ValueType list_types[COLUMNS] = {
 Status postings_open(Op *op, Postings **out_postings)
 {
     Exec *e = op->exec;
-    Postings *p = ARENA_NEW(&e->arena, Postings);
+    Postings *p = ARENA_NEW(op_arena(op), Postings);
     if (p == NULL) {
         return ctx_nomem(e->cx, sizeof *p);
     }
@@ -74,7 +74,7 @@ Status postings_open(Op *op, Postings **out_postings)
     p->terms.budget = p->slots.budget = p->occurrences.budget = p->rows.budget = p->tids.budget = &e->budget;
     arena_init(&p->keys, &e->budget, ARENA_BYTES);
     strbuf_init(&p->key, &e->budget);
-    if (!chunk_init(&p->lists, list_types, COLUMNS, op->capacity, &e->arena)) {
+    if (!chunk_init(&p->lists, list_types, COLUMNS, op->capacity, op_arena(op))) {
         return ctx_nomem(e->cx, op->capacity * sizeof(StrView));
     }
     return sorter_open(&p->sorter, op, list_types, COLUMNS, sort_keys, ARRAY_LEN(sort_keys), e->env->work_mem_bytes);

@@ -144,7 +144,7 @@ static Status follow(Way *w, Op *op, uint32_t column)
 
 Status runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter)
 {
-    Way w = {.link.filter = filter, .arena = &owner->exec->arena, .widens = owner->node->kind == PHYSICAL_HASH_JOIN};
+    Way w = {.link.filter = filter, .arena = op_arena(owner), .widens = owner->node->kind == PHYSICAL_HASH_JOIN};
     TRY(follow_expr(&w, owner->child[0], value));
     filter->scan_cost = w.scan_cost;
     return ST_OK;

@@ -102,7 +102,7 @@ static void read_ahead(const Op *op, BitmapScan *s)
 static Status list_page(Op *op, BitmapScan *s, PageId page)
 {
     Exec *e = op->exec;
-    if (s->page_tids == NULL && (s->page_tids = ARENA_ARRAY(&e->arena, Tid, HEAP_SLOTS_MAX)) == NULL) {
+    if (s->page_tids == NULL && (s->page_tids = ARENA_ARRAY(op_arena(op), Tid, HEAP_SLOTS_MAX)) == NULL) {
         return ctx_nomem(e->cx, HEAP_SLOTS_MAX * sizeof(Tid));
     }
     s->page_at = s->n_page_tids = 0;

@@ -32,9 +32,9 @@ Status index_ties_open(Op *op, const IndexRanges *ranges, IndexTies **out)
     static const ValueType tid_type = {.oid = OID_INT8, .typmod = -1, .phys = P_I64};
     Exec *e = op->exec;
     const CatRelation *rel = ranges->scan->relation;
-    IndexTies *t = ARENA_NEW(&e->arena, IndexTies);
-    bool *reads = ARENA_ARRAY(&e->arena, bool, heap_newest(&rel->shape)->n_columns + 1u);
-    HeapValue *row = ARENA_ARRAY(&e->arena, HeapValue, heap_newest(&rel->shape)->n_columns + 1u);
+    IndexTies *t = ARENA_NEW(op_arena(op), IndexTies);
+    bool *reads = ARENA_ARRAY(op_arena(op), bool, heap_newest(&rel->shape)->n_columns + 1u);
+    HeapValue *row = ARENA_ARRAY(op_arena(op), HeapValue, heap_newest(&rel->shape)->n_columns + 1u);
     if (t == NULL || reads == NULL || row == NULL) {
         return ctx_nomem(e->cx, sizeof *t);
     }

@@ -16,7 +16,7 @@ struct IndexValues {
 Status index_values_open(Op *op, const ScanMap *map, uint32_t entries_max, IndexValues **out)
 {
     const PhysicalScan *scan = &op->node->u.scan;
-    Arena *arena = &op->exec->arena;
+    Arena *arena = op_arena(op);
     IndexValues *v = arena_alloc(arena, sizeof *v);
     uint8_t *columns = arena_alloc(arena, map->n);
     BTreeItem *items = arena_alloc(arena, entries_max * sizeof *items);

@@ -38,7 +38,7 @@ Status key_tests_open(Op *op, const IndexRanges *ranges, KeyTests **out)
     for (const PhysicalKeyTest *test = ranges->scan->key_tests; test != NULL; test = test->next) {
         bytes += sizeof(KeyTest);
     }
-    KeyTests *t = arena_alloc(&op->exec->arena, bytes);
+    KeyTests *t = arena_alloc(op_arena(op), bytes);
     if (t == NULL) {
         return ctx_nomem(op->exec->cx, bytes);
     }

@@ -41,8 +41,8 @@ static Status add_source(LateRows *r, const LateTable *plan)
 {
     Exec *e = r->op->exec;
     const Hierarchy *h = plan->scan->kind == PHYSICAL_MEMBER_SCAN ? plan->scan->u.members->hierarchy : NULL;
-    Source *source = ARENA_NEW(&e->arena, Source);
-    Reader **readers = ARENA_ARRAY(&e->arena, Reader *, h != NULL ? h->n_members : 1);
+    Source *source = ARENA_NEW(op_arena(r->op), Source);
+    Reader **readers = ARENA_ARRAY(op_arena(r->op), Reader *, h != NULL ? h->n_members : 1);
     if (source == NULL || readers == NULL) {
         return ctx_nomem(e->cx, sizeof *source);
     }
@@ -54,7 +54,7 @@ static Status add_source(LateRows *r, const LateTable *plan)
 Status late_rows_open(Op *limit, LateRows **out_rows)
 {
     Exec *e = limit->exec;
-    LateRows *r = *out_rows = ARENA_NEW(&e->arena, LateRows);
+    LateRows *r = *out_rows = ARENA_NEW(op_arena(limit), LateRows);
     if (r == NULL) {
         return ctx_nomem(e->cx, sizeof *r);
     }
@@ -72,8 +72,8 @@ static Status make_reader(Op *op, const Source *s, uint32_t member)
     const Physical *scan = s->plan->scan;
     const Member *m = s->hierarchy != NULL ? &s->hierarchy->members[member] : NULL;
     const uint32_t n = op->node->n_columns;
-    Reader *reader = ARENA_NEW(&op->exec->arena, Reader);
-    int16_t *attributes = arena_copy(&op->exec->arena, s->plan->attributes, n * sizeof *attributes);
+    Reader *reader = ARENA_NEW(op_arena(op), Reader);
+    int16_t *attributes = arena_copy(op_arena(op), s->plan->attributes, n * sizeof *attributes);
     if (reader == NULL || attributes == NULL) {
         return ctx_nomem(op->exec->cx, sizeof *reader);
     }

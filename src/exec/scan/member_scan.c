@@ -31,6 +31,7 @@ typedef struct Members {
     Head current;
     Op *passing; /* lives in `arena` */
     Arena arena;
+    bool *must_keep; /* by scan: it has allocated in the execution's arena, so making it anew each time would leak */
     Chunk *view;
     /* Merging: */
     Head *heap; /* the least row first */
@@ -50,7 +51,8 @@ static Status members_open(Op *op)
     s->chosen = arena_alloc(&e->arena, plan->hierarchy->n_members * sizeof *s->chosen);
     s->heap = arena_alloc(&e->arena, (plan->n_keys > 0 ? plan->n_scans : 0) * sizeof *s->heap);
     s->keys = ARENA_ARRAY(&e->arena, OpExprs, plan->n_keys > 0 ? plan->n_scans : 0);
-    if (s->pruning == NULL || s->keys == NULL || s->chosen == NULL || s->heap == NULL) {
+    s->must_keep = ARENA_ARRAY(&e->arena, bool, plan->n_scans);
+    if (s->must_keep == NULL || s->pruning == NULL || s->keys == NULL || s->chosen == NULL || s->heap == NULL) {
         return ctx_nomem(e->cx, plan->n_scans * sizeof *s->heap);
     }
     TRY(op_exprs_open(op, &plan->values, 1, &s->values));
@@ -112,19 +114,30 @@ static Status choose(Op *op, Members *s)
 
 /* ---- the operators of the scans ---- */
 
+/* Notes that the scan has to be kept if the execution's arena has grown since `before`. */
+static void note_growth(const Op *op, const MemberScan *scan, ArenaMark before)
+{
+    Members *s = op->state;
+    const ArenaMark now = arena_mark(&op->exec->arena);
+    s->must_keep[scan - s->plan->scans] |= now.next != before.next || now.large != before.large;
+}
+
 static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pass, Op **out)
 {
     Exec *e = op->exec;
-    const bool passes = may_pass && e->arena.total_bytes > op_threshold(op, KEPT_BYTES_MAX);
+    const bool passes =
+        may_pass && !s->must_keep[scan - s->plan->scans] && e->arena.total_bytes > op_threshold(op, KEPT_BYTES_MAX);
+    const ArenaMark before = arena_mark(&e->arena);
     e->leaf_capacity = op->capacity;
     const Status st = op_tree_in(e, passes ? &s->arena : NULL, scan->node, out);
     e->leaf_capacity = 0;
+    note_growth(op, scan, before);
     ASSERT(st != ST_OK || s->plan->n_keys > 0 || (*out)->capacity <= op->capacity); /* only a merge copies rows */
     COUNT_PATH_IF(member_scan_not_kept, passes);
     s->passing = passes && st == ST_OK ? *out : NULL;
     TRY(st);
     (*out)->n_unread = scan->node->n_columns;
-    return runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
+    return runtime_filters_inherit(op, *out, scan->columns, op_arena(*out));
 }
 
 static Status free_passing(Members *s)
@@ -151,7 +164,9 @@ static Status read_on(Op *op, Head *head)
     Chunk *rows = NULL;
     ExecAnswer answer;
     head->op->wanted = op->wanted;
+    const ArenaMark before = arena_mark(&op->exec->arena);
     TRY(op_next(head->op, &rows, &answer));
+    note_growth(op, head->scan, before);
     head->rows = answer == EXEC_OUTPUT ? rows : NULL;
     head->at = 0;
     return head->keys != NULL && head->rows != NULL ? op_exprs_eval(head->keys, rows, rows->sel, chunk_rows(rows))

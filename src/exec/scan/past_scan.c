@@ -67,7 +67,7 @@ static void look_at(Vector *v, const Vector *from)
 
 static Status allocate(Op *op, PastScan *s)
 {
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     const uint32_t n = op->exec->env->vector_size, width = FRONT + s->n_columns;
     s->types = ARENA_ARRAY(a, ValueType, width);
     s->plain = ARENA_ARRAY(a, Vector, width);
@@ -92,7 +92,7 @@ static Status allocate(Op *op, PastScan *s)
 
 static Status open_sorter(Op *op, PastScan *s)
 {
-    SorterKey *by_hash = ARENA_NEW(&op->exec->arena, SorterKey);
+    SorterKey *by_hash = ARENA_NEW(op_arena(op), SorterKey);
     if (by_hash == NULL) {
         return ctx_nomem(op->exec->cx, sizeof *by_hash);
     }

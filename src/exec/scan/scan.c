@@ -31,7 +31,7 @@ static void sort_by_physical(ScanMap *m)
 
 Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
 {
-    Arena *arena = &op->exec->arena;
+    Arena *arena = op_arena(op);
     uint32_t n = op->node->n_columns;
     ScanMap m = {
         .physical = ARENA_ARRAY(arena, uint16_t, n),
@@ -320,7 +320,7 @@ Status scan_take_unread(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, C
 
 Status scan_filter_open(Op *op, const PhysicalScan *scan, ScanFilter *out)
 {
-    out->marked = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
+    out->marked = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     if (out->marked == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *out->marked);
     }

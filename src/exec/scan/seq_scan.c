@@ -88,7 +88,7 @@ static size_t buffer_bytes(const Op *op, const SeqScan *s, uint32_t i)
 /* In one block: one for each column would make the arena's chunks grow to their largest size. */
 static Status column_buffers(Op *op, SeqScan *s)
 {
-    Arena *arena = &op->exec->arena;
+    Arena *arena = op_arena(op);
     /* A slice may look at null words up to its capacity. */
     const size_t n_words = 2 * HEAP_WORDS_MAX + vec_null_words((uint32_t)buffer_rows(op) + op->capacity);
     size_t bytes = s->strings_room;
@@ -114,17 +114,17 @@ static Status buffers(Op *op, SeqScan *s)
 {
     Exec *e = op->exec;
     uint32_t n = s->map.n;
-    s->columns = ARENA_ARRAY(&e->arena, HeapColumnOut, n);
-    s->nulls = ARENA_ARRAY(&e->arena, uint64_t *, n);
-    s->any_null = ARENA_ARRAY(&e->arena, bool, n);
+    s->columns = ARENA_ARRAY(op_arena(op), HeapColumnOut, n);
+    s->nulls = ARENA_ARRAY(op_arena(op), uint64_t *, n);
+    s->any_null = ARENA_ARRAY(op_arena(op), bool, n);
     bool named = false;
     for (uint32_t i = 0; i < op->node->n_columns; i++) {
         named |= op->node->u.scan.attributes[i] < 0;
     }
-    s->tids = named ? arena_alloc(&e->arena, buffer_rows(op) * sizeof *s->tids) : NULL;
-    s->marks = arena_alloc(&e->arena, buffer_rows(op) / 8);
+    s->tids = named ? arena_alloc(op_arena(op), buffer_rows(op) * sizeof *s->tids) : NULL;
+    s->marks = arena_alloc(op_arena(op), buffer_rows(op) / 8);
     if (s->map.stamps) {
-        s->stamps = arena_alloc(&e->arena, buffer_rows(op) * sizeof *s->stamps);
+        s->stamps = arena_alloc(op_arena(op), buffer_rows(op) * sizeof *s->stamps);
     }
     if (s->columns == NULL || s->nulls == NULL || s->any_null == NULL ||
         (named && s->tids == NULL) || s->marks == NULL || (s->map.stamps && s->stamps == NULL)) {
@@ -150,14 +150,14 @@ static Status output(Op *op, SeqScan *s)
     if (st != ST_OK) {
         return st;
     }
-    s->view->sel_words = ARENA_ARRAY(&e->arena, uint16_t, op->capacity);
+    s->view->sel_words = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     bool ok = s->view->sel_words != NULL;
     for (uint32_t i = 0; ok && i < p->n_columns; i++) {
         Vector *v = &s->view->columns[i];
         if (p->u.scan.attributes[i] < 0) {
-            ok = vec_init(v, (PhysType)p->types[i].phys, op->capacity, &e->arena);
+            ok = vec_init(v, (PhysType)p->types[i].phys, op->capacity, op_arena(op));
         } else {
-            v->null_words = ARENA_ARRAY(&e->arena, uint64_t, vec_null_words(op->capacity));
+            v->null_words = ARENA_ARRAY(op_arena(op), uint64_t, vec_null_words(op->capacity));
             ok = v->null_words != NULL;
         }
     }

@@ -21,7 +21,7 @@ static Status add_deferred(Op *op, SourcePredicates *io)
 {
     Exec *e = op->exec;
     PhysicalSource *plan = op->node->u.source;
-    const ExprBuilder b = {e->cx, &e->arena, e->env->registry};
+    const ExprBuilder b = {e->cx, op_arena(op), e->env->registry};
     const Expr *condition, *rest;
     HeapPredicate *made = NULL;
     uint32_t n = 0;
@@ -29,7 +29,7 @@ static Status add_deferred(Op *op, SourcePredicates *io)
     TRY(expr_rewrite(&b, condition, scan_put_parameter, &e->expr, &condition));
     TRY(expr_fold(&b, e->env->facts, condition, &condition));
     TRY(expr_heap_predicates(&b, condition, &(ExprHeapColumns){source_find_column, plan}, &made, &n, &rest));
-    HeapPredicate *all = ARENA_ARRAY(&e->arena, HeapPredicate, io->n + n);
+    HeapPredicate *all = ARENA_ARRAY(op_arena(op), HeapPredicate, io->n + n);
     if (all == NULL) {
         return ctx_nomem(e->cx, n * sizeof *all);
     }

@@ -134,7 +134,7 @@ typedef struct Members {
 static Status open_members(Op *op, const TidSource *source, void *state)
 {
     Members *m = state;
-    m->v = ARENA_ARRAY(&op->exec->arena, TidRun, source->n_members);
+    m->v = ARENA_ARRAY(op_arena(op), TidRun, source->n_members);
     if (m->v == NULL) {
         return ctx_nomem(op->exec->cx, source->n_members * sizeof *m->v);
     }
@@ -203,8 +203,8 @@ Status tid_run_open(Op *op, const TidSource *source, TidRun *out_run)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(e->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    Op *counters = ARENA_NEW(&e->arena, Op);
-    void *state = arena_alloc0(&e->arena, class->state_bytes);
+    Op *counters = ARENA_NEW(op_arena(op), Op);
+    void *state = arena_alloc0(op_arena(op), class->state_bytes);
     if (counters == NULL || state == NULL) {
         return ctx_nomem(e->cx, class->state_bytes);
     }

@@ -23,8 +23,8 @@ static Status merge_append_open(Op *op)
 {
     MergeAppend *s = op->state;
     const PhysicalExprs *keys = &op->node->u.sort.keys;
-    s->compare = ARENA_ARRAY(&op->exec->arena, CompareFn *, keys->n);
-    s->run = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
+    s->compare = ARENA_ARRAY(op_arena(op), CompareFn *, keys->n);
+    s->run = ARENA_ARRAY(op_arena(op), uint16_t, op->capacity);
     if (s->compare == NULL || s->run == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *s->run);
     }

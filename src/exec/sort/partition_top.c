@@ -29,7 +29,7 @@ Status partition_top_open(Op *op, const SorterKey *keys, PartitionTop **out_top)
     if (sort->ranks_wanted == 0) {
         return ST_OK;
     }
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     const uint32_t n = op->exec->env->vector_size;
     PartitionTop *t = *out_top = ARENA_NEW(a, PartitionTop);
     if (t == NULL) {

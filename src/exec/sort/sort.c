@@ -39,7 +39,7 @@ static STATUS open_incremental(Op *op)
 {
     SortState *s = op->state;
     const PhysicalSort *sort = &op->node->u.sort;
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     ValueType *types = ARENA_ARRAY(a, ValueType, sort->n_presorted);
     s->is_approximate = op->node->order.is_approximate;
     s->is_paged = sort->n_presorted == sort->keys.n;
@@ -59,7 +59,7 @@ static Status sort_open(Op *op)
     SortState *s = op->state;
     const Physical *p = op->node;
     const PhysicalSort *sort = &p->u.sort;
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     SorterKey *keys = ARENA_ARRAY(a, SorterKey, sort->keys.n);
     s->columns = ARENA_ARRAY(a, const Vector *, p->n_columns);
     if (keys == NULL || s->columns == NULL) {

@@ -24,7 +24,7 @@ static STATUS no_memory(Sorter *s, size_t bytes)
 static STATUS open_scratch(Sorter *s)
 {
     Op *op = s->op;
-    Arena *a = &op->exec->arena;
+    Arena *a = op_arena(op);
     uint32_t n = op->exec->env->vector_size;
     s->batch = SCRATCH(a, SortEntry, n);
     s->one_key = SCRATCH(a, SortEntry, n);
@@ -56,7 +56,7 @@ Status sorter_open(Sorter *s, Op *op, const ValueType *types, uint32_t n, const 
         }
     }
     sort_keys_plan(s);
-    ValueType *run_types = ARENA_ARRAY(&op->exec->arena, ValueType, n + 2);
+    ValueType *run_types = ARENA_ARRAY(op_arena(op), ValueType, n + 2);
     if (run_types == NULL) {
         return no_memory(s, (n + 2) * sizeof *run_types);
     }

@@ -53,6 +53,7 @@
 #define COST_LATE_FETCH 8          /* fetching a row's other columns after a sort, of decoding them in the scan */
 #define COST_LATE_FROZEN 50        /* what that costs more if its page may have to be rebuilt once */
 #define COST_LATE_COLD 500         /* what it costs more if the page is rebuilt each time */
+#define COST_SORTED_MEMBERS 3      /* sorting partitions one by one, with no workers, of one sort of all their rows */
 #define COST_JOIN_WITHOUT_KEY 1000 /* the risk that a join without an equality is quadratic, of cpu_tuple_cost */
 #define COST_RISKED_ROW 0.2        /* a row that only the cautious estimate expects, of cpu_tuple_cost */
 #define COST_RISKED_LOOKUP 200     /* a look-up for such a row, of the row */

@@ -187,7 +187,25 @@ static bool bounds_give_order(const Scanning *s, const PlanOrder *order)
     return yes;
 }
 
-/* If the scans that have the order by themselves give most rows, the others are sorted. */
+/* Do the first partitions, in the order of their bounds, have the wanted rows for a small share of the whole cost? */
+static bool limit_needs_few_scans(const PhysicalMembers *m, const PlanOrder *order)
+{
+    double rows = 0, needed = 0, total = 0;
+    for (uint32_t i = 0; i < m->n_scans; i++) {
+        const PhysicalCost *cost = &m->scans[order->order[0].descending ? m->n_scans - 1 - i : i].node->cost;
+        if (rows <= order->limit) {
+            rows += cost->rows;
+            needed += cost->total;
+        }
+        total += cost->total;
+    }
+    return order->limit >= 0 && needed <= total / COST_SORTED_MEMBERS;
+}
+
+/*
+ * Sorts the scans that lack the order. That pays if those that have it give most rows, and also if the bounds give the
+ * order and a limit leaves most partitions unread.
+ */
 static Status serve_order(Scanning *s, const PlanOrder *order)
 {
     PhysicalMembers *m = &s->plan;
@@ -196,14 +214,15 @@ static Status serve_order(Scanning *s, const PlanOrder *order)
         const Physical *scan = m->scans[i].node;
         balance += order_is_served(order, scan) ? scan->cost.rows : -scan->cost.rows;
     }
-    if (balance <= 0) {
+    const bool by_bounds = order->keys[0]->kind == EXPR_COLUMN && bounds_give_order(s, order);
+    if (balance <= 0 && !(by_bounds && limit_needs_few_scans(m, order))) {
         return ST_OK;
     }
     s->n_sorted = order->n;
     for (uint32_t i = 0; i < m->n_scans; i++) {
         TRY(order_complete(s->p, order, &m->scans[i].node));
     }
-    if (order->keys[0]->kind == EXPR_COLUMN && bounds_give_order(s, order)) {
+    if (by_bounds) {
         m->backward = order->order[0].descending;
         return ST_OK;
     }
