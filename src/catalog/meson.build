@@ -42,6 +42,7 @@ catalog_sources = files(
   'objects/large_object.c',
   'objects/layout.c',
   'name_text.c',
+  'toast.c',
   'rights/membership.c',
   'rights/named_key.c',
   'rights/parameter.c',

@@ -154,6 +154,8 @@ typedef struct RowSource {
     const CapturedTable *table;
     const HeapValue *row;
     const HeapValue *old; /* not NULL: `row` is the new row of an update */
+    const HeapValue *new; /* not NULL: `row` is the old row of an update */
+    bool is_old;
 } RowSource;
 
 static bool is_same(const CapturedColumn *column, const HeapValue *a, const HeapValue *b)
@@ -181,25 +183,42 @@ static Status append_text(FeedCapture *c, Ctx *cx, const CapturedColumn *column,
     return c->text.failed ? ctx_nomem(cx, c->text.len) : append_bytes(c, strbuf_str(&c->text), room);
 }
 
+static bool is_omissible(const RowSource *s, const CapturedColumn *column)
+{
+    return s->is_old && column->may_omit && s->row[column->physical].state == HEAP_OVERFLOW;
+}
+
+/* Appends the value behind its tag, or changes the tag if the value is left out. It uses cx->arena. */
+static Status append_fetched(FeedCapture *c, const RowSource *s, const CapturedColumn *column, size_t room)
+{
+    Ctx *cx = c->env.cx;
+    HeapValue value = s->row[column->physical];
+    if (is_omissible(s, column)) {
+        TRY(unchanged_fetch(c, s->rel, column, &value));
+    } else if (value.state == HEAP_OVERFLOW) {
+        TRY(txn_fetch_overflow(cx, c->env.view->txn, s->rel->table, &value, cx->arena));
+    }
+    if (value.state == HEAP_OVERFLOW) {
+        c->batch.p[c->batch.len - 1] = VALUE_OMITTED;
+        return ST_OK;
+    }
+    if (column->bytes == 0) {
+        TRY(append_bytes(c, cat_get_str(&value), room));
+    } else {
+        memcpy(c->batch.p + c->batch.len, value.bytes, column->bytes);
+        c->batch.len += column->bytes;
+    }
+    return column->has_text ? append_text(c, cx, column, &value, room) : ST_OK;
+}
+
 /* A value that needs memory: a long one, or one with a text form. */
 static Status append_rare(FeedCapture *c, const RowSource *s, const CapturedColumn *column, size_t room)
 {
     Ctx *cx = c->env.cx;
     Arena *outer = cx->arena;
     const ArenaMark mark = arena_mark(&c->scratch);
-    HeapValue value = s->row[column->physical];
-    Status st = ST_OK;
     cx->arena = &c->scratch;
-    if (value.state == HEAP_OVERFLOW) {
-        st = txn_fetch_overflow(cx, c->env.view->txn, s->rel->table, &value, &c->scratch);
-    }
-    if (st == ST_OK && column->bytes == 0) {
-        st = append_bytes(c, cat_get_str(&value), room);
-    } else if (st == ST_OK) {
-        memcpy(c->batch.p + c->batch.len, value.bytes, column->bytes);
-        c->batch.len += column->bytes;
-    }
-    st = st == ST_OK && column->has_text ? append_text(c, cx, column, &value, room) : st;
+    const Status st = append_fetched(c, s, column, room);
     cx->arena = outer;
     arena_rewind(&c->scratch, mark);
     return st;
@@ -214,7 +233,10 @@ static uint8_t tag_of(const RowSource *s, const CapturedColumn *column)
     if (s->old != NULL && is_same(column, value, &s->old[column->physical])) {
         return VALUE_AS_OLD;
     }
-    return value->state == HEAP_OVERFLOW && column->may_omit && s->old == NULL ? VALUE_OMITTED : VALUE_PRESENT;
+    if (is_omissible(s, column) && (s->new == NULL || !is_same(column, value, &s->new[column->physical]))) {
+        return VALUE_OMITTED; /* it is deleted or replaced */
+    }
+    return VALUE_PRESENT;
 }
 
 /* The buffer always has room for the tags and fixed values of the whole row. */
@@ -264,8 +286,12 @@ Status feed_capture_row(FeedCapture *c, const CatRelation *rel, const HeapValue 
         return ST_OK;
     }
     TRY(begin_change(c, t, old_row == NULL ? FEED_INSERT : new_row == NULL ? FEED_DELETE : FEED_UPDATE, 0, lsn));
-    TRY(old_row != NULL ? append_row(c, &(RowSource){.rel = rel, .table = t, .row = old_row}) : ST_OK);
-    TRY(new_row != NULL ? append_row(c, &(RowSource){.rel = rel, .table = t, .row = new_row, .old = old_row}) : ST_OK);
+    if (old_row != NULL) {
+        TRY(append_row(c, &(RowSource){.rel = rel, .table = t, .row = old_row, .new = new_row, .is_old = true}));
+    }
+    if (new_row != NULL) {
+        TRY(append_row(c, &(RowSource){.rel = rel, .table = t, .row = new_row, .old = old_row}));
+    }
     return end_change(c);
 }
 

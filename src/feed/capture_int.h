@@ -9,9 +9,10 @@
 
 typedef struct CapturedColumn {
     uint16_t physical;
+    int16_t attnum;
     uint8_t bytes; /* 0: a string */
     bool has_text;
-    bool may_omit; /* a long value is left out if the change keeps or deletes it */
+    bool may_omit; /* an old long value may be left out */
     ValueType type;
 } CapturedColumn;
 
@@ -68,6 +69,11 @@ void captured_tables_release(FeedCapture *c, bool all);
 /* Appends a change without rows. */
 STATUS capture_event(FeedCapture *c, const CapturedTable *t, FeedOp op, unsigned flags);
 STATUS capture_refuse_large(const FeedCapture *c);
+
+/* ---- unchanged.c ---- */
+
+/* Fetches a long value that an UPDATE has not changed into cx->arena, unless the event may leave it out. */
+STATUS unchanged_fetch(const FeedCapture *c, const CatRelation *rel, const CapturedColumn *column, HeapValue *io_value);
 
 /* ---- demand.c, forward.c ---- */
 

@@ -78,6 +78,7 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
         const CatColumn *own = &rel->columns[column->attnum - 1];
         const PhysType phys = (PhysType)own->value_type.phys;
         t->columns[i] = (CapturedColumn){.physical = own->physical,
+                                         .attnum = column->attnum,
                                          .bytes = phys == P_STR ? 0 : (uint8_t)phys_bytes(phys),
                                          .has_text = column->has_text,
                                          .may_omit = !needs_all && !column->in_identity,

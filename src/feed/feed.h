@@ -101,8 +101,9 @@ enum {
 
 /*
  * values[i] belongs to table->columns[i], in the physical form of its value_type. The state HEAP_OVERFLOW means that a
- * long value was left out: one that an UPDATE did not change or that a DELETE removed, outside the replica identity,
- * when only slots captured the table. Tables with `history`, and those that other consumers name, have all values.
+ * long value was left out, outside the replica identity and when only slots captured the table: one that was replaced or
+ * deleted, or an unchanged one that PostgreSQL leaves out too (F10). Tables with `history`, and those that other
+ * consumers name, have all values.
  */
 typedef struct FeedRow {
     const HeapValue *values; /* NULL: the change has no such row */

@@ -18,6 +18,7 @@ feed_sources = files(
   'retention.c',
   'schema_event.c',
   'store.c',
+  'unchanged.c',
   'watch.c',
   'writers.c',
 )

@@ -314,6 +314,15 @@ static Status row_changed(Decoder *d, const FeedChange *change, uint8_t action)
 
 /* ---- other changes ---- */
 
+/* PostgreSQL describes a table again before a Truncate, and before its next change. */
+static void forget_relation(const Pgoutput *p, Oid table)
+{
+    uint64_t value = 0;
+    if (u64map_get(&p->announced, table, &value)) {
+        strbuf_reset(&((Announced *)(uintptr_t)value)->relation);
+    }
+}
+
 static Status send_truncate(Decoder *d, const FeedChange *last)
 {
     Pgoutput *p = d->state;
@@ -340,7 +349,9 @@ static Status table_truncated(Decoder *d, const FeedChange *change)
         TRY(decoder_authorize(d, route->as.oid, &shown, &visible));
     }
     if (visible) {
+        forget_relation(p, route->as.oid);
         TRY(announce(d, route, change->table));
+        forget_relation(p, route->as.oid);
         TRY(VEC_PUSH(&p->truncated, route->as.oid) ? ST_OK : ctx_nomem(d->cx, sizeof(Oid)));
     }
     return (change->flags & FEED_MORE_TABLES) == 0 && p->truncated.n > 0 ? send_truncate(d, change) : ST_OK;

@@ -162,7 +162,7 @@ static bool has_property(const Wal2JsonOptions *o, Part part, Property property)
     }
 }
 
-/* A long value that an UPDATE has not changed is left out. Format 1 also leaves out the NULLs of an old row. */
+/* A long value that the event lacks is left out. Format 1 also leaves out the NULLs of an old row. */
 static bool has_column(const Wal2JsonOptions *o, const FeedChange *change, Part part, unsigned column)
 {
     const FeedColumn *c = &change->table->columns[column];
@@ -262,8 +262,12 @@ static Status put_transaction(Decoder *d)
         put_lsn(d, "nextlsn", d->commit->position);
     }
     if (w->options.timestamp) {
+        SessionFacts facts = *d->fx.facts;
+        FnCtx fx = d->fx;
+        facts.date_style = DATESTYLE_ISO; /* the plugin follows TimeZone, but not DateStyle */
+        fx.facts = &facts;
         strbuf_putc(member(d, "timestamp"), '"');
-        TRY(type_out(&d->fx, &type, &d->commit->time_us, &d->message));
+        TRY(type_out(&fx, &type, &d->commit->time_us, &d->message));
         strbuf_putc(&d->message, '"');
     }
     return ST_OK;

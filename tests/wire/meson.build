@@ -196,7 +196,7 @@ foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 foreach name : ['test_amcheck', 'test_connection_strings', 'test_hosted_schemas', 'test_replay', 'test_replay_postgres',
-                'test_wal2json']
+                'test_unchanged_values', 'test_wal2json']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 test('wire/test_differences_postgres', python, args: [files('test_differences.py'), 'postgres'], protocol: 'tap',

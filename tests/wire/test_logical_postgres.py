@@ -124,6 +124,20 @@ def pgoutput_sends_the_same_messages() -> None:
         assert_same(options, *(messages(c, options) for c in both))
 
 
+def tables_are_described_again_around_a_truncate() -> None:
+    kinds = []
+    for c in both:
+        c.query("create table emptied (n int); create table other (n int)")
+        c.query("create publication e for table emptied, other")
+        c.query("select pg_create_logical_replication_slot('again', 'pgoutput', true)")
+        for sql in 2 * ["insert into emptied values (1)", "insert into emptied values (2)", "truncate emptied, other"]:
+            c.query(sql)
+        kinds += [rows(c, """select chr(get_byte(data, 0)) from pg_logical_slot_get_binary_changes('again', null, null,
+                             'proto_version', '1', 'publication_names', 'e')""")]
+        c.query("select pg_drop_replication_slot('again'); drop publication e; drop table emptied, other")
+    assert_same("kinds of messages", *kinds)
+
+
 def program(name: str, side: int, *arguments: str, given: str | None = None) -> str:
     address = [] if side == 0 else ["--host", ours.host, "--port", str(ours.port)]
     done = subprocess.run([BIN / name, *address, *arguments], input=given, capture_output=True, text=True,
@@ -166,4 +180,4 @@ with server.Server(sys.argv[1]) as ours:
         for line in CHANGES.strip().splitlines():
             connection.query(line)
     tap.run(test_decoding_writes_the_same_lines, pgoutput_sends_the_same_messages, psql_and_pg_dump_show_publications,
-            pg_recvlogical_follows_a_slot)
+            pg_recvlogical_follows_a_slot, tables_are_described_again_around_a_truncate)

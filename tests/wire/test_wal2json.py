@@ -25,7 +25,7 @@ SCHEMA = """
     create table keyless (n int); create table "a.b"."*" (a int, b int, c text, primary key (b, a));
     alter table "a.b"."*" replica identity full; create user reader replication; grant select on keyless to reader"""
 CHANGES = [
-    """insert into t values (1, '{a}', 'low', 1.5, '\\x01', 'NaN', true, '{"é": "\\n"}', repeat('x', 40000));
+    """insert into t values (1, '{a}', 'low', 1.5, '\\x01', 'NaN', true, '{"é": "\\n"}', repeat('x', 1100000));
        insert into t (id, f, long) values (2, -1e100, ''); insert into keyless values (1)""",
     "update t set ok = false where id = 1; update t set id = 3 where id = 2; delete from keyless",
     """insert into "a.b"."*" values (1, 2); update "a.b"."*" set c = e'\\t\\1'; delete from "a.b"."*" """,
@@ -59,7 +59,7 @@ def streamed(c: Connection, host: str, port: int) -> list[str]:
 
 def assert_same(got: list[str], wanted: list[str], options: str) -> None:
     """Positions, times, transaction IDs and the OIDs of users' types differ."""
-    varying = re.compile(r'"\w+/\w+"|"20\d\d-[^"]*"|(?<="xid":)\d+|\d{5,}|x{40000}')
+    varying = re.compile(r'"\w+/\w+"|"20\d\d-[^"]*"|(?<="xid":)\d+|\d{5,}|x{1100000}')
     for a, b in zip(got, wanted, strict=True):
         assert varying.sub("?", a) == varying.sub("?", b), (options, varying.sub("?", a), varying.sub("?", b))
 
@@ -70,6 +70,13 @@ def changes_are_json() -> None:
     assert json.loads(whole[0])["change"][0]["columnvalues"][:7] == [1, "{a}", "low", "1.5", "01", None, True]
     assert "".join(peek(here, "write-in-chunks=1")) == "".join(whole)
     assert '"NaN"' in peek(here, "numeric-data-types-as-string=1")[0]
+
+
+def the_timestamp_is_iso_in_any_date_style() -> None:
+    c = ours.connect(DateStyle="German", TimeZone="Asia/Kolkata")
+    for version in 1, 2:
+        first = json.loads(peek(c, f"format-version={version} include-timestamp=1")[0])
+        assert re.fullmatch(r"\d{4}-\d\d-\d\d [\d:.]+\+05:30", first["timestamp"]), first
 
 
 def other_options_are_refused() -> None:
@@ -99,4 +106,4 @@ def the_real_plugin_writes_the_same() -> None:
 with server.Server(sys.argv[1]) as ours:
     here = load(ours.connect())
     tap.run(changes_are_json, other_options_are_refused, only_the_chosen_tables_need_select,
-            the_real_plugin_writes_the_same)
+            the_timestamp_is_iso_in_any_date_style, the_real_plugin_writes_the_same)

@@ -5,9 +5,9 @@
 
 #include <openssl/sha.h>
 
-#include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/toast.h"
 #include "catalog/upgrade/features.h"
 
 STATIC_ASSERT(KEY_HEAD_BYTES + SHA256_DIGEST_LENGTH == BTREE_ENTRY_MAX, "on-disk format");
@@ -22,31 +22,13 @@ void long_key_cut(StrBuf *io_bytes, size_t at)
     }
 }
 
-/*
- * A lower bound of the length under pglz and LZ4, from the number of distinct runs of four bytes. A literal takes one
- * byte and adds at most one run. A match takes at least two bytes and adds at most three.
- */
-static size_t compressed_bytes_min(const char *p, size_t len)
-{
-    uint64_t seen[(UINT16_MAX + 1) / 64] = {0};
-    size_t n_runs = 0;
-    for (size_t i = 0; i + sizeof(uint32_t) <= len; i++) {
-        const uint16_t hash = (uint16_t)mix64(load_u32(p + i));
-        n_runs += (seen[hash / 64] >> hash % 64 & 1) == 0;
-        seen[hash / 64] |= UINT64_C(1) << hash % 64;
-    }
-    return n_runs * 2 / 3;
-}
-
 static bool may_fit_compressed(const CatIndex *x, const HeapValue *values)
 {
     enum { POSTGRES_ENTRY_MAX = 2704 };
     size_t bytes = 0;
     for (unsigned i = 0; i < x->n_keys; i++) {
-        const Oid type = x->columns[i].type.oid;
-        if (values[i].state == HEAP_PRESENT &&
-            (type == OID_TEXT || type == OID_VARCHAR || type == OID_BPCHAR || type == OID_BYTEA)) {
-            bytes += compressed_bytes_min(heap_view_ptr(&values[i].view), values[i].view.len);
+        if (values[i].state == HEAP_PRESENT && toast_has_same_bytes(x->columns[i].type.oid)) {
+            bytes += toast_bytes_min(cat_get_str(&values[i]), POSTGRES_ENTRY_MAX);
         }
     }
     return bytes <= POSTGRES_ENTRY_MAX;
