@@ -83,6 +83,7 @@ typedef struct RangeItem {
     Oid row_type;     /* of a function: the composite type that its columns are the fields of; 0 = none */
     Logical *scan;    /* of a table: where system columns are added */
     LogicalColumns *returned; /* of the row that RETURNING sees: the same; with a scan too, xmin is the scan's */
+    uint32_t system_params;   /* of a trigger's OLD or NEW: the parameter of its first system column; otherwise 0 */
     Logical *rows;            /* of a view or a subquery: its query */
     Logical **side;           /* the input of a join that it is; NULL: it is in no JOIN, or is one itself */
     const Expr *witness;      /* see nullable.c; NULL: not needed so far */
@@ -432,6 +433,8 @@ STATUS bind_evaluate_once(Binder *b, const Expr **io);
 /* Sets *io_yes if it matters how often the query runs, and how far. */
 STATUS bind_is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes);
 STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);
+/* Binds (value).name as the call name(value). *out is NULL if no function of that name takes the value. */
+STATUS bind_field_as_function(Binder *b, Scope *s, const Expr *value, Str name, const Expr **out);
 /* Binds the arguments of a CALL and finds the procedure. 42883, 42809. */
 STATUS bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out);
 STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function in FROM is the whole expression */

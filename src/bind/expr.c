@@ -665,8 +665,12 @@ static Status indirection(Binder *b, Scope *s, const AstIndirection *e, const Ex
             TRY(bind_stored_field(b, x->type.domain, &name));
         }
         const Oid composite = type_is_composite(&x->type) && bind_record_item(b, x) == NULL ? x->type.domain : 0;
+        const Expr *whole = x;
         TRY(bind_open_record(b, &x));
         const Expr *field = name != NULL ? bind_record_field(b, x, name) : NULL;
+        if (field == NULL && name != NULL && !e->stored) {
+            TRY(bind_field_as_function(b, s, whole, str_from(name), &field));
+        }
         if (field == NULL && name != NULL && composite != 0) {
             return bind_error(b, expr_leftmost(x), ST_UNDEFINED_COLUMN, "column \"%s\" not found in data type %s", name,
                               type_text(composite).s);

@@ -788,44 +788,43 @@ static Status apply_user_casts(Binder *b, const AstFuncCall *e, const char *name
     return is_changed ? choose_function(b, e, name, call, io) : ST_OK;
 }
 
-Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
+/* Binds a call whose arguments have been bound. */
+static Status call_with(Binder *b, Scope *s, AstFuncCall *e, CallArgs *call, const Expr **out)
 {
-    CallArgs call;
     Overload o;
     ValueType to = {0};
     const char *name = call_name(b, e);
     if (name == NULL) {
         return ctx_nomem(b->cx, 0);
     }
-    TRY(gather(b, s, e, &call));
     if (e->name.count > 1 && !str_eq(e->name.items[e->name.count - 2], STR_LIT("pg_catalog"))) {
         bool found;
-        TRY(bind_schema_function(b, e->name.items[e->name.count - 2], e->name.items[e->name.count - 1], &call, out,
+        TRY(bind_schema_function(b, e->name.items[e->name.count - 2], e->name.items[e->name.count - 1], call, out,
                                  &found));
         if (found) {
             return ST_OK;
         }
     }
-    TRY(find_named_type(b, e, name, &to, &call));
-    const Status chosen = choose_function(b, e, name, &call, &o);
+    TRY(find_named_type(b, e, name, &to, call));
+    const Status chosen = choose_function(b, e, name, call, &o);
     if (chosen == ST_UNDEFINED_FUNCTION) {
-        TRY(field_as_call(b, e, &call, out));
+        TRY(field_as_call(b, e, call, out));
         if (*out != NULL) {
             err_clear(b->cx->err);
             return bind_require_format(b, "field(row)");
         }
     }
     TRY(chosen);
-    TRY(apply_user_casts(b, e, name, &call, &o));
+    TRY(apply_user_casts(b, e, name, call, &o));
     if (o.cast_to != 0) {
-        Status st = call.named_type != NULL ? ST_OK : value_type(o.cast_to, -1, b->cx->err, &to);
+        Status st = call->named_type != NULL ? ST_OK : value_type(o.cast_to, -1, b->cx->err, &to);
         if (st != ST_OK) {
             err_position(b->cx->err, e->node.location + 1);
             return st;
         }
-        return coerce_cast(&b->c, call.args[0], &to, e->node.location, out);
+        return coerce_cast(&b->c, call->args[0], &to, e->node.location, out);
     }
-    TRY(misuse(b, e, name, &call, o.fn));
+    TRY(misuse(b, e, name, call, o.fn));
     /* A new definition is checked too, because indexes and partition bounds run its calls without a statement. */
     const bool is_new = !e->stored || s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE; /* or a copy */
     TRY(b->inlines || (is_new && b->stored == 0) ? routine_may_execute_builtin(b, o.fn) : ST_OK);
@@ -834,19 +833,39 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         ExprForm form = e->variadic                        ? EXPR_FORM_VARIADIC
                         : e->format == AST_CALL_SQL_SYNTAX ? EXPR_FORM_SQL
                                                            : EXPR_FORM_FUNCTION;
-        st = plain_call(b, s, form, &call, &o, out);
+        st = plain_call(b, s, form, call, &o, out);
     } else {
         const Expr *args[OVERLOAD_ARGS_MAX];
         uint32_t n;
-        if (call.n == 0 && !e->star && o.fn->kind == 'a' && !e->within_group) {
+        if (call->n == 0 && !e->star && o.fn->kind == 'a' && !e->within_group) {
             return bind_error(b, e->node.location, ST_WRONG_OBJECT_TYPE,
                               "%s(*) must be used to call a parameterless aggregate function", name);
         }
-        st = coerce_args(b, &call, &o, args, &n);
+        st = coerce_args(b, call, &o, args, &n);
         st = st != ST_OK ? st : aggregate(b, s, e, &o, args, n, out);
     }
     if (st != ST_OK) {
         err_position(b->cx->err, e->node.location + 1);
     }
     return st;
+}
+
+Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
+{
+    CallArgs call;
+    TRY(gather(b, s, e, &call));
+    return call_with(b, s, e, &call, out);
+}
+
+Status bind_field_as_function(Binder *b, Scope *s, const Expr *value, Str name, const Expr **out)
+{
+    AstFuncCall e = {.node = {AST_FUNC_CALL, expr_leftmost(value)}, .name = {&name, 1}};
+    CallArgs call = {.n = 1, .args = {value}, .location = e.node.location};
+    const Status st = call_with(b, s, &e, &call, out);
+    if (st != ST_UNDEFINED_FUNCTION && st != ST_AMBIGUOUS_FUNCTION) {
+        return st;
+    }
+    err_clear(b->cx->err);
+    *out = NULL;
+    return ST_OK;
 }

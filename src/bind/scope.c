@@ -6,6 +6,7 @@
 #include "bind/scope_error.h"
 #include "bind/stored/query_text.h"
 #include "bind/range/version_shape.h"
+#include "bind/system_columns.h"
 #include "catalog/index_text.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
@@ -114,18 +115,14 @@ static Status item_column(Binder *b, RangeItem *item, Str name, int32_t location
     return ST_OK;
 }
 
-static const struct SystemColumn {
-    const char *name;
-    int16_t attribute;
-    Oid type;
-} system_columns[] = {
+const SystemColumn SYSTEM_COLUMNS[] = {
     {"ctid", ATTRIBUTE_CTID, OID_TID},     {"xmin", ATTRIBUTE_XMIN, OID_XID}, {"cmin", ATTRIBUTE_CMIN, OID_CID},
     {"xmax", ATTRIBUTE_XMAX, OID_XID},     {"cmax", ATTRIBUTE_CMAX, OID_CID}, {"tableoid", ATTRIBUTE_TABLEOID, OID_OID},
     {SYSTEM_ROW, ATTRIBUTE_ROW, OID_INT8},
 };
 
 /* A system column that is known only when the row has been written. */
-static Status returned_column(Binder *b, Scope *s, RangeItem *item, const struct SystemColumn *sys, int32_t location,
+static Status returned_column(Binder *b, Scope *s, RangeItem *item, const SystemColumn *sys, int32_t location,
                               const Expr **out)
 {
     LogicalColumns *known = item->returned;
@@ -148,12 +145,39 @@ static Status returned_column(Binder *b, Scope *s, RangeItem *item, const struct
     return expr_column(&b->c.b, known->v[at].id, &known->v[at].type, location, out);
 }
 
+Status system_column_admit_in_trigger(const CatRelation *rel, uint32_t column, Error *err)
+{
+    ASSERT(column < SYSTEM_COLUMN_COUNT);
+    if (rel->placement == NULL || SYSTEM_COLUMNS[column].type != OID_XID) {
+        return ST_OK;
+    }
+    return err_set(err, ST_FEATURE_NOT_SUPPORTED, "a trigger cannot read %s of distributed or reference table \"%s\"",
+                   SYSTEM_COLUMNS[column].name, rel->name);
+}
+
+/* A system column of OLD or NEW in a trigger's condition. */
+static Status system_parameter(Binder *b, const RangeItem *item, const char *name, int32_t location, const Expr **out,
+                               bool *out_found)
+{
+    const uint32_t at = system_column_named(name);
+    *out_found = at < SYSTEM_COLUMN_COUNT;
+    if (!*out_found) {
+        return ST_OK;
+    }
+    TRY(system_column_admit_in_trigger(item->rel, at, b->cx->err));
+    const ValueType type = value_type_of(SYSTEM_COLUMNS[at].type);
+    return expr_param(&b->c.b, EXPR_PARAM_EXTERN, item->system_params + at, &type, location, out);
+}
+
 Status scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *name, int32_t location, const Expr **out,
                            bool *out_found)
 {
     *out_found = false;
-    for (size_t i = 0; i < ARRAY_LEN(system_columns) && (item->scan != NULL || item->returned != NULL); i++) {
-        const struct SystemColumn *sys = &system_columns[i];
+    if (item->system_params != 0) {
+        return system_parameter(b, item, name, location, out, out_found);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(SYSTEM_COLUMNS) && (item->scan != NULL || item->returned != NULL); i++) {
+        const SystemColumn *sys = &SYSTEM_COLUMNS[i];
         if (strcmp(sys->name, name) != 0) {
             continue;
         }
@@ -277,9 +301,9 @@ static Status scope_whole_row(Binder *b, Scope *s, RangeItem *item, int32_t loca
 static Status refuse_in_definition(Binder *b, const Scope *s, Str name, bool whole_row, int32_t location)
 {
     bool is_system = false, generated = s->place == PLACE_GENERATED;
-    for (size_t i = 0; i < ARRAY_LEN(system_columns); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(SYSTEM_COLUMNS); i++) {
         is_system |=
-            str_eq(name, str_from(system_columns[i].name)) && system_columns[i].attribute != ATTRIBUTE_TABLEOID;
+            str_eq(name, str_from(SYSTEM_COLUMNS[i].name)) && SYSTEM_COLUMNS[i].attribute != ATTRIBUTE_TABLEOID;
     }
     if (whole_row && generated) {
         Status st = bind_error(b, location, ST_INVALID_OBJECT_DEFINITION,

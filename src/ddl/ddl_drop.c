@@ -426,6 +426,19 @@ static Status empty_table(Ddl *d, Oid oid)
     return stays ? ST_OK : catalog_truncate(d->cx, d->v, oid);
 }
 
+/* The triggers may leave a deferred event behind, whose row would be gone when it fires. */
+static Status fire_before_truncate(Ddl *d, const Emptied *e)
+{
+    TRY(triggers_truncate(d->s, e->v, e->n, true));
+    for (size_t i = 0; i < e->n; i++) {
+        if (references_wait(d->s, e->v[i]->oid)) {
+            return ddl_fail(d, -1, ST_OBJECT_IN_USE, "cannot TRUNCATE \"%s\" because it has pending trigger events",
+                            e->v[i]->name);
+        }
+    }
+    return ST_OK;
+}
+
 /* All are checked and locked before the first is emptied. */
 static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
 {
@@ -442,7 +455,9 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
     }
     TRY(q->behavior == AST_DROP_CASCADE || checks_references(d) ? add_referencing(d, e, q->behavior == AST_DROP_CASCADE)
                                                                 : ST_OK);
-    TRY(ddl_replays(d) ? ST_OK : triggers_truncate(d->s, e->v, e->n, true));
+    if (!ddl_replays(d)) {
+        TRY(fire_before_truncate(d, e));
+    }
     TRY(capture_truncating(d->s, e->v, e->n,
                            (q->behavior == AST_DROP_CASCADE ? FEED_CASCADE : 0u) |
                                (q->restart_identity ? FEED_RESTART_IDENTITY : 0u)));

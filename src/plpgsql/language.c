@@ -170,6 +170,7 @@ static Status set_trigger_variables(PlRun *run)
     if (trigger->relation != NULL) {
         TRY(pl_borrow_row(run, variables[PL_NEW], trigger->relation, trigger->new_row));
         TRY(pl_borrow_row(run, variables[PL_OLD], trigger->relation, trigger->old_row));
+        TRY(pl_begin_system_columns(run));
     }
     for (PlTriggerVar i = PL_TG_NAME; i < PL_TRIGGER_VAR_COUNT; i++) {
         TRY(variables[i] != NULL ? trigger_value(run->s, trigger, i, &pl_variable(run, variables[i])->cell.v) : ST_OK);

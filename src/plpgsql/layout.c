@@ -101,7 +101,9 @@ static Status move_fields(PlRun *run, const PlVar *var, LayoutChange change)
         }
     }
     record->declared = var->shape != NULL ? now : NULL;
+    PlSystemRow *system = record->system;
     TRY(pl_set_shape(run, record, now));
+    record->system = system;
     record->cell.v = whole;
     for (uint32_t i = 0; i < now->n; i++) {
         TRY(pl_cell_set(run, &record->fields[i], &now->types[i], &values[i]));

@@ -20,6 +20,7 @@ plpgsql_sources = files(
   'row.c',
   'scalar.c',
   'site.c',
+  'system_columns.c',
   'used_fields.c',
   'value.c',
 )

@@ -16,6 +16,7 @@
 
 #include "base/map.h"
 #include "bind/coerce.h"
+#include "bind/system_columns.h"
 #include "expr/long_ref.h"
 #include "plpgsql/program.h"
 #include "session/routine/used_columns.h"
@@ -31,12 +32,19 @@ typedef struct PlCell {
     uint32_t n_edits; /* of its elements, since it was last read as a whole */
 } PlCell;
 
+/* The system columns of a trigger's row (system_columns.c). */
+typedef struct PlSystemRow {
+    PlCell cells[SYSTEM_COLUMN_COUNT];
+    struct PlSystemRow *unstored; /* those of a row that is in no table */
+} PlSystemRow;
+
 /* A record is kept as its fields. Its own cell is then a boolean that is NULL when the record is, as all its fields are. */
 typedef struct PlVariable {
     PlCell cell;
     const PlShape *shape;    /* NULL: a scalar, or a record that has not been assigned */
     const PlShape *declared; /* replaces PlVar.shape once the type has changed; NULL before */
     PlCell *fields;
+    PlSystemRow *system; /* NULL unless it is, or has been assigned, OLD or NEW */
     uint32_t fields_capacity;
     bool is_changed;   /* since pl_borrow_row */
     bool skips_fields; /* a query may have left fields NULL that the body does not name (I7) */
@@ -58,18 +66,22 @@ typedef struct PlRow {
 /* A parameter of a site. */
 typedef struct PlInput {
     PlVariable *variable;
-    int32_t field;        /* PL_WHOLE, or its number */
+    int32_t field;        /* its number, PL_WHOLE, or PL_SYSTEM - its place in SYSTEM_COLUMNS */
     bool is_record;       /* then it is good for `shape` alone */
     const PlShape *shape; /* I3 */
     const ValueType *type;
     const char *name;
     int32_t whole_uses; /* by the site's expression, which an expanded array cannot serve */
 } PlInput;
-enum { PL_WHOLE = -1 };
+enum { PL_WHOLE = -1, PL_SYSTEM = -2 };
 
+PlCell *pl_system_cell(const PlInput *input);
 static inline PlCell *pl_input_cell(const PlInput *input)
 {
-    return input->field == PL_WHOLE ? &input->variable->cell : &input->variable->fields[input->field];
+    if (input->field == PL_WHOLE) {
+        return &input->variable->cell;
+    }
+    return LIKELY(input->field >= 0) ? &input->variable->fields[input->field] : pl_system_cell(input);
 }
 
 void pl_cell_pack(PlCell *cell);
@@ -134,9 +146,10 @@ struct PlRun {
     bool is_outdated;           /* a row variable no longer has the shape that the program says */
     bool has_mixed_layouts;     /* I5 could not be restored, so no handler may catch the error */
     FrameNames names;
-    uint64_t epoch;       /* rises when `names` change */
-    Oid trigger;          /* whose transition tables its plans may name; 0 = none */
-    size_t longest_value; /* bytes, since pl_instance_rest */
+    uint64_t epoch;              /* rises when `names` change */
+    Oid trigger;                 /* whose transition tables its plans may name; 0 = none */
+    size_t longest_value;        /* bytes, since pl_instance_rest */
+    struct PlSystemRows *system; /* of a trigger on a relation; otherwise NULL */
     PlRun *next_idle;
 
     /* Of the call: */
@@ -243,6 +256,20 @@ STATUS pl_borrow_row(PlRun *run, const PlVar *var, const CatRelation *rel, const
 STATUS pl_value_text(PlRun *run, const PlValue *value, Str *out_text);
 /* Copies a long string to scratch memory. */
 STATUS pl_keep(PlRun *run, const ValueType *type, ExprParam *io_value);
+
+/* system_columns.c */
+/* Gives OLD and NEW their system columns when the call of a trigger on a relation begins. */
+STATUS pl_begin_system_columns(PlRun *run);
+bool pl_has_system_column(const PlVariable *record, const char *name);
+/* Makes an input of a system column that the record has. */
+STATUS pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input);
+/* The record gets other values as a whole, so it no longer stands for a stored row. */
+static inline void pl_forget_stored_row(PlVariable *record)
+{
+    if (UNLIKELY(record->system != NULL)) {
+        record->system = record->system->unstored;
+    }
+}
 
 /* row.c: all rows are in scratch memory. */
 STATUS pl_shape(PlRun *run, const PlShape *like, const PlShape **out_shape);

@@ -96,6 +96,11 @@ static Status find(void *arg, const Str *names, uint32_t n, uint32_t *out_used, 
             *out_used = has_field(variable->shape, name) ? *out_used : 0;
             return ST_OK;
         }
+        if (pl_has_system_column(variable, name.p) && !has_field(variable->shape, name)) {
+            PlInput system;
+            TRY(pl_system_input(site->run, variable, name.p, &system));
+            return scalar_input(site, &system, out);
+        }
         TRY(pl_find_field(site->run, var, name.p, &field));
         ASSERT(!variable->skips_fields || pl_names_field(var, name.p)); /* I7 */
         const PlInput input = field_input(variable, field);

@@ -67,7 +67,7 @@ void pl_variable_done(PlRun *run, PlVariable *variable)
     free_fields(run, variable);
     array_list_free(variable->cell.list);
     mem_free(&run->s->budget, variable->cell.bytes, variable->cell.capacity);
-    *variable = (PlVariable){.cell.v.is_null = true};
+    *variable = (PlVariable){.cell.v.is_null = true, .system = variable->system}; /* bound sites rely on that */
 }
 
 Status pl_keep(PlRun *run, const ValueType *type, ExprParam *io_value)
@@ -119,6 +119,7 @@ Status pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape)
     for (uint32_t i = 0; i < n; i++) {
         record->fields[i].v.is_null = true;
     }
+    pl_forget_stored_row(record);
     record->shape = shape;
     record->cell.v.is_null = true;
     record->is_changed = true;
@@ -183,6 +184,16 @@ Status pl_find_field(PlRun *run, const PlVar *var, const char *name, uint32_t *o
 
 /* ---- assignment ---- */
 
+static Status find_assigned_field(PlRun *run, const PlTarget *target, uint32_t *out_field)
+{
+    const Status st = pl_find_field(run, target->var, target->field, out_field);
+    if (st != ST_UNDEFINED_COLUMN || system_column_named(target->field) == SYSTEM_COLUMN_COUNT) {
+        return st;
+    }
+    err_clear(&run->s->error);
+    return err_set(&run->s->error, ST_FEATURE_NOT_SUPPORTED, "cannot assign to system column \"%s\"", target->field);
+}
+
 static Status check_not_null(PlRun *run, const PlVar *var, bool is_null)
 {
     return !is_null || !var->not_null
@@ -210,6 +221,7 @@ static Status store_row(PlRun *run, const PlVar *var, const PlRow *row)
     ASSERT(shape != NULL);
     TRY(shape != record->shape ? pl_set_shape(run, record, shape) : ST_OK);
     note_assigned(record);
+    pl_forget_stored_row(record);
     for (uint32_t i = 0; i < shape->n; i++) {
         const PlValue value = value_at(run, row, i);
         /* The columns of a query become a record as they are: an outer join may have made a domain's value NULL. */
@@ -249,7 +261,7 @@ Status pl_assign(PlRun *run, const PlTarget *target, const PlValue *value)
     PlVariable *variable = pl_variable(run, var);
     if (target->field != NULL) {
         uint32_t field = 0;
-        TRY(pl_find_field(run, var, target->field, &field));
+        TRY(find_assigned_field(run, target, &field));
         TRY(store(run, &variable->fields[field], &variable->shape->types[field], value));
         note_assigned(variable);
         return ST_OK;
@@ -293,7 +305,7 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
     }
     if (target->field != NULL) {
         uint32_t field = 0;
-        TRY(pl_find_field(run, var, target->field, &field));
+        TRY(find_assigned_field(run, target, &field));
         const ValueType *type = &variable->shape->types[field];
         TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, &variable->fields[field], &value));
         note_assigned(variable);
@@ -305,6 +317,11 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
                        type_text(type_declared(&var->type)).s);
     }
     PlRow row = {0};
+    PlSystemRow *copied = expr->variable != NULL ? pl_variable(run, expr->variable)->system : NULL;
     TRY(pl_eval_row(run, expr, &value, &row));
-    return store_record(run, var, &value, &row);
+    TRY(store_record(run, var, &value, &row));
+    if (copied != NULL) {
+        variable->system = copied;
+    }
+    return ST_OK;
 }

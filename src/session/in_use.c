@@ -7,13 +7,16 @@
 
 /* ---- definitions ---- */
 
-static Status check_not_defined(Session *s, const CatRelation *rel, const char *verb)
+typedef enum Purpose { TO_DEFINE, TO_CHANGE, TO_READ } Purpose;
+
+static Status check_not_defined(Session *s, const CatRelation *rel, Purpose purpose)
 {
     for (size_t i = 0; i < s->own->frame->n_defined; i++) {
-        if (s->own->in_use.defined.v[i] == rel->oid) {
+        const InUseRelation *open = &s->own->in_use.defined.v[i];
+        if (open->oid == rel->oid && !(purpose == TO_CHANGE && open->allows_changes)) {
             return err_set(&s->error, ST_OBJECT_IN_USE,
-                           "cannot %s \"%s\" because it is being used by active queries in this session", verb,
-                           rel->name);
+                           "cannot %s \"%s\" because it is being used by active queries in this session",
+                           purpose == TO_READ ? "read" : "change", rel->name);
         }
     }
     return ST_OK;
@@ -21,8 +24,16 @@ static Status check_not_defined(Session *s, const CatRelation *rel, const char *
 
 Status in_use_open(Session *s, const CatRelation *rel)
 {
-    TRY(check_not_defined(s, rel, "change"));
-    return VEC_PUSH(&s->own->in_use.defined, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
+    const InUseRelation open = {.oid = rel->oid};
+    TRY(check_not_defined(s, rel, TO_DEFINE));
+    return VEC_PUSH(&s->own->in_use.defined, open) ? ST_OK : ctx_nomem(&s->cx, sizeof open);
+}
+
+void in_use_allow_changes(Session *s, bool allows)
+{
+    for (size_t i = s->own->frame->n_defined; i < s->own->in_use.defined.n; i++) {
+        s->own->in_use.defined.v[i].allows_changes = allows;
+    }
 }
 
 void in_use_close(Session *s)
@@ -49,8 +60,11 @@ Status in_use_admit(Session *s, const LogicalStatement *l)
     const InUseFilling *filling = &s->own->in_use.filling;
     for (uint32_t i = 0; i < l->n_relations; i++) {
         const CatRelation *rel = l->relations[i];
-        if (l->changes || (filling->rows && filling->table == rel->oid)) {
-            TRY(check_not_defined(s, rel, l->changes ? "change" : "read"));
+        if (l->changes && l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE) {
+            TRY(check_not_defined(s, rel, TO_CHANGE));
+        }
+        if (filling->rows && filling->table == rel->oid) {
+            TRY(check_not_defined(s, rel, TO_READ));
         }
     }
     return ST_OK;

@@ -100,24 +100,30 @@ static Status record_of_parts(Binder *b, const BindVariable *v, int32_t location
     return bind_record_guard(b, witness, out);
 }
 
-static Status select_field(Binder *b, Str name, int32_t location, const Expr **io)
+/* Replaces *io by its field, or else by the call of the function that has this name. */
+static Status select_field(Binder *b, Scope *s, Str name, int32_t location, const Expr **io)
 {
-    ASSERT(*io != NULL);
-    const Oid type = type_declared(&(*io)->type);
-    if ((*io)->type.oid != OID_RECORD) {
+    ASSERT(*io != NULL && s != NULL);
+    const Expr *whole = *io, *field = NULL;
+    const Oid type = type_declared(&whole->type);
+    if (whole->type.oid != OID_RECORD) {
         return bind_error(b, location, ST_WRONG_OBJECT_TYPE,
                           "column notation .%s applied to type %s, which is not a composite type", name.p,
                           type_text(type).s);
     }
     TRY(bind_open_record(b, io));
-    *io = bind_record_field(b, *io, name.p);
-    return *io != NULL ? ST_OK
-                       : bind_error(b, location, ST_UNDEFINED_COLUMN, "column \"%s\" not found in data type %s", name.p,
-                                    type_text(type).s);
+    field = bind_record_field(b, *io, name.p);
+    if (field == NULL) {
+        TRY(bind_field_as_function(b, s, whole, name, &field));
+    }
+    *io = field;
+    return field != NULL ? ST_OK
+                         : bind_error(b, location, ST_UNDEFINED_COLUMN, "column \"%s\" not found in data type %s",
+                                      name.p, type_text(type).s);
 }
 
 /* *out is NULL if the names denote no variable. */
-static Status variable(Binder *b, const Str *names, uint32_t n, int32_t location, const Expr **out)
+static Status variable(Binder *b, Scope *s, const Str *names, uint32_t n, int32_t location, const Expr **out)
 {
     const BindVariables *variables = b->env->variables;
     BindVariable v = {0};
@@ -132,7 +138,7 @@ static Status variable(Binder *b, const Str *names, uint32_t n, int32_t location
     }
     TRY(v.in_parts ? record_of_parts(b, &v, location, out) : parameter(b, v.number, &v.type, location, out));
     for (uint32_t i = used; i < n; i++) {
-        TRY(select_field(b, names[i], location, out));
+        TRY(select_field(b, s, names[i], location, out));
     }
     return ST_OK;
 }
@@ -141,7 +147,7 @@ Status bind_numbered_variable(Binder *b, const AstParamRef *p, const Expr **out)
 {
     char name[16];
     const Str text = {name, (size_t)snprintf(name, sizeof name, "$%d", p->number)};
-    TRY(variable(b, &text, 1, p->node.location, out));
+    TRY(variable(b, NULL, &text, 1, p->node.location, out));
     return *out != NULL ? ST_OK
                         : bind_error(b, p->node.location, ST_UNDEFINED_PARAMETER, "there is no parameter %s", name);
 }
@@ -185,7 +191,7 @@ static Status ambiguous(Binder *b, const AstColumnRef *ref)
 }
 
 /* `as_column` is the outcome of binding the reference to the FROM items. *out_variable stays NULL if that stands. */
-static Status decide(Binder *b, const AstColumnRef *ref, Status as_column, const Expr **out_variable)
+static Status decide(Binder *b, Scope *s, const AstColumnRef *ref, Status as_column, const Expr **out_variable)
 {
     if (as_column == ST_OK) {
         const bool conflicts = b->env->variables->conflict == BIND_CONFLICT_ERROR && names_variable(b, ref);
@@ -200,7 +206,7 @@ static Status decide(Binder *b, const AstColumnRef *ref, Status as_column, const
     }
     err_copy(missing, b->cx->err);
     err_clear(b->cx->err);
-    const Status st = variable(b, ref->names.items, ref->names.count, ref->node.location, out_variable);
+    const Status st = variable(b, s, ref->names.items, ref->names.count, ref->node.location, out_variable);
     if (st == ST_OK && *out_variable == NULL) {
         err_copy(b->cx->err, missing);
         return as_column;
@@ -217,10 +223,10 @@ static bool has_no_columns(const Scope *s)
     return s == NULL;
 }
 
-static Status variable_first(Binder *b, const Scope *s, const AstColumnRef *ref, const Expr **out)
+static Status variable_first(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
 {
     return has_no_columns(s) || prefers_variable(b, ref)
-               ? variable(b, ref->names.items, ref->names.count, ref->node.location, out)
+               ? variable(b, s, ref->names.items, ref->names.count, ref->node.location, out)
                : ST_OK;
 }
 
@@ -243,8 +249,9 @@ Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr
         return name_system_user(b, s, ref, scope_from_column(b, s, ref, out, out_target), out);
     }
     TRY(variable_first(b, s, ref, &v));
-    TRY(v == NULL ? name_system_user(b, s, ref, decide(b, ref, scope_from_column(b, s, ref, out, out_target), &v), out)
-                  : ST_OK);
+    TRY(v == NULL
+            ? name_system_user(b, s, ref, decide(b, s, ref, scope_from_column(b, s, ref, out, out_target), &v), out)
+            : ST_OK);
     if (v != NULL) {
         *out = v;
     }
@@ -258,7 +265,7 @@ Status scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
         return scope_from_row(b, s, ref, out);
     }
     TRY(variable_first(b, s, ref, &v));
-    TRY(v == NULL ? decide(b, ref, scope_from_row(b, s, ref, out), &v) : ST_OK);
+    TRY(v == NULL ? decide(b, s, ref, scope_from_row(b, s, ref, out), &v) : ST_OK);
     if (v != NULL) {
         *out = v;
     }
@@ -272,7 +279,7 @@ Status scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
         return scope_from_star(b, s, ref, out);
     }
     TRY(variable_first(b, s, ref, &v));
-    TRY(v == NULL ? decide(b, ref, scope_from_star(b, s, ref, out), &v) : ST_OK);
+    TRY(v == NULL ? decide(b, s, ref, scope_from_star(b, s, ref, out), &v) : ST_OK);
     if (v == NULL) {
         return ST_OK;
     }

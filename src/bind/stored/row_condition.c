@@ -6,6 +6,7 @@
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
 #include "bind/stored/query_text_int.h"
+#include "bind/system_columns.h"
 
 static const char *const ROW_NAMES[] = {"old", "new"};
 
@@ -206,6 +207,7 @@ static Status trigger_scope(Binder *b, const CatRelation *rel, const AstSelectSt
     for (uint32_t i = 0; i < ARRAY_LEN(ROW_NAMES); i++) {
         RangeItem *item = NULL;
         TRY(row_of_params(b, named, rel, i, &item));
+        item->system_params = 2U * rel->n_columns + i * SYSTEM_COLUMN_COUNT + 1;
         if (stored != NULL) {
             query_text_names(AST_CAST(stored->from.items[i], RangeVar, RANGE_VAR), item);
         }

@@ -23,7 +23,8 @@ STATUS bind_row_condition_shown(Ctx *cx, const BindEnv *env, Str text, bool pret
 
 /*
  * A trigger's stored WHEN, in cx->arena. With n = rel->n_columns, attribute a of OLD is parameter a, and that of NEW is
- * parameter n + a; each has its column's value_type. The text may be that of a table of which `rel` is a partition.
+ * parameter n + a; each has its column's value_type. The system columns of OLD follow, and then those of NEW, in the
+ * order of SYSTEM_COLUMNS. The text may be that of a table of which `rel` is a partition.
  */
 STATUS bind_trigger_when(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *text, const Expr **out);
 /* The same for an expression that the engine has written, over old and new by today's column names. */

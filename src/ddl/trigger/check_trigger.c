@@ -3,6 +3,7 @@
  */
 #include "ddl/trigger/check_trigger.h"
 
+#include "catalog/upgrade/features.h"
 #include "os/thread.h"
 
 static Status wrong_relation(Ddl *d, const CatRelation *rel, const char *is, const char *detail)
@@ -171,7 +172,8 @@ static Status check_reference(const WhenWalk *w, const AstColumnRef *ref)
     if (ref->names.count > 1 && column == NULL && ddl_is_system_column(ref->names.items[1])) {
         return before_new ? ddl_fail(w->d, at, ST_FEATURE_NOT_SUPPORTED,
                                      "BEFORE trigger's WHEN condition cannot reference NEW system columns")
-                          : ddl_unsupported(w->d, at, "a system column in a trigger's WHEN condition");
+                          : feature_require(w->d->v->catalog, FEATURE_WHEN_SYSTEM_COLUMNS, ref->names.items[1].p,
+                                            w->d->cx->err);
     }
     return before_new ? check_generated(w, column, at) : ST_OK;
 }

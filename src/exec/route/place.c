@@ -95,18 +95,26 @@ static Status fire_before_delete(Batch *b, Tid tid, TxnRowResult *out_result, Ti
 {
     Writer *w = b->writer;
     const ExecTriggers *hooks = w->env->triggers;
-    const RowChange change = {.rel = w->rel, .target = w->target, .event = TRIGGER_DELETE, .old_row = b->old};
     TRY(txn_lock_row(&w->cx, w->env->txn, w->rel->table, tid, TXN_UPDATE, LOCK_WAIT, b->seen, out_result, out_tid));
+    const RowChange change = {.rel = w->rel,
+                              .target = w->target,
+                              .event = TRIGGER_DELETE,
+                              .old_row = b->old,
+                              .old_version = batch_old_version(b, 0, tid)};
     return *out_result == TXN_ROW_OK ? hooks->before_row(hooks->arg, &change, &b->arena, NULL, &b->skipped) : ST_OK;
 }
 
 /* Rows that reference this one are to follow its key. */
-static Status tell_moved(Batch *b)
+static Status tell_moved(Batch *b, Tid tid)
 {
     Writer *w = b->writer;
     const ExecEnv *env = w->env;
-    const RowChange change = {
-        .rel = w->rel, .target = w->target, .event = TRIGGER_DELETE, .old_row = b->old, .moves = true};
+    const RowChange change = {.rel = w->rel,
+                              .target = w->target,
+                              .event = TRIGGER_DELETE,
+                              .old_row = b->old,
+                              .moves = true,
+                              .old_version = batch_old_version(b, 0, tid)};
     batch_new_row(b, 0, b->new_row);
     TRY(w->tells_old ? env->references->moved(env->references->arg, w->rel, b->old, b->new_row) : ST_OK);
     return (w->after_events & (TRIGGER_DELETE | TRIGGER_UPDATE)) != 0
@@ -158,7 +166,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     b->skipped = true; /* the adopter counts and returns the row */
     TRY(write_capture(w, b->old, NULL));
     TRY(txn_write_deferred(&w->cx, w->env->txn)); /* the checks of foreign and unique keys must meet all entries */
-    TRY(tell_moved(b));
+    TRY(tell_moved(b, tid));
     return hand_over(r, named_rows(b), row, TARGET_ADOPTS);
 }
 

@@ -148,9 +148,10 @@ static STATUS tell_relocated(Batch *b, HeapValue *old_row)
     return st;
 }
 
-STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid)
+STATUS placed_relocate(Batch *b, uint32_t i, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid)
 {
     Writer *w = b->writer;
+    HeapValue *old_row = write_row(w, b->old, i);
     const PageMark pages = page_mark(&w->cx);
     TRY(txn_delete_moved(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid));
     write_count(w, RELATION_DELETED, *out_result == TXN_ROW_OK, pages);
@@ -166,5 +167,7 @@ STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnR
         }
     }
     TRY(copies_add_relocated(w, shard_of(w, &b->new_row[placed_key(w->rel)->physical]), b->new_row, rows));
+    w->old_version = batch_old_version(b, i, tid);
+    w->new_version = ROW_NOT_STORED; /* another group will store it */
     return tell_relocated(b, old_row);
 }

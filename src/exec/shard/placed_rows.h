@@ -20,7 +20,7 @@ STATUS placed_check_updated(Batch *b, const HeapValue *old_row, StrBuf **out_row
 /* Before the batch's one row leaves its partition: it must keep its key. */
 STATUS placed_check_moved(Batch *b);
 /* In place of the update: deletes the row, appends its new version to `rows`, and tells keys and triggers of an UPDATE. */
-STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid);
+STATUS placed_relocate(Batch *b, uint32_t i, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid);
 
 static inline const CatColumn *placed_key(const CatRelation *rel)
 {

@@ -145,6 +145,10 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     if (st == ST_OK && (out->found == NULL || out->done == NULL || out->new_values == NULL)) {
         st = ctx_nomem(op->exec->cx, rows * sizeof(uint16_t));
     }
+    if (st == ST_OK && kind != LOGICAL_INSERT && (w->before_events | w->after_events) != 0) {
+        out->old_xmins = ARENA_ARRAY(a, uint32_t, rows);
+        st = out->old_xmins != NULL ? ST_OK : ctx_nomem(op->exec->cx, rows * sizeof(uint32_t));
+    }
     if (st == ST_OK) {
         st = op_exprs_open(op, values, rows, &out->values);
     }
@@ -261,7 +265,8 @@ STATUS batch_fetch(Batch *b, const Tid *tids)
         }
         HeapValue *old = write_row(w, b->old, n);
         bool found;
-        st = write_fetch(w, tids[i], seen_of(b), &b->arena, old, &found);
+        uint32_t *xmin = b->old_xmins != NULL ? &b->old_xmins[n] : NULL;
+        st = write_fetch_stamped(w, tids[i], seen_of(b), &b->arena, old, xmin, &found);
         if (st == ST_OK && found) {
             uint32_t number = batch_number(b, i);
             b->found[n++] = (uint16_t)number;
@@ -383,7 +388,7 @@ static STATUS generate_and_check(Batch *b)
 static STATUS fire_before_insert(Batch *b)
 {
     bool skip = false;
-    TRY(batch_before_fire(b, &skip));
+    TRY(batch_before_fire(b, TID_NONE, &skip));
     if (skip) {
         b->n = b->limit = 0;
         return ST_OK;
@@ -559,7 +564,7 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old, &relocations) : ST_OK);
     if (UNLIKELY(relocations != NULL)) {
         *out_is_told = true;
-        return placed_relocate(b, old, tid, relocations, out_result, out_tid);
+        return placed_relocate(b, i, tid, relocations, out_result, out_tid);
     }
     if (s->keyed) {
         TRY(key_changes(b, w->keyed, old, &moves));
@@ -625,6 +630,19 @@ static STATUS tell(Batch *b, uint32_t i)
     return tells ? write_tell(w, old, now) : ST_OK;
 }
 
+/*
+ * As in PostgreSQL, a lock that was taken on the row before the change passes to the new version, and shows in its
+ * xmax.
+ */
+static void note_versions(Batch *b, uint32_t i, Tid old_tid, Tid new_tid)
+{
+    Writer *w = b->writer;
+    const uint32_t own = write_own_xid(w);
+    const bool was_locked = b->fires_before || b->plan->conflict != NULL;
+    w->old_version = batch_old_version(b, i, old_tid);
+    w->new_version = (RowVersion){new_tid, own, was_locked ? own : 0};
+}
+
 /* Skipping the row would lose this statement's change, and changing it would lose the other's. */
 static STATUS refuse_if_changed_since(const Batch *b, TxnRowResult result)
 {
@@ -649,7 +667,7 @@ static STATUS lock_and_fire(Batch *b, Tid tid, TxnRowResult *out_result, Tid *ou
     if (*out_result != TXN_ROW_OK) {
         return refuse_if_changed_since(b, *out_result);
     }
-    TRY(batch_before_fire(b, &b->skipped));
+    TRY(batch_before_fire(b, tid, &b->skipped));
     TRY(b->skipped ? ST_OK : generate_and_check(b));
     return b->limit == 0 ? batch_violation(b, tid) : ST_OK;
 }
@@ -672,11 +690,15 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
     }
     ArenaMark mark = arena_mark(&w->scratch);
     bool is_told = false;
+    *out_tid = tid; /* unless the row moves */
     Status st = b->kind == LOGICAL_DELETE ? delete_row(b, tid, out_result, out_tid)
                                           : update(b, i, tid, out_result, out_tid, &is_told);
     if (st == ST_OK && *out_result != TXN_ROW_OK) {
         st = refuse_if_changed_since(b, *out_result);
     } else if (st == ST_OK && !is_told) {
+        if (UNLIKELY(w->after_events != 0)) {
+            note_versions(b, i, tid, *out_tid);
+        }
         st = tell(b, i);
     }
     arena_rewind(&w->scratch, mark);

@@ -66,6 +66,7 @@ typedef struct Batch {
     bool newest; /* `old` are versions as of `seen` (TS_NONE: the newest, and the fetch sets it), not the snapshot's */
     TxnSeen seen;
     HeapValue *old;  /* physical rows, by position */
+    uint32_t *old_xmins; /* of those rows; NULL unless row triggers get them */
     uint16_t *found; /* own memory for sel */
     uint16_t *done;  /* numbers of rows written that RETURNING has not shown */
     uint32_t n_done;
@@ -109,6 +110,12 @@ bool batch_refused_by_view(const Batch *b);
 /* The error of the row at `limit`. */
 STATUS batch_violation(Batch *b, Tid tid);
 
+/* The old version of the row at position i, which this transaction has locked or changed at `tid`. */
+static inline RowVersion batch_old_version(const Batch *b, uint32_t i, Tid tid)
+{
+    return (RowVersion){tid, b->old_xmins != NULL ? b->old_xmins[i] : 0, write_own_xid(b->writer)};
+}
+
 /* Updates or deletes the row at position i, which is at `tid`; results as txn_update. */
 STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid);
 /* The row at position i has been written, and stands (DELETE: stood) at `tid`. */
@@ -146,8 +153,11 @@ STATUS batch_before_open(Op *op, Batch *b, uint32_t rows);
 void batch_before_end(Batch *b);
 /* Forgets what the triggers changed in the last row. */
 void batch_before_reset(Batch *b);
-/* Fires the triggers for the one row of the batch. b->set and b->row then have what they changed. */
-STATUS batch_before_fire(Batch *b, bool *out_skip);
+/*
+ * Fires the triggers for the one row of the batch, which is locked at `tid` unless it is new. b->set and b->row then
+ * have what they changed.
+ */
+STATUS batch_before_fire(Batch *b, Tid tid, bool *out_skip);
 const Vector *batch_before_value(const Batch *b, uint32_t attribute);
 
 /* ---- statement_hooks.c ---- */

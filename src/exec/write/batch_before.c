@@ -117,7 +117,7 @@ static STATUS take_changes(Batch *b, const HeapValue *row)
     return ST_OK;
 }
 
-STATUS batch_before_fire(Batch *b, bool *out_skip)
+STATUS batch_before_fire(Batch *b, Tid tid, bool *out_skip)
 {
     const Writer *w = b->writer;
     const ExecTriggers *hooks = w->env->triggers;
@@ -132,7 +132,8 @@ STATUS batch_before_fire(Batch *b, bool *out_skip)
                               .event = trigger_event_of(b->kind),
                               .updated = b->kind == LOGICAL_UPDATE ? b->set->updated : NULL,
                               .old_row = b->old,
-                              .new_row = row};
+                              .new_row = row,
+                              .old_version = b->old != NULL ? batch_old_version(b, 0, tid) : ROW_NOT_STORED};
     TRY(hooks->before_row(hooks->arg, &change, &b->arena, row, out_skip));
     if (row != NULL && !*out_skip) {
         TRY(take_changes(b, row));

@@ -149,7 +149,7 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
         m->has_inserted = true;
         relation_count_change(w->counts, RELATION_INSERTED, 1);
         st = write_capture(w, NULL, m->new_row);
-        return st == ST_OK ? write_tell(w, NULL, m->new_row) : st;
+        return st == ST_OK ? write_tell_inserted(w, m->new_row, tid) : st;
     }
     return st == ST_OK ? txn_rollback_to(&w->cx, w->env->txn, &before) : st;
 }

@@ -11,6 +11,13 @@
 #include "catalog/objects/trigger.h"
 #include "exec/exec.h"
 
+/* What the system columns of a row are made from. */
+typedef struct RowVersion {
+    Tid tid;
+    uint32_t xmin, xmax;
+} RowVersion;
+#define ROW_NOT_STORED ((RowVersion){.xmin = 0}) /* all zero: the row is in no table */
+
 /* A change of one row, or what a statement does as a whole. */
 typedef struct RowChange {
     const CatRelation *rel;    /* that has the row */
@@ -24,6 +31,7 @@ typedef struct RowChange {
     const HeapValue *old_row, *new_row;
     bool
         moves; /* a DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables */
+    RowVersion old_version, new_version;
 } RowChange;
 
 typedef struct ExecTriggers {

@@ -187,6 +187,12 @@ static Status keep_strings(Writer *w, Arena *arena, HeapValue *row)
 
 STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, bool *out_found)
 {
+    return write_fetch_stamped(w, tid, io_seen, arena, out_row, NULL, out_found);
+}
+
+STATUS write_fetch_stamped(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, uint32_t *out_xmin,
+                           bool *out_found)
+{
     Txn *t = w->env->txn;
     TxnTable *table = w->rel->table;
     const HeapShape *shape = &w->rel->shape;
@@ -196,7 +202,9 @@ STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue
     if (exec_records_reads(w->env, w->rel)) { /* the row's lock does not outlast a rollback to a savepoint */
         txn_read_row(t, table, tid, TXN_ALL_COLUMNS);
     }
-    if (io_seen == NULL) {
+    if (io_seen == NULL && out_xmin != NULL) {
+        st = txn_fetch_stamped(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_xmin, out_found);
+    } else if (io_seen == NULL) {
         st = txn_fetch(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_found);
     } else if (io_seen->ts.v == TS_NONE.v) {
         st = txn_fetch_newest(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_found, io_seen);
@@ -205,6 +213,9 @@ STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue
     }
     if (st == ST_OK && *out_found) {
         st = keep_strings(w, arena, out_row);
+    }
+    if (st == ST_OK && *out_found && io_seen != NULL && out_xmin != NULL) {
+        st = txn_stamp_seen(&w->cx, t, table, tid, *io_seen, out_xmin);
     }
     arena_rewind(&w->scratch, mark);
     return st;
@@ -285,7 +296,15 @@ static STATUS expect_references(Writer *w, const HeapValue *const *rows, uint32_
 static STATUS tell_triggers(Writer *w, uint8_t event, HeapValue *old_row, HeapValue *new_row)
 {
     const bool *updated = event == TRIGGER_UPDATE ? w->updated : NULL;
-    const RowChange change = {w->rel, w->target, event, updated, old_row, new_row, w->adopts};
+    const RowChange change = {.rel = w->rel,
+                              .target = w->target,
+                              .event = event,
+                              .updated = updated,
+                              .old_row = old_row,
+                              .new_row = new_row,
+                              .moves = w->adopts,
+                              .old_version = w->old_version,
+                              .new_version = w->new_version};
     return w->env->triggers->after_row(w->env->triggers->arg, &change);
 }
 
@@ -294,6 +313,12 @@ STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row)
     const uint8_t event = old_row == NULL ? TRIGGER_INSERT : new_row == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE;
     Status st = tell_references(w, old_row, new_row);
     return st == ST_OK && (w->after_events & event) != 0 ? tell_triggers(w, event, old_row, new_row) : st;
+}
+
+STATUS write_tell_inserted(Writer *w, HeapValue *row, Tid tid)
+{
+    w->new_version = (RowVersion){.tid = tid, .xmin = write_own_xid(w)};
+    return write_tell(w, NULL, row);
 }
 
 /* ---- into table and indexes ---- */
@@ -465,7 +490,7 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
     for (uint32_t i = 0; i < n && st == ST_OK && tells; i++) {
         *out_done = i;
         st = n > 1 && w->tells_new ? expect_references(w, list, n, i, &window) : ST_OK;
-        st = st == ST_OK ? write_tell(w, NULL, write_row(w, rows, i)) : st;
+        st = st == ST_OK ? write_tell_inserted(w, write_row(w, rows, i), tids[i]) : st;
     }
     *out_done = st == ST_OK ? n : *out_done;
     return st;

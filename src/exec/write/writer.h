@@ -21,7 +21,8 @@ typedef struct Writer {
     const CatRelation *target; /* that the statement names: `rel`, unless write_set_target says otherwise */
     uint8_t before_events;     /* TRIGGER_INSERT etc.: for which rows ExecTriggers.before_row is called, */
     uint8_t after_events;      /* and after_row */
-    const bool *updated;       /* RowChange.updated of the row that is being written */
+    const bool *updated;       /* RowChange.updated of the row that is being written, */
+    RowVersion old_version, new_version; /* and its versions, if after_row is called for it */
     bool routes;                /* its rows are only computed here, and written to partitions (route/route.h) */
     bool adopts;                /* RowChange.moves */
     struct WriteTarget *placed; /* not NULL: its rows must be checked against the partition constraint */
@@ -67,6 +68,12 @@ static inline void write_count_index(Writer *w, unsigned index, PageMark since)
     relation_count_pages(w->index_counts[index], &w->cx, since);
 }
 
+/* The xmin of the rows that this transaction writes, and the xmax of those that it locks or deletes. */
+static inline uint32_t write_own_xid(const Writer *w)
+{
+    return (uint32_t)txn_id(w->env->txn).v;
+}
+
 /* Room for n physical rows of NULLs on `arena`. */
 STATUS write_rows(Writer *w, Arena *arena, uint32_t n, HeapValue **out_rows);
 static inline HeapValue *write_row(const Writer *w, HeapValue *rows, uint32_t i)
@@ -81,6 +88,9 @@ void write_put(const Writer *w, uint32_t attribute, const Vector *v, const uint1
  * otherwise the one as of then. Strings live on `arena`, overflow values are references. *out_found false: there is none.
  */
 STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, bool *out_found);
+/* The same, and the xmin of the version if one is found. out_xmin may be NULL. */
+STATUS write_fetch_stamped(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, uint32_t *out_xmin,
+                           bool *out_found);
 /* Brings the bytes of overflow values, of all columns or of those that keys are made from. */
 STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 
@@ -88,6 +98,8 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 STATUS write_capture(Writer *w, const HeapValue *old_row, const HeapValue *new_row);
 /* Tells env->references, if foreign keys are concerned, and then the AFTER row triggers. */
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
+/* write_tell for a row that has been inserted at `tid`. */
+STATUS write_tell_inserted(Writer *w, HeapValue *row, Tid tid);
 /* Before a whole row is stored: L5 of long_values/README.md. */
 STATUS write_refuse_references(Writer *w, const HeapValue *row);
 /* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */

@@ -4,8 +4,9 @@
  * Key idea: an event carries copies of OLD and NEW, so firing it fetches no row, and the queue's file bounds its memory.
  * Whether a trigger fires (its state, UPDATE OF, WHEN) is decided when the event is queued.
  *
- * RefEvent.entry is an EventHead and then the rows: for each column a byte that is 0 for NULL, and otherwise the value, a
- * string as its u32 length and its bytes. The table cannot be altered while it has events (references_wait).
+ * RefEvent.entry is an EventHead and then the rows. A row is its RowVersion, and for each column a byte that is 0 for
+ * NULL, and otherwise the value, a string as its u32 length and its bytes. The table cannot be altered while it has
+ * events (references_wait).
  */
 #include "session/core.h"
 
@@ -23,7 +24,7 @@ typedef struct EventHead {
 
 static size_t packed_bytes(const CatRelation *rel, const ExprParam *row)
 {
-    size_t bytes = 0;
+    size_t bytes = row != NULL ? sizeof(RowVersion) : 0;
     for (uint32_t i = 0; row != NULL && i < rel->n_columns; i++) {
         const PhysType phys = (PhysType)rel->columns[i].value_type.phys;
         bytes += 1 + (row[i].is_null ? 0 : phys == P_STR ? sizeof(uint32_t) + row[i].value.str.len : phys_bytes(phys));
@@ -37,9 +38,13 @@ static uint8_t *put(uint8_t *to, const void *from, size_t bytes)
     return to + bytes;
 }
 
-static uint8_t *pack_row(const CatRelation *rel, const ExprParam *row, uint8_t *to)
+static uint8_t *pack_row(const CatRelation *rel, const ExprParam *row, RowVersion version, uint8_t *to)
 {
-    for (uint32_t i = 0; row != NULL && i < rel->n_columns; i++) {
+    if (row == NULL) {
+        return to;
+    }
+    to = put(to, &version, sizeof version);
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
         const PhysType phys = (PhysType)rel->columns[i].value_type.phys;
         *to++ = !row[i].is_null;
         if (row[i].is_null) {
@@ -66,7 +71,8 @@ static Status pack(Session *s, const CatRelation *rel, const TriggerRows *rows, 
     if (bytes == NULL) {
         return ctx_nomem(&s->cx, len);
     }
-    (void)pack_row(rel, rows->new_row, pack_row(rel, rows->old_row, bytes + sizeof(EventHead)));
+    uint8_t *behind_old = pack_row(rel, rows->old_row, rows->old_version, bytes + sizeof(EventHead));
+    (void)pack_row(rel, rows->new_row, rows->new_version, behind_old);
     *out_bytes = bytes;
     *out_len = (uint32_t)len;
     return ST_OK;
@@ -104,8 +110,13 @@ static bool unpack_value(PhysType phys, BTreeBytes *io, ExprParam *out)
 }
 
 /* Strings point into the bytes. False: those are no row of the relation. */
-static bool unpack_row(const CatRelation *rel, BTreeBytes *io, ExprParam *out)
+static bool unpack_row(const CatRelation *rel, BTreeBytes *io, ExprParam *out, RowVersion *out_version)
 {
+    const uint8_t *version = take(io, sizeof *out_version);
+    if (version == NULL) {
+        return false;
+    }
+    memcpy(out_version, version, sizeof *out_version);
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const uint8_t *present = take(io, 1);
         if (present == NULL ||
@@ -203,9 +214,11 @@ Status triggers_after_statement(void *arg, const RowChange *change)
 static Status unpack(Session *s, const CatRelation *rel, const EventHead *head, BTreeBytes rest, TriggerRows *out)
 {
     TRY(trigger_rows_new(s, rel, head->event != TRIGGER_INSERT, head->event != TRIGGER_DELETE, out));
-    const bool fits = head->n_columns == rel->n_columns &&
-                      (out->old_row == NULL || unpack_row(rel, &rest, out->values)) &&
-                      (out->new_row == NULL || unpack_row(rel, &rest, out->values + rel->n_columns)) && rest.len == 0;
+    const bool fits =
+        head->n_columns == rel->n_columns &&
+        (out->old_row == NULL || unpack_row(rel, &rest, out->values, &out->old_version)) &&
+        (out->new_row == NULL || unpack_row(rel, &rest, out->values + rel->n_columns, &out->new_version)) &&
+        rest.len == 0;
     return fits ? ST_OK
                 : err_set(&s->error, ST_OBJECT_IN_USE,
                           "relation \"%s\" was altered while it had pending trigger events", rel->name);

@@ -1,9 +1,11 @@
 /*
  * session/trigger/before_trigger.c: which triggers fire and how they are called; BEFORE and INSTEAD OF triggers, which fire at once.
  */
+#include "access/ctid.h"
 #include "expr/long_ref.h"
 #include "session/core.h"
 #include "session/routine.h"
+#include "storage/object/page_owner.h"
 
 enum { TRIGGER_KIND = TRIGGER_ROW | TRIGGER_BEFORE | TRIGGER_INSTEAD };
 
@@ -20,7 +22,7 @@ Status trigger_rows_new(Session *s, const CatRelation *rel, bool has_old, bool h
     for (size_t i = 0; i < 2 * n; i++) {
         values[i] = (ExprParam){.is_null = true};
     }
-    *out = (TriggerRows){values, has_old ? values : NULL, has_new ? values + n : NULL};
+    *out = (TriggerRows){.values = values, .old_row = has_old ? values : NULL, .new_row = has_new ? values + n : NULL};
     return ST_OK;
 }
 
@@ -46,9 +48,33 @@ Status trigger_read_value(Session *s, const ValueType *type, Arena *arena, ExprP
     return param_is_long_ref(type, io_value) ? long_ref_read(&s->cx, s->txn, arena, &io_value->value.str) : ST_OK;
 }
 
+/* A row that is in no table has PostgreSQL's invalid ctid, and no tableoid. */
+void trigger_system_columns(const CatRelation *rel, RowVersion version, ExprParam out[SYSTEM_COLUMN_COUNT])
+{
+    uint64_t ctid = ctid_make(UINT32_MAX, 0);
+    Oid table = 0;
+    if (!tid_eq(version.tid, TID_NONE)) {
+        const uint32_t ordinal = object_page_ordinal(txn_table_object(rel->table), tid_page(version.tid));
+        ctid = ctid_make(ordinal, tid_slot(version.tid) + 1);
+        table = rel->oid;
+    }
+    for (uint32_t i = 0; i < SYSTEM_COLUMN_COUNT; i++) {
+        out[i] = (ExprParam){0};
+        switch (SYSTEM_COLUMNS[i].attribute) {
+        case ATTRIBUTE_CTID: out[i].value.i64 = (int64_t)ctid; break;
+        case ATTRIBUTE_XMIN: out[i].value.i32 = (int32_t)version.xmin; break;
+        case ATTRIBUTE_XMAX: out[i].value.i32 = (int32_t)version.xmax; break;
+        case ATTRIBUTE_TABLEOID: out[i].value.i32 = (int32_t)table; break;
+        default: break; /* cmin and cmax are 0, as in a query */
+        }
+    }
+}
+
 Status trigger_rows_of(Session *s, const RowChange *change, TriggerRows *out)
 {
     TRY(trigger_rows_new(s, change->rel, change->old_row != NULL, change->new_row != NULL, out));
+    out->old_version = change->old_version;
+    out->new_version = change->new_version;
     TRY(read_row(s, change->rel, change->old_row, out->values));
     return read_row(s, change->rel, change->new_row, out->values + change->rel->n_columns);
 }
@@ -110,6 +136,8 @@ TriggerCall trigger_call_of(Session *s, const CatRelation *rel, const CatTrigger
                          .n_args = t->n_args,
                          .old_row = rows->old_row,
                          .new_row = rows->new_row,
+                         .old_version = rows->old_version,
+                         .new_version = rows->new_version,
                          .arena = s->cx.arena};
 }
 
@@ -214,7 +242,7 @@ static Status before_statement(void *arg, const RowChange *change)
 }
 
 /* The targets keep the triggers from altering or dropping any of the tables (triggers_wait). */
-Status triggers_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before)
+static Status fire_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before)
 {
     bool held = false;
     for (size_t i = 0; i < n; i++) {
@@ -231,6 +259,15 @@ Status triggers_truncate(Session *s, const CatRelation *const *tables, size_t n,
         TRY(fire_statement(s, &change, before ? TRIGGER_BEFORE : 0));
     }
     return references_settle(s);
+}
+
+/* No table is half emptied while the triggers run, so they may change the rows of all. */
+Status triggers_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before)
+{
+    in_use_allow_changes(s, true);
+    const Status st = fire_truncate(s, tables, n, before);
+    in_use_allow_changes(s, false);
+    return st;
 }
 
 /* ---- the session's part ---- */

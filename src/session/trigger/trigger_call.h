@@ -11,6 +11,8 @@
 #ifndef RDB_SESSION_TRIGGER_CALL_H
 #define RDB_SESSION_TRIGGER_CALL_H
 
+#include "bind/system_columns.h"
+#include "exec/write/row_hooks.h"
 #include "session/services.h"
 
 typedef enum TriggerOperation {
@@ -34,6 +36,7 @@ typedef struct TriggerCall {
     /* OLD and NEW. NULL where the operation has no such row, and in a statement trigger. Valid during the call. */
     const ExprParam *old_row;
     const ExprParam *new_row;
+    RowVersion old_version, new_version; /* for trigger_system_columns */
     /* UPDATE: by attnum - 1, whether the statement sets the column. NULL: not known. */
     const bool *updated;
     /*
@@ -54,6 +57,8 @@ typedef struct TriggerCall {
     Arena *arena;
 } TriggerCall;
 
+/* Computes the system columns of a row of `rel`, in the order of SYSTEM_COLUMNS. */
+void trigger_system_columns(const CatRelation *rel, RowVersion version, ExprParam out[SYSTEM_COLUMN_COUNT]);
 /* If the value is a reference, replaces it by its bytes, which go to `arena`. */
 STATUS trigger_read_value(Session *s, const ValueType *type, Arena *arena, ExprParam *io_value);
 

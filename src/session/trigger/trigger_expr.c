@@ -19,6 +19,7 @@ typedef struct TriggerExpr {
     bool is_under_rule; /* code_privileges_are_authors */
     ExprEnv env;
     ExprState *state;
+    bool reads_system_columns;
 } TriggerExpr;
 
 /* Where an expression comes from. */
@@ -68,13 +69,22 @@ static Status bind_source(Session *s, const ExprSource *from, const Expr **out)
     return st;
 }
 
+/* The system columns are the last parameters. */
+static ExprVisit note_system_column(void *arg, const Expr *e)
+{
+    TriggerExpr *x = arg;
+    x->reads_system_columns |= e->kind == EXPR_PARAM && e->u.number > x->env.nparams - 2U * SYSTEM_COLUMN_COUNT;
+    return EXPR_DESCEND;
+}
+
 static Status compile(Session *s, const ExprSource *from, TriggerExpr *x)
 {
     const Expr **expr = ARENA_ARRAY(&x->arena, const Expr *, 1);
     const ExprProgram *program = NULL;
     TRY(expr != NULL ? bind_source(s, from, expr) : ctx_nomem(&s->cx, sizeof *expr));
     TRY(expr_compile(&s->cx, &x->arena, expr, 1, &(ExprLayout){0}, &program));
-    x->env = (ExprEnv){.facts = &s->facts, .nparams = 2U * from->rel->n_columns};
+    x->env = (ExprEnv){.facts = &s->facts, .nparams = 2U * (from->rel->n_columns + SYSTEM_COLUMN_COUNT)};
+    TRY(expr_walk(*expr, note_system_column, x, &s->error));
     return expr_state_new(&s->cx, program, &x->env, 1, &x->arena, &x->state);
 }
 
@@ -128,22 +138,41 @@ static void put_back(Session *s, const ExprSource *from, TriggerExpr *x)
 
 /* ---- evaluating ---- */
 
+/* Copies OLD and NEW to cx->arena, and adds their system columns (bind_trigger_when has the order). */
+static Status copy_params(Session *s, const TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows,
+                          ExprParam **out_params)
+{
+    const size_t n_values = (size_t)2 * rel->n_columns;
+    ExprParam *params = ARENA_ARRAY(s->cx.arena, ExprParam, x->env.nparams);
+    if (params == NULL) {
+        (void)ctx_nomem(&s->cx, x->env.nparams * sizeof *params);
+        return ST_OUT_OF_MEMORY;
+    }
+    memcpy(params, rows->values, n_values * sizeof *params);
+    trigger_system_columns(rel, rows->old_version, params + n_values);
+    trigger_system_columns(rel, rows->new_version, params + n_values + SYSTEM_COLUMN_COUNT);
+    *out_params = params;
+    return ST_OK;
+}
+
 /* The long values that the expression needs are read into a copy, so the rows keep their references. */
 static Status set_params(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows)
 {
     ExprParam *copy = NULL;
-    for (uint32_t i = 0; rows->values != NULL && i < x->env.nparams; i++) {
+    if (x->reads_system_columns) {
+        TRY(copy_params(s, x, rel, rows, &copy));
+    }
+    for (uint32_t i = 0; rows->values != NULL && i < 2U * rel->n_columns; i++) {
         const ValueType *type = &rel->columns[i < rel->n_columns ? i : i - rel->n_columns].value_type;
         if (!param_is_long_ref(type, &rows->values[i]) || !expr_reads_param(x->state, i + 1)) {
             continue;
         }
-        copy = copy != NULL ? copy : arena_copy(s->cx.arena, rows->values, x->env.nparams * sizeof *copy);
         if (copy == NULL) {
-            return ctx_nomem(&s->cx, x->env.nparams * sizeof *copy);
+            TRY(copy_params(s, x, rel, rows, &copy));
         }
         TRY(trigger_read_value(s, type, s->cx.arena, &copy[i]));
     }
-    x->env.params = copy != NULL ? copy : rows->values;
+    x->env.params = copy != NULL ? copy : rows->values; /* only a copy has system columns */
     return ST_OK;
 }
 

@@ -44,6 +44,7 @@ void triggers_done(Session *s);
 typedef struct TriggerRows {
     ExprParam *values;
     const ExprParam *old_row, *new_row; /* into `values`; NULL: the event has none */
+    RowVersion old_version, new_version;
 } TriggerRows;
 /* In cx->arena; strings are not copied. */
 STATUS trigger_rows_new(Session *s, const CatRelation *rel, bool has_old, bool has_new, TriggerRows *out);

@@ -1,0 +1,90 @@
+/*
+ * plpgsql/system_columns.c: the system columns of a trigger's OLD and NEW, and of the records that are copied from
+ * them.
+ *
+ * Key idea: they are no fields. A record points to the values of OLD, of NEW, or of a row that is in no table. The
+ * values are computed only in an instance whose SQL has named one of them.
+ */
+#include "plpgsql/run.h"
+#include "session/trigger/trigger_call.h"
+
+typedef struct PlSystemRows {
+    PlSystemRow old_row, new_row, unstored;
+    ValueType types[SYSTEM_COLUMN_COUNT];
+    bool are_named;
+} PlSystemRows;
+
+static void compute_row(const CatRelation *rel, RowVersion version, PlSystemRow *out_row)
+{
+    ExprParam values[SYSTEM_COLUMN_COUNT];
+    trigger_system_columns(rel, version, values);
+    for (uint32_t i = 0; i < SYSTEM_COLUMN_COUNT; i++) {
+        out_row->cells[i].v = values[i];
+    }
+}
+
+static void compute_rows(PlRun *run)
+{
+    const TriggerCall *trigger = run->call->trigger;
+    compute_row(trigger->relation, trigger->old_version, &run->system->old_row);
+    compute_row(trigger->relation, trigger->new_version, &run->system->new_row);
+}
+
+static Status make_rows(PlRun *run)
+{
+    PlSystemRows *rows = ARENA_NEW(&run->arena, PlSystemRows);
+    if (rows == NULL) {
+        (void)ctx_nomem(&run->s->cx, sizeof *rows);
+        return ST_OUT_OF_MEMORY;
+    }
+    rows->old_row.unstored = rows->new_row.unstored = rows->unstored.unstored = &rows->unstored;
+    compute_row(run->call->trigger->relation, ROW_NOT_STORED, &rows->unstored);
+    for (uint32_t i = 0; i < SYSTEM_COLUMN_COUNT; i++) {
+        rows->types[i] = value_type_of(SYSTEM_COLUMNS[i].type);
+    }
+    run->system = rows;
+    return ST_OK;
+}
+
+Status pl_begin_system_columns(PlRun *run)
+{
+    ASSERT(run->call->trigger->relation != NULL);
+    if (run->system == NULL) {
+        TRY(make_rows(run));
+    }
+    pl_variable(run, run->program->trigger[PL_OLD])->system = &run->system->old_row;
+    pl_variable(run, run->program->trigger[PL_NEW])->system = &run->system->new_row;
+    if (run->system->are_named) {
+        compute_rows(run);
+    }
+    return ST_OK;
+}
+
+bool pl_has_system_column(const PlVariable *record, const char *name)
+{
+    return record->system != NULL && record->shape != NULL && system_column_named(name) < SYSTEM_COLUMN_COUNT;
+}
+
+Status pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input)
+{
+    const uint32_t at = system_column_named(name);
+    ASSERT(pl_has_system_column(record, name));
+    TRY(system_column_admit_in_trigger(run->call->trigger->relation, at, &run->s->error));
+    run->system->are_named = true;
+    compute_rows(run);
+    *out_input = (PlInput){.variable = record,
+                           .field = PL_SYSTEM - (int32_t)at,
+                           .is_record = true,
+                           .shape = record->shape,
+                           .type = &run->system->types[at],
+                           .name = SYSTEM_COLUMNS[at].name};
+    return ST_OK;
+}
+
+/* The system columns of a NULL record are NULL, which its own cell is then too. */
+PlCell *pl_system_cell(const PlInput *input)
+{
+    PlVariable *record = input->variable;
+    ASSERT(input->field <= PL_SYSTEM && record->system != NULL);
+    return record->cell.v.is_null ? &record->cell : &record->system->cells[PL_SYSTEM - input->field];
+}
