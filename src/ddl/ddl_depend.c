@@ -527,7 +527,7 @@ static Status run(Drop *p, bool cascade)
     for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
         const Doomed *x = &p->doomed.v[p->order.v[i]];
         const bool named = (x->reasons & FOR_ITSELF) != 0;
-        TRY(event_triggers_note_dropped(p->d->s, x->object, named, !named && (x->reasons & FOR_NORMAL) != 0));
+        TRY(event_triggers_note_dropped(p->d->s, x->object, named, (x->reasons & (FOR_NORMAL | FOR_PART)) != 0));
     }
     for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
         TRY(drop_one(p, &p->doomed.v[p->order.v[i]]));

@@ -8,6 +8,7 @@
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "session/log/shown_text.h"
 #include "session/statement/script.h"
 #include "sysinfo/wait_events.h"
 #include "session/notify/notify_queue.h"
@@ -197,6 +198,11 @@ static Status sys_cursors(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const S
 }
 
 /* ---- pg_stat_activity ---- */
+
+static void sys_current_query(void *arg, StrBuf *out)
+{
+    put_submitted_text(arg, out);
+}
 
 void session_show_progress(Session *s, const SysIndexProgress *progress)
 {
@@ -400,6 +406,7 @@ void sys_init(Session *s)
                           .set = sys_set,
                           .settings = sys_settings,
                           .file_settings = file_settings,
+                          .current_query = sys_current_query,
                           .activity = sys_activity,
                           .counts = &SESSION_COUNTS,
                           .notify = sys_notify,

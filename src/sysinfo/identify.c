@@ -285,7 +285,14 @@ static Status identify_published(Naming *n, const char *type, CatIndexNo by_oid,
     if (publication != NULL) {
         const Str name = cat_get_str(&publication[pg_publication_pubname]);
         strbuf_printf(&n->text, " in publication %.*s", (int)name.len, name.p);
+        n->out->args = ARENA_ARRAY(n->cx->arena, const char *, 1);
+        if (n->out->args == NULL) {
+            return ctx_nomem(n->cx, sizeof(const char *));
+        }
+        TRY(keep(n, name, &n->out->args[0]));
+        n->out->n_args = 1;
     }
+    n->out->schema = n->out->name = NULL; /* those were the member's */
     n->out->type = type;
     return ST_OK;
 }

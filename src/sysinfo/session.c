@@ -213,30 +213,13 @@ SYS_FN(reload)
     return ST_OK;
 }
 
-/* ---- other sessions ---- */
-
-typedef struct FindActivity {
-    int32_t pid;
-    StrBuf *query;
-    bool found;
-} FindActivity;
-
-static Status find_activity(void *arg, const SysActivity *a)
+SYS_FN(current_query)
 {
-    FindActivity *f = arg;
-    if (a->pid == f->pid) {
-        f->found = true;
-        strbuf_append(f->query, a->query.p, a->query.len);
-    }
+    r->session->current_query(r->session->arg, &r->text);
     return ST_OK;
 }
 
-SYS_FN(current_query)
-{
-    FindActivity f = {.pid = r->session->pid, .query = &r->text};
-    TRY(r->session->activity(r->session->arg, r->cx, find_activity, &f));
-    return f.found ? ST_OK : sys_null(r);
-}
+/* ---- other sessions ---- */
 
 /* Sleeps for so long or until interrupted, in pieces. */
 enum { SLEEP_PIECE_US = 20000 };

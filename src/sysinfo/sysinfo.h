@@ -146,6 +146,7 @@ typedef struct SysSession {
     Status (*settings)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysSetting *s), void *fn_arg);
     /* The lines of the configuration files as they are now (settings/file_report.h). */
     Status (*file_settings)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const struct FileSetting *f), void *fn_arg);
+    void (*current_query)(void *arg, StrBuf *out); /* appends all that the client has sent as one text */
     Status (*activity)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysActivity *a), void *fn_arg);
     const struct SysCounts *counts; /* counts.h */
     /* Of this session alone. */

@@ -333,13 +333,22 @@ static void note_referenced_partitions(CatRelation *rel, const U64Map *own)
     }
 }
 
+/*
+ * Foreign keys follow the other constraints. As in PostgreSQL, they are checked in the order in which they were
+ * made.
+ */
 static int compare_constraints(const void *left, const void *right)
 {
     const CatConstraint *a = left, *b = right;
     if (a->for_referenced_partition != b->for_referenced_partition) {
         return a->for_referenced_partition ? 1 : -1;
     }
-    return a->for_referenced_partition ? (a->oid > b->oid) - (a->oid < b->oid) : strcmp(a->name, b->name);
+    const bool a_is_key = a->for_referenced_partition || a->type == 'f';
+    const bool b_is_key = b->for_referenced_partition || b->type == 'f';
+    if (a_is_key != b_is_key) {
+        return a_is_key ? 1 : -1;
+    }
+    return a_is_key ? (a->oid > b->oid) - (a->oid < b->oid) : strcmp(a->name, b->name);
 }
 
 const CatConstraint *cat_constraint_by_oid(const CatRelation *rel, Oid oid)

@@ -24,6 +24,7 @@
 #include "ddl/routine/named.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
+#include "session/trigger/event_trigger.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -259,6 +260,18 @@ static Status constrain_added(Alter *a, Pass pass)
 
 /* ---- other subcommands ---- */
 
+static Status drop_default(Ddl *d, Oid table, int16_t attnum)
+{
+    const HeapValue key[] = {cat_oid(table), cat_int2(attnum)};
+    CatRow row;
+    TRY(cat_find_one(d->cx, d->v, pg_attrdef_adrelid_adnum_index, key, 2, &row));
+    if (row.values != NULL) {
+        const CatAddress dropped = {CLASS_DEFAULT, cat_get_oid(&row.values[pg_attrdef_oid]), 0};
+        TRY(event_triggers_note_dropped(d->s, dropped, true, false));
+    }
+    return catalog_set_default(d->cx, d->v, table, attnum, (Str){"", 0});
+}
+
 static Status set_default(Alter *a, const CatRelation *rel, const CatColumn *c, AstNode *expr)
 {
     Ddl *d = a->d;
@@ -280,7 +293,7 @@ static Status set_default(Alter *a, const CatRelation *rel, const CatColumn *c, 
         return st;
     }
     if (expr == NULL) {
-        return catalog_set_default(d->cx, d->v, a->oid, c->attnum, (Str){"", 0});
+        return drop_default(d, a->oid, c->attnum);
     }
     TRY(bind_definition(d->cx, &d->expressions, NULL, c, expr, &def));
     return ddl_set_default(d, a->oid, c->attnum, &def);

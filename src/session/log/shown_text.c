@@ -3,6 +3,7 @@
  */
 #include "session/log/shown_text.h"
 
+#include "base/text/scrub.h"
 #include "parse/connection_secrets.h"
 #include "parse/hide.h"
 #include "session/core.h"
@@ -22,13 +23,19 @@ static void cut_at(StrBuf *b, size_t len)
 
 /* ---- statements ---- */
 
-static void put_hidden(Str text, StrBuf *out)
+static void put_without_passwords(Str text, StrBuf *out)
 {
-    const size_t from = out->len, len = utf8_clip(text.p, text.len, TEXT_BYTES_MAX);
-    strbuf_append(out, text.p, len);
+    const size_t from = out->len;
+    strbuf_append(out, text.p, text.len);
     if (text_has_password((Str){out->p + from, out->len - from})) {
         cut_at(out, from + hide_passwords(out->p + from, out->len - from));
     }
+}
+
+static void put_hidden(Str text, StrBuf *out)
+{
+    const size_t len = utf8_clip(text.p, text.len, TEXT_BYTES_MAX);
+    put_without_passwords((Str){text.p, len}, out);
     strbuf_puts(out, len < text.len ? "..." : "");
 }
 
@@ -56,6 +63,21 @@ void put_running_text(const Session *s, const Portal *p, StrBuf *out)
         put_portal_text(s, p, out);
     } else {
         strbuf_append(out, a->query, a->query_len);
+    }
+}
+
+/* A worker, a participant, and a commit at the end of a pipeline have only the text of pg_stat_activity. */
+void put_submitted_text(const Session *s, StrBuf *out)
+{
+    const SessionPrivate *own = s->own;
+    const Portal *p = own->portals.running;
+    const bool is_of_client = p != NULL && own->cluster.participant == NULL;
+    if (is_of_client && p == own->simple.portal && own->simple.text != NULL) {
+        put_without_passwords(own->simple.text->n_gaps > 0 ? own->simple.submitted : own->simple.text->text, out);
+    } else if (is_of_client && own->activity.is_cut && p->statement->source->n_gaps == 0) {
+        put_without_passwords(p->statement->source->text, out);
+    } else {
+        strbuf_append(out, own->activity.query, utf8_complete(own->activity.query, own->activity.query_len));
     }
 }
 

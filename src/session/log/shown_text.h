@@ -8,6 +8,8 @@
 
 /* Appends the client's running statement, of which pg_stat_activity has only the start. `p` is its portal, or NULL. */
 void put_running_text(const Session *s, const Portal *p, StrBuf *out);
+/* Appends the whole text of which the client's running statement is a part, however long it is. */
+void put_submitted_text(const Session *s, StrBuf *out);
 /* Appends the portal's own statement, which may be nested in the client's. */
 void put_portal_text(const Session *s, const Portal *p, StrBuf *out);
 

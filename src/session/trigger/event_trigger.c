@@ -65,6 +65,8 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_ts_dict:
     case CAT_pg_ts_config:
     case CAT_pg_publication:
+    case CAT_pg_publication_rel:
+    case CAT_pg_publication_namespace:
     case CAT_pg_subscription:
     case CAT_pg_trigger:
     case CAT_pg_policy: return (CatAddress){cat_table_defs[table].oid, cat_get_oid(&row[0]), 0};
@@ -221,6 +223,23 @@ static Status add_new_relations(EventRun *run)
     return ST_OK;
 }
 
+/* ALTER PUBLICATION with tables or schemas: each one that it has added is a command. */
+static Status add_published(EventRun *run)
+{
+    for (size_t i = 0; i < run->written.n; i++) {
+        const CatAddress object = run->written.v[i].object;
+        DdlObject o = {.tag = run->tag};
+        if (object.class_id == cat_table_defs[CAT_pg_publication_rel].oid ||
+            object.class_id == cat_table_defs[CAT_pg_publication_namespace].oid) {
+            TRY(identify(run, object, &o.is));
+        }
+        if (o.is.identity != NULL) {
+            TRY(add_command(run, &o));
+        }
+    }
+    return ST_OK;
+}
+
 static Status add_grant(EventRun *run)
 {
     const AstObjectKind kind = ((const AstGrantStmt *)run->tree)->object_kind;
@@ -241,6 +260,10 @@ static Status collect_commands(EventRun *run)
     }
     if (run->tree->tag == AST_GRANT_STMT) {
         return add_grant(run);
+    }
+    if (run->tree->tag == AST_ALTER_PUBLICATION_STMT &&
+        ((const AstAlterPublicationStmt *)run->tree)->objects.count > 0) {
+        return add_published(run);
     }
     if (!starts_with(run->tag, "ALTER ") && class_of_tag(run->tag) == cat_table_defs[CAT_pg_class].oid) {
         TRY(add_new_relations(run));
@@ -297,10 +320,12 @@ static Status fire(const EventRun *run, const char *event)
                            .n_commands = run->commands.n,
                            .n_dropped = run->dropped.n};
     const uint32_t statements = s->own->block.statements;
+    const bool pipelined = s->own->block.pipelined;
     s->sys.ddl_event = &told;
     const Status st = call_all(run, event);
     s->sys.ddl_event = outer;
     s->own->block.statements = statements;
+    s->own->block.pipelined = pipelined;
     return st;
 }
 
