@@ -7,6 +7,7 @@ sysinfo_sources = files(
   'call.c',
   'collation.c',
   'credentials.c',
+  'current_ctid.c',
   'ddl_event.c',
   'definition.c',
   'describe.c',

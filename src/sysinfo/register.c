@@ -27,6 +27,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_privilege_list,
         &sys_session_list,
         &sys_size_list,
+        &sys_current_ctid_list,
         &sys_statistics_list,
         &sys_transaction_list,
         &sys_rows_list,

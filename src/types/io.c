@@ -327,13 +327,28 @@ static bool take_char(Str *s, char c)
 
 #define TID_PAGE_MAX ((UINT64_C(1) << 40) - 1)
 
+/* Takes one of the two numbers of a tid, which blanks and a plus sign may precede. */
+static bool take_tid_number(Str *s, uint64_t max, uint64_t *out)
+{
+    while (s->len > 0 && isspace((unsigned char)s->p[0])) {
+        s->p++;
+        s->len--;
+    }
+    (void)take_char(s, '+');
+    return take_number(s, max, out);
+}
+
 static Status tid_in(FnCtx *fx, Str text, uint64_t *out)
 {
     Str s = text;
     uint64_t page;
     uint64_t slot;
-    if (!take_char(&s, '(') || !take_number(&s, TID_PAGE_MAX, &page) || !take_char(&s, ',') ||
-        !take_number(&s, UINT16_MAX, &slot) || !take_char(&s, ')')) {
+    while (s.len > 0 && s.p[0] != '(' && s.p[0] != ')') { /* PostgreSQL ignores what stands outside the parentheses */
+        s.p++;
+        s.len--;
+    }
+    if (!take_char(&s, '(') || !take_tid_number(&s, TID_PAGE_MAX, &page) || !take_char(&s, ',') ||
+        !take_tid_number(&s, UINT16_MAX, &slot) || !take_char(&s, ')')) {
         return bad_input(fx->cx->err, "tid", text);
     }
     *out = page << 16 | slot;

@@ -616,6 +616,19 @@ static Status put_ctes(Explain *x)
 
 /* ---- children ---- */
 
+/* The Output of a node that passes on the columns of `input`. */
+static Status put_input_as_output(Explain *x, const Physical *input)
+{
+    if (!x->o->verbose || input->n_columns == 0) {
+        return ST_OK;
+    }
+    const bool qualify = x->qualify;
+    x->qualify = x->several;
+    const Status st = explain_columns_of(x, "Output", input->ids, input->n_columns);
+    x->qualify = qualify;
+    return st;
+}
+
 /* The build side of a hash join, as PostgreSQL has it: a node of its own. */
 static Status put_hash(Explain *x, const Physical *n)
 {
@@ -638,6 +651,7 @@ static Status put_hash(Explain *x, const Physical *n)
         put_actual(x, &a);
     }
     if (!is_text(x)) {
+        TRY(put_input_as_output(x, n));
         put_usage(x, n);
         explain_open(x, "Plans", "Plans", '[');
         TRY(put_node(x, n, "Outer", NULL));
@@ -647,6 +661,7 @@ static Status put_hash(Explain *x, const Physical *n)
     }
     strbuf_putc(x->out, '\n');
     x->indent++;
+    TRY(put_input_as_output(x, n));
     put_usage(x, n);
     TRY(put_node(x, n, "Outer", NULL));
     x->indent = indent;
