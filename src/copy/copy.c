@@ -174,8 +174,8 @@ static Status open_relation(Copy *c, const AstCopyStmt *q, AstNode **out_tree)
     if (st == ST_OK && (c->table = arena_strdup(c->s->cx.arena, rel->name)) == NULL) {
         st = ctx_nomem(&c->s->cx, CAT_NAME_MAX);
     }
-    if (st == ST_OK && !c->from) {
-        st = table_query(c, q, rel, out_tree);
+    if (st == ST_OK) {
+        st = c->from ? copy_reroute(c->s, q, rel, out_tree) : table_query(c, q, rel, out_tree);
     }
     catalog_release(rel);
     return st;

@@ -9,6 +9,7 @@
  *   copy_line.c     where lines end, and their fields: text and CSV
  *   copy_skip.c     ON_ERROR ignore: rows that are left out
  *   copy_hint.c     hints and warnings that name why a file does not load as meant
+ *   copy_reroute.c  partitions of a dump that had another order of text
  *   copy_parquet.c  Parquet files -> chunks
  *   copy_to.c       chunks of a query -> rows of text, CSV, binary; Parquet
  */
@@ -247,6 +248,14 @@ STATUS copy_skip_check_domain(Copy *c, uint32_t column, uint32_t row);
  */
 STATUS copy_skip_row(Copy *c, Status st, uint32_t column, Str text);
 void copy_skip_report(Copy *c); /* at the end of the data */
+
+/* ---- copy_reroute.c ---- */
+
+/*
+ * If a restore is to load the partition `rel` through an ancestor, replaces *io_tree, which is `q`, by a COPY into
+ * that.
+ */
+STATUS copy_reroute(Session *s, const AstCopyStmt *q, const CatRelation *rel, AstNode **io_tree);
 
 /* ---- copy_hint.c: none of these changes a result ---- */
 

@@ -7,6 +7,7 @@ copy_sources = files(
   'copy_line.c',
   'copy_options.c',
   'copy_parquet.c',
+  'copy_reroute.c',
   'copy_skip.c',
   'copy_to.c',
   'copy_value.c',

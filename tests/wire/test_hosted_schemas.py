@@ -73,6 +73,16 @@ def earlier_versions_see_no_names_of_not_null():
     assert value(c, names + " and contype = 'n'") == "kept later t_a_not_null t_b_not_null t_c_not_null1"
 
 
+def level_0_4_spares_a_named_not_null():
+    c, _ = database("create table t (a int constraint present not null)")
+    for settings, stays in (("set compatibility_level = '0.3'", "t"), ("set compatibility_level = '0.4'", "t"),
+                            ("select", "f"), ("set compatibility_level = '0.4'; set postgres_version = 18", "f")):
+        c.query(f"begin; {settings}; alter table t drop constraint if exists present")
+        required = value(c, "select attnotnull from pg_attribute where attrelid = 't'::regclass and attnum = 1")
+        assert required == stays, settings
+        c.query("rollback")
+
+
 def a_restricted_function_can_be_granted():
     root, app = database("grant pg_create_subscription, pg_use_reserved_connections, pg_signal_autovacuum_worker"
                          " to app")
@@ -201,4 +211,5 @@ with server.Server(sys.argv[1]) as ours:
     tap.run(not_null_is_a_table_constraint, a_restricted_function_can_be_granted, a_built_in_function_can_be_revoked,
             grants_on_support_functions_are_skipped, each_database_has_its_stemmers, indexes_follow_the_stemmers,
             ts_stat_counts_what_its_caller_may_read, system_rows_gives_so_many_rows, pg_prewarm_reads_pages,
-            copy_shows_its_progress, earlier_versions_see_no_names_of_not_null)
+            copy_shows_its_progress, level_0_4_spares_a_named_not_null,
+            earlier_versions_see_no_names_of_not_null)

@@ -100,6 +100,37 @@ def libc_locales_sort_as_glibc_unless_the_database_keeps_icu() -> None:
     expect(admin, "select bool_and(datcollversion = pg_database_collation_actual_version(oid)) from pg_database", "t")
 
 
+def a_dump_with_icus_order_restores_at_level_0_4() -> None:
+    def psql(database: str, script: bytes) -> None:
+        subprocess.run(["psql", "-Xq", "-vON_ERROR_STOP=1", *address, database], input=script, capture_output=True,
+                       check=True)
+    address = ["-h", s.host, "-p", str(s.port), "-U", "postgres"]
+    old = created("towns", "locale 'en_US.UTF-8' collation_version 'icu'")
+    old.query("""create table town (name text) partition by range (name);
+        create table low partition of town for values from (minvalue) to ('M');
+        create table high partition of town for values from ('M') to (maxvalue);
+        insert into town values ('''s-Hertogenbosch'), ('Breda'), ('Zwolle')""")
+    old.close()
+    dump = subprocess.run(["pg_dump", "--create", *address, "towns"], capture_output=True, check=True).stdout
+    admin.query("drop database towns (force)")
+    admin.query("alter role all set compatibility_level = '0.4'")
+    psql("postgres", dump)
+    psql("postgres", b"create database towns_glibc template template0 locale 'en_US' collation_version 'glibc'")
+    admin.query("alter role all reset compatibility_level")
+    plain = subprocess.run(["pg_dump", *address, "towns"], capture_output=True, check=True).stdout
+    for name, level, rows in ("routed", "0.4", "1|2"), ("strict", "0.5", "0|1"):
+        created(name, "locale 'en_US.UTF-8'").query(f"alter database {name} set compatibility_level = '{level}'")
+        subprocess.run(["psql", "-Xq", *address, name], input=plain, capture_output=True, check=True)
+        expect(s.connect(database=name), "select (select count(*) from low), (select count(*) from high)", rows)
+    # A parallel restore empties each partition before it loads it, so no row may go to another.
+    parallel = b"set check_function_bodies = off; begin; truncate only low; copy low (name) from stdin;\nUtrecht\n\\.\n"
+    done = subprocess.run(["psql", "-Xq", *address, "routed"], input=parallel, capture_output=True, check=True)
+    assert b"violates partition constraint" in done.stderr, done.stderr
+    expect(s.connect(database="towns"), "select count(*) from low", "2")
+    expect(s.connect(database="towns_glibc"), "select 'Lagos' < 'La Paz'", "t")
+    expect(created("towns_new", "locale 'en_US'"), "select 'Lagos' < 'La Paz'", "t")
+
+
 def bad_locales_are_refused() -> None:
     for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.ISO-8859-1'", "42809"),
                            ("icu_locale 'en'", "42P17"),
@@ -167,5 +198,5 @@ def the_directory_is_sound() -> None:
 with server.Server(sys.argv[1], locale=None) as s:
     admin = s.connect()
     tap.run(a_new_directory_has_byte_order_and_unicode_case, a_database_sorts_by_its_locale, bad_locales_are_refused,
-            libc_locales_sort_as_glibc_unless_the_database_keeps_icu,
+            libc_locales_sort_as_glibc_unless_the_database_keeps_icu, a_dump_with_icus_order_restores_at_level_0_4,
             a_copy_has_all_that_its_template_has, template0_has_nothing_of_template1, the_directory_is_sound)

@@ -9,6 +9,7 @@
 #include "catalog/database_copy.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
+#include "settings/compatibility.h"
 
 Str *locale_option(LocaleOptions *options, Str name)
 {
@@ -103,19 +104,28 @@ static bool asks_for_icu_order(const LocaleOptions *o)
     return o->version.p != NULL && str_eq_ascii_nocase(o->version, STR_LIT("icu"));
 }
 
+static bool asks_for_glibc_order(const LocaleOptions *o)
+{
+    return o->version.p != NULL && str_eq_ascii_nocase(o->version, STR_LIT("glibc"));
+}
+
 /* A copy has the order of its template. A template1 without tables makes a new database, whatever its own order. */
 static Status choose_libc_order(Ddl *d, const LocaleOptions *o, Oid template_db, bool has_tables, CollatorSpec *io_spec)
 {
-    if (asks_for_icu_order(o) && has_tables && io_spec->sorts_as_glibc) {
+    const bool asks_for_other = io_spec->sorts_as_glibc ? asks_for_icu_order(o) : asks_for_glibc_order(o);
+    if (asks_for_other && has_tables) {
         const Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
-                                   "collation version \"icu\" is incompatible with the template database");
+                                   "collation version \"%s\" is incompatible with the template database", o->version.p);
         err_hint(d->cx->err, "Use template0 as template.");
         return st;
     }
     if (asks_for_icu_order(o)) {
         io_spec->sorts_as_glibc = false;
-    } else if (template_db == OID_TEMPLATE1 && !has_tables) {
+    } else if (asks_for_glibc_order(o)) {
         io_spec->sorts_as_glibc = feature_is_active(d->v->catalog, FEATURE_GLIBC_ORDER);
+    } else if (template_db == OID_TEMPLATE1 && !has_tables) {
+        io_spec->sorts_as_glibc = feature_is_active(d->v->catalog, FEATURE_GLIBC_ORDER) &&
+                                  setting_has_behavior(d->s->settings, BEHAVIOR_glibc_order);
     }
     return ST_OK;
 }
@@ -150,5 +160,6 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     out_columns[3] =
         (CatSet){pg_database_daticulocale, own.provider == PROVIDER_ICU ? cat_str(own.icu_locale) : heap_null()};
     out_columns[4] = (CatSet){pg_database_datcollversion, heap_null()};
-    return database_version(d, &own, asks_for_icu_order(options) ? (Str){0} : options->version, &out_columns[4].value);
+    const bool names_order = asks_for_icu_order(options) || asks_for_glibc_order(options);
+    return database_version(d, &own, names_order ? (Str){0} : options->version, &out_columns[4].value);
 }

@@ -8,6 +8,7 @@
 #include "ddl/table/history.h"
 #include "ddl/table/proof.h"
 #include "parse/parse.h"
+#include "settings/compatibility.h"
 
 static bool stores_names(const Ddl *d)
 {
@@ -263,6 +264,19 @@ Status not_null_stays(Ddl *d, Oid child, Str column, bool *out_stays)
     return ST_OK;
 }
 
+/*
+ * Does DROP CONSTRAINT IF EXISTS pass over the constraint? Migrations for earlier versions often give a temporary check
+ * the implied name. In release 0.4 only a NOT NULL that is stored as a check had a name at all.
+ */
+static bool is_spared(const Ddl *d, const NotNull *constraint)
+{
+    if (is_version_18(d)) {
+        return false;
+    }
+    return constraint->row == NULL ||
+           (constraint->row->type != 'c' && !setting_has_behavior(d->s->settings, BEHAVIOR_not_null_names));
+}
+
 static Status prepare_drop(Ddl *d, const CatRelation *rel, AstAlterTableCmd *io_cmd)
 {
     const bool is_by_name = io_cmd->kind == AST_ALTER_DROP_CONSTRAINT;
@@ -273,8 +287,7 @@ static Status prepare_drop(Ddl *d, const CatRelation *rel, AstAlterTableCmd *io_
     } else if (c != NULL) {
         TRY(catalog_not_null(d->cx, d->v, rel, c, &own));
     }
-    /* Migrations for earlier versions often give a temporary check the implied name, and drop it IF EXISTS. */
-    if (c == NULL || own.oid == 0 || (io_cmd->missing_ok && own.row == NULL && !is_version_18(d))) {
+    if (c == NULL || own.oid == 0 || (io_cmd->missing_ok && is_spared(d, &own))) {
         return ST_OK;
     }
     if (own.inherited > 0 && (is_by_name || is_version_18(d))) {
