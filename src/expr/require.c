@@ -49,8 +49,14 @@ const FnCall *expr_require_call(void)
 
 Status expr_require(const ExprBuilder *b, const Expr *condition, const char *message, const Expr **out)
 {
+    return expr_judge(b, &REQUIRE_CALL, condition, message, out);
+}
+
+Status expr_judge(const ExprBuilder *b, const FnCall *function, const Expr *condition, const char *message,
+                  const Expr **out)
+{
     const ValueType boolean = value_type_of(OID_BOOL), text = value_type_of(OID_TEXT);
-    const ExprCall call = {.call = REQUIRE_CALL};
+    const ExprCall call = {.call = *function};
     const Expr *args[] = {condition, NULL};
     StrView view;
     if (!heap_str(b->arena, message, strlen(message), &view)) {

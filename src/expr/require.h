@@ -10,5 +10,11 @@
 STATUS expr_require(const ExprBuilder *b, const Expr *condition, const char *message, const Expr **out);
 /* Its call. The function has the OID 0. */
 const FnCall *expr_require_call(void);
+/*
+ * Makes a call of a boolean function of the condition and a text, which is copied. expr_require is one such
+ * function.
+ */
+STATUS expr_judge(const ExprBuilder *b, const FnCall *function, const Expr *condition, const char *message,
+                  const Expr **out);
 
 #endif

@@ -3,6 +3,7 @@ session_sources = files(
   'access/caller.c',
   'access/code_privileges.c',
   'access/firewall.c',
+  'access/hidden_rows.c',
   'access/restoring.c',
   'access/safe_path.c',
   'access/setting_rights.c',

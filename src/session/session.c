@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "parse/hide.h"
+#include "session/access/hidden_rows.h"
 #include "session/core.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
@@ -40,6 +41,7 @@ Status session_leave(Session *s, Status st)
     if (s->error.status == ST_OK) {
         (void)err_set(&s->error, st, NULL);
     }
+    st = hidden_rows_explain(s, st);
     st = UNLIKELY(interrupts_pending(s)) ? replica_name_conflict(s, st) : st;
     if (UNLIKELY(s->own->activity.has_hidden)) {
         hide_in_error(&s->error, (Str){s->own->activity.query, s->own->activity.query_len});

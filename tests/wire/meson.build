@@ -117,6 +117,7 @@ wire_scripts = [
   'test_borrowed_rights',
   'test_restored_rights',
   'test_code_privileges',
+  'test_hidden_rows',
   'test_role_bounds',
   'test_row_locks',
   'test_saved_files',

@@ -24,6 +24,7 @@ typedef struct PendingFilter {
     const PolicyChain *chain;
     const ViewChain *views;
     Author author;
+    bool is_in_watched_policy;
 } PendingFilter;
 
 typedef struct RowSecurity {
@@ -31,6 +32,7 @@ typedef struct RowSecurity {
     const PolicyChain *chain;
     const CatRelation *secured;
     bool binds_filters;
+    bool is_in_watched_policy; /* whatever it answers for the author, the statement has the caller's rows or fails */
 } RowSecurity;
 
 /* What a row must pass: the permissive policies together (name NULL), or one restrictive policy. */
@@ -67,7 +69,7 @@ bool row_security_in_policy(const Binder *b)
 
 bool row_security_in_filter(const Binder *b)
 {
-    return row_security_in_policy(b) && b->row_security->binds_filters;
+    return row_security_in_policy(b) && b->row_security->binds_filters && !b->row_security->is_in_watched_policy;
 }
 
 /* ---- code that runs as its author ---- */
@@ -104,15 +106,35 @@ static Status compare_policies(Binder *b, const RangeItem *item, bool restricts_
     return !restricts_caller || is_same ? ST_OK : row_security_refuse(b, item->rel);
 }
 
-/* Nothing may be hidden from an exempt caller. An error for just the hidden rows would tell the author about them. */
-static Status admit_hiding(Binder *b, const RangeItem *item)
+/*
+ * What becomes of a row that the policies hide from the author. Nothing may be hidden silently from an exempt
+ * caller.
+ */
+typedef enum Hiding {
+    HIDING_FILTERS, /* it is left out */
+    HIDING_WATCHED, /* it is left out, and the client's statement fails at its end (CodeContext.row_watch) */
+    HIDING_REFUSED  /* the query fails even if there is no such row */
+} Hiding;
+
+/* Whether the statement fails tells something about the hidden rows, so the session user must be exempt as well. */
+static Status choose_hiding(Binder *b, const PendingFilter *f, Hiding *out)
 {
-    const Oid caller = caller_of(b, item);
-    bool restricts_caller = true;
-    if (caller != 0) {
-        TRY(catalog_row_security(b->cx, b->env->policy_view, item->rel, caller, &restricts_caller));
+    CatView *v = b->env->policy_view;
+    const CatRelation *rel = f->item->rel;
+    const Oid caller = caller_of(b, f->item);
+    bool restricts = true;
+    *out = HIDING_FILTERS;
+    if (caller == 0 || f->is_in_watched_policy) {
+        return ST_OK;
     }
-    return restricts_caller ? ST_OK : row_security_refuse(b, item->rel);
+    TRY(catalog_row_security(b->cx, v, rel, caller, &restricts));
+    if (restricts) {
+        return ST_OK;
+    }
+    const CodeContext code = catalog_code_context(b->cx, v);
+    TRY(catalog_row_security(b->cx, v, rel, code.session_user, &restricts));
+    *out = restricts || code.row_watch == NULL || rel->placement != NULL ? HIDING_REFUSED : HIDING_WATCHED;
+    return ST_OK;
 }
 
 Status row_security_admit_call(Binder *b, const FnRow *fn)
@@ -244,7 +266,8 @@ Status row_security_filter(Binder *b, const RangeItem *item, AclMode modes, Logi
     TRY(expr_const_bool(&b->c.b, false, &(*io_rows)->u.filter.condition));
     TRY(bind_logical(b, LOGICAL_LIMIT, *io_rows, NULL, io_rows));
     (*io_rows)->u.limit.barrier = true;
-    const PendingFilter f = {item, modes, *io_rows, b->row_security->chain, b->views, b->author};
+    const PendingFilter f = {
+        item, modes, *io_rows, b->row_security->chain, b->views, b->author, b->row_security->is_in_watched_policy};
     return PUSH(b, &b->row_security->filters, f);
 }
 
@@ -270,6 +293,9 @@ static Status bind_filter(Binder *b, const PendingFilter *f)
     b->row_security->chain = f->chain;
     b->views = f->views;
     b->author = f->author;
+    Hiding hiding = HIDING_FILTERS;
+    TRY(choose_hiding(b, f, &hiding));
+    b->row_security->is_in_watched_policy = f->is_in_watched_policy || hiding == HIDING_WATCHED;
     TRY(demands_of(b, (SecuredRow){f->item, f->item}, modes, false, &demands));
     for (uint32_t i = 0; i < demands.n; i++) {
         TRY(add_distinct(b, demands.v[i].condition, &all));
@@ -280,7 +306,14 @@ static Status bind_filter(Binder *b, const PendingFilter *f)
         *f->barrier = *filter;
         return ST_OK;
     }
-    return admit_hiding(b, f->item);
+    if (hiding == HIDING_REFUSED) {
+        return row_security_refuse(b, f->item->rel);
+    }
+    if (hiding == HIDING_WATCHED) {
+        const FnCall *watch = catalog_code_context(b->cx, b->env->policy_view).row_watch;
+        TRY(expr_judge(&b->c.b, watch, filter->u.filter.condition, f->item->rel->name, &filter->u.filter.condition));
+    }
+    return ST_OK;
 }
 
 Status row_security_finish(Binder *b, LogicalStatement *out)

@@ -58,6 +58,12 @@ typedef struct CodeContext {
     Oid caller;         /* current_user as PostgreSQL would have it; 0 = it is the same (session/access/caller.h) */
     bool filters_rows;  /* a policy has called the code */
     bool serves_key;    /* within a foreign key's action, where FORCE ROW LEVEL SECURITY does not apply */
+    /*
+     * With a caller, or else NULL: a function of a policy's condition and the table's name. It is true where the
+     * condition is, and for any other row makes the client's statement fail at its end (session/access/hidden_rows.h).
+     */
+    const struct FnCall *row_watch;
+    Oid session_user;
 } CodeContext;
 
 /* What a session knows of the code that it runs for a protected role (session/access/authors.h). */

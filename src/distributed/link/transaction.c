@@ -10,6 +10,7 @@
 #include "distributed/link/confirm.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
+#include "session/access/hidden_rows.h"
 
 /* ---- joining ---- */
 
@@ -218,6 +219,7 @@ Status remote_before_commit(Session *s, bool *out_is_shared)
             return home_before_commit(s, out_is_shared);
         }
         TRY(references_settle_deferred(s));
+        TRY(hidden_rows_check(s));
     }
 }
 

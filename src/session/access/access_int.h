@@ -7,10 +7,11 @@
 #include "session/access/firewall.h"
 
 typedef struct SessionAccess {
-    bool runs_as_authors;  /* code_privileges is `author` (code_privileges.h) */
-    uint16_t n_maintained; /* tables whose maintenance has begun (safe_path.h) */
-    uint16_t n_safe_paths; /* that have begun (safe_path.h) */
-    Oid loaded_table;      /* the setting restoring_table (restoring.h) */
+    bool runs_as_authors;                /* code_privileges is `author` (code_privileges.h) */
+    uint16_t n_maintained;               /* tables whose maintenance has begun (safe_path.h) */
+    uint16_t n_safe_paths;               /* that have begun (safe_path.h) */
+    Oid loaded_table;                    /* the setting restoring_table (restoring.h) */
+    char hiding_table[CAT_NAME_MAX + 1]; /* whose policy has hidden a row (hidden_rows.h); empty = none */
     FirewallCache firewall;
 } SessionAccess;
 

@@ -7,6 +7,7 @@
 #include "catalog/objects/routine.h"
 #include "catalog/upgrade/features.h"
 #include "session/access/code_privileges.h"
+#include "session/access/hidden_rows.h"
 #include "session/core.h"
 #include "settings/copies.h"
 
@@ -19,8 +20,12 @@ static Oid other_caller(const Session *s)
 
 CodeContext caller_context(const Session *s)
 {
-    return (CodeContext){code_privileges_are_authors(s), other_caller(s), s->own->frame->filters_rows,
-                         s->own->frame->serves_key};
+    return (CodeContext){.is_under_rule = code_privileges_are_authors(s),
+                         .caller = other_caller(s),
+                         .filters_rows = s->own->frame->filters_rows,
+                         .serves_key = s->own->frame->serves_key,
+                         .row_watch = other_caller(s) != 0 ? hidden_rows_watch(s) : NULL,
+                         .session_user = s->session_role};
 }
 
 /* ---- the requested path ---- */
@@ -65,6 +70,9 @@ uint64_t caller_hash(const Session *s)
     uint64_t hash = mix64((uint64_t)other_caller(s) << 1 | s->own->frame->filters_rows);
     for (size_t i = 0; i < path.len; i++) {
         hash = mix64(hash + (uint8_t)path.p[i]);
+    }
+    if (other_caller(s) != 0 && hidden_rows_watch(s) != NULL) {
+        hash = mix64(hash + s->session_role);
     }
     return mix64(hash + s->own->frame->serves_key);
 }

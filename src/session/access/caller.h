@@ -7,7 +7,8 @@
  *                   requested_search_path holds it, so it follows transactions and reaches other groups.
  *
  * Invariants
- *  C1  Policies hide the same rows as they would from the caller, or the statement fails (bind/range/row_security.c).
+ *  C1  Policies hide the same rows as they would from the caller, or the statement fails (bind/range/row_security.c,
+ *      hidden_rows.h).
  *  C2  A bare name of a relation or routine fails if the caller, or the requested path, would find it in another schema.
  *  C3  What was bound under one caller_hash is not used under another.
  */

@@ -6,6 +6,7 @@
  * So a row that nobody fetches is never computed, nor locked.
  */
 #include "session/access/restoring.h"
+#include "session/access/hidden_rows.h"
 #include "session/core.h"
 #include "session/access/authors.h"
 #include "session/replica/offload.h"
@@ -660,6 +661,9 @@ const char *portal_tag_when_read(Portal *p)
 /* The last row is out: gives back what the execution held, and ends what was implicit. */
 static Status finish(Session *s, Portal *p)
 {
+    if (p == s->own->portals.running) {
+        TRY(hidden_rows_check(s));
+    }
     TRY(portal_audit(s, p));
     end_execution(p);
     if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
@@ -820,6 +824,9 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         return ST_OK;
     }
     if (max_rows != 0 && p->run_rows == max_rows) {
+        if (p == s->own->portals.running) {
+            TRY(hidden_rows_check(s));
+        }
         if (p->is_measured) {
             stats_portal_suspended(s, p);
         }

@@ -11,6 +11,7 @@
 
 #include "catalog/prepared.h"
 #include "feed/store.h"
+#include "session/access/hidden_rows.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
@@ -77,6 +78,7 @@ static Status prepare(Session *s, Str gid, const Portal *keep, const TxnMarking 
     TRY(session_prepare(s));
     TRY(references_settle(s));
     TRY(references_settle_deferred(s));
+    TRY(hidden_rows_check(s));
     TRY(may_prepare(s));
     TRY(marking == NULL ? audit_before_prepare(s) : audit_before_commit(s));
     portals_drop(s, 0, keep);

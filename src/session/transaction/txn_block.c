@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "catalog/objects/large_object.h"
+#include "session/access/hidden_rows.h"
 #include "session/core.h"
 #include "session/engine/part.h"
 #include "session/origin.h"
@@ -247,6 +248,7 @@ Status block_commit(Session *s, const Portal *keep)
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK && UNLIKELY(own->origin.remote_lsn != 0) ? origin_before_commit(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
+    held = held == ST_OK ? hidden_rows_check(s) : held;
     held = held == ST_OK && UNLIKELY(own->cluster.coordinator != NULL) ? distribution(s)->note_temporaries(s) : held;
     if (held == ST_OK) {
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
