@@ -170,6 +170,11 @@ TRIALS = {
         "SELECT count(*) = 0 FROM {0}.slots WHERE plugin = 'wal2json'",
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot('as_json', 'wal2json')",
         "55000"),
+    "WHEN_SYSTEM_COLUMNS": Trial(
+        "CREATE TABLE {0}.versioned (id int); INSERT INTO {0}.versioned VALUES (1)",
+        "UPDATE {0}.versioned SET id = id; SELECT count(*) = 1 FROM {0}.versioned",
+        """CREATE TRIGGER same BEFORE UPDATE ON {0}.versioned FOR EACH ROW WHEN (old.tableoid <> 0)
+           EXECUTE FUNCTION suppress_redundant_updates_trigger()""", "55000"),
     "HEALTH": Trial(
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),
