@@ -42,20 +42,22 @@ static Status columns_of_explain(Session *s, const AstNode *tree, Arena *arena, 
     return explain_columns(s, (const AstExplainStmt *)tree, arena, out);
 }
 
+/* A batch may be prepared before any of it runs, so a statement that does not exist yet just has no columns. */
 static Status columns_of_execute(Session *s, const AstNode *tree, Arena *arena, const LogicalColumns **out)
 {
-    Statement *prepared;
-    (void)arena;
-    TRY(statement_find(s, ((const AstExecuteStmt *)tree)->name.p, &prepared));
-    *out = prepared->columns;
-    return ST_OK;
+    const Statement *prepared = statement_named(s, ((const AstExecuteStmt *)tree)->name.p);
+    if (prepared == NULL || prepared->columns == NULL) {
+        return ST_OK;
+    }
+    return columns_copy(&s->cx, arena, prepared->columns, out); /* it may be deallocated first */
 }
 
+/* The same holds for a cursor. */
 static Status columns_of_fetch(Session *s, const AstNode *tree, Arena *arena, const LogicalColumns **out)
 {
     const AstFetchStmt *fetch = (const AstFetchStmt *)tree;
     Portal *cursor;
-    if (fetch->is_move) {
+    if (fetch->is_move || names_find(&s->own->portals.named, fetch->name.p) == NULL) {
         return ST_OK;
     }
     TRY(cursor_find(s, fetch->name, &cursor));

@@ -33,6 +33,8 @@ SECONDS_MAX = 30
 FIRST_USER_OID = 16384
 FIELDS = {"P": "position", "D": "detail", "H": "hint", "W": "context", "s": "schema", "t": "table", "c": "column", "d": "type",
           "n": "constraint"}
+# Drivers prepare a statement again after an error that names one of these. RustDB sends no other routine.
+ROUTINES = {"FetchPreparedStatement", "RevalidateCachedQuery", "transformAssignedExpr"}
 BARE = {b"1": "ParseComplete", b"2": "BindComplete", b"3": "CloseComplete", b"n": "NoData", b"s": "PortalSuspended",
         b"I": "EmptyQueryResponse", b"G": "CopyInResponse", b"H": "CopyOutResponse", b"c": "CopyDone"}
 
@@ -93,6 +95,8 @@ def show_report(fields):
     for key, name in FIELDS.items():
         if key in fields:
             yield f"  {name} " + re.sub(r"([Pp]rocess|transaction|relation|database) \d+", r"\1 N", repr(fields[key]))
+    if fields.get("R") in ROUTINES:
+        yield f"  routine {fields['R']}"
 
 
 class Client(Connection):

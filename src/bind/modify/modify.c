@@ -45,6 +45,7 @@ static Status assign_at(Modify *m, const CatColumn *c, const Expr *e, int32_t at
         st = bind_error(b, at, ST_DATATYPE_MISMATCH, "column \"%s\" is of type %s but expression is of type %s",
                         c->name, type_text(c->type).s, type_text(given).s);
         err_hint(b->cx->err, "You will need to rewrite or cast the expression.");
+        err_routine(b->cx->err, "transformAssignedExpr");
     }
     return st != ST_OK ? st : expr_rep(&b->c.b, *out, &c->value_type, out);
 }

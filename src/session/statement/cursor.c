@@ -299,12 +299,27 @@ Status cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCur
     return ST_OK;
 }
 
+static bool have_same_types(const LogicalColumns *a, const LogicalColumns *b)
+{
+    bool are_same = a->n == b->n;
+    for (uint32_t i = 0; are_same && i < a->n; i++) {
+        const ValueType *x = &a->v[i].type, *y = &b->v[i].type;
+        are_same = x->oid == y->oid && x->phys == y->phys && x->scale == y->scale;
+    }
+    return are_same;
+}
+
 Status fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p)
 {
     Portal *cursor;
     uint64_t n = 0;
-    Portal *to = stmt->is_move ? NULL : p;
+    /* As in PostgreSQL, a FETCH that was bound before its cursor existed moves the cursor and returns no rows. */
+    Portal *to = p->columns != NULL ? p : NULL;
     TRY(cursor_find(s, stmt->name, &cursor));
+    if (to != NULL && !have_same_types(p->columns, cursor->columns)) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cursor \"%s\" has been replaced by one with other columns",
+                       stmt->name.p);
+    }
     TRY(scroll_if_needed(s, cursor, stmt, to != NULL));
     TRY(cursor->scrolls ? fetch_any(cursor, stmt, to, &n) : fetch_forward(s, cursor, stmt, to, &n));
     TRY(cursor_layout_update_kept(s, cursor, p));

@@ -1224,17 +1224,26 @@ Status statement_add(Session *s, const char *name, Statement *st)
     return ST_OK;
 }
 
+Statement *statement_named(Session *s, const char *name)
+{
+    if (name[0] == '\0') {
+        return s->own->statements.unnamed;
+    }
+    return (Statement *)(void *)names_find(&s->own->statements.named, name);
+}
+
 Status statement_find(Session *s, const char *name, Statement **out)
 {
-    Named *n = name[0] == '\0' ? NULL : names_find(&s->own->statements.named, name);
-    *out = name[0] == '\0' ? s->own->statements.unnamed : (Statement *)(void *)n;
-    if (*out == NULL) {
-        return name[0] == '\0'
-                   ? err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "unnamed prepared statement does not exist")
-                   : err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "prepared statement \"%s\" does not exist",
-                             name);
+    *out = statement_named(s, name);
+    if (*out != NULL) {
+        return ST_OK;
     }
-    return ST_OK;
+    if (name[0] == '\0') {
+        return err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "unnamed prepared statement does not exist");
+    }
+    const Status st = err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "prepared statement \"%s\" does not exist", name);
+    err_routine(&s->error, "FetchPreparedStatement");
+    return st;
 }
 
 void session_close_statement(Session *s, const char *name)

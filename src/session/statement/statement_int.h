@@ -291,6 +291,7 @@ STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source 
 /* The same for the unnamed statement, which may come from the cache of texts. */
 STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
 STATUS statement_add(Session *s, const char *name, Statement *st);    /* 42P05 */
+Statement *statement_named(Session *s, const char *name);             /* NULL = none */
 STATUS statement_find(Session *s, const char *name, Statement **out); /* 26000 */
 void statements_drop_all(Session *s);
 STATUS columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out);
