@@ -214,6 +214,7 @@ void cron_run_main(void *run)
     background_begin(&work, e, BACKGROUND_JOB, r.key.database, r.key.id);
     const Status st = run_as_series(&r);
     watched_work_end(&work);
+    wal_request(engine_store(e), wal_end(engine_store(e))); /* No client waits for the job's commits. */
     if (st != ST_OK && st != ST_END && !atomic_load(&started->worker.is_stopping)) {
         log_line(e->log, LOG_WARNING, "cron job %" PRId64 " could not be read or recorded: %s", r.key.id,
                  r.err.message);
