@@ -178,7 +178,7 @@ static bool read_password(char out[PASSWORD_FILE_BYTES])
 static void on_failure(void *arg)
 {
     (void)arg;
-    os_signal_raise();
+    stop_note_failure();
 }
 
 static void *stop_at_end_of_input(void *unused)
@@ -202,13 +202,13 @@ static Status watch_input(Error *err)
     return ST_OK;
 }
 
-/* Until it is told to stop; false: the engine has failed. */
-static bool attend(Engine *engine, Server *server, ProgramLog *log)
+/* Until it is told to stop, or the engine has failed. */
+static void attend(Engine *engine, Server *server, ProgramLog *log)
 {
-    for (;;) {
+    while (!stop_has_noted_failure()) {
         switch (os_signal_wait(-1)) {
         case OS_SIGNAL_TERMINATE:
-        case OS_SIGNAL_INTERRUPT: return true;
+        case OS_SIGNAL_INTERRUPT: return;
         case OS_SIGNAL_RELOAD:
             log_line(&log->log, LOG_INFO, "reading the configuration again");
             engine_reload(engine);
@@ -217,7 +217,7 @@ static bool attend(Engine *engine, Server *server, ProgramLog *log)
             program_log_reopen(log, engine_settings(engine));
             break;
         case OS_SIGNAL_ROTATE: program_log_reopen(log, engine_settings(engine)); break;
-        case OS_SIGNAL_OWN: return false;
+        case OS_SIGNAL_OWN:
         case OS_SIGNAL_NONE: break;
         }
     }
@@ -394,13 +394,8 @@ static int serve(const EngineOptions *o, const RunAs *who, WaitingRoom *waiting,
         return say_failed("serve", &err);
     }
     serve_tell_user(&log->log, who);
-    bool well = attend(engine, server, log);
-    Status state = well ? stop_server(engine, server, &log->log, &err) : engine_state(engine, &err);
-    if (!well) {
-        server_free(server);
-        engine_close(engine, false);
-    }
-    if (!well || state != ST_OK) {
+    attend(engine, server, log);
+    if (stop_server(engine, server, &log->log, &err) != ST_OK) {
         /* The log has the reason already, from whoever met it: one line with file and cause. */
         log_line(&log->log, LOG_FATAL, "the engine has stopped; the next start recovers");
         return atomic_load(&log->file) == stderr ? EXIT_FAILED : say_failed("serve", &err);
@@ -586,6 +581,7 @@ int serve_main(int argc, char **argv)
     if (node.address != NULL) {
         status = serve_node(&node, &o, &who, waiting, &log);
     } else {
+        o.failed = stop_note_failure; /* a node opens another engine instead */
         status = base != NULL ? serve_branch(o, &who, waiting, &log) : serve(&o, &who, waiting, &log);
         waiting_close(waiting);
     }

@@ -479,6 +479,7 @@ const CopyOps COPY_OPS = {
     .columns = copy_columns,
     .run = copy_run,
     .write = copy_write,
+    .catch_up = copy_catch_up,
     .finish = copy_finish,
     .read = copy_read,
     .rows = copy_rows,

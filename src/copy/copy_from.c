@@ -440,14 +440,19 @@ Status copy_write(Copy *c, const char *data, size_t len)
     return ST_OK;
 }
 
+Status copy_catch_up(Copy *c)
+{
+    TRY(copy_ahead_catch_up(c));
+    return copy_feed(c);
+}
+
 Status copy_finish(Copy *c)
 {
     TRY(c->converts && !c->in.lines.ended ? take_portion(c, STR_LIT(""), true) : ST_OK);
     TRY(c->o.format == COPY_PARQUET  ? copy_parquet_load(c)
         : c->o.format == COPY_BINARY ? take_tuples(c, true)
                                      : take_lines(c, true));
-    TRY(copy_ahead_catch_up(c));
-    TRY(copy_feed(c));
+    TRY(copy_catch_up(c));
     TRY(give_to_plan(c, NULL));
     c->rows = exec_rows_changed(c->exec);
     copy_inspect_end(c);

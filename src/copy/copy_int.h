@@ -288,6 +288,7 @@ bool copy_is_binary(const Copy *c);
 uint32_t copy_columns(const Copy *c);
 STATUS copy_run(Copy *c);
 STATUS copy_write(Copy *c, const char *data, size_t len);
+STATUS copy_catch_up(Copy *c);
 STATUS copy_finish(Copy *c);
 STATUS copy_read(Copy *c, Str *out_data);
 uint64_t copy_rows(const Copy *c);

@@ -17,6 +17,14 @@ static Status answer_ok(HttpExchange *x)
     return ST_OK;
 }
 
+static Status answer_health(HttpExchange *x)
+{
+    if (server_has_failed(http_server(x))) {
+        return http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, SERVER_FAILED_TEXT);
+    }
+    return answer_ok(x);
+}
+
 static Status answer_ready(HttpExchange *x)
 {
     Server *server = http_server(x);
@@ -77,6 +85,6 @@ static Status answer_metrics(HttpExchange *x)
 
 enum { PROBE = ROUTE_IS_LOCAL | ROUTE_IS_PROBE, IMMEDIATE_PROBE = PROBE | ROUTE_IS_IMMEDIATE };
 
-const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = IMMEDIATE_PROBE, .step = answer_ok};
+const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = IMMEDIATE_PROBE, .step = answer_health};
 const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .flags = IMMEDIATE_PROBE, .step = answer_ready};
 const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .flags = PROBE, .step = answer_metrics};

@@ -447,9 +447,8 @@ Status connection_write_socket(Connection *c, const struct iovec *iov, unsigned 
     return tls_is_open(c->tls) ? tls_writev(c->tls, iov, n, err, out_bytes) : net_writev(c->fd, iov, n, err, out_bytes);
 }
 
-static void watch_write(Connection *c, bool on)
+static void watch_write(Connection *c, bool on, Error *err)
 {
-    Error *err = &c->scratch->err;
     if (c->watch_write == on) {
         return;
     }
@@ -464,16 +463,32 @@ static void watch_write(Connection *c, bool on)
 void connection_await_room(Connection *c)
 {
     c->unwritable = true;
-    watch_write(c, true);
+    watch_write(c, true, &c->scratch->err);
+}
+
+void connection_note_room(Connection *c, uint32_t signals)
+{
+    if ((signals & SIGNAL_WRITE) != 0) {
+        c->unwritable = false;
+        c->unread |= c->tls != NULL; /* a read of TLS can wait for room to write */
+    }
 }
 
 void connection_write_ready(Connection *c, Lsn durable)
 {
-    Error *err = &c->scratch->err;
-    while (!c->unwritable && !c->broken && outq_ready_bytes(&c->out, durable) > 0) {
+    connection_write_up_to(c, c->out.consumed + outq_ready_bytes(&c->out, durable), &c->scratch->err);
+}
+
+void connection_write_up_to(Connection *c, uint64_t end, Error *err)
+{
+    ASSERT(end <= c->out.committed);
+    if (end > c->out.offered) { /* After a write that would block, TLS must be offered no fewer bytes. */
+        c->out.offered = end;
+    }
+    while (!c->unwritable && !c->broken && c->out.consumed < c->out.offered) {
         struct iovec iov[VECTORS_MAX];
         size_t sent = 0;
-        unsigned n = outq_vectors(&c->out, durable, iov, VECTORS_MAX);
+        unsigned n = outq_first_vectors(&c->out, c->out.offered - c->out.consumed, iov, VECTORS_MAX);
         err_reuse(err);
         Status st = UNLIKELY(c->tunnel != NULL) ? c->tunnel->writev(c, iov, n, err, &sent)
                                                 : connection_write_socket(c, iov, n, err, &sent);
@@ -490,7 +505,7 @@ void connection_write_ready(Connection *c, Lsn durable)
         return;
     }
     c->is_mid_message = c->unwritable;
-    watch_write(c, c->unwritable);
+    watch_write(c, c->unwritable, err);
 }
 
 static bool is_abandoned(const Connection *c)
@@ -654,8 +669,7 @@ static void note(Connection *c, uint32_t bits)
     if (c->tls != NULL && (bits & (SIGNAL_READ | SIGNAL_HANGUP)) != 0) {
         tls_arrived(c->tls, c->hung_up);
     }
-    c->unread |= (bits & SIGNAL_WRITE) != 0 && c->tls != NULL; /* a read of TLS can wait for room to write */
-    c->unwritable &= (bits & SIGNAL_WRITE) == 0;
+    connection_note_room(c, bits);
     c->log_pending &= (bits & SIGNAL_DURABLE) == 0;
     c->terminated |= (bits & SIGNAL_TERMINATE) != 0;
     c->has_only_reply_left = c->defers_reply = false;
@@ -754,6 +768,7 @@ static Status send_last_error(Connection *c, const Error *problem)
 /* The queue of a relay may end within a message, and a tunnel may have been left within a frame. */
 static __attribute__((noinline)) void end_after_assertion(Connection *c, const Error *problem)
 {
+    connection_reclaim_output(c);
     const bool can_tell = c->fd >= 0 && !c->ending && c->protocol != NULL && c->protocol->fail != NULL &&
                           c->uplink == NULL && c->tunnel == NULL;
     ProtocolGuard guard;

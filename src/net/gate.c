@@ -37,6 +37,10 @@ static void on_durable(WalWaiter *w, bool durable)
     if (!durable) {
         server_failed(s);
     }
+    if (UNLIKELY(atomic_load(&c->wakes_watch))) {
+        atomic_store(&c->wakes_watch, false);
+        watch_wake(s);
+    }
     if (!durable || waiting > SENT_BY_FLUSHER_MAX || !connection_try_own(c)) {
         connection_poke(c, SIGNAL_DURABLE);
         return;

@@ -59,7 +59,7 @@ static OutRange *range_at(const OutQueue *q, uint32_t i)
 void outq_check(const OutQueue *q)
 {
     uint64_t bytes = 0;
-    ASSERT(q->consumed <= q->committed && q->committed <= q->end); /* Q1 */
+    ASSERT(q->consumed <= q->committed && q->committed <= q->end && q->due <= q->committed); /* Q1 */
     for (const OutChunk *c = q->head; c != NULL; c = c->next) {
         ASSERT(c->sent <= c->used && c->used <= c->size && (c->next != NULL || c == q->tail));
         bytes += c->used - c->sent;
@@ -244,14 +244,19 @@ Lsn outq_last_gate(const OutQueue *q)
 
 unsigned outq_vectors(const OutQueue *q, Lsn durable, struct iovec *out_iov, unsigned max)
 {
-    uint64_t left = outq_ready_bytes(q, durable);
+    return outq_first_vectors(q, outq_ready_bytes(q, durable), out_iov, max);
+}
+
+unsigned outq_first_vectors(const OutQueue *q, uint64_t bytes, struct iovec *out_iov, unsigned max)
+{
+    uint64_t left = bytes;
     unsigned n = 0;
     for (OutChunk *c = q->head; c != NULL && n < max && left > 0; c = c->next) {
-        size_t bytes = c->used - c->sent;
-        bytes = bytes < left ? bytes : (size_t)left;
-        if (bytes > 0) {
-            out_iov[n++] = (struct iovec){c->data + c->sent, bytes};
-            left -= bytes;
+        const size_t unsent = c->used - c->sent;
+        const size_t part = unsent < left ? unsent : (size_t)left;
+        if (part > 0) {
+            out_iov[n++] = (struct iovec){c->data + c->sent, part};
+            left -= part;
         }
     }
     return n;

@@ -58,6 +58,8 @@ typedef struct OutQueue {
     uint64_t consumed;
     uint64_t committed;
     uint64_t end;
+    uint64_t due;      /* the client may be waiting for the bytes before this position */
+    uint64_t offered;  /* writes have been tried up to this position */
     size_t held_bytes; /* memory charged for chunks */
     /* Where the message in progress began, to drop it. */
     OutChunk *mark_chunk;
@@ -91,6 +93,16 @@ static inline uint64_t outq_queued_bytes(const OutQueue *q)
     return q->committed - q->consumed;
 }
 
+/* The client may wait for all that is committed before it lets anything else happen: the reply is finished. */
+static inline void outq_mark_due(OutQueue *q)
+{
+    q->due = q->committed;
+}
+static inline bool outq_has_due(const OutQueue *q)
+{
+    return q->due > q->consumed;
+}
+
 /* How many bytes may be sent now. */
 uint64_t outq_ready_bytes(const OutQueue *q, Lsn durable);
 /* The gate that the first byte still held back waits for; LSN_NONE when none is. */
@@ -99,6 +111,8 @@ Lsn outq_next_gate(const OutQueue *q, Lsn durable);
 Lsn outq_last_gate(const OutQueue *q);
 /* Fills up to `max` vectors with bytes that may be sent now; returns their number. */
 unsigned outq_vectors(const OutQueue *q, Lsn durable, struct iovec *out_iov, unsigned max);
+/* The same for the first `bytes` of those. */
+unsigned outq_first_vectors(const OutQueue *q, uint64_t bytes, struct iovec *out_iov, unsigned max);
 /* The first `bytes` of the ready ones were sent. */
 void outq_consume(OutQueue *q, uint64_t bytes);
 

@@ -71,14 +71,15 @@ typedef struct Connection {
     /* The server's alone. */
     _Atomic uint64_t signals;
     /* Read by the clock thread, which then sends a signal; a late or early look does no harm. */
-    _Atomic int64_t deadline_us; /* 0 = none */
-    _Atomic int64_t wake_us;     /* task_wake_at; 0 = none */
-    _Atomic uint32_t turns;      /* rises each time it is worked on */
-    uint32_t turns_seen;         /* these two are the clock's */
-    int64_t turns_us;            /* when it saw them rise */
-    _Atomic bool resting;
+    _Atomic int64_t deadline_us;  /* 0 = none */
+    _Atomic int64_t wake_us;      /* task_wake_at; 0 = none */
+    _Atomic uint32_t turns;       /* rises each time it is worked on */
+    uint32_t turns_seen;          /* these two are the clock's */
+    int64_t turns_us;             /* when it saw them rise */
     _Atomic uint64_t linked_node; /* that its uplink leads to, or that relays it; 0 = none */
     _Atomic bool links_to_leader;
+    _Atomic bool resting;
+    _Atomic bool wakes_watch; /* when its log waiter runs: a due reply waits for the log (due.c) */
 
     /* The protocol sets it: a hang-up ends the running statement of the session `pid`. */
     _Atomic bool needs_client;
@@ -109,11 +110,11 @@ typedef struct Connection {
     Fence fence;
     NetKeepalive keepalive; /* of the socket */
     OutQueue out;
-    const Ctx *cx;  /* of the session that runs statements; NULL = none */
-    int32_t pid;    /* registered last; 0 = none */
+    const Ctx *cx; /* of the session that runs statements; NULL = none */
+    int32_t pid;   /* registered last; 0 = none */
+    Deadline deadline;
     uint64_t alias; /* connection_register_alias; 0 = none */
     int64_t since_us;
-    Deadline deadline;
     bool unread;         /* there may be bytes to read */
     bool hung_up;        /* read until the end */
     bool unwritable;     /* the socket takes no more; SIGNAL_WRITE will come */
@@ -122,6 +123,7 @@ typedef struct Connection {
     bool log_pending;    /* the log waiter is pending */
     bool broken;         /* the socket failed, or the stream is out of step: close */
     bool ending;         /* closes when all is sent */
+    bool lends_output;   /* from connection_lend_output to connection_reclaim_output */
     bool draining;
     bool terminated;
     bool has_only_reply_left; /* from connection_flush_last to the next turn */
@@ -198,6 +200,33 @@ void connection_flush_last(Connection *c);
 bool connection_push(Connection *c);
 /* Takes the status of queueing a reply. A failure breaks the connection, because the stream would be out of step. */
 void connection_sent(Connection *c, Status st);
+
+/* The slow paths of the next two. */
+void connection_lend_due_output(Connection *c);
+void connection_reclaim_lent_output(Connection *c);
+/*
+ * These two stand around each call of a session that may wait or run long. Meanwhile another thread may send the replies that
+ * are due (outq_mark_due), so the caller must not read, queue, send or close.
+ */
+static inline void connection_lend_output(Connection *c)
+{
+    if (UNLIKELY(outq_has_due(&c->out))) {
+        connection_lend_due_output(c);
+    }
+}
+static inline void connection_reclaim_output(Connection *c)
+{
+    if (UNLIKELY(c->lends_output)) {
+        connection_reclaim_lent_output(c);
+    }
+}
+static inline Status connection_reclaim_after(Connection *c, Status st)
+{
+    connection_reclaim_output(c);
+    return st;
+}
+/* Both around a call. Evaluates to its status. */
+#define LENDING_OUTPUT(c, call) (connection_lend_output(c), connection_reclaim_after(c, call))
 
 /* ---- one protocol inside another ---- */
 
@@ -301,8 +330,8 @@ Budget *server_budget(Server *s);                       /* of all connections */
 void *server_service(const Server *s);                  /* the state of ServerOptions.service */
 bool server_serves(Server *s, ClientProtocol protocol); /* the setting `protocols` lists it */
 bool server_is_draining(const Server *s);
-/* The engine has stopped: all connections are closed without a reply. */
-void server_failed(Server *s);
+/* Has the engine of a single server stopped? It is never true on a cluster's node, which goes on with another engine. */
+bool server_has_failed(const Server *s);
 
 /* Host rules in force; counted because a login may be using them during a reload. */
 typedef struct Rules {

@@ -414,6 +414,11 @@ bool server_is_draining(const Server *s)
     return atomic_load(&s->draining);
 }
 
+bool server_has_failed(const Server *s)
+{
+    return s->cluster.ops == NULL && engine_state(s->engine, NULL) != ST_OK;
+}
+
 void server_failed(Server *s)
 {
     const bool is_news = s->cluster.ops != NULL ? member_depose(s) : !atomic_exchange(&s->failed, true);

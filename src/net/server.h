@@ -20,6 +20,9 @@ typedef struct Protocol Protocol;
 
 enum { LISTENERS_MAX = 16 };
 
+/* What clients and probes are told from the failure of a single server's engine to the end of the process. */
+#define SERVER_FAILED_TEXT "the database system has failed, and is shutting down"
+
 /* A connection that was accepted, and of which nothing has been read. */
 typedef struct HeldClient {
     int fd;
@@ -59,7 +62,8 @@ typedef struct ServerOptions {
     const void *service_options;
     const struct ServerCluster *cluster; /* of a cluster's node (net/cluster/cluster.h); NULL = a single server */
     bool holds_clients; /* for waiting_open: during its first ten seconds, clients wait for a server instead of being refused */
-    /* Called once, from any thread, when the engine has stopped (failed write of the log): the program should end. May be NULL. */
+    bool reports_failure; /* for waiting_open: the engine has failed, and is not about to open */
+    /* Called once, from any thread, when a client's work finds the engine stopped: the program should end. May be NULL. */
     void (*failed)(void *arg);
     void *arg;
 } ServerOptions;
@@ -75,6 +79,9 @@ STATUS server_start(const ServerOptions *options, Error *err, Server **out_serve
 uint16_t server_port(const Server *s);
 /* Follows run_tokens and max_connections, and reads the host rules again; on an error the old ones stay and the log says why. */
 void server_reload(Server *s);
+
+/* The engine has stopped: all connections are closed without a reply. Any thread, more than once. */
+void server_failed(Server *s);
 
 /*
  * Stopping, in this order; each may be left out. server_drain: new connections get 57P03, idle sessions 57P01, others end when their

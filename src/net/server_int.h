@@ -4,7 +4,7 @@
  * Files: server.c (start, stop, host rules, clock), worker.c (threads and seats), watch.c (takes seats
  * from statements that do not give them up), connection.c (slots, signals, bytes in and out), choose.c (which protocol),
  * admission.c (places and pids of sessions), limits.c (how many seats and places), secure.c (TLS), task.c (work without a socket),
- * gate.c (replies that wait for the log), batch_io.c (one system call for many sockets).
+ * gate.c (replies that wait for the log), due.c (replies behind a slow statement), batch_io.c (one system call for many sockets).
  *
  * Who may touch a connection. `signals` is its mailbox and its lock: whoever sets OWNED in it, which no two can, owns the connection
  * and everything in it until he clears it. Others only add bits (connection_signal): bytes arrived, the log is durable, a deadline
@@ -60,6 +60,23 @@ typedef enum Seat {
     SEAT_RELIEVED, /* the same, while another worker takes his batch (K5) */
 } Seat;
 
+/* See D1 in due.c. */
+enum { OUTPUT_OWN, OUTPUT_LENT, OUTPUT_TAKEN };
+
+/* The output of the connection that a worker runs, as far as the watch may send it. */
+typedef struct OutputLoan {
+    _Atomic uint32_t state; /* OUTPUT_*; parked on */
+    _Atomic bool is_urgent; /* the statement waits for a lock */
+    /* These belong to the output (D1). */
+    Connection *connection;
+    uint64_t target; /* the position in its queue up to which the watch is to send next */
+    bool is_listed;
+    /* Guarded by queue_lock. */
+    bool was_seen; /* at a look of the watch */
+    Worker *prev, *next;
+    Worker *next_taken; /* the watch's own */
+} OutputLoan;
+
 struct Worker {
     Server *server;
     OsThread *thread;
@@ -80,6 +97,7 @@ struct Worker {
     uint32_t n_followers;
     uint32_t followed; /* followers since the worker last looked for events */
     unsigned ring_at;  /* the one of Server.rings that it used last */
+    OutputLoan loan;
     Scratch scratch;
 };
 
@@ -174,6 +192,7 @@ struct Server {
     bool woken;       /* one of them was told to come */
     Worker *idle_workers;
     Worker *all_workers;
+    Worker *lenders; /* D4 in due.c */
     uint32_t worker_count;
     _Atomic uint32_t helping; /* threads on their way to wake or start a worker; raised under the lock */
 
@@ -280,6 +299,10 @@ void connection_give_up(Connection *c);
 void connection_share_socket(Connection *c, bool shares);
 /* Writes what the log has released up to `durable`. */
 void connection_write_ready(Connection *c, Lsn durable);
+/* Writes up to the position `end` of the queue, which the log has released. `err` is scratch. */
+void connection_write_up_to(Connection *c, uint64_t end, Error *err);
+/* Takes note of SIGNAL_WRITE, if it is among `signals`. */
+void connection_note_room(Connection *c, uint32_t signals);
 void connections_free(Server *s);
 /* Calls fn for every slot in use; `table` is not held, so they may change. */
 void connections_each(Server *s, void (*fn)(void *arg, Connection *c), void *arg);
@@ -296,6 +319,15 @@ void batch_io_send(Worker *w); /* such replies at the head of its batch */
 
 /* Asks the log for SIGNAL_DURABLE. */
 void connection_await_log(Connection *c, Lsn gate);
+
+/* ---- due.c ---- */
+
+/* The statement of a connection that lends its output begins to wait for a lock: its due replies are to leave at once. */
+void due_hasten(Connection *c);
+/* For whoever has the output of a listed worker. */
+void due_unlist_lender(Worker *w);
+/* The watch calls it whenever it wakes; `is_look`: a period has passed since its last look. */
+void due_send_late_replies(Server *s, bool is_look);
 
 /* ---- choose.c ---- */
 

@@ -8,6 +8,8 @@
  *
  * The looks also tell how many processors short statements keep busy. Parallel queries leave those alone (os/crew.h).
  *
+ * The watch also sends the finished replies that such a statement would hold back (due.c), for which it may be woken between two looks.
+ *
  * While nobody works the watch sleeps; whoever comes to work next wakes it. It rests only after a second of silence, so that a client
  * that asks every now and then does not cost a wake-up each time.
  */
@@ -38,7 +40,8 @@ static void note_load(Server *s, ShortLoad *load, WorkersSeen seen)
 static bool may_rest(Server *s)
 {
     mutex_lock(&s->queue_lock);
-    s->watch_rests = s->polling == s->seats_taken && !atomic_load_explicit(&s->stopping, memory_order_relaxed);
+    s->watch_rests = s->polling == s->seats_taken && s->lenders == NULL &&
+                     !atomic_load_explicit(&s->stopping, memory_order_relaxed);
     bool rests = s->watch_rests;
     mutex_unlock(&s->queue_lock);
     return rests;
@@ -49,13 +52,22 @@ static void watch_main(void *arg)
     Server *s = arg;
     unsigned quiet = 0;
     ShortLoad load = {0};
+    int64_t next_look_us = 0;
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire)) {
         uint32_t word = atomic_load_explicit(&s->watch_word, memory_order_acquire);
+        const int64_t now_us = os_monotonic_us();
+        const bool is_look = now_us >= next_look_us;
+        due_send_late_replies(s, is_look);
+        if (!is_look) {
+            os_park(&s->watch_word, word, next_look_us - now_us);
+            continue;
+        }
         connections_resume(throttle_tick(&s->throttle));
         WorkersSeen seen;
         quiet = workers_watch(s, &seen) ? quiet + 1 : 0;
         note_load(s, &load, seen);
         bool rest = quiet >= LOOKS_UNTIL_REST && may_rest(s);
+        next_look_us = os_monotonic_us() + WATCH_EVERY_US;
         os_park(&s->watch_word, word, rest ? -1 : WATCH_EVERY_US);
         quiet = rest ? 0 : quiet;
     }

@@ -293,20 +293,23 @@ void worker_statement_end(Worker *w)
     w->timed = false;
 }
 
-static bool waits_for_row(const Connection *c)
+static WaitEvent wait_event_of(const Connection *c)
 {
     const Tally *tally = c->cx != NULL ? c->cx->tally : NULL;
     /* Relaxed: ctx_wait_begin has just stored it. */
-    WaitEvent event = tally != NULL ? atomic_load_explicit(&tally->waits_for, memory_order_relaxed) : WAIT_NONE;
-    return event == WAIT_LOCK_ROW || event == WAIT_LOCK_TRANSACTION;
+    return tally != NULL ? atomic_load_explicit(&tally->waits_for, memory_order_relaxed) : WAIT_NONE;
 }
 
 void worker_wait_begin(void *owner)
 {
     Connection *c = owner;
     Worker *w = c->worker;
-    if (waits_for_row(c)) {
+    const WaitEvent event = wait_event_of(c);
+    if (event == WAIT_LOCK_ROW || event == WAIT_LOCK_TRANSACTION) {
         throttle_wait_begin(&c->server->throttle, &c->throttle);
+    }
+    if (c->lends_output && wait_is_for_lock(event)) {
+        due_hasten(c);
     }
     if (seat_of(w) != SEAT_NONE) { /* K5 */
         leave_seat(w);
@@ -317,6 +320,7 @@ void worker_wait_end(void *owner)
 {
     Connection *c = owner;
     Worker *w = c->worker;
+    atomic_store_explicit(&w->loan.is_urgent, false, memory_order_relaxed); /* relaxed: an early send does no harm */
     if (c->throttle.waits) {
         throttle_wait_end(&c->server->throttle, &c->throttle);
     }
@@ -508,6 +512,9 @@ static void run_lent(Worker *w, Connection *c)
     atomic_fetch_add_explicit(&w->runs, 1, memory_order_relaxed);     /* for the watch */
     atomic_store_explicit(&w->seat, SEAT_LENT, memory_order_release); /* K4 */
     connection_run(w, c);
+    if (UNLIKELY(w->loan.is_listed)) {
+        due_unlist_lender(w);
+    }
     os_stack_release();
     if (!take_seat_back(w)) {
         worker_queue_followers(w);

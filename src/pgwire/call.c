@@ -117,9 +117,9 @@ Status call_function(Connection *c, const WireMsg *m)
     if (st != ST_OK) {
         session_fail(s, &c->scratch->err);
     }
-    st = st == ST_OK ? session_submit_with(s, text.p, text.len, values, m->call.values.n) : st;
+    st = st == ST_OK ? LENDING_OUTPUT(c, session_submit_with(s, text.p, text.len, values, m->call.values.n)) : st;
     st = st == ST_OK ? SENDING_NOTICES(c, run(c, &result)) : st;
-    st = st == ST_OK ? session_end_of_batch(s) : st;
+    st = st == ST_OK ? LENDING_OUTPUT(c, session_end_of_batch(s)) : st;
     if (st == ST_OK) {
         query_tell(c, false);
         send_result(c, &result);

@@ -247,6 +247,7 @@ static void say_welcome(Connection *c)
     query_tell(c, true);
     connection_sent(c, reply_key_data(&c->out, LSN_NONE, (uint32_t)c->pid, key, err));
     connection_sent(c, reply_ready(&c->out, session_gate(pg(c)->session), session_status(pg(c)->session), err));
+    outq_mark_due(&c->out);
 }
 
 static void log_authorized(Connection *c)
@@ -546,6 +547,8 @@ static void begin_login(Connection *c)
     }
     if (server_is_draining(c->server)) {
         refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    } else if (server_has_failed(c->server)) { /* pg_isready takes any other code for a sign of health */
+        refuse(c, ST_CANNOT_CONNECT_NOW, SERVER_FAILED_TEXT);
     } else if (l->from.protocol == CLIENT_POSTGRES && !server_serves(c->server, CLIENT_POSTGRES)) {
         refuse(c, ST_FEATURE_NOT_SUPPORTED, "the setting \"protocols\" does not list postgres");
     } else if (check_start(l, err) != ST_OK) {

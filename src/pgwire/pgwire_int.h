@@ -72,9 +72,10 @@ typedef struct PgState {
     Portal *portal;    /* being run; NULL: the next statement is due */
     uint64_t rows_max; /* of this run; 0 = all */
     CopyState copy;
-    bool answered;      /* some statement of the Query was */
-    bool sends_notices; /* the session runs a statement, and no message is half built */
-    bool has_tag;       /* of the last statement, held back until its transaction has ended */
+    int64_t copy_due_us; /* when COPY FROM is to insert the rows that have arrived, if it waits by then; 0 = none has */
+    bool answered;       /* some statement of the Query was */
+    bool sends_notices;  /* the session runs a statement, and no message is half built */
+    bool has_tag;        /* of the last statement, held back until its transaction has ended */
     char tag[64];
 } PgState;
 
@@ -153,6 +154,8 @@ void dismiss_update_traits(Connection *c);
 void query_message(Connection *c, const WireFrame *frame);
 /* Goes on with the work; false when it cannot go on now (output full, or COPY data due). */
 bool query_advance(Connection *c);
+/* COPY FROM has used up its input. True: it has done more work, and may have failed. */
+bool query_copy_waits(Connection *c);
 /* SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
 void query_interrupted(Connection *c);
 /* Ends a Query with ReadyForQuery, after the session's error if it has `failed`. */
@@ -165,8 +168,8 @@ bool query_notifications(Connection *c, uint64_t queued_bytes_max);
 void query_tell(Connection *c, bool settings);
 /* SessionOptions.noticed; `owner` is the Connection. */
 void query_noticed(void *owner);
-/* A call of the session during which notices leave at once. Evaluates to its status. */
-#define SENDING_NOTICES(c, call) (pg(c)->sends_notices = true, query_end_sending(c, call))
+/* A call of the session during which notices leave at once, and the output is lent. Evaluates to its status. */
+#define SENDING_NOTICES(c, call) (pg(c)->sends_notices = true, query_end_sending(c, LENDING_OUTPUT(c, call)))
 STATUS query_end_sending(Connection *c, Status st);
 
 /* ---- walsender.c ---- */

@@ -46,7 +46,9 @@ void pgwire_close_session(Connection *c, SessionEnd how)
         worker_statement_begin(c->worker);
         replication_close(pg(c)->replication);
         pg(c)->replication = NULL;
+        connection_lend_output(c);
         session_close(pg(c)->session);
+        connection_reclaim_output(c);
         worker_statement_end(c->worker);
         pg(c)->session = NULL;
         c->cx = NULL;
@@ -387,6 +389,9 @@ static bool serve(Connection *c)
         } else if (c->terminated || is_drained(c)) {
             end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
         } else if (!read_more(c)) {
+            if (UNLIKELY(pg(c)->copy == COPY_IN) && query_copy_waits(c)) {
+                continue;
+            }
             if (pg(c)->session != NULL && pg(c)->order.state == ORDER_EXTENDED) {
                 session_awaits_request(pg(c)->session);
             }
@@ -453,7 +458,9 @@ static bool is_held(Connection *c)
         connection_leave_throttle(c);
         return false;
     }
-    return !c->throttle.admitted && session_has_only_begun(pg(c)->session) && connection_hold(c);
+    const bool holds_other_replies = pg(c)->n_ready > 1;
+    return !c->throttle.admitted && !holds_other_replies && session_has_only_begun(pg(c)->session) &&
+           connection_hold(c);
 }
 
 static void await_client(Connection *c, uint32_t bits)

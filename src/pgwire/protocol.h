@@ -13,7 +13,7 @@ typedef struct WaitingRoom WaitingRoom;
 
 /*
  * Listens while the engine opens, which can take long, and answers clients with 57P03. Only the addresses or listeners, the
- * settings and holds_clients of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
+ * settings, holds_clients and reports_failure of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
  */
 STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);
 /* The same, but it holds clients only while `expects_server(options->arg)`, which the room's thread keeps asking. */

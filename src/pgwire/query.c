@@ -12,6 +12,7 @@
 
 #include "pgwire/pgwire_int.h"
 #include "distributed/batch.h"
+#include "net/task.h"
 
 /* ---- what the session has to tell ---- */
 
@@ -45,10 +46,15 @@ void query_tell(Connection *c, bool settings)
 void query_noticed(void *owner)
 {
     Connection *c = owner;
-    if (pg(c)->sends_notices && (outq_queued_bytes(&c->out) < QUEUED_BYTES_MAX || connection_push(c))) {
+    if (!pg(c)->sends_notices) {
+        return;
+    }
+    connection_reclaim_output(c);
+    if (outq_queued_bytes(&c->out) < QUEUED_BYTES_MAX || connection_push(c)) {
         query_tell(c, false);
         (void)connection_push(c);
     }
+    connection_lend_output(c);
 }
 
 Status query_end_sending(Connection *c, Status st)
@@ -76,6 +82,7 @@ static void send_ready(Connection *c)
     (void)query_notifications(c, 2 * QUEUED_BYTES_MAX);
     connection_sent(
         c, reply_ready(&c->out, session_gate(pg(c)->session), session_status(pg(c)->session), &c->scratch->err));
+    outq_mark_due(&c->out);
     order_event(&pg(c)->order, ORDER_READY);
     pg(c)->n_ready = pg(c)->n_ready == 0 ? 1 : 2;
 }
@@ -125,10 +132,13 @@ static bool send_error(Connection *c)
     }
     query_tell(c, false);
     connection_sent(c, convert_problem(c, session_gate(pg(c)->session), REPLY_ERROR, e, &c->scratch->err));
+    outq_mark_due(&c->out);
     order_event(&pg(c)->order, ORDER_ERROR);
     if (session_undo_is_due(pg(c)->session)) { /* ReadyForQuery follows it: by then the locks are free */
         connection_flush(c, false);
+        connection_lend_output(c);
         session_undo_failed(pg(c)->session);
+        connection_reclaim_output(c);
     }
     return true;
 }
@@ -136,7 +146,9 @@ static bool send_error(Connection *c)
 /* An error of ours in the answer or the message: the session is to treat it like one of its own. */
 static void fail_session(Connection *c, const Error *e)
 {
+    connection_lend_output(c);
     session_fail(pg(c)->session, e);
+    connection_reclaim_output(c);
 }
 
 /* ---- Query ---- */
@@ -194,7 +206,7 @@ static Status describe_rows(Connection *c)
 /* Begins the next statement; false: there was none, or it failed. */
 static bool next_statement(Connection *c)
 {
-    Status st = session_next_statement(pg(c)->session, &pg(c)->portal);
+    Status st = LENDING_OUTPUT(c, session_next_statement(pg(c)->session, &pg(c)->portal));
     if (st == ST_END) {
         if (!pg(c)->answered) {
             pg(c)->has_tag = true;
@@ -255,6 +267,8 @@ static void begin_copy(Connection *c, bool in)
         c, reply_copy_begin(&c->out, session_gate(pg(c)->session), in ? 'G' : 'H', binary, columns, &c->scratch->err));
     pg(c)->copy = in ? COPY_IN : COPY_OUT;
     if (in) {
+        pg(c)->copy_due_us = 0;
+        outq_mark_due(&c->out);
         order_event(&pg(c)->order, ORDER_COPY_IN);
     }
 }
@@ -334,7 +348,7 @@ void query_interrupted(Connection *c)
         return; /* each step looks for interrupts */
     }
     worker_statement_begin(c->worker);
-    if (session_poll(pg(c)->session) != ST_OK) {
+    if (LENDING_OUTPUT(c, session_poll(pg(c)->session)) != ST_OK) {
         send_held_tag(c); /* between two statements of a Query the error is the second one's */
         fail_work(c);
     }
@@ -363,7 +377,8 @@ static Status parse(Connection *c, const WireMsg *m)
     for (uint32_t i = 0; i < n; i++) {
         types[i] = wire_int32_at(m->parse.types, i);
     }
-    Status st = session_parse(pg(c)->session, m->parse.name.p, m->parse.text.p, m->parse.text.len, types, n);
+    Status st =
+        LENDING_OUTPUT(c, session_parse(pg(c)->session, m->parse.name.p, m->parse.text.p, m->parse.text.len, types, n));
     if (st == ST_OK) {
         connection_sent(c, reply_parse_complete(&c->out, session_gate(pg(c)->session), err));
     }
@@ -421,7 +436,7 @@ static Status bind(Connection *c, const WireMsg *m)
     }
     Portal *portal = NULL;
     session_foresee_bind(pg(c)->session, m->bind.portal.len == 0 && is_lone_execute_next(&pg(c)->in));
-    Status st = session_bind(pg(c)->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
+    Status st = LENDING_OUTPUT(c, session_bind(pg(c)->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal));
     if (st != ST_OK) {
         return st;
     }
@@ -460,7 +475,7 @@ static Status describe(Connection *c, const WireMsg *m)
     const Oid *params = NULL;
     uint32_t n = 0;
     const LogicalColumns *columns = NULL;
-    Status st = session_describe_statement(pg(c)->session, m->object.name.p, &params, &n, &columns);
+    Status st = LENDING_OUTPUT(c, session_describe_statement(pg(c)->session, m->object.name.p, &params, &n, &columns));
     if (st != ST_OK) {
         return st;
     }
@@ -477,7 +492,7 @@ static bool is_sync_next(const WireIn *in)
 /* The run itself is query_advance's. */
 static Status execute(Connection *c, const WireMsg *m)
 {
-    Status st = session_execute(pg(c)->session, m->execute.portal.p, &pg(c)->portal);
+    Status st = LENDING_OUTPUT(c, session_execute(pg(c)->session, m->execute.portal.p, &pg(c)->portal));
     if (st == ST_OK) {
         pg(c)->work = WORK_EXECUTE;
         pg(c)->rows_max =
@@ -507,15 +522,39 @@ static void sync(Connection *c)
 
 /* ---- COPY FROM STDIN ---- */
 
+/* A slow client would learn of a violated constraint only when it has filled a chunk. A fast one keeps the server too busy for this. */
+bool query_copy_waits(Connection *c)
+{
+    ASSERT(pg(c)->copy == COPY_IN);
+    if (pg(c)->copy_due_us == 0) {
+        return false;
+    }
+    if (os_monotonic_us() < pg(c)->copy_due_us) {
+        task_wake_at(c, pg(c)->copy_due_us);
+        return false;
+    }
+    pg(c)->copy_due_us = 0;
+    worker_statement_begin(c->worker);
+    if (SENDING_NOTICES(c, portal_copy_catch_up(pg(c)->portal)) != ST_OK) {
+        fail_work(c);
+    }
+    worker_statement_end(c->worker);
+    return true;
+}
+
 static void copy_in(Connection *c, const WireMsg *m)
 {
+    enum { ROWS_WAIT_US = 200 * 1000 };
     Status st;
     if (m->type == WIRE_COPY_DATA) {
+        if (pg(c)->copy_due_us == 0) {
+            pg(c)->copy_due_us = os_monotonic_us() + ROWS_WAIT_US;
+        }
         st = SENDING_NOTICES(c, portal_copy_data(pg(c)->portal, m->copy_data.bytes.p, m->copy_data.bytes.len));
     } else if (m->type == WIRE_COPY_DONE) {
         st = SENDING_NOTICES(c, portal_copy_end(pg(c)->portal, NULL));
     } else {
-        st = portal_copy_end(pg(c)->portal, m->copy_fail.message.p);
+        st = LENDING_OUTPUT(c, portal_copy_end(pg(c)->portal, m->copy_fail.message.p));
     }
     if (st != ST_OK) {
         fail_work(c);
@@ -533,7 +572,7 @@ static void begin_query(Connection *c, const WireMsg *m)
     pg(c)->portal = NULL;
     pg(c)->rows_max = 0;
     pg(c)->answered = false;
-    if (session_submit(pg(c)->session, m->query.text.p, m->query.text.len) != ST_OK) {
+    if (LENDING_OUTPUT(c, session_submit(pg(c)->session, m->query.text.p, m->query.text.len)) != ST_OK) {
         fail_query(c);
     }
 }
@@ -556,7 +595,7 @@ static Status extended(Connection *c, const WireMsg *m)
     case WIRE_DESCRIBE: return describe(c, m);
     case WIRE_EXECUTE: return execute(c, m);
     case WIRE_CLOSE: close_object(c, m); return ST_OK;
-    default: return ST_OK; /* Flush: everything leaves at the end of the turn */
+    default: outq_mark_due(&c->out); return ST_OK; /* Flush */
     }
 }
 

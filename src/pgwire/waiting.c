@@ -6,6 +6,8 @@
  * answers and hangs up. It also answers HTTP/1.1 (waiting_http.h), so that a health probe does not end a long recovery.
  * It has few seats: when all are taken, who came first goes.
  *
+ * A single server whose engine has failed opens the room once more, until its process ends. Then /health fails too.
+ *
  * A cluster's node is without an engine for a moment after it has lost the lead. So its room at first *holds* all clients but probes:
  * it reads nothing of them, and hands them to the next server. If none has come in time, or the node expects none soon, they are
  * answered like any other.
@@ -43,6 +45,7 @@ struct WaitingRoom {
     TlsContext *tls;  /* NULL: off, or */
     bool tls_to_come; /* on, with a certificate that is yet to be made or to be complained of */
     bool serves_http;
+    bool has_failed;        /* the engine */
     bool is_member;         /* of a cluster */
     bool holds;             /* its clients, at the moment */
     int64_t holds_until_us; /* at the latest */
@@ -111,10 +114,17 @@ static void answer(const WaitingRoom *w, Guest *g)
 #define STARTING_UP "SFATAL\0VFATAL\0C57P03\0Mthe database system is starting up\0"
     static const char plain[] = STARTING_UP; /* with a zero at the end */
     static const char of_member[] = STARTING_UP "DThe node recovers, or waits for a majority of the cluster.\0";
-    const size_t bytes = w->is_member ? sizeof of_member : sizeof plain;
-    uint8_t message[5 + sizeof of_member] = {'E', 0, 0, 0, (uint8_t)(4 + bytes)};
-    memcpy(message + 5, w->is_member ? of_member : plain, bytes);
-    send_last(g, message, 5 + bytes);
+    static const char failed[] = "SFATAL\0VFATAL\0C57P03\0M" SERVER_FAILED_TEXT "\0";
+    STATIC_ASSERT(sizeof failed <= sizeof of_member, "the room for the message");
+    Str fields = {plain, sizeof plain};
+    if (w->has_failed) {
+        fields = (Str){failed, sizeof failed};
+    } else if (w->is_member) {
+        fields = (Str){of_member, sizeof of_member};
+    }
+    uint8_t message[5 + sizeof of_member] = {'E', 0, 0, 0, (uint8_t)(4 + fields.len)};
+    memcpy(message + 5, fields.p, fields.len);
+    send_last(g, message, 5 + fields.len);
 }
 
 /* For the same reason, what follows the head of a request is read over until the client hangs up. */
@@ -240,7 +250,7 @@ static unsigned give_seat(WaitingRoom *w, int fd, const NetAddr *peer)
 {
     unsigned seat = w->next++ % SEATS;
     clear_seat(w, &w->guests[seat]);
-    w->guests[seat] = (Guest){.fd = fd, .peer = *peer};
+    w->guests[seat] = (Guest){.fd = fd, .peer = *peer, .request.has_failed = w->has_failed};
     look_after(w, seat, true);
     return seat;
 }
@@ -335,6 +345,7 @@ Status waiting_open_with(const ServerOptions *o, bool (*expects_server)(void *ar
     w->poller = (NetPoller){-1, -1};
     w->expects_server = expects_server;
     w->arg = o->arg;
+    w->has_failed = o->reports_failure;
     for (unsigned i = 0; i < SEATS; i++) {
         w->guests[i].fd = -1;
     }

@@ -3,26 +3,44 @@
  */
 #include "pgwire/waiting_http.h"
 
+#include "net/server.h"
+
 #define COMMON_FIELDS "cache-control: no-store\r\nx-content-type-options: nosniff\r\nconnection: close\r\n\r\n"
 #define ALIVE_HEAD "HTTP/1.1 200 OK\r\ncontent-type: text/plain; charset=utf-8\r\ncontent-length: 3\r\n" COMMON_FIELDS
 #define ALIVE_BODY "ok\n"
-#define STARTING_HEAD                                                                                                  \
-    "HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/problem+json\r\ncontent-length: 147\r\n"            \
+#define REFUSAL_HEAD(bytes)                                                                                            \
+    "HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/problem+json\r\ncontent-length: " #bytes "\r\n"     \
     "retry-after: 1\r\n" COMMON_FIELDS
-#define STARTING_BODY                                                                                                  \
+#define REFUSAL_BODY(message)                                                                                          \
     "{\"type\":\"about:blank\",\"title\":\"Service Unavailable\",\"status\":503,"                                      \
-    "\"severity\":\"ERROR\",\"code\":\"57P03\",\"message\":\"the database system is starting up\"}\n"
+    "\"severity\":\"ERROR\",\"code\":\"57P03\",\"message\":\"" message "\"}\n"
+#define STARTING_HEAD REFUSAL_HEAD(147)
+#define STARTING_BODY REFUSAL_BODY("the database system is starting up")
+#define FAILED_HEAD REFUSAL_HEAD(165)
+#define FAILED_BODY REFUSAL_BODY(SERVER_FAILED_TEXT)
 #define EVENT_HEAD "HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n" COMMON_FIELDS
 
-STATIC_ASSERT(sizeof ALIVE_BODY - 1 == 3 && sizeof STARTING_BODY - 1 == 147, "content-length");
+STATIC_ASSERT(sizeof ALIVE_BODY - 1 == 3 && sizeof STARTING_BODY - 1 == 147 && sizeof FAILED_BODY - 1 == 165,
+              "content-length");
 
 static bool starts_with(const WaitingRequest *r, const char *text)
 {
     return r->start_len >= strlen(text) && memcmp(r->start, text, strlen(text)) == 0;
 }
 
+static Str answer_after_failure(const WaitingRequest *r)
+{
+    if (r->resumes && starts_with(r, "GET ")) {
+        return STR_LIT(EVENT_HEAD "event: error\ndata: " FAILED_BODY "\n");
+    }
+    return starts_with(r, "HEAD ") ? STR_LIT(FAILED_HEAD) : STR_LIT(FAILED_HEAD FAILED_BODY);
+}
+
 static Str answer_to(const WaitingRequest *r)
 {
+    if (r->has_failed) {
+        return answer_after_failure(r);
+    }
     if (starts_with(r, "GET /health ") || starts_with(r, "GET /health?")) {
         return STR_LIT(ALIVE_HEAD ALIVE_BODY);
     }

@@ -1,5 +1,5 @@
 /*
- * pgwire/waiting_http.h: the waiting room's answers to HTTP/1.1: 200 for /health, and 503 for all else.
+ * pgwire/waiting_http.h: the waiting room's answers to HTTP/1.1: 200 for /health unless the engine has failed, and 503 for all else.
  *
  * It looks only at the start of the request line and for the end of the head, since nothing is served. An EventSource
  * that reconnects would give up for good on 503, so a request with Last-Event-ID gets the error as an event.
@@ -9,8 +9,9 @@
 
 #include "base/str.h"
 
-/* All zero at first. */
+/* All zero at first, but for `has_failed`. */
 typedef struct WaitingRequest {
+    bool has_failed; /* the engine */
     char start[16];
     uint8_t start_len;
     uint8_t column;    /* in the line, while that matches the name Last-Event-ID; above its length: it does not */

@@ -111,6 +111,9 @@ static bool submit(Connection *c, Str text)
     if (st != ST_OK) {
         end_command(c, st);
     } else if (!is_sql) {
+        if (outq_has_due(&c->out)) { /* A command queues its own output, so it cannot lend it while it waits. */
+            (void)connection_push(c);
+        }
         pg(c)->work = WORK_REPLICATION;
     }
     return !is_sql;

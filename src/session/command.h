@@ -43,6 +43,7 @@ typedef struct CopyOps {
     Status (*run)(Copy *c);
     /* FROM STDIN: bytes in any portions, then the end. */
     Status (*write)(Copy *c, const char *data, size_t len);
+    Status (*catch_up)(Copy *c); /* inserts the rows that have arrived, without waiting for a full chunk */
     Status (*finish)(Copy *c);
     /* TO STDOUT: the next row with its line end (clients rely on one row a message), valid until the next call; len 0 = the end. */
     Status (*read)(Copy *c, Str *out_data);

@@ -227,6 +227,7 @@ bool portal_is_copy_to(const Portal *p, bool *out_binary, uint32_t *out_columns)
 /* COPY FROM STDIN: data as they come; then end, or failure with the client's text. COPY TO: the next row with its line end (clients
  * rely on one row a message), valid until the next call; len 0 = the end, then portal_next. */
 STATUS portal_copy_data(Portal *p, const char *data, size_t len);
+STATUS portal_copy_catch_up(Portal *p); /* for a slow client: inserts the rows that wait for a full chunk */
 STATUS portal_copy_end(Portal *p, const char *failure);
 STATUS portal_copy_next(Portal *p, Str *out_data);
 

@@ -48,12 +48,18 @@ static bool disk_covers(Store *s, uint64_t bytes)
     return wal_disk_needed(s->wal, all) <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
 }
 
-/* Prepares segments until there is disk for the operation. */
+/*
+ * Prepares segments until there is disk for the operation. An I/O error stops the engine, as it would in the flusher: the log
+ * cannot go on, and while admission refuses every operation no flush would ever meet the error.
+ */
 static Status admit_disk(Ctx *cx, Store *s, uint64_t bytes)
 {
     for (unsigned ahead = 1; !disk_covers(s, bytes);) {
         Status st = wal_has_hole(s->wal) ? wal_grow(cx, s->wal, wal_allocated_end(s->wal) + 1)
                                          : wal_prepare_segments(cx, s->wal, ahead++);
+        if (st == ST_IO_ERROR) {
+            return store_stop(s, WAL_WRITE_FAILED, cx->err);
+        }
         if (st != ST_OK) {
             if (st == ST_DISK_FULL) {
                 atomic_store_explicit(&s->wal->space_wanted, true, memory_order_release);

@@ -71,6 +71,11 @@ typedef struct StoreConfig {
      * without Raft, whose base copy has caught up.
      */
     Lsn recovery_end;
+    /*
+     * NULL, or called once when the store has stopped, by the thread that met the error; it must not lock or wait. Its owner is
+     * to restart the store, so an I/O error of the data file then stops it too, where it would otherwise become read-only.
+     */
+    void (*failed)(void);
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 
@@ -86,8 +91,6 @@ typedef struct StoreHooks {
     Status (*analyse)(void *arg, Ctx *cx, TxnId txn, uint8_t type);
     /* Recovery reached the end of the log; pages are as of the crash. Runs before the first new operation. */
     Status (*redo_done)(void *arg, Ctx *cx);
-    /* The engine stopped (failed WAL write). Called once, from the thread that met it. */
-    void (*failed)(void *arg, const Error *err);
 } StoreHooks;
 
 /* One page named by a log record. */

@@ -83,8 +83,16 @@ Status store_state(Store *s, Error *err)
 
 void store_set_read_only(Store *s, const Error *err)
 {
-    if (!atomic_exchange_explicit(&s->read_only, true, memory_order_acq_rel)) {
-        keep_error(s, err);
+    if (atomic_exchange_explicit(&s->read_only, true, memory_order_acq_rel)) {
+        return;
+    }
+    keep_error(s, err);
+    /* A full disk may fail the recovery too, and then not even reading would be possible. */
+    if (s->config.failed != NULL && err->status == ST_IO_ERROR) {
+        Error stopped;
+        err_copy(&stopped, err);
+        (void)store_stop(s, "writing pages; the engine stops, restart recovers", &stopped);
+    } else {
         log_error(s->log, LOG_ERROR, err, "writing pages; the store is read-only until it is restarted");
     }
 }

@@ -1,29 +1,50 @@
 /*
- * A disk that fails, for test_disk.py: preloaded, it lets fdatasync and pwrite of files whose path contains $FAIL_PATH fail with EIO
- * while the file $FAIL_WHILE exists; the latter's content says which ("sync" or "write").
+ * A disk that fails, preloaded into a server. While the file $FAIL_WHILE exists, it holds "CALL PATH [THREAD]": the call
+ * ("sync" for fdatasync, "write" for pwrite) fails with EIO for files whose path contains PATH, in the threads of that name or
+ * in all. With "hang" such a pwrite never returns. Each failure appends a line to the file $FAIL_REPORT, if that is set.
  */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
-static int fails(int fd, const char *what)
+static void report(const char *thread, const char *path)
 {
-    char link[64], path[4096], mode[16] = "";
-    const char *wanted = getenv("FAIL_PATH"), *flag = getenv("FAIL_WHILE");
-    int f = flag != NULL && wanted != NULL ? open(flag, O_RDONLY | O_CLOEXEC) : -1;
-    if (f < 0) {
-        return 0;
+    const char *name = getenv("FAIL_REPORT");
+    const int fd = name != NULL ? open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600) : -1;
+    if (fd >= 0) {
+        (void)dprintf(fd, "%s %s\n", thread, path);
+        (void)close(fd);
     }
-    ssize_t n = read(f, mode, sizeof mode - 1);
-    close(f);
-    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    ssize_t len = readlink(link, path, sizeof path - 1);
-    path[len > 0 ? len : 0] = '\0';
-    return n > 0 && strncmp(mode, what, strlen(what)) == 0 && strstr(path, wanted) != NULL;
+}
+
+static bool fails(int fd, const char *call)
+{
+    char order[256] = "", wanted_call[16], wanted_path[128], wanted_thread[16] = "";
+    char link[64], path[4096] = "", thread[16] = "";
+    const char *flag = getenv("FAIL_WHILE");
+    const int flag_fd = flag != NULL ? open(flag, O_RDONLY | O_CLOEXEC) : -1;
+    if (flag_fd < 0) {
+        return false;
+    }
+    const bool is_read = read(flag_fd, order, sizeof order - 1) > 0;
+    (void)close(flag_fd);
+    if (!is_read || sscanf(order, "%15s %127s %15[^\n]", wanted_call, wanted_path, wanted_thread) < 2) {
+        return false;
+    }
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    (void)prctl(PR_GET_NAME, thread);
+    if (strcmp(call, wanted_call) != 0 || readlink(link, path, sizeof path - 1) < 0 ||
+        strstr(path, wanted_path) == NULL || (wanted_thread[0] != '\0' && strcmp(thread, wanted_thread) != 0)) {
+        return false;
+    }
+    report(thread, path);
+    return true;
 }
 
 int fdatasync(int fd)
@@ -45,6 +66,11 @@ ssize_t pwrite(int fd, const void *p, size_t n, off_t at)
     static ssize_t (*real)(int, const void *, size_t, off_t);
     if (real == NULL) {
         *(void **)&real = dlsym(RTLD_NEXT, "pwrite64");
+    }
+    if (fails(fd, "hang")) {
+        for (;;) {
+            (void)pause();
+        }
     }
     if (fails(fd, "write")) {
         errno = EIO;

@@ -32,6 +32,7 @@ wire_scripts = [
   'test_notices',
   'test_optional_columns',
   'test_parquet',
+  'test_pipelining',
   'test_psql_commands',
   'test_read_ahead',
   'test_analyze_beside_purge',
@@ -176,6 +177,8 @@ test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_
 if not sanitized # their runtime must be the first library
   failing_disk = shared_module('failing_disk', 'failing_disk.c', name_prefix: '', dependencies: meson.get_compiler('c').find_library('dl'))
   test('wire/test_disk', python, args: [files('test_disk.py'), rustdb_program, failing_disk], suite: 'wire', protocol: 'tap', timeout: 300)
+  test('wire/test_failed_engine', python, args: [files('test_failed_engine.py'), rustdb_program, failing_disk, rustdb_shared],
+    suite: 'wire', protocol: 'tap', timeout: 900)
   test('wire/test_cluster_health', python, args: [files('test_cluster_health.py'), rustdb_program], depends: machine_faults,
     suite: 'wire', protocol: 'tap', timeout: 600)
 endif

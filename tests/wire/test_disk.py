@@ -176,7 +176,7 @@ def a_log_that_cannot(what):
     """The outcome of commits under way is unknown: no reply. What was acknowledged is there after the restart."""
     s = server.Server(PROGRAM)
     flag = pathlib.Path(s.folder, "fail")
-    ours = {"LD_PRELOAD": FAILING_DISK, "FAIL_PATH": "/wal/", "FAIL_WHILE": str(flag)}
+    ours = {"LD_PRELOAD": FAILING_DISK, "FAIL_WHILE": str(flag)}
     os.environ.update(ours)
     try:
         s.start()
@@ -201,7 +201,7 @@ def a_log_that_cannot(what):
         for t in threads:
             t.start()
         time.sleep(0.5)
-        flag.write_text(what, encoding="ascii")
+        flag.write_text(f"{what} /wal/", encoding="ascii")
         for t in threads:
             t.join(30)
         assert not with_error and acknowledged, with_error

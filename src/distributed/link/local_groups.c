@@ -487,6 +487,7 @@ static Status keep_options(LocalGroups *all, const EngineOptions *o, Error *err)
     }
     all->options =
         (EngineOptions){.log = o->log, .settings = settings, .n_settings = o->n_settings, .serves = o->serves};
+    all->options.failed = o->failed;
     all->options.admin = keep_text(&all->arena, o->admin, &is_kept);
     all->options.locale = keep_text(&all->arena, o->locale, &is_kept);
     all->options.password = keep_text(&all->arena, o->password, &is_kept);

@@ -30,6 +30,9 @@ const ServerCluster *server_cluster(const Server *s)
 const char *server_why_unready(const Server *s, ClusterRoute route)
 {
     ClusterView view = {.hears_leader = true, .is_leader = true};
+    if (server_has_failed(s)) {
+        return SERVER_FAILED_TEXT;
+    }
     if (s->cluster.ops != NULL) {
         s->cluster.ops->view(s->cluster.ops->arg, &view);
     }

@@ -491,6 +491,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
     sc.restore = o->restore;
     sc.entry_log = o->entry_log;
     sc.recovery_end = o->recover_to;
+    sc.failed = o->failed;
     sc.background = tc.background = e->has_threads;
     tc.defers_losers = o->serves;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */

@@ -30,6 +30,11 @@ typedef struct EngineOptions {
     bool no_threads; /* for tests: nothing runs in the background, timeouts neither */
     /* For a program that has more to read again than settings: pg_reload_conf() calls it after engine_reload, on the session's thread. May be NULL. */
     void (*reload_asked)(void);
+    /*
+     * For a program that ends when its engine has stopped (engine_state): StoreConfig.failed. NULL: statements get errors, and
+     * nothing else happens.
+     */
+    void (*failed)(void);
     /* Opens a copy of a damaged directory in order to repair it, with no_threads. The engine can only be closed afterwards. */
     Salvage *salvage;
     /* Opens the copy of a backup that `rustdb restore` has made, and recovers it to a target. */

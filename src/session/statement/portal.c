@@ -978,6 +978,17 @@ Status portal_copy_data(Portal *p, const char *data, size_t len)
     return leave(s, p, st == ST_OK ? SESSION_GUARDED(s, portal_copy_ops(p)->write(p->copy, data, len)) : st);
 }
 
+Status portal_copy_catch_up(Portal *p)
+{
+    Session *s = p->session;
+    enter(s, p);
+    Status st = check_interrupts(s);
+    if (st == ST_OK) {
+        st = SESSION_GUARDED(s, portal_copy_ops(p)->catch_up(p->copy));
+    }
+    return leave(s, p, st);
+}
+
 Status portal_copy_end(Portal *p, const char *failure)
 {
     Session *s = p->session;

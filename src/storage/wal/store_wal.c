@@ -20,12 +20,9 @@ static void on_failing_locked(void *store, const Error *err)
 
 static void on_failed(void *store)
 {
-    Store *s = store;
-    Error err;
-    if (s->registry.hooks.failed != NULL) {
-        err_clear(&err);
-        (void)store_failed_error(s, &err);
-        s->registry.hooks.failed(s->registry.hooks.arg, &err);
+    const Store *s = store;
+    if (s->config.failed != NULL) {
+        s->config.failed();
     }
 }
 

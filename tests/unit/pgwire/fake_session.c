@@ -1065,6 +1065,12 @@ Status portal_copy_data(Portal *p, const char *data, size_t len)
     return ST_OK;
 }
 
+Status portal_copy_catch_up(Portal *p)
+{
+    ASSERT(!p->copy_ended);
+    return ST_OK;
+}
+
 Status portal_copy_end(Portal *p, const char *failure)
 {
     p->copy_ended = true;
