@@ -14,6 +14,9 @@ QUERIES = "Queries on TPC-H's data"  # how the title of that suite begins
 ANSWER = "answer"  # a figure that must be the same on both systems
 SAMPLES = "samples"  # latencies in ms, whose percentiles are taken over all turns together
 MORE_IS_BETTER = {"tps", scaling.FEW, scaling.MANY, scaling.SHARE} | mixed.MORE_IS_BETTER
+# The cases whose throughput and CPU time TRANSACTIONS.md has. This report keeps only their latencies.
+IN_TRANSACTIONS_REPORT = {"pgbench select-only, prepared, 32 clients", "pgbench TPC-B, prepared, 32 clients"}
+ABORTS = "How often SERIALIZABLE aborts"  # how the title of the suite begins whose subject ABORTS.md has
 OURS = systems.RustDB.name
 
 
@@ -23,8 +26,15 @@ def spread(values):
     return f"{texts[0]} ({texts[1]} - {texts[2]})" if len(values) > 1 else texts[0]
 
 
+def ratio_text(ratio):
+    """Formats a ratio with two decimals, or with two significant digits if it is below 0.1."""
+    return f"{ratio:.2g}" if 0 < ratio < 0.1 else f"{ratio:.2f}"
+
+
 class Figure:
-    """One figure of a case on all systems. `other` is the peer that does best in it."""
+    """One figure of a case on all systems. `other` is the peer that does best in it.
+
+    `ratio` is RustDB's figure divided by that peer's. `times` is how many times better RustDB is, as aims are given."""
 
     def __init__(self, name, case):
         self.name = name
@@ -33,6 +43,7 @@ class Figure:
         self.other = (max if name in MORE_IS_BETTER else min)(self.peers, key=lambda system: statistics.median(self.values[system]))
         ours, theirs = (statistics.median(self.values[system]) for system in (OURS, self.other))
         self.ours = ours
+        self.ratio = ours / theirs if theirs else math.nan
         self.times = (ours / theirs if name in MORE_IS_BETTER else theirs / ours) if ours and theirs else math.nan
 
 
@@ -65,7 +76,8 @@ def verdict(name, figure, aim):
         if aim[0] == ">":
             return Verdict(f"{name}, {figure.name}", f"at least {limit:g}", f"{figure.ours:.2f}", figure.ours / limit)
         return Verdict(f"{name}, {figure.name}", f"below {limit:g}", f"{figure.ours:.3f}", limit / figure.ours)
-    return Verdict(f"{name}, {figure.name}", f"{aim:.2g} x {figure.other}", f"{figure.times:.2f} x", figure.times / aim)
+    target = f"at least {aim:.2g}" if figure.name in MORE_IS_BETTER else f"at most {1 / aim:.2g}"
+    return Verdict(f"{name}, {figure.name}", f"{target} x {figure.other}", f"{ratio_text(figure.ratio)} x", figure.times / aim)
 
 
 def geometric_mean(values):
@@ -81,7 +93,7 @@ def verdicts(cases):
             queries.append(of["CPU ms"].times)
     if queries:
         mean = geometric_mean(queries)
-        found.append(Verdict(f"{TPCH}, geometric mean of {len(queries)} queries, CPU ms", "3 x the better PostgreSQL", f"{mean:.2f} x", mean / 3))
+        found.append(Verdict(f"{TPCH}, geometric mean of {len(queries)} queries, CPU ms", "at most 0.33 x the better PostgreSQL", f"{ratio_text(1 / mean)} x", mean / 3))
     return found
 
 
@@ -117,11 +129,11 @@ def table_of_aims(found):
 
 def table_of_figures(cases):
     columns = [OURS, *sorted({system for case in cases.values() for system in case["systems"]} - {OURS})]
-    yield from (f"| case | figure | {' | '.join(columns)} | times better |", "| --- | --- |" + " ---: |" * (len(columns) + 1))
+    yield from (f"| case | figure | {' | '.join(columns)} | ratio |", "| --- | --- |" + " ---: |" * (len(columns) + 1))
     for name, case in cases.items():
         for f in figures(case):
-            times = "" if math.isnan(f.times) else f"{f.times:.2f}"
-            yield f"| {name} | {f.name} | {' | '.join(spread(f.values[s]) if s in f.values else '' for s in columns)} | {times} |"
+            ratio = "" if math.isnan(f.ratio) else ratio_text(f.ratio)
+            yield f"| {name} | {f.name} | {' | '.join(spread(f.values[s]) if s in f.values else '' for s in columns)} | {ratio} |"
         if answers_differ(case):
             yield f"| {name} | **the answers differ** |" + " |" * (len(columns) + 1)
 
@@ -153,7 +165,7 @@ def configuration():
     yield from ("## Configuration", "",
                 f"{processor()}, processors {', '.join(map(str, sorted(os.sched_getaffinity(0))))} for servers and clients together; "
                 f"{systems.total_memory_mb():,} MB of memory, of which {systems.MEMORY_MB:,} MB are the limit that all are configured for: a quarter of it is the pool. "
-                "PostgreSQL may use the page cache of the operating system besides, RustDB reads past it.", "",
+                "PostgreSQL can also use the operating system's page cache, which RustDB bypasses.", "",
                 "All servers run all the time and take turns, with every commit on disk before it is answered. Before each group of cases: VACUUM ANALYZE and "
                 "CHECKPOINT. CPU is user and system time of all processes of a server; for queries that of the process that runs them.", "")
     for name, system in ((OURS, systems.RustDB), ("PostgreSQL", systems.PostgreSQL)):
@@ -163,17 +175,33 @@ def configuration():
                 "- **SQLite**: `journal_mode = WAL`, `synchronous = FULL`, `cache_size` of 512 MB as the library's pool; one connection, prepared statements.")
 
 
+def only_latencies(case):
+    """Returns a copy of the case without its throughput and CPU time."""
+    def reduced(figures_by_name):
+        return {name: value for name, value in figures_by_name.items() if name not in ("tps", "CPU us")}
+    turns = {system: [reduced(turn) for turn in turns] for system, turns in case["systems"].items()}
+    return case | {"aims": reduced(case["aims"]), "systems": turns}
+
+
+def not_in_other_reports(cases):
+    """Returns the cases without the figures that TRANSACTIONS.md and ABORTS.md have."""
+    return {name: only_latencies(case) if name in IN_TRANSACTIONS_REPORT else case
+            for name, case in cases.items() if not case["suite"].startswith(ABORTS)}
+
+
 def write(results, path):
+    reported = not_in_other_reports(results.cases)
     suites = {}
-    for name, case in results.cases.items():
+    for name, case in reported.items():
         suites.setdefault(case["suite"], {})[name] = case
-    found = verdicts({name: case for name, case in results.cases.items() if case["suite"] != pools.TITLE})
+    found = verdicts({name: case for name, case in reported.items() if case["suite"] != pools.TITLE})
     picture = path.with_suffix(".svg")
     plot(found, picture)
     commits = sorted({case["commit"] for case in results.cases.values()})
     lines = ["# RustDB beside PostgreSQL and SQLite", "",
              f"Written by `make bench` on {time.strftime('%F')}, commit {', '.join(commits)}. Medians of {results.size['rounds']} turns, least and most in "
-             "parentheses. \"Times better\" is how much more work RustDB does in a second, or how much less time it takes, than the peer that does best in that figure.", "",
+             "parentheses. A ratio is RustDB's figure divided by that of the best other system. So RustDB is better where a ratio of times is below 1, or a ratio "
+             "of throughput (tps) is above 1.", "",
              *table_of_aims(found), "", f"![Results beside their targets]({picture.name})", ""]
     for title, cases in suites.items():
         section = tables_of_pools if title == pools.TITLE else summary_of_queries if title.startswith(QUERIES) else table_of_figures

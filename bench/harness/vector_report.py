@@ -49,7 +49,7 @@ def plot(curves: dict[str, dict[str, Curve]], path: pathlib.Path) -> None:
 
 def write_report(figures: dict[str, list[Figure]], curves: dict[str, dict[str, Curve]], is_kept: bool) -> None:
     path = REPORTS / "VECTORS.md"
-    kept = "; pgvector's builds and their times come from an earlier run (`KEEP`)" if is_kept else ""
+    kept = "; pgvector's indexes were built and timed separately (`KEEP`)" if is_kept else ""
     lines = ["# Vector indexes beside pgvector and Faiss", "",
              METHOD.format(date=time.strftime("%F"), load=os.getloadavg()[1], kept=kept)]
     for name, rows in figures.items():
