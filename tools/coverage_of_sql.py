@@ -338,8 +338,12 @@ CHAPTERS = [
     ("Formatting", lambda n, t, r: n in ("to_char", "to_date", "to_timestamp", "to_number")),
     ("Pattern matching", lambda n, t, r: n.startswith(("regexp_", "like", "notlike", "similar"))),
     ("JSON", lambda n, t, r: "json" in n),
+    ("XML", lambda n, t, r: "xml" in [*t, r]),
+    ("Text search", lambda n, t, r: any(x in KINDS["Text search"] for x in [*t, r])),
+    ("Geometry", lambda n, t, r: any(x in KINDS["Geometry"] for x in [*t, r])),
+    ("Ranges", lambda n, t, r: any(x.endswith("range") for x in [*t, r])),
     ("Arrays", lambda n, t, r: any(x.endswith(("[]", "array")) for x in t) or "array" in n),
-    ("Networks", lambda n, t, r: any(x in ("inet", "cidr") for x in t)),
+    ("Networks", lambda n, t, r: any(x in KINDS["Networks"] for x in t)),
     ("Bit strings", lambda n, t, r: any(x in ("bit", "varbit") for x in [*t, r])),
     ("Date and time", lambda n, t, r: any(x in KINDS["Date and time"] for x in [*t, r])),
     ("Binary strings", lambda n, t, r: "bytea" in t or r == "bytea"),
@@ -363,12 +367,14 @@ def document(results):
         return [r for r in results if r[0] == kind]
     states = ({True}, {True, False}, {False})
     lines = ["# Types, operators and functions", "",
-             "The types of RustDB, and the operators and functions that compute with them. `make coverage-of-sql` writes this page: it runs uses of each",
-             "on PostgreSQL 15 and here; one works when all values and SQLSTATEs are equal. *In part*: some argument types or some results.",
-             "It leaves out other types, and functions that ask the server. [Missing functions](../reference/MISSING_FUNCTIONS.md) covers all of `pg_proc`.", "",
+             "This page lists the main data types, and their functions and operators. `make coverage-of-sql` writes it, by calling each",
+             "function and operator on both PostgreSQL 15 and RustDB. One is listed under *work* if all results and SQLSTATEs are equal.",
+             "It is listed under *in part* if it lacks some argument types, or if some results differ.", "",
+             "Other types, and functions that report the server's state, are not listed here.",
+             "[Missing functions](../reference/MISSING_FUNCTIONS.md) covers all of `pg_proc`.", "",
              "## Types", "",
              "| | |", "|---|---|", *(f"| {kind} | {', '.join(f'`{t}`' for t in types)} |" for kind, types in KINDS.items()),
-             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's.", "", "## Functions", "",
+             "", "Arrays of these types are supported too. Their meanings, limits and text forms are the same as in PostgreSQL.", "", "## Functions", "",
              "| | work | in part | missing |", "|---|---|---|---|"]
     chapters = {title: [] for title, _ in CHAPTERS}
     for _, name, types, result, documented, state, *_ in of("functions"):
@@ -379,7 +385,8 @@ def document(results):
         lines += ["", f"## {kind.capitalize()}", "", "| work | in part | missing |", "|---|---|---|",
                   f"| {' | '.join(listing([(r[1], r[5]) for r in of(kind)], states))} |"]
     missing = [f"`{r[2][0]}` to `{r[1]}`" for r in of("casts") if r[5] != "works"]
-    lines += ["", "## Casts", "", f"All but {', '.join(missing)}." if missing else "All between these types."]
+    exceptions = f", except {', '.join(missing)}" if missing else ""
+    lines += ["", "## Casts", "", f"Every cast that PostgreSQL 15 has between the types above works{exceptions}."]
     return "\n".join(lines) + "\n"
 
 
