@@ -30,8 +30,9 @@ def wait_until(condition, what, seconds=PATIENCE_SECONDS):
 
 def restart_steps():
     """From the manual: the query for the nodes, the check, the check before format 6, and the shell's commands."""
-    page = (pathlib.Path(__file__).resolve().parents[2] / "docs/cluster/CLUSTER.md").read_text(encoding="utf-8")
-    return re.findall(r"```console\n(?:=> )?(.*?)```", page.split("## Rolling upgrades")[1].split("###")[0], re.DOTALL)
+    root = pathlib.Path(__file__).resolve().parents[2]
+    page = (root / "docs/cluster/CLUSTER_UPGRADES.md").read_text(encoding="utf-8")
+    return re.findall(r"```console\n(?:=> )?(.*?)```", page.split("## The steps")[1].split("\n## ")[0], re.DOTALL)
 
 
 def prolong_hold(connection):

@@ -227,7 +227,7 @@ def check_metrics(node: Node) -> None:
     text = wait_until(lambda: metrics(node), "the metrics")
     subprocess.run(["promtool", "check", "metrics"], input=text, check=True)
     exported = set(re.findall(r"^# TYPE (\w+)", text.decode(), re.MULTILINE))
-    page = (ROOT / "docs/operate/MONITORING.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/METRICS.md").read_text(encoding="utf-8")
     undocumented = [name for name in exported if f"`{name}" not in page]
     assert not undocumented, undocumented
     panels = json.loads((EXAMPLES / "cluster_dashboard.json").read_text())["panels"]

@@ -432,6 +432,8 @@ def the_manuals_examples_run():
              "create table visits (at timestamptz); insert into visits values (now())")
     x.there.query(f"alter database {x.name} connection limit 50")
     manual.run("COMING_FROM_POSTGRESQL.md", ours, {"SOURCE": x.source})
+    target = f"postgresql://postgres@127.0.0.1:{ours.port}/shop"
+    manual.run("MIGRATION_FAILBACK.md", ours, {"SOURCE": x.source, "TARGET": target})
     assert value(x.there, "select nextval('orders_id_seq')") == "4"
 
 

@@ -103,7 +103,7 @@ def every_rule_compares_data_with_its_threshold():
 def the_manual_lists_every_metric_and_its_examples_run():
     text = web.request(server, "GET", "/metrics", user=None).body.decode()
     exported = re.findall(r"^# TYPE (\w+)", text, re.MULTILINE)
-    page = (ROOT / "docs/operate/MONITORING.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/METRICS.md").read_text(encoding="utf-8")
     assert [name for name in exported if f"`{name}" not in page] == []
     manual.run("MONITORING.md", server)
 

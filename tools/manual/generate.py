@@ -197,7 +197,7 @@ columns, argument types and defaults:
     \\d rustdb_nodes
     \\df rustdb_add_node
 
-Prometheus metrics have the same prefix, and are listed in [Monitoring](../operate/MONITORING.md).
+Prometheus metrics have the same prefix, and are listed in [Prometheus metrics](METRICS.md).
 {WRITTEN} from the catalogs.
 
 ## Views
