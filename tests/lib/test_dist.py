@@ -30,8 +30,8 @@ import tap  # noqa: E402
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 IS_ALL = sys.argv[2:] == ["all"]
-EXAMPLES = re.findall(r"^```(python|js)\n(.*?)^```", (ROOT / "docs/connect/PYTHON_AND_NODE.md").read_text("utf-8"),
-                      re.MULTILINE | re.DOTALL)
+MANUAL = "".join(page.read_text("utf-8") for page in sorted(ROOT.glob("docs/connect/PYTHON_*.md")))
+EXAMPLES = re.findall(r"^```(python|js)\n(.*?)^```", MANUAL, re.MULTILINE | re.DOTALL)
 # GEOS, PROJ and Arrow all format numbers with the streams of their libstdc++.
 SPATIAL_BESIDE_ARROW = """
 import rustdb
