@@ -146,7 +146,8 @@ def a_request_through_a_proxy_is_not_trusted():
 @contextlib.contextmanager
 def nginx():
     folder, port = pathlib.Path(server.folder), free_port()
-    block = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/connect/HTTP_PROXY.md").read_text(encoding="utf-8"), re.DOTALL)[1]
+    page = (ROOT / "docs/connect/HTTP_PROXY.md").read_text(encoding="utf-8")
+    block = re.search(r"```nginx\n(.*?)```", page, re.DOTALL)[1]
     block = block.replace("listen 443", f"listen 127.0.0.1:{port}").replace(":5432", f":{server.port}")
     block = block.replace("/etc/ssl/db.", f"{server.data}/server.")
     paths = "".join(f"{kind}_temp_path {folder};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
