@@ -27,7 +27,8 @@ foreach module, _ : module_deps
     subdir('unit' / module)
     how = {
       'include_directories': test_include_dirs,
-      'dependencies': [module_deps[linked_up_to.get(module, module)], cmocka_dep],
+      'dependencies': [module_deps[linked_up_to.get(module, module)], cmocka_dep,
+                       get_variable(module + '_test_deps', [])],
     }
     helpers = get_variable(module + '_test_helpers', [])
     if helpers.length() > 0

@@ -156,7 +156,7 @@ OWN = [
     ('auto_explain.sample_rate', 'real', 'suset', '', AUDIT, 'Sets the fraction of statements whose plans may be logged.', '1', 0, 1, None),
 
     ('compatibility_level', 'enum', 'user', '', 'Version and Platform Compatibility / Other Platforms and Clients',
-     'Selects the release of RustDB whose defaults apply where releases differ. An upgrade sets it.', '0.5', 0, 0, '0.3,0.4,0.5'),
+     'Selects the release of RustDB whose defaults apply where releases differ. An upgrade sets it.', '0.6', 0, 0, '0.3,0.4,0.5,0.6'),
     ('postgres_version', 'enum', 'user', '', 'Version and Platform Compatibility / Other Platforms and Clients',
      'Selects the version of PostgreSQL that the server reports, and whose catalogs it shows.', '15', 0, 0,
      '15,16,17,18'),

@@ -92,6 +92,9 @@ typedef struct BindEnv {
     struct BindRewrite *rewrite; /* rules apply, and catalogs may be targets (modify/rewrite.h); NULL = neither */
 } BindEnv;
 
+/* For FnCall.has_postgres_regex. */
+bool bind_has_postgres_regex(const BindEnv *env);
+
 /* As the location of a target of UPDATE, which no text can give: it may set an identity column that is GENERATED ALWAYS. */
 enum { LOCATION_OVERRIDING = -2 };
 

@@ -224,6 +224,11 @@ static Status collator(void *arg, Ctx *cx, Oid oid, const Collator **out_collato
     return catalog_collator(cx, arg, oid, out_collator);
 }
 
+bool bind_has_postgres_regex(const BindEnv *env)
+{
+    return env->catalog != NULL && env->catalog->view != NULL && catalog_has_postgres_regex(env->catalog->view);
+}
+
 BindCatalog bind_catalog(CatView *view)
 {
     return (BindCatalog){

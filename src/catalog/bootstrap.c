@@ -19,6 +19,7 @@ typedef struct Boot {
     Catalog *c;
     Txn *t;
     const char *admin, *collate, *ctype;
+    bool has_postgres_regex;
     CatDatabase *dbs[2]; /* shared, postgres; template1 is deferred (define/template.h) */
     TableFill *fill;     /* of the table that is being filled */
 } Boot;
@@ -91,9 +92,19 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
     return insert_row(n->b, row);
 }
 
+/* The datcollversion of the first databases, as builtin_text_rows reads it. */
+static const char *first_version(const Boot *b)
+{
+    const int format = catalog_new_format(b->c);
+    if (b->has_postgres_regex && format >= feature_format(FEATURE_GLIBC_CLASSES)) {
+        return GLIBC_CLASSES_MARK;
+    }
+    return format >= feature_format(FEATURE_GLIBC_ORDER) ? GLIBC_MARK : "~";
+}
+
 static STATUS insert_databases(const Boot *b, const BuiltinRows *to)
 {
-    const char *version = catalog_new_format(b->c) >= feature_format(FEATURE_GLIBC_ORDER) ? GLIBC_MARK : "~";
+    const char *version = first_version(b);
     const char *databases =
         arena_printf(b->cx->arena,
                      "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|%s|{=c/postgres,postgres=CTc/postgres}\n"
@@ -161,12 +172,14 @@ static STATUS check_admin(Ctx *cx, const char *admin)
     return ST_OK;
 }
 
-STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale)
+STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale,
+                         bool has_postgres_regex)
 {
     char collate[64], ctype[64];
     int end = 0;
     const bool has_two = sscanf(locale, "LC_COLLATE=%63[^;];LC_CTYPE=%63s%n", collate, ctype, &end) == 2 && locale[end] == '\0';
     Boot b = {.cx = cx, .c = c, .admin = admin, .collate = has_two ? collate : locale, .ctype = has_two ? ctype : locale};
+    b.has_postgres_regex = has_postgres_regex;
     Lsn gate;
     Status st = check_admin(cx, admin);
     if (st == ST_OK && !(collator_serves_libc_locale(str_from(b.collate)) && collator_serves_libc_locale(str_from(b.ctype)))) {

@@ -60,8 +60,10 @@ STATUS catalog_check_format(Ctx *cx, Catalog *c);
 /*
  * Creates all catalog tables, indexes and rows, but for those of template1, in one transaction, waits for its
  * durability and then writes the root file. `admin` is the name of the superuser (OID 10), `locale` that of the databases.
+ * For `has_postgres_regex` see objects/collation.h.
  */
-STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale);
+STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale,
+                         bool has_postgres_regex);
 /*
  * Upgrades a catalog that an earlier version wrote (upgrade/upgrade.h). ST_FILE_NOT_FOUND: nothing was bootstrapped.
  * ST_CORRUPTED, ST_FEATURE_NOT_SUPPORTED (a later format).

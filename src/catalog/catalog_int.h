@@ -31,6 +31,7 @@ typedef struct CatDatabase {
     _Atomic uint32_t refs;    /* it leaves 0 only under databases_mutex */
     const Collator *collator; /* of its locale */
     bool sorts_as_glibc;      /* objects/collation.h */
+    bool has_postgres_regex;  /* likewise */
     CatTable tables[CAT_TABLE_COUNT];
 } CatDatabase;
 
@@ -125,7 +126,7 @@ struct Catalog {
     Mutex databases_mutex; /* RANK_LEAF: `databases` and `collator_of`; nothing else happens under it */
     U64Map databases;      /* OID -> CatDatabase */
     size_t databases_trim_at; /* at this count the dropped ones are freed */
-    U64Map collator_of;    /* OID of a collation, with sorts_as_glibc above it -> Collator */
+    U64Map collator_of;    /* OID of a collation, with the two flags of a database above it -> Collator */
     struct CollatorSet *collators;
     CatDatabase *shared;
     Stamps stamps;

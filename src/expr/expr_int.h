@@ -21,6 +21,8 @@ ValueType expr_bool_type(void);
 /* A node with a call as payload, copied. */
 STATUS expr_call_node(const ExprBuilder *b, ExprKind kind, unsigned op, const ExprCall *call, const ValueType *type,
                       const Expr *const *args, uint32_t nargs, int32_t location, const Expr **out);
+/* Gives `made`, a new node that takes the place of `old`, what the call of `old` knows about its database. */
+void expr_inherit_database(const Expr *old, const Expr *made);
 /* Of EXPR_ARRAY, and of EXPR_SUBSCRIPT and EXPR_STORE on a value of the type `container`. */
 FnKernel *expr_syntax_kernel(ExprKind kind, bool slice, Oid container);
 /* The arguments in the forms the call wants, in arena memory. */

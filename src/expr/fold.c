@@ -4,6 +4,7 @@
 #include "expr/fold.h"
 
 #include "base/map.h"
+#include "base/try.h"
 #include "expr/eval.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
@@ -229,7 +230,9 @@ static Status negate_operator(const ExprBuilder *b, const Expr *e, const Expr **
     if (opposite == NULL || e->nargs != 2 || registry_kernel(b->registry, fn_by_oid(opposite->fn)) == NULL) {
         return expr_not(b, e, out);
     }
-    return expr_operator(b, opposite, e->args[0], e->args[1], OID_BOOL, e->type.collation, e->location, out);
+    TRY(expr_operator(b, opposite, e->args[0], e->args[1], OID_BOOL, e->type.collation, e->location, out));
+    expr_inherit_database(e, *out);
+    return ST_OK;
 }
 
 Status expr_negate(const ExprBuilder *b, const Expr *e, const Expr **out)
@@ -256,7 +259,9 @@ Status expr_negate(const ExprBuilder *b, const Expr *e, const Expr **out)
         if (op->negator == 0) {
             return expr_not(b, e, out);
         }
-        return expr_any_all(b, oper_by_oid(op->negator), !e->op, e->args[0], e->args[1], e->location, out);
+        TRY(expr_any_all(b, oper_by_oid(op->negator), !e->op, e->args[0], e->args[1], e->location, out));
+        expr_inherit_database(e, *out);
+        return ST_OK;
     case EXPR_CALL: return negate_operator(b, e, out);
     default: return expr_not(b, e, out);
     }

@@ -305,6 +305,18 @@ Status expr_call_node(const ExprBuilder *b, ExprKind kind, unsigned op, const Ex
     return ST_OK;
 }
 
+/* An earlier database is left as it is, because its indexes have keys that such calls have computed. */
+void expr_inherit_database(const Expr *old, const Expr *made)
+{
+    const bool is_call = old->kind == EXPR_CALL || old->kind == EXPR_SET || old->kind == EXPR_ANY_ALL;
+    if (is_call && made->kind == old->kind && old->u.call->call.has_postgres_regex &&
+        !made->u.call->call.has_postgres_regex) {
+        FnCall *call = (FnCall *)(uintptr_t)&made->u.call->call;
+        call->has_postgres_regex = true;
+        call->locale = old->u.call->call.locale;
+    }
+}
+
 Status expr_wanted_args(const ExprBuilder *b, const FnCall *call, const Expr *const *args, uint32_t nargs,
                         const Expr ***out)
 {

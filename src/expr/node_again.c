@@ -73,7 +73,9 @@ static Status call_again(const ExprBuilder *b, const Expr *e, const Expr **args,
         for (uint32_t i = 0; i < 2 && c->oper != 0 && e->nargs == 2; i++) {
             TRY(fix_constant(b, args[1 - i], &args[i]));
         }
-        return expr_fn_node(b, c->call.fn, c->oper, e->op, args, e->nargs, &e->type, e->location, out);
+        TRY(expr_fn_node(b, c->call.fn, c->oper, e->op, args, e->nargs, &e->type, e->location, out));
+        expr_inherit_database(e, *out);
+        return ST_OK;
     }
     return c->is_typmod ? expr_typmod_node(b, args[0], &e->type, e->op, c->is_explicit, e->location, out)
                         : expr_convert_node(b, args[0], &e->type, e->op, c->is_explicit, e->location, out);
@@ -87,7 +89,10 @@ static Status rebuild(const ExprBuilder *b, const Expr *e, const Expr **a, const
     case EXPR_DISTINCT: return expr_distinct(b, oper_by_oid(e->u.call->oper), a[0], a[1], e->op, e->location, out);
     case EXPR_NULLIF:
         return expr_nullif(b, oper_by_oid(e->u.call->oper), a[expr_nullif_result(e)], a[1], e->location, out);
-    case EXPR_ANY_ALL: return expr_any_all(b, oper_by_oid(e->u.call->oper), e->op, a[0], a[1], e->location, out);
+    case EXPR_ANY_ALL:
+        TRY(expr_any_all(b, oper_by_oid(e->u.call->oper), e->op, a[0], a[1], e->location, out));
+        expr_inherit_database(e, *out);
+        return ST_OK;
     case EXPR_ARRAY: return expr_array(b, e->type.oid, a, e->nargs, e->location, out);
     case EXPR_SUBSCRIPT: return expr_subscript(b, a[0], e->op, a + 1, e->nargs - 1, e->location, out);
     case EXPR_STORE: return expr_store(b, a[0], a[1], e->op, a + 2, e->nargs - 2, e->location, out);

@@ -3,7 +3,7 @@
  */
 #include "types/earlier_results.h"
 
-#include "types/text/regex.h"
+#include "types/text/regex_int.h"
 
 _Thread_local bool wants_earlier_results;
 
@@ -18,10 +18,10 @@ bool regex_keeps_groups(Budget *budget, Str pattern)
 {
     RegexFlags flags = {0};
     StrBuf text;
-    bool shortest = false;
+    RegexTranslation translation;
     strbuf_init(&text, budget);
     const bool keeps =
-        regex_translate(pattern, &flags, &text, &shortest) == 0 && !text.failed && regex_is_plain(strbuf_str(&text));
+        regex_translate(pattern, &flags, &text, &translation) && !text.failed && regex_is_plain(strbuf_str(&text));
     strbuf_done(&text);
     return keeps;
 }

@@ -180,6 +180,7 @@ struct FnCall {
     uint8_t flags; /* KERNEL_..., and strictness below */
     bool strict;
     bool variadic; /* the last argument is an array whose elements stand for arguments of any type */
+    bool has_postgres_regex; /* as Collator.has_postgres_regex, for the locale C, which has no Collator */
     uint16_t nargs;
     ValueType args[FN_CALL_ARGS]; /* wanted; args[FN_CALL_ARGS - 1] counts for all after it */
     ValueType result;

@@ -146,8 +146,12 @@ types_sources = files(
   'text/like.c',
   'text/md5.c',
   'text/regex.c',
+  'text/regex_cache.c',
+  'text/regex_classes.c',
   'text/regex_fn.c',
-  'text/regex_groups.c',
+  'text/regex_pattern.c',
+  'text/regex_pcre.c',
+  'text/regex_spencer.c',
   'text/regex_plain.c',
   'text/regex_translate.c',
   'text/similar.c',
@@ -180,7 +184,7 @@ types_deps += snowball.get_variable('stemmer_dep')
 spencer = subproject('spencer')
 spencer_archive = spencer.get_variable('spencer_archive')
 types_deps += spencer.get_variable('spencer_dep')
-types_sources += glibc_tables
+types_sources += [glibc_tables, glibc_classes]
 types_deps += [dependency('libcrypt'), dependency('zlib')]
 types_sources += files(run_command(extension_sources, 'types', check: true).stdout().split())
 

@@ -198,6 +198,7 @@ typedef struct SrfDef SrfDef;       /* srf.h */
 
 typedef struct Registry {
     Budget *budget;
+    struct RegexCache *regex_cache; /* the engine's (text/regex_cache.h); NULL = only call sites keep patterns */
     const KernelDef **fn_kernels; /* by row number of fn_rows; NULL = not implemented */
     const SrfDef **fn_srfs;       /* likewise */
     const KernelDef **by_src;     /* all kernels, in an open-addressing table by their `src` */

@@ -276,6 +276,13 @@ TRIALS = {
            INSERT INTO {0}.town SELECT generate_series(1, 20), 'La Paz'""",
         "SET LOCAL enable_seqscan = off; SELECT count(*) = 20 FROM {0}.town WHERE name < 'Lagos'",
         "CREATE DATABASE {0}_english LOCALE 'en_US.UTF-8'", None),
+    "GLIBC_CLASSES": Trial(
+        r"""CREATE TABLE {0}.unit (id int, name text COLLATE "C.utf8" CHECK (name ~ '^\w+$')) {1};
+            CREATE INDEX ON {0}.unit (substring(name, '\w+'))""",
+        r"""INSERT INTO {0}.unit SELECT generate_series(1, 20), 'm²'; SET LOCAL enable_seqscan = off;
+            SELECT count(*) = (SELECT count(*) FROM {0}.unit) AND (current_setting('compatibility_level', true) < '0.6')
+                IS NOT FALSE FROM {0}.unit WHERE substring(name, '\w+') = 'm²'""",
+        "CREATE DATABASE {0}_classes COLLATION_VERSION 'classes and order of glibc 2.36'", None),
     "CORRECTED_KEYS": Trial(
         """CREATE TABLE {0}.dose (id int, t text) {1}; CREATE INDEX ON {0}.dose (substring(t, '(m|mg).*'))""",
         """INSERT INTO {0}.dose SELECT generate_series(1, 20), '5 mg'; SET LOCAL enable_seqscan = off;

@@ -69,6 +69,7 @@ wire_scripts = [
   'test_limits',
   'test_large_objects',
   'test_locales',
+  'test_regex',
   'test_templates',
   'test_locks',
   'test_partitions',

@@ -14,3 +14,9 @@ glibc_tables = custom_target('glibc_tables',
   command: [find_program('cp'), glibc_folder / 'glibc_tables.c', '@OUTPUT@'],
   depend_files: files('write_tables.py'),
 )
+
+# glibc_classes: the source that defines src/types/text/glibc_classes.h.
+glibc_classes = custom_target('glibc_classes',
+  output: 'glibc_classes.c',
+  command: [python, files('write_classes.py'), glibc_folder, '@OUTPUT@'],
+)

@@ -236,6 +236,7 @@ static Status update_call(const Binder *b, Expr *e)
         type_copy_collation(&call->args[i], &e->args[i]->type);
     }
     type_copy_collation(&call->result, &e->type);
+    call->has_postgres_regex = bind_has_postgres_regex(b->env);
     return find_collator(b, COLLATION_DEFAULT, &call->locale);
 }
 

@@ -26,6 +26,9 @@ void ship_call_types(Ship *s, FnCall *io)
     ship_type(s, &io->result);
     ship_bool(s, &io->variadic);
     ship_collator(s, COLLATION_DEFAULT, &io->locale);
+    if (s->is_taking) {
+        io->has_postgres_regex = bind_has_postgres_regex(s->env);
+    }
     ship_expect(s, io->fn != &expr_grouping, "function");
 }
 

@@ -15,15 +15,19 @@ static Str text_or_empty(const HeapValue *value)
     return value->state == HEAP_NULL ? STR_LIT("") : cat_get_str(value);
 }
 
-static bool has_glibc_mark(Str version)
+static bool has_mark(Str version, Str mark)
 {
-    const Str mark = STR_LIT(GLIBC_MARK);
     return version.len >= mark.len && str_eq((Str){version.p + version.len - mark.len, mark.len}, mark);
 }
 
 bool catalog_sorts_as_glibc(const CatView *v)
 {
     return v->db != NULL && v->db->sorts_as_glibc;
+}
+
+bool catalog_has_postgres_regex(const CatView *v)
+{
+    return v->db != NULL && v->db->has_postgres_regex;
 }
 
 CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row)
@@ -33,17 +37,20 @@ CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row)
                           .collate = text_or_empty(&row[pg_collation_collcollate]),
                           .ctype = text_or_empty(&row[pg_collation_collctype]),
                           .icu_locale = text_or_empty(&row[pg_collation_colliculocale]),
-                          .sorts_as_glibc = catalog_sorts_as_glibc(v)};
+                          .sorts_as_glibc = catalog_sorts_as_glibc(v),
+                          .has_postgres_regex = catalog_has_postgres_regex(v)};
 }
 
 CollatorSpec catalog_database_spec(const HeapValue *row)
 {
+    const Str version = text_or_empty(&row[pg_database_datcollversion]);
     return (CollatorSpec){.provider = (char)row[pg_database_datlocprovider].u8,
                           .deterministic = true,
                           .collate = text_or_empty(&row[pg_database_datcollate]),
                           .ctype = text_or_empty(&row[pg_database_datctype]),
                           .icu_locale = text_or_empty(&row[pg_database_daticulocale]),
-                          .sorts_as_glibc = has_glibc_mark(text_or_empty(&row[pg_database_datcollversion]))};
+                          .sorts_as_glibc = has_mark(version, STR_LIT(GLIBC_MARK)),
+                          .has_postgres_regex = has_mark(version, STR_LIT(GLIBC_CLASSES_MARK))};
 }
 
 Status catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, const Collator **out_collator)
@@ -59,9 +66,11 @@ Status catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, S
     if (spec->provider == PROVIDER_ICU || !spec->sorts_as_glibc) {
         collator_version(collator, of_icu);
     }
-    const Str own = claimed.p != NULL && !has_glibc_mark(claimed) ? claimed : str_from(of_icu);
-    const char *mark = own.len > 0 ? ", " GLIBC_MARK : GLIBC_MARK;
-    *out_text = arena_printf(cx->arena, "%.*s%s", (int)own.len, own.p, spec->sorts_as_glibc ? mark : "");
+    const Str own = claimed.p != NULL && !has_mark(claimed, STR_LIT(GLIBC_MARK)) ? claimed : str_from(of_icu);
+    const char *mark = spec->has_postgres_regex ? GLIBC_CLASSES_MARK : GLIBC_MARK;
+    const char *separator = own.len > 0 && spec->sorts_as_glibc ? ", " : "";
+    ASSERT(spec->sorts_as_glibc || !spec->has_postgres_regex);
+    *out_text = arena_printf(cx->arena, "%.*s%s%s", (int)own.len, own.p, separator, spec->sorts_as_glibc ? mark : "");
     return *out_text != NULL ? ST_OK : ctx_nomem(cx, own.len);
 }
 
@@ -89,7 +98,8 @@ Status catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out
         *out_collator = collation == COLLATION_DEFAULT && v->db != NULL ? v->db->collator : NULL;
         return ST_OK;
     }
-    const uint64_t key = (uint64_t)catalog_sorts_as_glibc(v) << 32 | collation;
+    const uint64_t flags = (uint64_t)catalog_has_postgres_regex(v) << 1 | catalog_sorts_as_glibc(v);
+    const uint64_t key = flags << 32 | collation;
     uint64_t known = 0;
     mutex_lock(&c->databases_mutex);
     const bool found = u64map_get(&c->collator_of, key, &known);
@@ -116,6 +126,7 @@ Status database_load_locale(Ctx *cx, CatView *shared, CatDatabase *db)
     }
     const CollatorSpec spec = catalog_database_spec(row.values);
     db->sorts_as_glibc = spec.sorts_as_glibc;
+    db->has_postgres_regex = spec.has_postgres_regex;
     return catalog_open_collator(cx, shared->catalog, &spec, &db->collator);
 }
 

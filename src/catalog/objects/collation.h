@@ -7,6 +7,9 @@
  * All libc locales of a database sort as glibc does if its datcollversion ends with GLIBC_MARK, and otherwise by ICU.
  * That is decided when the database is created. No release before format 6 writes the mark.
  *
+ * If the version ends with GLIBC_CLASSES_MARK, which contains the other mark, the database's regular expressions have
+ * PostgreSQL's classes and rules too (types/text/regex.h). No release before format 7 writes that.
+ *
  * Another release of ICU may order texts otherwise, and its sort keys cannot be compared with stored ones. So rdb_storage
  * has the release that made each index. An index that depends on ICU's order and was made by another release is stale:
  * the planner passes it over, and what needs one of its keys fails, until it is rebuilt.
@@ -19,6 +22,7 @@
 #include "types/text/glibc_order.h"
 
 #define GLIBC_MARK "glibc " GLIBC_ORDER_VERSION
+#define GLIBC_CLASSES_MARK "classes and order of " GLIBC_MARK
 
 enum { CLASS_COLLATION = 3456, COLLATION_ANY_ENCODING = -1, COLLATION_UTF8 = 6 };
 
@@ -32,10 +36,11 @@ STATUS catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, cons
 /* The definitions in rows of pg_collation and pg_database; they point into the rows. */
 CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row);
 CollatorSpec catalog_database_spec(const HeapValue *row);
-bool catalog_sorts_as_glibc(const CatView *v); /* of the view's database */
+bool catalog_sorts_as_glibc(const CatView *v);     /* of the view's database */
+bool catalog_has_postgres_regex(const CatView *v); /* likewise */
 /*
  * The datcollversion of a database with this definition, in cx->arena; empty for NULL. `claimed` takes the place of its
- * collator's version, unless p is NULL. The text has the mark exactly if spec->sorts_as_glibc.
+ * collator's version, unless p is NULL. The text has the marks that the flags of `spec` ask for.
  */
 STATUS catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, Str claimed, const char **out_text);
 

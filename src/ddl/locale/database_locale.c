@@ -130,6 +130,19 @@ static Status choose_libc_order(Ddl *d, const LocaleOptions *o, Oid template_db,
     return ST_OK;
 }
 
+/* Decides the classes of regular expressions, after the order. A version that is given as a mark overrides the level. */
+static void choose_classes(const Ddl *d, const LocaleOptions *o, bool is_new, CollatorSpec *io_spec)
+{
+    if (!io_spec->sorts_as_glibc || !feature_is_active(d->v->catalog, FEATURE_GLIBC_CLASSES)) {
+        io_spec->has_postgres_regex = false;
+    } else if (is_new && str_eq(o->version, STR_LIT(GLIBC_MARK))) {
+        io_spec->has_postgres_regex = false;
+    } else if (is_new) {
+        io_spec->has_postgres_regex = str_eq(o->version, STR_LIT(GLIBC_CLASSES_MARK)) ||
+                                      setting_has_behavior(d->s->settings, BEHAVIOR_glibc_classes);
+    }
+}
+
 Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
                               CatSet out_columns[LOCALE_COLUMNS])
 {
@@ -154,6 +167,7 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
         return incompatible(d, &own, &template);
     }
     TRY(choose_libc_order(d, options, template_db, has_tables, &own));
+    choose_classes(d, options, template_db == OID_TEMPLATE1 && !has_tables, &own);
     out_columns[0] = (CatSet){pg_database_datlocprovider, cat_char(own.provider)};
     out_columns[1] = (CatSet){pg_database_datcollate, cat_str(own.collate)};
     out_columns[2] = (CatSet){pg_database_datctype, cat_str(own.ctype)};

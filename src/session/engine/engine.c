@@ -30,6 +30,7 @@
 #include "session/replica/replica_int.h"
 #include "session/statement/shared_plans.h"
 #include "settings/bare_time.h"
+#include "settings/compatibility.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/pool/damage.h"
@@ -38,6 +39,7 @@
 #include "txn/freeze/freeze.h"
 #include "txn/losers/losers.h"
 #include "txn/serial/serial.h"
+#include "types/text/regex_cache.h"
 
 static const char secret_name[] = "rustdb.secret";
 
@@ -323,8 +325,10 @@ static Status initialise(Ctx *cx, Engine *e, const EngineOptions *o)
     Status st = catalog_exists(e->catalog, cx->err, &exists);
     if (st == ST_OK && !exists) {
         log_line(e->log, LOG_INFO, "initialising data directory \"%s\"", vfs_root(e->vfs));
+        const int64_t level = server_setting(e->settings, SETTING_compatibility_level).i;
         st = catalog_bootstrap(cx, e->catalog, e->txns, o->admin != NULL ? o->admin : "postgres",
-                               o->locale != NULL ? o->locale : "C.UTF-8");
+                               o->locale != NULL ? o->locale : "C.UTF-8",
+                               level_number_has_behavior(level, BEHAVIOR_glibc_classes));
     }
     return st;
 }
@@ -675,6 +679,7 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(parts_prepare(e, o, cx->err));
     TRY(register_functions(cx, e));
     TRY(tz_cache_new(&e->budget, NULL, cx->err, &e->zones));
+    TRY(regex_cache_new(cx, &e->budget, &e->registry.regex_cache));
     TRY(open_secret(cx, e, &is_complete));
     TRY(new_catalog(cx, e, o));
     TRY(recover(cx, e, o, is_complete));
@@ -789,6 +794,7 @@ void engine_close(Engine *e, bool checkpoint)
     catalog_free(e->catalog);
     arena_done(&arena);
     tz_cache_free(e->zones);
+    regex_cache_free(e->registry.regex_cache);
     if (e->registry.budget != NULL) {
         registry_done(&e->registry);
     }

@@ -328,6 +328,12 @@ static uint8_t fold3(uint8_t have, uint8_t next, bool all)
     return have == decisive || next == decisive ? decisive : have == 2 || next == 2 ? 2 : have;
 }
 
+/* A pattern may have to be compiled, and may be invalid. So none is tried for a row whose result is known. */
+static bool takes_regex(const FnCall *inner)
+{
+    return (fn_call_properties(inner) & FN_COLLATES_MASK) == FN_COLLATES_REGEX;
+}
+
 static Status any_one_row(FnCtx *fx, const FnCall *inner, const Vector *scalar, uint32_t row, const ArrayView *a,
                           bool all, uint8_t *out_result)
 {
@@ -342,6 +348,9 @@ static Status any_one_row(FnCtx *fx, const FnCall *inner, const Vector *scalar, 
     one.data = vec_at(scalar, row);
     one.nulls = null_word ? &null_word : NULL;
     uint32_t cap = a->n < VECTOR_SIZE ? (a->n > 0 ? a->n : 1) : VECTOR_SIZE;
+    if (takes_regex(inner)) {
+        cap = 1;
+    }
     if (!vec_init(&elems, (PhysType)a->elem_phys, cap, fx->arena) || !vec_init(&result, P_BOOL, cap, fx->arena)) {
         return ctx_nomem(fx->cx, 0);
     }
@@ -370,6 +379,19 @@ static Status any_one_row(FnCtx *fx, const FnCall *inner, const Vector *scalar, 
     return st;
 }
 
+/* Writes the rows whose result is still open to `out_open`, which may be `sel`. Returns their number. */
+static uint32_t open_rows(const uint8_t *have, bool all, const uint16_t *sel, uint32_t n, uint16_t *out_open)
+{
+    const uint8_t decisive = all ? 0 : 1;
+    uint32_t n_open = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        out_open[n_open] = (uint16_t)row;
+        n_open += have[row] != decisive;
+    }
+    return n_open;
+}
+
 /* The array is one constant: a loop over its elements, each a vector operation over all rows. */
 static Status any_constant(FnCtx *fx, const FnCall *inner, const Vector *scalar, const ArrayView *a, bool all,
                            const uint16_t *sel, uint32_t n, Vector *out)
@@ -386,16 +408,24 @@ static Status any_constant(FnCtx *fx, const FnCall *inner, const Vector *scalar,
         return ctx_nomem(fx->cx, 0);
     }
     memset(have, all, rows);
-    for (uint32_t k = 0; k < a->n && st == ST_OK; k++) {
+    const bool skips_decided = takes_regex(inner);
+    uint16_t open_room[VECTOR_SIZE];
+    const uint16_t *open = sel;
+    uint32_t n_open = n;
+    for (uint32_t k = 0; k < a->n && n_open > 0 && st == ST_OK; k++) {
         elem.nulls = array_is_null(a, k) ? &null_word : NULL;
         array_element(a, k, value);
         vec_reset(&result);
         const Vector *const pair[2] = {scalar, &elem};
-        st = fn_invoke(&ix, inner, pair, sel, n, &result);
-        st = st != ST_OK ? st : ctx_work(fx->cx, 2 * (size_t)n + 32);
-        for (uint32_t i = 0; i < n && st == ST_OK; i++) {
-            uint32_t row = sel_row(sel, i);
+        st = fn_invoke(&ix, inner, pair, open, n_open, &result);
+        st = st != ST_OK ? st : ctx_work(fx->cx, 2 * (size_t)n_open + 32);
+        for (uint32_t i = 0; i < n_open && st == ST_OK; i++) {
+            uint32_t row = sel_row(open, i);
             have[row] = fold3(have[row], vec_is_null(&result, row) ? 2 : *(uint8_t *)vec_at(&result, row), all);
+        }
+        if (skips_decided) {
+            n_open = open_rows(have, all, open, n_open, open_room);
+            open = open_room;
         }
     }
     vec_done(&result);
@@ -422,6 +452,7 @@ KERNEL_FN(k_array_any)
         return st;
     }
     inner.locale = outer->locale;
+    inner.has_postgres_regex = outer->has_postgres_regex;
     if (args[1]->kind == VEC_CONSTANT && vec_is_null(args[1], 0)) {
         out->kind = VEC_CONSTANT;
         vec_set_null(out, 0);
@@ -463,6 +494,7 @@ Status array_any_resolve(const Registry *r, const FnRow *fn, const ValueType *sc
     *out_call = (FnCall){.registry = r, .kernel = k_array_any, .nargs = 2, .result = value_type_of(OID_BOOL)};
     out_call->args[0] = scalar->oid == OID_NUMERIC ? value_type_of(OID_NUMERIC) : *scalar;
     out_call->args[1] = *array;
+    out_call->flags = takes_regex(&inner) ? KERNEL_SITE : 0;
     out_call->aux[0] = fn->oid;
     out_call->aux[1] = all;
     return ST_OK;

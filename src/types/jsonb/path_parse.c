@@ -411,6 +411,7 @@ static Status parse_pattern(Parser *p, PathNode *node)
     }
     const bool is_quoted = (node->flags & LIKE_QUOTED) != 0;
     const RegexFlags flags = {.nocase = (node->flags & LIKE_NOCASE) != 0,
+                              .whole = true,
                               .stops = !is_quoted && (node->flags & LIKE_DOT_ALL) == 0,
                               .anchors = !is_quoted && (node->flags & LIKE_MULTILINE) != 0,
                               .literal = is_quoted};

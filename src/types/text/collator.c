@@ -23,7 +23,7 @@ typedef struct Definition {
     char order_locale[NAME_BYTES];
     char case_locale[NAME_BYTES];
     char rules[RULES_BYTES];
-    bool has_order, sorts_as_glibc, deterministic;
+    bool has_order, sorts_as_glibc, deterministic, has_postgres_regex;
     uint8_t casing;
 } Definition;
 
@@ -104,6 +104,7 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
 {
     memset(out, 0, sizeof *out);
     out->deterministic = spec->deterministic;
+    out->has_postgres_regex = spec->has_postgres_regex;
     if (spec->provider == PROVIDER_ICU) {
         Str locale = spec->icu_locale;
         const Str rules = icu_take_rules(&locale);
@@ -191,6 +192,7 @@ static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, E
         .deterministic = d->deterministic,
         .casing = d->casing,
         .turkic = is_turkic(d->case_locale),
+        .has_postgres_regex = d->has_postgres_regex,
         .case_locale = d->case_locale,
     };
     e->collator.case_map = d->casing == CASING_FULL ? ucasemap_open(d->case_locale, 0, &code) : NULL;

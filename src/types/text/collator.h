@@ -31,6 +31,7 @@ struct Collator {
     bool deterministic;
     uint8_t casing;            /* CollatorCasing */
     bool turkic;               /* I and i are not each other's case */
+    bool has_postgres_regex;   /* Regular expressions have PostgreSQL's classes and rules (regex.h). */
     struct UCaseMap *case_map; /* of CASING_FULL */
     const char *case_locale;   /* likewise */
 };
@@ -69,7 +70,7 @@ typedef struct CollatorSpec {
     bool deterministic;
     Str collate, ctype; /* of libc */
     Str icu_locale;
-    bool sorts_as_glibc; /* as its database says (catalog/objects/collation.h) */
+    bool sorts_as_glibc, has_postgres_regex; /* as its database says (catalog/objects/collation.h) */
 } CollatorSpec;
 
 typedef struct CollatorSet CollatorSet;

@@ -218,6 +218,7 @@ static Status like_row(FnCtx *fx, const Vector *const *args, uint32_t row, Regex
     Options o;
     bool hit = false;
     Status st = options_of(fx, args, row, "regexp_like()", "f", &o);
+    o.flags.whole = true;
     st = st != ST_OK ? st : regex_use(fx, strview_str(vec_at(args[1], row)), o.flags, re);
     st = st != ST_OK ? st : regex_is_match(fx, *re, strview_str(vec_at(args[0], row)), &hit);
     ((uint8_t *)out->data)[row] = hit;

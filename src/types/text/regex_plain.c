@@ -13,7 +13,7 @@
  */
 #include <ctype.h>
 
-#include "types/text/regex.h"
+#include "types/text/regex_int.h"
 
 enum { WORDS_MAX = 32, WORD_BYTES = 32, NO_LITERAL = -1 };
 

@@ -5,12 +5,15 @@
  * beyond PostgreSQL (possessive quantifiers, verbs, its other groups) is refused. On the way it finds out whether the expression prefers the longest
  * match or the shortest (manual, 9.7.3.5).
  *
+ * A refusal is no error: PostgreSQL's engine then gets the pattern. So it does where a translation is marked as doubtful, except in a database from
+ * before format 7. For such a database, the translation of a pattern must never change its meaning.
+ *
  * In the locale C only the letters of ASCII have two cases. PCRE2 knows those of Unicode, so there it is not asked to ignore case: letters are written in both.
  */
 #include <ctype.h>
 
 #include "types/text/collator.h"
-#include "types/text/regex.h"
+#include "types/text/regex_int.h"
 
 /* What an expression prefers. */
 typedef enum Greed { NONE, LONGEST, SHORTEST } Greed;
@@ -19,7 +22,10 @@ typedef enum Greed { NONE, LONGEST, SHORTEST } Greed;
 typedef struct Level {
     bool branches;   /* a | was seen */
     bool constraint; /* (?=...) and its like: nothing inside is captured */
+    bool is_lookaround; /* it is that constraint itself */
     uint8_t greed;
+    uint32_t group; /* its number; 0 if it captures nothing */
+    uint32_t n_constraints_before;
 } Level;
 
 /* The bracket expression that is being read. */
@@ -40,7 +46,13 @@ typedef struct Translator {
     uint8_t greed;   /* of it */
     bool only_lists; /* a BRE's ^ and * are special by where they stand: nothing but a ( or ^ came before */
     Bracket bracket;
-    int error; /* PCRE2_ERROR_*, or 0 */
+    bool has_failed;
+    RegexTranslation *result;
+    uint32_t n_groups, n_constraints;
+    uint32_t simple_groups; /* a bit for each of the first nine to which a back reference means the same in both engines */
+    uint32_t closed_group;  /* the number of the group that has just ended, or 0 */
+    bool is_after_constraint; /* one in parentheses */
+    bool has_reference;
 } Translator;
 
 static int peek(const Translator *t, size_t ahead)
@@ -48,10 +60,20 @@ static int peek(const Translator *t, size_t ahead)
     return (size_t)(t->end - t->p) > ahead ? (uint8_t)t->p[ahead] : -1;
 }
 
-static void fail(Translator *t, int error)
+static void fail(Translator *t)
 {
-    t->error = t->error != 0 ? t->error : error;
+    t->has_failed = true;
     t->p = t->end;
+}
+
+static void doubt_if(Translator *t, bool condition)
+{
+    t->result->is_doubtful |= condition;
+}
+
+static size_t depth(const Translator *t)
+{
+    return t->levels.len / sizeof(Level) - 1;
 }
 
 static Level *level(Translator *t)
@@ -67,6 +89,19 @@ static void settle(Translator *t)
     }
     t->greed = NONE;
     t->atom = false;
+    t->closed_group = 0;
+    t->is_after_constraint = false;
+}
+
+/* Writes a constraint that has no parentheses, such as ^. */
+static void put_constraint(Translator *t, const char *text)
+{
+    settle(t);
+    strbuf_puts(t->out, text);
+    t->n_constraints++;
+    if (text[0] == '\\' && (text[1] == 'b' || text[1] == 'B') && t->flags->casing != CASING_ASCII) {
+        t->result->used |= 1 << SPENCER_ALNUM;
+    }
 }
 
 static void begin_atom(Translator *t)
@@ -99,16 +134,33 @@ static void put_both_cases(Translator *t, uint32_t letters)
     }
 }
 
+/* The loop ends at the first character that is unassigned, if not before. */
+static void check_cases(Translator *t, uint32_t from, uint32_t to)
+{
+    for (uint32_t c = from; c <= to && !t->result->is_doubtful; c++) {
+        doubt_if(t, (regex_disagreement(t->flags, c) & REGEX_CASE) != 0);
+    }
+}
+
 /* Takes note of a character that means itself. True: it has been written, too. */
 static bool fold_case(Translator *t, uint32_t code)
 {
     Bracket *b = &t->bracket;
-    if (!t->flags->nocase || t->flags->casing != CASING_ASCII) {
+    const uint32_t first = b->in_range ? (uint32_t)b->last : code;
+    if (b->open) {
+        b->last = b->in_range ? -1 : (int64_t)code;
+        b->in_range = false;
+    }
+    if (!t->flags->nocase) {
         return false;
     }
-    const uint32_t letters = letters_in(b->in_range ? b->last : code, code);
+    if (t->flags->casing != CASING_ASCII) {
+        check_cases(t, first, code);
+        return false;
+    }
+    const uint32_t letters = letters_in(first, code);
     if (b->open) {
-        *b = (Bracket){.open = true, .last = b->in_range ? -1 : (int64_t)code, .letters = b->letters | letters};
+        b->letters |= letters;
         return false;
     }
     if (letters != 0) {
@@ -129,11 +181,16 @@ static void put_plain(Translator *t, uint32_t code)
 
 static void put_char(Translator *t)
 {
-    size_t n = utf8_prefix_bytes(t->p, (size_t)(t->end - t->p), 1);
+    unsigned n = 1;
+    uint32_t code = (uint8_t)*t->p;
+    if (code > INT8_MAX) {
+        code = utf8_decode(t->p, (size_t)(t->end - t->p), &n);
+        doubt_if(t, t->flags->extended && regex_is_in_class(t->flags, SPENCER_SPACE, code));
+    }
     if (ispunct((uint8_t)*t->p)) {
         strbuf_putc(t->out, '\\');
     }
-    if (!fold_case(t, (uint8_t)*t->p)) { /* the first byte tells enough of a character beyond ASCII */
+    if (!fold_case(t, code)) {
         strbuf_append(t->out, t->p, n);
     }
     t->p += n;
@@ -155,7 +212,7 @@ static uint32_t digits(Translator *t, unsigned base, size_t min, size_t max)
         v = v > UINT32_MAX ? v : v * base + digit;
     }
     if (n < min || v > 0x10ffff) {
-        fail(t, PCRE2_ERROR_UNKNOWN_ESCAPE);
+        fail(t);
     }
     return (uint32_t)v;
 }
@@ -173,7 +230,7 @@ static bool escaped_char(Translator *t)
     t->p++;
     if (at != NULL) {
         put_plain(t, (uint8_t)codes[at - letters]);
-    } else if (c == 'c' && t->p < t->end) {
+    } else if (c == 'c' && t->p < t->end && peek(t, 0) <= INT8_MAX) {
         put_plain(t, (uint8_t)*t->p++ & 31);
     } else if (c == 'x') {
         put_plain(t, digits(t, 16, 1, SIZE_MAX));
@@ -191,12 +248,19 @@ static bool escaped_char(Translator *t)
     return true;
 }
 
+/*
+ * PostgreSQL's engine tries only one way in which a group matches a given text, and has its own rules for a group that is
+ * repeated or has constraints. So the engines agree only if the group and the reference stand outside all parentheses.
+ */
 static void put_reference(Translator *t, const char *number, int len)
 {
     begin_atom(t);
+    doubt_if(t, len > 1 || depth(t) > 0 || (t->simple_groups >> (*number - '0') & 1) == 0);
+    t->has_reference = true;
+    t->result->n_repeats++;
     strbuf_puts(t->out, t->flags->nocase ? "(?i:" : "(?:");
     if (t->flags->nocase && t->flags->casing == CASING_ASCII) {
-        strbuf_printf(t->out, "(?C{%.*s})", len, number); /* on_reference in regex.c */
+        strbuf_printf(t->out, "(?C{%.*s})", len, number); /* on_reference in regex_pcre.c */
     }
     strbuf_printf(t->out, len == 1 ? "\\g{%.*s})" : "\\%.*s)", len, number);
 }
@@ -211,17 +275,134 @@ static void back_reference(Translator *t)
     put_reference(t, from, (int)(t->p - from));
 }
 
+/* ---- classes ---- */
+
+static void note_class(Translator *t, SpencerClass kind)
+{
+    if (t->flags->casing != CASING_ASCII) {
+        t->result->used |= 1 << kind;
+    }
+}
+
+/* Writes the members of [[:space:]], or all other characters, for a bracket expression. */
+static void put_spaces(Translator *t, bool is_negated)
+{
+    if (t->flags->casing == CASING_FULL && !is_negated) {
+        strbuf_puts(t->out, "\\t-\\r\\x1c-\\x20\\x85\\xa0\\x{1680}\\x{2000}-\\x{200a}\\x{2028}-\\x{2029}\\x{202f}\\x{205f}\\x{3000}");
+    } else if (t->flags->casing == CASING_FULL) {
+        strbuf_puts(t->out, "\\x00-\\x08\\x0e-\\x1b\\x21-\\x84\\x86-\\x9f\\xa1-\\x{167f}\\x{1681}-\\x{1fff}\\x{200b}-\\x{2027}"
+                            "\\x{202a}-\\x{202e}\\x{2030}-\\x{205e}\\x{2060}-\\x{2fff}\\x{3001}-\\x{10ffff}");
+    } else if (!is_negated) {
+        strbuf_puts(t->out, "\\t-\\r\\x20\\x{1680}\\x{2000}-\\x{2006}\\x{2008}-\\x{200a}\\x{2028}-\\x{2029}\\x{205f}\\x{3000}");
+    } else {
+        strbuf_puts(t->out, "\\x00-\\x08\\x0e-\\x1f\\x21-\\x{167f}\\x{1681}-\\x{1fff}\\x{2007}\\x{200b}-\\x{2027}"
+                            "\\x{202a}-\\x{205e}\\x{2060}-\\x{2fff}\\x{3001}-\\x{10ffff}");
+    }
+}
+
+/* In a bracket expression, a class cannot be an end of a range. */
+static void begin_class(Translator *t)
+{
+    doubt_if(t, t->bracket.in_range);
+    t->bracket.last = -1;
+    t->bracket.in_range = false;
+}
+
 /* \d, \s, \w and their opposites. To libc only those of ASCII are digits, in any locale. */
 static void put_class(Translator *t, int letter)
 {
-    if (t->flags->casing == CASING_SIMPLE && letter == 'd') {
+    const bool is_space = tolower(letter) == 's';
+    begin_class(t);
+    if (is_space && t->flags->has_postgres_regex && t->flags->casing != CASING_ASCII) {
+        strbuf_puts(t->out, t->bracket.open ? "" : "[");
+        put_spaces(t, letter == 'S');
+        strbuf_puts(t->out, t->bracket.open ? "" : "]");
+    } else if (t->flags->casing == CASING_SIMPLE && letter == 'd') {
         strbuf_puts(t->out, t->bracket.open ? "0-9" : "[0-9]");
     } else if (t->flags->casing == CASING_SIMPLE && letter == 'D') {
         strbuf_puts(t->out, t->bracket.open ? "\\x00-\\x2f\\x3a-\\x{10ffff}" : "[^0-9]");
     } else {
+        const SpencerClass other = tolower(letter) == 'd' ? SPENCER_DIGIT : SPENCER_ALNUM;
+        note_class(t, is_space ? SPENCER_SPACE : other);
         strbuf_printf(t->out, "\\%c", letter);
     }
 }
+
+/* A class whose members depend on the locale, and the general categories for it (categories_of in regex_classes.c). */
+typedef struct NamedClass {
+    const char *name;
+    SpencerClass kind;
+    const char *categories;
+    const char *of_ascii; /* PCRE2 10.42 misreads its own names for these behind \D, \S or \W. */
+} NamedClass;
+
+static const NamedClass *named_class(Str name)
+{
+    static const NamedClass classes[] = {
+        {"alpha", SPENCER_ALPHA, "\\p{L}", "a-zA-Z"},
+        {"alnum", SPENCER_ALNUM, "\\p{Xan}", "0-9a-zA-Z"},
+        {"word", SPENCER_ALNUM, "\\w", "\\w"},
+        {"upper", SPENCER_UPPER, "\\p{Lu}", "A-Z"},
+        {"lower", SPENCER_LOWER, "\\p{Ll}", "a-z"},
+        {"graph", SPENCER_GRAPH, "\\p{Xan}\\p{P}\\p{S}\\p{M}", "\\x21-\\x7e"},
+        {"print", SPENCER_PRINT, "\\p{Xan}\\p{Zs}\\p{P}\\p{S}\\p{M}", "\\x20-\\x7e"},
+        {"punct", SPENCER_PUNCT, "\\p{P}", "\\x21-\\x2f\\x3a-\\x40\\x5b-\\x60\\x7b-\\x7e"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
+        if (str_eq(name, str_from(classes[i].name))) {
+            return &classes[i];
+        }
+    }
+    return NULL;
+}
+
+/* Writes a class that PostgreSQL defines alike in all locales. false: it has none of that name. */
+static bool put_fixed_class(Translator *t, Str name)
+{
+    static const char *const members[][2] = {{"ascii", "\\x00-\\x7f"},
+                                             {"blank", "\\t\\x20"},
+                                             {"cntrl", "\\x00-\\x1f\\x7f-\\x9f"},
+                                             {"xdigit", "0-9a-fA-F"}};
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        if (str_eq(name, str_from(members[i][0]))) {
+            strbuf_puts(t->out, members[i][1]);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Writes [:name:] in a bracket expression. */
+static void put_named_class(Translator *t, Str name)
+{
+    const bool is_of_one_case = str_eq(name, STR_LIT("lower")) || str_eq(name, STR_LIT("upper"));
+    if (is_of_one_case && t->flags->nocase) {
+        name = STR_LIT("alpha");
+    }
+    const NamedClass *known = named_class(name);
+    begin_class(t);
+    if (str_eq(name, STR_LIT("digit"))) {
+        put_class(t, 'd');
+    } else if (!t->flags->has_postgres_regex) {
+        t->result->used |= 1 << SPENCER_ALPHA; /* Any class makes such a database look for more than ASCII. */
+        /* Beside other members, PCRE2 10.42 reads these in two ways: as machine code and in its interpreter. */
+        doubt_if(t, known != NULL && t->flags->casing != CASING_ASCII &&
+                        (known->kind == SPENCER_GRAPH || known->kind == SPENCER_PRINT || known->kind == SPENCER_PUNCT));
+        strbuf_printf(t->out, "[:%.*s:]", (int)name.len, name.p);
+    } else if (str_eq(name, STR_LIT("space"))) {
+        put_class(t, 's');
+    } else if (known != NULL && t->flags->casing == CASING_ASCII) {
+        strbuf_puts(t->out, known->of_ascii);
+    } else if (known != NULL) {
+        note_class(t, known->kind);
+        strbuf_puts(t->out, known->categories);
+        strbuf_puts(t->out, known->kind == SPENCER_PUNCT && t->flags->casing == CASING_SIMPLE ? "\\p{S}" : "");
+    } else if (!put_fixed_class(t, name)) {
+        fail(t);
+    }
+}
+
+/* ---- escapes outside brackets ---- */
 
 static void escape(Translator *t)
 {
@@ -231,13 +412,12 @@ static void escape(Translator *t)
     int c = peek(t, 0);
     const char *at = c > 0 ? strchr(constraints, c) : NULL;
     if (c < 0) {
-        fail(t, PCRE2_ERROR_END_BACKSLASH);
+        fail(t);
     } else if (t->flags->syntax != REGEX_ARE) {
         begin_atom(t);
         put_char(t);
     } else if (at != NULL) {
-        settle(t);
-        strbuf_puts(t->out, words[at - constraints]);
+        put_constraint(t, words[at - constraints]);
         t->p++;
     } else if (c >= '1' && c <= '9') {
         back_reference(t);
@@ -248,7 +428,7 @@ static void escape(Translator *t)
     } else {
         begin_atom(t);
         if (!escaped_char(t)) {
-            fail(t, PCRE2_ERROR_UNKNOWN_ESCAPE);
+            fail(t);
         }
     }
 }
@@ -263,29 +443,21 @@ static void named_item(Translator *t)
     const char *end = memmem(name, (size_t)(t->end - name), close, 2);
     size_t n = end != NULL ? (size_t)(end - name) : 0;
     if (end == NULL) {
-        fail(t, PCRE2_ERROR_MISSING_SQUARE_BRACKET);
+        fail(t);
     } else if (kind == ':') {
         if (n == 0 || *name == '^') {
-            fail(t, PCRE2_ERROR_UNKNOWN_POSIX_CLASS);
+            fail(t);
             return;
         }
-        const bool one_case = str_eq((Str){name, n}, STR_LIT("lower")) || str_eq((Str){name, n}, STR_LIT("upper"));
-        t->bracket.letters |= one_case && t->flags->nocase ? letters_in('a', 'z') : 0;
-        t->bracket.last = -1;
-        if (str_eq((Str){name, n}, STR_LIT("digit"))) {
-            put_class(t, 'd');
-        } else if (one_case && t->flags->nocase && t->flags->casing != CASING_ASCII) {
-            strbuf_puts(t->out, "[:alpha:]");
-        } else {
-            strbuf_append(t->out, t->p, n + 4);
-        }
         t->p = end + 2;
+        put_named_class(t, (Str){name, n});
     } else if (n > 0 && utf8_length(name, n) == 1) {
+        doubt_if(t, true);
         t->p = name;
         put_char(t);
         t->p = end + 2;
     } else {
-        fail(t, REGEX_BAD_COLLATION);
+        fail(t);
     }
 }
 
@@ -298,6 +470,7 @@ static void hyphen(Translator *t, bool at_edge)
         return;
     }
     if (b->in_range || b->last < 0) {
+        doubt_if(t, true);
         (void)fold_case(t, '-');
     } else {
         b->in_range = true;
@@ -310,21 +483,21 @@ static void bracket(Translator *t)
     begin_atom(t);
     t->p++;
     if (t->end - t->p >= 6 && (memcmp(t->p, "[:<:]]", 6) == 0 || memcmp(t->p, "[:>:]]", 6) == 0)) {
-        strbuf_puts(t->out, t->p[2] == '<' ? "\\b(?=\\w)" : "\\b(?<=\\w)");
+        put_constraint(t, t->p[2] == '<' ? "\\b(?=\\w)" : "\\b(?<=\\w)");
         t->p += 6;
-        t->atom = false;
         return;
     }
     strbuf_putc(t->out, '[');
     t->bracket = (Bracket){.open = true, .last = -1};
     if (peek(t, 0) == '^') {
         strbuf_puts(t->out, t->flags->stops ? "^\\n" : "^");
+        t->result->has_negation = true;
         t->p++;
     }
     for (bool first = true; peek(t, 0) != ']' || first; first = false) {
         int c = peek(t, 0), next = peek(t, 1);
         if (c < 0) {
-            fail(t, PCRE2_ERROR_MISSING_SQUARE_BRACKET);
+            fail(t);
             return;
         }
         if (c == '[' && (next == ':' || next == '.' || next == '=')) {
@@ -335,7 +508,7 @@ static void bracket(Translator *t)
         } else if (c == '\\' && t->flags->syntax == REGEX_ARE) {
             t->p++;
             if (!escaped_char(t)) {
-                fail(t, PCRE2_ERROR_UNKNOWN_ESCAPE);
+                fail(t);
             }
         } else if (c == '-') {
             hyphen(t, first || next == ']');
@@ -371,13 +544,14 @@ static void bounds(Translator *t, bool *out_fixed)
         t->p++;
     }
     if (peek(t, 0) != '}') {
-        fail(t, t->p == t->end ? REGEX_BAD_BRACES : PCRE2_ERROR_QUANTIFIER_OUT_OF_ORDER);
+        fail(t);
         return;
     }
     if (from > MOST || to > MOST || from > to) {
-        fail(t, PCRE2_ERROR_QUANTIFIER_TOO_BIG);
+        fail(t);
         return;
     }
+    doubt_if(t, to == 0); /* PostgreSQL drops the atom, and with it what it prefers. */
     t->p++;
     strbuf_putc(t->out, '}');
 }
@@ -386,10 +560,15 @@ static void quantifier(Translator *t, char kind)
 {
     bool fixed = false;
     if (!t->atom) {
-        fail(t, PCRE2_ERROR_QUANTIFIER_INVALID);
+        fail(t);
         return;
     }
     t->p++;
+    t->result->n_repeats += kind != '?';
+    if (t->closed_group != 0) {
+        t->simple_groups &= ~(1U << t->closed_group);
+    }
+    doubt_if(t, t->is_after_constraint);
     if (kind == '{') {
         bounds(t, &fixed);
     } else {
@@ -419,7 +598,7 @@ static size_t group_kind(Translator *t)
             return len;
         }
     }
-    fail(t, PCRE2_ERROR_QUANTIFIER_INVALID);
+    fail(t);
     return 0;
 }
 
@@ -429,12 +608,23 @@ static void open_group(Translator *t)
     t->p++;
     size_t n = group_kind(t);
     bool outside = !t->levels.failed && !level(t)->constraint;
-    const Level inner = {.constraint = !outside || (n > 0 && t->p[1] != ':')};
+    const bool is_lookaround = n > 0 && t->p[1] != ':';
+    Level inner = {.constraint = !outside || is_lookaround,
+                   .is_lookaround = is_lookaround,
+                   .n_constraints_before = t->n_constraints};
+    if (n == 0 && outside) {
+        inner.group = ++t->n_groups;
+    }
+    t->n_constraints += is_lookaround;
+    t->result->has_negation |= is_lookaround && t->p[n - 1] == '!';
     strbuf_puts(t->out, n == 0 && !outside ? "(?:" : "(");
     strbuf_append(t->out, t->p, n);
     strbuf_append(&t->levels, &inner, sizeof inner);
     t->p += n;
     t->only_lists = true;
+    if (depth(t) > t->result->depth_max) {
+        t->result->depth_max = (uint32_t)depth(t);
+    }
 }
 
 static void close_group(Translator *t)
@@ -442,7 +632,7 @@ static void close_group(Translator *t)
     settle(t);
     t->p++;
     if (t->levels.failed || t->levels.len <= sizeof(Level)) {
-        fail(t, PCRE2_ERROR_UNMATCHED_CLOSING_PARENTHESIS);
+        fail(t);
         return;
     }
     const Level inner = *level(t);
@@ -451,6 +641,11 @@ static void close_group(Translator *t)
     t->atom = !inner.constraint || level(t)->constraint; /* a constraint cannot be repeated, and prefers nothing */
     t->greed = !t->atom ? NONE : inner.branches ? LONGEST : inner.greed;
     t->only_lists = false;
+    t->is_after_constraint = inner.is_lookaround;
+    if (inner.group != 0 && inner.group <= 9 && depth(t) == 0 && t->n_constraints == inner.n_constraints_before) {
+        t->simple_groups |= 1U << inner.group;
+        t->closed_group = inner.group;
+    }
 }
 
 /* ---- the walk ---- */
@@ -495,11 +690,13 @@ static void step(Translator *t)
         if (!t->levels.failed) {
             level(t)->branches = true;
         }
+        t->result->n_branches++;
         strbuf_putc(t->out, c);
         t->p++;
         return;
     case '{':
         if (!isdigit(peek(t, 1))) {
+            doubt_if(t, t->flags->extended); /* Blanks may stand before the number. */
             break;
         }
         quantifier(t, c);
@@ -509,8 +706,7 @@ static void step(Translator *t)
     case '?': quantifier(t, c); return;
     case '^':
     case '$':
-        settle(t);
-        strbuf_putc(t->out, c);
+        put_constraint(t, c == '^' ? "^" : "$");
         t->p++;
         return;
     case '.':
@@ -538,8 +734,7 @@ static void basic_step(Translator *t)
         } else if (next == '{') {
             quantifier(t, '{');
         } else {
-            settle(t);
-            strbuf_puts(t->out, next == '<' ? "\\b(?=\\w)" : "\\b(?<=\\w)");
+            put_constraint(t, next == '<' ? "\\b(?=\\w)" : "\\b(?<=\\w)");
             t->p++;
         }
     } else if (c == '\\' && next >= '1' && next <= '9') {
@@ -552,8 +747,7 @@ static void basic_step(Translator *t)
     } else if (c == '*' && !t->only_lists) {
         quantifier(t, '*');
     } else if ((c == '^' && t->only_lists) || (c == '$' && at_end)) {
-        settle(t);
-        strbuf_putc(t->out, (char)c);
+        put_constraint(t, c == '^' ? "^" : "$");
         t->p++;
     } else if (c == '.') {
         begin_atom(t);
@@ -568,37 +762,37 @@ static void basic_step(Translator *t)
 /* ---- what stands before it ---- */
 
 /* (?in) at the beginning. The letters are those of the functions' options, but for e. */
-static int embedded(Str *io, RegexFlags *flags)
+static bool embedded(Str *io, RegexFlags *flags)
 {
     size_t at = 2;
     if (io->len < 3 || memcmp(io->p, "(?", 2) != 0 || !isalpha((uint8_t)io->p[2])) {
-        return 0;
+        return true;
     }
     for (; at < io->len && isalpha((uint8_t)io->p[at]); at++) {
         if (!regex_option(io->p[at], flags)) {
-            return REGEX_BAD_OPTION;
+            return false;
         }
         flags->syntax = io->p[at] == 'e' ? REGEX_ERE : flags->syntax;
     }
     if (at == io->len || io->p[at] != ')') {
-        return REGEX_BAD_OPTION;
+        return false;
     }
     *io = (Str){io->p + at + 1, io->len - at - 1};
-    return 0;
+    return true;
 }
 
-static int directors(Str *io, RegexFlags *flags)
+static bool directors(Str *io, RegexFlags *flags)
 {
     if (io->len >= 3 && memcmp(io->p, "***", 3) == 0) {
         char kind = io->len > 3 ? io->p[3] : '\0';
         if (kind != '=' && kind != ':') {
-            return kind == '?' ? REGEX_BAD_PATTERN : PCRE2_ERROR_QUANTIFIER_INVALID;
+            return false;
         }
         flags->literal = kind == '=';
         flags->syntax = REGEX_ARE;
         *io = (Str){io->p + 4, io->len - 4};
     }
-    return flags->literal || flags->syntax != REGEX_ARE ? 0 : embedded(io, flags);
+    return flags->literal || flags->syntax != REGEX_ARE || embedded(io, flags);
 }
 
 bool regex_option(char letter, RegexFlags *io)
@@ -632,39 +826,54 @@ bool regex_option(char letter, RegexFlags *io)
     }
 }
 
-int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_shortest)
+/* Walks over a pattern that is not literal. */
+static void walk(Translator *t)
 {
     const Level whole = {0};
-    int error = io_flags->literal ? 0 : directors(&pattern, io_flags);
-    *out_shortest = false;
-    if (error != 0) {
-        return error;
+    strbuf_append(&t->levels, &whole, sizeof whole);
+    while (t->p < t->end && !t->levels.failed) {
+        if (skip(t)) {
+            continue;
+        }
+        if (t->flags->syntax == REGEX_BRE) {
+            basic_step(t);
+        } else {
+            step(t);
+        }
     }
-    Translator t = {.p = pattern.p, .end = pattern.p + pattern.len, .flags = io_flags, .out = out, .only_lists = true};
+    if (t->has_failed || t->levels.failed) {
+        return;
+    }
+    settle(t);
+    t->has_failed = depth(t) > 0;
+    t->result->prefers_shortest = !level(t)->branches && level(t)->greed == SHORTEST;
+    doubt_if(t, t->flags->syntax != REGEX_ARE || (t->has_reference && level(t)->branches));
+}
+
+bool regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out_text, RegexTranslation *out)
+{
+    const RegexFlags given = *io_flags;
+    if (!given.literal && !directors(&pattern, io_flags)) {
+        return false;
+    }
+    Translator t = {.p = pattern.p,
+                    .end = pattern.p + pattern.len,
+                    .flags = io_flags,
+                    .out = out_text,
+                    .only_lists = true,
+                    .result = out};
+    *out = (RegexTranslation){.used = io_flags->nocase && io_flags->casing != CASING_ASCII ? REGEX_CASE : 0};
+    doubt_if(&t, given.literal && (given.extended || given.stops || given.anchors));
+    doubt_if(&t, io_flags->nocase && io_flags->is_turkic);
     if (io_flags->literal) {
         while (t.p < t.end) {
             put_char(&t);
         }
-        return 0;
+        return true;
     }
-    strbuf_init(&t.levels, out->budget);
-    strbuf_append(&t.levels, &whole, sizeof whole);
-    while (t.p < t.end && !t.levels.failed) {
-        if (skip(&t)) {
-            continue;
-        }
-        if (io_flags->syntax == REGEX_BRE) {
-            basic_step(&t);
-        } else {
-            step(&t);
-        }
-    }
-    out->failed |= t.levels.failed;
-    if (t.error == 0 && !t.levels.failed) {
-        settle(&t);
-        t.error = t.levels.len > sizeof whole ? PCRE2_ERROR_MISSING_CLOSING_PARENTHESIS : 0;
-        *out_shortest = !level(&t)->branches && level(&t)->greed == SHORTEST;
-    }
+    strbuf_init(&t.levels, out_text->budget);
+    walk(&t);
+    out_text->failed |= t.levels.failed;
     strbuf_done(&t.levels);
-    return t.error;
+    return !t.has_failed;
 }

@@ -1,8 +1,8 @@
 /*
  * spencer.h: PostgreSQL's engine of regular expressions as a library.
  *
- * The engine has no state outside a pattern, and gets memory, interrupts and the properties of characters from a host.
- * A pattern belongs to one thread at a time. Texts are arrays of code points.
+ * The engine keeps only the members of classes outside a pattern, and gets memory, interrupts and the properties of characters
+ * from a host. A pattern belongs to one thread at a time. Texts are arrays of code points.
  */
 #ifndef RDB_SPENCER_H
 #define RDB_SPENCER_H
@@ -23,19 +23,24 @@ typedef enum SpencerClass {
     SPENCER_SPACE
 } SpencerClass;
 
+enum { SPENCER_CLASS_SETS = 8 }; /* SpencerHost.classes is below this. */
+
 typedef struct SpencerHost {
     void *arg;
     bool is_ascii;                                         /* No other character has a class or a case. */
+    unsigned classes;                                      /* Hosts with the same number have the same classes. */
     void *(*resize)(void *arg, void *block, size_t bytes); /* as realloc */
     void (*release)(void *arg, void *block);
-    bool (*must_stop)(void *arg); /* Once it has said so, the outcome of the call means nothing. */
+    size_t (*state_cache_bytes)(void *arg); /* What one large automaton may take for the states that it has built. */
+    bool (*must_stop)(void *arg);           /* Once it has said so, the outcome of the call means nothing. */
     bool (*is_too_deep)(void);
     bool (*is_in_class)(void *arg, SpencerClass kind, uint32_t character);
-    uint32_t (*in_case)(uint32_t character, bool upper);
+    uint32_t (*in_case)(void *arg, uint32_t character, bool upper);
 } SpencerHost;
 
 typedef struct SpencerOptions {
-    bool is_basic, ignores_case, is_expanded, newline_stops, newline_anchors;
+    bool is_basic, is_literal, ignores_case, is_expanded, newline_stops, newline_anchors;
+    bool needs_no_groups; /* Only span 0 will be asked for. */
 } SpencerOptions;
 
 /* In characters; -1 for a group that took no part. */
@@ -52,7 +57,8 @@ enum { SPENCER_OK = 0, SPENCER_NO_MATCH = 1, SPENCER_NO_MEMORY = 12 };
 int spencer_compile(const SpencerHost *host, const uint32_t *text, size_t length, SpencerOptions options,
                     SpencerPattern **out_pattern);
 void spencer_free(SpencerPattern *pattern); /* takes NULL */
-/* The first match from `start` on. Span 0 is all of it. */
+size_t spencer_groups(const SpencerPattern *pattern);
+/* The first match from `start` on. Span 0 is all of it. Without spans, the engine only finds out whether there is one. */
 int spencer_match(SpencerPattern *pattern, const uint32_t *text, size_t length, size_t start, size_t n_spans,
                   SpencerSpan *out_spans);
 void spencer_message(int outcome, char *out_text, size_t bytes);

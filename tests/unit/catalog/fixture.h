@@ -80,7 +80,7 @@ static inline Status try_open(Fixture *f, bool create)
         st = catalog_exists(f->cat, &f->err, &exists);
     }
     if (st == ST_OK && !exists) {
-        st = catalog_bootstrap(&f->cx, f->cat, f->ts, "postgres", "C");
+        st = catalog_bootstrap(&f->cx, f->cat, f->ts, "postgres", "C", true);
     }
     if (st == ST_OK) {
         st = catalog_open(&f->cx, f->cat, f->ts);

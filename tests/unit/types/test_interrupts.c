@@ -73,7 +73,7 @@ static const Case cases[] = {
     {"decode", 2, {OID_TEXT, OID_TEXT}, {{"abcd", 2 * MB}, {"base64", 1}}},
     {"regexp_replace", 4, {TEXTS, OID_TEXT}, {{"a", MB}, {"a", 1}, {"bb", 1}, {"g", 1}}},
     {"textregexeq", 2, {OID_TEXT, OID_TEXT}, {{"a", 4 * MB}, {"(a*)*b", 1}}},
-    {"textregexeq", 2, {OID_TEXT, OID_TEXT}, {{"x", 40}, {"(x+x+)+[yz]", 1}}},
+    {"textregexeq", 2, {OID_TEXT, OID_TEXT}, {{"x", 41}, {"^(x+x+)+\\1[yz]|^(x*)(x*)(x*)(x*)\\5\\4\\3\\2$", 1}}},
     {"textlike", 2, {OID_TEXT, OID_TEXT}, {{"a", 8 * MB}, {"%aaab", 1}}},
     {"numeric_mul", 2, {NUMBERS}, {{"7", 60000}, {"9", 60000}}},
     {"numeric_div", 2, {NUMBERS}, {{"7", 120000}, {"9", 60000}}},

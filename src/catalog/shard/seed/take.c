@@ -292,7 +292,9 @@ static Status reload_locales(Ctx *cx, CatView *v)
         CatDatabase *db = (CatDatabase *)(uintptr_t)open;
         const CollatorSpec spec = catalog_database_spec(row.values);
         TRY(catalog_open_collator(cx, v->catalog, &spec, &collator));
-        if (db->collator != collator || db->sorts_as_glibc != spec.sorts_as_glibc) {
+        if (db->collator != collator || db->sorts_as_glibc != spec.sorts_as_glibc ||
+            db->has_postgres_regex != spec.has_postgres_regex) {
+            db->has_postgres_regex = spec.has_postgres_regex;
             db->sorts_as_glibc = spec.sorts_as_glibc;
             db->collator = collator;
             cache_forget_relations(v->catalog);

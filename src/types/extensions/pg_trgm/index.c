@@ -38,6 +38,11 @@ static KeyTest *test_of_similarity(IndexSearch *s, uint32_t n_trigrams)
     return least >= 1 ? key_at_least(s, (uint32_t)least) : NULL;
 }
 
+static bool is_turkic(const ValueType *type)
+{
+    return type->collator != NULL && type->collator->turkic;
+}
+
 static Status search(IndexSearch *s, KeyTest **out_test)
 {
     const Str query = strview_str(s->query);
@@ -46,6 +51,11 @@ static Status search(IndexSearch *s, KeyTest **out_test)
     if (s->strategy == BY_EQUALITY &&
         !(collator_is_deterministic(s->column->collator) && collator_is_deterministic(s->query_type->collator))) {
         *out_test = key_test(s, KEY_ALL); /* Equal texts may then have different trigrams. */
+        return ST_OK;
+    }
+    if (s->strategy == BY_REGEX && (is_turkic(s->column) || is_turkic(s->query_type)) && query.len > 0 &&
+        memchr(query.p, 'I', query.len) != NULL) {
+        *out_test = key_test(s, KEY_ALL); /* It may match "ı", which has other trigrams. */
         return ST_OK;
     }
     TRY(s->strategy == BY_LIKE    ? trigram_set_of_like(s->fx, query, &set)

@@ -125,7 +125,8 @@ static void collect_literal(Collector *k, uint32_t c)
 {
     const uint32_t lower = char_lower(c);
     const bool varies = lower == 0x3c2 || lower == 0x3c3 || c == 0x130 || c == 0x131 || c == 0x307;
-    collect(k, varies ? UNKNOWN : c);
+    const bool shares_capital = c >= 0x80 && char_lower((uint32_t)u_toupper((UChar32)c)) != lower; /* as µ and μ do */
+    collect(k, varies || shares_capital ? UNKNOWN : c);
 }
 
 Status trigram_set_of_like(FnCtx *fx, Str pattern, Trigrams *out)
@@ -204,11 +205,13 @@ Status trigram_set_of_regex(FnCtx *fx, Str pattern, Trigrams *out)
     unsigned depth = 0;
     TRY(collector_open(fx, pattern, &k));
     *out = k.found;
-    /* Options and comments change what the rest means. */
+    /* Options and comments change what the rest means, and a collating element can hide a bracket. */
     for (const char *p = pattern.p; p + 2 < pattern.p + pattern.len; p++) {
         const bool is_group = p[0] == '(' && p[1] == '?' && strchr(":=!<", p[2]) == NULL;
+        const bool hides_bracket = p[0] == '[' && (p[1] == '.' || p[1] == '=') && p[2] == ']' &&
+                                   p + 4 < pattern.p + pattern.len && p[3] == p[1] && p[4] == ']';
         if ((is_group && !(p[2] == 'i' && p + 3 < pattern.p + pattern.len && p[3] == ')')) ||
-            memcmp(p, "***", 3) == 0) {
+            memcmp(p, "***", 3) == 0 || hides_bracket) {
             return ST_OK;
         }
     }

@@ -1,0 +1,18 @@
+/*
+ * types/text/regex_cache.h: the engine's compiled regular expressions that no call site is using.
+ *
+ * A call site takes a pattern out of the cache, and gives it back when it ends or has no room for it. So a pattern
+ * belongs to one thread at a time, and is charged to the session that uses it. Any thread may use the cache.
+ */
+#ifndef RDB_TYPES_TEXT_REGEX_CACHE_H
+#define RDB_TYPES_TEXT_REGEX_CACHE_H
+
+#include "base/ctx.h"
+
+typedef struct RegexCache RegexCache;
+
+/* The cache takes at most 16 MB of `budget`, and at most a 64th of its limit. */
+STATUS regex_cache_new(Ctx *cx, Budget *budget, RegexCache **out_cache);
+void regex_cache_free(RegexCache *cache); /* Takes NULL. All call sites must have ended. */
+
+#endif
