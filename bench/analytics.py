@@ -263,7 +263,7 @@ def main() -> int:
             f"and the table that is grouped and joined {ROWS['groups'] * options.size:,.0f}.",
             method_of(options), "RustDB's runs on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",
-            "[README.md](../README.md) explains the queries that are slowest beside DuckDB.",
+            "[Another page](../../docs/internals/BENCHMARK_LIMITS.md#analytical-queries) explains the slowest queries.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))
 

@@ -110,7 +110,8 @@ def write_report(results: list[Result], options: argparse.Namespace, busy: float
         f"Written by `make bench-production` on {time.strftime('%F')}. {CLIENTS} clients use a disk that takes "
         f"{READ_US / 1000:g} ms for a read and {SYNC_US / 1000:g} ms for a sync.",
         f"Workloads that write ran for {options.seconds} s. Other processes took {100 * busy:.0f} % of the machine.",
-        "[README.md](../README.md#a-slow-disk) has the method." + (BUSY_WARNING if busy > BUSY_SHARE else ""), "",
+        "See [the method](../../docs/internals/BENCHMARK_METHODS.md#a-slow-disk)."
+        + (BUSY_WARNING if busy > BUSY_SHARE else ""), "",
         tables(results), "## Over time", "", f"![Both systems over time]({name}.svg)", ""]), encoding="utf-8")
 
 

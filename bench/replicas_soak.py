@@ -48,7 +48,8 @@ def lines(run: Record) -> Iterator[str]:
         f"{run['processors']} processors, with seed {run['seed']}. Each node has {run['data_mb']} MB of data on a slow "
         f"disk, a buffer pool of {run['pool_mb']} MB and a `max_wal_size` of {run['max_wal_mb']} MB. "
         f"{run['commits']:,} commits were acknowledged. {verdict}", 120)
-    yield "\nTimes are seconds: median / worst. [The method](../README.md#a-cluster-beyond-memory) explains them."
+    yield ("\nTimes are seconds: median / worst. "
+           "[The method](../../docs/internals/BENCHMARK_METHODS.md#a-cluster-beyond-memory) explains them.")
     yield "\n| event | runs | pause of the cluster | pause of the pool | target | failed | replay lag | met |"
     yield "| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |"
     for name in "calm", *run["events"]:

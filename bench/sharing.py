@@ -77,7 +77,7 @@ def report(build: pathlib.Path) -> Iterator[str]:
     yield f"""# What cores share
 
 Written by `make bench-sharing` on {time.strftime("%Y-%m-%d")}. These are counts and shares, not throughput.
-[README.md](../README.md#many-cores) tells what is left.
+[Many cores](../../docs/internals/BENCHMARK_LIMITS.md#many-cores) lists what threads still share.
 
 ## Writes to shared cache lines, for one statement
 

@@ -179,7 +179,8 @@ def report(names: list[str], results: list[tuple[Work, list[Turn]]], method: str
         "Server and clients share two processors.",
         f"pgbench has scale {SCALE}, sysbench {SYSBENCH_ROWS:,} rows and the TPC-C mix {WAREHOUSES} warehouses. "
         "Each ratio is to the better peer.",
-        "[transactions.py](../transactions.py) has the method, and [README.md](../README.md) "
+        "[transactions.py](../transactions.py) has the method, and "
+        "[another page](../../docs/internals/BENCHMARK_LIMITS.md#transactions) "
         "tells what limits the results.",
         "", "## The server's CPU time for a transaction, in microseconds", "", *head, *(cpu_row(*r) for r in results),
         "", "## Throughput, per second", "", *head, *(rate_row(*r) for r in results), ""])

@@ -118,7 +118,7 @@ def report(results: list[Measured], server: str) -> str:
         "# Real programs\n\n",
         f"Written by `make bench-apps` on {time.strftime('%F')}. Servers and replay share two processors.\n",
         f"Ratios are the CPU time of {server} over that of PostgreSQL 18, and pairs of figures have that order.\n",
-        "[README.md](../README.md#real-programs) has the method.\n",
+        "See [the method](../../docs/internals/BENCHMARK_METHODS.md#recorded-applications).\n",
         table("Targets", "figure", "target | result | met",
               ((f.work, f.aim, f.result, f.verdict) for f in targets(results))),
         *(times_table(results, clients) for clients in replays),

@@ -90,7 +90,8 @@ def report(schemas: list[str], runs: list[Run]) -> str:
         f"Written by `make bench-schemas` on {time.strftime('%F')}. Ratios are RustDB's figure to PostgreSQL 18's.",
         '"All" is a table with its indexes. WAL and CPU time are for one statement, with its share of the deferred',
         "work: a `VACUUM` after each batch vacuums on PostgreSQL and completes purge on RustDB, and counts with what",
-        "it takes more than a second one. [The method](../README.md#the-tables-of-applications) has the rest.\n",
+        "it takes more than a second one. "
+        "[The method](../../docs/internals/BENCHMARK_METHODS.md#the-tables-of-applications) has the rest.\n",
         f"Schemas: {', '.join(schemas)}.\n", *(line for run in runs for line in section(run))])
 
 
