@@ -1,6 +1,6 @@
 /*
  * monitor/export.c: the metrics of an engine as text. Most are counters that other modules keep anyway, read
- * here when somebody asks. docs/operate/MONITORING.md lists them.
+ * here when somebody asks. docs/reference/METRICS.md lists them.
  */
 #include "backup/record.h"
 #include "base/testing/code_paths.h"
