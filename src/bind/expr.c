@@ -202,7 +202,11 @@ static Status parameter(Binder *b, const AstParamRef *p, const Expr **out)
         return bind_numbered_variable(b, p, out);
     }
     if (p->number < 1 || p->number > UINT16_MAX) {
-        return bind_error(b, p->node.location, ST_UNDEFINED_PARAMETER, "there is no parameter $%d", p->number);
+        const Status st = bind_error(b, p->node.location, ST_UNDEFINED_PARAMETER, "there is no parameter $%d", p->number);
+        if (p->number > UINT16_MAX) {
+            err_hint(b->cx->err, "A statement can have at most %d parameters.", UINT16_MAX);
+        }
+        return st;
     }
     uint32_t at = (uint32_t)p->number - 1;
     if (b->inlined != NULL && at >= b->inlined->first && at - b->inlined->first < b->inlined->n) {
