@@ -480,6 +480,7 @@ struct Store {
     Epoch *epoch;
     _Atomic int status;                                /* StoreStatus */
     _Atomic bool read_only;                            /* the data file failed */
+    _Atomic bool has_io_error; /* which has made it read-only */
     SpinLock error_lock;                               /* RANK_LEAF */
     Error error;                                       /* of the failure; guarded by error_lock */
     _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */

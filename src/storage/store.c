@@ -88,7 +88,9 @@ void store_set_read_only(Store *s, const Error *err)
     }
     keep_error(s, err);
     /* A full disk may fail the recovery too, and then not even reading would be possible. */
-    if (s->config.failed != NULL && err->status == ST_IO_ERROR) {
+    const bool is_io_error = err->status == ST_IO_ERROR;
+    atomic_store(&s->has_io_error, is_io_error);
+    if (s->config.failed != NULL && is_io_error) {
         Error stopped;
         err_copy(&stopped, err);
         (void)store_stop(s, "writing pages; the engine stops, restart recovers", &stopped);

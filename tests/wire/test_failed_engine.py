@@ -18,6 +18,7 @@ sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import cluster  # noqa: E402
 import tap  # noqa: E402
 import web  # noqa: E402
+from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
 
 PROGRAM, FAILING_DISK, LIBRARY = (os.path.abspath(p) for p in sys.argv[1:4])
@@ -173,6 +174,28 @@ def a_failure_shortens_a_stop():
         assert s.has_ended_with_failure()
 
 
+def a_node_of_a_cluster_opens_its_files_again():
+    node = cluster.Node(PROGRAM, "--set", "io_uring=off", peer_host="127.0.0.1")
+    order, report = pathlib.Path(node.folder, "fail"), pathlib.Path(node.folder, "failed")
+    node.environment |= {"LD_PRELOAD": FAILING_DISK, "FAIL_WHILE": str(order), "FAIL_REPORT": str(report)}
+
+    def can_write():
+        with contextlib.suppress(OSError, PgError):
+            return node.rows("insert into t values ('later') returning 1")
+
+    with node:
+        node.rows("create extension pg_cron; create table t (a text)")
+        for job in CHECKPOINTS:
+            node.rows(f"select cron.schedule('1 seconds', $job${job}$job$)")
+        for failure in "write /wal/", "sync /wal/", "sync /data/data":
+            report.unlink(missing_ok=True)
+            order.write_text(failure, encoding="ascii")
+            cluster.wait_until(report.exists, f"a failure of '{failure}'")
+            cluster.wait_until(lambda: not node.is_ready(), f"the report of '{failure}'", PATIENCE_SECONDS)
+            order.unlink()
+            cluster.wait_until(lambda: node.check_alive() or can_write(), f"the recovery from '{failure}'")
+
+
 EMBEDDING = """
 import ctypes, os, pathlib, sys, time
 rdb, order = ctypes.CDLL(sys.argv[1]), pathlib.Path(os.environ["FAIL_WHILE"])
@@ -206,4 +229,5 @@ def an_embedding_program_gets_errors_and_goes_on():
 tap.run(an_error_of_the_wal_or_the_data_file_ends_the_server,
         a_wal_segment_that_cannot_be_prepared_ends_the_server_when_it_is_needed, other_writers_try_again,
         an_error_during_the_last_checkpoint_gives_status_1, probes_report_the_failure_until_the_deadline,
-        sigterm_shortens_the_teardown, a_failure_shortens_a_stop, an_embedding_program_gets_errors_and_goes_on)
+        sigterm_shortens_the_teardown, a_failure_shortens_a_stop, a_node_of_a_cluster_opens_its_files_again,
+        an_embedding_program_gets_errors_and_goes_on)

@@ -16,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
 import cluster  # noqa: E402
 import grpc_client  # noqa: E402
+import shards  # noqa: E402
 import tap  # noqa: E402
 import web  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
@@ -251,6 +252,17 @@ def over_http_2_and_grpc():
             assert before.cancel() and after.cancel()
 
 
+def behind_a_wait_for_another_group():
+    with shards.Shards(PROGRAM) as own:
+        holder = own.connect()
+        holder.query(SCHEMA + "; create table spread (k int primary key) with (distributed_by = 'k')")
+        holder.query("insert into spread select generate_series(1, 30)")
+        holder.query("begin; select from spread for update")
+        for key in range(1, 9):
+            gets_replies(own.connect(), f"delete from spread where k = {key}")
+        holder.close()
+
+
 def on_every_node_of_a_cluster():
     with cluster.Cluster(PROGRAM, size=2) as nodes:
         leader, follower = nodes.leader(), nodes.followers()[0]
@@ -274,4 +286,4 @@ with Server(PROGRAM, "--tls", "--set", "run_tokens=1") as server:
             a_reply_that_has_filled_the_socket, the_error_of_a_copy_does_not_wait_for_more_rows,
             fast_statements_share_their_writes,
             commits_and_slow_statements_in_turn_lose_nothing, over_http_1, over_http_2_and_grpc,
-            on_every_node_of_a_cluster)
+            behind_a_wait_for_another_group, on_every_node_of_a_cluster)

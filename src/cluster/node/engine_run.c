@@ -295,6 +295,19 @@ static void hand_over_if_unfit(EngineRun *t)
     }
 }
 
+/* Stops an engine whose data file has failed, if no voter can take over. It would lead on, and refuse every write. */
+static void stop_if_unwritable(EngineRun *t)
+{
+    GroupHealth g;
+    if (!store_health(engine_store(t->node->engine)).has_io_error) {
+        return;
+    }
+    cluster_node_health(t->node, &g);
+    if (health_best_successor(&g) == NULL) {
+        engine_depose(t->node->engine, "its data file cannot be written");
+    }
+}
+
 static NodeStep lead(EngineRun *t)
 {
     ClusterNode *node = t->node;
@@ -320,6 +333,7 @@ static NodeStep lead(EngineRun *t)
         if (step != STEP_GO_ON) {
             return step;
         }
+        stop_if_unwritable(t);
         if (is_deposed(t) || engine_state(node->engine, NULL) != ST_OK) {
             /* Raft stops the engine before it announces the end of the term, so only a short term counts as a failure. */
             const bool hands_over = raft_state(node->group).transferee != 0;

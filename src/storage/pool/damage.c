@@ -28,6 +28,7 @@ bool store_is_salvaged(const Store *s)
 StoreHealth store_health(Store *s)
 {
     return (StoreHealth){.is_read_only = atomic_load(&s->read_only),
+                         .has_io_error = atomic_load(&s->has_io_error),
                          .refused_for_space = atomic_load(&s->refused_for_space),
                          .damaged_reads = atomic_load(&s->damaged_reads)};
 }

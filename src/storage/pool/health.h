@@ -9,6 +9,7 @@
 /* The counts are since the store was opened. */
 typedef struct StoreHealth {
     bool is_read_only;          /* a write of the data file has failed */
+    bool has_io_error;          /* and not for lack of space, so opening the store again may help */
     uint64_t refused_for_space; /* operations that failed with ST_DISK_FULL */
     uint64_t damaged_reads;     /* of pages that fail their checksum or authentication; zeroed ones only in a copy */
 } StoreHealth;
