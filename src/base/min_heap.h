@@ -1,9 +1,10 @@
 /*
- * base/min_heap.h: a binary heap of numbers by a priority, the least first.
+ * base/min_heap.h: a growing priority queue of numbers, the least priority first.
  */
 #ifndef RDB_BASE_MIN_HEAP_H
 #define RDB_BASE_MIN_HEAP_H
 
+#include "base/binary_heap.h"
 #include "base/map.h"
 
 typedef struct MinItem {
@@ -14,49 +15,42 @@ typedef struct MinItem {
 /* v[0] is the least item. Items may be appended with VEC_PUSH, if min_heap_order follows. */
 typedef VEC(MinItem) MinHeap;
 
-/* Puts the item in the place of the one at `at`, whose ancestors are not greater than it. */
-static inline void min_heap_replace(MinHeap *h, size_t at, MinItem item)
+static inline bool min_item_is_before(const MinItem *a, const MinItem *b, const void *context)
 {
-    MinItem *v = h->v;
-    const size_t n = h->n;
-    for (size_t child = 2 * at + 1; child < n; child = 2 * at + 1) {
-        child += child + 1 < n && v[child + 1].priority < v[child].priority;
-        if (v[child].priority >= item.priority) {
-            break;
-        }
-        v[at] = v[child];
-        at = child;
-    }
-    v[at] = item;
+    (void)context;
+    return a->priority < b->priority;
 }
 
+DEFINE_BINARY_HEAP(min_items, MinItem, min_item_is_before)
+
+/* Replaces the item with the least priority. The heap is not empty. */
+static inline void min_heap_replace_first(MinHeap *h, MinItem item)
+{
+    min_items_sift_down(h->v, h->n, 0, item, NULL);
+}
+
+/* Makes a heap of items that were appended in any order. */
 static inline void min_heap_order(MinHeap *h)
 {
-    for (size_t at = h->n / 2; at-- > 0;) {
-        min_heap_replace(h, at, h->v[at]);
-    }
+    min_items_build(h->v, h->n, NULL);
 }
 
-/* False: no memory. */
+/* Adds an item. Returns false if there is no memory for it. */
 MUST_CHECK static inline bool min_heap_push(MinHeap *h, MinItem item)
 {
     if (!VEC_RESERVE(h, 1)) {
         return false;
     }
-    size_t at = h->n++;
-    for (; at > 0 && item.priority < h->v[(at - 1) / 2].priority; at = (at - 1) / 2) {
-        h->v[at] = h->v[(at - 1) / 2];
-    }
-    h->v[at] = item;
+    min_items_sift_up(h->v, h->n++, item, NULL);
     return true;
 }
 
-/* The heap is not empty. */
+/* Removes and returns the item with the least priority. The heap is not empty. */
 static inline MinItem min_heap_pop(MinHeap *h)
 {
     const MinItem least = h->v[0];
     h->n--;
-    min_heap_replace(h, 0, h->v[h->n]);
+    min_items_sift_down(h->v, h->n, 0, h->v[h->n], NULL);
     return least;
 }
 

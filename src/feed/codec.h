@@ -4,9 +4,8 @@
 #ifndef RDB_FEED_CODEC_H
 #define RDB_FEED_CODEC_H
 
+#include "base/varint.h"
 #include "feed/feed.h"
-
-enum { VARINT_BYTES_MAX = 10 };
 
 /* The head of a batch. */
 enum { BATCH_DATABASE = 0, BATCH_ROLE = 4, BATCH_LSN = 8, BATCH_FLAGS = 16, BATCH_HEAD_BYTES = 17 };
@@ -15,19 +14,9 @@ enum { BATCH_WROTE_UNCAPTURED = 1, BATCH_HAS_ORIGIN = 2 };
 /* The byte before each value of a row. */
 enum { VALUE_NULL, VALUE_PRESENT, VALUE_OMITTED, VALUE_AS_OLD };
 
-static inline char *varint_store(char *at, uint64_t n)
-{
-    for (; n >= 0x80; n >>= 7) {
-        *at++ = (char)(uint8_t)(n | 0x80);
-    }
-    *at++ = (char)(uint8_t)n;
-    return at;
-}
-
 static inline void put_number(StrBuf *out, uint64_t n)
 {
-    char bytes[VARINT_BYTES_MAX];
-    strbuf_append(out, bytes, (size_t)(varint_store(bytes, n) - bytes));
+    varint_append(out, n);
 }
 
 static inline void put_bytes(StrBuf *out, Str s)
@@ -73,16 +62,15 @@ static inline uint8_t take_byte(Input *in)
 
 static inline uint64_t take_number(Input *in)
 {
+    Str rest = {in->at, (size_t)(in->end - in->at)};
     uint64_t n = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        const uint8_t byte = take_byte(in);
-        n |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return n;
-        }
+    if (UNLIKELY(!varint_take(&rest, &n))) {
+        in->at = in->end;
+        in->failed = true;
+        return 0;
     }
-    in->failed = true;
-    return 0;
+    in->at = rest.p;
+    return n;
 }
 
 /* A number of items, each of which takes at least one of the bytes that are left. */

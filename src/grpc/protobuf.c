@@ -7,35 +7,21 @@
 #include "grpc/protobuf.h"
 
 #include "base/try.h"
+#include "base/varint.h"
 
-enum { DEPTH_MAX = 32, OVERHEAD_BYTES_MAX = 32 << 20, VARINT_BYTES_MAX = 10, FIELD_NUMBER_MAX = (1 << 29) - 1 };
+enum { DEPTH_MAX = 32, OVERHEAD_BYTES_MAX = 32 << 20, FIELD_NUMBER_MAX = (1 << 29) - 1 };
 
 /* ---- fields ---- */
-
-static bool take_varint(Str *io, uint64_t *out_value)
-{
-    uint64_t value = 0;
-    for (size_t i = 0; i < io->len && i < VARINT_BYTES_MAX; i++) {
-        const uint8_t byte = (uint8_t)io->p[i];
-        value |= (uint64_t)(byte & 0x7f) << (7 * i);
-        if (byte < 0x80) {
-            *io = (Str){io->p + i + 1, io->len - i - 1};
-            *out_value = value;
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Takes the part of a value that tells its length, and gives the length of the rest. */
 static bool take_length(Str *io, uint64_t wire_type, uint64_t *out_len)
 {
     uint64_t ignored = 0;
     switch (wire_type) {
-    case PROTOBUF_C_WIRE_TYPE_VARINT: *out_len = 0; return take_varint(io, &ignored);
+    case PROTOBUF_C_WIRE_TYPE_VARINT: *out_len = 0; return varint_take(io, &ignored);
     case PROTOBUF_C_WIRE_TYPE_64BIT: *out_len = 8; return true;
     case PROTOBUF_C_WIRE_TYPE_32BIT: *out_len = 4; return true;
-    case PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED: return take_varint(io, out_len);
+    case PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED: return varint_take(io, out_len);
     default: return false;
     }
 }
@@ -44,7 +30,7 @@ bool protobuf_next_field(Str *io_message, ProtobufField *out_field)
 {
     Str rest = *io_message;
     uint64_t key = 0, len = 0;
-    if (!take_varint(&rest, &key) || key >> 3 == 0 || key >> 3 > FIELD_NUMBER_MAX ||
+    if (!varint_take(&rest, &key) || key >> 3 == 0 || key >> 3 > FIELD_NUMBER_MAX ||
         !take_length(&rest, key & 7, &len) || len > rest.len) {
         return false;
     }
@@ -131,26 +117,11 @@ Status protobuf_unpack(Ctx *cx, Arena *arena, const ProtobufCMessageDescriptor *
 
 /* ---- writing ---- */
 
-size_t protobuf_varint_bytes(uint64_t value)
-{
-    return (size_t)(63 - __builtin_clzll(value | 1)) / 7 + 1;
-}
-
-static size_t store_varint(char *p, uint64_t value)
-{
-    size_t n = 0;
-    for (; value >= 0x80; value >>= 7) {
-        p[n++] = (char)(value | 0x80);
-    }
-    p[n] = (char)value;
-    return n + 1;
-}
-
 static void put_head(uint32_t field, ProtobufCWireType wire_type, uint64_t value, StrBuf *out)
 {
     char bytes[2 * VARINT_BYTES_MAX];
-    const size_t key_bytes = store_varint(bytes, (uint64_t)field << 3 | wire_type);
-    strbuf_append(out, bytes, key_bytes + store_varint(bytes + key_bytes, value));
+    char *end = varint_store(varint_store(bytes, (uint64_t)field << 3 | wire_type), value);
+    strbuf_append(out, bytes, (size_t)(end - bytes));
 }
 
 void protobuf_put_number(uint32_t field, uint64_t value, StrBuf *out)
@@ -185,7 +156,7 @@ size_t protobuf_begin(uint32_t field, StrBuf *out)
 
 void protobuf_end(size_t at, StrBuf *out)
 {
-    const size_t len = out->len - at, more = protobuf_varint_bytes(len) - 1;
+    const size_t len = out->len - at, more = varint_bytes(len) - 1;
     if (out->failed || (more > 0 && !strbuf_reserve(out, more))) {
         return;
     }
@@ -193,5 +164,5 @@ void protobuf_end(size_t at, StrBuf *out)
         memmove(out->p + at + more, out->p + at, len + 1); /* with the buffer's zero byte */
         out->len += more;
     }
-    (void)store_varint(out->p + at - 1, len);
+    (void)varint_store(out->p + at - 1, len);
 }

@@ -31,7 +31,6 @@ bool protobuf_next_field(Str *io_message, ProtobufField *out_field);
 
 /* A failure to grow is left in StrBuf.failed. */
 
-size_t protobuf_varint_bytes(uint64_t value);
 void protobuf_put_number(uint32_t field, uint64_t value, StrBuf *out);  /* an integer, enum or bool */
 void protobuf_put_bytes(uint32_t field, Str bytes, StrBuf *out);        /* or a string */
 void protobuf_put_fields(const ProtobufCMessage *message, StrBuf *out); /* all of them */

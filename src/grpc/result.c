@@ -4,6 +4,7 @@
 #include "grpc/result.h"
 
 #include "base/try.h"
+#include "base/varint.h"
 #include "grpc/call.h"
 #include "grpc/frame.h"
 #include "session/reuse.h"
@@ -57,7 +58,7 @@ static void put_value(Str text, StrBuf *out)
         protobuf_put_length(LIST_VALUES, 2, out);
         protobuf_put_number(VALUE_NULL, 0, out);
     } else {
-        protobuf_put_length(LIST_VALUES, 1 + protobuf_varint_bytes(text.len) + text.len, out);
+        protobuf_put_length(LIST_VALUES, 1 + varint_bytes(text.len) + text.len, out);
         protobuf_put_bytes(VALUE_STRING, text, out);
     }
 }

@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "base/varint.h"
 #include "parquet/writer_int.h"
 
 enum { PAGE_ENTRIES_WANTED = 16 * VECTOR_SIZE, REPEATS_MIN = 5, DICTIONARY_MAX = 1 << 16, BOUND_BYTES_MAX = 256 };
@@ -193,7 +194,7 @@ static Status put_levels(ParquetWriter *w, const char *levels, size_t n, unsigne
     const size_t start = w->page.len;
     strbuf_append(&w->page, &(uint32_t){0}, LENGTH_BYTES);
     if (memcmp(levels, levels + 1, n - 1) == 0) {
-        thrift_put_varint(&w->page, n << 1);
+        varint_append(&w->page, n << 1);
         strbuf_putc(&w->page, levels[0]);
     } else {
         TRY(parquet_buffer_resize(w->cx, &w->numbers, n * sizeof(uint32_t)));

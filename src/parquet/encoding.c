@@ -4,6 +4,7 @@
  * Key idea: the delta and split encodings are turned into the plain one, a page at a time. So the conversion to SQL values
  * and the skipping of rows know only plain values and dictionary codes.
  */
+#include "base/varint.h"
 #include "base/work.h"
 #include "parquet/encoding_int.h"
 
@@ -77,7 +78,7 @@ static void write_packed(const uint32_t *numbers, size_t n, unsigned bits, StrBu
             codes[i] = i < step ? numbers[first + i] : 0;
         }
         packed_write(codes, (uint32_t)(groups * GROUP), bits, bytes);
-        thrift_put_varint(out, groups << 1 | 1);
+        varint_append(out, groups << 1 | 1);
         strbuf_append(out, bytes, groups * bits);
     }
 }
@@ -96,7 +97,7 @@ void parquet_runs_write(const uint32_t *numbers, size_t n, unsigned bits, StrBuf
             end++;
         }
         write_packed(numbers + first, at - first, bits, out);
-        thrift_put_varint(out, (end - at) << 1);
+        varint_append(out, (end - at) << 1);
         strbuf_append(out, &numbers[at], (bits + 7) / 8);
         first = at = end;
     }

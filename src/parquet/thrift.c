@@ -3,25 +3,26 @@
  */
 #include "parquet/thrift_int.h"
 
+#include "base/varint.h"
+
 enum { DEPTH_MAX = 32, NIBBLE = 15 };
 
 uint64_t thrift_varint(Bytes *b)
 {
+    Str rest = {b->p, b->left};
     uint64_t n = 0;
-    for (unsigned i = 0; bytes_expect(b, i < b->left && 7 * i < 64); i++) {
-        n |= (uint64_t)(b->p[i] & 0x7f) << (7 * i);
-        if ((b->p[i] & 0x80) == 0) {
-            bytes_take(b, i + 1);
-            return n;
-        }
+    if (!varint_take(&rest, &n)) {
+        bytes_expect(b, false);
+        return 0;
     }
-    return 0;
+    b->p = rest.p;
+    b->left = rest.len;
+    return n;
 }
 
 int64_t thrift_zigzag(Bytes *b)
 {
-    const uint64_t n = thrift_varint(b);
-    return (int64_t)(n >> 1 ^ -(n & 1));
+    return zigzag_decode(thrift_varint(b));
 }
 
 static uint32_t list_length(Bytes *b, ThriftType *out_element)
@@ -136,22 +137,14 @@ uint32_t thrift_structs(ThriftField *f)
 
 /* ---- writing ---- */
 
-void thrift_put_varint(StrBuf *out, uint64_t n)
-{
-    for (; n >= 0x80; n >>= 7) {
-        strbuf_putc(out, (char)(n | 0x80));
-    }
-    strbuf_putc(out, (char)n);
-}
-
 void thrift_put_zigzag(StrBuf *out, int64_t n)
 {
-    thrift_put_varint(out, (uint64_t)n << 1 ^ (uint64_t)(n >> 63));
+    varint_append(out, zigzag_encode(n));
 }
 
 void thrift_put_bytes(StrBuf *out, Str bytes)
 {
-    thrift_put_varint(out, bytes.len);
+    varint_append(out, bytes.len);
     strbuf_append(out, bytes.p, bytes.len);
 }
 
@@ -185,7 +178,7 @@ void thrift_put_list(ThriftWriter *w, unsigned id, ThriftType element, uint64_t 
     thrift_put_field(w, id, THRIFT_LIST);
     strbuf_putc(w->out, (char)((n < NIBBLE ? n : NIBBLE) << 4 | element));
     if (n >= NIBBLE) {
-        thrift_put_varint(w->out, n);
+        varint_append(w->out, n);
     }
 }
 

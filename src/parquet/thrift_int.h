@@ -85,7 +85,6 @@ typedef struct ThriftWriter {
     unsigned id;
 } ThriftWriter;
 
-void thrift_put_varint(StrBuf *out, uint64_t n);
 void thrift_put_zigzag(StrBuf *out, int64_t n);
 void thrift_put_bytes(StrBuf *out, Str bytes);
 void thrift_put_field(ThriftWriter *w, unsigned id, ThriftType type);

@@ -9,6 +9,7 @@
  *     has taken; taking clears it before the record that gives the extent an owner.
  * E2  An extent is handed out only with its blocks allocated on disk (file_allocate), so writing it cannot fail for space.
  */
+#include "base/binary_heap.h"
 #include "base/try.h"
 #include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
@@ -378,29 +379,20 @@ bool space_is_free(Store *s, uint32_t extent)
 }
 
 /* `pending` is a binary heap, the oldest record first: who asks for something to reclaim looks at one extent, however many wait. */
-static bool pend_before(const PendingExtent *a, const PendingExtent *b)
+static bool pend_before(const PendingExtent *a, const PendingExtent *b, const void *context)
 {
+    (void)context;
     return a->lsn.v < b->lsn.v;
 }
 
-static void pend_swap(PendingExtent *a, PendingExtent *b)
-{
-    PendingExtent t = *a;
-    *a = *b;
-    *b = t;
-}
+DEFINE_BINARY_HEAP(pending, PendingExtent, pend_before)
 
 void space_pend_extent(Store *s, uint32_t extent, Lsn lsn)
 {
     Space *sp = &s->space;
     spin_lock(&sp->lock);
     ASSERT(sp->pending.n < sp->pending.cap);
-    PendingExtent *v = sp->pending.v;
-    size_t i = sp->pending.n++;
-    v[i] = (PendingExtent){extent, lsn};
-    for (; i > 0 && pend_before(&v[i], &v[(i - 1) / 2]); i = (i - 1) / 2) {
-        pend_swap(&v[i], &v[(i - 1) / 2]);
-    }
+    pending_sift_up(sp->pending.v, sp->pending.n++, (PendingExtent){extent, lsn}, NULL);
     spin_unlock(&sp->lock);
 }
 
@@ -410,16 +402,7 @@ static PendingExtent pop_pending_locked(Space *sp)
     PendingExtent *v = sp->pending.v;
     PendingExtent first = v[0];
     size_t n = --sp->pending.n;
-    size_t i = 0;
-    v[0] = v[n];
-    for (size_t child = 1; child < n; child = 2 * i + 1) {
-        child += child + 1 < n && pend_before(&v[child + 1], &v[child]);
-        if (!pend_before(&v[child], &v[i])) {
-            break;
-        }
-        pend_swap(&v[child], &v[i]);
-        i = child;
-    }
+    pending_sift_down(v, n, 0, v[n], NULL);
     return first;
 }
 

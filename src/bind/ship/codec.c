@@ -4,11 +4,12 @@
  * A number has seven bits in each byte, the lowest first; the high bit says that another byte follows.
  */
 #include "base/rng.h"
+#include "base/varint.h"
 #include "base/work.h"
 #include "bind/ship/ship_int.h"
 #include "os/thread.h"
 
-enum { NUMBER_BYTES_MAX = 10, NUMERIC_DIGITS_MAX = 38 };
+enum { NUMERIC_DIGITS_MAX = 38 };
 
 /* ---- state ---- */
 
@@ -108,28 +109,18 @@ static const char *take_bytes(Ship *s, size_t len)
 
 static void put_number(Ship *s, uint64_t value)
 {
-    uint8_t bytes[NUMBER_BYTES_MAX];
-    size_t n = 0;
-    for (; value >= 0x80; value >>= 7) {
-        bytes[n++] = (uint8_t)(value | 0x80);
+    if (s->out != NULL && ship_ok(s)) {
+        varint_append(s->out, value);
     }
-    bytes[n++] = (uint8_t)value;
-    put_bytes(s, bytes, n);
 }
 
 static uint64_t take_number(Ship *s)
 {
     uint64_t value = 0;
-    for (size_t i = 0; i < s->in.len && i < NUMBER_BYTES_MAX; i++) {
-        const uint8_t byte = (uint8_t)s->in.p[i];
-        value |= (uint64_t)(byte & 0x7f) << (7 * i);
-        if (byte < 0x80) {
-            s->in = (Str){s->in.p + i + 1, s->in.len - i - 1};
-            return value;
-        }
+    if (!varint_take(&s->in, &value)) {
+        ship_expect(s, false, "number");
     }
-    ship_expect(s, false, "number");
-    return 0;
+    return value;
 }
 
 uint64_t ship_number(Ship *s, uint64_t value, uint64_t max)

@@ -5,6 +5,7 @@
  * prepared transaction has created its object, and while a snapshot still sees an object that was dropped.
  */
 #include "base/try.h"
+#include "base/varint.h"
 #include "catalog/catalog_int.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/oids.h"
@@ -127,20 +128,16 @@ static Status note_database(Ctx *cx, CatView *v, Oid database, OidWindow *w)
 
 /*
  * Rights to a stored change go by its table's OID, so a new table must not get that of a dropped one whose changes are
- * kept. A description begins with that OID as an unsigned LEB128 (feed/describe.c).
+ * kept. A description begins with that OID as a varint (feed/describe.c).
  */
 static Status note_described(void *window, Ctx *cx, const CatRow *row)
 {
-    enum { OID_BYTES_MAX = 5 };
-    const Str data = cat_get_str(&row->values[rdb_description_data]);
+    Str data = cat_get_str(&row->values[rdb_description_data]);
     uint64_t oid = 0;
-    uint8_t byte = 0x80;
     (void)cx;
-    for (size_t i = 0; i < data.len && i < OID_BYTES_MAX && byte >= 0x80; i++) {
-        byte = (uint8_t)data.p[i];
-        oid |= (uint64_t)(byte & 0x7f) << 7 * i;
+    if (varint_take(&data, &oid)) {
+        note_oid(window, oid);
     }
-    note_oid(window, oid);
     return ST_OK;
 }
 

@@ -88,7 +88,7 @@ static Status lower_bound(Measured *m, double distance)
     if (m->n_given + m->best.n < m->k) {
         TRY(min_heap_push(&m->best, item) ? ST_OK : ctx_nomem(m->op->exec->cx, m->best.n * sizeof item));
     } else if (distance < m->bound) {
-        min_heap_replace(&m->best, 0, item);
+        min_heap_replace_first(&m->best, item);
     }
     m->bound = m->n_given + m->best.n < m->k ? m->ceiling : -m->best.v[0].priority;
     return ST_OK;

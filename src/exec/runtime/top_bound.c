@@ -145,15 +145,6 @@ static bool make_bound(const TopBound *b, PhysType phys, HeapPredicate *out)
 
 /* ---- the heap ---- */
 
-static void push(TopBound *b, UInt128 rank)
-{
-    uint32_t at = b->n++;
-    for (; at > 0 && b->heap[(at - 1) / 2] < rank; at = (at - 1) / 2) {
-        b->heap[at] = b->heap[(at - 1) / 2];
-    }
-    b->heap[at] = rank;
-}
-
 static inline UInt128 rank_of(const PhysicalSortKey *key, bool numeric, const Vector *v, uint32_t row)
 {
     if (vec_is_null(v, row)) {
@@ -183,9 +174,9 @@ void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const C
     for (uint32_t i = 0; i < n; i++) {
         const UInt128 rank = rank_of(key, numeric, keys[0], sel_row(in->sel, backward ? n - 1 - i : i));
         if (b->n < b->capacity) {
-            push(b, rank);
+            max_heap_sift_up(b->heap, b->n++, rank, NULL);
         } else if (rank < b->heap[0]) {
-            max_heap_replace_first(b->heap, b->n, rank);
+            max_heap_sift_down(b->heap, b->n, 0, rank, NULL);
             n_replaced++;
         }
     }

@@ -4,6 +4,7 @@
  * The operator of a member's scan is made when the scan is first read. Once the execution holds much memory, each further
  * one gets an arena of its own and is freed when it has ended, so a scan of a thousand partitions needs the memory of few.
  */
+#include "base/binary_heap.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
@@ -203,8 +204,9 @@ static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 
 /* ---- merged ---- */
 
-static bool comes_before(const PhysicalMembers *plan, const Head *a, const Head *b)
+static bool comes_before(const Head *a, const Head *b, const void *context)
 {
+    const PhysicalMembers *plan = context;
     const uint32_t row_a = sel_row(a->rows->sel, a->at), row_b = sel_row(b->rows->sel, b->at);
     for (uint32_t k = 0; k < plan->n_keys; k++) {
         const Vector *x = a->keys->values[k];
@@ -221,18 +223,7 @@ static bool comes_before(const PhysicalMembers *plan, const Head *a, const Head 
     return a->scan < b->scan;
 }
 
-static void sift_down(Members *s, uint32_t at)
-{
-    for (uint32_t child; (child = 2 * at + 1) < s->n_heap; at = child) {
-        child += child + 1 < s->n_heap && comes_before(s->plan, &s->heap[child + 1], &s->heap[child]);
-        if (!comes_before(s->plan, &s->heap[child], &s->heap[at])) {
-            return;
-        }
-        const Head lower = s->heap[child];
-        s->heap[child] = s->heap[at];
-        s->heap[at] = lower;
-    }
-}
+DEFINE_BINARY_HEAP(heads, Head, comes_before)
 
 static Status begin_merge(Op *op, Members *s)
 {
@@ -246,9 +237,7 @@ static Status begin_merge(Op *op, Members *s)
         TRY(read_on(op, head));
         s->n_heap += head->rows != NULL;
     }
-    for (uint32_t i = s->n_heap / 2; i-- > 0;) {
-        sift_down(s, i);
-    }
+    heads_build(s->heap, s->n_heap, s->plan);
     return ST_OK;
 }
 
@@ -267,7 +256,7 @@ static Status take_least(Op *op, Members *s)
     if (head->rows == NULL) {
         *head = s->heap[--s->n_heap];
     }
-    sift_down(s, 0);
+    heads_sift_down(s->heap, s->n_heap, 0, *head, s->plan);
     return ST_OK;
 }
 

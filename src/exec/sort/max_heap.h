@@ -4,19 +4,15 @@
 #ifndef RDB_EXEC_SORT_MAX_HEAP_H
 #define RDB_EXEC_SORT_MAX_HEAP_H
 
+#include "base/binary_heap.h"
 #include "types/value.h"
 
-static inline void max_heap_replace_first(UInt128 *heap, uint32_t n, UInt128 number)
+static inline bool max_heap_is_before(const UInt128 *a, const UInt128 *b, const void *context)
 {
-    uint32_t at = 0;
-    for (uint32_t child = 1; child < n; at = child, child = 2 * at + 1) {
-        child += child + 1 < n && heap[child + 1] > heap[child];
-        if (heap[child] <= number) {
-            break;
-        }
-        heap[at] = heap[child];
-    }
-    heap[at] = number;
+    (void)context;
+    return *a > *b;
 }
+
+DEFINE_BINARY_HEAP(max_heap, UInt128, max_heap_is_before)
 
 #endif

@@ -256,7 +256,7 @@ static SortEntry last_wanted(const Sorter *s, uint32_t n)
     for (uint32_t i = 0; i < n; i++) {
         const SortEntry e = s->batch[backward ? n - 1 - i : i];
         if (e < heap[0]) {
-            max_heap_replace_first(heap, top, e);
+            max_heap_sift_down(heap, top, 0, e, NULL);
         }
     }
     return heap[0];

@@ -7,6 +7,7 @@
  * Runs that are too many to be read at a time are merged into fewer first; when very many wait, while rows still come. That bounds
  * the pages in memory, and the open files. Only adjacent runs are merged, so rows with equal keys keep their order.
  */
+#include "base/binary_heap.h"
 #include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
 
@@ -83,8 +84,10 @@ static const StrView *next_rest(const Sorter *s, const SorterRun *run)
     return s->has_rest ? (const StrView *)run->page->columns[s->n_columns].data + run->row : NULL;
 }
 
-static bool run_before(const Sorter *s, uint32_t a, uint32_t b)
+static inline bool run_before(const uint32_t *run_a, const uint32_t *run_b, const void *sorter)
 {
+    const Sorter *s = sorter;
+    const uint32_t a = *run_a, b = *run_b;
     SortEntry x = next_entry(s, &s->runs[a]);
     SortEntry y = next_entry(s, &s->runs[b]);
     if (x != y) {
@@ -94,23 +97,7 @@ static bool run_before(const Sorter *s, uint32_t a, uint32_t b)
     return c != 0 ? c < 0 : a < b;
 }
 
-/* The run at `at` of the heap may come later now than those below it. */
-static void sift_down(Sorter *s, uint32_t at)
-{
-    uint32_t run = s->heap[at];
-    for (;;) {
-        uint32_t child = 2 * at + 1;
-        if (child + 1 < s->n_heap && run_before(s, s->heap[child + 1], s->heap[child])) {
-            child++;
-        }
-        if (child >= s->n_heap || !run_before(s, s->heap[child], run)) {
-            break;
-        }
-        s->heap[at] = s->heap[child];
-        at = child;
-    }
-    s->heap[at] = run;
-}
+DEFINE_BINARY_HEAP(run_heap, uint32_t, run_before)
 
 static STATUS next_page(SorterRun *run)
 {
@@ -144,9 +131,7 @@ static STATUS open_runs(Sorter *s, uint32_t first, uint32_t n)
             s->heap[s->n_heap++] = i;
         }
     }
-    for (uint32_t i = s->n_heap / 2; i-- > 0;) {
-        sift_down(s, i);
-    }
+    run_heap_build(s->heap, s->n_heap, s);
     return ST_OK;
 }
 
@@ -211,7 +196,7 @@ static STATUS choose(Sorter *s, uint32_t *out_n)
             run->row++;
         }
         if (s->n_heap > 0 && s->runs[s->heap[0]].row < s->runs[s->heap[0]].page->count) {
-            sift_down(s, 0);
+            run_heap_sift_down(s->heap, s->n_heap, 0, s->heap[0], s);
         }
     }
     *out_n = n;

@@ -5,6 +5,7 @@
  * parts as it loads the tree. Expressions and predicates may need the session, so an index that has any is left to the leader,
  * as is the whole table if a worker fails.
  */
+#include "base/binary_heap.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/team.h"
@@ -88,26 +89,16 @@ static const void *next_value(const Build *part, uint32_t column)
     return vec_at(&part->page->columns[column], sel_row(part->page->sel, part->at));
 }
 
-static bool comes_first(const Build *a, const Build *b)
+static bool comes_first(Build *const *part_a, Build *const *part_b, const void *context)
 {
+    const Build *a = *part_a, *b = *part_b;
+    (void)context;
     const int order = str_cmp(strview_str(next_value(a, COLUMN_KEY)), strview_str(next_value(b, COLUMN_KEY)));
     const Tid *tid_a = next_value(a, COLUMN_TID), *tid_b = next_value(b, COLUMN_TID);
     return order != 0 ? order < 0 : tid_a->v < tid_b->v;
 }
 
-static void sift_down(BuildParts *all, uint32_t at)
-{
-    Build **heap = all->heap;
-    for (uint32_t child; (child = 2 * at + 1) < all->n_heap; at = child) {
-        child += child + 1 < all->n_heap && comes_first(heap[child + 1], heap[child]);
-        if (!comes_first(heap[child], heap[at])) {
-            break;
-        }
-        Build *parent = heap[at];
-        heap[at] = heap[child];
-        heap[child] = parent;
-    }
-}
+DEFINE_BINARY_HEAP(part_heap, Build *, comes_first)
 
 /* part->page is NULL at its end. */
 static Status read_page(Build *part)
@@ -128,9 +119,7 @@ static Status begin_merge(BuildParts *all)
             all->heap[all->n_heap++] = &all->parts[i];
         }
     }
-    for (uint32_t i = all->n_heap / 2; i-- > 0;) {
-        sift_down(all, i);
-    }
+    part_heap_build(all->heap, all->n_heap, NULL);
     return ST_OK;
 }
 
@@ -147,7 +136,7 @@ Status build_parts_read(Build *b)
     if (all->n_heap > 0 && is_used_up(all->heap[0])) {
         TRY(read_page(all->heap[0]));
         all->heap[0] = all->heap[0]->page != NULL ? all->heap[0] : all->heap[--all->n_heap];
-        sift_down(all, 0);
+        part_heap_sift_down(all->heap, all->n_heap, 0, all->heap[0], NULL);
     }
     for (out->count = 0; all->n_heap > 0 && out->count < out->capacity;) {
         Build *part = all->heap[0];
@@ -163,7 +152,7 @@ Status build_parts_read(Build *b)
         if (is_used_up(part)) {
             break;
         }
-        sift_down(all, 0);
+        part_heap_sift_down(all->heap, all->n_heap, 0, all->heap[0], NULL);
     }
     return ST_OK;
 }

@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "base/binary_heap.h"
+
 /* It exists while it has subscriptions. */
 struct NotifyChannel {
     Named named;
@@ -183,32 +185,26 @@ void notify_detach(NotifyListener *l)
 
 /* ---- where a subscription stands: in its listener's heap, or in its channel's list; all under the queue's mutex ---- */
 
-static uint64_t serial_at(const NotifyListener *l, size_t i)
+static bool is_further_behind(NotifySubscription *const *a, NotifySubscription *const *b, const void *context)
 {
-    return l->behind.v[i]->cursor->serial;
+    (void)context;
+    return (*a)->cursor->serial < (*b)->cursor->serial;
 }
 
-static void behind_place(NotifyListener *l, size_t i, NotifySubscription *sub)
+static void note_heap_index(NotifySubscription *const *sub, size_t index)
 {
-    l->behind.v[i] = sub;
-    sub->heap_index = i;
+    (*sub)->heap_index = index;
 }
+
+DEFINE_INDEXED_BINARY_HEAP(behind, NotifySubscription *, is_further_behind, note_heap_index)
 
 /* Fills the hole at i with `sub`, sifting up or down. */
 static void behind_fill(NotifyListener *l, size_t i, NotifySubscription *sub)
 {
-    uint64_t serial = sub->cursor->serial;
-    for (; i > 0 && serial_at(l, (i - 1) / 2) > serial; i = (i - 1) / 2) {
-        behind_place(l, i, l->behind.v[(i - 1) / 2]);
+    behind_sift_up(l->behind.v, i, sub, NULL);
+    if (sub->heap_index == i) {
+        behind_sift_down(l->behind.v, l->behind.n, i, sub, NULL);
     }
-    for (size_t child; (child = 2 * i + 1) < l->behind.n; i = child) {
-        child += child + 1 < l->behind.n && serial_at(l, child + 1) < serial_at(l, child);
-        if (serial_at(l, child) > serial) {
-            break;
-        }
-        behind_place(l, i, l->behind.v[child]);
-    }
-    behind_place(l, i, sub);
 }
 
 static void enlist(NotifySubscription *sub)
@@ -245,7 +241,7 @@ static void unlist(NotifySubscription *sub)
 
 static void note_oldest(NotifyListener *l)
 {
-    atomic_store(&l->oldest, l->behind.n > 0 ? serial_at(l, 0) : 0);
+    atomic_store(&l->oldest, l->behind.n > 0 ? l->behind.v[0]->cursor->serial : 0);
 }
 
 /* Moves the cursor of an unlisted subscription on. The last reader frees the notification. */

@@ -22,8 +22,7 @@
 #ifndef RDB_TYPES_SEARCH_H
 #define RDB_TYPES_SEARCH_H
 
-#include <sys/param.h>
-
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/kernels.h"
 #include "types/ops.h"

@@ -103,7 +103,7 @@ List *ranking_next(Ranking *r)
     while (r->heap.n > 0 && (r->heap.v[0].value & IS_COMPUTED) == 0) {
         const uint32_t at = (uint32_t)r->heap.v[0].value;
         const float distance = distance_kernels()->l2_squared(r->query, d->lists[at]->centroid, d->width);
-        min_heap_replace(&r->heap, 0, (MinItem){priority_of(r, at, distance), at | IS_COMPUTED});
+        min_heap_replace_first(&r->heap, (MinItem){priority_of(r, at, distance), at | IS_COMPUTED});
     }
     return r->heap.n > 0 ? d->lists[(uint32_t)min_heap_pop(&r->heap).value] : NULL;
 }

@@ -27,21 +27,6 @@ STATUS geom_next_part(RowCall *r, Geom *io, unsigned depth, Geom **out_part);
 /* 22023 unless each line has two vertices, and each ring is closed and has four. */
 STATUS geom_check_lines(Ctx *cx, const Geom *g);
 
-/* ---- the integers of Protocol Buffers, for TWKB and vector tiles ---- */
-
-static inline void geom_put_varint(uint64_t v, StrBuf *out)
-{
-    for (; v >= 0x80; v >>= 7) {
-        strbuf_putc(out, (char)(v | 0x80));
-    }
-    strbuf_putc(out, (char)v);
-}
-
-static inline uint64_t geom_zigzag(int64_t v)
-{
-    return (uint64_t)v << 1 ^ (uint64_t)(v >> 63);
-}
-
 /* ---- the forms ---- */
 
 STATUS wkt_read(RowCall *r, Str text, Geom *out);  /* also with SRID=n; in front, and hexadecimal WKB */

@@ -3,6 +3,7 @@
  *
  * Latitudes and longitudes are rounded, and their differences are written in letters of five bits, the lowest first.
  */
+#include "base/varint.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/shapes/shapes.h"
 
@@ -24,7 +25,7 @@ static Status put_path(RowCall *r, Geom *path, PathRole role, void *io_last)
         if (!(fabs(scaled) < 0x1p53)) {
             return GEOM_INVALID(r->cx, "a coordinate is out of range for an encoded polyline");
         }
-        uint64_t bits = geom_zigzag((int64_t)scaled - last[i % 2]);
+        uint64_t bits = zigzag_encode((int64_t)scaled - last[i % 2]);
         for (; bits >= HAS_MORE; bits >>= LETTER_BITS) {
             strbuf_putc(&r->text, (char)(LETTER_FIRST + HAS_MORE + bits % HAS_MORE));
         }

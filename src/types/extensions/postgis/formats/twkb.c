@@ -3,6 +3,7 @@
  *
  * Ordinates are rounded to integers, and each is written as its difference from that of the previous vertex.
  */
+#include "base/varint.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/library/library.h"
 
@@ -35,7 +36,7 @@ static void insert_varint(uint64_t v, size_t at, StrBuf *io)
 {
     char number[2 * sizeof v];
     const size_t end = io->len;
-    geom_put_varint(v, io);
+    varint_append(io, v);
     if (!io->failed) {
         const size_t bytes = io->len - end;
         memcpy(number, io->p + end, bytes);
@@ -63,7 +64,7 @@ static Status put_vertices(const Twkb *t, const Geom *g, uint32_t least, Body *i
             continue;
         }
         for (unsigned d = 0; d < t->stride; d++) {
-            geom_put_varint(geom_zigzag(v[d] - io->last[d]), &io->bytes);
+            varint_append(&io->bytes, zigzag_encode(v[d] - io->last[d]));
             io->last[d] = v[d];
         }
         widen(t, v, v, io);
@@ -82,7 +83,7 @@ static Status put_body(const Twkb *t, const Geom *g, bool is_ring, Body *io)
         return put_vertices(t, g, is_ring ? 4 : 2, io);
     }
     /* The format has no empty points in a multipoint. */
-    geom_put_varint(g->kind == GEOM_MULTIPOINT ? geom_vertex_count(g) : g->n, &io->bytes);
+    varint_append(&io->bytes, g->kind == GEOM_MULTIPOINT ? geom_vertex_count(g) : g->n);
     for (uint32_t i = 0; i < g->n; i++) {
         if (g->kind == GEOM_COLLECTION) {
             TRY(put_geometry(t, &g->parts[i], io));
@@ -96,15 +97,15 @@ static Status put_body(const Twkb *t, const Geom *g, bool is_ring, Body *io)
 static void put_with_header(const Twkb *t, const Geom *g, const Body *body, StrBuf *out)
 {
     const unsigned flags = body->bytes.len > 0 ? t->flags : (t->flags & ~(unsigned)HAS_BOX) | IS_EMPTY;
-    strbuf_putc(out, (char)(geom_zigzag(t->decimals) << 4 | g->kind));
+    strbuf_putc(out, (char)(zigzag_encode(t->decimals) << 4 | g->kind));
     strbuf_putc(out, (char)flags);
     if (flags & HAS_DIMS) {
         strbuf_putc(out, (char)(t->m_decimals << 5 | t->z_decimals << 2 | (g->dims & GEOM_M) << 1 | g->dims >> 1));
     }
     const size_t start = out->len;
     for (unsigned d = 0; (flags & HAS_BOX) && d < t->stride; d++) {
-        geom_put_varint(geom_zigzag(body->low[d]), out);
-        geom_put_varint(geom_zigzag(body->high[d] - body->low[d]), out);
+        varint_append(out, zigzag_encode(body->low[d]));
+        varint_append(out, zigzag_encode(body->high[d] - body->low[d]));
     }
     strbuf_append(out, body->bytes.p, body->bytes.len);
     if (flags & HAS_SIZE) {

@@ -4,6 +4,7 @@
  * The state is the rows as they came, each behind its length. The other arguments stand before the first
  * row, and are marked. So states spill and combine as bytes, and only the end encodes.
  */
+#include "base/varint.h"
 #include "types/extensions/postgis/aggregates.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/tiles/tiles.h"
@@ -57,7 +58,7 @@ enum { MOVE_TO = 1, LINE_TO = 2, CLOSE_PATH = 7, COUNT_SHIFT = 3 };
 static void put_number(char field, uint64_t v, StrBuf *out)
 {
     strbuf_putc(out, field);
-    geom_put_varint(v, out);
+    varint_append(out, v);
 }
 
 static void put_bytes(char field, Str bytes, StrBuf *out)
@@ -112,8 +113,8 @@ static void add_tag(Layer *l, Str key)
 {
     const uint64_t number = number_of(&l->keys, LAYER_KEY, key);
     if (l->value.len > 0) {
-        geom_put_varint(number, &l->list);
-        geom_put_varint(number_of(&l->values, LAYER_VALUE, strbuf_str(&l->value)), &l->list);
+        varint_append(&l->list, number);
+        varint_append(&l->list, number_of(&l->values, LAYER_VALUE, strbuf_str(&l->value)));
     }
     l->r.text.failed |= l->value.failed;
     strbuf_reset(&l->value);
@@ -121,7 +122,7 @@ static void add_tag(Layer *l, Str key)
 
 static void put_integer(int64_t v, StrBuf *out)
 {
-    put_number(v < 0 ? OF_SIGNED : OF_UNSIGNED, v < 0 ? geom_zigzag(v) : (uint64_t)v, out);
+    put_number(v < 0 ? OF_SIGNED : OF_UNSIGNED, v < 0 ? zigzag_encode(v) : (uint64_t)v, out);
 }
 
 static void put_real(const void *v, size_t bytes, StrBuf *out)
@@ -205,7 +206,7 @@ static void move_pen(Layer *l, Vertex v)
 {
     for (int d = 0; d < 2; d++) {
         const int64_t to = (int64_t)fmax(INT32_MIN, fmin(INT32_MAX, d == 0 ? v.x : v.y));
-        geom_put_varint(geom_zigzag((int32_t)(to - l->pen[d])), &l->list);
+        varint_append(&l->list, zigzag_encode((int32_t)(to - l->pen[d])));
         l->pen[d] = to;
     }
 }
@@ -213,12 +214,11 @@ static void move_pen(Layer *l, Vertex v)
 static void draw(Layer *l, const Geom *g, bool is_ring)
 {
     if (g->kind == GEOM_MULTIPOINT) {
-        geom_put_varint(g->n << COUNT_SHIFT | MOVE_TO, &l->list);
+        varint_append(&l->list, g->n << COUNT_SHIFT | MOVE_TO);
     }
     for (uint32_t i = 0; i + is_ring < g->n; i++) {
         if (g->kind == GEOM_LINE && i < 2) {
-            geom_put_varint(i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO,
-                            &l->list);
+            varint_append(&l->list, i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO);
         }
         if (geom_has_parts(g)) {
             draw(l, &g->parts[i], g->kind == GEOM_POLYGON);
@@ -227,7 +227,7 @@ static void draw(Layer *l, const Geom *g, bool is_ring)
         }
     }
     if (is_ring && g->n > 1) {
-        geom_put_varint(1 << COUNT_SHIFT | CLOSE_PATH, &l->list);
+        varint_append(&l->list, 1 << COUNT_SHIFT | CLOSE_PATH);
     }
 }
 
