@@ -16,6 +16,8 @@
 #ifndef RDB_FEED_CONSUMER_H
 #define RDB_FEED_CONSUMER_H
 
+#include <sys/queue.h>
+
 #include "feed/feed.h"
 
 typedef struct FeedConsumer FeedConsumer;
@@ -89,7 +91,7 @@ typedef struct FeedWatch {
      */
     void (*wake)(void *arg);
     void *arg;
-    struct FeedWatch *next, *prev;
+    LIST_ENTRY(FeedWatch) in_feed;
     Lsn after;
     bool listed;
 } FeedWatch;

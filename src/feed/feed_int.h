@@ -98,7 +98,7 @@ struct Feed {
     U64Map consumers_by_name;    /* hash -> list */
     U64Map wanted;               /* database and table (0 = all) -> how many consumers */
     Demand demand;
-    FeedWatch *watches;
+    LIST_HEAD(, FeedWatch) watches;
     _Atomic uint32_t n_watches;
     _Atomic bool is_armed; /* `waiter` is registered with the WAL */
     WalWaiter waiter;

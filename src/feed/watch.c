@@ -9,10 +9,7 @@
 
 static void unlist_locked(Feed *f, FeedWatch *w)
 {
-    *(w->prev != NULL ? &w->prev->next : &f->watches) = w->next;
-    if (w->next != NULL) {
-        w->next->prev = w->prev;
-    }
+    LIST_REMOVE(w, in_feed);
     w->listed = false;
     atomic_fetch_sub(&f->n_watches, 1);
 }
@@ -20,8 +17,8 @@ static void unlist_locked(Feed *f, FeedWatch *w)
 static void wake_below(Feed *f, Lsn position)
 {
     mutex_lock(&f->mutex);
-    for (FeedWatch *w = f->watches, *next = NULL; w != NULL; w = next) {
-        next = w->next;
+    for (FeedWatch *w = LIST_FIRST(&f->watches), *next = NULL; w != NULL; w = next) {
+        next = LIST_NEXT(w, in_feed);
         if (lsn_lt(w->after, position)) {
             unlist_locked(f, w);
             w->wake(w->arg);
@@ -75,12 +72,7 @@ void feed_watch(Feed *f, FeedWatch *w, Lsn after)
     w->after = after;
     if (!w->listed) {
         w->listed = true;
-        w->prev = NULL;
-        w->next = f->watches;
-        if (w->next != NULL) {
-            w->next->prev = w;
-        }
-        f->watches = w;
+        LIST_INSERT_HEAD(&f->watches, w, in_feed);
         atomic_fetch_add(&f->n_watches, 1);
     }
     mutex_unlock(&f->mutex);

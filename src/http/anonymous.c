@@ -12,6 +12,7 @@ STATIC_ASSERT((int)ANONYMOUS_MAX < (int)TASKS_OF_PROBES, "waiting probes leave r
 void anonymous_init(AnonymousWaiters *all)
 {
     mutex_init(&all->mutex, RANK_LEAF);
+    TAILQ_INIT(&all->exchanges);
 }
 
 void anonymous_done(AnonymousWaiters *all)
@@ -22,22 +23,18 @@ void anonymous_done(AnonymousWaiters *all)
 
 static void remove_locked(AnonymousWaiters *all, HttpExchange *x)
 {
-    *(x->older_anonymous != NULL ? &x->older_anonymous->newer_anonymous : &all->oldest) = x->newer_anonymous;
-    *(x->newer_anonymous != NULL ? &x->newer_anonymous->older_anonymous : &all->newest) = x->older_anonymous;
+    TAILQ_REMOVE(&all->exchanges, x, in_anonymous);
     all->n--;
 }
 
 /* Returns the task that has to give way; 0 = none. */
 static ConnectionKey add_locked(AnonymousWaiters *all, HttpExchange *x)
 {
-    x->older_anonymous = all->newest;
-    x->newer_anonymous = NULL;
-    *(all->newest != NULL ? &all->newest->newer_anonymous : &all->oldest) = x;
-    all->newest = x;
+    TAILQ_INSERT_TAIL(&all->exchanges, x, in_anonymous);
     if (++all->n <= ANONYMOUS_MAX) {
         return 0;
     }
-    HttpExchange *oldest = all->oldest;
+    HttpExchange *oldest = TAILQ_FIRST(&all->exchanges);
     remove_locked(all, oldest);
     atomic_store(&oldest->is_evicted, true);
     return oldest->task_key;

@@ -20,7 +20,7 @@ enum {
 typedef struct Http2 {
     nghttp2_session *session;
     Client client;
-    HttpExchange *first, *last; /* at most STREAMS_MAX, oldest first */
+    TAILQ_HEAD(, HttpExchange) streams; /* at most STREAMS_MAX, oldest first */
     bool has_said_goodbye;
     bool has_answered; /* a frame of an answer was made in this turn */
 } Http2;
@@ -71,8 +71,7 @@ static HttpExchange *exchange_of(nghttp2_session *session, int32_t stream)
 
 static void remove_stream(Http2 *h, HttpExchange *x)
 {
-    *(x->link.prev != NULL ? &x->link.prev->link.next : &h->first) = x->link.next;
-    *(x->link.next != NULL ? &x->link.next->link.prev : &h->last) = x->link.prev;
+    TAILQ_REMOVE(&h->streams, x, link.in_streams);
     link_close(x);
 }
 
@@ -88,9 +87,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; /* resets the stream */
     }
     x->link.stream = frame->hd.stream_id;
-    x->link.prev = h->last;
-    *(h->last != NULL ? &h->last->link.next : &h->first) = x;
-    h->last = x;
+    TAILQ_INSERT_TAIL(&h->streams, x, link.in_streams);
     return nghttp2_session_set_stream_user_data(session, x->link.stream, x);
 }
 
@@ -275,7 +272,7 @@ static bool attend_all(Connection *c)
 {
     Http2 *h = c->state;
     bool is_busy = false;
-    for (HttpExchange *x = h->first; x != NULL; x = x->link.next) {
+    for (HttpExchange *x = TAILQ_FIRST(&h->streams); x != NULL; x = TAILQ_NEXT(x, link.in_streams)) {
         if (x->link.has_request && !x->link.started) {
             if (!target_normalize(x)) {
                 (void)err_set(&x->error, ST_PROTOCOL_VIOLATION, "invalid authority in the target");
@@ -368,7 +365,7 @@ static Turn turn(Connection *c, uint32_t signals)
     if (!nghttp2_session_want_read(h->session) && !nghttp2_session_want_write(h->session)) {
         c->broken |= outq_queued_bytes(&c->out) == 0;
     }
-    link_watch(c, is_busy, h->has_answered || (h->first == NULL && c->out.consumed != sent_before));
+    link_watch(c, is_busy, h->has_answered || (TAILQ_EMPTY(&h->streams) && c->out.consumed != sent_before));
     return rounds == ROUNDS_PER_TURN ? TURN_MORE : TURN_DONE;
 }
 
@@ -414,6 +411,7 @@ static void open_connection(Connection *c)
         {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HEAD_BYTES_MAX},
     };
     Http2 *h = c->state;
+    TAILQ_INIT(&h->streams);
     nghttp2_session_callbacks *callbacks = NULL;
     nghttp2_option *options = NULL;
     connection_client(c, &h->client);
@@ -434,8 +432,8 @@ static void close_connection(Connection *c)
     Http2 *h = c->state;
     nghttp2_session_del(h->session); /* it calls nothing back */
     h->session = NULL;
-    while (h->first != NULL) {
-        remove_stream(h, h->first);
+    while (!TAILQ_EMPTY(&h->streams)) {
+        remove_stream(h, TAILQ_FIRST(&h->streams));
     }
 }
 

@@ -10,6 +10,8 @@
 #ifndef RDB_HTTP_HTTP_INT_H
 #define RDB_HTTP_HTTP_INT_H
 
+#include <sys/queue.h>
+
 #include "base/try.h"
 #include "http/exchange.h"
 #include "os/thread.h"
@@ -30,14 +32,14 @@ enum {
 typedef struct Pool {
     Mutex mutex;                  /* RANK_LEAF; guards the rest and the links of idle sessions */
     U64Map by_key;                /* hash of a login -> its newest idle session */
-    HttpSession *oldest, *newest; /* all idle sessions */
+    TAILQ_HEAD(, HttpSession) idle; /* the oldest first */
     uint32_t n_idle;
 } Pool;
 
 /* The exchanges that wait for a client which has not logged in. */
 typedef struct AnonymousWaiters {
     Mutex mutex; /* RANK_LEAF; guards the rest, and the links of the exchanges */
-    HttpExchange *oldest, *newest;
+    TAILQ_HEAD(, HttpExchange) exchanges; /* the oldest first */
     uint32_t n;
 } AnonymousWaiters;
 
@@ -103,7 +105,7 @@ typedef struct Mailbox {
 
 /* The connection's own view, which link_collect brings up to date. */
 typedef struct Link {
-    HttpExchange *prev, *next; /* streams of the connection */
+    TAILQ_ENTRY(HttpExchange) in_streams; /* of the connection */
     int32_t stream;
     bool has_request; /* its head is complete */
     bool started, head_sent, continued;
@@ -141,7 +143,7 @@ struct HttpExchange {
     _Atomic bool is_read;     /* the client has taken a part of a long piece, since the task last looked */
     Mailbox mailbox;
     Link link;
-    HttpExchange *older_anonymous, *newer_anonymous;
+    TAILQ_ENTRY(HttpExchange) in_anonymous;
     _Atomic bool is_evicted; /* from the anonymous waiters; written under their mutex */
 
     /* The task's own. The connection reads the answer's head and trailers once the mailbox calls them final. */

@@ -32,7 +32,7 @@ struct HttpSession {
     _Atomic ConnectionKey waking; /* the same for other threads */
     /* While it is idle: */
     int64_t idle_since_us;
-    HttpSession *older, *newer;                   /* in the pool */
+    TAILQ_ENTRY(HttpSession) in_pool;
     HttpSession *older_in_chain, *newer_in_chain; /* with the same hash */
 };
 
@@ -92,6 +92,7 @@ void pool_init(Pool *pool, Budget *budget)
 {
     mutex_init(&pool->mutex, RANK_LEAF);
     u64map_init(&pool->by_key, budget);
+    TAILQ_INIT(&pool->idle);
 }
 
 static HttpSession *newest_with_locked(const Pool *pool, uint64_t hash)
@@ -102,8 +103,7 @@ static HttpSession *newest_with_locked(const Pool *pool, uint64_t hash)
 
 static void remove_locked(Pool *pool, HttpSession *hs)
 {
-    *(hs->older != NULL ? &hs->older->newer : &pool->oldest) = hs->newer;
-    *(hs->newer != NULL ? &hs->newer->older : &pool->newest) = hs->older;
+    TAILQ_REMOVE(&pool->idle, hs, in_pool);
     pool->n_idle--;
     if (hs->older_in_chain != NULL) {
         hs->older_in_chain->newer_in_chain = hs->newer_in_chain;
@@ -126,11 +126,9 @@ static bool add_idle(Pool *pool, HttpSession *hs)
     HttpSession *same_hash = newest_with_locked(pool, hs->hash);
     const bool added = pool->n_idle < IDLE_SESSIONS_MAX && u64map_put(&pool->by_key, hs->hash, (uintptr_t)hs);
     if (added) {
-        hs->newer = hs->newer_in_chain = NULL;
-        hs->older = pool->newest;
+        hs->newer_in_chain = NULL;
         hs->older_in_chain = same_hash;
-        *(hs->older != NULL ? &hs->older->newer : &pool->oldest) = hs;
-        pool->newest = hs;
+        TAILQ_INSERT_TAIL(&pool->idle, hs, in_pool);
         pool->n_idle++;
         if (same_hash != NULL) {
             same_hash->newer_in_chain = hs;
@@ -159,7 +157,7 @@ static bool close_idle_since(Pool *pool, int64_t latest_us)
 {
     for (;;) {
         mutex_lock(&pool->mutex);
-        HttpSession *hs = pool->oldest;
+        HttpSession *hs = TAILQ_FIRST(&pool->idle);
         const bool is_due = hs != NULL && hs->idle_since_us <= latest_us;
         if (is_due) {
             remove_locked(pool, hs);

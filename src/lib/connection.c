@@ -218,7 +218,7 @@ void rdb_disconnect(rdb_conn *conn)
         return;
     }
     ASSERT(conn->in_text == NULL);
-    for (rdb_stmt *t = conn->statements; t != NULL; t = t->next) {
+    for (rdb_stmt *t = LIST_FIRST(&conn->statements); t != NULL; t = LIST_NEXT(t, in_connection)) {
         stmt_detach(t);
     }
     conn->notice = NULL;

@@ -15,6 +15,7 @@
 #define RDB_LIB_LIB_INT_H
 
 #include <locale.h>
+#include <sys/queue.h>
 
 #include "rustdb.h"
 #include "base/map.h"
@@ -47,7 +48,7 @@ struct rdb_conn {
     rdb_engine *engine;
     Session *session;     /* NULL: closed */
     uint32_t references;  /* its handle, and statements */
-    rdb_stmt *statements; /* all, linked by next */
+    LIST_HEAD(, rdb_stmt) statements;
     rdb_stmt *reading;    /* has rows left in an execution, or COPY data; NULL = none */
     rdb_stmt *in_text;    /* of rdb_exec_each: nobody else may run; NULL = none */
     void (*notice)(void *arg, const char *severity, const rdb_error *notice);
@@ -79,7 +80,7 @@ typedef struct AddedRows {
 
 struct rdb_stmt {
     rdb_conn *conn;
-    rdb_stmt *prev, *next; /* of the connection */
+    LIST_ENTRY(rdb_stmt) in_connection;
     Statement *statement;  /* NULL: a statement of a text */
     uint64_t definitions; /* session_definitions before it was prepared */
     Portal *portal;        /* the run; NULL = none */

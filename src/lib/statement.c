@@ -114,11 +114,7 @@ rdb_stmt *stmt_new(rdb_conn *conn)
     }
     stmt_init(t, conn);
     conn->references++;
-    t->next = conn->statements;
-    if (t->next != NULL) {
-        t->next->prev = t;
-    }
-    conn->statements = t;
+    LIST_INSERT_HEAD(&conn->statements, t, in_connection);
     return t;
 }
 
@@ -162,10 +158,7 @@ void rdb_free(rdb_stmt *stmt)
     if (c->session != NULL) {
         stmt_detach(stmt);
     }
-    *(stmt->prev != NULL ? &stmt->prev->next : &c->statements) = stmt->next;
-    if (stmt->next != NULL) {
-        stmt->next->prev = stmt->prev;
-    }
+    LIST_REMOVE(stmt, in_connection);
     stmt_done(stmt);
     mem_free(conn_budget(c), stmt, sizeof *stmt);
     conn_release(c);

@@ -41,7 +41,7 @@ struct CrashWatch {
     uint32_t paused_kinds; /* a bit for each */
     Budget budget;
     VEC(Suspect) suspects; /* by key */
-    WatchedWork *running;
+    LIST_HEAD(, WatchedWork) running;
 };
 
 /* Guards the list and all in it. It is no Mutex, because a crashing thread takes it whatever else it holds. */
@@ -206,7 +206,7 @@ static bool try_lock(void)
 static void blame_locked(const CrashWatch *w, const WatchedWork *first)
 {
     bool has_suspect = false;
-    for (const WatchedWork *work = first; work != NULL; work = work->next) {
+    for (const WatchedWork *work = first; work != NULL; work = LIST_NEXT(work, in_watch)) {
         if (!atomic_load(&work->is_idle)) {
             (void)append(w, EVENT_BLAMED, time_of_crash(), work->key);
             has_suspect = true;
@@ -224,7 +224,7 @@ void crash_watch_record(bool is_from_outside)
         (void)append(own->watch, EVENT_BLAMED, time_of_crash(), own->key);
     } else if (try_lock()) {
         for (const CrashWatch *w = watches; w != NULL; w = w->next) {
-            blame_locked(w, own == NULL ? w->running : NULL);
+            blame_locked(w, own == NULL ? LIST_FIRST(&w->running) : NULL);
         }
         pthread_mutex_unlock(&lock);
     }
@@ -291,7 +291,7 @@ void crash_watch_close(CrashWatch *watch, bool is_clean_stop)
     pthread_mutex_lock(&lock);
     if (watch != NULL && --watch->n_users == 0) {
         CrashWatch **link = &watches;
-        ASSERT(watch->running == NULL);
+        ASSERT(LIST_EMPTY(&watch->running));
         while (*link != watch) {
             link = &(*link)->next;
         }
@@ -359,11 +359,9 @@ void watched_work_begin(WatchedWork *work, CrashWatch *watch, BackgroundKey key)
 {
     ASSERT(current == NULL);
     pthread_mutex_lock(&lock);
-    *work = (WatchedWork){.watch = watch, .key = key, .next = watch->running};
-    if (work->next != NULL) {
-        work->next->previous = work;
-    }
-    watch->running = current = work;
+    *work = (WatchedWork){.watch = watch, .key = key};
+    LIST_INSERT_HEAD(&watch->running, work, in_watch);
+    current = work;
     pthread_mutex_unlock(&lock);
 }
 
@@ -371,10 +369,7 @@ void watched_work_end(WatchedWork *work)
 {
     ASSERT(current == work);
     pthread_mutex_lock(&lock);
-    *(work->previous != NULL ? &work->previous->next : &work->watch->running) = work->next;
-    if (work->next != NULL) {
-        work->next->previous = work->previous;
-    }
+    LIST_REMOVE(work, in_watch);
     Suspect *s = find_locked(work->watch, work->key);
     if (s != NULL && !crash_watch_pauses_all(work->watch)) {
         s->has_ended = true;

@@ -18,6 +18,8 @@
 #ifndef RDB_OS_CRASH_WATCH_H
 #define RDB_OS_CRASH_WATCH_H
 
+#include <sys/queue.h>
+
 #include "base/ctx.h"
 
 typedef struct CrashWatch CrashWatch;
@@ -65,7 +67,7 @@ typedef struct WatchedWork {
     CrashWatch *watch;
     BackgroundKey key;
     _Atomic bool is_idle;
-    struct WatchedWork *previous, *next;
+    LIST_ENTRY(WatchedWork) in_watch;
 } WatchedWork;
 
 /* Between these two, the calling thread does the work. They do not nest. */

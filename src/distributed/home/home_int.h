@@ -4,6 +4,8 @@
 #ifndef RDB_DISTRIBUTED_HOME_HOME_INT_H
 #define RDB_DISTRIBUTED_HOME_HOME_INT_H
 
+#include <sys/queue.h>
+
 #include "distributed/home/home.h"
 #include "distributed/link/participant_int.h"
 
@@ -32,7 +34,7 @@ typedef struct HomeService {
     Mutex mutex;    /* RANK_LEAF: all below, and the listeners */
     Cond notified;
     uint64_t last_serial;
-    HomeListener *newest; /* those that have been notified, by their serial numbers */
+    LIST_HEAD(, HomeListener) listeners; /* those that have been notified, the highest serial number first */
     U64Map parts;         /* by the number of a prepared part: HeldNotifications */
 } HomeService;
 

@@ -7,7 +7,7 @@
 struct HomeListener {
     Origin origin;
     uint64_t serial; /* when it was last notified; 0 = never, and it is in no list */
-    HomeListener *older, *newer;
+    LIST_ENTRY(HomeListener) in_service;
 };
 
 /* ---- life ---- */
@@ -48,7 +48,7 @@ void home_close(Engine *e)
     HomeService *h = e->participants != NULL ? e->participants->home_service : NULL;
     HomeClients *all = e->participants != NULL ? e->participants->home_clients : NULL;
     if (h != NULL) {
-        ASSERT(h->newest == NULL);
+        ASSERT(LIST_EMPTY(&h->listeners));
         notifications_drop_all(e);
         u64map_done(&h->parts);
         cond_done(&h->notified);
@@ -86,14 +86,10 @@ static Status serve_advisory(Session *s, WireReader *r, StrBuf *answer)
 
 /* ---- listeners ---- */
 
-static void unlist_locked(HomeService *h, const HomeListener *l)
+static void unlist_locked(const HomeListener *l)
 {
-    if (l->serial == 0) {
-        return;
-    }
-    *(l->newer != NULL ? &l->newer->older : &h->newest) = l->older;
-    if (l->older != NULL) {
-        l->older->newer = l->newer;
+    if (l->serial != 0) {
+        LIST_REMOVE(l, in_service);
     }
 }
 
@@ -103,12 +99,9 @@ void home_listener_notified(void *participant)
     HomeService *h = p->engine->participants->home_service;
     HomeListener *l = p->listener;
     mutex_lock(&h->mutex);
-    unlist_locked(h, l);
-    *l = (HomeListener){.origin = l->origin, .serial = ++h->last_serial, .older = h->newest};
-    if (h->newest != NULL) {
-        h->newest->newer = l;
-    }
-    h->newest = l;
+    unlist_locked(l);
+    l->serial = ++h->last_serial;
+    LIST_INSERT_HEAD(&h->listeners, l, in_service);
     cond_broadcast(&h->notified);
     mutex_unlock(&h->mutex);
 }
@@ -118,7 +111,7 @@ void home_listener_free(Engine *e, HomeListener *l)
     HomeService *h = e->participants->home_service;
     if (l != NULL) {
         mutex_lock(&h->mutex);
-        unlist_locked(h, l);
+        unlist_locked(l);
         mutex_unlock(&h->mutex);
         mem_free(&e->budget, l, sizeof *l);
     }
@@ -171,7 +164,7 @@ static Status serve_poll(Session *s, HomeService *h, WireReader *r, StrBuf *answ
     }
     wire_put_u64(answer, h->epoch);
     wire_put_u64(answer, h->last_serial);
-    for (const HomeListener *l = h->newest; l != NULL && l->serial > seen; l = l->older) {
+    for (const HomeListener *l = LIST_FIRST(&h->listeners); l != NULL && l->serial > seen; l = LIST_NEXT(l, in_service)) {
         if (l->origin.group == group) {
             wire_put_u32(answer, (uint32_t)l->origin.pid);
         }

@@ -5,6 +5,7 @@
  * done: new channels are subscribed to on trial, and room is reserved in the queue. After it, subscriptions are only confirmed or ended.
  */
 #include <stdio.h>
+#include <sys/queue.h>
 
 #include "session/notify/notify_queue.h"
 #include "session/replica/replica_int.h"
@@ -25,13 +26,13 @@ typedef struct Listening {
     char channel[NOTIFY_CHANNEL_BYTES];
     bool wanted; /* false only while a transaction ends */
     NotifySubscription subscription;
-    struct Listening *prev, *next;
+    TAILQ_ENTRY(Listening) in_session;
 } Listening;
 
 struct SessionNotify {
     NotifyListener listener;
     NameTable channels;      /* of Listening */
-    Listening *first, *last; /* the same, oldest first */
+    TAILQ_HEAD(, Listening) listenings; /* the same, oldest first */
     /* Of the current transaction. */
     VEC(ListenAction) actions;
     NotifyBatch batch;
@@ -61,6 +62,7 @@ static Status attach(Session *s)
     n->actions.budget = n->batch.items.budget = &s->budget;
     u64map_init(&n->channels.map, &s->budget);
     u64map_init(&n->distinct.map, &s->budget);
+    TAILQ_INIT(&n->listenings);
     s->own->notify = n;
     return ST_OK;
 }
@@ -95,9 +97,7 @@ static Status listening_begin(Session *s, const ListenAction *a)
         mem_free(&s->budget, l, sizeof *l);
         return ctx_nomem(&s->cx, sizeof *l);
     }
-    l->prev = n->last;
-    *(n->last != NULL ? &n->last->next : &n->first) = l;
-    n->last = l;
+    TAILQ_INSERT_TAIL(&n->listenings, l, in_session);
     return goes_through_home(s) ? distribution(s)->subscribe(s, l->channel) : ST_OK;
 }
 
@@ -109,8 +109,7 @@ static void listening_end(Session *s, Listening *l)
     }
     notify_unsubscribe(&l->subscription);
     names_remove(&n->channels, &l->named);
-    *(l->prev != NULL ? &l->prev->next : &n->first) = l->next;
-    *(l->next != NULL ? &l->next->prev : &n->last) = l->prev;
+    TAILQ_REMOVE(&n->listenings, l, in_session);
     mem_free(&s->budget, l, sizeof *l);
 }
 
@@ -130,7 +129,7 @@ Status notify_set_listening(Session *s, Str channel, bool listens)
 Status notify_each_channel(Session *s, Status (*fn)(void *arg, Str channel), void *arg)
 {
     const SessionNotify *n = s->own->notify;
-    for (const Listening *l = n != NULL ? n->first : NULL; l != NULL; l = l->next) {
+    for (const Listening *l = n != NULL ? TAILQ_FIRST(&n->listenings) : NULL; l != NULL; l = TAILQ_NEXT(l, in_session)) {
         TRY(fn(arg, str_from(l->channel)));
     }
     return ST_OK;
@@ -158,7 +157,7 @@ Status notify_unlisten(Session *s, Str channel)
 {
     const SessionNotify *n = s->own->notify;
     TRY(participant_refuse(s, "execute UNLISTEN"));
-    if (n == NULL || (n->first == NULL && n->actions.n == 0)) {
+    if (n == NULL || (TAILQ_EMPTY(&n->listenings) && n->actions.n == 0)) {
         return ST_OK;
     }
     return channel.p != NULL ? add_action(s, UNLISTEN_ONE, channel) : add_action(s, UNLISTEN_ALL, STR_LIT(""));
@@ -295,8 +294,8 @@ static void each_affected(Session *s, void (*fn)(Session *s, Listening *l, Liste
     for (size_t i = 0; i < n->actions.n; i++) {
         const ListenAction *a = &n->actions.v[i];
         bool all = a->kind == UNLISTEN_ALL;
-        for (Listening *l = all ? n->first : listening_find(n, a->channel), *next; l != NULL; l = next) {
-            next = all ? l->next : NULL;
+        for (Listening *l = all ? TAILQ_FIRST(&n->listenings) : listening_find(n, a->channel), *next; l != NULL; l = next) {
+            next = all ? TAILQ_NEXT(l, in_session) : NULL;
             fn(s, l, a->kind);
         }
     }
@@ -346,8 +345,8 @@ void notify_done(Session *s)
         return;
     }
     ASSERT(!notify_is_pending(s));
-    while (n->first != NULL) {
-        listening_end(s, n->first);
+    while (!TAILQ_EMPTY(&n->listenings)) {
+        listening_end(s, TAILQ_FIRST(&n->listenings));
     }
     notify_detach(&n->listener);
     u64map_done(&n->channels.map);

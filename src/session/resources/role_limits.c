@@ -16,7 +16,7 @@ struct RoleUse {
     _Atomic size_t memory; /* the group of their budgets */
     Mutex mutex;           /* RANK_LEAF: the rest */
     uint32_t running;
-    RoleShare *first, *last;
+    TAILQ_HEAD(, RoleShare) queue;
 };
 
 /* ---- the sessions of a role ---- */
@@ -33,6 +33,7 @@ static RoleUse *find_or_make_locked(Engine *e, Oid role)
         return NULL;
     }
     mutex_init(&use->mutex, RANK_LEAF);
+    TAILQ_INIT(&use->queue);
     return use;
 }
 
@@ -72,7 +73,7 @@ void role_limits_leave(Session *s)
     }
     mutex_unlock(&e->sessions_mutex);
     if (last) {
-        ASSERT(use->running == 0 && use->first == NULL && atomic_load(&use->memory) == 0);
+        ASSERT(use->running == 0 && TAILQ_EMPTY(&use->queue) && atomic_load(&use->memory) == 0);
         mutex_done(&use->mutex);
         mem_free(&e->budget, use, sizeof *use);
     }
@@ -110,24 +111,20 @@ void role_turn_wake(RoleShare *share)
 static void enqueue_locked(RoleUse *use, RoleShare *share)
 {
     share->is_queued = true;
-    share->prev = use->last;
-    share->next = NULL;
-    *(use->last != NULL ? &use->last->next : &use->first) = share;
-    use->last = share;
+    TAILQ_INSERT_TAIL(&use->queue, share, in_queue);
 }
 
 static void dequeue_locked(RoleUse *use, RoleShare *share)
 {
     share->is_queued = false;
-    *(share->prev != NULL ? &share->prev->next : &use->first) = share->next;
-    *(share->next != NULL ? &share->next->prev : &use->last) = share->prev;
+    TAILQ_REMOVE(&use->queue, share, in_queue);
 }
 
 /* Wakes under the mutex: once that is released, a waiter may go on and close its session. */
 static void admit_locked(RoleUse *use)
 {
-    while (use->first != NULL && use->running < use->first->statements_max) {
-        RoleShare *share = use->first;
+    while (!TAILQ_EMPTY(&use->queue) && use->running < TAILQ_FIRST(&use->queue)->statements_max) {
+        RoleShare *share = TAILQ_FIRST(&use->queue);
         dequeue_locked(use, share);
         use->running++;
         role_turn_wake(share);
@@ -161,7 +158,7 @@ Status role_turn_await(Session *s)
     RoleUse *use = share->use;
     ASSERT(share->statements_max > 0 && share->turn == TURN_NONE);
     mutex_lock(&use->mutex);
-    const bool waits = use->first != NULL || use->running >= share->statements_max;
+    const bool waits = !TAILQ_EMPTY(&use->queue) || use->running >= share->statements_max;
     if (waits) {
         enqueue_locked(use, share);
     } else {

@@ -7,6 +7,8 @@
 #ifndef RDB_SESSION_RESOURCES_ROLE_LIMITS_H
 #define RDB_SESSION_RESOURCES_ROLE_LIMITS_H
 
+#include <sys/queue.h>
+
 #include "session/session.h"
 #include "sysinfo/sysinfo.h"
 
@@ -18,13 +20,13 @@ typedef enum RoleTurn {
     TURN_YIELDED, /* it is not, while it waits for a lock */
 } RoleTurn;
 
-/* A session's part. Its own thread has all of it, but for the last four. */
+/* A session's part. Its own thread has all of it, but for the last three. */
 typedef struct RoleShare {
     RoleUse *use;            /* NULL until it has logged in, and for the engine's own sessions */
     uint32_t statements_max; /* 0 = any number; does not change while it is queued */
     RoleTurn turn;
     bool is_queued; /* guarded by the role's mutex, as are the links */
-    struct RoleShare *prev, *next;
+    TAILQ_ENTRY(RoleShare) in_queue;
     _Atomic uint32_t word; /* parked on */
 } RoleShare;
 

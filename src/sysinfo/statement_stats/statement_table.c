@@ -131,7 +131,7 @@ static void drain_locked(StatementBuffer *b, bool drops_places)
 
 static void drain_all_locked(StatementTable *t, bool drops_places)
 {
-    for (StatementBuffer *b = t->buffers; b != NULL; b = b->next) {
+    for (StatementBuffer *b = LIST_FIRST(&t->buffers); b != NULL; b = LIST_NEXT(b, in_table)) {
         drain_locked(b, drops_places);
     }
 }
@@ -142,12 +142,7 @@ static void add_place_locked(StatementTable *t, StatementBuffer *b, StatementEnt
     uint64_t index = 0;
     if (!b->is_listed) {
         b->is_listed = true;
-        b->prev = NULL;
-        b->next = t->buffers;
-        if (b->next != NULL) {
-            b->next->prev = b;
-        }
-        t->buffers = b;
+        LIST_INSERT_HEAD(&t->buffers, b, in_table);
     }
     if (u64map_get(&b->by_key, key_hash(&entry->key), &index)) {
         return;
@@ -167,10 +162,7 @@ void statement_buffer_release(StatementTable *t, StatementBuffer *b)
     }
     mutex_lock(&t->mutex);
     drain_locked(b, true);
-    *(b->prev != NULL ? &b->prev->next : &t->buffers) = b->next;
-    if (b->next != NULL) {
-        b->next->prev = b->prev;
-    }
+    LIST_REMOVE(b, in_table);
     mutex_unlock(&t->mutex);
     b->is_listed = false;
     VEC_DONE(&b->places);
@@ -337,7 +329,7 @@ void statement_table_init(StatementTable *t, Budget *budget, int64_t now_us)
 
 void statement_table_done(StatementTable *t)
 {
-    ASSERT(t->buffers == NULL);
+    ASSERT(LIST_EMPTY(&t->buffers));
     remove_all_locked(t);
     free_removed_locked(t);
     ASSERT(t->entry_bytes == 0);

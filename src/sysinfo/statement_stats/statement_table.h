@@ -13,6 +13,8 @@
 #ifndef RDB_SYSINFO_STATEMENT_STATS_STATEMENT_TABLE_H
 #define RDB_SYSINFO_STATEMENT_STATS_STATEMENT_TABLE_H
 
+#include <sys/queue.h>
+
 #include "base/map.h"
 #include "os/thread.h"
 #include "sysinfo/statements.h"
@@ -32,7 +34,7 @@ typedef struct StatementBuffer {
     U64Map by_key; /* key_hash -> index in `places` */
     VEC(StatementPlace) places;
     size_t last;                         /* of the places, the one that was used last; only a hint */
-    struct StatementBuffer *prev, *next; /* under the table's mutex */
+    LIST_ENTRY(StatementBuffer) in_table; /* under the table's mutex */
     bool is_listed;                      /* only its session writes this */
 } StatementBuffer;
 
@@ -48,7 +50,7 @@ typedef struct StatementTable {
     U64Map entries; /* key_hash -> StatementEntry */
     size_t entry_bytes;
     TopEntries removed; /* by an eviction or a reset; they are kept for the next sample */
-    StatementBuffer *buffers;
+    LIST_HEAD(, StatementBuffer) buffers;
     StatementTableInfo info;
 } StatementTable;
 
