@@ -6,6 +6,7 @@
  */
 #include "arrow/column.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "types/array/array.h"
@@ -369,7 +370,7 @@ static Status append_elements(ArrowColumn *c, FnCtx *fx, const ArrayView *a)
     const Vector v = {
         .phys = a->elem_phys, .capacity = ELEMENTS_AT_ONCE, .data = data, .nulls = a->nulls != NULL ? &nulls : NULL};
     for (uint32_t first = 0; first < a->n; first += ELEMENTS_AT_ONCE) {
-        uint32_t n = a->n - first < ELEMENTS_AT_ONCE ? a->n - first : ELEMENTS_AT_ONCE;
+        uint32_t n = MIN(a->n - first, ELEMENTS_AT_ONCE);
         nulls = 0;
         for (uint32_t i = 0; i < n; i++) {
             nulls |= (uint64_t)array_is_null(a, first + i) << i;

@@ -3,6 +3,7 @@
  */
 #include "arrow/field.h"
 
+#include "base/minmax.h"
 #include "types/registry.h"
 
 enum { DECIMAL128_DIGITS = 38, DECIMAL256_DIGITS = 76 };
@@ -14,14 +15,14 @@ static ArrowField decimal_field(int32_t typmod)
     if (!numeric_typmod(typmod, &precision, &scale)) {
         return (ArrowField){.kind = ARROW_UTF8};
     }
-    precision = scale < 0 ? precision - scale : scale > precision ? scale : precision;
+    precision = scale < 0 ? precision - scale : MAX(scale, precision);
     if (precision > DECIMAL256_DIGITS) {
         return (ArrowField){.kind = ARROW_UTF8};
     }
     return (ArrowField){.kind = ARROW_DECIMAL,
                         .width = precision > DECIMAL128_DIGITS ? 32 : 16,
                         .precision = precision,
-                        .scale = scale < 0 ? 0 : scale};
+                        .scale = MAX(0, scale)};
 }
 
 static ArrowField scalar_field(Oid type, int32_t typmod)

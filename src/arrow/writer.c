@@ -4,6 +4,7 @@
 #include "arrow/writer.h"
 
 #include "arrow/column.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 Status arrow_fields_of(Ctx *cx, Arena *arena, const LogicalColumns *columns, const ArrowField **out_fields)
@@ -52,7 +53,7 @@ bool arrow_writer_is_full(const ArrowWriter *w)
 /* The rows up to the one that fills the batch, judged by the size that their values have in the chunk. */
 static uint32_t rows_that_fit(const ArrowWriter *w, const Chunk *chunk)
 {
-    const uint32_t n = chunk_rows(chunk) < ARROW_BATCH_ROWS - w->rows ? chunk_rows(chunk) : ARROW_BATCH_ROWS - w->rows;
+    const uint32_t n = MIN(chunk_rows(chunk), ARROW_BATCH_ROWS - w->rows);
     size_t string_bytes[VECTOR_SIZE], fixed_bytes = 0, bytes = w->bytes;
     ASSERT(n <= VECTOR_SIZE);
     memset(string_bytes, 0, n * sizeof *string_bytes);

@@ -7,6 +7,7 @@
 
 #include "audit/audit_int.h"
 #include "base/map.h"
+#include "base/minmax.h"
 
 enum { NAME_DIGITS = 20, COPY_BYTES = 8192, SCAN_ARENA_BYTES = 1024 };
 
@@ -81,7 +82,7 @@ static Status scan_lines(AuditReader *r, char *last, AuditHasher *hasher, Error 
     TRY(st == ST_END ? ST_OK : st);
     if (audit_reader_parse(r, &last_line, &record)) {
         facts.last_us = record.time_us;
-        facts.head.seq = record.seq > facts.head.seq ? record.seq : facts.head.seq; /* lines may have been removed */
+        facts.head.seq = MAX(record.seq, facts.head.seq); /* lines may have been removed */
     }
     TRY(audit_hash(hasher, last_line.text, err, &facts.head.hash));
     *out_facts = facts;

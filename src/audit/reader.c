@@ -3,6 +3,8 @@
  */
 #include "audit/audit_int.h"
 
+#include "base/minmax.h"
+
 enum { BUFFER_BYTES = 2 * AUDIT_LINE_BYTES };
 
 struct AuditReader {
@@ -92,7 +94,7 @@ Status audit_reader_next(AuditReader *r, Error *err, AuditLine *out_line)
 {
     while (r->current < r->files.n) {
         const char *text = r->buffer + r->begin;
-        const size_t buffered = r->end - r->begin, most = buffered < AUDIT_LINE_BYTES ? buffered : AUDIT_LINE_BYTES;
+        const size_t buffered = r->end - r->begin, most = MIN(buffered, AUDIT_LINE_BYTES);
         const char *newline = memchr(text, '\n', most);
         if (newline == NULL && most < AUDIT_LINE_BYTES && !r->exhausted) {
             TRY(refill(r, err));

@@ -8,10 +8,11 @@
 #include <stdio.h>
 
 #include "audit/audit_int.h"
+#include "base/minmax.h"
 
 static void keep_if_common(RefusalName *name, Str text, bool is_first)
 {
-    text.len = text.len < sizeof name->text ? text.len : sizeof name->text;
+    text.len = MIN(text.len, sizeof name->text);
     if (is_first && text.len > 0) {
         memcpy(name->text, text.p, text.len);
         name->len = text.len;

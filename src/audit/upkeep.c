@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "audit/audit_int.h"
+#include "base/minmax.h"
 
 enum { LIST_ARENA_BYTES = 1024 };
 #define MINUTE_US (60 * AUDIT_SECOND_US)
@@ -170,7 +171,7 @@ static int64_t idle_us_locked(AuditLog *log)
     int64_t us = log->logged_seq != log->head.seq ? log->log_head_at_us - os_monotonic_us() : MINUTE_US;
     if (log->retention_us > 0 && log->is_open) {
         const int64_t expires_us = log->oldest_us + log->retention_us - os_wall_us();
-        us = expires_us < us ? expires_us : us;
+        us = MIN(expires_us, us);
     }
     return us;
 }

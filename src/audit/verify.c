@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "audit/audit_int.h"
+#include "base/minmax.h"
 
 enum { ARENA_BYTES = 1024, PLACE_BYTES = 96, ATTEMPTS = 3 };
 
@@ -60,7 +61,7 @@ static Status note_pruning(Verifier *v, const AuditRecord *record)
         !audit_head_parse(record->object, &removed)) {
         return ST_OK;
     }
-    v->pruned_seq = removed.seq > v->pruned_seq ? removed.seq : v->pruned_seq;
+    v->pruned_seq = MAX(removed.seq, v->pruned_seq);
     return removed.seq != v->base.seq || same_hash(&removed.hash, &v->base.hash)
                ? ST_OK
                : bad(v, v->summary.first_seq, "the oldest", "was changed: it does not follow the removed records");

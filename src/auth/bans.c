@@ -7,6 +7,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/minmax.h"
+
 enum { WAYS = 8, SETS = BAN_ENTRIES / WAYS };
 
 void bans_init(Bans *b, Budget *budget)
@@ -111,7 +113,7 @@ int64_t bans_until(Bans *b, uint64_t client, const char *role, int64_t now_us)
     mutex_lock(&b->mutex);
     const int64_t of_client = until_locked(b, client, "", now_us), of_role = until_locked(b, client, role, now_us);
     mutex_unlock(&b->mutex);
-    return of_client > of_role ? of_client : of_role;
+    return MAX(of_client, of_role);
 }
 
 bool bans_next(Bans *b, int64_t now_us, size_t *io_cursor, Ban *out_ban)

@@ -5,6 +5,8 @@
 
 #include <sodium.h>
 
+#include "base/minmax.h"
+
 enum { POLL_US = 100 * 1000 };
 
 void hash_gate_init(HashGate *gate, uint32_t width)
@@ -13,7 +15,7 @@ void hash_gate_init(HashGate *gate, uint32_t width)
     ASSERT(initialized >= 0 && width > 0);
     mutex_init(&gate->mutex, RANK_LEAF);
     cond_init(&gate->has_room);
-    gate->vacant = width < HASH_GATE_WIDTH_MAX ? width : HASH_GATE_WIDTH_MAX;
+    gate->vacant = MIN(width, HASH_GATE_WIDTH_MAX);
 }
 
 void hash_gate_done(HashGate *gate)

@@ -6,6 +6,7 @@
  */
 #include "backup/unpack.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/vmem.h"
 #include "storage/archive/side_file.h"
@@ -104,7 +105,7 @@ static Status add(UnpackTarget *target, Str bytes)
 {
     Plain *p = (Plain *)target;
     while (bytes.len > 0) {
-        const size_t room = PIECE_BYTES - p->filled_bytes, len = bytes.len < room ? bytes.len : room;
+        const size_t room = PIECE_BYTES - p->filled_bytes, len = MIN(bytes.len, room);
         memcpy((char *)p->idle[p->n_idle - 1]->buf + p->filled_bytes, bytes.p, len);
         p->filled_bytes += len;
         p->file_at += len;
@@ -118,7 +119,7 @@ static Status add_zeros(UnpackTarget *target, uint64_t n)
 {
     Plain *p = (Plain *)target;
     const uint64_t end = p->file_at + n, to_aligned = -p->file_at % FILE_ALIGN_MAX;
-    fill_with_zeros(p, (size_t)(n < to_aligned ? n : to_aligned));
+    fill_with_zeros(p, (size_t)MIN(n, to_aligned));
     if (n >= to_aligned) {
         TRY(write_piece(p));
         p->file_at = end - end % FILE_ALIGN_MAX;

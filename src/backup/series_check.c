@@ -5,6 +5,7 @@
 
 #include "backup/groups.h"
 #include "backup/verify.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "s3/location.h"
 
@@ -231,7 +232,7 @@ static int64_t moment_of(const CheckedBackup *b)
 {
     int64_t latest_us = 0;
     for (size_t i = 0; i < b->labels.n; i++) {
-        latest_us = b->labels.v[i].label.stop_us > latest_us ? b->labels.v[i].label.stop_us : latest_us;
+        latest_us = MAX(b->labels.v[i].label.stop_us, latest_us);
     }
     return latest_us;
 }
@@ -290,7 +291,7 @@ static Status follow_archive(const Checker *c, const CheckedBackup *newest)
     for (size_t i = 0; i < newest->labels.n; i++) {
         TRY(check_log(c, i, &oldest->labels.v[i], &newest->labels.v[i]));
         const LogRun *run = &c->memory->logs.v[i].check.run;
-        until_us = run->complete_us < until_us ? run->complete_us : until_us;
+        until_us = MIN(run->complete_us, until_us);
         is_behind |= run->is_behind;
         check->needs_backup |= run->is_cut_off && !check->log_may_leave;
     }
@@ -302,7 +303,7 @@ static Status follow_archive(const Checker *c, const CheckedBackup *newest)
         first--;
     }
     check->from_us = moment_of(first);
-    check->until_us = until_us > check->until_us ? until_us : check->until_us;
+    check->until_us = MAX(until_us, check->until_us);
     return ST_OK;
 }
 

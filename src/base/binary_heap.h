@@ -30,40 +30,42 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define DEFINE_BINARY_HEAP(name, Item, is_before) DEFINE_INDEXED_BINARY_HEAP(name, Item, is_before, BINARY_HEAP_NO_INDEX)
+#define DEFINE_BINARY_HEAP(name, Item, is_before)                                                                      \
+    DEFINE_INDEXED_BINARY_HEAP(name, Item, is_before, BINARY_HEAP_NO_INDEX)
 #define BINARY_HEAP_NO_INDEX(item, index) ((void)0)
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): Item is a type. */
-#define DEFINE_INDEXED_BINARY_HEAP(name, Item, is_before, note_index) \
-    __attribute__((unused)) static inline void name##_sift_up(Item *v, size_t at, Item item, const void *context) \
-    { \
-        for (; at > 0 && is_before(&item, &v[(at - 1) / 2], context); at = (at - 1) / 2) { \
-            v[at] = v[(at - 1) / 2]; \
-            note_index(&v[at], at); \
-        } \
-        v[at] = item; \
-        note_index(&v[at], at); \
-    } \
- \
-    __attribute__((unused)) static inline void name##_sift_down(Item *v, size_t n, size_t at, Item item, const void *context) \
-    { \
-        for (size_t child = 2 * at + 1; child < n; at = child, child = 2 * at + 1) { \
-            child += child + 1 < n && is_before(&v[child + 1], &v[child], context); \
-            if (!is_before(&v[child], &item, context)) { \
-                break; \
-            } \
-            v[at] = v[child]; \
-            note_index(&v[at], at); \
-        } \
-        v[at] = item; \
-        note_index(&v[at], at); \
-    } \
- \
-    __attribute__((unused)) static inline void name##_build(Item *v, size_t n, const void *context) \
-    { \
-        for (size_t at = n / 2; at-- > 0;) { \
-            name##_sift_down(v, n, at, v[at], context); \
-        } \
+#define DEFINE_INDEXED_BINARY_HEAP(name, Item, is_before, note_index)                                                  \
+    __attribute__((unused)) static inline void name##_sift_up(Item *v, size_t at, Item item, const void *context)      \
+    {                                                                                                                  \
+        for (; at > 0 && is_before(&item, &v[(at - 1) / 2], context); at = (at - 1) / 2) {                             \
+            v[at] = v[(at - 1) / 2];                                                                                   \
+            note_index(&v[at], at);                                                                                    \
+        }                                                                                                              \
+        v[at] = item;                                                                                                  \
+        note_index(&v[at], at);                                                                                        \
+    }                                                                                                                  \
+                                                                                                                       \
+    __attribute__((unused)) static inline void name##_sift_down(Item *v, size_t n, size_t at, Item item,               \
+                                                                const void *context)                                   \
+    {                                                                                                                  \
+        for (size_t child = 2 * at + 1; child < n; at = child, child = 2 * at + 1) {                                   \
+            child += child + 1 < n && is_before(&v[child + 1], &v[child], context);                                    \
+            if (!is_before(&v[child], &item, context)) {                                                               \
+                break;                                                                                                 \
+            }                                                                                                          \
+            v[at] = v[child];                                                                                          \
+            note_index(&v[at], at);                                                                                    \
+        }                                                                                                              \
+        v[at] = item;                                                                                                  \
+        note_index(&v[at], at);                                                                                        \
+    }                                                                                                                  \
+                                                                                                                       \
+    __attribute__((unused)) static inline void name##_build(Item *v, size_t n, const void *context)                    \
+    {                                                                                                                  \
+        for (size_t at = n / 2; at-- > 0;) {                                                                           \
+            name##_sift_down(v, n, at, v[at], context);                                                                \
+        }                                                                                                              \
     }
 /* NOLINTEND(bugprone-macro-parentheses) */
 

@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "cli/import_int.h"
 #include "import/data_set.h"
@@ -182,8 +183,8 @@ static void say_findings(Load *l)
         say(l, "%*s%-*s%s", INDENT, "", names + GAP, r->findings[i].topic, r->findings[i].text);
     }
     for (uint32_t i = 0; i < r->n_columns; i++) {
-        names = width_of(r->columns[i].name) > names ? width_of(r->columns[i].name) : names;
-        types = width_of(r->columns[i].type) > types ? width_of(r->columns[i].type) : types;
+        names = MAX(width_of(r->columns[i].name), names);
+        types = MAX(width_of(r->columns[i].type), types);
     }
     say(l, "%s", "");
     for (uint32_t i = 0; i < r->n_columns; i++) {

@@ -10,6 +10,7 @@
 
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "cli/cli_int.h"
 #include "net/cluster/cluster.h"
 #include "os/signal.h"
@@ -52,10 +53,10 @@ static void plan(Stop *stop, int64_t timeout_us)
 {
     const int64_t now = os_monotonic_us();
     int64_t closing_us = timeout_us / 4;
-    closing_us = closing_us < CLOSING_MIN_US ? CLOSING_MIN_US : closing_us;
-    closing_us = closing_us > CLOSING_MAX_US ? CLOSING_MAX_US : closing_us;
+    closing_us = MAX(CLOSING_MIN_US, closing_us);
+    closing_us = MIN(CLOSING_MAX_US, closing_us);
     stop->statements_until_us = now + timeout_us - closing_us;
-    stop->until_us = now + (timeout_us > STOP_MIN_US ? timeout_us : STOP_MIN_US);
+    stop->until_us = now + MAX(timeout_us, STOP_MIN_US);
     stop->said_us = now;
 }
 

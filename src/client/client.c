@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { MESSAGE_BYTES_MAX = 0x3fffffff, READ_BYTES = 64 * 1024, CANCEL = 1234 << 16 | 5678 };
@@ -97,7 +98,7 @@ static Status read_more(Client *c, size_t missing, int wait_ms, Error *err)
         c->in.len -= c->at;
         c->at = 0;
     }
-    if (!strbuf_reserve(&c->in, missing > READ_BYTES ? missing : READ_BYTES)) {
+    if (!strbuf_reserve(&c->in, MAX(missing, READ_BYTES))) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     const Status st = stream_read_within(&c->stream, c->in.p + c->in.len, c->in.cap - c->in.len - 1, wait_ms, err, &n);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "auth/scram.h"
+#include "base/minmax.h"
 #include "client/client_int.h"
 #include "os/net/socket.h"
 
@@ -210,7 +211,7 @@ static Status take_message(Login *l, ClientMessage m, Error *err)
         message_problem(m.body, err, severity);
         l->refused = true;
         return err->status;
-    case 'K': memcpy(c->key, m.body.p, m.body.len < sizeof c->key ? m.body.len : sizeof c->key); return ST_OK;
+    case 'K': memcpy(c->key, m.body.p, MIN(m.body.len, sizeof c->key)); return ST_OK;
     default: return ST_OK;
     }
 }

@@ -12,6 +12,7 @@
  *  A3  While lines are ahead, in.rows is empty.
  */
 #include "base/cache.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/helper_ctx.h"
 #include "base/testing/threshold.h"
@@ -192,7 +193,7 @@ static bool read_block(const CopyAhead *a, Reader *r, AheadBlock *block)
     FnCtx fx = {.cx = &r->cx, .arena = &r->batch, .facts = &a->facts};
     size_t longest = 0;
     for (uint32_t i = 0; i < block->n_lines; i++) {
-        longest = block->lines[i].len > longest ? block->lines[i].len : longest;
+        longest = MAX(block->lines[i].len, longest);
     }
     char *scratch = arena_alloc(&r->block, longest + 1);
     CopyField *fields = ARENA_ARRAY(&r->block, CopyField, c->n_columns);
@@ -328,7 +329,7 @@ static Status run_round(CopyAhead *a)
     COUNT_PATH(parallel_copy);
     const ExecParallel *parallel = &a->copy->env.parallel;
     Ctx *cx = &a->copy->s->cx;
-    const uint32_t helpers = parallel->helpers < a->filling->n_full ? parallel->helpers : a->filling->n_full;
+    const uint32_t helpers = MIN(parallel->helpers, a->filling->n_full);
     prepare_readers(a);
     crew_run(parallel->crew, parallel->helpers_of_engine, 1 + helpers, run_task, a);
     for (uint32_t i = 0; i <= helpers; i++) {

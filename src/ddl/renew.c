@@ -3,6 +3,7 @@
  * also that of a view, a routine, a policy or a trigger. One that is gone or still has named text is left alone.
  */
 #include "base/map.h"
+#include "base/minmax.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "catalog/objects/user_trigger.h"
@@ -43,7 +44,7 @@ static Status need(Renewal *r, Oid relation, int32_t attribute)
 static Status note_needs(Renewal *r, const BindView *def)
 {
     for (uint32_t i = 0; i < def->n_uses; i++) {
-        TRY(need(r, def->uses[i].table, def->uses[i].attribute > 0 ? def->uses[i].attribute : 0));
+        TRY(need(r, def->uses[i].table, MAX(def->uses[i].attribute, 0)));
     }
     for (uint32_t i = 0; i < def->n_fields; i++) {
         CatObject type;

@@ -8,6 +8,7 @@
  *  S1  While `defers_sets`, the table has groups of the finest set only, and no row is spilled. So the sets are made before
  *      memory runs out, and later rows are looked up once for each set.
  */
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
@@ -86,7 +87,7 @@ static Status make_set(Op *op, SetGroups *sets, uint32_t set)
         }
     }
     for (uint32_t at = 0; at < from.count; at += size) {
-        TRY(add_groups(op, set, from.first + at, from.count - at < size ? from.count - at : size));
+        TRY(add_groups(op, set, from.first + at, MIN(from.count - at, size)));
     }
     sets[set] = (SetGroups){first, s->groups.tuples.count - first, true};
     return ST_OK;

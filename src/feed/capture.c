@@ -3,6 +3,8 @@
  */
 #include "feed/capture_int.h"
 
+#include "base/minmax.h"
+
 enum { BATCH_BYTES = 60 * 1024, BATCH_BYTES_KEPT = 4 * BATCH_BYTES, SCRATCH_BYTES = 4096 };
 enum { CHANGE_HEAD_BYTES_MAX = 2 + 2 * VARINT_BYTES_MAX, VALUE_HEAD_BYTES_MAX = 1 + 16 };
 
@@ -463,7 +465,7 @@ void feed_capture_back_to(FeedCapture *c, const FeedMark *mark)
     c->batch.len = 0;
     c->batch.failed = false;
     c->note = mark->note;
-    c->unsettled.n = mark->n_unsettled < c->unsettled.n ? mark->n_unsettled : c->unsettled.n;
+    c->unsettled.n = MIN(mark->n_unsettled, c->unsettled.n);
     c->said_uncaptured = mark->said_uncaptured;
     while (c->rewrites.n > 0 && c->rewrites.v[c->rewrites.n - 1].batch > mark->note.n_batches) {
         c->rewrites.n--;

@@ -4,6 +4,7 @@
  * Key idea: a row holds a run of commits and names the one before them, so a reader can tell that nothing is missing
  * (F2). Commits leave the queue only after their row has committed, so whoever asks the queue first misses none.
  */
+#include "base/minmax.h"
 #include "feed/feed_int.h"
 #include "storage/pool/damage.h"
 #include "txn/distributed.h"
@@ -110,7 +111,7 @@ Status commits_row_past_damage(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits 
     KeyedRow row;
     for (uint64_t step = 1; !is_past && high < end; step *= 2) {
         low = high;
-        high = low + step < end ? low + step : end;
+        high = MIN(low + step, end);
         TRY(is_readable(cx, v, high, out, &is_past));
     }
     while (is_past && low + 1 < high) {

@@ -6,6 +6,7 @@
  * transaction is prepared, its row gets the position of the newest commit, and is deleted when the store no longer
  * keeps that commit (F4).
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "feed/feed_int.h"
 #include "txn/prepared/prepared.h"
@@ -14,7 +15,7 @@ static uint64_t hash_of(Str bytes)
 {
     uint64_t hash = bytes.len;
     for (size_t i = 0; i < bytes.len; i += 8) {
-        hash = mix64(hash ^ load_few(bytes.p + i, bytes.len - i < 8 ? bytes.len - i : 8));
+        hash = mix64(hash ^ load_few(bytes.p + i, MIN(bytes.len - i, 8)));
     }
     return hash >> 1;
 }

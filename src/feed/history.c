@@ -6,6 +6,8 @@
  */
 #include "feed/feed_int.h"
 
+#include "base/minmax.h"
+
 /* ---- horizons ---- */
 
 static Status find_row(Ctx *cx, CatView *v, CatIndexNo index, Oid database, Oid table, CatRow *out_row)
@@ -97,7 +99,7 @@ static Status add_window(Ctx *cx, CatView *v, Oid table, FeedHistory *io)
     const int64_t window_us = row.values[rdb_history_window_us].i64;
     io->since = io->window_us == 0 ? since : lsn_min(io->since, since);
     io->whole_after = io->window_us == 0 ? whole_after : lsn_min(io->whole_after, whole_after);
-    io->window_us = window_us > io->window_us ? window_us : io->window_us;
+    io->window_us = MAX(window_us, io->window_us);
     return ST_OK;
 }
 

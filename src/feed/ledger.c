@@ -4,6 +4,7 @@
  * Key idea: rdb_commit has no sizes, and finding one costs a look-up for each batch. So the ledger is in memory, and is kept
  * only while the store is large. It weighs the stored commits in order, beside the other work of the rounds.
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "feed/retention.h"
 
@@ -81,7 +82,7 @@ void ledger_remove_batch(Ledger *l, const QueuedCommit *c, uint64_t bytes)
 void ledger_remove_entries(Ledger *l, const Commits *row)
 {
     const uint64_t bytes = lsn_le(row->v[row->n - 1].at.position, l->weighed_to) ? row->n * COMMIT_ENTRY_BYTES : 0;
-    l->entry_bytes -= bytes < l->entry_bytes ? bytes : l->entry_bytes;
+    l->entry_bytes -= MIN(bytes, l->entry_bytes);
 }
 
 /* ---- weighing ---- */

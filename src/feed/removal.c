@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "feed/retention.h"
 #include "storage/pool/damage.h"
 
@@ -63,7 +64,7 @@ typedef struct Deleting {
 static Status save_size(Deleting *d, CatView *v)
 {
     const uint64_t bytes = atomic_load(&d->round->feed->bytes);
-    d->freed_bytes = d->freed_bytes < bytes ? d->freed_bytes : bytes;
+    d->freed_bytes = MIN(d->freed_bytes, bytes);
     return horizon_set(d->round->cx, v, 0, HORIZON_BYTES, bytes - d->freed_bytes);
 }
 

@@ -6,6 +6,8 @@
  */
 #include "feed/capture_int.h"
 
+#include "base/minmax.h"
+
 enum { STORED_FLAGS = 0xff };
 
 Status feed_capture_alter(FeedCapture *c, const CatRelation *rel, unsigned flags)
@@ -64,7 +66,7 @@ Status feed_capture_settle(FeedCapture *c, size_t from)
         catalog_release(rel);
         TRY(st);
     }
-    c->unsettled.n = from < c->unsettled.n ? from : c->unsettled.n;
+    c->unsettled.n = MIN(from, c->unsettled.n);
     return ST_OK;
 }
 

@@ -3,6 +3,7 @@
  */
 #include "grpc/frame.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "grpc/call.h"
 
@@ -38,7 +39,7 @@ static Status read_prefix(Error *err, const char *prefix, size_t max_bytes, size
 
 static Str take(FrameReader *r, size_t max)
 {
-    const Str taken = {r->input.p, max < r->input.len ? max : r->input.len};
+    const Str taken = {r->input.p, MIN(max, r->input.len)};
     r->input = (Str){r->input.p + taken.len, r->input.len - taken.len};
     return taken;
 }

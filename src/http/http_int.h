@@ -30,15 +30,15 @@ enum {
 /* ---- what connections share (service.c, pool.c) ---- */
 
 typedef struct Pool {
-    Mutex mutex;                  /* RANK_LEAF; guards the rest and the links of idle sessions */
-    U64Map by_key;                /* hash of a login -> its newest idle session */
+    Mutex mutex;                    /* RANK_LEAF; guards the rest and the links of idle sessions */
+    U64Map by_key;                  /* hash of a login -> its newest idle session */
     TAILQ_HEAD(, HttpSession) idle; /* the oldest first */
     uint32_t n_idle;
 } Pool;
 
 /* The exchanges that wait for a client which has not logged in. */
 typedef struct AnonymousWaiters {
-    Mutex mutex; /* RANK_LEAF; guards the rest, and the links of the exchanges */
+    Mutex mutex;                          /* RANK_LEAF; guards the rest, and the links of the exchanges */
     TAILQ_HEAD(, HttpExchange) exchanges; /* the oldest first */
     uint32_t n;
 } AnonymousWaiters;

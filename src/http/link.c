@@ -3,6 +3,8 @@
  */
 #include "http/http_int.h"
 
+#include "base/minmax.h"
+
 enum { STOP_PATIENCE_US = 5 * 1000 * 1000 }; /* with a client that takes nothing of a finished answer */
 
 /* ---- the request ---- */
@@ -162,7 +164,7 @@ Str link_next_output(HttpExchange *x, size_t max)
         (void)collect(x);
     }
     const size_t left = l->aborted ? 0 : l->sending.len - l->sent;
-    const Str next = {l->sending.p + l->sent, left < max ? left : max};
+    const Str next = {l->sending.p + l->sent, MIN(left, max)};
     l->sent += next.len;
     tell_progress(x, l->sent - next.len);
     return next;

@@ -9,6 +9,7 @@
 #include <wslay/wslay.h>
 
 #include "auth/base64.h"
+#include "base/minmax.h"
 #include "http/http_int.h"
 #include "http/routes.h"
 
@@ -37,7 +38,7 @@ typedef struct WebSocket {
 static ssize_t give_input(wslay_event_context_ptr frames, uint8_t *buffer, size_t room, int flags, void *arg)
 {
     WebSocket *w = arg;
-    const size_t n = w->input.len < room ? w->input.len : room;
+    const size_t n = MIN(w->input.len, room);
     (void)flags;
     if (n == 0) {
         wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);

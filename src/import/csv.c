@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "import/record_int.h"
 
@@ -114,7 +115,7 @@ CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record
     *out_split = (CsvSplit){0};
     out_record->n = 0;
     for (;;) {
-        Field *field = &out_record->fields[out_record->n < IMPORT_COLUMNS_MAX ? out_record->n : IMPORT_COLUMNS_MAX];
+        Field *field = &out_record->fields[MIN(out_record->n, IMPORT_COLUMNS_MAX)];
         const char *first = skip_spaces(&c, c.p);
         out_record->n++;
         if (first < c.end && *first == d->quote) {

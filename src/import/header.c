@@ -4,6 +4,7 @@
  *
  * A mistake loses or invents a row, so each decision needs evidence. Without it the user is asked for an option.
  */
+#include "base/minmax.h"
 #include "import/container/marks.h"
 #include "import/totals_int.h"
 
@@ -305,7 +306,7 @@ static uint32_t find_candidate(const Lines *lines)
         if (2 * line->filled > lines->width) {
             break;
         }
-        most_filled = line->filled > most_filled ? line->filled : most_filled;
+        most_filled = MAX(line->filled, most_filled);
     }
     return first < lines->n ? first : 0;
 }

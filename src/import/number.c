@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "import/value_int.h"
 
 enum { EXPONENT_DIGITS_MAX = 3, BIGINT_DIGITS = 19 };
@@ -72,7 +73,7 @@ static const char *read_groups(const char *p, const char *end, Str separator, Nu
         }
         n->whole_digits += (uint32_t)last;
         has_padded_group |= *digits == '0';
-        ascends &= previous == NULL || memcmp(previous, digits, last < inner ? last : inner) < 0;
+        ascends &= previous == NULL || memcmp(previous, digits, MIN(last, inner)) < 0;
         previous = digits;
     }
     n->traits |= separator.p[0] == ','   ? HAS(COMMA_GROUPS)

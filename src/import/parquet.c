@@ -7,6 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/minmax.h"
 #include "import/import_int.h"
 #include "parquet/reader.h"
 #include "types/json/json.h"
@@ -50,7 +51,7 @@ Status parquet_rows_detect(Import *im)
     const ParquetInput input = input_of(im);
     const ImportFormat format = im->options->format;
     char head[16];
-    const size_t len = input.bytes < sizeof head ? input.bytes : sizeof head;
+    const size_t len = MIN(input.bytes, sizeof head);
     TRY(len > 0 ? input.read(input.arg, 0, head, len, im->cx->err) : ST_OK);
     if (format != IMPORT_FORMAT_PARQUET && (format != IMPORT_FORMAT_DETECT || !parquet_has_magic((Str){head, len}))) {
         return ST_OK;
@@ -172,7 +173,7 @@ Status parquet_rows_next(Import *im, Record *record)
 Status parquet_rows_hash(const Import *im, uint64_t *out_hash)
 {
     char tail[4096];
-    const size_t len = im->source->bytes < sizeof tail ? im->source->bytes : sizeof tail;
+    const size_t len = MIN(im->source->bytes, sizeof tail);
     TRY(im->source->read(im->source->arg, im->source->bytes - len, tail, len, im->cx->err));
     *out_hash = XXH3_64bits(tail, len);
     return ST_OK;

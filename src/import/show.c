@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "import/input_int.h"
 
 enum { PIECE_BYTES = 8 };
@@ -17,7 +18,7 @@ static bool is_hidden(uint32_t c)
 /* Writes the first character of `text` as it is displayed, and returns its size in `text`. */
 static size_t visible_piece(Str text, char out[PIECE_BYTES])
 {
-    size_t valid = text.len < 4 ? text.len : 4;
+    size_t valid = MIN(text.len, 4);
     (void)utf8_valid(text.p, valid, &valid);
     if (valid == 0) {
         (void)snprintf(out, PIECE_BYTES, "\\x%02x", (uint8_t)text.p[0]);

@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "import/input_int.h"
 
@@ -44,7 +45,7 @@ static Status decode_utf16(TextReader *r, Str block, Error *err)
     const TextForm form = r->charset->form;
     PartialChar *partial = &r->partial;
     if (partial->len > 0) {
-        size_t more = block.len < 2 ? block.len : 2;
+        size_t more = MIN(block.len, 2);
         memcpy(partial->bytes + 2, block.p, more);
         TRY(text_form_decode(form, (Str){partial->bytes, 2 + more}, "", &r->buffer, err));
         block = (Str){block.p + more, block.len - more};
@@ -86,7 +87,7 @@ static Status read_block(TextReader *r)
     Str block;
     TRY(bytes_next(r->bytes, &block));
     bool end = block.len == 0;
-    size_t mark = r->mark_bytes < block.len ? r->mark_bytes : block.len;
+    size_t mark = MIN(r->mark_bytes, block.len);
     r->mark_bytes = 0;
     TRY(decode(r, (Str){block.p + mark, block.len - mark}, end));
 

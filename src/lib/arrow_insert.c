@@ -4,6 +4,7 @@
 #include "lib/lib_int.h"
 
 #include "arrow/c_interface.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { ARENA_BLOCK_BYTES = 8192 };
@@ -55,7 +56,7 @@ static Status fill(void *input, const ValueType *types, Chunk *chunk)
         TRY(arrow_import_batch(&in->reader, fx.cx, &in->batch));
     }
     const uint32_t left = in->reader.rows - in->taken;
-    chunk->count = left < chunk->capacity ? left : chunk->capacity;
+    chunk->count = MIN(left, chunk->capacity);
     arena_reset(&in->scratch);
     for (uint32_t i = 0; i < chunk->ncolumns; i++) {
         const Status st =

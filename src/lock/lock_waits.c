@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/map.h"
+#include "base/minmax.h"
 #include "lock/lock_int.h"
 
 bool lock_has_waits(LockManager *mgr, uint64_t newest)
@@ -102,8 +103,8 @@ void lock_cancel_wait(LockManager *mgr, int32_t pid, uint64_t wait, Str detail)
             if (o->pid == pid && o->note.seq == wait) {
                 LockVictim *victim = &mgr->victims[mgr->n_victims++ % LOCK_VICTIMS];
                 victim->seq = wait;
-                (void)snprintf(victim->detail, sizeof victim->detail, "%.*s",
-                               (int)(detail.len < LOCK_DETAIL_BYTES ? detail.len : LOCK_DETAIL_BYTES), detail.p);
+                (void)snprintf(victim->detail, sizeof victim->detail, "%.*s", (int)MIN(detail.len, LOCK_DETAIL_BYTES),
+                               detail.p);
                 atomic_store(&o->moved, true);
                 lock_owner_wake(o);
             }

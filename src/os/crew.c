@@ -4,6 +4,7 @@
 #include "os/crew.h"
 
 #include "base/host_poll.h"
+#include "base/minmax.h"
 #include "os/crash_watch.h"
 
 enum { HELPERS_MAX = 1024 };
@@ -132,7 +133,7 @@ static void helper_main(void *arg)
 static void call_helpers_locked(Crew *crew, const Job *job)
 {
     uint32_t wanted = crew->n_busy + job->n_tasks - 1;
-    wanted = wanted < job->helpers_max ? wanted : job->helpers_max;
+    wanted = MIN(wanted, job->helpers_max);
     Error ignored;
     err_clear(&ignored);
     while (crew->n_threads < wanted && crew->n_threads < HELPERS_MAX &&

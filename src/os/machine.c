@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "os/thread.h"
 
 enum { LINE_BYTES = 4096 };
@@ -187,7 +188,7 @@ static uint64_t read_number(const char *dir, const char *name, const char *key, 
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 /* The files of a memory controller, and the keys of the page cache in memory.stat. */

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
+
 enum { PATH_BYTES = 64, TEXT_BYTES = 1024, NEW_PIDS_MAX = 500, TCP_STATE_ESTABLISHED = 1 };
 
 /* The start of a file; "" if it cannot be read. */
@@ -23,7 +25,7 @@ static void read_text(const char *path, char out[TEXT_BYTES])
         n = read(fd, out, TEXT_BYTES - 1);
         close(fd);
     }
-    out[n > 0 ? n : 0] = '\0';
+    out[MAX(n, 0)] = '\0';
 }
 
 static void read_of_process(uint32_t pid, const char *file, char out[TEXT_BYTES])

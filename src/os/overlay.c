@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/posix_int.h"
 
@@ -414,7 +415,7 @@ static Status write_upper(OverlayFile *f, const uint8_t *buf, size_t len, uint64
 
 static Status mark_copied_locked(Content *c, size_t len, uint64_t offset, Error *err)
 {
-    const uint64_t end = offset + len < c->lower_bytes ? offset + len : c->lower_bytes;
+    const uint64_t end = MIN(offset + len, c->lower_bytes);
     for (uint64_t block = offset / BLOCK_BYTES; block * BLOCK_BYTES < end; block++) {
         uint64_t bits = 0;
         (void)u64map_get(&c->copied, block / 64, &bits);
@@ -453,7 +454,7 @@ static uint64_t run_end_locked(const Content *c, uint64_t offset, uint64_t end)
     do {
         offset += BLOCK_BYTES - offset % BLOCK_BYTES;
     } while (offset < end && is_lower_locked(c, offset) == is_lower);
-    return offset < end ? offset : end;
+    return MIN(offset, end);
 }
 
 static Status read_lower(const OverlayFile *f, uint8_t *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
@@ -515,7 +516,7 @@ static Status write_through(OverlayFile *f, const void *buf, size_t len, uint64_
     TRY(unlock(o, prepare_write_locked(f, len, offset, err, out_errno)));
     TRY(write_upper(f, buf, len, offset, err));
     mutex_lock(&o->mutex);
-    f->content->bytes = offset + len > f->content->bytes ? offset + len : f->content->bytes;
+    f->content->bytes = MAX(offset + len, f->content->bytes);
     return unlock(o, mark_copied_locked(f->content, len, offset, err));
 }
 
@@ -542,7 +543,7 @@ static Status overlay_truncate(File *f, uint64_t bytes, Error *err)
         return unlock(o, upper_failed((OverlayFile *)f, err));
     }
     c->bytes = bytes;
-    c->lower_bytes = bytes < c->lower_bytes ? bytes : c->lower_bytes;
+    c->lower_bytes = MIN(bytes, c->lower_bytes);
     return unlock(o, ST_OK);
 }
 
@@ -551,7 +552,7 @@ static Status overlay_allocate(File *f, uint64_t offset, uint64_t len, Error *er
     Overlay *o = lock(f->vfs);
     Content *c = ((OverlayFile *)f)->content;
     (void)err;
-    c->bytes = offset + len > c->bytes ? offset + len : c->bytes;
+    c->bytes = MAX(offset + len, c->bytes);
     return unlock(o, ST_OK);
 }
 

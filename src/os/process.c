@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/minmax.h"
 
 /* ---- the processor ---- */
 
@@ -57,7 +58,7 @@ int os_descriptor_limit(DescriptorUse use)
 {
     struct rlimit limit;
     int all = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT_MAX ? (int)limit.rlim_cur : INT_MAX;
-    int reserve = all / RESERVE_FRACTION < RESERVE_MAX ? all / RESERVE_FRACTION : RESERVE_MAX;
+    int reserve = MIN(all / RESERVE_FRACTION, RESERVE_MAX);
     switch (use) {
     case DESCRIPTOR_LASTING: return all - 2 * reserve;
     case DESCRIPTOR_STATEMENT: return all - reserve;

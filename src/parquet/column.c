@@ -6,6 +6,8 @@
  */
 #include "parquet/reader_int.h"
 
+#include "base/minmax.h"
+
 Status parquet_leaf_init(LeafReader *r, Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetLeaf *leaf)
 {
     if (!vec_init(&r->values, (PhysType)leaf->type.phys, VECTOR_SIZE, arena)) {
@@ -67,7 +69,7 @@ Status parquet_leaf_limit(LeafReader *r, uint32_t *io_n)
         TRY(next_page(r));
     }
     const uint32_t left = r->page_left - (uint32_t)r->to_skip;
-    *io_n = left < *io_n ? left : *io_n;
+    *io_n = MIN(left, *io_n);
     return ST_OK;
 }
 
@@ -185,12 +187,12 @@ static Status read_numbers(LeafReader *r, Runs *runs, uint32_t n, uint32_t end, 
     memset(out + n, 0, PACKED_SPARE * sizeof *out);
     for (size_t i = 0; i < n; i += PACKED_SPARE) { /* loops of a fixed length are vectorized */
         for (size_t k = 0; k < LANES; k++) {
-            const uint32_t greater = out[i + k] > out[i + LANES + k] ? out[i + k] : out[i + LANES + k];
-            lanes[k] = greater > lanes[k] ? greater : lanes[k];
+            const uint32_t greater = MAX(out[i + k], out[i + LANES + k]);
+            lanes[k] = MAX(greater, lanes[k]);
         }
     }
     for (size_t k = 0; k < LANES; k++) {
-        max = lanes[k] > max ? lanes[k] : max;
+        max = MAX(lanes[k], max);
     }
     return n == 0 || max < end ? ST_OK : parquet_damaged(r->pages.cx, "a level or dictionary code is out of range");
 }
@@ -212,7 +214,7 @@ static Status read_levels(LeafReader *r, uint32_t n, uint32_t *out_n_values)
     TRY(read_numbers(r, &r->definition_runs, n, max + 1, r->definitions));
     for (uint32_t first = 0; first < VECTOR_SIZE; first += 64) {
         uint64_t word = 0;
-        for (uint32_t i = n < first + 64 ? n : first + 64; i-- > first;) {
+        for (uint32_t i = MIN(n, first + 64); i-- > first;) {
             word = word << 1 | (r->definitions[i] != max);
         }
         v->null_words[first / 64] = word;

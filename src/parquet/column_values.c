@@ -4,6 +4,7 @@
  * A value is written exactly, or the statement fails. A type that Parquet lacks is written as its text; so is an interval,
  * because Parquet's has neither a sign nor microseconds.
  */
+#include "base/minmax.h"
 #include "parquet/writer_int.h"
 #include "types/array/array.h"
 #include "types/numeric/numeric.h"
@@ -51,7 +52,7 @@ static bool choose_decimal(ColumnWriter *c)
         precision = c->type.precision;
         scale = c->type.scale;
     }
-    precision = scale < 0 ? precision - scale : scale > precision ? scale : precision;
+    precision = scale < 0 ? precision - scale : MAX(scale, precision);
     set_decimal(c, precision, scale);
     return precision > 0 && precision <= INT128_DIGITS;
 }
@@ -154,10 +155,10 @@ static void measure(ColumnWriter *c, Str number)
     const char *point = memchr(number.p, '.', number.len);
     const size_t whole = *first == '0' ? 0 : (size_t)((point != NULL ? point : end) - first);
     const size_t scale = point != NULL ? (size_t)(end - point - 1) : 0;
-    c->whole_digits = whole > c->whole_digits ? whole : c->whole_digits;
+    c->whole_digits = MAX(whole, c->whole_digits);
     c->mixes_scales |= c->has_value && scale != c->scale;
     c->has_value = true;
-    c->scale = scale > c->scale ? scale : c->scale;
+    c->scale = MAX(scale, c->scale);
     c->why_text = !ascii_digit(*first) ? "A DECIMAL has neither NaN nor Infinity."
                   : c->whole_digits + c->scale > INT128_DIGITS
                       ? "A DECIMAL for all its values would have more than 38 digits."

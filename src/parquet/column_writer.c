@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/varint.h"
 #include "parquet/writer_int.h"
 
@@ -81,7 +82,7 @@ static uint32_t find_codes(ParquetWriter *w, const ColumnWriter *c, size_t n_max
 
 static Status try_dictionary(ParquetWriter *w, const ColumnWriter *c, uint32_t *out_n)
 {
-    const size_t n_max = c->n_values / REPEATS_MIN < DICTIONARY_MAX ? c->n_values / REPEATS_MIN : DICTIONARY_MAX;
+    const size_t n_max = MIN(c->n_values / REPEATS_MIN, DICTIONARY_MAX);
     const unsigned bits = packed_bits_for(n_max) + 1;
     *out_n = 0;
     if (n_max == 0 || c->storage == STORAGE_BOOLEAN) {

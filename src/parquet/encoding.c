@@ -4,6 +4,7 @@
  * Key idea: the delta and split encodings are turned into the plain one, a page at a time. So the conversion to SQL values
  * and the skipping of rows know only plain values and dictionary codes.
  */
+#include "base/minmax.h"
 #include "base/varint.h"
 #include "base/work.h"
 #include "parquet/encoding_int.h"
@@ -71,7 +72,7 @@ static void write_packed(const uint32_t *numbers, size_t n, unsigned bits, StrBu
 {
     enum { RUN_MAX = 63 * GROUP }; /* some readers allocate for a whole run */
     for (size_t first = 0; first < n; first += RUN_MAX) {
-        const size_t step = n - first < RUN_MAX ? n - first : RUN_MAX, groups = (step + GROUP - 1) / GROUP;
+        const size_t step = MIN(n - first, RUN_MAX), groups = (step + GROUP - 1) / GROUP;
         uint64_t codes[RUN_MAX];
         uint8_t bytes[RUN_MAX * sizeof *numbers];
         for (size_t i = 0; i < groups * GROUP; i++) {
@@ -116,11 +117,11 @@ typedef struct Deltas {
 static void read_miniblock(Bytes *in, uint64_t length, unsigned bits, uint64_t least, Deltas *io)
 {
     Deltas d = *io;
-    const uint64_t n = length < d.left ? length : d.left, bytes = length * bits / 8;
+    const uint64_t n = MIN(length, d.left), bytes = length * bits / 8;
     if (!bytes_expect(in, bits <= 64 && (n * bits + 7) / 8 <= in->left)) {
         return;
     }
-    const char *packed = bytes_take(in, bytes < in->left ? bytes : in->left).p;
+    const char *packed = bytes_take(in, MIN(bytes, in->left)).p;
     const uint64_t mask = bits == 64 ? UINT64_MAX : packed_code_max(bits);
     for (uint64_t i = 0, bit = 0; i < n; i++, bit += bits, d.out += d.width) {
         UInt128 word;

@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/work.h"
 #include "parquet/reader_int.h"
 
@@ -298,7 +299,7 @@ static Status fetch(Footer *t, const ParquetInput *input)
     if (input->bytes < MAGIC_BYTES + TAIL_BYTES) {
         return parquet_damaged(t->cx, input->bytes == 0 ? "it is empty" : "it is too short");
     }
-    TRY(read_end(t, input, input->bytes < FIRST_READ_BYTES ? input->bytes : FIRST_READ_BYTES));
+    TRY(read_end(t, input, MIN(input->bytes, FIRST_READ_BYTES)));
     const char *magic = t->buffer.p + t->buffer.len - MAGIC_BYTES;
     const uint64_t bytes = load_u32(magic - LENGTH_BYTES);
     if (memcmp(magic, PARQUET_MAGIC_ENCRYPTED, MAGIC_BYTES) == 0) {

@@ -3,6 +3,8 @@
  */
 #include "parquet/reader_int.h"
 
+#include "base/minmax.h"
+
 enum { HEADER_BYTES = 256, HEADER_BYTES_MAX = 16 << 20 }; /* a header may have long statistics */
 
 static uint64_t bytes_left(const Pages *p, uint64_t offset)
@@ -16,8 +18,8 @@ static Status fetch(Pages *p, uint64_t offset, uint64_t bytes, Str *out)
     ASSERT(offset >= p->chunk->offset && bytes <= bytes_left(p, offset));
     if (p->window.p == NULL || offset < p->window_offset || offset + bytes > p->window_offset + p->window.len) {
         const uint64_t least = p->input->read_bytes_min, left = bytes_left(p, offset);
-        const uint64_t wanted = (bytes > least ? bytes : least) + HEADER_BYTES;
-        TRY(parquet_buffer_resize(p->cx, &p->window, wanted < left ? wanted : left));
+        const uint64_t wanted = MAX(bytes, least) + HEADER_BYTES;
+        TRY(parquet_buffer_resize(p->cx, &p->window, MIN(wanted, left)));
         p->window_offset = offset;
         TRY(left > 0 ? p->input->read(p->input->arg, offset, p->window.p, p->window.len, p->cx->err) : ST_OK);
     }
@@ -79,7 +81,7 @@ Status parquet_next_header(Pages *p, ParquetPage *out_header)
     for (uint64_t bytes = HEADER_BYTES; bytes <= HEADER_BYTES_MAX; bytes *= 16) {
         ParquetPage h = {.type = UINT32_MAX, .is_uncompressed = p->chunk->codec == PARQUET_UNCOMPRESSED};
         Str start;
-        TRY(fetch(p, p->next, bytes < left ? bytes : left, &start));
+        TRY(fetch(p, p->next, MIN(bytes, left), &start));
         Bytes in = bytes_of(start);
         read_header(&in, &h);
         h.offset = p->next + (start.len - in.left);

@@ -7,6 +7,8 @@
  */
 #include "parquet/writer_int.h"
 
+#include "base/minmax.h"
+
 enum { PIECE_BYTES = 1 << 20 };
 
 /* The sizes of what a column has collected. */
@@ -18,7 +20,7 @@ static Status put(ParquetWriter *w, const void *data, size_t bytes)
 {
     StrBuf *newest = &w->spool.newest;
     for (size_t at = 0; at < bytes; at += PIECE_BYTES) {
-        const Str piece = {(const char *)data + at, bytes - at < PIECE_BYTES ? bytes - at : PIECE_BYTES};
+        const Str piece = {(const char *)data + at, MIN(bytes - at, PIECE_BYTES)};
         TRY(parquet_compress(w->cx, PARQUET_LZ4, piece, &w->compressed));
         strbuf_append(newest, &(uint32_t){(uint32_t)w->compressed.len}, LENGTH_BYTES);
         strbuf_append(newest, w->compressed.p, w->compressed.len);
@@ -70,7 +72,7 @@ static Status read_stored(ParquetWriter *w, void *out, size_t bytes)
 static Status take(ParquetWriter *w, void *out, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at += PIECE_BYTES) {
-        const size_t len = bytes - at < PIECE_BYTES ? bytes - at : PIECE_BYTES;
+        const size_t len = MIN(bytes - at, PIECE_BYTES);
         uint32_t stored = 0;
         TRY(read_stored(w, &stored, sizeof stored));
         TRY(parquet_buffer_resize(w->cx, &w->compressed, stored));

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "access/key_filter.h"
+#include "base/minmax.h"
 #include "parquet/reader_int.h"
 
 typedef struct Bounds {
@@ -66,7 +67,7 @@ static bool may_equal(const Bounds *b, const HeapValue *v)
 
 static bool may_begin_with(const Bounds *b, Str prefix)
 {
-    const Str min = {heap_view_ptr(&b->min.view), b->min.view.len < prefix.len ? b->min.view.len : prefix.len};
+    const Str min = {heap_view_ptr(&b->min.view), MIN(b->min.view.len, prefix.len)};
     return str_cmp(min, prefix) <= 0 && str_cmp((Str){heap_view_ptr(&b->max.view), b->max.view.len}, prefix) >= 0;
 }
 

@@ -3,6 +3,7 @@
  */
 #include "parquet/thrift_int.h"
 
+#include "base/minmax.h"
 #include "base/varint.h"
 
 enum { DEPTH_MAX = 32, NIBBLE = 15 };
@@ -45,7 +46,7 @@ static void skip_elements(Bytes *b, ThriftType container, unsigned depth)
     }
     for (; n > 0 && !b->failed; n--) {
         for (int i = 0; i <= (container == THRIFT_MAP); i++) {
-            skip(b, types[i] < THRIFT_I8 ? THRIFT_I8 : types[i], depth + 1); /* a boolean element takes a byte */
+            skip(b, MAX(THRIFT_I8, types[i]), depth + 1); /* a boolean element takes a byte */
         }
     }
 }
@@ -176,7 +177,7 @@ void thrift_put_binary(ThriftWriter *w, unsigned id, Str bytes)
 void thrift_put_list(ThriftWriter *w, unsigned id, ThriftType element, uint64_t n)
 {
     thrift_put_field(w, id, THRIFT_LIST);
-    strbuf_putc(w->out, (char)((n < NIBBLE ? n : NIBBLE) << 4 | element));
+    strbuf_putc(w->out, (char)(MIN(n, NIBBLE) << 4 | element));
     if (n >= NIBBLE) {
         varint_append(w->out, n);
     }

@@ -5,6 +5,7 @@
  * see the stored type. A value keeps its meaning, or the read fails.
  */
 #include "access/key_filter.h"
+#include "base/minmax.h"
 #include "parquet/reader_int.h"
 #include "types/numeric/numeric.h"
 
@@ -261,7 +262,7 @@ static Status cast_all(Cast *c, const ParquetLeaf *stored, Bytes *in, uint32_t n
 {
     StrView block[BLOCK_VALUES] VALUE_ALIGNED;
     for (uint32_t done = 0; done < n; done += BLOCK_VALUES) {
-        const uint32_t count = n - done < BLOCK_VALUES ? n - done : BLOCK_VALUES;
+        const uint32_t count = MIN(n - done, BLOCK_VALUES);
         TRY(parquet_convert(c->fx.cx, stored, in, count, c->heap, block));
         TRY(cast_block(c, block, count, out + done * phys_bytes((PhysType)c->to->phys)));
         TRY(ctx_poll(c->fx.cx));

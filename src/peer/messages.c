@@ -8,6 +8,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "peer/peer_int.h"
 
@@ -52,7 +53,7 @@ static void lose_channel(Peers *p, Node *node, Channel *c)
         node->has_unreported_loss = true;
         node->redial_us = os_monotonic_us() + node->backoff_us;
         node->backoff_us = node->backoff_us * 2 + BACKOFF_US_MIN;
-        node->backoff_us = node->backoff_us < BACKOFF_US_MAX ? node->backoff_us : BACKOFF_US_MAX;
+        node->backoff_us = MIN(node->backoff_us, BACKOFF_US_MAX);
     }
 }
 

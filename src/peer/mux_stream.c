@@ -4,6 +4,7 @@
  * A piece travels in parts. A large part waits until the connection's queue is short, and a small one does not. So
  * small pieces overtake the large pieces of other mux streams.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "peer/mux_int.h"
@@ -126,14 +127,14 @@ static Status send_locked(Ctx *cx, MuxStream *c, const Str *parts, size_t left)
 {
     size_t at = 0;
     do {
-        size_t room = left < MUX_PAYLOAD_BYTES_MAX ? left : MUX_PAYLOAD_BYTES_MAX;
+        size_t room = MIN(left, MUX_PAYLOAD_BYTES_MAX);
         left -= room;
         TRY(begin_part_locked(cx, c, left > 0 ? MUX_PART : MUX_LAST_PART, room));
         while (room > 0) {
             for (; at == parts->len; parts++) {
                 at = 0;
             }
-            const size_t len = parts->len - at < room ? parts->len - at : room;
+            const size_t len = MIN(parts->len - at, room);
             strbuf_append(&c->mux->queued, parts->p + at, len);
             at += len;
             room -= len;

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "peer/peer_int.h"
@@ -94,7 +95,7 @@ unsigned peers_list(Peers *p, PeerContact *out_contacts, unsigned max)
         }
     }
     qsort(ids, count, sizeof ids[0], compare_ids);
-    count = count < max ? count : max;
+    count = MIN(count, max);
     for (unsigned i = 0; i < count; i++) {
         out_contacts[i].node = ids[i];
         memcpy(out_contacts[i].address, peers_find(p, ids[i])->address, PEER_ADDRESS_BYTES);

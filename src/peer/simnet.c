@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "os/thread.h"
@@ -111,7 +112,7 @@ static int64_t deadline_after(int64_t timeout_us)
 
 static int64_t earlier(int64_t a, int64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 /* `seen` was read before the condition was tested. Returns false, without waiting, if the time has come. */
@@ -234,7 +235,7 @@ static size_t take_locked(Side *side, char *p, size_t room, int64_t now_us)
     size_t taken = 0;
     while (taken < room && readable_at(side) <= now_us && side->first->len > 0) {
         Packet *packet = side->first;
-        const size_t len = packet->len - packet->taken < room - taken ? packet->len - packet->taken : room - taken;
+        const size_t len = MIN(packet->len - packet->taken, room - taken);
         memcpy(p + taken, packet->bytes + packet->taken, len);
         taken += len;
         packet->taken += len;
@@ -284,7 +285,7 @@ static Status write_link(Link *link, Str bytes, Error *err, size_t *out_bytes)
     const Status st = side->is_reset ? ST_END : has_room(side) ? ST_OK : ST_WOULD_BLOCK;
     if (st == ST_OK) {
         const size_t room = WINDOW_BYTES - side->other->queued_bytes;
-        *out_bytes = bytes.len < room ? bytes.len : room;
+        *out_bytes = MIN(bytes.len, room);
         send_locked(side, (Str){bytes.p, *out_bytes});
     }
     link->wants_write = st == ST_WOULD_BLOCK;

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "peer/peer_int.h"
 
@@ -112,7 +113,7 @@ static Status go_on(Ctx *cx, PeerStream *s, Status st, int64_t deadline_us)
     ctx_wait_begin(cx, watch->event != WAIT_NONE ? watch->event
                        : s->link->wants_write    ? WAIT_CLIENT_WRITE
                                                  : WAIT_CLIENT);
-    s->link->ops->wait(s->link, left_us < watch->slice_us ? left_us : watch->slice_us);
+    s->link->ops->wait(s->link, MIN(left_us, watch->slice_us));
     ctx_wait_end(cx);
     return ST_OK;
 }
@@ -330,7 +331,7 @@ static Status open_call(Ctx *cx, const Call *call, PeerStream **out_stream)
     ctx_wait_end(cx);
     if (st == ST_OK) {
         const int64_t left_us = deadline_us - os_monotonic_us();
-        st = stream_new(e->budget, call->peers, link, left_us > 0 ? left_us : 0, cx->err, &s);
+        st = stream_new(e->budget, call->peers, link, MAX(left_us, 0), cx->err, &s);
     }
     st = st == ST_OK ? greet(cx, call, s) : st;
     if (st == ST_OK) {

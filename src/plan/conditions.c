@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "plan/facts.h"
 #include "types/user_fn.h"
 
@@ -200,7 +201,7 @@ static ExprVisit add_cost(void *arg, const Expr *e)
         return EXPR_SKIP;
     }
     priced->cost += own_cost(priced->p, e);
-    priced->cost = priced->cost < COST_RERUN ? priced->cost : COST_RERUN;
+    priced->cost = MIN(priced->cost, COST_RERUN);
     return EXPR_DESCEND;
 }
 

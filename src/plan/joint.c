@@ -7,6 +7,7 @@
  */
 #include "plan/joint.h"
 
+#include "base/minmax.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "expr/fold.h"
 
@@ -194,7 +195,7 @@ static Match match(const Planner *p, const CatJointStatistics *s, const Terms *t
 
 static double independent(const Planner *p, const Exprs *conds, uint64_t which, double rows)
 {
-    const Exprs first = {conds->v, conds->n < JOINT_TERMS_MAX ? conds->n : JOINT_TERMS_MAX, 0};
+    const Exprs first = {conds->v, MIN(conds->n, JOINT_TERMS_MAX), 0};
     return cost_independent(p, &first, ~which, rows);
 }
 

@@ -6,6 +6,7 @@
  */
 #include "plan/sample.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "expr/fold.h"
 #include "plan/box_condition.h"
@@ -113,7 +114,7 @@ static bool has_sample(const Facts *f, const ValueType *type)
 
 static void fill_values(const Facts *f, Values *v)
 {
-    const uint32_t n_bounds = f->histogram.n < BOUNDS_MAX ? f->histogram.n : BOUNDS_MAX;
+    const uint32_t n_bounds = MIN(f->histogram.n, BOUNDS_MAX);
     double rest = 1 - f->nulls;
     memset(vec_at(&v->rows.columns[0], 0), 0, phys_bytes((PhysType)v->rows.columns[0].phys));
     vec_set_null(&v->rows.columns[0], 0);

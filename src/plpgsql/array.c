@@ -6,6 +6,7 @@
  * serves subscripts and the functions that ask for bounds. Any other reader packs the list into the cell first (pl_input_value),
  * which cannot fail, since the cell always has room for it.
  */
+#include "base/minmax.h"
 #include "plpgsql/run.h"
 #include "types/array/array_edit.h"
 #include "types/kernels.h"
@@ -61,7 +62,7 @@ static Status put_in_list(PlRun *run, PlCell *cell, int64_t subscript, const voi
         cell->bytes = room;
         cell->capacity = capacity;
     }
-    run->longest_value = cell->capacity > run->longest_value ? cell->capacity : run->longest_value;
+    run->longest_value = MAX(cell->capacity, run->longest_value);
     cell->v.value.str = array_list_head(cell->list);
     return ST_OK;
 }

@@ -1,6 +1,7 @@
 /*
  * plpgsql/value.c: variables, and assignment to them.
  */
+#include "base/minmax.h"
 #include "plpgsql/run.h"
 #include "session/trigger/trigger_call.h"
 
@@ -24,7 +25,7 @@ Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
         mem_free(&run->s->budget, cell->bytes, cell->capacity);
         cell->bytes = bytes;
         cell->capacity = capacity;
-        run->longest_value = capacity > run->longest_value ? capacity : run->longest_value;
+        run->longest_value = MAX(capacity, run->longest_value);
     }
     cell->v = (ExprParam){.value.str = strview_make(cell->bytes, len)};
     return ST_OK;

@@ -1,6 +1,7 @@
 /*
  * raft/group.c: the life of the Raft thread, its clock, and the state that it shows to other threads.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "raft/group_int.h"
@@ -155,7 +156,7 @@ static int64_t work(RaftGroup *g)
     if (g->node == 0 && g->silent_until_us < due_us) {
         due_us = g->silent_until_us;
     }
-    return due_us < g->tick_due_us ? due_us : g->tick_due_us;
+    return MIN(due_us, g->tick_due_us);
 }
 
 static void run(void *arg)
@@ -300,8 +301,7 @@ Status raft_wait_locked(Ctx *cx, RaftGroup *g, int64_t deadline_us)
 {
     TRY(raft_failure_locked(g, cx->err));
     int64_t left_us = deadline_us - os_monotonic_us();
-    if (left_us <= 0 ||
-        cond_wait_for(&g->cond, &g->mutex, left_us < INTERRUPT_CHECK_US ? left_us : INTERRUPT_CHECK_US)) {
+    if (left_us <= 0 || cond_wait_for(&g->cond, &g->mutex, MIN(left_us, INTERRUPT_CHECK_US))) {
         if (cx->intr == NULL || atomic_load(cx->intr) == 0) {
             return ST_OK;
         }

@@ -4,6 +4,7 @@
  * Group commit: while an entry is not committed, records gather in the ring, and become one entry when it is. Only if the
  * commit takes longer than PIPELINE_DELAY_US beyond the leader's own sync, as over a long distance, do entries overlap.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "raft/group_int.h"
 
@@ -163,7 +164,7 @@ int64_t raft_lead_work(RaftGroup *g)
         }
     }
     int64_t backlogs_due_us = raft_send_backlogs(g);
-    due_us = backlogs_due_us < due_us ? backlogs_due_us : due_us;
+    due_us = MIN(backlogs_due_us, due_us);
     if (lead->notices_due_us != 0 && g->now_us >= lead->notices_due_us) {
         raft_send_notices(g);
     }

@@ -10,6 +10,7 @@
  */
 #include <limits.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "raft/group_int.h"
 
@@ -301,7 +302,7 @@ static STATUS await_round(Ctx *cx, RaftGroup *g, RaftTicket ticket, int64_t dead
         const int64_t left_us = deadline_us - os_monotonic_us();
         TRY(may_wait(cx, g, left_us <= 0));
         atomic_fetch_add(&waiters->n_parked, 1);
-        os_park(&waiters->n_ended, seen, left_us < INTERRUPT_CHECK_US ? left_us : INTERRUPT_CHECK_US);
+        os_park(&waiters->n_ended, seen, MIN(left_us, INTERRUPT_CHECK_US));
         atomic_fetch_sub(&waiters->n_parked, 1);
     }
 }

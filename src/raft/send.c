@@ -12,6 +12,8 @@
  */
 #include "raft/group_int.h"
 
+#include "base/minmax.h"
+
 enum {
     NOTICE_DELAY_US = 2000,
     BUSY_NOTICE_DELAY_US = 20 * 1000,
@@ -133,7 +135,7 @@ int64_t raft_send_backlogs(RaftGroup *g)
     int64_t due_us = INT64_MAX;
     for (Link *link = g->links; link < g->links + g->members.count; link++) {
         if (link->batch_due_us != 0) {
-            due_us = link->batch_due_us < due_us ? link->batch_due_us : due_us;
+            due_us = MIN(link->batch_due_us, due_us);
         } else if (link_has_backlog(link) && has_room(g, link)) {
             send_from_backlog(g, link);
             due_us = link_has_backlog(link) ? 0 : due_us;

@@ -6,6 +6,8 @@
  */
 #include "raft/group_int.h"
 
+#include "base/minmax.h"
+
 static void note_locked(RaftGroup *g, uint32_t place, const WireState *state, int64_t now_us)
 {
     RaftPeerStatus *status = &g->shared.heard[place].status;
@@ -92,7 +94,7 @@ void raft_status_tick(RaftGroup *g, int64_t lost_us)
     /* Time in which this thread did not run does not count as silence of the other members. */
     for (uint32_t i = 0; i < g->members.count && lost_us > 0; i++) {
         int64_t *at_us = &g->shared.heard[i].at_us;
-        *at_us = *at_us + lost_us < g->now_us ? *at_us + lost_us : g->now_us;
+        *at_us = MIN(*at_us + lost_us, g->now_us);
     }
     mutex_unlock(&g->mutex);
     if (g->ticks % HEARTBEAT_TICKS == 1 || lost_us > 0 || raft_is_resting(g)) {

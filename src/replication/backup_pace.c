@@ -3,6 +3,8 @@
  */
 #include "replication/backup_pace.h"
 
+#include "base/minmax.h"
+
 enum {
     WORK_US = 15000,
     WORK_US_MAX = 50000, /* time beyond that was spent waiting for the client */
@@ -28,8 +30,7 @@ int64_t backup_pace_next(BackupPace *p, int64_t now_us, Lsn log_end)
         p->looked_us = now_us;
         p->looked_at = log_end;
     }
-    const int64_t rest_us =
-        p->others_write || is_busy ? REST_PER_WORK * (worked_us < WORK_US_MAX ? worked_us : WORK_US_MAX) : 0;
+    const int64_t rest_us = p->others_write || is_busy ? REST_PER_WORK * MIN(worked_us, WORK_US_MAX) : 0;
     p->rested_us += rest_us;
     p->resumed_us = now_us + rest_us;
     return p->resumed_us;

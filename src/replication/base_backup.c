@@ -15,6 +15,7 @@
 #include "backup/block_hash.h"
 #include "backup/record.h"
 #include "backup/tar.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "replication/backup.h"
@@ -105,7 +106,7 @@ static Status send_bytes(Backup *b, Str bytes)
 static void count_sent(Backup *b, size_t len)
 {
     b->entry.sent_bytes += len;
-    b->entry.total_bytes = b->entry.sent_bytes > b->entry.total_bytes ? b->entry.sent_bytes : b->entry.total_bytes;
+    b->entry.total_bytes = MAX(b->entry.sent_bytes, b->entry.total_bytes);
 }
 
 static Status archive_bytes(Backup *b, Str bytes)
@@ -344,7 +345,7 @@ static Status begin_file_of_group(Backup *b)
     TRY(group_backup_next(&b->groups, &file));
     b->is_of_group = true;
     const uint64_t least_bytes = b->entry.sent_bytes + file.bytes + b->groups.due_bytes;
-    b->entry.total_bytes = least_bytes > b->entry.total_bytes ? least_bytes : b->entry.total_bytes;
+    b->entry.total_bytes = MAX(least_bytes, b->entry.total_bytes);
     return begin_file(b, file.path, file.bytes);
 }
 
@@ -384,7 +385,7 @@ static bool may_rest(const Backup *b)
 static size_t block_rest(const Backup *b, size_t at)
 {
     const size_t rest = BACKUP_BLOCK_BYTES - (size_t)(b->unsent.p + at - b->piece.p) % BACKUP_BLOCK_BYTES;
-    return rest < b->unsent.len - at ? rest : b->unsent.len - at;
+    return MIN(rest, b->unsent.len - at);
 }
 
 static RunKind kind_at(const Backup *b, size_t at)
@@ -415,7 +416,7 @@ static Status send_slice(Backup *b, int64_t now_us)
     if (rate != 0) {
         const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
         slice.len = kind == RUN_KEPT || slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
-        b->due_us = (b->due_us > earliest_us ? b->due_us : earliest_us) + (int64_t)(slice.len * 1000000 / rate);
+        b->due_us = MAX(b->due_us, earliest_us) + (int64_t)(slice.len * 1000000 / rate);
     } else if (may_rest(b)) {
         b->due_us = backup_pace_next(&b->pace, now_us, wal_end(b->store));
     }

@@ -3,6 +3,7 @@
  */
 #include "replication/own_backup.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "distributed/backup/backup.h"
 #include "replication/replication.h"
@@ -83,7 +84,7 @@ static Status run_command(OwnBackup *b, Replication *r)
     b->is_recorded = true;
     for (ReplNext next = {REPL_MORE, 0}; next.step != REPL_DONE;) {
         if (next.step == REPL_WAIT) {
-            os_sleep_us(next.wait_us < SLEEP_US_MAX ? next.wait_us : SLEEP_US_MAX);
+            os_sleep_us(MIN(next.wait_us, SLEEP_US_MAX));
         }
         TRY(replication_step(r, true, &next));
     }

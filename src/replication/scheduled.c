@@ -8,6 +8,7 @@
 #include "backup/claim.h"
 #include "backup/record.h"
 #include "backup/series_check.h"
+#include "base/minmax.h"
 #include "base/observe/metrics_text.h"
 #include "base/text/schedule.h"
 #include "base/try.h"
@@ -359,7 +360,7 @@ static void keep_message(const Error *err, char *out_text, size_t bytes)
 
 static int64_t longer_pause_s(int64_t pause_s)
 {
-    return 2 * pause_s + FIRST_RETRY_S < RETRY_S_MAX ? 2 * pause_s + FIRST_RETRY_S : RETRY_S_MAX;
+    return MIN(2 * pause_s + FIRST_RETRY_S, RETRY_S_MAX);
 }
 
 static void record_failure(Turn *t)
@@ -408,7 +409,7 @@ static bool has_archive_changed(const Turn *t)
 static CheckPass begin_pass(BackupScheduler *s)
 {
     const int64_t left_s = (atomic_load(&s->next_us) - os_wall_us()) / SECOND_US;
-    const int64_t time_s = left_s < CHECK_S_MIN ? CHECK_S_MIN : left_s > CHECK_S_MAX ? CHECK_S_MAX : left_s;
+    const int64_t time_s = left_s < CHECK_S_MIN ? CHECK_S_MIN : MIN(CHECK_S_MAX, left_s);
     return (CheckPass){s->checking.is_paused ? 0 : ++s->checking.n_passes, os_monotonic_us() + time_s * SECOND_US};
 }
 
@@ -418,7 +419,7 @@ static void show_last_result(BackupScheduler *s)
     BackupCheck shown = backup_record_check(s->engine->backups);
     const int64_t oldest_us = atomic_load(&s->oldest_us);
     shown.state = shown.state == BACKUP_CHECK_OFF ? BACKUP_CHECK_PENDING : shown.state;
-    shown.from_us = shown.from_us > oldest_us ? shown.from_us : oldest_us;
+    shown.from_us = MAX(shown.from_us, oldest_us);
     if (shown.from_us > shown.until_us) {
         shown.from_us = shown.until_us = 0;
     }
@@ -563,7 +564,7 @@ static void scheduler_main(void *arg)
         mutex_lock(&s->mutex);
         const int64_t next_us = atomic_load(&s->next_us), left_us = next_us != 0 ? next_us - os_wall_us() : INT64_MAX;
         if (!s->has_new_settings && !s->checking.is_paused && left_us > 0 && atomic_load(&s->interrupt) == 0) {
-            (void)cond_wait_for(&s->wake, &s->mutex, left_us < LOOK_S * SECOND_US ? left_us : LOOK_S * SECOND_US);
+            (void)cond_wait_for(&s->wake, &s->mutex, MIN(left_us, LOOK_S * SECOND_US));
         }
     }
     mutex_unlock(&s->mutex);

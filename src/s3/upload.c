@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "s3/s3_int.h"
 
 /* The cheaper storage classes charge each object for at least this size, so smaller ones keep the bucket's class. */
@@ -107,7 +108,7 @@ Status s3_upload_write(Ctx *cx, S3Upload *upload, Str bytes)
 {
     while (bytes.len > 0) {
         TRY(upload->part.len == S3_PART_BYTES ? send_part(cx, upload) : ST_OK);
-        const size_t room = S3_PART_BYTES - upload->part.len, len = bytes.len < room ? bytes.len : room;
+        const size_t room = S3_PART_BYTES - upload->part.len, len = MIN(bytes.len, room);
         strbuf_append(&upload->part, bytes.p, len);
         TRY(upload->part.failed ? ctx_nomem(cx, S3_PART_BYTES) : ST_OK);
         bytes = (Str){bytes.p + len, bytes.len - len};

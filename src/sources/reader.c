@@ -5,6 +5,8 @@
  */
 #include "sources/table_int.h"
 
+#include "base/minmax.h"
+
 enum { HINTS_MAX = 32, ARENA_BYTES = 4096 };
 
 typedef struct Constant {
@@ -87,7 +89,7 @@ static bool translate(const SourceReader *r, HeapPredicate *room, SourcePredicat
 
 static bool translate_hints(SourceReader *r, SourcePredicates *io)
 {
-    io->n = io->n < HINTS_MAX ? io->n : HINTS_MAX;
+    io->n = MIN(io->n, HINTS_MAX);
     return translate(r, r->hints, io);
 }
 

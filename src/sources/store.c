@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "s3/s3.h"
 #include "session/foreign_command.h"
 #include "session/services.h"
@@ -112,7 +113,7 @@ static Status fill_prefetch(StoreAccess *a, size_t n_files, FileEnd end)
     size_t n = 0, total = 0;
     p->n = 0;
     for (; n < n_files && n < S3_BATCH_MAX && total < PREFETCH_BYTES_MAX; n++) {
-        const uint64_t bytes = a->file[n].state.bytes, len = bytes < wanted ? bytes : wanted;
+        const uint64_t bytes = a->file[n].state.bytes, len = MIN(bytes, wanted);
         p->ranges[n] = range_of(&a->file[n], end == FILE_TAIL ? bytes - len : 0, len);
         total += len;
     }

@@ -4,6 +4,7 @@
  * Describing is the importer's survey of all files. A reader then takes the wanted columns from the importer's COPY data.
  */
 #include "access/value_filter.h"
+#include "base/minmax.h"
 #include "session/services.h"
 #include "sources/text_int.h"
 
@@ -27,8 +28,7 @@ static Status read_input(void *arg, uint64_t offset, char *out, size_t bytes, Er
     }
     ASSERT(offset + bytes <= in->source.bytes);
     if (offset < in->offset || offset + bytes > in->offset + in->window.len) {
-        const uint64_t left = in->source.bytes - offset,
-                       len = left < store->read_bytes_min ? left : store->read_bytes_min;
+        const uint64_t left = in->source.bytes - offset, len = MIN(left, store->read_bytes_min);
         in->window.len = 0;
         TRY(strbuf_reserve(&in->window, len) ? store->read(in->access, offset, in->window.p, len, err)
                                              : ctx_nomem(in->access->cx, len));

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
@@ -129,7 +130,7 @@ static Status read_bytes(SysRow *r, LargeObject *o, int64_t len)
 {
     int64_t size = 0;
     TRY(large_object_size(r->cx, r->view, o, &size));
-    len = len < size - o->offset ? len : size - o->offset;
+    len = MIN(len, size - o->offset);
     if (len > (int64_t)VALUE_BYTES_MAX) {
         return sys_fail(r, ST_PROGRAM_LIMIT_EXCEEDED, "large object read request is too large");
     }

@@ -6,6 +6,7 @@
  * began or was last written, the log stays that long instead. Replay begins there for a small transaction. A large one becomes
  * a *late* loser, whose records are replayed in a pass of their own (losers/README.md).
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/wal/kept_log.h"
 #include "txn/prepared/prepared_int.h"
@@ -250,8 +251,8 @@ static Status log_state(Ctx *cx, TxnSystem *ts, const PendingVec *pending, const
     size_t g = 0;
     uint8_t flags = UNDO_PIECE_FIRST;
     do {
-        uint32_t np = (uint32_t)(pending->n - p < STATE_ENTRIES ? pending->n - p : STATE_ENTRIES);
-        uint32_t ng = (uint32_t)(pages->n - g < STATE_ENTRIES ? pages->n - g : STATE_ENTRIES);
+        uint32_t np = (uint32_t)MIN(pending->n - p, STATE_ENTRIES);
+        uint32_t ng = (uint32_t)MIN(pages->n - g, STATE_ENTRIES);
         store_u64(body, atomic_load_explicit(&ts->next_txn, memory_order_relaxed));
         store_u64(body + 8, atomic_load_explicit(&ts->published, memory_order_acquire));
         store_u32(body + 16, np);

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "txn/replay/replay_int.h"
 #include "txn/snapshot.h"
 #include "txn/writers.h"
@@ -164,7 +165,7 @@ Status txn_snapshot_ids(Ctx *cx, Txn *t, SnapshotIds *out_ids)
     qsort(ids.v, ids.n, sizeof *ids.v, compare_ids);
     /* As in PostgreSQL, xmax follows the last transaction that has ended. */
     for (; ids.n > 0 && ids.v[ids.n - 1] + 1 >= xmax; ids.n--) {
-        xmax = ids.v[ids.n - 1] < xmax ? ids.v[ids.n - 1] : xmax;
+        xmax = MIN(ids.v[ids.n - 1], xmax);
     }
     *out_ids = (SnapshotIds){.xmin = ids.n > 0 ? ids.v[0] : xmax, .xmax = xmax, .running = ids.v};
     uint64_t last = 0;

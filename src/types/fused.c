@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/num_small.h"
@@ -23,7 +24,7 @@ static bool shifted(NumSmall x, int scale, int64_t *out)
 /* False: the operands are too long, or y is not positive. */
 static inline bool small_floor_quotient(NumSmall x, NumSmall y, int64_t *out)
 {
-    const int scale = x.scale > y.scale ? x.scale : y.scale;
+    const int scale = MAX(x.scale, y.scale);
     int64_t top, below;
     if (!shifted(x, scale, &top) || !shifted(y, scale, &below) || below <= 0 || top >= DIVIDEND_MAX ||
         top <= -DIVIDEND_MAX) {
@@ -168,7 +169,7 @@ static Status compare_products(FnCtx *fx, const Vector *const *args, uint32_t n_
     const int64_t wanted = fx->call->aux[0];
     double left[ESTIMATED_ROWS], right[ESTIMATED_ROWS];
     for (uint32_t first = 0; first < n; first += ESTIMATED_ROWS) {
-        const uint32_t some = n - first < ESTIMATED_ROWS ? n - first : ESTIMATED_ROWS;
+        const uint32_t some = MIN(n - first, ESTIMATED_ROWS);
         for (uint32_t i = 0; i < some; i++) {
             left[i] = right[i] = 1;
         }

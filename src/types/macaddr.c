@@ -3,6 +3,7 @@
  */
 #include "types/macaddr.h"
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "types/kernels.h"
@@ -23,7 +24,7 @@ static StrView widen(const char *p)
 static bool scan_hex(Str *io, size_t width, int *out)
 {
     const Str s = str_trim(*io);
-    const size_t end = s.len < width ? s.len : width;
+    const size_t end = MIN(s.len, width);
     const bool negative = end > 0 && s.p[0] == '-';
     const size_t first = negative || (end > 0 && s.p[0] == '+');
     size_t at = first;

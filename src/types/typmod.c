@@ -1,6 +1,7 @@
 /*
  * types/typmod.c: type modifiers such as the 20 of varchar(20), and the functions that pg_type.typmodin and typmodout name.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/array/array.h"
 #include "types/extensions/extension.h"
@@ -52,7 +53,7 @@ static Status time_typmod(Error *err, Oid oid, const int32_t *mods, uint32_t n, 
                        oid == OID_TIME || oid == OID_TIMETZ ? "TIME" : "TIMESTAMP", mods[0],
                        oid == OID_TIMETZ || oid == OID_TIMESTAMPTZ ? " WITH TIME ZONE" : "");
     }
-    *out = mods[0] < TIME_PRECISION_MAX ? mods[0] : TIME_PRECISION_MAX;
+    *out = MIN(mods[0], TIME_PRECISION_MAX);
     return ST_OK;
 }
 
@@ -62,7 +63,7 @@ static Status interval_typmod(Error *err, const int32_t *mods, uint32_t n, int32
     if (n > 2 || (n == 2 && mods[1] < 0) || mods[0] < 0 || mods[0] > INTERVAL_ALL_FIELDS) {
         return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid INTERVAL type modifier");
     }
-    int32_t precision = n < 2 ? 0xffff : mods[1] < TIME_PRECISION_MAX ? mods[1] : TIME_PRECISION_MAX;
+    int32_t precision = n < 2 ? 0xffff : MIN(mods[1], TIME_PRECISION_MAX);
     *out = n < 2 && mods[0] == INTERVAL_ALL_FIELDS ? -1 : mods[0] << 16 | precision;
     return ST_OK;
 }

@@ -12,6 +12,7 @@
 #include "access/btree/btree_int.h"
 #include "access/btree/btree_shared.h"
 #include "base/cache.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { SMALL_MAX = 32, SMALL_KEY_BYTES = 2 * BTREE_ENTRY_MAX };
@@ -220,7 +221,7 @@ static bool choose_doomed(Removal *r, BTreeDoomed *doomed, const void *arg)
     const Node *n = &r->leaf.node;
     Tid tids[STEP];
     for (uint32_t from = 0; from < n->h.count; from += STEP) {
-        const uint32_t to = from + STEP < n->h.count ? from + STEP : n->h.count;
+        const uint32_t to = MIN(from + STEP, n->h.count);
         if (!node_tids(n, from, to, tids)) {
             return false;
         }

@@ -3,6 +3,8 @@
  */
 #include "access/btree/btree_shared_int.h"
 
+#include "base/minmax.h"
+
 enum { SLOT_BITS_MAX = 16, GENERATION_BITS_MAX = 8, PAGE_BITS_MAX = 40 };
 
 /* ---- reading ---- */
@@ -88,7 +90,7 @@ bool shared_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot,
     uint8_t padded[8] = {0};
     uint32_t slot = n->h.count;
     bool exact = false;
-    bytes_copy(padded, wanted.p, wanted.len < sizeof padded ? wanted.len : sizeof padded);
+    bytes_copy(padded, wanted.p, MIN(wanted.len, sizeof padded));
     const uint64_t wanted_head = load_be64(padded);
     for (uint32_t low = 0, high = n->h.n_keys; low < high;) {
         const uint32_t middle = (low + high) / 2;
@@ -111,7 +113,7 @@ bool shared_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot,
             break;
         }
     }
-    *out_slot = slot > first ? slot : first;
+    *out_slot = MAX(slot, first);
     *out_exact = exact && slot >= first;
     return true;
 }

@@ -4,6 +4,7 @@
  */
 #include "access/encoded/column_int.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum {
@@ -90,8 +91,8 @@ static unsigned measure_frame(const uint64_t *wide, uint32_t n, CodeScale *out)
     int64_t min = INT64_MAX;
     int64_t max = INT64_MIN;
     for (uint32_t i = 0; i < n; i++) {
-        min = (int64_t)wide[i] < min ? (int64_t)wide[i] : min;
-        max = (int64_t)wide[i] > max ? (int64_t)wide[i] : max;
+        min = MIN((int64_t)wide[i], min);
+        max = MAX((int64_t)wide[i], max);
     }
     const uint64_t span = (uint64_t)max - (uint64_t)min;
     uint64_t step = span == 0 ? 1 : span;
@@ -119,8 +120,8 @@ static uint32_t entries_within(uint32_t n_rows, unsigned value_bytes, size_t byt
     size_t best = 1;
     for (unsigned bits = 1; bits <= packed_bits_for(n_rows) && packed_bytes(n_rows, bits) < bytes_max; bits++) {
         const size_t room = (bytes_max - packed_bytes(n_rows, bits)) / value_bytes;
-        const size_t entries = room < (size_t)1 << bits ? room : (size_t)1 << bits;
-        best = entries > best ? entries : best;
+        const size_t entries = MIN(room, (size_t)1 << bits);
+        best = MAX(entries, best);
     }
     return best < n_rows ? (uint32_t)best : n_rows;
 }
@@ -205,7 +206,7 @@ static Status plan_offsets(Ctx *cx, Arena *arena, const SymbolStrings *strings, 
     uint32_t length_min = COLUMN_STRING_MAX;
     for (uint32_t i = 0; i < strings->n; i++) {
         const uint32_t len = strings->starts[i + 1] - strings->starts[i];
-        length_min = len < length_min ? len : length_min;
+        length_min = MIN(len, length_min);
     }
     for (uint32_t i = 0; i <= strings->n; i++) {
         offsets[i] = strings->starts[i] - i * length_min;

@@ -8,6 +8,7 @@
 
 #include "access/heap/heap_range.h"
 #include "access/key_filter.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum {
@@ -113,7 +114,7 @@ static void filter_frame(const ColumnTest *test, ColumnRows rows, uint64_t *io_w
     _Alignas(32) uint8_t values[PART * 16];
     for (uint32_t at = 0; at < rows.n; at += PART) {
         uint64_t *words = io_words + at / 64;
-        const ColumnRows part = column_rows(rows.first + at, rows.n - at < PART ? rows.n - at : PART, words);
+        const ColumnRows part = column_rows(rows.first + at, MIN(rows.n - at, PART), words);
         if (part.n_selected * SPARSE_FRAME_SHARE >= part.n) {
             column_frame_decode(r, column_rows(part.first, part.n, NULL), heap_width_bytes(width), values);
             filter_array(test->pred, width, values, part.n, words);
@@ -167,7 +168,7 @@ static Status filter_list(Ctx *cx, const ColumnTest *test, uint32_t first, uint3
 static Status new_set(Ctx *cx, ColumnTest *test)
 {
     const size_t n_codes = (size_t)1 << test->codes.bits;
-    const size_t bytes = (n_codes < PACKED_SET_BITS_MIN ? PACKED_SET_BITS_MIN : n_codes) / 8;
+    const size_t bytes = MAX(PACKED_SET_BITS_MIN, n_codes) / 8;
     test->set = arena_alloc0(test->reader->arena, bytes);
     return test->set != NULL ? ST_OK : ctx_nomem(cx, bytes);
 }
@@ -205,7 +206,7 @@ static Status translate_dictionary(Ctx *cx, ColumnTest *test)
     TRY(new_set(cx, test));
     bitmap_fill(test->set, n);
     for (uint32_t first = 0; first < n; first += HEAP_SLOTS_MAX) {
-        const uint32_t part = n - first < HEAP_SLOTS_MAX ? n - first : HEAP_SLOTS_MAX;
+        const uint32_t part = MIN(n - first, HEAP_SLOTS_MAX);
         TRY(filter_list(cx, test, first, part, test->set + first / 64));
     }
     use_set(test, n);
@@ -236,7 +237,7 @@ static void translate_range(ColumnTest *test, const HeapRange *range)
         flip = ~flip;
     }
     low = low / scale.step + (low % scale.step != 0);
-    high = high / scale.step < code_max ? high / scale.step : code_max;
+    high = MIN(high / scale.step, code_max);
     if (low > high || high - low == code_max) {
         test->method = (low > high) == (flip == 0) ? KEEP_NONE : KEEP_ALL;
         return;
@@ -274,8 +275,7 @@ static Status translate_frame(Ctx *cx, ColumnTest *test)
     }
     if (pred->order != HEAP_FLOAT && is_comparison(pred)) {
         HeapRange range;
-        heap_range(width < HEAP_W8 ? width : HEAP_W8, (HeapOrder)pred->order, (HeapTest)pred->test, &pred->value,
-                   &range);
+        heap_range(MIN(width, HEAP_W8), (HeapOrder)pred->order, (HeapTest)pred->test, &pred->value, &range);
         translate_range(test, &range);
     } else if (pred->order != HEAP_FLOAT && pred->test == HEAP_IN && test->codes.bits <= FRAME_SET_BITS_MAX) {
         return translate_in(cx, test);

@@ -7,6 +7,7 @@
  */
 #include "access/encoded/column_int.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { ENTRIES_FOR_ROW = 8 }; /* a dictionary with more is fetched entry by entry */
@@ -16,7 +17,7 @@ Status column_fetch(const ColumnSource *source, const uint8_t *part, size_t from
 {
     const size_t offset = (size_t)(part - source->room), end = offset + to + COLUMN_SLACK;
     const size_t first = offset + from > COLUMN_SLACK ? offset + from - COLUMN_SLACK : 0;
-    const size_t last = end < source->bytes ? end : source->bytes;
+    const size_t last = MIN(end, source->bytes);
     return first < last ? source->read(source->arg, (uint32_t)first, (uint32_t)(last - first), source->room + first)
                         : ST_OK;
 }

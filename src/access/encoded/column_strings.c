@@ -6,6 +6,7 @@
  */
 #include "access/encoded/column_int.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 /* The first two keep the buffers well within the stack that a caller is sure to have left (OS_STACK_RESERVE). */
@@ -34,7 +35,7 @@ typedef struct Places {
 
 static StringChoice part_of(StringChoice choice, uint32_t done)
 {
-    return (StringChoice){choice.first + done, choice.n - done < PART_STRINGS ? choice.n - done : PART_STRINGS,
+    return (StringChoice){choice.first + done, MIN(choice.n - done, PART_STRINGS),
                           choice.indexes != NULL ? choice.indexes + done : NULL};
 }
 
@@ -169,7 +170,7 @@ static Text expand_chunk(const ColumnReader *r, Chunk *chunk, char *buffer)
 static inline const uint8_t *leading_mask(uint32_t len)
 {
     static const uint8_t ones[2 * HEAP_VIEW_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
-    return ones + HEAP_VIEW_INLINE - (len < HEAP_VIEW_INLINE ? len : HEAP_VIEW_INLINE);
+    return ones + HEAP_VIEW_INLINE - MIN(len, HEAP_VIEW_INLINE);
 }
 
 /* As store_view, but without a branch on the length, since bytes beyond the string may be loaded. */
@@ -273,12 +274,12 @@ static inline void add_bits(uint64_t *out, uint32_t at, uint64_t word, uint32_t 
 static void mark_equal(Text text, Str constant, bool is_prefix, uint32_t first, uint64_t *out)
 {
     const uint64_t mask = constant.len < 8 ? packed_code_max(8 * (unsigned)constant.len) : UINT64_MAX;
-    const uint64_t leading = load_few(constant.p, constant.len < 8 ? constant.len : 8);
+    const uint64_t leading = load_few(constant.p, MIN(constant.len, 8));
     const size_t excess_max = is_prefix ? UINT32_MAX : 0;
     for (uint32_t at = 0; at < text.n; at += 64) {
         const uint32_t *begins = text.begins + at;
         const uint32_t *ends = text.ends + at;
-        const uint32_t n = text.n - at < 64 ? text.n - at : 64;
+        const uint32_t n = MIN(text.n - at, 64);
         uint64_t word = 0;
         for (size_t i = n; i-- > 0;) {
             word = word * 2 + (ends[i] - begins[i] - constant.len <= excess_max);
@@ -317,9 +318,9 @@ static void mark_like(const PackedKernels *kernels, Text text, const HeapLike *l
 /* Those that compare with the constant as -1, 0 or 1 from `low` to `high`. Eight leading bytes, padded with zeros, decide most. */
 static void mark_ordered(Text text, Str constant, int low, int high, uint32_t first, uint64_t *out)
 {
-    const uint64_t wanted = __builtin_bswap64(load_few(constant.p, constant.len < 8 ? constant.len : 8));
+    const uint64_t wanted = __builtin_bswap64(load_few(constant.p, MIN(constant.len, 8)));
     for (uint32_t at = 0; at < text.n; at += 64) {
-        const uint32_t n = text.n - at < 64 ? text.n - at : 64;
+        const uint32_t n = MIN(text.n - at, 64);
         uint64_t word = 0;
         for (size_t i = at + n; i-- > at;) {
             const Str value = {text.bytes + text.begins[i], text.ends[i] - text.begins[i]};

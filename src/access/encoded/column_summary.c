@@ -7,6 +7,7 @@
 #include "access/encoded/column_int.h"
 
 #include "access/key_filter.h"
+#include "base/minmax.h"
 
 enum { BOUND_BYTES = 15, KEY_WORDS_MAX = 512 };
 
@@ -73,10 +74,10 @@ static inline __attribute__((always_inline)) void bound_fixed(const ColumnValues
             const uint8_t *value = (const uint8_t *)values->data + (size_t)i * heap_width_bytes(width);
             const int64_t number = signed_key(value, width);
             const uint64_t key = other_key(value, width);
-            min = number < min ? number : min;
-            max = number > max ? number : max;
-            key_min = key < key_min ? key : key_min;
-            key_max = key > key_max ? key : key_max;
+            min = MIN(number, min);
+            max = MAX(number, max);
+            key_min = MIN(key, key_min);
+            key_max = MAX(key, key_max);
         }
     }
     out->min = min;
@@ -91,7 +92,7 @@ static inline unsigned __int128 string_key(const HeapView *view)
     if (view->len <= HEAP_VIEW_INLINE) {
         return (unsigned __int128)load_be64(view->inl) << 64 | (uint64_t)load_be32(view->inl + 8) << 32 | view->len;
     }
-    const uint32_t kept = view->len < BOUND_BYTES ? view->len : BOUND_BYTES;
+    const uint32_t kept = MIN(view->len, BOUND_BYTES);
     const uint64_t rest = load_be64(view->ptr + kept - 8) << (8 * (16 - kept));
     return (unsigned __int128)load_be64(view->ptr) << 64 | rest | (view->len > kept ? kept + 1 : kept);
 }
@@ -103,8 +104,8 @@ static void bound_strings(const ColumnValues *values, Summary *out)
     for (uint32_t i = 0; i < values->n; i++) {
         if (!column_is_null(values, i)) {
             const unsigned __int128 key = string_key(&views[i]);
-            bounds[0] = key < bounds[0] ? key : bounds[0];
-            bounds[1] = key > bounds[1] ? key : bounds[1];
+            bounds[0] = MIN(key, bounds[0]);
+            bounds[1] = MAX(key, bounds[1]);
         }
     }
     for (unsigned i = 0; i < 2; i++) {
@@ -189,7 +190,7 @@ static Signs compare_strings(const Summary *s, Str constant, size_t len_max)
     }
     const int low = str_cmp(bounds[0], constant);
     if (s->strings[1].len > BOUND_BYTES && len_max > BOUND_BYTES) {
-        const Str leading = {constant.p, constant.len < BOUND_BYTES ? constant.len : BOUND_BYTES};
+        const Str leading = {constant.p, MIN(constant.len, BOUND_BYTES)};
         return (Signs){SIGN_OF(low, 0), str_cmp(bounds[1], leading) < 0 ? -1 : 1};
     }
     const int high = str_cmp(bounds[1], constant);
@@ -245,8 +246,8 @@ static ColumnVerdict test_like(const Summary *s, const HeapLike *like)
 /* Of an exact set, the words that cover the values are looked at, unless they are many. */
 static bool may_have_keys(const Summary *s, const KeyFilter *keys)
 {
-    const int64_t min = s->min > keys->min ? s->min : keys->min;
-    const int64_t max = s->max < keys->max ? s->max : keys->max;
+    const int64_t min = MAX(s->min, keys->min);
+    const int64_t max = MIN(s->max, keys->max);
     const uint64_t first = (uint64_t)min - (uint64_t)keys->min;
     const uint64_t last = (uint64_t)max - (uint64_t)keys->min;
     if (min > max || !keys->is_exact || (last - first) / 64 > KEY_WORDS_MAX) {

@@ -5,6 +5,7 @@
  */
 #include "access/encoded/column_int.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 /* The bytes of n packed numbers from `first` on, in the part that begins at `at`. */
@@ -50,7 +51,7 @@ static Status skip_nulls(const ValueRead *r, uint32_t *io_row)
     const uint32_t row = *io_row;
     for (uint32_t first = 0; first < row; first += 64 * STEP_WORDS) {
         uint64_t words[STEP_WORDS];
-        const uint32_t n = row - first < 64 * STEP_WORDS ? row - first : 64 * STEP_WORDS;
+        const uint32_t n = MIN(row - first, 64 * STEP_WORDS);
         words[(n - 1) / 64] = 0;
         TRY(read_bytes(r, r->layout.nulls + first / 8, 8 * bitmap_words(n), words));
         words[(n - 1) / 64] &= UINT64_MAX >> (64 - n % 64) % 64;

@@ -3,6 +3,8 @@
  */
 #include "access/encoded/packed.h"
 
+#include "base/minmax.h"
+
 void packed_write(const uint64_t *codes, uint32_t n, unsigned bits, uint8_t *out)
 {
     ASSERT(bits <= PACKED_BITS_MAX);
@@ -70,7 +72,7 @@ static inline __attribute__((always_inline)) void scale_to(const uint32_t *codes
 {
     for (uint32_t i = 0; i < n; i++) {
         const uint64_t value = by.base + codes[i] * by.step;
-        memcpy(out + i * value_bytes, &value, value_bytes < 8 ? value_bytes : 8);
+        memcpy(out + i * value_bytes, &value, MIN(value_bytes, 8));
         if (value_bytes == 16) {
             store_u64(out + i * value_bytes + 8, 0 - (value >> 63));
         }
@@ -93,7 +95,7 @@ static inline __attribute__((always_inline)) void gather_to(const uint32_t *code
 {
 #pragma GCC unroll 4
     for (uint32_t i = 0; i < n; i++) {
-        memcpy(out + i * value_bytes, entries + (codes[i] < last ? codes[i] : last) * value_bytes, value_bytes);
+        memcpy(out + i * value_bytes, entries + MIN(codes[i], last) * value_bytes, value_bytes);
     }
 }
 

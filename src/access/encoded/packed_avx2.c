@@ -6,6 +6,8 @@
  */
 #include "access/encoded/packed.h"
 
+#include "base/minmax.h"
+
 #if defined(__x86_64__)
 #include <immintrin.h>
 
@@ -234,7 +236,7 @@ AVX2 static void keep_wide_range(Packed packed, uint32_t first, uint32_t n, Code
     const __m256i bias = _mm256_set1_epi64x((long long)((UINT64_C(1) << 63) - range.low));
     const __m256i limit = _mm256_set1_epi64x(INT64_MIN + (long long)range.span);
     for (uint32_t at = 0; at < n; at += 64) {
-        const uint32_t left = io_words[at / 64] == 0 ? 0 : n - at < 64 ? n - at : 64;
+        const uint32_t left = io_words[at / 64] == 0 ? 0 : MIN(n - at, 64);
         size_t offset = (size_t)at / 8 * packed.bits;
         uint64_t outside = 0;
         for (unsigned i = 0; i < left; i += 8, offset += packed.bits) {

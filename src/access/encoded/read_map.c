@@ -3,13 +3,15 @@
  */
 #include "access/encoded/read_map.h"
 
+#include "base/minmax.h"
+
 enum { MAPPED_BYTES_MIN = PAGE_BYTES / 2, RUNS_MAX = 2 * GROUP_PAGES + 1 }; /* a shorter column is read whole */
 
 /* At each boundary between pages, a span first reaches the next page, and then leaves the one before. */
 uint16_t read_map_runs(size_t column_bytes)
 {
     const size_t runs = 2 * (column_bytes / PAGE_BODY_BYTES + 2) + 1;
-    return (uint16_t)(column_bytes < MAPPED_BYTES_MIN ? 0 : runs < RUNS_MAX ? runs : RUNS_MAX);
+    return (uint16_t)(column_bytes < MAPPED_BYTES_MIN ? 0 : MIN(runs, RUNS_MAX));
 }
 
 /* Of each span. No span moves backwards from row to row, so rows with the same pages are consecutive. */

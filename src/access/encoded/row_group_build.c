@@ -5,6 +5,7 @@
 
 #include "access/encoded/read_map.h"
 #include "access/sparse/tuple.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 /* ---- which pages ---- */
@@ -243,7 +244,7 @@ static Status compare_column(const Building *b, const ColumnValues *values, Str 
     TRY(column_open(b->cx, scratch, encoded, values->width, values->n, &reader));
     *out_is_equal = true;
     for (uint32_t row = 0; *out_is_equal && row < values->n; row += HEAP_SLOTS_MAX) {
-        const uint32_t n = values->n - row < HEAP_SLOTS_MAX ? values->n - row : HEAP_SLOTS_MAX;
+        const uint32_t n = MIN(values->n - row, HEAP_SLOTS_MAX);
         const void *wanted = b->values + (size_t)row * bytes;
         HeapColumnOut out = {.data = b->decoded, .nulls = nulls};
         TRY(column_decode(b->cx, reader, row, n, NULL, scratch, &out));

@@ -8,6 +8,7 @@
 #include "access/encoded/deletes.h"
 #include "access/heap/heap_width.h"
 #include "access/sparse/tuple_rebuild.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { REBUILD_ARENA_BYTES = 48 * 1024 }; /* small enough for the allocator's cache of the thread */
@@ -360,7 +361,7 @@ static Status find_most_slots(Rebuilding *r, uint32_t *out_slots)
         r->index = (unsigned)__builtin_ctzll(left);
         arena_reset(&r->arena);
         TRY(read_skeleton(r, &s));
-        most = s.head.n_slots > most ? s.head.n_slots : most;
+        most = MAX(s.head.n_slots, most);
     }
     *out_slots = most;
     return ST_OK;

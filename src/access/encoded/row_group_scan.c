@@ -7,6 +7,7 @@
 #include "access/encoded/row_group_format.h"
 
 #include "access/heap/heap_width.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 
@@ -143,7 +144,7 @@ static void read_ahead(Ctx *cx, GroupScan *g, const GroupQuery *q, uint32_t star
     const uint32_t wanted = read_window_next(cx, object_store(q->object), &g->window, at, at + GROUPS_MAX);
     if (wanted > 0) {
         const uint32_t end = object_page_count(q->object), left = end > start ? (end - start) / GROUP_PAGES : 0;
-        g->window.end = at + read_groups(cx, g, q, start, wanted < left ? wanted : left);
+        g->window.end = at + read_groups(cx, g, q, start, MIN(wanted, left));
     }
 }
 

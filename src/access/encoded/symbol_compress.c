@@ -7,6 +7,8 @@
  */
 #include "access/encoded/symbol.h"
 
+#include "base/minmax.h"
+
 enum {
     ROUNDS = 5,
     SAMPLE_BYTES = 16384, /* of the last round; earlier ones take a part */
@@ -111,7 +113,7 @@ static inline unsigned match(const Matcher *m, const uint8_t *p, size_t left)
         const unsigned code = m->slots[class][slot_of(word, class)];
         const unsigned fits = (unsigned)((word & m->masks[code]) == m->words[code]) & (m->lengths[code] <= left);
         const unsigned found = ((unsigned)m->lengths[code] << 8 | code) & (0 - fits);
-        best = found > best ? found : best;
+        best = MAX(found, best);
     }
     return best;
 }
@@ -143,7 +145,7 @@ static size_t parse(const Matcher *m, Stream stream, uint8_t *out)
 #pragma GCC unroll 4
         for (size_t lane = 0; lane < LANES; lane++) {
             const size_t turns = (stream.lane_starts[lane + 1] - places[lane]) / SYMBOL_BYTES_MAX;
-            safe = turns < safe ? turns : safe;
+            safe = MIN(turns, safe);
         }
         for (const size_t end = n_turns + safe; n_turns < end; n_turns++) {
 #pragma GCC unroll 4
@@ -174,8 +176,8 @@ static size_t parse(const Matcher *m, Stream stream, uint8_t *out)
 static void take_sample(Trainer *t, const SymbolStrings *strings)
 {
     const uint32_t total = strings->starts[strings->n];
-    const uint32_t share = total / SAMPLE_SHARE < SAMPLE_BYTES_MIN ? SAMPLE_BYTES_MIN : total / SAMPLE_SHARE;
-    const uint32_t wanted = share < SAMPLE_BYTES ? share : SAMPLE_BYTES;
+    const uint32_t share = MAX(SAMPLE_BYTES_MIN, total / SAMPLE_SHARE);
+    const uint32_t wanted = MIN(share, SAMPLE_BYTES);
     uint32_t fraction = 0;
     for (uint32_t taken = 0; taken < wanted && t->n_pieces < PIECES_MAX;) {
         fraction += UINT32_C(0x9e3779b9);
@@ -186,7 +188,7 @@ static void take_sample(Trainer *t, const SymbolStrings *strings)
         }
         const uint32_t start = place - (place - strings->starts[low]) % PIECE_BYTES;
         const uint32_t left = strings->starts[low + 1] - start;
-        const uint32_t len = left < PIECE_BYTES ? left : PIECE_BYTES;
+        const uint32_t len = MIN(left, PIECE_BYTES);
         memcpy(t->sample + taken, strings->bytes + start, len);
         taken += len;
         t->starts[++t->n_pieces] = taken;
@@ -214,7 +216,7 @@ static void count_codes(Trainer *t, const uint8_t *lefts)
 static Candidate candidate(uint64_t word, unsigned len, unsigned count)
 {
     const unsigned gain = count * (len - 1);
-    return (Candidate){word, (uint16_t)(gain < UINT16_MAX ? gain : UINT16_MAX), (uint8_t)len};
+    return (Candidate){word, (uint16_t)MIN(gain, UINT16_MAX), (uint8_t)len};
 }
 
 /* Also clears the counts of pairs. */
@@ -233,8 +235,8 @@ static uint32_t list_candidates(Trainer *t, Candidate *out)
         t->pair_counts[t->pairs[i]] = 0;
         if (count > 1 && m->lengths[left] < SYMBOL_BYTES_MAX) {
             const unsigned len = (unsigned)m->lengths[left] + m->lengths[right];
-            out[n++] = candidate(m->words[left] | m->words[right] << (8 * m->lengths[left]),
-                                 len < SYMBOL_BYTES_MAX ? len : SYMBOL_BYTES_MAX, count);
+            out[n++] = candidate(m->words[left] | m->words[right] << (8 * m->lengths[left]), MIN(len, SYMBOL_BYTES_MAX),
+                                 count);
         }
     }
     return n;

@@ -5,6 +5,7 @@
 
 #include "access/numeric_view.h"
 #include "access/value_filter.h"
+#include "base/minmax.h"
 
 static inline int64_t load_number(unsigned width, const uint8_t *p)
 {
@@ -137,7 +138,7 @@ void heap_filter_resized(const HeapPredicate *pred, const HeapColumn *column, un
     enum { STEP_ROWS = 256 };
     _Alignas(16) uint8_t resized[STEP_ROWS * sizeof pred->value.bytes];
     for (unsigned first = 0; first < n; first += STEP_ROWS) {
-        const unsigned rows = n - first < STEP_ROWS ? n - first : STEP_ROWS;
+        const unsigned rows = MIN(n - first, STEP_ROWS);
         heap_resize(stored, (const uint8_t *)values + (size_t)first * heap_width_bytes(stored), rows, column, resized);
         heap_filter_values(pred, column->width, resized, nulls != NULL ? nulls + first / 64 : NULL, rows,
                            io_words + first / 64);

@@ -11,6 +11,7 @@
 #include "access/long/long_borrowed.h"
 #include "access/long/overflow_int.h"
 #include "access/long/piece.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { COMPRESSED = 1, CHAINED = 2, TAGGED = 4 };
@@ -278,7 +279,7 @@ static Status copy_stored(Ctx *cx, const Reader *r, uint32_t offset, uint32_t le
 {
     const LongValue *v = &r->value;
     if (offset < v->chain.bytes) {
-        const uint32_t n = len < v->chain.bytes - offset ? len : v->chain.bytes - offset;
+        const uint32_t n = MIN(len, v->chain.bytes - offset);
         TRY(overflow_read_chain(cx, &v->chain, offset, n, out));
         offset += n;
         out += n;

@@ -4,6 +4,7 @@
 #include "access/sparse/page_plan.h"
 
 #include "access/sparse/tuple.h"
+#include "base/minmax.h"
 #include "storage/store_feature.h"
 
 enum {
@@ -168,7 +169,7 @@ static unsigned capacity_for(const HeapLayout *l, const RowSample *s, Estimate e
     const uint32_t bytes = e.bytes + s->n_rows * SLOT_BYTES + s->n_rows * (e.n_arrays + 2) / 8;
     ASSERT(bytes > 0);
     const uint32_t capacity = overhead < PAGE_BODY_END ? (PAGE_BODY_END - overhead) * s->n_rows / bytes : 0;
-    return capacity < 1 ? 1 : capacity < HEAP_SLOTS_MAX ? capacity : HEAP_SLOTS_MAX;
+    return capacity < 1 ? 1 : MIN(capacity, HEAP_SLOTS_MAX);
 }
 
 static void add_array(Estimate *e, const RowSample *s, unsigned width)
@@ -294,7 +295,7 @@ static uint32_t arrays_end_at(const HeapPage *p, unsigned capacity)
 unsigned page_plan_resize(const HeapPage *p, const HeapInsert *refused)
 {
     const HeapHead *h = heap_head_const(p->page);
-    const unsigned n_rows = p->n_used + 1U, least = p->n_slots > n_rows ? p->n_slots : n_rows;
+    const unsigned n_rows = p->n_used + 1U, least = MAX(p->n_slots, n_rows);
     const uint32_t strings = (uint32_t)PAGE_BODY_END - h->strings_start - h->garbage + refused->refused_bytes;
     const uint32_t slack = refused->has_tuples ? 0 : strings / STRING_SLACK_SHARE, headroom = refused->headroom + slack;
     const uint32_t slot_bytes = (h->arrays_end - heap_used_at(p->n_columns)) / p->capacity + 1;

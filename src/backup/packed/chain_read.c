@@ -5,6 +5,7 @@
 #include <zstd.h>
 
 #include "backup/packed/chain.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 /* The full backup reads so far ahead, and all others together. */
@@ -56,7 +57,7 @@ static void scatter(const char *items, size_t item_bytes, uint64_t stored, uint6
 static Status read_plain(Ctx *cx, const Request *r, Layer *layer, const LayerFile *file)
 {
     const uint64_t at = (uint64_t)r->number * CHUNK_BYTES, left = file->listed.bytes - at;
-    const size_t len = left < CHUNK_BYTES ? left : CHUNK_BYTES;
+    const size_t len = MIN(left, CHUNK_BYTES);
     if (layer->plain_file == NULL || strcmp(file_path(layer->plain_file), r->path) != 0) {
         file_close(layer->plain_file);
         layer->plain_file = NULL;

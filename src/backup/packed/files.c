@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "backup/packed/chain.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/vfs_ops.h"
 #include "s3/location.h"
@@ -62,7 +63,7 @@ static Status files_read(File *f, void *buf, size_t len, uint64_t offset, Error 
     TRY(offset + len <= bytes ? ST_OK : ST_END);
     for (size_t done = 0, n = 0; done < len; done += n) {
         const size_t skipped = (offset + done) % CHUNK_BYTES;
-        n = len - done < CHUNK_BYTES - skipped ? len - done : CHUNK_BYTES - skipped;
+        n = MIN(len - done, CHUNK_BYTES - skipped);
         TRY(chain_read(&cx, &files->chain, f->path, (uint32_t)((offset + done) / CHUNK_BYTES), files->chunk));
         memcpy((char *)buf + done, files->chunk + skipped, n);
     }

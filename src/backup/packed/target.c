@@ -5,6 +5,7 @@
 #include <zstd.h>
 
 #include "backup/packed/chain.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/thread.h"
 #include "s3/location.h"
@@ -160,7 +161,7 @@ static Status fill(Packer *p, const char *bytes, uint64_t n)
 {
     for (uint64_t done = 0, len = 0; done < n; done += len) {
         const size_t at = p->file_at % CHUNK_BYTES;
-        len = n - done < CHUNK_BYTES - at ? n - done : CHUNK_BYTES - at;
+        len = MIN(n - done, CHUNK_BYTES - at);
         if (bytes != NULL) {
             memcpy(p->chunk + at, bytes + done, len);
         } else {

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "backup/packed/format.h"
+#include "base/minmax.h"
 #include "base/try.h"
 
 enum { AHEAD_BYTES_MIN = 64 * 1024 };
@@ -24,7 +25,7 @@ static VolumeName name_at(const Volumes *v, uint64_t offset)
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 static void close_volume(Volumes *v)

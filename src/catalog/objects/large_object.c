@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/role_lock.h"
@@ -193,7 +194,7 @@ Status large_object_size(Ctx *cx, CatView *v, const LargeObject *o, int64_t *out
 static size_t in_page(const LargeObject *o, size_t len)
 {
     const size_t room = LARGE_PAGE_BYTES - (size_t)(o->offset % LARGE_PAGE_BYTES);
-    return len < room ? len : room;
+    return MIN(len, room);
 }
 
 Status large_object_read(Ctx *cx, CatView *v, LargeObject *o, char *out, size_t len)

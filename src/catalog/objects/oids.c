@@ -6,6 +6,7 @@
  */
 #include "catalog/objects/oids.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/whole.h"
@@ -83,7 +84,7 @@ static Status move_window(Ctx *cx, Catalog *c, OidWindow *w, uint64_t count)
     const uint32_t left = OID_EXTENSION_FIRST - w->first;
     TRY(internal_begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, oid_window_fill(cx, &v, w)));
-    w->end_count += left < WINDOW_OIDS ? left : WINDOW_OIDS;
+    w->end_count += MIN(left, WINDOW_OIDS);
     return ST_OK;
 }
 

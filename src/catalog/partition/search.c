@@ -1,6 +1,7 @@
 /*
  * catalog/partition/search.c: which partition takes a key.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/method/family.h"
 #include "catalog/partition/partition.h"
@@ -146,7 +147,7 @@ static uint32_t hash_overlap(const CatPartitioning *p, const PartitionBound *bou
 {
     for (uint32_t i = 0; i < p->n_bounded; i++) {
         const PartitionBound *other = &p->partitions[i].bound;
-        const uint32_t modulus = other->modulus < bound->modulus ? other->modulus : bound->modulus;
+        const uint32_t modulus = MIN(other->modulus, bound->modulus);
         if (other->remainder % modulus == bound->remainder % modulus) {
             return i;
         }

@@ -5,6 +5,7 @@
 
 #include "auth/password.h"
 #include "auth/renewable.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/thread.h"
 #include "types/datetime/datetime.h"
@@ -144,11 +145,11 @@ static Status limit_by_row(Ctx *cx, CatView *v, const CatRow *row, int64_t *io_u
 {
     CatAccount account;
     TRY(catalog_account(cx, v, cat_get_oid(&row->values[rdb_token_role]), &account));
-    int64_t until_us = account.valid_until_us < expires_us(row) ? account.valid_until_us : expires_us(row);
+    int64_t until_us = MIN(account.valid_until_us, expires_us(row));
     if (!account.may_login || account.password_stamp != row->values[rdb_token_password_stamp].u64) {
         until_us = 0;
     }
-    *io_until_us = until_us < *io_until_us ? until_us : *io_until_us;
+    *io_until_us = MIN(until_us, *io_until_us);
     return ST_OK;
 }
 
@@ -163,7 +164,7 @@ static Status read_token(Ctx *cx, CatView *v, const CatRow *row, CatToken *out_t
                       .by_trust = r[rdb_token_by_trust].u8 != 0,
                       .until_us = INT64_MAX};
     bool has_root = false;
-    memcpy(token.claims.id, id.p, id.len < TOKEN_ID_BYTES ? id.len : TOKEN_ID_BYTES);
+    memcpy(token.claims.id, id.p, MIN(id.len, TOKEN_ID_BYTES));
     for (CatRow link = *row; !has_root && link.values != NULL && token.chain_length < TOKEN_CHAIN_MAX;) {
         const HeapValue *parent = &link.values[rdb_token_parent];
         token.chain_length++;

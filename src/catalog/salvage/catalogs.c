@@ -4,6 +4,7 @@
  * All are copied, damaged or not: they are small, and nothing could verify them before they can be relied on. Built-in
  * rows that are lost come back when the catalog is opened, because the root file is written without its digest.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/salvage/salvage_int.h"
@@ -52,7 +53,7 @@ static Status is_duplicate(Ctx *cx, Copy *copy, const HeapValue *row, bool *out_
 static void note_oid(CatSalvage *s, Oid oid)
 {
     oid = oid >= OID_ENUM_FIRST ? (oid - OID_ENUM_FIRST) / 2 : oid_is_of_extension(oid) ? 0 : oid;
-    s->highest_oid = oid > s->highest_oid ? oid : s->highest_oid;
+    s->highest_oid = MAX(oid, s->highest_oid);
 }
 
 /* References count too: the row of their object, and the counter, may be on pages of an earlier time. */

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/sort.h"
 #include "base/try.h"
@@ -91,7 +92,7 @@ static void choose_pages(uint64_t seed, uint32_t pages, uint32_t wanted, uint32_
 static Status choose(const RowSampling *how, RowSample *io)
 {
     const uint32_t pages = object_page_count(txn_table_object(how->rel->table));
-    const uint32_t wanted = pages < io->max ? pages : io->max;
+    const uint32_t wanted = MIN(pages, io->max);
     uint32_t read = 0;
     Rng rng;
     Tid *tids = arena_alloc(how->cx->arena, HEAP_SLOTS_MAX * sizeof *tids);

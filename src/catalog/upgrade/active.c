@@ -2,6 +2,7 @@
  * catalog/upgrade/active.c: the active format (see upgrade.h). It is the newest format in rdb_upgrade, which all
  * replicas of a group share, while the root file only says what its own replica has verified.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
@@ -78,7 +79,7 @@ Status catalog_follow_format(Ctx *cx, Catalog *c)
     int newest = 0;
     TRY(catalog_active_format(c) < CATALOG_FORMAT ? history_newest(cx, c, &newest) : ST_OK);
     if (newest > catalog_active_format(c)) {
-        active_format_set(c, newest < CATALOG_FORMAT ? newest : CATALOG_FORMAT);
+        active_format_set(c, MIN(newest, CATALOG_FORMAT));
     }
     return ST_OK;
 }

@@ -3,6 +3,7 @@
  */
 #include "catalog/upgrade/functions.h"
 
+#include "base/minmax.h"
 #include "types/srf.h"
 
 int catalog_format_of_function(const Registry *registry, const FnRow *fn)
@@ -11,7 +12,7 @@ int catalog_format_of_function(const Registry *registry, const FnRow *fn)
     const SrfDef *srf = fn_gives_rows(fn) ? srf_find(registry, fn->oid) : NULL;
     const int of_code = srf != NULL ? srf->since_format : kernel != NULL ? kernel->since_format : 0;
     const int of_row = catalog_format_of_builtin(fn->oid);
-    return of_code > of_row ? of_code : of_row;
+    return MAX(of_code, of_row);
 }
 
 Status catalog_require_function(const Catalog *c, const Registry *registry, Oid function, Error *err)

@@ -9,6 +9,7 @@
  * U2  No transaction of an upgrade waits for a lock. A prepared transaction may hold it, and on a single server nobody
  *     can end that before the engine is open.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/publication.h"
@@ -107,7 +108,7 @@ static Status note_format(void *io_newest, Ctx *cx, const CatRow *row)
     int *newest = io_newest;
     const int format = (int)row->values[rdb_upgrade_format].u32;
     (void)cx;
-    *newest = format > *newest ? format : *newest;
+    *newest = MAX(format, *newest);
     return ST_OK;
 }
 

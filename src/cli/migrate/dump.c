@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "cli/child.h"
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
@@ -70,8 +71,7 @@ static Status consider(Migration *m, const char *program, long *io_version)
 /* pg_dump refuses a server that is newer than itself, and RustDB is at least of version 15. */
 static Status find_pg_dump(Migration *m)
 {
-    const int needed =
-        m->source.client->version > m->to.postgres_version ? m->source.client->version : m->to.postgres_version;
+    const int needed = MAX(m->source.client->version, m->to.postgres_version);
     const char *path = m->given->pg_dump == NULL ? getenv("PATH") : NULL;
     long version = 0;
     TRY(consider(m, m->given->pg_dump != NULL ? m->given->pg_dump : "pg_dump", &version));

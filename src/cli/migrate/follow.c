@@ -1,6 +1,7 @@
 /*
  * cli/migrate/follow.c: steers the target's subscription, and waits for it (see migrate.h).
  */
+#include "base/minmax.h"
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
 
@@ -46,7 +47,7 @@ Status follow_await(Migration *m, const char *lsn)
         }
         report_advance(m->report, reached != 0 && applied > reached ? (int64_t)(applied - reached) : 0);
         failures = failures < 0 || applied > reached ? rows_number(&now, 0, 3) : failures;
-        reached = applied > reached ? applied : reached;
+        reached = MAX(applied, reached);
         if (rows_number(&now, 0, 3) > failures + FAILURES_TOLERATED) {
             (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the target cannot follow the source: %s",
                           rows_text(&now, 0, 2));

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "cli/connect_options.h"
 #include "cli/cli_int.h"
 #include "cli/migrate/migrate.h"
@@ -97,7 +98,7 @@ static void show_progress(Report *r, bool has_begun_now)
     put_field(r, out, "activity", "", r->activity.name != NULL ? r->activity.name : "connecting");
     if (r->activity.unit != NULL && !has_begun_now) {
         (void)fprintf(out, r->is_json ? ",\"done\":%" PRId64 ",\"total\":%" PRId64 : ": %" PRId64 " of about %" PRId64,
-                      done, done > r->activity.total ? done : r->activity.total);
+                      done, MAX(done, r->activity.total));
         put_field(r, out, "unit", " ", r->activity.unit);
         (void)fprintf(out, r->is_json ? ",\"per_second\":%.0f" : ", %.0f/s", rate);
         if (done > 0 && done < r->activity.total) {

@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
 #include "settings/compatibility.h"
@@ -27,7 +28,7 @@ Status open_source(Migration *m)
         return err_set(&m->err, ST_WRONG_OBJECT_TYPE, "--from must name a database of PostgreSQL, but it is RustDB");
     }
     const int version = m->source.client->version;
-    m->to.postgres_version = version < 15 ? 15 : version > 18 ? 18 : version;
+    m->to.postgres_version = version < 15 ? 15 : MIN(18, version);
     return version >= VERSION_MIN ? ST_OK
                                   : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED,
                                             "sources older than PostgreSQL %d are not supported", VERSION_MIN);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/tree.h"
 #include "session/engine/format.h"
@@ -111,7 +112,7 @@ static uint64_t read_chunk(Copying *c, File *from, uint64_t offset, size_t len)
         return 0;
     }
     for (size_t at = 0; at < len; at += SECTOR_BYTES) {
-        const size_t n = len - at < SECTOR_BYTES ? len - at : SECTOR_BYTES;
+        const size_t n = MIN(len - at, SECTOR_BYTES);
         if (file_read(from, c->chunk + at, n, offset + at, NULL) != ST_OK) {
             memset(c->chunk + at, 0, n);
             unreadable++;

@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "cli/replay/replay.h"
 #include "client/query.h"
 #include "os/thread.h"
@@ -58,7 +59,7 @@ Status replay_open_server(Replay *r, ReplayServer *server, const char *address)
         const int64_t before = os_monotonic_us();
         TRY(client_query(server->monitor, "", NULL, &r->err, NULL));
         const int64_t us = os_monotonic_us() - before;
-        server->round_trip_us = us < server->round_trip_us ? us : server->round_trip_us;
+        server->round_trip_us = MIN(us, server->round_trip_us);
     }
     return traits_load(&r->names, server->monitor, server == r->servers, &r->err);
 }

@@ -1,6 +1,7 @@
 /*
  * cli/replay/session.c: a replayed session, and what happens before and after each of its requests.
  */
+#include "base/minmax.h"
 #include "cli/replay/replay.h"
 #include "client/query.h"
 #include "os/thread.h"
@@ -203,7 +204,7 @@ static void count(Replay *r, ReplaySession *s)
     ReplayVerdict verdict = ANSWER_NOT_COMPARED;
     if (r->n_clients == 0) {
         const int64_t us = os_monotonic_us() - s->sides[SIDE_FROM].started_us;
-        r->skew_us = us > r->skew_us ? us : r->skew_us;
+        r->skew_us = MAX(us, r->skew_us);
         verdict = replay_compare(r, s);
     } else {
         made_values_learn(r, s);

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
@@ -37,13 +38,13 @@ static Status note_end(Ctx *cx, Vfs *archive, const BackupLabel *label, uint32_t
     const bool goes_on = archived.complete_us != 0 && lsn_lt(label->stop, archived.end);
     TRY(goes_on && label->stop_us - archived.complete_us > ENDS_APART_US_MAX ? refuse_backup_time(cx, label, &archived)
                                                                              : ST_OK);
-    const int64_t end_us = archived.complete_us > label->stop_us ? archived.complete_us : label->stop_us;
+    const int64_t end_us = MAX(archived.complete_us, label->stop_us);
     if (end_us < io_ends->earliest_us) {
         io_ends->earliest_us = end_us;
         io_ends->earliest_group = group;
     }
-    io_ends->latest_us = end_us > io_ends->latest_us ? end_us : io_ends->latest_us;
-    io_ends->backup_us = label->stop_us > io_ends->backup_us ? label->stop_us : io_ends->backup_us;
+    io_ends->latest_us = MAX(end_us, io_ends->latest_us);
+    io_ends->backup_us = MAX(label->stop_us, io_ends->backup_us);
     return ST_OK;
 }
 

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
@@ -38,10 +39,8 @@ typedef struct PeerChannel {
 void node_silence_init(NodeSilence *s, Groups *g, NodeKey node)
 {
     const int64_t us = SILENT_AFTER_TIMEOUTS * groups_setting(g, SETTING_cluster_election_timeout);
-    *s = (NodeSilence){.groups = g,
-                       .node = node,
-                       .opened_us = os_monotonic_us(),
-                       .limit_us = us > SILENT_AFTER_US_MIN ? us : SILENT_AFTER_US_MIN};
+    *s = (NodeSilence){
+        .groups = g, .node = node, .opened_us = os_monotonic_us(), .limit_us = MAX(us, SILENT_AFTER_US_MIN)};
 }
 
 bool node_is_silent(void *silence)
@@ -53,8 +52,7 @@ bool node_is_silent(void *silence)
         atomic_store(&s->neighbour, n);
     }
     const int64_t mutual_us = n != NULL ? atomic_load(&n->mutual_us) : 0;
-    return n != s->groups->neighbours &&
-           os_monotonic_us() - (mutual_us > s->opened_us ? mutual_us : s->opened_us) > s->limit_us;
+    return n != s->groups->neighbours && os_monotonic_us() - MAX(mutual_us, s->opened_us) > s->limit_us;
 }
 
 Status channel_open_stream(Ctx *cx, NodeSilence *silence, const char *address, GroupId group, const char *service,

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "cluster/health/health.h"
 
@@ -515,7 +516,7 @@ static uint32_t voters_possible(Planner *p)
     EACH_HOST (h, p) {
         count += stays(h);
     }
-    return count < p->layout->voters_wanted ? count : p->layout->voters_wanted;
+    return MIN(count, p->layout->voters_wanted);
 }
 
 /* A replica on a node that is up has yet to catch up, or to open. */

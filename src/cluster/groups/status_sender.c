@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
@@ -68,8 +69,7 @@ Neighbour *neighbour_add_locked(Groups *g, const char *address)
 bool neighbour_is_up_locked(const Groups *g, const Neighbour *n, int64_t now_us)
 {
     const int64_t after_us = DOWN_AFTER_TIMEOUTS * groups_setting(g, SETTING_cluster_election_timeout);
-    return n == g->neighbours ||
-           (n->heard_us != 0 && now_us - n->heard_us < (after_us > DOWN_AFTER_US_MIN ? after_us : DOWN_AFTER_US_MIN));
+    return n == g->neighbours || (n->heard_us != 0 && now_us - n->heard_us < MAX(after_us, DOWN_AFTER_US_MIN));
 }
 
 void groups_know_nodes(Groups *g, const PeerIdentity *identity)

@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
@@ -90,7 +91,7 @@ static void put_off(ReplicaEntry *entry, const Error *err, const char *doing)
 {
     log_error(entry->options.engine.log, LOG_ERROR, err, doing);
     entry->pause_us = entry->pause_us == 0 ? RESTART_US : 2 * entry->pause_us;
-    entry->pause_us = entry->pause_us < RESTART_US_MAX ? entry->pause_us : RESTART_US_MAX;
+    entry->pause_us = MIN(entry->pause_us, RESTART_US_MAX);
     entry->start_us = os_monotonic_us() + entry->pause_us;
 }
 

@@ -4,6 +4,7 @@
 #include "cluster/health/disk.h"
 
 #include "base/check.h"
+#include "base/minmax.h"
 
 enum {
     SLOW_CALL_US = 100 * 1000,
@@ -18,7 +19,7 @@ enum {
 
 static int64_t lesser(int64_t a, int64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 static uint8_t delay_of(int64_t us)

@@ -3,6 +3,7 @@
  */
 #include "cluster/health/health.h"
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "cluster/node/report_format.h"
 
@@ -43,7 +44,7 @@ SurveyHealth health_for_survey(Health health)
 
 int64_t health_limit_us(int64_t election_timeout_us)
 {
-    return election_timeout_us > LIMIT_US_MIN ? election_timeout_us : LIMIT_US_MIN;
+    return MAX(election_timeout_us, LIMIT_US_MIN);
 }
 
 /* ---- judging ---- */

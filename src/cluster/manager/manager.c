@@ -4,6 +4,7 @@
  * On every node it notes whether the node is drained. At the leader it makes passes: each asks plan_next, commits the roster, and
  * then takes one step with no lock held.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
 #include "session/replica/replica.h"
@@ -68,7 +69,7 @@ static Status await_reply(Ctx *cx, Manager *m)
         answered_us = os_monotonic_us();
     }
     const int64_t ordered_us = atomic_load(&m->ordered_us);
-    const int64_t grace_us = (answered_us > ordered_us ? answered_us : ordered_us) + REPLY_GRACE_US - os_monotonic_us();
+    const int64_t grace_us = MAX(answered_us, ordered_us) + REPLY_GRACE_US - os_monotonic_us();
     if (grace_us > 0) {
         os_sleep_us(grace_us);
     }

@@ -1,6 +1,7 @@
 /*
  * cluster/manager/orders.c: what an operator or a joining node asks for, checked and written into the roster.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "cluster/manager/plan.h"
 
@@ -158,7 +159,7 @@ static Status must_keep_majority(const Situation *s, uint32_t id, Error *err)
         }
     }
     const uint32_t free_votes = s->survey->voters_wanted > staying ? s->survey->voters_wanted - staying : 0;
-    const uint32_t promoted = spares < free_votes ? spares : free_votes;
+    const uint32_t promoted = MIN(spares, free_votes);
     if (2 * (up + promoted) > voters + promoted) {
         return ST_OK;
     }

@@ -16,6 +16,7 @@
 #include <inttypes.h>
 #include <limits.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
@@ -46,7 +47,7 @@ Status node_read_format(ClusterNode *node, Error *err)
     }
     err_clear(err);
     node->format.is_known = st == ST_OK;
-    take_stored(node, format > CATALOG_FORMAT_OLDEST_ACTIVE ? format : CATALOG_FORMAT_OLDEST_ACTIVE);
+    take_stored(node, MAX(format, CATALOG_FORMAT_OLDEST_ACTIVE));
     return ST_OK;
 }
 
@@ -83,7 +84,7 @@ static Census take_census(ClusterNode *node, const RaftStatus *status)
             continue;
         }
         const bool has_reported = node_report_decode(peer->report, peer->report_len, &last);
-        c.lowest = last.format < c.lowest ? last.format : c.lowest;
+        c.lowest = MIN(last.format, c.lowest);
         c.highest = last.format > c.highest && last.format <= CATALOG_FORMAT ? last.format : c.highest;
         /* A program that has yet to open its engine may still fail to, and be replaced by the earlier one. */
         const bool is_able = node_recent_report(node, peer, 1, &recent) && recent.phase == NODE_FOLLOWING &&
@@ -176,9 +177,9 @@ static void follow_catalog(ClusterNode *node)
 static int format_to_store(ClusterNode *node, const Census *census, bool leads)
 {
     const int active = engine_active_format(node->engine);
-    const int known = census->highest > active ? census->highest : active;
+    const int known = MAX(census->highest, active);
     if (node_is_further(node)) {
-        return replica_entry_active_format(node->entry) > known ? replica_entry_active_format(node->entry) : known;
+        return MAX(replica_entry_active_format(node->entry), known);
     }
     if (leads && known < CATALOG_FORMAT && census->obstacle != 0) {
         name_obstacle(node, census);

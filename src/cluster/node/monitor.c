@@ -1,6 +1,7 @@
 /*
  * cluster/node/monitor.c: see monitor.h.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
@@ -148,7 +149,7 @@ bool cluster_node_reopens_soon(ClusterNode *node)
 /* H6 */
 static int64_t while_running_us(const Watch *w, int64_t us)
 {
-    return us < w->now_us - w->running_since_us ? us : w->now_us - w->running_since_us;
+    return MIN(us, w->now_us - w->running_since_us);
 }
 
 /* Recovery, promotion and closing wait for all their writes. So does a node's thread that has stopped reporting. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "auth/password.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
@@ -68,7 +69,7 @@ NodeStep node_fail(ClusterNode *node, const Error *err)
 int64_t node_next_pause_us(ClusterNode *node)
 {
     const int64_t doubled_us = node->retry_us > 0 ? 2 * node->retry_us : NODE_RETRY_US;
-    node->retry_us = doubled_us < NODE_RETRY_US_MAX ? doubled_us : NODE_RETRY_US_MAX;
+    node->retry_us = MIN(doubled_us, NODE_RETRY_US_MAX);
     atomic_store(&node->keeps_failing, node->retry_us > NODE_RETRY_US);
     return node->retry_us;
 }

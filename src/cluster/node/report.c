@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
 #include "cluster/node/report_format.h"
@@ -120,7 +121,7 @@ static void measure_process(NodeWatch *w, int64_t elapsed_us)
     enum { PERMILLE = 1000 };
     const OsUsage usage = os_usage();
     const int64_t permille = (usage.cpu_us - w->cpu_us) * PERMILLE / (elapsed_us * w->report.processors);
-    w->report.cpu_permille = (uint32_t)(permille < PERMILLE ? permille : PERMILLE);
+    w->report.cpu_permille = (uint32_t)MIN(permille, PERMILLE);
     w->report.memory_bytes = usage.resident_bytes > 0 ? (uint64_t)usage.resident_bytes : 0;
     w->cpu_us = usage.cpu_us;
 }

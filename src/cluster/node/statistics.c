@@ -4,6 +4,7 @@
  * A stream to the service "statistics" carries a StatisticsHead and then the bytes, in pieces. The target answers with
  * one byte. It uses them only if it is soon promoted in the next term, so a switchover that fails counts nothing twice.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "cluster/node/node_int.h"
 #include "peer/peer.h"
@@ -25,7 +26,7 @@ static Status send_pieces(Ctx *cx, PeerStream *stream, uint64_t term, Str bytes)
     Str answer;
     TRY(peer_stream_send(cx, stream, &(Str){(const char *)&head, sizeof head}, 1));
     for (size_t at = 0; at < bytes.len; at += PIECE_BYTES) {
-        const Str piece = {bytes.p + at, bytes.len - at < PIECE_BYTES ? bytes.len - at : PIECE_BYTES};
+        const Str piece = {bytes.p + at, MIN(bytes.len - at, PIECE_BYTES)};
         TRY(peer_stream_send(cx, stream, &piece, 1));
     }
     return peer_stream_receive(cx, stream, &answer);

@@ -7,6 +7,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "cluster/node/node_int.h"
 #include "cluster/route/route.h"
@@ -103,8 +104,8 @@ typedef struct Switchover {
 static int64_t deadline_after(const Switchover *s, int64_t wait_us, int stop_percent)
 {
     const int64_t now_us = os_monotonic_us(), left_us = node_stop_deadline_us(s->node, stop_percent) - now_us;
-    const int64_t allowed_us = left_us > URGENT_DRAIN_US ? left_us : URGENT_DRAIN_US;
-    return now_us + (wait_us < allowed_us ? wait_us : allowed_us);
+    const int64_t allowed_us = MAX(left_us, URGENT_DRAIN_US);
+    return now_us + MIN(wait_us, allowed_us);
 }
 
 static int64_t drain_timeout_us(const Switchover *s)

@@ -5,6 +5,7 @@
  * other node answers with one byte if it serves that route now. Both then hand the connection to their servers. A client's bytes
  * follow only after that, so a dial that fails can be repeated.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "cluster/groups/groups.h"
@@ -68,7 +69,7 @@ Status router_confirm_read(Ctx *cx, Router *r, int64_t staleness_us, int64_t tim
                    : err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node no longer leads the cluster");
     }
     const int64_t left_us = now_us + timeout_us - os_monotonic_us();
-    const Status st = engine_wait_replayed(cx, r->engine, read.lsn, timeout_us < 0 ? -1 : left_us > 0 ? left_us : 0);
+    const Status st = engine_wait_replayed(cx, r->engine, read.lsn, timeout_us < 0 ? -1 : MAX(left_us, 0));
     return st == ST_WOULD_BLOCK
                ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node is too far behind the leader of the cluster")
                : st;

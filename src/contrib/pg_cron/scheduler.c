@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "contrib/pg_cron/cron.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
@@ -309,7 +310,7 @@ static void note_minutes(Cron *c)
             has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->clock.local_minute : local - passed, local);
     }
     c->clock.utc_minute = utc;
-    c->clock.local_minute = local > c->clock.local_minute ? local : c->clock.local_minute;
+    c->clock.local_minute = MAX(local, c->clock.local_minute);
 }
 
 static void note_intervals(Cron *c)

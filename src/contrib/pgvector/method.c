@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
@@ -403,7 +404,7 @@ static Status fill(VectorBuild *v)
     const IvfBuild how = {.tids = v->tids.v,
                           .n_tids = v->tids.n,
                           .rows = v->table.rows,
-                          .sample_bytes = room < SAMPLE_BYTES_MAX ? room : SAMPLE_BYTES_MAX,
+                          .sample_bytes = MIN(room, SAMPLE_BYTES_MAX),
                           .run = run,
                           .arg = v};
     return ivf_build(cx, &v->table.ivf, &how);

@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/statistics/joint_statistics.h"
@@ -206,7 +207,7 @@ static Status choose_common(Analysis *a, uint32_t target, uint32_t *out_n)
             a->pairs[chosen++] = (Pair){i, g->sizes[i], g->first_row[i]};
         }
     }
-    *out_n = chosen < target ? chosen : target;
+    *out_n = MIN(chosen, target);
     return sort_array(a->cx, a->pairs, chosen, sizeof *a->pairs, compare_sizes, NULL);
 }
 

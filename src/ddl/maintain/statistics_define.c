@@ -5,6 +5,7 @@
  */
 #include "ddl/maintain/statistics_define.h"
 
+#include "base/minmax.h"
 #include "catalog/index_text.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "ddl/trigger/table_part.h"
@@ -371,6 +372,6 @@ Status ddl_alter_statistics(Ddl *d, const AstAlterStatsStmt *q)
                        TARGET_MAX);
     }
     TRY(object_open_owned(d, AST_OBJECT_STATISTIC_EXT, &name.node, q->missing_ok, LOCK_SHARE_UPDATE_EXCLUSIVE, &row));
-    const CatSet set = {pg_statistic_ext_stxstattarget, cat_int4(target < TARGET_MAX ? target : TARGET_MAX)};
+    const CatSet set = {pg_statistic_ext_stxstattarget, cat_int4(MIN(target, TARGET_MAX))};
     return row.values != NULL ? object_set(d, &STATISTICS_CLASS, &row, &set, 1) : ST_OK;
 }

@@ -5,6 +5,7 @@
 #include "ddl/table/relabel.h"
 
 #include "access/numeric_view.h"
+#include "base/minmax.h"
 #include "catalog/upgrade/features.h"
 #include "os/thread.h"
 #include "types/datetime/timezone.h"
@@ -35,7 +36,7 @@ static unsigned interval_fineness(int32_t typmod)
     for (unsigned i = 0; i < ARRAY_LEN(field_bits); i++) {
         smallest = (fields >> field_bits[i] & 1) != 0 ? i : smallest;
     }
-    return smallest + (smallest + 1 < ARRAY_LEN(field_bits) ? 0 : digits < TIME_DIGITS_MAX ? digits : TIME_DIGITS_MAX);
+    return smallest + (smallest + 1 < ARRAY_LEN(field_bits) ? 0 : MIN(digits, TIME_DIGITS_MAX));
 }
 
 static bool modifier_admits(Oid type, int32_t from, int32_t to)

@@ -4,6 +4,7 @@
  * Each group's leader archives its own log, under the settings of its own node. An archive that lacks one group restores none, so
  * pg_switch_wal, a backup and the metrics look at all of them.
  */
+#include "base/minmax.h"
 #include "distributed/backup/backup_int.h"
 #include "storage/archive/archiver.h"
 #include "storage/archive/text.h"
@@ -155,7 +156,7 @@ int64_t group_archives_lag_us(Ctx *cx, Engine *e)
             err_clear(cx->err);
         }
         const int64_t lag_us = answer.health == ARCHIVE_NONE ? uptime_us : answer.lag_us;
-        longest_us = lag_us > longest_us ? lag_us : longest_us;
+        longest_us = MAX(lag_us, longest_us);
     }
     return longest_us;
 }

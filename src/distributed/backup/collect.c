@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "distributed/backup/backup_int.h"
 #include "txn/distributed.h"
 
@@ -113,7 +114,7 @@ static Status next_of(GroupBackup *b, GroupId group, GroupFile *out_file)
         snprintf(out_file->path, sizeof out_file->path, BACKUP_GROUPS_FOLDER "/%u/%.*s", group, (int)name.len, name.p);
     b->reading = group;
     b->left_bytes = out_file->bytes = load_u64(b->answer.p);
-    b->due_bytes -= b->due_bytes < out_file->bytes ? b->due_bytes : out_file->bytes;
+    b->due_bytes -= MIN(b->due_bytes, out_file->bytes);
     return (size_t)len < sizeof out_file->path ? ST_OK : backup_malformed(&b->session->cx);
 }
 

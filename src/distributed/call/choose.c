@@ -9,6 +9,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/minmax.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/call/call_int.h"
 #include "distributed/link/participant_int.h"
@@ -134,7 +135,7 @@ static void choose_key(Coordinator *co, const Routine *r, CallProfile *profile)
     uint64_t runner_up = 0;
     for (uint32_t i = 1; i < KEY_ARGS_MAX; i++) {
         const uint32_t lesser = profile->args[i].n_statements > profile->args[best].n_statements ? best : i;
-        runner_up = profile->args[lesser].n_statements > runner_up ? profile->args[lesser].n_statements : runner_up;
+        runner_up = MAX(profile->args[lesser].n_statements, runner_up);
         best = lesser == i ? best : i;
     }
     const struct Candidate *key = &profile->args[best];

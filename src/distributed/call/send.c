@@ -1,6 +1,7 @@
 /*
  * distributed/call/send.c: the coordinator's side of a shipped call.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/call/call_int.h"
@@ -76,7 +77,7 @@ static Status take_answer(Shipment *m)
     TRY(take_result(m, &r));
     TRY(callback_take_sequences(s, &r));
     const int64_t uuid_ticks = (int64_t)wire_take_u64(&r);
-    s->sys.random.uuid_ticks = uuid_ticks > s->sys.random.uuid_ticks ? uuid_ticks : s->sys.random.uuid_ticks;
+    s->sys.random.uuid_ticks = MAX(uuid_ticks, s->sys.random.uuid_ticks);
     m->shipping = wire_take_u8(&r) != 0 ? SHIPPING_PAID : SHIPPING_WASTED;
     TRY(txn_raise_published(&s->cx, s->engine->txns, (Ts){wire_take_u64(&r)}));
     TRY(r.left.len > 0 && wire_take_u8(&r) == ITEM_DEFINITIONS ? confirm_take_definitions(m->request.link, &r) : ST_OK);

@@ -1,6 +1,7 @@
 /*
  * distributed/call/serve.c: the participant's side of a shipped call.
  */
+#include "base/minmax.h"
 #include "bind/ship/ship.h"
 #include "distributed/call/call_int.h"
 #include "distributed/commit/commit_int.h"
@@ -121,7 +122,7 @@ static Status serve(Participant *p, const ShippedCall *call, WireReader *r, StrB
     TRY(wire_check(&s->cx, r,
                    participant_is_joined(p) && !p->is_nested && s->view.database != 0 && oid >= OID_FIRST_NORMAL));
     TRY(txn_raise_published(&s->cx, s->engine->txns, least));
-    s->sys.random.uuid_ticks = uuid_ticks > s->sys.random.uuid_ticks ? uuid_ticks : s->sys.random.uuid_ticks;
+    s->sys.random.uuid_ticks = MAX(uuid_ticks, s->sys.random.uuid_ticks);
     s->sys.sequences.statement_us = -1; /* The coordinator may have drawn later numbers in the same statement. */
     TRY(invoke_in_frame(s, oid, r, answer));
     TRY(can_commit(s, call, flags) ? references_settle_deferred(s) : ST_OK);

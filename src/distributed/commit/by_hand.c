@@ -5,6 +5,8 @@
  */
 #include "distributed/commit/commit_int.h"
 
+#include "base/minmax.h"
+
 typedef struct Ending {
     Session *session;
     Decisions *decisions;
@@ -22,7 +24,7 @@ static void note_parts(Ending *e, GroupId group, Str rows)
             word_at(rows, i + ROW_IS_DECISION) == 0) {
             const uint64_t ts = word_at(rows, i + ROW_TS);
             e->key.coordinator = (GroupId)word_at(rows, i + ROW_COORDINATOR);
-            e->shared.v = ts > e->shared.v ? ts : e->shared.v;
+            e->shared.v = MAX(ts, e->shared.v);
             group_list_add(&e->parts, group);
         }
     }

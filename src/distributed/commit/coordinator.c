@@ -7,6 +7,7 @@
  * It keeps C1, C3, C4, C7, C8 of the invariants in README.md.
  */
 #include "base/guard.h"
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
@@ -112,7 +113,7 @@ static Status take_mark(void *arg, GroupId group, Str answer)
         c->row.shared.v = word_at(answer, 0);
         c->at_shared = group;
     }
-    c->latest.v = word_at(answer, 2) > c->latest.v ? word_at(answer, 2) : c->latest.v;
+    c->latest.v = MAX(word_at(answer, 2), c->latest.v);
     c->defines |= word_at(answer, 1) != 0;
     return txn_raise_published(&c->s->cx, c->s->engine->txns, (Ts){word_at(answer, 2)}); /* C7 */
 }

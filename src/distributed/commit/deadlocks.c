@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "lock/lock_waits.h"
 #include "distributed/commit/commit_int.h"
 
@@ -337,7 +338,7 @@ static void detect(Detector *t, const GroupList *groups)
 static int64_t tick_us(const Decisions *d)
 {
     const int64_t us = engine_setting(d->engine, "deadlock_timeout") / 2;
-    return us < TICK_US_MIN ? TICK_US_MIN : us > TICK_US_MAX ? TICK_US_MAX : us;
+    return us < TICK_US_MIN ? TICK_US_MIN : MIN(TICK_US_MAX, us);
 }
 
 /*

@@ -35,7 +35,7 @@ typedef struct HomeService {
     Cond notified;
     uint64_t last_serial;
     LIST_HEAD(, HomeListener) listeners; /* those that have been notified, the highest serial number first */
-    U64Map parts;         /* by the number of a prepared part: HeldNotifications */
+    U64Map parts;                        /* by the number of a prepared part: HeldNotifications */
 } HomeService;
 
 /* notifications.c */

@@ -164,7 +164,8 @@ static Status serve_poll(Session *s, HomeService *h, WireReader *r, StrBuf *answ
     }
     wire_put_u64(answer, h->epoch);
     wire_put_u64(answer, h->last_serial);
-    for (const HomeListener *l = LIST_FIRST(&h->listeners); l != NULL && l->serial > seen; l = LIST_NEXT(l, in_service)) {
+    for (const HomeListener *l = LIST_FIRST(&h->listeners); l != NULL && l->serial > seen;
+         l = LIST_NEXT(l, in_service)) {
         if (l->origin.group == group) {
             wire_put_u32(answer, (uint32_t)l->origin.pid);
         }

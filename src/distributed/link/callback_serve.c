@@ -8,6 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/minmax.h"
 #include "bind/ship/ship.h"
 #include "distributed/link/callback.h"
 #include "distributed/write/relocate.h"
@@ -126,7 +127,7 @@ static Status put_rows(Session *s, const Plan *plan, Exec *exec, uint32_t wanted
         exec_want(exec, wanted);
         TRY(exec_next(exec, &chunk, &answer));
         if (chunk != NULL && wanted != UINT32_MAX) {
-            wanted -= chunk_rows(chunk) < wanted ? chunk_rows(chunk) : wanted;
+            wanted -= MIN(chunk_rows(chunk), wanted);
         }
         TRY(wire_check(&s->cx, &(WireReader){0}, answer != EXEC_BLOCKED));
         if (chunk != NULL && (physical->output.n > 0 || plan->logical->query->root->kind != LOGICAL_MODIFY)) {

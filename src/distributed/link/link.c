@@ -4,6 +4,7 @@
  * Key idea: a link has at most one request underway (K1). Whoever needs the link first takes that answer and hands it to its
  * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
+#include "base/minmax.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/link_int.h"
@@ -183,7 +184,7 @@ static void note_state(Link *link, unsigned flags, uint32_t last_command)
     if (!link->is_joined) { /* the answer belongs to a transaction that has ended */
         return;
     }
-    co->last_command = last_command > co->last_command ? last_command : co->last_command;
+    co->last_command = MAX(last_command, co->last_command);
     if (s->view.txn != NULL) {
         txn_raise_command(s->view.txn, last_command);
     }
@@ -555,7 +556,7 @@ Status link_read_callback(Link *link, WireReader *r)
     const uint32_t last_command = wire_take_u32(r);
     WireReader notices = {.left = wire_take_field(r)};
     TRY(wire_check(&s->cx, r, link->is_joined));
-    co->last_command = last_command > co->last_command ? last_command : co->last_command;
+    co->last_command = MAX(last_command, co->last_command);
     txn_raise_command(s->txn, co->last_command);
     return pass_on(s, &notices);
 }

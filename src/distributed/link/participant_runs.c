@@ -4,6 +4,7 @@
  * Key idea: a run is like a cursor. It keeps the snapshot and the command number of its statement, and goes on under them for one
  * piece of rows at a time, in a frame like the one that the coordinator is in.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/link/confirm.h"
@@ -353,7 +354,7 @@ static Status change(Participant *p, ParticipantRun *r)
 {
     Session *s = p->session;
     Frame *frame = s->own->frame;
-    r->events_from = r->events_from < frame->events_from ? r->events_from : frame->events_from;
+    r->events_from = MIN(r->events_from, frame->events_from);
     p->calling.changing = frame;
     const Outside outside = enter_view(s->txn, r);
     const Status st = change_and_count(p, r);
@@ -396,7 +397,7 @@ static Status put_rows(Participant *p, FragmentRun *run, uint32_t wanted)
             break;
         }
         TRY(put_chunk(p, run, chunk));
-        wanted -= wanted == UINT32_MAX ? 0 : chunk_rows(chunk) < wanted ? chunk_rows(chunk) : wanted;
+        wanted -= wanted == UINT32_MAX ? 0 : MIN(chunk_rows(chunk), wanted);
         until_us = n_chunks == 1 ? os_monotonic_us() + PIECE_US : until_us;
         if (n_chunks > 1 && os_monotonic_us() >= until_us) {
             break;

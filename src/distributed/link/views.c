@@ -5,6 +5,7 @@
  * snapshot is the greatest of those. A group learns the result with the first run that it gets. A statement at READ COMMITTED that
  * reads one group needs no round: that group takes its own snapshot, and keeps it for the statement's other runs.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "distributed/link/aligned.h"
 #include "distributed/link/follower.h"
@@ -120,7 +121,7 @@ static Status take_floor(void *floors, Link *link, Str answer)
     WireReader r = {.left = answer};
     const uint64_t published = wire_take_u64(&r);
     TRY(wire_check(&link->session->cx, &r, true));
-    f->greatest.v = published > f->greatest.v ? published : f->greatest.v;
+    f->greatest.v = MAX(published, f->greatest.v);
     group_list_add(&f->answered, link->group);
     if (f->view != NULL) {
         note_kept(f->view, link);

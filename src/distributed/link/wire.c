@@ -3,6 +3,7 @@
  */
 #include "distributed/link/wire.h"
 
+#include "base/minmax.h"
 #include "distributed/link/participant_int.h"
 
 enum { PIECE_BYTES = 1 << 20, KEPT_BUFFER_BYTES = 32 * 1024, ERROR_TEXTS = 10 };
@@ -127,7 +128,7 @@ static const char *keep_text(Error *err, Str text)
         return NULL;
     }
     char *copy = err->text + err->used;
-    const size_t room = sizeof err->text - err->used - 1, len = text.len < room ? text.len : room;
+    const size_t room = sizeof err->text - err->used - 1, len = MIN(text.len, room);
     memcpy(copy, text.p, len);
     copy[len] = '\0';
     err->used += (uint32_t)len + 1;
@@ -174,13 +175,13 @@ Status wire_send(Ctx *cx, Engine *e, Channel *c, const Str *parts, unsigned n_pa
     counter_add(e->participants->messages, 1);
     counter_add(e->participants->bytes, left);
     do {
-        size_t room = left < PIECE_BYTES ? left : PIECE_BYTES;
+        size_t room = MIN(left, PIECE_BYTES);
         left -= room;
         const char more = left > 0 ? 1 : 0;
         Str piece[WIRE_PARTS_MAX + 1] = {{&more, 1}};
         unsigned n = 1;
         while (room > 0) {
-            const size_t len = parts->len - at < room ? parts->len - at : room;
+            const size_t len = MIN(parts->len - at, room);
             if (len > 0) {
                 piece[n++] = (Str){parts->p + at, len};
             }

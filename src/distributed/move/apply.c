@@ -4,6 +4,7 @@
  * Key idea: an update is a deletion and an insertion of whole rows, and a batch is only their sum. So a row that has changed a thousand
  * times is written once, and the order of the changes does not matter: deletions go first.
  */
+#include "base/minmax.h"
 #include "exec/write/writer.h"
 #include "distributed/move/move_int.h"
 
@@ -76,7 +77,7 @@ static Status write_images(Inserter *in, Txn *txn, ImageSet *set)
 {
     Session *s = in->session;
     const CatRelation *rel = in->writer.rel;
-    in->n_max = set->n < INSERT_ROWS ? set->n : INSERT_ROWS;
+    in->n_max = MIN(set->n, INSERT_ROWS);
     TRY(write_rows(&in->writer, s->cx.arena, in->n_max, &in->rows));
     TRY(in->only_strays ? refuse_own_rows(in, set) : ST_OK);
     TRY(images_delete(s, txn, rel, set));

@@ -4,6 +4,7 @@
  * link/shard_locks.h describes the locks and their barriers. Programs of format 3 know neither. So while that format is active, a hold
  * is ACCESS EXCLUSIVE on all tables of the colocation, behind one barrier at which a transaction waits before its first lock on any.
  */
+#include "base/minmax.h"
 #include "catalog/shard/barrier.h"
 #include "distributed/link/shard_locks.h"
 #include "distributed/move/move_int.h"
@@ -124,7 +125,7 @@ static Status pass_barrier(Ctx *cx, CatView *v, Oid table)
 static Status try_lock(Session *s, const LockTag *tag, LockMode mode, int64_t deadline_us, bool *out_has)
 {
     const int64_t left_us = deadline_us - os_monotonic_us();
-    const Status st = lock_acquire(&s->cx, txn_lock_owner(s->txn), tag, mode, LOCK_WAIT, left_us > 1 ? left_us : 1);
+    const Status st = lock_acquire(&s->cx, txn_lock_owner(s->txn), tag, mode, LOCK_WAIT, MAX(left_us, 1));
     *out_has = st == ST_OK;
     if (st == ST_LOCK_NOT_AVAILABLE || st == ST_DEADLOCK_DETECTED) {
         err_clear(&s->error);

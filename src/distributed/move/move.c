@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/link/wire.h"
@@ -186,7 +187,7 @@ static Status ask_members(Move *m, MoveOp op, int64_t deadline_us, bool *io_all_
     group_list_remove(&lists[1], session_group(m->session));
     for (size_t i = 0; i < ARRAY_LEN(lists) && *io_all_agree; i++) {
         const int64_t left_us = deadline_us - os_monotonic_us();
-        begin_hold_call(m, op, left_us > LOCK_US ? left_us : LOCK_US);
+        begin_hold_call(m, op, MAX(left_us, LOCK_US));
         TRY(move_call_groups(&m->call, &lists[i], 0));
         for (uint32_t k = 0; k < lists[i].n; k++) {
             uint64_t agrees = false;
@@ -204,7 +205,7 @@ static void count_hold(Move *m)
     m->held_since_us = 0;
     mutex_lock(&p->mutex);
     p->counts.held_us += held_us;
-    p->counts.longest_hold_us = held_us > p->counts.longest_hold_us ? held_us : p->counts.longest_hold_us;
+    p->counts.longest_hold_us = MAX(held_us, p->counts.longest_hold_us);
     mutex_unlock(&p->mutex);
 }
 
@@ -214,7 +215,7 @@ static int64_t longer(const Move *m, int64_t patience_us)
     const int64_t most_us = m->locks_shards
                                 ? setting_scaled(id, server_setting(engine_settings(m->session->engine), id).i)
                                 : TABLES_PATIENCE_US_MAX;
-    return 2 * patience_us < most_us ? 2 * patience_us : most_us;
+    return MIN(2 * patience_us, most_us);
 }
 
 /* All barriers close before the wait, so that the transactions of all groups end in the same time. */
@@ -244,7 +245,7 @@ static Status try_to_hold(Move *m, bool has_changes, int64_t *io_patience_us, bo
         return ST_OK;
     }
     const int64_t expected_us = longer(m, os_monotonic_us() - begin_us);
-    *io_patience_us = expected_us > *io_patience_us ? expected_us : *io_patience_us;
+    *io_patience_us = MAX(expected_us, *io_patience_us);
     TRY(has_changes ? catch_up(m) : ST_OK);
     TRY(drain_and_lock(m, *io_patience_us, out_holds));
     TRY(*out_holds && has_changes ? apply_changes(m, os_monotonic_us() + REST_US_MAX, out_holds) : ST_OK);
@@ -293,7 +294,7 @@ static Status hold(Move *m, bool has_changes)
         TRY(attempt >= ATTEMPTS_BEFORE_GIVING_WAY ? give_way(m) : ST_OK);
         partitioner_set_stalled(m->partitioner, true);
         jobs_report(m->partitioner, "waiting for long transactions on the tables of colocation %u to end", m->map.id);
-        TRY(partitioner_pause(&m->session->cx, patience_us < PAUSE_US_MAX ? patience_us : PAUSE_US_MAX));
+        TRY(partitioner_pause(&m->session->cx, MIN(patience_us, PAUSE_US_MAX)));
     }
 }
 
@@ -310,7 +311,7 @@ static Status renew_valid_from(Move *m)
     for (uint32_t i = 0; i < m->members.n; i++) {
         uint64_t published = 0;
         TRY(move_call_numbers(&m->call, 1, &published));
-        m->map.valid_from.v = published > m->map.valid_from.v ? published : m->map.valid_from.v;
+        m->map.valid_from.v = MAX(published, m->map.valid_from.v);
     }
     return ST_OK;
 }
@@ -415,7 +416,7 @@ static void count_move(Move *m)
     Partitioner *p = m->partitioner;
     char object[sizeof "colocation 4294967295 of database " + CAT_NAME_MAX];
     p->shards_moved += m->task->n_shards;
-    p->shards_left -= p->shards_left < m->task->n_shards ? p->shards_left : m->task->n_shards;
+    p->shards_left -= MIN(p->shards_left, m->task->n_shards);
     mutex_lock(&p->mutex);
     p->counts.shards += m->task->n_shards;
     mutex_unlock(&p->mutex);

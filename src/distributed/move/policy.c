@@ -6,6 +6,8 @@
  */
 #include "distributed/move/policy.h"
 
+#include "base/minmax.h"
+
 /* ---- the layout ---- */
 
 static GroupList groups_in(const ShardLayout *layout, GroupState state)
@@ -65,7 +67,7 @@ static uint32_t groups_wanted(const ShardLayout *layout, uint32_t n_nodes)
 {
     const uint32_t most = layout->n_maps > 0 ? GROUPS_MAX : groups_in(layout, GROUP_ACTIVE).n;
     ASSERT(n_nodes > 0);
-    return n_nodes < most ? n_nodes : most;
+    return MIN(n_nodes, most);
 }
 
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes)
@@ -179,15 +181,15 @@ static PartitionTask even_out(const LayoutMap *map, const GroupList *active, uin
     for (uint32_t i = 0; i < c->groups.n; i++) {
         const int32_t surplus = surplus_of(c, active, active->n, c->groups.v[i]);
         task.from = surplus > most ? c->groups.v[i] : task.from;
-        most = surplus > most ? surplus : most;
+        most = MAX(surplus, most);
     }
     for (uint32_t i = 0; i < active->n; i++) {
         const int32_t surplus = surplus_of(c, active, active->n, active->v[i]);
         task.to = surplus < least ? active->v[i] : task.to;
-        least = surplus < least ? surplus : least;
+        least = MIN(surplus, least);
     }
     ASSERT((most > 0) == (least < 0));
-    const uint32_t n = (uint32_t)(most < -least ? most : -least);
+    const uint32_t n = (uint32_t)MIN(most, -least);
     for (uint32_t i = c->n_shards; i-- > 0 && task.n_shards < n && task.n_shards < shards_max;) {
         if (c->owners[i] == task.from) {
             shard_set_add(&task.shards, i);

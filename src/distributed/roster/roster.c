@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/text/scrub.h"
 
@@ -55,7 +56,7 @@ RosterNode *roster_insert_node(Roster *r, uint32_t id, const char *address, Rost
     }
     r->nodes[at] = (RosterNode){.id = id, .state = state};
     memcpy(r->nodes[at].address, address, strlen(address));
-    r->last_node = id > r->last_node ? id : r->last_node;
+    r->last_node = MAX(id, r->last_node);
     return &r->nodes[at];
 }
 
@@ -80,7 +81,7 @@ void roster_give_up(Roster *r, RosterNode *node, const ClusterSurvey *survey, in
 uint32_t roster_groups_wanted(uint32_t present, uint32_t up, uint32_t places)
 {
     ASSERT(up <= places);
-    return present < up ? up : present > places ? places : present;
+    return present < up ? up : MIN(places, present);
 }
 
 /* ---- jobs ---- */

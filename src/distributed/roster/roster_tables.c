@@ -1,6 +1,7 @@
 /*
  * distributed/roster/roster_tables.c: a roster in its tables. Saving writes only the rows that differ from what was loaded.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/roster/roster.h"
@@ -28,7 +29,7 @@ static void copy_out(const HeapValue *value, void *out, size_t room)
 {
     if (value->state == HEAP_PRESENT) {
         const Str bytes = cat_get_str(value);
-        memcpy(out, bytes.p, bytes.len < room ? bytes.len : room);
+        memcpy(out, bytes.p, MIN(bytes.len, room));
     }
 }
 
@@ -66,7 +67,7 @@ static Status load_nodes(Ctx *cx, CatView *v, Roster *r)
         node->state = (RosterState)row[rdb_node_state].u32;
         node->replaces = row[rdb_node_replaces].u32;
         copy_out(&row[rdb_node_address], node->address, sizeof node->address - 1);
-        r->last_node = node->id > r->last_node ? node->id : r->last_node; /* the head may be older */
+        r->last_node = MAX(node->id, r->last_node); /* the head may be older */
     }
     return ST_OK;
 }

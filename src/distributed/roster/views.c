@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "distributed/roster/cluster_sql.h"
 #include "session/cluster/group_ops.h"
 #include "distributed/roster/roster.h"
@@ -208,7 +209,7 @@ static Str numeric_host(const char *address)
     const int brackets = address[0] == '[', len = colon != NULL ? (int)(colon - address) - 2 * brackets : 0;
     char host[SURVEY_ADDRESS_BYTES];
     NetAddr parsed;
-    (void)snprintf(host, sizeof host, "%.*s", len > 0 ? len : 0, address + brackets);
+    (void)snprintf(host, sizeof host, "%.*s", MAX(len, 0), address + brackets);
     return net_addr_parse(host, &parsed) ? (Str){address + brackets, strlen(host)} : STR_LIT("");
 }
 

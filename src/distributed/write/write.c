@@ -5,6 +5,7 @@
  */
 #include "distributed/write/write.h"
 
+#include "base/minmax.h"
 #include "catalog/shard/placement.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
@@ -455,7 +456,7 @@ static Status serve_generation(Session *s, Str list, StrBuf *answer)
     if (own.group != session_group(s) || own.next > check_queue_end(&s->own->references.events)) {
         return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed request to settle events");
     }
-    frame->events_from = own.from > events_from ? own.from : events_from;
+    frame->events_from = MAX(own.from, events_from);
     const Status st = references_settle_generation(s, &own.next);
     frame->events_from = events_from;
     TRY(st);

@@ -4,6 +4,7 @@
 #include "exec/join/box_search.h"
 
 #include "base/cache.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/opclass/box_keys.h"
 #include "types/opclass/interval.h"
@@ -50,7 +51,7 @@ static uint16_t curve_step(unsigned orientation, unsigned x, unsigned y)
 static uint64_t curve_coordinate(float low, float high)
 {
     const double middle = ((double)low + (double)high) / 2, most = 4e9;
-    const uint64_t at = coordinate_of_double(middle < -most ? -most : middle < most ? middle : most);
+    const uint64_t at = coordinate_of_double(middle < -most ? -most : MIN(middle, most));
     return (at >> 8) + (UINT64_C(1) << (CURVE_BITS - 1));
 }
 

@@ -4,6 +4,7 @@
  * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
  */
 #include "base/cache.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -89,7 +90,7 @@ static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d
     if (d.n <= CACHED_PLACES_MAX && sel == NULL && keys->kind == VEC_FLAT) {
         for (size_t row = 0; row < n; row++) {
             const uint64_t at = (uint64_t)key_filter_load(values + row * bytes, bytes) - d.min;
-            const uint32_t next = out_next[row] = d.first[at < d.n ? at : d.n];
+            const uint32_t next = out_next[row] = d.first[MIN(at, d.n)];
             out_rows[found] = (uint16_t)row;
             found += next != 0;
         }
@@ -98,7 +99,7 @@ static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
         const uint64_t at = (uint64_t)key_filter_load(values + (row & mask) * bytes, bytes) - d.min;
-        out_next[row] = d.first[at < d.n ? at : d.n];
+        out_next[row] = d.first[MIN(at, d.n)];
     }
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);

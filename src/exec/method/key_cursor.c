@@ -4,6 +4,7 @@
 #include "exec/method/key_cursor.h"
 
 #include "access/btree/btree_place.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
@@ -220,7 +221,7 @@ static Str tree_str(BTreeBytes bytes)
 
 static bool is_beyond(BTreeBytes key, const BTreeBound *upper)
 {
-    key.len = key.len < upper->key.len ? key.len : upper->key.len;
+    key.len = MIN(key.len, upper->key.len);
     const int order = str_cmp(tree_str(key), tree_str(upper->key));
     return order > 0 || (order == 0 && upper->edge == BTREE_EXCLUSIVE);
 }
@@ -369,7 +370,7 @@ static Status refill(KeyReader *r, KeyCursor *c, uint64_t from)
 {
     bool more = false;
     c->wanted = c->seeks > 1 ? 2 * c->wanted : c->wanted / 2;
-    c->wanted = c->wanted < BATCH_MIN ? BATCH_MIN : c->wanted > BATCH_MAX ? BATCH_MAX : c->wanted;
+    c->wanted = c->wanted < BATCH_MIN ? BATCH_MIN : MIN(BATCH_MAX, c->wanted);
     if (c->wanted > c->room) {
         c->tids = arena_alloc(r->cx->arena, c->wanted * sizeof(Tid));
         c->room = c->wanted;
@@ -432,7 +433,7 @@ static Status seek_some_of(KeyReader *r, KeyCursor *c, uint64_t from)
             c->parts[i] = c->parts[i + 1];
         }
         c->parts[i] = part;
-        from = c->parts[c->least - 1]->at > from ? c->parts[c->least - 1]->at : from;
+        from = MAX(c->parts[c->least - 1]->at, from);
         TRY(ctx_work(r->cx, i));
     }
     c->at = from;

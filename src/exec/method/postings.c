@@ -3,6 +3,7 @@
  */
 #include "exec/method/postings.h"
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -70,7 +71,7 @@ Status postings_open(Op *op, Postings **out_postings)
     *out_postings = p;
     p->cx = e->cx;
     const size_t bytes_max = op_threshold(op, GATHERED_BYTES_MAX);
-    p->memory_bytes = e->env->work_mem_bytes / 2 < bytes_max ? e->env->work_mem_bytes / 2 : bytes_max;
+    p->memory_bytes = MIN(e->env->work_mem_bytes / 2, bytes_max);
     p->terms.budget = p->slots.budget = p->occurrences.budget = p->rows.budget = p->tids.budget = &e->budget;
     arena_init(&p->keys, &e->budget, ARENA_BYTES);
     strbuf_init(&p->key, &e->budget);
@@ -152,7 +153,7 @@ static Status add_lists(Postings *p, const Term *term, Tid *tids, uint32_t n)
 {
     TRY(sort_tids(p, tids, n));
     for (uint32_t at = 0; at < n; at += LIST_TIDS_MAX) {
-        const uint32_t more = (n - at < LIST_TIDS_MAX ? n - at : LIST_TIDS_MAX) - 1, row = p->lists.count++;
+        const uint32_t more = MIN(n - at, LIST_TIDS_MAX) - 1, row = p->lists.count++;
         ((StrView *)p->lists.columns[COLUMN_KEY].data)[row] = term->key;
         ((Tid *)p->lists.columns[COLUMN_FIRST].data)[row] = tids[at];
         ((StrView *)p->lists.columns[COLUMN_LIST].data)[row] =

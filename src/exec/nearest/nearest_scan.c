@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
@@ -32,7 +33,7 @@ typedef struct NearestScan {
 static Status nearest_open(Op *op)
 {
     NearestScan *s = op->state;
-    op->capacity = op->capacity < NEAREST_BATCH ? op->capacity : NEAREST_BATCH;
+    op->capacity = MIN(op->capacity, NEAREST_BATCH);
     s->chosen.budget = &op->exec->budget;
     TRY(measured_open(op, &s->rows));
     TRY(measured_map(op, s->rows.plan->unused, &s->output_map));
@@ -113,7 +114,7 @@ static Status start(Op *op, NearestScan *s)
 static uint64_t next_k(const Measured *m)
 {
     const uint64_t more = m->is_exact ? (GROWTH - 1) * m->n_given : m->n_given / 2;
-    return m->n_given + (more > APPROXIMATE_ROWS_MIN ? more : APPROXIMATE_ROWS_MIN);
+    return m->n_given + MAX(more, APPROXIMATE_ROWS_MIN);
 }
 
 /* ---- choosing rows ---- */

@@ -10,6 +10,7 @@
  */
 #include "exec/parallel/gather.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
@@ -224,7 +225,7 @@ static Status next_round(Op *op)
     }
     drop_outputs(g);
     const uint32_t most = t->n_workers * ROUND_MORSELS_MAX, grown = t->n_workers + g->at;
-    const uint32_t n = grown < most ? grown : most;
+    const uint32_t n = MIN(grown, most);
     g->first = g->at;
     g->end = n < t->n_morsels - g->at ? g->at + n : t->n_morsels;
     atomic_store_explicit(&g->round_bytes, 0, memory_order_relaxed);

@@ -6,6 +6,7 @@
  */
 #include "exec/parallel/shared_sort.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/shared_tasks.h"
@@ -75,7 +76,7 @@ Status shared_sort(Sorter *s, SortEntry *spare)
     const uint32_t paid_for =
         s->n_entries / (parallel->forced ? FORCED_THREAD_ROWS_MIN : op_threshold(s->op, THREAD_ROWS_MIN));
     const uint32_t most = parallel->helpers < THREADS_MAX ? 1 + parallel->helpers : THREADS_MAX;
-    const uint32_t n_threads = paid_for < most ? paid_for : most;
+    const uint32_t n_threads = MIN(paid_for, most);
     return n_threads > 1 ? sort_on_threads(s, spare, n_threads)
                          : sort_range(s, s->op->exec->cx, s->entries, spare, s->n_entries);
 }

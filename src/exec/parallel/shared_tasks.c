@@ -4,6 +4,7 @@
 #include "exec/parallel/shared_tasks.h"
 
 #include "base/helper_ctx.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/crew.h"
 
@@ -68,7 +69,7 @@ static Status run_on_threads(const Exec *e, uint32_t n_threads, uint32_t n_tasks
 Status shared_tasks_run(const Exec *e, uint32_t n_threads, uint32_t n_tasks, SharedTask *task, void *arg)
 {
     if (n_threads > 1 && n_tasks > 1) {
-        return run_on_threads(e, n_threads < n_tasks ? n_threads : n_tasks, n_tasks, task, arg);
+        return run_on_threads(e, MIN(n_threads, n_tasks), n_tasks, task, arg);
     }
     for (uint32_t i = 0; i < n_tasks; i++) {
         TRY(task(arg, e->cx, i));

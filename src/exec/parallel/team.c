@@ -5,6 +5,7 @@
 
 #include "base/cache.h"
 #include "base/helper_ctx.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "exec/parallel/pipeline.h"
 #include "os/crew.h"
@@ -134,7 +135,7 @@ void team_offer(Team *t, uint32_t end)
 {
     /* Relaxed, as all uses of these: crew_run orders the runs, and within one a number is all that is handed over. */
     const uint32_t next = atomic_load_explicit(&t->next_morsel, memory_order_relaxed);
-    atomic_store_explicit(&t->next_morsel, next < t->end_morsel ? next : t->end_morsel, memory_order_relaxed);
+    atomic_store_explicit(&t->next_morsel, MIN(next, t->end_morsel), memory_order_relaxed);
     atomic_store_explicit(&t->stops, false, memory_order_relaxed);
     t->end_morsel = end;
 }
@@ -402,7 +403,7 @@ static void add_figures(const Team *t, const Worker *w)
 static void add_members_loops(const Team *t)
 {
     const uint32_t next = atomic_load_explicit(&t->next_morsel, memory_order_relaxed);
-    const uint32_t begun = next < t->end_morsel ? next : t->end_morsel;
+    const uint32_t begun = MIN(next, t->end_morsel);
     for (uint32_t i = 0; t->source->class == &op_member_scan && i < t->n_members; i++) {
         const bool has_run = t->first_morsel[i] < begun || begun == t->n_morsels;
         exec_add_stats(t->leader, member_scan_node(t->source, i)->id, &(ExecNodeStats){.loops = has_run});

@@ -6,6 +6,7 @@
  */
 #include "exec/route/route.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
@@ -38,7 +39,7 @@ static void close_targets(Routing *r)
 static void limit_targets(Routing *r)
 {
     Exec *e = r->op->exec;
-    const size_t allowed = e->env->work_mem_bytes > TARGETS_BYTES_MIN ? e->env->work_mem_bytes : TARGETS_BYTES_MIN;
+    const size_t allowed = MAX(e->env->work_mem_bytes, TARGETS_BYTES_MIN);
     if (r->n_open > op_threshold(r->op, TARGETS_FEW) &&
         (double)budget_used(&e->budget) > threshold_scaled_cost(e->env->threshold_divisor, (double)allowed)) {
         COUNT_PATH(partition_writers_closed);

@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -29,8 +30,8 @@ void key_ranges_clear(KeyRange *ranges, uint32_t n)
 
 void key_range_join(KeyRange *r, KeyRange other)
 {
-    r->min = other.min < r->min ? other.min : r->min;
-    r->max = other.max > r->max ? other.max : r->max;
+    r->min = MIN(other.min, r->min);
+    r->max = MAX(other.max, r->max);
 }
 
 void key_range_add(KeyRange *r, const Tuples *t, uint32_t column, uint32_t first)
@@ -132,8 +133,8 @@ void runtime_keys_add(RuntimeFilter *f, const Vector *v, const uint16_t *sel, ui
         const uint32_t row = sel_row(sel, i);
         if (!vec_is_null(v, row)) {
             const int64_t key = key_filter_load(vec_at(v, row), phys_bytes((PhysType)v->phys));
-            keys->min = key < keys->min ? key : keys->min;
-            keys->max = key > keys->max ? key : keys->max;
+            keys->min = MIN(key, keys->min);
+            keys->max = MAX(key, keys->max);
             key_filter_add(keys, key);
         }
     }

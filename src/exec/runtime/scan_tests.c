@@ -7,6 +7,7 @@
  */
 #include "exec/runtime/filter.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "plan/scan/source_scan.h"
 
@@ -71,7 +72,7 @@ static bool is_ready(const RuntimeLink *link)
 static HeapPredicate range_end(HeapTest test, int64_t key, size_t bytes)
 {
     const int64_t max = INT64_MAX >> (64 - 8 * bytes), min = -max - 1;
-    const int64_t value = key < min ? min : key > max ? max : key;
+    const int64_t value = key < min ? min : MIN(max, key);
     return (HeapPredicate){.test = (uint8_t)test, .order = HEAP_SIGNED, .value = {.i64 = value, .state = HEAP_PRESENT}};
 }
 
@@ -154,7 +155,7 @@ void scan_tests_refresh(Op *scan, ScanTests *t)
     }
     t->n += copy_fixed(t, true, trials->tests + t->n);
     t->v = trials->tests;
-    scan->stats.runtime_filters = n_on > scan->stats.runtime_filters ? n_on : scan->stats.runtime_filters;
+    scan->stats.runtime_filters = MAX(n_on, scan->stats.runtime_filters);
 }
 
 static bool passes(const RuntimeFilter *f, const Vector *v, uint32_t row)

@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "exec/runtime/filter.h"
 #include "exec/sort/max_heap.h"
@@ -72,7 +73,7 @@ static uint64_t float_number(double x)
 static UInt128 string_number(const StrView *s)
 {
     char bytes[sizeof(UInt128)] = {0};
-    memcpy(bytes + sizeof bytes - PREFIX_BYTES, strview_ptr(s), s->len < PREFIX_BYTES ? s->len : PREFIX_BYTES);
+    memcpy(bytes + sizeof bytes - PREFIX_BYTES, strview_ptr(s), MIN(s->len, PREFIX_BYTES));
     return (UInt128)load_be64(bytes) << 64 | load_be64(bytes + 8);
 }
 
@@ -180,7 +181,7 @@ void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const C
             n_replaced++;
         }
     }
-    b->n_beaten = 2 * (uint64_t)n_replaced >= (n < top ? n : top) ? b->n_beaten + 1 : 0;
+    b->n_beaten = 2 * (uint64_t)n_replaced >= MIN(n, top) ? b->n_beaten + 1 : 0;
     b->filter.is_outrun |= b->n_beaten >= op_threshold(b->sort, OUTRUN_CHUNKS);
     const bool is_bounded = b->n == b->capacity && make_bound(b, (PhysType)keys[0]->phys, &b->filter.bound);
     COUNT_PATH_IF(runtime_top_bound, is_bounded);

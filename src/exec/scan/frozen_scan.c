@@ -6,6 +6,7 @@
  */
 #include "exec/scan/frozen_scan.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 PageSource frozen_scan_source(FrozenScan *f, StoreObject *table, uint32_t ordinal)
@@ -31,7 +32,7 @@ static uint32_t run_of(const FrozenScan *f, uint64_t pages, uint32_t ordinal, ui
 {
     const uint64_t others = ~(pages >> (ordinal - f->start));
     const uint32_t run = others == 0 ? GROUP_PAGES : (uint32_t)__builtin_ctzll(others);
-    return run < end - ordinal ? run : end - ordinal;
+    return MIN(run, end - ordinal);
 }
 
 uint32_t frozen_scan_rowless_run(const FrozenScan *f, uint32_t ordinal, uint32_t end)

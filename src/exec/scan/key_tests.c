@@ -4,6 +4,7 @@
 #include "exec/scan/key_tests.h"
 
 #include "access/btree/btree_place.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/long_key.h"
@@ -107,7 +108,7 @@ static inline size_t column_length(const KeyTests *t, uint32_t k, BTreeBytes res
 /* 0: `rest` begins with the bound. Most comparisons end within a few bytes, sooner than a call of memcmp. */
 static inline int compare(BTreeBytes rest, const char *bound, uint32_t len)
 {
-    const uint32_t both = rest.len < len ? rest.len : len;
+    const uint32_t both = MIN(rest.len, len);
     for (uint32_t i = 0; i < both; i++) {
         if (rest.p[i] != (uint8_t)bound[i]) {
             return rest.p[i] - (uint8_t)bound[i];

@@ -6,6 +6,7 @@
  */
 #include "exec/scan/late_rows.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/scan/lookup_ahead.h"
@@ -63,7 +64,7 @@ Status late_rows_open(Op *limit, LateRows **out_rows)
     for (const LateTable *table = limit->node->u.limit.late->tables; table != NULL; table = table->next) {
         TRY(add_source(r, table));
     }
-    limit->capacity = limit->capacity < CHUNK_ROWS ? limit->capacity : CHUNK_ROWS;
+    limit->capacity = MIN(limit->capacity, CHUNK_ROWS);
     return op_new_chunk(limit, limit->node->types, limit->node->n_columns, &r->out);
 }
 
@@ -169,7 +170,7 @@ Status late_rows_next(LateRows *r)
 {
     COUNT_PATH(limit_fetches_late);
     ASSERT(late_rows_are_pending(r));
-    const uint32_t n = r->end - r->at < r->op->capacity ? r->end - r->at : r->op->capacity;
+    const uint32_t n = MIN(r->end - r->at, r->op->capacity);
     uint16_t rows[CHUNK_ROWS] = {0};
     arena_reset(&r->strings);
     chunk_reset(r->out);

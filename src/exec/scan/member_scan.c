@@ -5,6 +5,7 @@
  * one gets an arena of its own and is freed when it has ended, so a scan of a thousand partitions needs the memory of few.
  */
 #include "base/binary_heap.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
@@ -47,7 +48,7 @@ static Status members_open(Op *op)
     Exec *e = op->exec;
     const PhysicalMembers *plan = s->plan = op->node->u.members;
     arena_init(&s->arena, &e->budget, PASSING_ARENA_BYTES);
-    op->capacity = op->capacity < plan->chunk_rows ? op->capacity : plan->chunk_rows;
+    op->capacity = MIN(op->capacity, plan->chunk_rows);
     s->pruning = ARENA_ARRAY(&e->arena, PruneValue, plan->values.n);
     s->chosen = arena_alloc(&e->arena, plan->hierarchy->n_members * sizeof *s->chosen);
     s->heap = arena_alloc(&e->arena, (plan->n_keys > 0 ? plan->n_scans : 0) * sizeof *s->heap);

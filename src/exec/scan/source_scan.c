@@ -3,6 +3,7 @@
  */
 #include "plan/scan/source_scan.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "exec/runtime/filter.h"
 #include "exec/scan/scan_reads.h"
@@ -89,7 +90,7 @@ static Status source_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (op->has_range) {
         op->has_range = false;
         s->part = op->range.first_member == 0 ? op->range.first_page : s->end_part;
-        s->end_part = op->range.end_page < s->end_part ? op->range.end_page : s->end_part;
+        s->end_part = MIN(op->range.end_page, s->end_part);
     }
     TRY(s->reader == NULL ? open_reader(op, s) : ST_OK);
     TRY(read_chunk(op, s));

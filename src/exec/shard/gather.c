@@ -6,6 +6,7 @@
  */
 #include "exec/shard/gather.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
@@ -231,7 +232,7 @@ static Status next_in_turn(Op *op, Gather *s, bool *out_has_rows)
         if (stream->is_over) {
             continue;
         }
-        const uint32_t left = chunk_rows(stream->rows) - stream->at, n = left < op->capacity ? left : op->capacity;
+        const uint32_t left = chunk_rows(stream->rows) - stream->at, n = MIN(left, op->capacity);
         stream->at += n;
         *out_has_rows = true;
         if (stream->rows->count <= op->capacity) {

@@ -6,6 +6,7 @@
  */
 #include "exec/window/window_hashed.h"
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
@@ -227,7 +228,7 @@ static Status finish_pass(Op *op, HashedWindow *s)
     const Tuples *groups = &s->groups.tuples;
     FnCtx fx = function_ctx(op, s);
     for (uint32_t first = 0; first < groups->count; first += op->capacity) {
-        const uint32_t n = groups->count - first < op->capacity ? groups->count - first : op->capacity;
+        const uint32_t n = MIN(groups->count - first, op->capacity);
         chunk_reset(s->values);
         for (uint32_t i = 0; i < s->node->n_calls; i++) {
             s->value_columns[i] = &s->values->columns[i];

@@ -4,6 +4,7 @@
  * The session keeps the rows, and frees them when the trigger's statement ends. A cursor may outlive that, so each step
  * asks for them anew. They are copied, because other scans of the same table share its one read buffer.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "exec/exec_int.h"
 #include "exec/long_values/outlet.h"
@@ -31,7 +32,7 @@ static STATUS copy_rows(Op *op, TransitionScan *s, ExecKept *rows)
     const Chunk *page;
     uint32_t first;
     TRY(exec_kept_read(rows, s->at, &page, &first));
-    const uint32_t n = page->count - first < op->capacity ? page->count - first : op->capacity;
+    const uint32_t n = MIN(page->count - first, op->capacity);
     for (uint32_t i = 0; i < n; i++) {
         s->sel[i] = (uint16_t)(first + i);
     }

@@ -3,6 +3,8 @@
  */
 #include "http/cluster/cluster.h"
 
+#include "base/minmax.h"
+
 enum { FRAME_HEAD_BYTES = 5, PAYLOAD_BYTES_MAX = PIECE_BYTES };
 
 STATIC_ASSERT(2 * (int)HEAD_BYTES_MAX <= (int)PAYLOAD_BYTES_MAX, "a head is one frame");
@@ -10,7 +12,7 @@ STATIC_ASSERT(2 * (int)HEAD_BYTES_MAX <= (int)PAYLOAD_BYTES_MAX, "a head is one 
 void frames_put(OutQueue *q, FrameType type, Str payload)
 {
     do {
-        const size_t n = payload.len < PAYLOAD_BYTES_MAX ? payload.len : PAYLOAD_BYTES_MAX;
+        const size_t n = MIN(payload.len, PAYLOAD_BYTES_MAX);
         uint8_t head[FRAME_HEAD_BYTES] = {(uint8_t)type};
         store_be32(head + 1, (uint32_t)n);
         outq_append(q, head, sizeof head);

@@ -3,6 +3,7 @@
  */
 #include "incremental/live/live.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "http/subscribe/source.h"
 #include "os/thread.h"
@@ -61,7 +62,7 @@ static Status put_query(Ctx *cx, const SubscriptionRequest *request, StrBuf *out
         strbuf_append(out, query.p + copied, token.begin - copied);
         put_literal(&request->params[number - 1], out);
         copied = token.begin + token.len;
-        highest = number > highest ? number : highest;
+        highest = MAX(number, highest);
     }
     strbuf_append(out, query.p + copied, query.len - copied);
     if (highest < request->n_params) {

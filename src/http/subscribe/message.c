@@ -6,6 +6,7 @@
 
 #include <wslay/wslay.h>
 
+#include "base/minmax.h"
 #include "http/http_int.h"
 
 enum {
@@ -50,7 +51,7 @@ void message_put_close(unsigned code, Str reason, StrBuf *out)
 static ssize_t give_input(wslay_event_context_ptr frames, uint8_t *buffer, size_t room, int flags, void *arg)
 {
     MessageReader *r = arg;
-    const size_t n = r->input.len < room ? r->input.len : room;
+    const size_t n = MIN(r->input.len, room);
     (void)flags;
     if (n == 0) {
         wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);

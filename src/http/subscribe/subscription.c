@@ -1,6 +1,7 @@
 /*
  * http/subscribe/subscription.c: see subscription.h.
  */
+#include "base/minmax.h"
 #include "base/observe/metrics_text.h"
 #include "http/http_int.h"
 #include "http/subscribe/source.h"
@@ -69,7 +70,7 @@ void subscription_init(Subscription *sub, HttpExchange *x, const SubscriptionReq
 static void put_off_keepalive(Subscription *sub)
 {
     const int64_t after_us = service_patience_us(sub->server) / KEEPALIVES_PER_TIMEOUT;
-    sub->keepalive_us = os_monotonic_us() + (after_us < KEEPALIVE_US_MAX ? after_us : KEEPALIVE_US_MAX);
+    sub->keepalive_us = os_monotonic_us() + MIN(after_us, KEEPALIVE_US_MAX);
 }
 
 static Status open_source(Subscription *sub)

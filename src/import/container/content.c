@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "import/container/workbook.h"
 
@@ -93,12 +94,12 @@ Status content_open(Content *c, Ctx *cx, const ImportSource *source, const Impor
     char head[4] = {0};
     *c = (Content){.source = source, .name = source->name, .limit_mb = o->unpack_limit_mb};
     if (source->bytes > 0) {
-        TRY(source->read(source->arg, 0, head, source->bytes < sizeof head ? source->bytes : sizeof head, cx->err));
+        TRY(source->read(source->arg, 0, head, MIN(source->bytes, sizeof head), cx->err));
     }
     c->packing = packing_of(head);
     if (!o->has_unpack_limit && c->packing != PACKED_NOT && c->packing != PACKED_GZIP) {
         const uint64_t by_ratio = source->bytes / (MB / UNPACKED_RATIO);
-        c->limit_mb = by_ratio > UNPACKED_MB_LEAST ? by_ratio : UNPACKED_MB_LEAST;
+        c->limit_mb = MAX(by_ratio, UNPACKED_MB_LEAST);
     }
     TRY(c->packing == PACKED_ZIP ? open_archive(c, cx, o) : ST_OK);
     if (o->sheet != NULL && c->packing != PACKED_SHEET) {

@@ -5,6 +5,7 @@
 
 #include <zip.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 
 /* libzip takes no allocator. Its directory is charged as a multiple of what it reads while it opens an archive. */
@@ -38,7 +39,7 @@ static Status read_bytes(ZipArchive *a, void *out, uint64_t bytes)
 static zip_int64_t read_source(ZipArchive *a, void *out, uint64_t wanted)
 {
     const ImportSource *source = a->content->source;
-    const uint64_t bytes = wanted < source->bytes - a->offset ? wanted : source->bytes - a->offset;
+    const uint64_t bytes = MIN(wanted, source->bytes - a->offset);
     a->source_status = a->source_status == ST_OK ? read_bytes(a, out, bytes) : a->source_status;
     if (a->source_status != ST_OK) {
         zip_error_set(&a->error, ZIP_ER_READ, 0);
@@ -202,7 +203,7 @@ Status zipfile_member_read(ZipMember *m, char *out, size_t room_bytes, size_t *o
         n = zip_fread(m->file, out + bytes, room_bytes - bytes);
         TRY(n >= 0 ? ST_OK : fail(m->archive, zip_file_get_error(m->file)));
     }
-    if (bytes != (m->bytes_left < room_bytes ? m->bytes_left : room_bytes)) {
+    if (bytes != MIN(m->bytes_left, room_bytes)) {
         return err_set(m->archive->cx->err, ST_DATA_EXCEPTION,
                        "the ZIP file is damaged: %s has another size than it states",
                        import_show(str_from(m->name)).text);

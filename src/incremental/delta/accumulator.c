@@ -7,6 +7,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "incremental/delta/delta_int.h"
 #include "types/datetime/datetime.h"
 #include "types/datetime/infinity.h"
@@ -64,7 +65,7 @@ static ExprValue kept_value(const ValueType *t, const Accumulator *a)
     if (t->phys == P_STR) {
         value.str = strview_make(a->bytes, a->len);
     } else {
-        memcpy(&value, a->bytes, a->len < sizeof value ? a->len : sizeof value);
+        memcpy(&value, a->bytes, MIN(a->len, sizeof value));
     }
     return value;
 }
@@ -131,7 +132,7 @@ static Status add_numeric(const AccumulatorEnv *env, const ValueType *t, Accumul
         return ST_OK;
     }
     a->ties = v.dscale > a->scale ? weight : v.dscale == a->scale ? a->ties + weight : a->ties;
-    a->scale = v.dscale > a->scale ? v.dscale : a->scale;
+    a->scale = MAX(v.dscale, a->scale);
     product = v;
     if (weight != 1) {
         TRY(num_from_i128(env->cx, env->scratch, weight, 0, &factor));

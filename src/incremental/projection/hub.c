@@ -5,6 +5,7 @@
 
 #include <limits.h>
 
+#include "base/minmax.h"
 #include "catalog/define/template.h"
 #include "session/stats/metrics.h"
 #include "storage/pool/damage.h"
@@ -80,7 +81,7 @@ static HubEntry *dequeue_locked(ProjectionHub *hub, int64_t now_us, int64_t *io_
             hub->last = hub->last == entry ? before : hub->last;
             return entry;
         }
-        *io_wake_us = entry->not_before_us < *io_wake_us ? entry->not_before_us : *io_wake_us;
+        *io_wake_us = MIN(entry->not_before_us, *io_wake_us);
     }
     return NULL;
 }
@@ -146,7 +147,7 @@ unsigned hub_retry(const HubJob *job, bool was_locked_out)
     mutex_lock(&hub->mutex);
     const unsigned n = entry->n_failures = was_locked_out ? 0 : entry->n_failures + 1;
     entry->is_due = true;
-    end_job_locked(entry, (int64_t)RETRY_PAUSE_US << (n < RETRY_DOUBLINGS_MAX ? n : RETRY_DOUBLINGS_MAX));
+    end_job_locked(entry, (int64_t)RETRY_PAUSE_US << MIN(n, RETRY_DOUBLINGS_MAX));
     entry->is_thorough = true;
     mutex_unlock(&hub->mutex);
     return n;

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
@@ -341,8 +342,7 @@ static Status make_steps(Undo *u, Lsn *out_position)
     for (unsigned i = 0; i < STEP_COLUMNS; i++) {
         types[i] = value_type_of(oids[i]);
     }
-    if (!chunk_init(&u->batch, types, STEP_COLUMNS, env.vector_size < BATCH_ROWS ? env.vector_size : BATCH_ROWS,
-                    u->arena)) {
+    if (!chunk_init(&u->batch, types, STEP_COLUMNS, MIN(env.vector_size, BATCH_ROWS), u->arena)) {
         return ctx_nomem(&s->cx, BATCH_ROWS * sizeof(StrView));
     }
     TRY(exec_kept_new(&env, types, STEP_COLUMNS, &u->steps));

@@ -6,6 +6,7 @@
  * The steps fire no trigger, since what triggers did is undone with the rest. If a table is guarded, a *trial* goes first:
  * the same steps with triggers, which are then rolled back. It shows that the caller gains nothing by passing the triggers.
  */
+#include "base/minmax.h"
 #include "base/observe/relation_tally.h"
 #include "catalog/objects/values.h"
 #include "logical/history/undo_int.h"
@@ -285,7 +286,7 @@ static Status apply_steps(Applying *a)
     size_t params_max = 0;
     for (size_t i = 0; i < a->u->tables.n; i++) {
         const size_t n = (size_t)a->u->tables.v[i].rel->n_columns + CAT_INDEX_COLUMNS_MAX;
-        params_max = n > params_max ? n : params_max;
+        params_max = MAX(n, params_max);
     }
     a->columns = ARENA_ARRAY(s->cx.arena, const CatColumn *, params_max);
     a->values = ARENA_ARRAY(s->cx.arena, const HeapValue *, params_max);

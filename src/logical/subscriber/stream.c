@@ -4,6 +4,7 @@
  * Key idea: while the publisher has more to send, its transactions are gathered into a *group*, which is one transaction
  * here. PostgreSQL's manual has the messages: "Streaming Replication Protocol", "Logical Replication Message Formats".
  */
+#include "base/minmax.h"
 #include "logical/subscriber/apply.h"
 #include "logical/subscriber/spool.h"
 #include "os/crash_watch.h"
@@ -117,7 +118,7 @@ static Status commit_group(Follower *f)
 /* All that commits below the position has been received. */
 static void note_position(Follower *f, uint64_t lsn)
 {
-    f->end_lsn = lsn > f->end_lsn ? lsn : f->end_lsn;
+    f->end_lsn = MAX(lsn, f->end_lsn);
     if (f->session->txn == NULL) {
         f->progress.applied_lsn = f->end_lsn;
     }
@@ -186,7 +187,7 @@ static Status tell_in_passing(Follower *f)
     if (lsn_lt(wal_durable(engine_store(s->engine)), f->earlier.gate)) {
         return send_status(f, f->progress.reported_lsn, false);
     }
-    const uint64_t lsn = f->earlier.lsn > f->progress.reported_lsn ? f->earlier.lsn : f->progress.reported_lsn;
+    const uint64_t lsn = MAX(f->earlier.lsn, f->progress.reported_lsn);
     f->earlier.lsn = f->stored_lsn;
     f->earlier.gate = f->stored_gate;
     wal_request(engine_store(s->engine), f->stored_gate);
@@ -347,7 +348,7 @@ static Status take_data(Follower *f, Str data)
     (void)(kind == 'w' ? message_u64(&data) : 0);
     f->progress.sent_us = (int64_t)message_u64(&data);
     f->progress.receipt_us = timestamp_now();
-    f->progress.received_lsn = lsn > f->progress.received_lsn ? lsn : f->progress.received_lsn;
+    f->progress.received_lsn = MAX(lsn, f->progress.received_lsn);
     f->silent_us = 0;
     if (kind != 'k') {
         return kind == 'w' ? take_message(f, data) : violation(f, kind);

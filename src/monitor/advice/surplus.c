@@ -1,6 +1,7 @@
 /*
  * monitor/advice/surplus.c: indexes that nothing has used, and those that another index makes needless.
  */
+#include "base/minmax.h"
 #include "catalog/upgrade/earlier_keys.h"
 #include "os/thread.h"
 #include "monitor/advice/advice_int.h"
@@ -199,15 +200,14 @@ static Status report(Survey *survey, const CatRelation *table, const CatIndex *x
     if (survey->reason.failed || survey->command.failed) {
         return ctx_nomem(&s->cx, survey->command.len);
     }
-    return advice_add(survey->a,
-                      &(Advice){.kind = kind,
-                                .table = table->oid,
-                                .index = x->oid,
-                                .reason = survey->reason.p,
-                                .command = survey->command.p,
-                                .index_bytes = usage.bytes > 0 ? &usage.bytes : NULL,
-                                .scans = &usage.scans,
-                                .since_us = own_since_us > survey->since_us ? own_since_us : survey->since_us});
+    return advice_add(survey->a, &(Advice){.kind = kind,
+                                           .table = table->oid,
+                                           .index = x->oid,
+                                           .reason = survey->reason.p,
+                                           .command = survey->command.p,
+                                           .index_bytes = usage.bytes > 0 ? &usage.bytes : NULL,
+                                           .scans = &usage.scans,
+                                           .since_us = MAX(own_since_us, survey->since_us)});
 }
 
 /* Other groups count their own scans of a distributed table, so here none of its indexes is known to be unused. */

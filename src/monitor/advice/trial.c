@@ -7,6 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/minmax.h"
 #include "bind/range/hierarchy.h"
 #include "catalog/method/method.h"
 #include "exec/method/methods.h"
@@ -72,7 +73,7 @@ static uint32_t count_params(Str text)
     uint32_t n = 0;
     for (ScanToken token = scan_next(&scanner); token.kind != SCAN_END; token = scan_next(&scanner)) {
         const uint32_t number = token.kind == SCAN_PARAM ? param_number(text, token) : 0;
-        n = number > n ? number : n;
+        n = MAX(number, n);
     }
     return n;
 }
@@ -424,7 +425,7 @@ static Status suppose(Trial *t, TableCopy *copy, const Candidate *supposed, uint
 {
     const CatRelation *real = copy->real;
     const size_t most = 1 + SUPPOSED_MAX / t->tables.count;
-    CatIndex *indexes = ARENA_ARRAY(&t->arena, CatIndex, real->n_indexes + (n < most ? n : most) + 1);
+    CatIndex *indexes = ARENA_ARRAY(&t->arena, CatIndex, real->n_indexes + MIN(n, most) + 1);
     uint16_t count = 0;
     if (indexes == NULL) {
         return ctx_nomem(&t->s->cx, n * sizeof *indexes);

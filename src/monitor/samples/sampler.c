@@ -1,6 +1,7 @@
 /*
  * monitor/samples/sampler.c: the thread that takes a sample after each interval in which a client has worked.
  */
+#include "base/minmax.h"
 #include "os/usage.h"
 #include "monitor/samples/sample_file.h"
 #include "monitor/monitor_int.h"
@@ -99,7 +100,7 @@ static Status resume_file(Ctx *cx, Sampler *s)
     for (uint32_t slot = 0; slot < SAMPLE_SLOTS; slot++) {
         const Status st = sample_file_read(cx, store, slot, &s->file);
         if (st == ST_OK) {
-            newest = s->file.number > newest ? s->file.number : newest;
+            newest = MAX(s->file.number, newest);
         } else if (st == ST_CORRUPTED || st == ST_IO_ERROR) {
             log_error(s->engine->log, LOG_WARNING, cx->err, "discarding a part of the metrics history");
             err_clear(cx->err);

@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "os/net/socket.h"
 
@@ -28,7 +29,7 @@ int64_t net_silent_us(int fd)
         return 0;
     }
     const int64_t ack_ms = info.tcpi_last_ack_recv, data_ms = info.tcpi_last_data_recv;
-    return 1000 * (ack_ms < data_ms ? ack_ms : data_ms);
+    return 1000 * MIN(ack_ms, data_ms);
 }
 
 void net_abort(int fd)

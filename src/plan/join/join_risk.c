@@ -8,6 +8,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "bind/range/source.h"
 #include "plan/join/join.h"
 
@@ -84,8 +85,7 @@ static double risk_of_lookups(const Group *g, const JoinTree *keys)
     enum { SPENT_PARTS = 50 };
     const double risk = COST_RISKED_LOOKUP * price_of_excess(g, keys->cautious, keys->cost.rows);
     const double limit = keys->cost.total / SPENT_PARTS;
-    return (risk < limit ? risk : limit) +
-           COST_UNLIKELY_LOOKUP * price_of_excess(g, keys->cautious, ERROR_MAX * keys->cost.rows);
+    return MIN(risk, limit) + COST_UNLIKELY_LOOKUP * price_of_excess(g, keys->cautious, ERROR_MAX * keys->cost.rows);
 }
 
 /* A hash table copies its rows. */

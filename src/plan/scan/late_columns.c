@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_address.h"
 #include "plan/walk.h"
@@ -110,7 +111,7 @@ static int16_t late_attribute(const Choice *c, const Physical *source, uint32_t 
     const int16_t *attribute = source->kind == PHYSICAL_MEMBER_SCAN
                                    ? &column->producer->u.scan.attributes[column->index]
                                    : &source->u.scan.attributes[i];
-    return (int16_t)(*attribute > 0 ? *attribute : 0);
+    return (int16_t)MAX(*attribute, 0);
 }
 
 static Status deliver_address(Planner *p, Physical *source, ColumnId *out_id)

@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "plan/order.h"
 #include "plan/scan/members.h"
 
@@ -338,7 +339,7 @@ Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const Pl
     Scanning s = {.p = p, .r = r, .h = r->l->u.scan.hierarchy};
     double balance = 0;
     TRY(choose_members(&s, conds));
-    const uint32_t n = s.n_chosen < SAMPLES ? s.n_chosen : SAMPLES;
+    const uint32_t n = MIN(s.n_chosen, SAMPLES);
     const bool may_serve = order == NULL || can_merge(&s, order);
     const double part = part_read(&s);
     *out = (PhysicalCost){0};

@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
@@ -206,7 +207,7 @@ static Status count_entries(Probe *probe, const KeyTest *test, uint32_t *io_coun
     uint32_t count = 0;
     Status st = btree_cursor_open(probe->cx, probe->tree, &keys, &cursor);
     while (st == ST_OK && batch.n > 0 && count < *io_count) {
-        batch.max = *io_count - count < PROBE_ENTRIES_MAX ? *io_count - count : PROBE_ENTRIES_MAX;
+        batch.max = MIN(*io_count - count, PROBE_ENTRIES_MAX);
         st = btree_cursor_next(probe->cx, cursor, &batch);
         count += batch.n;
     }

@@ -10,6 +10,7 @@
  * key, because the two together identify the row. Where the key cannot be had, the statement is refused
  * (ctid_flow.c).
  */
+#include "base/minmax.h"
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
 #include "types/agg/agg.h"
@@ -226,7 +227,7 @@ static Status extend_distinct(Cutter *c, Logical *l)
         return ST_OK;
     }
     Logical *sort = l->left; /* carry_keys has copied it */
-    const uint32_t last = n_on < sort->u.sort.n ? n_on : sort->u.sort.n;
+    const uint32_t last = MIN(n_on, sort->u.sort.n);
     for (uint32_t i = 0; i < sort->u.sort.n; i++) {
         TRY(ADD(c, &order, sort->u.sort.keys[i]));
         for (uint32_t k = n_on; i + 1 == last && k < on->n; k++) {

@@ -4,6 +4,7 @@
  * First the colocated ones are joined, and reference tables that add no rows. Then what is small is sent to the largest of these sets. The
  * coordinator joins the rest. The order within a fragment, and within the rest, is their planners' business.
  */
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "plan/shard/cutter.h"
 
@@ -372,7 +373,7 @@ static Status find_host(Joining *j, Item **out)
         }
         TRY(estimate_rows(j->c, item->part.tree, &rows));
         *out = rows > most ? item : *out;
-        most = rows > most ? rows : most;
+        most = MAX(rows, most);
     }
     return ST_OK;
 }

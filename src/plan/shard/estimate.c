@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "bind/range/source.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
@@ -155,7 +156,7 @@ static Status add_remote_rows(TreeWalk *w, const Logical *l)
         const CatRelation *rel = l->u.scan.relation;
         const uint32_t n_groups = cat_is_distributed(rel) ? colocation_of(rel)->groups.n : 1;
         p->rows += leaf_rows(w->c, l);
-        p->n_groups = n_groups > p->n_groups ? n_groups : p->n_groups;
+        p->n_groups = MAX(n_groups, p->n_groups);
     }
     return ST_OK;
 }

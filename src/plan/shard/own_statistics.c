@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "catalog/shard/placement.h"
 #include "catalog/statistics/statistics.h"
 #include "plan/shard/split.h"
@@ -61,7 +62,7 @@ Status split_own_statistics(const ExprBuilder *b, const CatRelation *rel, int16_
     if (all->common.len > 0 && all->common_fractions.len > 0) {
         array_view(&all->common, &k.common);
         array_view(&all->common_fractions, &k.fractions);
-        k.common.n = k.common.n < k.fractions.n ? k.common.n : k.fractions.n;
+        k.common.n = MIN(k.common.n, k.fractions.n);
         k.type = type_of_elements(&rel->columns[attribute - 1].value_type, k.common.elem);
     }
     double rest = 1 - all->null_fraction, own_common = 0, n_own_common = 0;

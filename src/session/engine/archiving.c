@@ -5,6 +5,7 @@
 
 #include "backup/groups.h"
 #include "backup/packed/packed.h"
+#include "base/minmax.h"
 #include "base/observe/metrics_text.h"
 #include "base/try.h"
 #include "catalog/rights/credentials.h"
@@ -180,7 +181,7 @@ void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     metrics_write_counter(out, "rustdb_archive_failures_total", "Attempts to archive that have failed.",
                           (double)n.failed);
     metrics_write_gauge(out, "rustdb_archive_lag_seconds", "Time since the archive was last complete; 0 without one.",
-                        (double)(own_us > others_us ? own_us : others_us) / 1e6);
+                        (double)MAX(own_us, others_us) / 1e6);
     metrics_write_gauge(out, "rustdb_archive_pending_bytes", "Size of the full log segments that wait for the archive.",
                         (double)n.held_bytes);
 }

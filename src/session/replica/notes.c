@@ -3,6 +3,7 @@
  *
  * A lock tag in a note has its kind (1 byte) and its three fields (8 bytes each, little-endian).
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "session/replica/replica_int.h"
 #include "txn/prepared/prepared.h"
@@ -50,8 +51,7 @@ Status replica_note_keys(void *arg, Ctx *cx, Txn *t, Str keys)
     (void)arg;
     for (size_t at = 0; at < keys.len && txn_id(t).v != 0 && !PLANTED("no_invalidate"); at += REPLAY_NOTE_BYTES_MAX) {
         const size_t left = keys.len - at;
-        TRY(txn_log_note(cx, t, NOTE_INVALIDATE, keys.p + at,
-                         left < REPLAY_NOTE_BYTES_MAX ? left : REPLAY_NOTE_BYTES_MAX));
+        TRY(txn_log_note(cx, t, NOTE_INVALIDATE, keys.p + at, MIN(left, REPLAY_NOTE_BYTES_MAX)));
     }
     return ST_OK;
 }

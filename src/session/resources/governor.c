@@ -13,6 +13,7 @@
 #include "session/resources/governor.h"
 
 #include "base/allocator.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
@@ -185,8 +186,7 @@ static void step_pool(Governor *g, const Use *use, bool pressure)
     }
     if (g->pool_is_auto) {
         const size_t ceiling = pool_ceiling(g), lendable = sizing_loan_most(ceiling, 0);
-        g->pool_wanted =
-            sizing_pool_step(&g->state, ceiling - (g->loan < lendable ? g->loan : lendable), pool, pressure);
+        g->pool_wanted = sizing_pool_step(&g->state, ceiling - MIN(g->loan, lendable), pool, pressure);
         g->pool_reason =
             g->pool_wanted > pool.bytes ? "over 80% was in use, and pages were missed" : reason_to_shrink(pressure);
     }
@@ -202,7 +202,7 @@ static void step_loan(Governor *g, const Use *use, size_t wanted_bytes, bool pre
     g->frames_to_lend = 0;
     g->loan_needed_us = loan >= g->loan ? now_us : g->loan_needed_us;
     if (loan > g->loan) {
-        const size_t pool = g->pool_wanted < use->pool_bytes ? g->pool_wanted : use->pool_bytes;
+        const size_t pool = MIN(g->pool_wanted, use->pool_bytes);
         const LoanParts parts = sizing_loan_parts(&g->state, pool_ceiling(g), use->pool_bytes, g->loan, loan - g->loan);
         g->loan += parts.of_growth;
         g->frames_to_lend = parts.of_frames;
@@ -293,7 +293,7 @@ static int64_t look(Governor *g, size_t wanted_bytes)
     const size_t wanted = g->pool_wanted;
     const char *reason = g->pool_reason;
     const int64_t pause_us = g->pool_is_auto || g->memory_is_auto ? look_us : READ_MACHINE_US;
-    g->pool_covered = wanted > use.pool_bytes ? wanted : use.pool_bytes;
+    g->pool_covered = MAX(wanted, use.pool_bytes);
     set_budget(g);
     const size_t credit = loan_most(g) > g->loan ? sizing_credit(&g->state, loan_most(g) - g->loan) : 0;
     mutex_unlock(&g->mutex);
@@ -493,7 +493,7 @@ void governor_free(Governor *g)
 Status governor_check_pool(Governor *g, int64_t bytes, Error *err)
 {
     mutex_lock(&g->mutex);
-    const uint64_t limit = g->state.limit_bytes < g->address_limit ? g->state.limit_bytes : g->address_limit;
+    const uint64_t limit = MIN(g->state.limit_bytes, g->address_limit);
     mutex_unlock(&g->mutex);
     return bytes == SETTING_AUTO || (uint64_t)bytes < limit
                ? ST_OK
@@ -535,8 +535,7 @@ void engine_set_server_hooks(Engine *e, const ServerHooks *hooks, void *arg)
 
 static SysResource row(SettingId id, size_t used, size_t limit, size_t ceiling)
 {
-    return (SysResource){setting_defs[id].name, (int64_t)used, (int64_t)limit,
-                         (int64_t)(ceiling > limit ? ceiling : limit)};
+    return (SysResource){setting_defs[id].name, (int64_t)used, (int64_t)limit, (int64_t)MAX(ceiling, limit)};
 }
 
 SysResource governor_memory(Governor *g)

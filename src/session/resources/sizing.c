@@ -3,6 +3,8 @@
  */
 #include "session/resources/sizing.h"
 
+#include "base/minmax.h"
+
 enum {
     MB = 1 << 20,
     POOL_LEAST = 2 * MB, /* the least values of the two settings */
@@ -16,12 +18,12 @@ enum {
 
 static size_t least(uint64_t a, uint64_t b)
 {
-    return (size_t)(a < b ? a : b);
+    return (size_t)MIN(a, b);
 }
 
 static size_t most(size_t a, size_t b)
 {
-    return a > b ? a : b;
+    return MAX(a, b);
 }
 
 static size_t less(size_t a, size_t b)

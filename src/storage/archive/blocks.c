@@ -3,6 +3,7 @@
  */
 #include "storage/archive/blocks.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/wal/wal_segment.h"
 
@@ -81,9 +82,9 @@ Status block_reader_get(Ctx *cx, BlockReader *r, uint64_t offset, uint64_t limit
     if (offset >= limit) {
         return ST_OK;
     }
-    const uint64_t needed = limit - offset < WAL_BLOCK_MAX ? limit - offset : WAL_BLOCK_MAX;
+    const uint64_t needed = MIN(limit - offset, WAL_BLOCK_MAX);
     if (offset < r->window_at || offset + needed > r->window_at + r->window_len) {
-        const uint64_t len = limit - offset < WINDOW_BYTES ? limit - offset : WINDOW_BYTES;
+        const uint64_t len = MIN(limit - offset, WINDOW_BYTES);
         r->window_len = 0;
         TRY(file_read(r->file, r->window, len, offset, cx->err));
         r->window_at = offset;
@@ -137,7 +138,7 @@ static Status erase_from(Ctx *cx, BlockReader *r, WalPlace place)
     Status st = ST_OK;
     for (uint64_t at = place.offset; st == ST_OK && at < s->config.wal_segment_bytes; at += WINDOW_BYTES) {
         const uint64_t left = s->config.wal_segment_bytes - at;
-        st = file_write(file, r->window, left < WINDOW_BYTES ? left : WINDOW_BYTES, at, cx->err);
+        st = file_write(file, r->window, MIN(left, WINDOW_BYTES), at, cx->err);
     }
     st = st == ST_OK ? file_sync(file, cx->err) : st;
     file_close(file);

@@ -6,6 +6,7 @@
  */
 #include "storage/archive/fetch.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/archive/text.h"
 #include "storage/wal/wal_segment.h"
@@ -223,7 +224,7 @@ static Status reach_end(Ctx *cx, Fetch *f)
         if (place_before(f->tail.place, mark->place)) {
             return gap_before(cx, f, mark);
         }
-        f->complete_us = (int64_t)mark->last > f->complete_us ? (int64_t)mark->last : f->complete_us;
+        f->complete_us = MAX((int64_t)mark->last, f->complete_us);
     }
     return ST_END;
 }

@@ -12,6 +12,7 @@
  */
 #include "storage/archive/restore.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
@@ -156,7 +157,7 @@ static Status search_archive(Ctx *cx, Search *search, Fetch *f)
                      f->entries.n, position_text(search->end).text);
         }
     }
-    const int64_t complete_us = f->complete_us > backup_us ? f->complete_us : backup_us;
+    const int64_t complete_us = MAX(f->complete_us, backup_us);
     search->restore->complete_us = complete_us;
     if (is_reached(search, complete_us)) {
         return ST_OK;

@@ -4,6 +4,7 @@
  * The blocks of the archive then do not fit the places and the chain of the backup's log. Each is opened, cut to the part that is
  * new, and written as a new block. The histories are taken in the order of the lineage, each up to the fork of the next.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
@@ -53,8 +54,8 @@ static Status write_blocks(Ctx *cx, Fetch *f, Lsn start, Str payload)
         *made = (WalBlockHeader){
             .magic = key_id != 0 ? WAL_SEALED_MAGIC : WAL_BLOCK_MAGIC, .start_lsn = start.v, .chain = f->tail.chain};
         const uint64_t room = s->config.wal_segment_bytes - f->tail.place.offset;
-        const size_t most = (room < WAL_BLOCK_MAX ? room : WAL_BLOCK_MAX) - wal_block_head_bytes(made);
-        const size_t len = payload.len < most ? payload.len : most;
+        const size_t most = MIN(room, WAL_BLOCK_MAX) - wal_block_head_bytes(made);
+        const size_t len = MIN(payload.len, most);
         made->payload_bytes = (uint32_t)len;
         memcpy(f->by_lsn.made + wal_block_head_bytes(made), payload.p, len);
         wal_block_finish(made, s->keyring, key_id);
@@ -168,7 +169,7 @@ static Status reach_end(Ctx *cx, Fetch *f)
                                          : place_before(f->by_lsn.source, mark->place)) {
             return gap_before(cx, f, mark);
         }
-        f->complete_us = (int64_t)mark->last > f->complete_us ? (int64_t)mark->last : f->complete_us;
+        f->complete_us = MAX((int64_t)mark->last, f->complete_us);
     }
     return ST_END;
 }

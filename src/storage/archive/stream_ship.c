@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "s3/location.h"
 #include "storage/archive/shipper_int.h"
@@ -31,7 +32,7 @@ static Status pack_block(Ctx *cx, Packer *p, uint64_t chain)
     const Round *r = p->round;
     WalBlockHeader *block = p->block;
     const Lsn start = entry_reader_position(p->reader);
-    const uint64_t left = limit_of(r).v - start.v, wanted = left < PAYLOAD_BYTES ? left : PAYLOAD_BYTES;
+    const uint64_t left = limit_of(r).v - start.v, wanted = MIN(left, PAYLOAD_BYTES);
     *block = (WalBlockHeader){
         .magic = r->key_id != 0 ? WAL_SEALED_MAGIC : WAL_BLOCK_MAGIC, .start_lsn = start.v, .chain = chain};
     while (block->payload_bytes < wanted) {

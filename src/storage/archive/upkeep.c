@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "s3/location.h"
 #include "storage/archive/archive_file.h"
@@ -74,7 +75,7 @@ static Status describe_one(Ctx *cx, Listing *l, HistoryId id, ArchivedHistory *o
     out->start = header.start;
     TRY(archive_header_read(cx, l->archive, newest, &header));
     out->end = header.end;
-    out->complete_us = header.complete_us > out->complete_us ? header.complete_us : out->complete_us;
+    out->complete_us = MAX(header.complete_us, out->complete_us);
     return ST_OK;
 }
 

@@ -5,6 +5,7 @@
  * checkpoint. Only the objects' maps tell which pages are used. So the copy notes zero pages and object headers as they pass,
  * and asks those objects at the end. The store runs meanwhile, so a page counts as lost only after several looks agree.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/copy/copy_int.h"
 #include "storage/pool/damage.h"
@@ -208,7 +209,7 @@ static Status refuse_unclaimed(Ctx *cx, StoreCopy *copy, uint32_t extent)
 
 Status zero_pages_check(Ctx *cx, StoreCopy *copy)
 {
-    const uint32_t known = store_copy_extents_now(copy->store), n = copy->n_notes < known ? copy->n_notes : known;
+    const uint32_t known = store_copy_extents_now(copy->store), n = MIN(copy->n_notes, known);
     bool has_unclaimed = false;
     for (uint32_t extent = 0; extent < n; extent++) {
         copy->notes[extent].unclaimed = copy->notes[extent].zero;

@@ -5,6 +5,7 @@
  * log's buffer, so that a follower writes many small entries at once. Whatever can be refused (disk space, memory, entries that
  * do not fit the log) is settled before the first change.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -169,11 +170,11 @@ static Status put_block(Ctx *cx, Append *a, const Entry *entry, uint32_t flags, 
                         .chain = w->chain,
                         .term = entry->term,
                         .index = entry->index,
-                        .commit_index = a->commit < entry->index ? a->commit : entry->index,
+                        .commit_index = MIN(a->commit, entry->index),
                         .incarnation = w->incarnation};
     const uint64_t room = w->files.segment_bytes - w->file_pos;
-    const uint64_t most = (room < WAL_BLOCK_MAX ? room : WAL_BLOCK_MAX) - wal_block_head_bytes(&h);
-    h.payload_bytes = (uint32_t)(io_rest->len < most ? io_rest->len : most);
+    const uint64_t most = MIN(room, WAL_BLOCK_MAX) - wal_block_head_bytes(&h);
+    h.payload_bytes = (uint32_t)MIN(io_rest->len, most);
     h.flags = flags | (h.payload_bytes < io_rest->len ? WAL_BLOCK_GOES_ON : 0) |
               (log->has_unsynced ? 0 : WAL_BLOCK_AFTER_SYNC);
     TRY(a->buffered + wal_block_disk_bytes(&h) > wal_write_bytes_max(w) ? write_buffered(cx, a) : ST_OK);
@@ -213,10 +214,10 @@ static Status put_entry(Ctx *cx, Append *a, const Entry *entry)
 static void keep_recent_locked(EntryLog *log, Str records, Lsn end)
 {
     const uint64_t size = log->recent_bytes;
-    const size_t len = records.len < size ? records.len : size;
+    const size_t len = MIN(records.len, size);
     const char *from = records.p + records.len - len;
     const size_t offset = (end.v - len) & (size - 1);
-    const size_t first = len < size - offset ? len : size - offset;
+    const size_t first = MIN(len, size - offset);
     memcpy(log->recent + offset, from, first);
     memcpy(log->recent, from + first, len - first);
     if (end.v - log->recent_from.v > size) {
@@ -279,8 +280,8 @@ Status entry_log_append(Ctx *cx, EntryLog *log, const Entry *entries, size_t n, 
 /* Before readers and the store learn of it. No mutex: only the calling thread changes the two indexes. */
 static void mark_readable(EntryLog *log, uint64_t commit, uint64_t synced)
 {
-    const uint64_t readable = commit < synced ? commit : synced;
-    if (readable > (log->commit < log->synced ? log->commit : log->synced)) {
+    const uint64_t readable = MIN(commit, synced);
+    if (readable > MIN(log->commit, log->synced)) {
         state_file_mark_readable(&log->state_file, readable);
     }
 }
@@ -332,7 +333,7 @@ void entry_log_commit(EntryLog *log, uint64_t commit)
     mutex_lock(&log->mutex);
     const uint64_t last = index_last(&log->index), before = readable_locked(log);
     if (commit > log->commit) {
-        log->commit = commit < last ? commit : last;
+        log->commit = MIN(commit, last);
     }
     if (readable_locked(log) > before) {
         entry_log_publish_and_unlock(log);

@@ -7,6 +7,7 @@
  *
  * L5  No block of an entry that was cut off is on disk when another entry with its index is written.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -23,7 +24,7 @@ static Status erase_in_segment(Ctx *cx, const Wal *w, uint64_t number, uint64_t 
     File *file = NULL;
     Status st = open_segment(cx, w, number, &file);
     for (uint64_t at = from; st == ST_OK && at < to; at += step) {
-        st = file_write(file, w->zeros, to - at < step ? to - at : step, at, cx->err);
+        st = file_write(file, w->zeros, MIN(to - at, step), at, cx->err);
     }
     st = st == ST_OK ? file_sync(file, cx->err) : st;
     file_close(file);

@@ -5,6 +5,8 @@
  */
 #include "storage/entries/entry_int.h"
 
+#include "base/minmax.h"
+
 /* ---- the index itself ---- */
 
 EntrySlot slot_make(WalPlace place, Lsn end, bool is_members)
@@ -141,7 +143,7 @@ bool entry_log_locate(EntryLog *log, Lsn lsn, EntryPosition *out_position)
     if (found) {
         const Lsn from = lsn_min(lsn, lsn_max(log->archive_keeps, log->index.base.end));
         const uint64_t index = index_ending_by(&log->index, from), readable = readable_locked(log);
-        *out_position = index_position(&log->index, index < readable ? index : readable);
+        *out_position = index_position(&log->index, MIN(index, readable));
     }
     mutex_unlock(&log->mutex);
     return found;

@@ -7,6 +7,7 @@
  * The ring, the waiters and the failure of the Wal belong to the store of the moment, and are reset for the next. A thread of
  * the log that calls into the store is a *visitor*, for which closing waits.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "storage/archive/backup_label.h"
@@ -142,7 +143,7 @@ Status entry_log_verify_recovery_end(Ctx *cx, Store *s, Lsn end)
 void entry_log_take_back(EntryLog *log)
 {
     mutex_lock(&log->mutex);
-    log->ended_term = log->lead_term > log->ended_term ? log->lead_term : log->ended_term;
+    log->ended_term = MAX(log->lead_term, log->ended_term);
     log->lead_term = 0;
     log->has_store = log->may_lead = false;
     while (log->visitors > 0) {
@@ -243,7 +244,7 @@ void entry_log_end_term(EntryLog *log, uint64_t term)
     Error err;
     mutex_lock(&log->mutex);
     const uint64_t led = log->lead_term <= term ? log->lead_term : 0;
-    log->ended_term = term > log->ended_term ? term : log->ended_term;
+    log->ended_term = MAX(term, log->ended_term);
     if (led != 0) {
         log->lead_term = 0;
         log->visitors++;

@@ -1,6 +1,7 @@
 /*
  * storage/entries/open.c: opening and closing the log of a node.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "storage/archive/side_file.h"
@@ -87,7 +88,7 @@ static Status open_wal(Ctx *cx, EntryLog *log, const EntryLogConfig *config, con
     w->files.segment_bytes = control->wal_segment_bytes;
     w->direct_io = config->direct_io;
     log->retention_bytes = config->retention_bytes;
-    log->recent_bytes = ring_bytes < RECENT_BYTES_MOST ? ring_bytes : RECENT_BYTES_MOST;
+    log->recent_bytes = MIN(ring_bytes, RECENT_BYTES_MOST);
     log->recent = vmem_alloc(log->budget, log->recent_bytes);
     return log->recent != NULL ? wal_open(cx, w, ring_bytes) : ctx_nomem(cx, log->recent_bytes);
 }

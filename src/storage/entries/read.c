@@ -4,6 +4,7 @@
  * Segments are read past the page cache where they are written so, and never beyond the last block that has been written. So
  * a window becomes stale only when the tail is cut, which the log counts.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -46,7 +47,7 @@ static Status fill(Ctx *cx, EntryLog *log, EntryWindow *window, WalPlace at, uin
         wal_segment_path(at.segment, path);
         TRY(vfs_open(log->vfs, path, FILE_READONLY | (log->wal->direct_io ? FILE_DIRECT : 0), cx->err, &window->file));
     }
-    const uint64_t len = limit - at.offset < WINDOW_BYTES ? limit - at.offset : WINDOW_BYTES;
+    const uint64_t len = MIN(limit - at.offset, WINDOW_BYTES);
     window->at = at;
     window->len = 0;
     TRY(file_read(window->file, window->bytes, len, at.offset, cx->err));
@@ -125,7 +126,7 @@ static Status append_blocks(Ctx *cx, EntryLog *log, EntryWindow *window, const W
 static void append_recent_locked(const EntryLog *log, Lsn start, size_t len, StrBuf *out)
 {
     const size_t offset = start.v & (log->recent_bytes - 1);
-    const size_t first = len < log->recent_bytes - offset ? len : log->recent_bytes - offset;
+    const size_t first = MIN(len, log->recent_bytes - offset);
     strbuf_append(out, log->recent + offset, first);
     strbuf_append(out, log->recent, len - first);
 }

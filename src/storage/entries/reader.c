@@ -1,6 +1,7 @@
 /*
  * storage/entries/reader.c: the records of readable entries, for recovery and replay.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -86,7 +87,7 @@ Status entry_reader_bytes(Ctx *cx, EntryReader *r, size_t most, Str *out_bytes)
 {
     TRY(r->position.v == r->end.v ? next_entry(cx, r) : ST_OK);
     const size_t left = r->end.v - r->position.v;
-    *out_bytes = (Str){r->data.p + r->data.len - left, left < most ? left : most};
+    *out_bytes = (Str){r->data.p + r->data.len - left, MIN(left, most)};
     r->position.v += out_bytes->len;
     return ST_OK;
 }

@@ -5,6 +5,7 @@
  * L6  The state file names the new base before a segment goes, and the first entry after the base is readable. So a start
  *     knows where the log begins, and the tail is never cut back to a place whose predecessor is gone.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -44,15 +45,15 @@ static uint64_t oldest_needed_locked(const EntryLog *log)
     const EntryIndex *x = &log->index;
     const uint64_t readable = readable_locked(log);
     const uint64_t of_store = index_ending_by(x, lsn_max(log->store_keeps, x->base.end)) + 1;
-    const uint64_t for_store = segment_of(x, of_store < readable ? of_store : readable);
+    const uint64_t for_store = segment_of(x, MIN(of_store, readable));
     if (log->replicas_keep >= readable || log->disk_was_full) {
         return for_store;
     }
     const uint64_t retained = log->retention_bytes / log->wal->files.segment_bytes;
     const uint64_t oldest_retained = log->written.segment > retained ? log->written.segment - retained : 0;
     const uint64_t wanted = segment_of(x, log->replicas_keep);
-    const uint64_t for_replicas = wanted > oldest_retained ? wanted : oldest_retained;
-    return for_replicas < for_store ? for_replicas : for_store;
+    const uint64_t for_replicas = MAX(wanted, oldest_retained);
+    return MIN(for_replicas, for_store);
 }
 
 /* Drops the entries that may go from the index. False if there are none. */

@@ -11,6 +11,7 @@
  * What stays undetected is damage to the entries of the last sync before a power cut, if the mark had not reached the disk
  * either. Raft's owner notices that when a leader commits beyond the log.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 #include "storage/wal/wal_segment.h"
@@ -57,7 +58,7 @@ static Status take_block(Ctx *cx, Scan *scan, const WalBlockHeader *block)
         return ctx_nomem(cx, x->slots.n * sizeof(EntrySlot));
     }
     index_push(x, block->term, slot_make(first, scan->reached, (block->flags & WAL_BLOCK_MEMBERS) != 0));
-    scan->commit = block->commit_index > scan->commit ? block->commit_index : scan->commit;
+    scan->commit = MAX(block->commit_index, scan->commit);
     return ST_OK;
 }
 

@@ -8,6 +8,7 @@
  * (marks.c) it is exact after the process was killed, and about a second old after a power cut. A second mark names the last
  * readable entry, so that a recovery without Raft passes the records that have freed pages (F4 of follow/README.md).
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/mapped.h"
 #include "storage/archive/side_file.h"
@@ -103,7 +104,7 @@ Status state_file_open(Ctx *cx, Vfs *vfs, StateFile *f, EntryState *out_state, u
     TRY(file_read(f->file, marks, sizeof marks, MARK_OFFSET, cx->err));
     *out_mark = index_of(&marks[SYNCED_MARK]);
     const uint64_t readable = index_of(&marks[READABLE_MARK]);
-    out_state->commit = readable > out_state->commit ? readable : out_state->commit;
+    out_state->commit = MAX(readable, out_state->commit);
     /* A process that died may have written the file, or renamed it, and not synced that. */
     TRY(file_sync(f->file, cx->err));
     f->mapped = file_map(f->file, FILE_BYTES);

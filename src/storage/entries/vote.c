@@ -1,6 +1,7 @@
 /*
  * storage/entries/vote.c: storing term, vote and members, and the failure of the log.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
@@ -49,7 +50,7 @@ Status entry_log_save_locked(Ctx *cx, EntryLog *log)
     mutex_lock(&log->mutex);
     const uint64_t readable = readable_locked(log);
     mutex_unlock(&log->mutex);
-    log->state.commit = readable > log->state.commit ? readable : log->state.commit;
+    log->state.commit = MAX(readable, log->state.commit);
     const Status st = state_file_write(cx, &log->state_file, &log->state);
     if (st != ST_OK) {
         entry_log_note_failure(log, cx->err); /* another write would put the one good slot at risk */

@@ -7,6 +7,7 @@
 #include "storage/frozen/frozen_int.h"
 
 #include "base/cache.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "storage/frozen/patch.h"
@@ -495,7 +496,7 @@ static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t a
 bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to)
 {
     const uint32_t first = from > GROUP_HEAD_ROOM ? (from - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES : 0;
-    const uint32_t end = group_parts_for(to < r->bytes ? to : r->bytes);
+    const uint32_t end = group_parts_for(MIN(to, r->bytes));
     bool is_missing = false;
     for (uint32_t part = first; part < end; part++) {
         const PageId id = {group_head(r->head->page)->parts[part]};
@@ -551,7 +552,7 @@ Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, 
     uint32_t at = (offset - (uint32_t)GROUP_HEAD_ROOM) % PAGE_BODY_BYTES;
     TRY(bring_parts(cx, r, offset, offset + len));
     for (; len > 0; part++, at = 0) {
-        const uint32_t n = len < PAGE_BODY_BYTES - at ? len : PAGE_BODY_BYTES - at;
+        const uint32_t n = MIN(len, PAGE_BODY_BYTES - at);
         TRY(read_part(cx, r, part, at, n, to));
         to += n, len -= n;
     }

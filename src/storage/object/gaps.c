@@ -3,6 +3,7 @@
  *
  * The list never gets shorter. All pages of a gap count as busy, so that none is reserved.
  */
+#include "base/minmax.h"
 #include "storage/object/page_owner.h"
 #include "storage/object/shrink_int.h"
 
@@ -29,7 +30,7 @@ static void make_gap_locked(StoreObject *o, uint32_t index)
     o->n_free -= (uint32_t)__builtin_popcountll(~e->busy);
     *e = (struct ObjectExtent){.extent = EXTENT_GAP, .busy = UINT64_MAX};
     o->n_gaps++;
-    o->gap_hint = index < o->gap_hint ? index : o->gap_hint;
+    o->gap_hint = MIN(index, o->gap_hint);
     while (end > 0 && o->extents[end - 1].extent == EXTENT_GAP) {
         end--;
     }
@@ -43,7 +44,7 @@ static void fill_gap_locked(StoreObject *o, uint32_t index, uint32_t extent)
     *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = index + 1;
     o->n_free += EXTENT_PAGES;
     o->n_gaps--;
-    o->extent_hint = index < o->extent_hint ? index : o->extent_hint;
+    o->extent_hint = MIN(index, o->extent_hint);
     if (index >= o->extents_end) {
         o->extents_end = index + 1;
     }

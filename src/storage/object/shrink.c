@@ -3,6 +3,7 @@
  *
  * The space classes tell which pages may be empty. The page itself decides, under its exclusive latch.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/follow/follow.h"
 #include "storage/frozen/frozen_int.h"
@@ -129,7 +130,7 @@ static void limit_filling(StoreObject *o)
     spin_lock(&o->lock);
     const uint32_t used = o->n_singles + (o->n_extents - o->n_gaps) * EXTENT_PAGES - o->n_free;
     const bool is_sparse = o->extents_end > 1 && used < extent_start(o->extents_end) / SPARSE_SHARE;
-    o->fill_end = !is_sparse ? ORDINAL_NONE : 2 * used > SINGLES_MAX ? 2 * used : SINGLES_MAX;
+    o->fill_end = !is_sparse ? ORDINAL_NONE : MAX(2 * used, SINGLES_MAX);
     spin_unlock(&o->lock);
 }
 

@@ -3,6 +3,7 @@
  */
 #include "storage/pool/page_stream.h"
 
+#include "base/minmax.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/pool/readers.h"
 
@@ -18,7 +19,7 @@ enum {
 uint32_t page_stream_limit(Store *s)
 {
     const uint32_t share = pool_frames(&s->pool) / STREAM_POOL_SHARE;
-    return share < STREAM_PAGES_MAX ? share : STREAM_PAGES_MAX;
+    return MIN(share, STREAM_PAGES_MAX);
 }
 
 /* No cache lies behind the pool. So a table that fits in it must get there, if only by repeated scans. */
@@ -150,9 +151,9 @@ uint32_t read_window_next(const Ctx *cx, Store *s, ReadWindow *w, uint64_t at, u
     if (LIKELY(before == w->reads) || before == 0) {
         return 0;
     }
-    const uint32_t limit = page_stream_limit(s), most = limit < READ_WINDOW_MAX ? limit : READ_WINDOW_MAX;
+    const uint32_t limit = page_stream_limit(s), most = MIN(limit, READ_WINDOW_MAX);
     const uint32_t wanted = w->size == 0 ? WINDOW_FIRST : w->size * WINDOW_GROWTH;
-    w->size = wanted < most ? wanted : most;
+    w->size = MIN(wanted, most);
     w->end = n - at < w->size ? n : at + w->size;
     return (uint32_t)(w->end - at);
 }

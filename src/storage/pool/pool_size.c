@@ -16,6 +16,7 @@
  * Z2  A page moves only under writer.mutex, so a checkpoint finds its first-dirty LSN in one of the two frames (D2).
  * Z3  Descriptors keep their content when the pool shrinks: the version of a latch never repeats (L2).
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/storage_int.h"
 
@@ -88,7 +89,7 @@ static bool reserve(BufPool *p, uint32_t capacity)
 /* As many as there are, down to what is needed now. */
 static bool reserve_most(BufPool *p, uint32_t needed, size_t wanted)
 {
-    for (wanted = wanted < FRAMES_MAX ? wanted : FRAMES_MAX; wanted > needed; wanted /= 2) {
+    for (wanted = MIN(wanted, FRAMES_MAX); wanted > needed; wanted /= 2) {
         if (reserve(p, (uint32_t)wanted)) {
             return true;
         }
@@ -204,9 +205,9 @@ static uint32_t cut_off(BufPool *p, uint32_t to)
 {
     spin_lock(&p->free_lock);
     ASSERT(p->n_retired == 0 && p->retired_head == FRAME_NIL); /* Z1 */
-    const uint32_t used_end = p->first_fresh > to ? p->first_fresh : to;
+    const uint32_t used_end = MAX(p->first_fresh, to);
     const uint32_t list = p->free_head;
-    p->first_fresh = p->first_fresh < to ? p->first_fresh : to;
+    p->first_fresh = MIN(p->first_fresh, to);
     p->free_head = FRAME_NIL;
     atomic_store_explicit(&p->n_frames, to, memory_order_release);
     atomic_store_explicit(&p->n_free, to - p->first_fresh, memory_order_relaxed);
@@ -336,7 +337,7 @@ Status store_resize_pool(Ctx *cx, Store *s, size_t pool_bytes)
     }
     for (uint32_t n = pool_frames(p); n > target; n = pool_frames(p)) {
         TRY(ctx_poll(cx));
-        TRY(shrink_step(cx, s, n - n / STEP_PART > target ? n - n / STEP_PART : target));
+        TRY(shrink_step(cx, s, MAX(n - n / STEP_PART, target)));
     }
     return ST_OK;
 }

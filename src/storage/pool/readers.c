@@ -3,6 +3,7 @@
  */
 #include "storage/pool/readers.h"
 
+#include "base/minmax.h"
 #include "os/ioq_batch.h"
 
 enum { READERS_MAX = 16, IDLE_QUEUES_MAX = 64, POOL_SHARE = 8 };
@@ -30,7 +31,7 @@ uint32_t readers_admit(Store *s, uint32_t wanted)
     const uint32_t most = pool_frames(&s->pool) / POOL_SHARE;
     const uint32_t before = atomic_fetch_add(&s->readers->n_admitted, wanted);
     const uint32_t room = before < most ? most - before : 0;
-    const uint32_t admitted = wanted < room ? wanted : room;
+    const uint32_t admitted = MIN(wanted, room);
     readers_release(s, wanted - admitted);
     return admitted;
 }

@@ -3,6 +3,7 @@
  */
 #include "storage/pool/warm.h"
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "storage/seal/keyring_int.h"
@@ -48,7 +49,7 @@ static void read_pages(Warmer *w, const uint8_t *ids, size_t n)
 static Status read_listed(Warmer *w, File *f)
 {
     uint8_t ids[STEP_PAGES * sizeof(PageId)];
-    const size_t limit = page_stream_limit(w->store), step = limit < STEP_PAGES ? limit : STEP_PAGES;
+    const size_t limit = page_stream_limit(w->store), step = MIN(limit, STEP_PAGES);
     uint64_t bytes = 0, done = 0;
     TRY(file_size(f, &w->err, &bytes));
     const uint64_t listed = bytes / sizeof(PageId);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/pool/damage.h"
 #include "storage/frozen/frozen_int.h"
@@ -106,7 +107,7 @@ static Status start_new_log(Ctx *cx, Store *s, Lsn at)
     atomic_store_explicit(&w->disk_bytes, 0, memory_order_relaxed); /* relaxed: there is one thread yet */
     s->control.redo_lsn = s->control.begin_lsn = s->control.checkpoint_lsn = at.v;
     TRY(wal_remove_all(cx, &s->wal->files));
-    return wal_create(cx, s->wal, (last > s->wal->marked.segment ? last : s->wal->marked.segment) + 1, at);
+    return wal_create(cx, s->wal, MAX(last, s->wal->marked.segment) + 1, at);
 }
 
 /* ---- the survey ---- */
@@ -136,7 +137,7 @@ static bool note_table_page(Survey *v, const PageHeader *h, uint32_t extent, uin
 
 static void note_id(Survey *v, ObjId id)
 {
-    v->highest_object = object_number(id) > v->highest_object ? object_number(id) : v->highest_object;
+    v->highest_object = MAX(object_number(id), v->highest_object);
 }
 
 static bool note_slots(Survey *v, const SlotsPage *page)

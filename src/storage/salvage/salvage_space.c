@@ -2,6 +2,7 @@
  * storage/salvage/salvage_space.c: the extent maps during a salvage. They are not trusted: they are cleared at its start, and at
  * its end they are made anew from the maps of the objects that are kept. So are the pages of those objects' slots.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/salvage/salvage_int.h"
@@ -36,7 +37,7 @@ static Status log_maps(Ctx *cx, Store *s, const ExtentEntry *entries)
 {
     const uint32_t total = s->space.n_extents;
     for (uint32_t first = 0; first < total; first += MAP_EXTENTS) {
-        TRY(log_map(cx, s, first, entries, total - first < MAP_EXTENTS ? total - first : MAP_EXTENTS));
+        TRY(log_map(cx, s, first, entries, MIN(total - first, MAP_EXTENTS)));
     }
     return ST_OK;
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "base/memory_fence.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/seal/encryption_int.h"
 
@@ -47,7 +48,7 @@ Status convert_pages_begin(Ctx *cx, Store *s, uint32_t first_extent)
     uint64_t bytes = 0;
     TRY(file_size(s->data, cx->err, &bytes));
     c->n_extents = (uint32_t)(bytes / EXTENT_BYTES);
-    c->extent = first_extent < c->n_extents ? first_extent : c->n_extents;
+    c->extent = MIN(first_extent, c->n_extents);
     set_mark(s, ((rewrite_mark(s) >> PASS_SHIFT) + 1) << PASS_SHIFT);
     return ST_OK;
 }

@@ -3,6 +3,7 @@
  */
 #include "storage/wal/checkpointer.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/frozen/frozen_int.h"
 
@@ -96,8 +97,8 @@ static uint64_t segments_filled(Store *s)
 static uint64_t segments_max(Store *s)
 {
     const uint64_t cap = UINT64_MAX / 16, cycle_bytes = atomic_load(&s->checkpoint_wal_bytes);
-    const uint64_t segments = 4 * (cycle_bytes < cap ? cycle_bytes : cap) / s->config.wal_segment_bytes;
-    return segments > SEGMENTS_LEAST ? segments : SEGMENTS_LEAST;
+    const uint64_t segments = 4 * MIN(cycle_bytes, cap) / s->config.wal_segment_bytes;
+    return MAX(segments, SEGMENTS_LEAST);
 }
 
 uint64_t wal_length_bytes(Store *s)
@@ -119,7 +120,7 @@ void throttle_advance(Store *s, uint64_t first_bytes, uint64_t done, uint64_t to
 {
     const uint64_t segments = segments_max(s), half = segments * s->config.wal_segment_bytes / 2;
     const uint64_t high = (segments - (segments + 7) / 8) * s->config.wal_segment_bytes;
-    const uint64_t low = first_bytes < half ? half : first_bytes < high ? first_bytes : high;
+    const uint64_t low = first_bytes < half ? half : MIN(first_bytes, high);
     atomic_store(&s->checkpointer.allowed_bytes, done < total ? low + (high - low) / total * done : high);
 }
 

@@ -7,6 +7,7 @@
  * W8  No block is written into the hole, and no other segment is prepared while there is one. So zeros never overwrite the
  *     log, and w->file is the first segment for whoever holds prepare_mutex and sees a hole.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "storage/wal/wal.h"
 
@@ -49,7 +50,7 @@ Status wal_grow_locked(Ctx *cx, Wal *w, uint64_t end)
 {
     for (uint64_t at = wal_allocated_end(w); at < end && at < w->files.segment_bytes; at = wal_allocated_end(w)) {
         const uint64_t step = STEP_BYTES - at % STEP_BYTES, left = w->files.segment_bytes - at;
-        const uint64_t bytes = step < left ? step : left;
+        const uint64_t bytes = MIN(step, left);
         ASSERT(atomic_load(&w->newest_segment) == 1 && bytes <= wal_zeros_bytes(w));
         TRY(provide(w, at, bytes, cx->err));
         /* In this order: the flusher takes from disk_bytes what it writes. */

@@ -1,6 +1,7 @@
 /*
  * storage/wal/wal_life.c: making and freeing a log, its flusher thread, and its failure.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/vmem.h"
 #include "storage/wal/wal.h"
@@ -9,9 +10,7 @@ enum { WRITE_BYTES_MOST = 2 << 20 };
 
 size_t wal_write_bytes_max(const Wal *w)
 {
-    return w->ring_bytes < WAL_BLOCK_MAX      ? WAL_BLOCK_MAX
-           : w->ring_bytes < WRITE_BYTES_MOST ? w->ring_bytes
-                                              : WRITE_BYTES_MOST;
+    return w->ring_bytes < WAL_BLOCK_MAX ? WAL_BLOCK_MAX : MIN(w->ring_bytes, WRITE_BYTES_MOST);
 }
 
 Status wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal)

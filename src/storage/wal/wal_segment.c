@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/vmem.h"
 #include "storage/pool/damage.h"
@@ -107,7 +108,7 @@ static Status window_get(Ctx *cx, SegmentReader *r, uint64_t at, uint64_t len, u
         return ST_OK;
     }
     if (at < r->window_at || at + len > r->window_at + r->window_len) {
-        uint64_t n = r->size - at < WINDOW_BYTES ? r->size - at : WINDOW_BYTES;
+        uint64_t n = MIN(r->size - at, WINDOW_BYTES);
         r->window_len = 0;
         TRY(file_read(r->file, r->window, n, at, cx->err));
         r->window_at = at;

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "parse/normalize.h"
 
 enum {
@@ -46,7 +47,7 @@ static StatementEntry *entry_at(uint64_t value)
 void statement_times_add(StatementTimes *times, uint64_t us)
 {
     times->min_us = times->n == 0 || us < times->min_us ? us : times->min_us;
-    times->max_us = us > times->max_us ? us : times->max_us;
+    times->max_us = MAX(us, times->max_us);
     times->n++;
     times->total_us += us;
     times->squares += (double)(int64_t)us * (double)(int64_t)us;
@@ -66,7 +67,7 @@ static void merge_times(StatementTimes *to, const StatementTimes *from)
 {
     if (from->n > 0) {
         to->min_us = to->n == 0 || from->min_us < to->min_us ? from->min_us : to->min_us;
-        to->max_us = from->max_us > to->max_us ? from->max_us : to->max_us;
+        to->max_us = MAX(from->max_us, to->max_us);
         to->n += from->n;
         to->total_us += from->total_us;
         to->squares += from->squares;

@@ -33,9 +33,9 @@ typedef struct StatementBuffer {
     SpinLock lock;
     U64Map by_key; /* key_hash -> index in `places` */
     VEC(StatementPlace) places;
-    size_t last;                         /* of the places, the one that was used last; only a hint */
+    size_t last;                          /* of the places, the one that was used last; only a hint */
     LIST_ENTRY(StatementBuffer) in_table; /* under the table's mutex */
-    bool is_listed;                      /* only its session writes this */
+    bool is_listed;                       /* only its session writes this */
 } StatementBuffer;
 
 /* The entries that have taken the most time since statement_table_take_top, in descending order; then NULLs. */

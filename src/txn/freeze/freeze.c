@@ -6,6 +6,7 @@
  */
 #include "txn/freeze/freeze.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "txn/freeze/freeze_extent.h"
 #include "txn/purge/purge.h"
@@ -192,7 +193,7 @@ static void watched_tick(TxnSystem *ts, Freezer *fr, bool freezes)
 static int64_t next_freeze_us(TxnSystem *ts)
 {
     const int64_t delay_us = delay_of(ts), tick_us = delay_us / TICKS_PER_DELAY;
-    return delay_us < 0 ? INT64_MAX : os_monotonic_us() + (tick_us > TICK_US_MIN ? tick_us : TICK_US_MIN);
+    return delay_us < 0 ? INT64_MAX : os_monotonic_us() + MAX(tick_us, TICK_US_MIN);
 }
 
 /* Until the delay changes, or the stop. */

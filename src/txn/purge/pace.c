@@ -3,6 +3,7 @@
  */
 #include "txn/purge/pace.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "os/thread.h"
 
@@ -53,7 +54,7 @@ static int64_t measured_row_ns(const PurgePace *p, int64_t now_us)
         return 0;
     }
     const int64_t row_ns = took_us * NS_PER_US / rows * 3 / 2;
-    return row_ns < PACE_ROW_NS_MAX ? row_ns : PACE_ROW_NS_MAX;
+    return MIN(row_ns, PACE_ROW_NS_MAX);
 }
 
 void pace_batch_begin(PurgePace *p, size_t rows, int64_t now_us)
@@ -68,7 +69,7 @@ void pace_batch_check(PurgePace *p, int64_t now_us)
     const int64_t before = get(&p->row_ns), measured = measured_row_ns(p, now_us);
     if (get(&p->batch_rows) > 0 && (before != 0 || measured != 0)) {
         set(&p->until_us, now_us + RENEW_US);
-        set(&p->row_ns, measured > before ? measured : before);
+        set(&p->row_ns, MAX(measured, before));
     }
 }
 
@@ -105,7 +106,7 @@ Status pace_wait(Ctx *cx, PurgePace *p)
          left_us -= SLEEP_US_MAX) {
         TRY(ctx_poll(cx));
         ctx_wait_begin(cx, WAIT_PURGE);
-        os_sleep_us(left_us < SLEEP_US_MAX ? left_us : SLEEP_US_MAX);
+        os_sleep_us(MIN(left_us, SLEEP_US_MAX));
         ctx_wait_end(cx);
     }
     return ST_OK;

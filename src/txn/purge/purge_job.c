@@ -6,6 +6,8 @@
  */
 #include "txn/purge/purge.h"
 
+#include "base/minmax.h"
+
 enum {
     IDLE_TURNS =
         50, /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
@@ -96,7 +98,7 @@ void purge_main(void *arg)
         const uint64_t ended_before = ended, left_before = job.left;
         ended = count_ended(ts);
         idle += turns;
-        turns = ended != ended_before ? 1 : 2 * turns < IDLE_TURNS ? 2 * turns : IDLE_TURNS;
+        turns = ended != ended_before ? 1 : MIN(2 * turns, IDLE_TURNS);
         if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }
@@ -104,7 +106,7 @@ void purge_main(void *arg)
         const bool ready = purge_may_run(ts); /* a pass before txn_sweep says nothing of what is left */
         seen = ready && job_run(&job, SWEEP_SLICE) ? ended : UINT64_MAX;
         if (seen == UINT64_MAX) {
-            turns = !ready || job.left != left_before ? 1 : turns < STUCK_TURNS ? turns : STUCK_TURNS;
+            turns = !ready || job.left != left_before ? 1 : MIN(turns, STUCK_TURNS);
         }
         idle = 0;
         mutex_lock(&ts->job_mutex);

@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
+
 #define SETTLED_TS (UINT64_C(1000000) << 12)
 enum { FEW_ENTRIES = 32 };
 
@@ -96,12 +98,12 @@ static void remove_at(RangeSet *s, uint32_t at)
 
 static uint64_t later_ts(const DeadRange *a, const DeadRange *b)
 {
-    return a->ts > b->ts ? a->ts : b->ts;
+    return MAX(a->ts, b->ts);
 }
 
 static uint64_t earlier_first_ts(const DeadRange *a, const DeadRange *b)
 {
-    return a->first_ts < b->first_ts ? a->first_ts : b->first_ts;
+    return MIN(a->first_ts, b->first_ts);
 }
 
 static void join(DeadRange *left, const DeadRange *right)
@@ -109,7 +111,7 @@ static void join(DeadRange *left, const DeadRange *right)
     left->high = right->high;
     left->ts = later_ts(left, right);
     left->first_ts = earlier_first_ts(left, right);
-    left->entries = left->entries + right->entries < UINT32_MAX ? left->entries + right->entries : UINT32_MAX;
+    left->entries = MIN(left->entries + right->entries, UINT32_MAX);
     left->gate = lsn_max(left->gate, right->gate);
 }
 

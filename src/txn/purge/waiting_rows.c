@@ -1,6 +1,7 @@
 /*
  * txn/purge/waiting_rows.c: see waiting_rows.h.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "txn/purge/dead_rows.h"
 
@@ -170,7 +171,7 @@ Status waiting_rows_free(Ctx *cx, Purge *pg, SweepExtent extent)
         TRY(dead_rows_free_waiting(cx, &d));
         remove_table(ts, t);
         const int64_t now_us = os_monotonic_us(), until_us = now_us + REST_PER_WORK * (now_us - began_us);
-        ts->waiting.rest_until_us = until_us > ts->waiting.rest_until_us ? until_us : ts->waiting.rest_until_us;
+        ts->waiting.rest_until_us = MAX(until_us, ts->waiting.rest_until_us);
     }
     return ST_OK;
 }

@@ -5,6 +5,7 @@
  * the pages: deleted rows, their index entries, long values and dropped objects. The leader logs a HORIZON before that (R3). To
  * make conflicts rare it also counts the followers' oldest snapshot as one of its own.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
@@ -104,7 +105,7 @@ static Status cancel_snapshots(Ctx *cx, Replayer *r, uint64_t horizon)
 Status replay_horizon(Ctx *cx, TxnSystem *ts, uint64_t horizon)
 {
     const uint64_t published = atomic_load_explicit(&ts->published, memory_order_relaxed); /* relaxed: replay's own */
-    horizon = horizon < published ? horizon : published;
+    horizon = MIN(horizon, published);
     while (txn_oldest_snapshot(ts).v < horizon) {
         const int64_t deadline_us = txn_replay_deadline_us(ts);
         if (os_monotonic_us() >= deadline_us) {

@@ -4,6 +4,7 @@
  * Waking up costs more than replaying a small transaction. So the thread naps when it has caught up with a busy leader, and
  * takes what has come meanwhile at once. Whoever waits for a position ends the nap.
  */
+#include "base/minmax.h"
 #include "storage/entries/entry_log.h"
 #include "txn/replay/replay_int.h"
 
@@ -72,7 +73,7 @@ static Status wait_until(Ctx *cx, TxnSystem *ts, Lsn lsn, int64_t until_us)
         if (left_us <= 0) {
             return ST_WOULD_BLOCK;
         }
-        if (!wait_once(ts->replayer, lsn, left_us < INTERRUPT_LOOK_US ? left_us : INTERRUPT_LOOK_US)) {
+        if (!wait_once(ts->replayer, lsn, MIN(left_us, INTERRUPT_LOOK_US))) {
             TRY(store_state(ts->store, cx->err));
             return err_set(cx->err, ST_CRASH_SHUTDOWN, "replay has stopped on this node");
         }

@@ -5,6 +5,7 @@
  * serializable commits form a list, newest first; validation walks it back to where it stopped the last time, or to the snapshot.
  */
 #include "access/heap/heap_packed.h"
+#include "base/minmax.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 #include "txn/undo/versions_spill.h"
@@ -45,7 +46,7 @@ static void validation_done(Validation *v)
 
 static void conflict_at(Validation *v, uint64_t place)
 {
-    v->place = place < v->place ? place : v->place;
+    v->place = MIN(place, v->place);
 }
 
 /* Could another record of the writer still lower the place? */

@@ -6,6 +6,7 @@
  *
  * S4  The reads of every serializable transaction that is not prepared and has a place above SerialReaders.floor are in a list.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 
@@ -96,7 +97,7 @@ static void merge_oldest_locked(TxnSystem *ts)
     ts->readers.ended_bytes -= read_set_bytes(oldest);
     read_set_merge(oldest, next);
     ts->readers.ended_bytes += read_set_bytes(oldest);
-    oldest->place = next->place > oldest->place ? next->place : oldest->place;
+    oldest->place = MAX(next->place, oldest->place);
     oldest->ended_at = next->ended_at;
     drop_ended_locked(ts, next);
 }

@@ -6,6 +6,7 @@
  *
  * D1  Whoever has been told that the group has reached a timestamp, after the gate, never meets a later commit or mark at or below it.
  */
+#include "base/minmax.h"
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/distributed.h"
@@ -27,7 +28,7 @@ Ts txn_now(TxnSystem *ts)
     spin_lock(&ts->commit_lock);
     const uint64_t published = atomic_load(&ts->published);
     spin_unlock(&ts->commit_lock);
-    return (Ts){clock > published ? clock : published};
+    return (Ts){MAX(clock, published)};
 }
 
 void txn_set_clock_offset(TxnSystem *ts, int64_t offset_us)
@@ -170,7 +171,7 @@ Status ceiling_replay(void *arg, Ctx *cx, const WalRecord *rec)
         return recover_bad_record(cx, rec);
     }
     spin_lock(&ts->commit_lock);
-    ts->shared.wanted = load_u64(rec->body) > ts->shared.wanted ? load_u64(rec->body) : ts->shared.wanted;
+    ts->shared.wanted = MAX(load_u64(rec->body), ts->shared.wanted);
     spin_unlock(&ts->commit_lock);
     return ST_OK;
 }

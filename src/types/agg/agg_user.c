@@ -4,6 +4,7 @@
  * A state of variable length lies in a buffer that at least doubles when it grows, so a group takes no more of the arena
  * than a few times its largest state.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/agg/agg_int.h"
 #include "types/user_fn.h"
@@ -41,7 +42,7 @@ static Status store(FnCtx *fx, const UserAggregate *a, Arena *arena, const void 
         return ST_OK;
     }
     if (view->len > s->capacity) {
-        const uint32_t capacity = view->len > 2 * s->capacity ? view->len : 2 * s->capacity;
+        const uint32_t capacity = MAX(view->len, 2 * s->capacity);
         s->buffer = arena_alloc(arena, capacity);
         s->capacity = s->buffer != NULL ? capacity : 0;
     }

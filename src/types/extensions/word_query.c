@@ -3,6 +3,7 @@
  *
  * Neither parentheses nor operators nest deeper than WORD_QUERY_DEPTH_MAX, which bounds every recursion here.
  */
+#include "base/minmax.h"
 #include "os/thread.h"
 #include "types/extensions/word_query.h"
 #include "types/text/text_format.h"
@@ -84,7 +85,7 @@ static Status parse_chain(Parser *p, char op, unsigned *out_height)
     do {
         unsigned height = 0;
         TRY(op == '|' ? parse_chain(p, '&', &height) : parse_operand(p, &height));
-        *out_height = (height > *out_height ? height : *out_height) + (n++ > 0);
+        *out_height = MAX(height, *out_height) + (n++ > 0);
         TRY(check_depth(p->s.cx, *out_height));
     } while (accept(p, op));
     const size_t len = p->out.len - start, room = 2 * (n - 1);

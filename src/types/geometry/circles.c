@@ -3,6 +3,8 @@
  */
 #include "types/geometry/plane.h"
 
+#include "base/minmax.h"
+
 Box circle_bounds(Circle circle)
 {
     const Point at = circle.center;
@@ -28,7 +30,7 @@ static double apart(Calc *c, Circle p, Circle q)
 static double gap(Calc *c, Point a, Point b, double radii)
 {
     const double between = minus(c, distance(c, a, b), radii);
-    return between < 0 ? 0 : between;
+    return MAX(0, between);
 }
 
 static double norm(Calc *c, Point p)

@@ -3,6 +3,8 @@
  */
 #include "types/geometry/plane.h"
 
+#include "base/minmax.h"
+
 /* ---- lines ---- */
 
 static bool is_zero(double a)
@@ -140,7 +142,7 @@ static double segment_to_line(Calc *c, Segment s, Line l, Point *out_point)
     }
     const double first = line_to_point(c, l, s.from, out_point), second = line_to_point(c, l, s.to, out_point);
     *out_point = first < second ? s.from : s.to;
-    return first < second ? first : second;
+    return MIN(first, second);
 }
 
 double segment_to_point(Calc *c, Segment s, Point p, Point *out_point)

@@ -5,6 +5,8 @@
  */
 #include "types/geometry/plane.h"
 
+#include "base/minmax.h"
+
 static double area(Calc *c, Box box)
 {
     const Point size = difference(c, box.high, box.low);
@@ -30,7 +32,7 @@ static double clamp(double v, double low, double high)
     if (isnan(low) || isnan(high)) {
         return (double)NAN;
     }
-    return v < low ? low : v > high ? high : v;
+    return v < low ? low : MIN(high, v);
 }
 
 static Point closest(Box box, Point p)

@@ -3,6 +3,7 @@
  *
  * Those of two values try all pairs of their edges.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/geometry/plane.h"
 
@@ -179,7 +180,7 @@ static bool polygons_overlap(Calc *c, GeoPath p, GeoPath q)
 static double polygon_to_disc(Calc *c, GeoPath p, Point at, double radius)
 {
     const double gap = encloses(c, p, at) ? 0 : minus(c, edges_to_point(c, p, at), radius);
-    return gap < 0 ? 0 : gap;
+    return MAX(0, gap);
 }
 
 /* The same points in the same cycle, in either direction. */

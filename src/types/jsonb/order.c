@@ -5,6 +5,7 @@
  * scalar's value. Types rank null < string < number < boolean < array < object, but an empty array that stands alone
  * ranks lowest.
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "types/jsonb/jsonb.h"
 
@@ -69,7 +70,7 @@ static Num peek_number(Str v, uint32_t *limbs)
 /* The first limbs of a number, which are more than any integer has. The stack has no room for all of a long one. */
 static Str prefix_of(Str v)
 {
-    return (Str){v.p, v.len < PREFIX_BYTES ? v.len : PREFIX_BYTES};
+    return (Str){v.p, MIN(v.len, PREFIX_BYTES)};
 }
 
 static int compare_numbers(Str a, Str b)
@@ -147,7 +148,7 @@ int jsonb_compare(const ValueType *t, const void *a, const void *b)
 static uint64_t mix_text(uint64_t h, Str text)
 {
     for (size_t i = 0; i < text.len; i += 8) {
-        h = mix64(h ^ load_few(text.p + i, text.len - i < 8 ? text.len - i : 8));
+        h = mix64(h ^ load_few(text.p + i, MIN(text.len - i, 8)));
     }
     return mix64(h + text.len);
 }

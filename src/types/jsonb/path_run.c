@@ -7,6 +7,7 @@
  * An error of the data is ST_NOT_FOUND, without a message, in a silent call and inside a predicate, where it means
  * "unknown". ST_END says that the one item that was wanted has been found.
  */
+#include "base/minmax.h"
 #include "os/thread.h"
 #include "types/datetime/template_date.h"
 #include "types/jsonb/path.h"
@@ -354,7 +355,7 @@ static Status elements(Run *r, const PathNode *node, Str item, Sink *sink)
         if (!r->ignores_structure && (from < 0 || from > to || to >= size)) {
             return fail(r, ST_INVALID_SQL_JSON_SUBSCRIPT, "jsonpath array subscript is out of bounds");
         }
-        for (int64_t i = from < 0 ? 0 : from; i <= to && i < size; i++) {
+        for (int64_t i = MAX(0, from); i <= to && i < size; i++) {
             TRY(pass(r, node, is_array ? jsonb_element(item, i) : item, sink));
         }
     }

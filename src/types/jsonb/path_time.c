@@ -1,6 +1,7 @@
 /*
  * types/jsonb/path_time.c: the dates and times of .datetime() and of the methods from .date() to .time_tz().
  */
+#include "base/minmax.h"
 #include "types/json/json.h"
 #include "types/jsonb/path.h"
 
@@ -211,8 +212,8 @@ Status path_time_convert(FnCtx *fx, const PathNode *method, bool uses_zone, Str 
 Status path_time_compare(FnCtx *fx, Str a, Str b, bool uses_zone, int *out_order)
 {
     uint64_t x[2] VALUE_ALIGNED, y[2] VALUE_ALIGNED;
-    const TimeKind narrow = kind_of(a) < kind_of(b) ? kind_of(a) : kind_of(b);
-    const TimeKind wide = kind_of(a) < kind_of(b) ? kind_of(b) : kind_of(a);
+    const TimeKind narrow = MIN(kind_of(a), kind_of(b));
+    const TimeKind wide = MAX(kind_of(b), kind_of(a));
     if ((narrow >= KIND_TIME) != (wide >= KIND_TIME)) {
         return ST_NOT_FOUND;
     }

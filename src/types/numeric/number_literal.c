@@ -2,6 +2,7 @@
  * types/numeric/number_literal.c: numbers as SQL writes them since PostgreSQL 16: with underscores between digits, and
  * integers after 0x, 0o or 0b.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "types/io.h"
@@ -94,7 +95,7 @@ static Num number_of_limbs(uint32_t *limbs, uint32_t n, bool is_negative)
 static Status read_in_radix(Ctx *cx, Arena *a, const Literal *l, Str text, Num *out)
 {
     enum { LIMBS_MAX = NUM_WEIGHT_MAX / NUM_BASE_DIGITS + 1, FACTOR_MAX = 1 << 24 };
-    const size_t room = (l->digits.len / 7 < LIMBS_MAX ? l->digits.len / 7 : LIMBS_MAX) + 2;
+    const size_t room = MIN(l->digits.len / 7, LIMBS_MAX) + 2;
     uint32_t *limbs = ARENA_ARRAY(a, uint32_t, room), n = 0, factor = 1, part = 0;
     if (limbs == NULL) {
         return ctx_nomem(cx, room * sizeof *limbs);

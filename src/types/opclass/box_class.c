@@ -1,6 +1,7 @@
 /*
  * types/opclass/box_class.c: distances between bounding boxes, in a plane and on a globe (see box_keys.h).
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/extensions/extension.h"
 #include "types/geometry/geometry.h"
@@ -10,7 +11,7 @@ static const double DEGREE = M_PI / 180, ROUNDING = 1e-9;
 
 static double greater(double a, double b)
 {
-    return a > b ? a : b;
+    return MAX(a, b);
 }
 
 static double farthest_latitude(const Rect *r)

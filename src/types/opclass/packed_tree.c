@@ -3,6 +3,8 @@
  */
 #include "types/opclass/packed_tree.h"
 
+#include "base/minmax.h"
+
 bool packed_tree_build(PackedTree *t)
 {
     t->level_at[0] = 0;
@@ -28,7 +30,7 @@ static void test_siblings(PackedSearch *s)
 {
     const size_t first = s->tree->level_at[s->level] + s->first, rest = s->tree->level_at[s->level + 1] - first;
     unsigned met = 0;
-    for (unsigned i = 0; i < (rest < PACKED_FANOUT ? rest : PACKED_FANOUT); i++) {
+    for (unsigned i = 0; i < MIN(rest, PACKED_FANOUT); i++) {
         met |= (unsigned)packed_meet(&s->tree->boxes.v[first + i], &s->wanted) << i;
     }
     s->unvisited[s->level] = (uint8_t)met;

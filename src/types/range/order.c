@@ -4,6 +4,7 @@
  * Sets compare range by range, by lower and then upper bound. A set comes before those that it is the beginning of,
  * so the empty one is the least.
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "types/kernels.h"
 #include "types/numeric/numeric.h"
@@ -39,7 +40,7 @@ static uint64_t hash_bound(const RangeKind *kind, const RangeBound *bound)
                   false, &hash);
         return hash;
     }
-    const size_t len = bound->bytes.len < STACK_NUMERIC_BYTES ? bound->bytes.len : STACK_NUMERIC_BYTES;
+    const size_t len = MIN(bound->bytes.len, STACK_NUMERIC_BYTES);
     const StrView leading = strview_make(bound->bytes.p, (uint32_t)len);
     uint32_t limbs[STACK_LIMBS];
     Num number;

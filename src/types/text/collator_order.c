@@ -8,6 +8,7 @@
 #include <unicode/uiter.h>
 #include <unicode/ustring.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "types/text/collator.h"
 #include "types/text/glibc_order.h"
@@ -98,7 +99,7 @@ uint64_t collator_hash(const Collator *c, Str text)
     ASSERT(U_SUCCESS(code));
     uint64_t hash = mix64(bytes);
     for (size_t at = 0; at < bytes; at += sizeof hash) {
-        hash = mix64(hash ^ load_few(key + at, bytes - at < sizeof hash ? bytes - at : sizeof hash));
+        hash = mix64(hash ^ load_few(key + at, MIN(bytes - at, sizeof hash)));
     }
     return hash;
 }

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <unicode/ucnv.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "base/work.h"
 
@@ -319,7 +320,7 @@ static size_t convert_prefix(Converter *c, Direction direction, Str text, size_t
 static Status convert_pieces(Converter *c, Ctx *cx, Direction direction, Str *io_text, StrBuf *out)
 {
     while (io_text->len > 0) {
-        size_t limit = io_text->len < WORK_PIECE ? io_text->len : WORK_PIECE;
+        size_t limit = MIN(io_text->len, WORK_PIECE);
         size_t used = convert_prefix(c, direction, *io_text, limit, out);
         *io_text = after(*io_text, used);
         TRY(out->failed ? ctx_nomem(cx, out->len + limit) : ctx_work(cx, used));
@@ -398,7 +399,7 @@ Status encoding_verify(Ctx *cx, Encoding encoding, Str text, size_t *out_chars)
     ASSERT(encoding_is_supported(encoding));
     size_t chars = 0;
     while (text.len > 0) {
-        size_t plain = ascii_prefix((Str){text.p, text.len < WORK_PIECE ? text.len : WORK_PIECE});
+        size_t plain = ascii_prefix((Str){text.p, MIN(text.len, WORK_PIECE)});
         size_t used = plain > 0 ? plain : char_length(encoding, text);
         TRY(used == 0 ? bad_char(cx->err, encoding, encoding, text) : ctx_work(cx, used));
         chars += plain > 0 ? plain : 1;

@@ -9,6 +9,7 @@
 
 #include <float.h>
 
+#include "base/minmax.h"
 #include "types/numeric/numeric.h"
 
 enum { WORD_BITS = 64, FIVES_IN_WORD = 27, WORDS_MAX = 14 /* 2^55 * 5^325 */ };
@@ -28,7 +29,7 @@ typedef struct Wide {
 /* 5^n, or as much of that as one word holds. */
 static uint64_t fives(int n)
 {
-    const int some = n < FIVES_IN_WORD ? n : FIVES_IN_WORD;
+    const int some = MIN(n, FIVES_IN_WORD);
     return (uint64_t)(pow10_i128[some] >> some);
 }
 

@@ -4,6 +4,7 @@
 #include <libxml/chvalid.h>
 #include <openssl/evp.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/array/array.h"
 #include "types/kernels.h"
@@ -74,7 +75,7 @@ static void put_binary(Str bytes, bool hex, StrBuf *out)
     }
     for (size_t at = 0; !hex && at < bytes.len; at += LINE_BYTES) {
         unsigned char line[LINE_CHARS + 1];
-        const size_t n = bytes.len - at < LINE_BYTES ? bytes.len - at : LINE_BYTES;
+        const size_t n = MIN(bytes.len - at, LINE_BYTES);
         strbuf_puts(out, at > 0 ? "\r\n" : "");
         strbuf_append(out, line, (size_t)EVP_EncodeBlock(line, (const unsigned char *)bytes.p + at, (int)n));
     }
@@ -344,8 +345,7 @@ MAKER(concat)
     xml_split(strview_str(args[0]), &a);
     xml_split(strview_str(args[1]), &b);
     const bool same_version = a.version.p != NULL && b.version.p != NULL && str_eq(a.version, b.version);
-    xml_put_declaration(same_version ? a.version : (Str){0}, a.standalone > b.standalone ? a.standalone : b.standalone,
-                        out);
+    xml_put_declaration(same_version ? a.version : (Str){0}, MAX(a.standalone, b.standalone), out);
     strbuf_append(out, a.body.p, a.body.len);
     strbuf_append(out, b.body.p, b.body.len);
     return ST_OK;

@@ -5,6 +5,7 @@
  * written as rewrite.c does it, with their true mean, and split if they are many. Only the sample's points are in
  * memory together.
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "contrib/pgvector/index/ivf_int.h"
 
@@ -82,7 +83,7 @@ static Status label_sample(void *arg, Ctx *cx, const IvfRows *rows, size_t numbe
 
 static size_t least_of(size_t a, size_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 /* b->centroids stays NULL if no row has a point. */

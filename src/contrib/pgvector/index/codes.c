@@ -7,6 +7,8 @@
  */
 #include "contrib/pgvector/index/ivf_int.h"
 
+#include "base/minmax.h"
+
 /* sqrt(1 - 2 / pi): the part of the signs that is orthogonal to r. */
 static const float SIGN_ERROR = 0.603F;
 /* The greatest level of a query stands for so many standard deviations of its elements. */
@@ -79,7 +81,7 @@ static float level_errors(size_t width, const float *query, const float *centroi
         for (size_t i = 0; i < LANES; i++) {
             const float x = fabsf((query[at + i] - centroid[at + i]) * factor);
             const float rounding = fabsf(x - (x + rounder - rounder)), excess = x - QUERY_LEVELS;
-            sums[i] += excess > rounding ? excess : rounding;
+            sums[i] += MAX(excess, rounding);
         }
     }
     for (size_t i = 0; i < LANES; i++) {

@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 
 #define INLINED static inline __attribute__((always_inline))
@@ -92,7 +93,7 @@ INLINED uint32_t estimate(const Probe *p, const CodeBlock *block, float limit, f
     const float limits[LANES] = {limit, limit, limit, limit, limit, limit, limit, limit};
     uint32_t mask = 0;
     for (size_t from = 0; from < p->code_bytes; from += SUM_BYTES_MAX) {
-        sum(p, block, from, from + SUM_BYTES_MAX < p->code_bytes ? from + SUM_BYTES_MAX : p->code_bytes, sums);
+        sum(p, block, from, MIN(from + SUM_BYTES_MAX, p->code_bytes), sums);
     }
 #pragma GCC unroll 4
     for (size_t i = 0; i < BLOCK_CODES; i += LANES) {

@@ -5,6 +5,8 @@
  */
 #include "contrib/pgvector/index/ivf_int.h"
 
+#include "base/minmax.h"
+
 /* In standard deviations of an estimate. A search reads several lists, so their order matters less. */
 static const float NEAREST_MARGIN = 1.5F, RANKING_MARGIN = 1;
 static const float RADIUS_MARGIN = 2; /* in units of Ranking.spread */
@@ -62,7 +64,7 @@ uint32_t nearest_list(const Directory *d, const float *point, float limit, const
     Probe probe;
     (void)probe_init(&probe, d->width, point, d->origin, NEAREST_MARGIN);
     for (uint32_t first = 0; first < d->n; first += STEP_LISTS) {
-        try_lists(&best, &probe, first, d->n - first < STEP_LISTS ? d->n - first : STEP_LISTS);
+        try_lists(&best, &probe, first, MIN(d->n - first, STEP_LISTS));
     }
     return best.at;
 }

@@ -11,6 +11,7 @@
  * An exact search reads all lists, and takes bounds in the place of estimates.
  */
 #include "base/guard.h"
+#include "base/minmax.h"
 #include "contrib/pgvector/index/ivf_int.h"
 
 enum { LISTS_AT_FIRST = 3, RESTARTS_MAX = 3 };
@@ -145,7 +146,7 @@ static float greatest_scale(const IvfSearcher *s)
     float most = 0;
     for (size_t i = 0; i < s->codes.size.codes; i++) {
         const float scale = block_of(s->codes.blocks, s->x->space.width, i)->scale[i % BLOCK_CODES];
-        most = scale > most ? scale : most;
+        most = MAX(scale, most);
     }
     return most;
 }
@@ -197,7 +198,7 @@ static Status retake_candidates(IvfSearcher *s, size_t first, float margin)
         for (uint32_t mask = e->unmeasured; mask != 0; mask &= mask - 1) {
             const size_t i = (size_t)__builtin_ctz(mask);
             const float lower = e->lower[i] - fall * e->scale[i];
-            least = e->lower[i] < least ? e->lower[i] : least;
+            least = MIN(e->lower[i], least);
             if (lower <= limit) {
                 s->waiting.v[s->waiting.n++] = (MinItem){lower, b * BLOCK_CODES + i};
             }
@@ -334,7 +335,7 @@ static uint32_t lists_with_candidates(IvfSearcher *s)
     min_heap_order(&s->scratch);
     for (unsigned i = 0; i < CLOSEST_BLOCKS && s->scratch.n > 0; i++) {
         const uint64_t list = min_heap_pop(&s->scratch).value;
-        last = list > last ? list : last;
+        last = MAX(list, last);
     }
     return (uint32_t)last;
 }

@@ -5,6 +5,7 @@
  * have the length 1. A value of more than IVF_WIDTH_MAX dimensions is hashed into fewer, with random signs, which keeps
  * inner products on average (Weinberger and others: Feature Hashing for Large Scale Multitask Learning, ICML 2009).
  */
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "contrib/pgvector/index/ivf_int.h"
 #include "types/extensions/pgvector/embedding.h"
@@ -18,10 +19,7 @@ IvfSpace ivf_space(Oid type, IvfMetric metric, uint32_t dimensions)
 {
     const uint32_t width = (dimensions + WIDTH_STEP - 1) / WIDTH_STEP * WIDTH_STEP;
     ASSERT(dimensions > 0 && (type == OID_BIT || type_is_embedding(type)));
-    return (IvfSpace){type, metric, dimensions,
-                      width > IVF_WIDTH_MAX ? HASHED_WIDTH
-                      : width < WIDTH_MIN   ? WIDTH_MIN
-                                            : width};
+    return (IvfSpace){type, metric, dimensions, width > IVF_WIDTH_MAX ? HASHED_WIDTH : MAX(WIDTH_MIN, width)};
 }
 
 bool ivf_space_is_exact(const IvfSpace *space)

@@ -7,6 +7,7 @@
  */
 #include "access/btree/btree_payloads.h"
 #include "access/btree/btree_remove.h"
+#include "base/minmax.h"
 #include "contrib/pgvector/index/ivf_int.h"
 
 enum { SECTION_VERSION, SECTION_MARKS, SECTION_LISTS };
@@ -205,8 +206,7 @@ static Status put_entry(Ctx *cx, const Ivf *x, const Key *key, uint64_t number, 
 static Status put_parts(Ctx *cx, const Ivf *x, Key key, const void *bytes, size_t len)
 {
     for (size_t at = 0; at < len; at += PART_BYTES) {
-        TRY(put_entry(cx, x, &key, at / PART_BYTES + 1, (const uint8_t *)bytes + at,
-                      len - at < PART_BYTES ? len - at : PART_BYTES));
+        TRY(put_entry(cx, x, &key, at / PART_BYTES + 1, (const uint8_t *)bytes + at, MIN(len - at, PART_BYTES)));
     }
     return ST_OK;
 }

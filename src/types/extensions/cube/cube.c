@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "types/extensions/declare.h"
 
 #define THIS EXTENSION_cube
@@ -23,12 +24,12 @@ static Status give_number(RowCall *r, double x)
 
 static double smaller(double a, double b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 static double larger(double a, double b)
 {
-    return a > b ? a : b;
+    return MAX(a, b);
 }
 
 /* The first two arguments. Returns the number of dimensions of the one that has more. */
@@ -36,7 +37,7 @@ static unsigned load_pair(const RowCall *r, Cube *out_a, Cube *out_b)
 {
     cube_load(r->args[0], out_a);
     cube_load(r->args[1], out_b);
-    return out_a->n > out_b->n ? out_a->n : out_b->n;
+    return MAX(out_a->n, out_b->n);
 }
 
 /* ---- constructors ---- */
@@ -134,7 +135,7 @@ ROW_FN(intersection)
 ROW_FN(enlarge)
 {
     const double radius = row_f64(r, 1);
-    const int32_t wanted = row_i32(r, 2) < CUBE_DIMENSIONS_MAX ? row_i32(r, 2) : CUBE_DIMENSIONS_MAX;
+    const int32_t wanted = MIN(row_i32(r, 2), CUBE_DIMENSIONS_MAX);
     Cube from, c;
     cube_load(r->args[0], &from);
     c.n = radius > 0 && wanted > (int32_t)from.n ? (unsigned)wanted : from.n;

@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/row.h"
 #include "types/geometry/geometry.h"
@@ -27,7 +28,7 @@ ROW_FN(geo_distance)
     const double apart = fabs(radians(a.x) - radians(b.x)), longitudes = apart > M_PI ? 2 * M_PI - apart : apart;
     const double across = sin(longitudes / 2), along = sin(fabs(radians(a.y) - radians(b.y)) / 2);
     const double half_chord = sqrt(along * along + cos(radians(a.y)) * cos(radians(b.y)) * across * across);
-    r->value.f64 = 2 * radius_miles * asin(half_chord > 1 ? 1 : half_chord);
+    r->value.f64 = 2 * radius_miles * asin(MIN(1, half_chord));
     return ST_OK;
 }
 

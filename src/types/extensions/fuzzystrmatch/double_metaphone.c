@@ -6,6 +6,8 @@
  */
 #include "types/extensions/fuzzystrmatch/sound.h"
 
+#include "base/minmax.h"
+
 enum { CODE_BYTES = 4 };
 
 typedef struct Name {
@@ -276,7 +278,7 @@ static Status encode(RowCall *r, bool wants_other)
         n.w.at += sound.letters;
         TRY(ctx_work(r->cx, 8));
     }
-    return row_give(r, (Str){code, len < CODE_BYTES ? len : CODE_BYTES});
+    return row_give(r, (Str){code, MIN(len, CODE_BYTES)});
 }
 
 static Status usual_code(RowCall *r)

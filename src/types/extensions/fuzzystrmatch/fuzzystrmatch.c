@@ -1,6 +1,7 @@
 /*
  * types/extensions/fuzzystrmatch/fuzzystrmatch.c: the objects of fuzzystrmatch; edit distance and Soundex.
  */
+#include "base/minmax.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/fuzzystrmatch/sound.h"
 #include "types/extensions/letters.h"
@@ -17,7 +18,7 @@ typedef struct Costs {
 
 static int64_t least(int64_t a, int64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 /* Wagner and Fischer: row[i] is the cost of turning i characters of the source into as much of the target as is read. */

@@ -3,6 +3,8 @@
  */
 #include "types/extensions/fuzzystrmatch/sound.h"
 
+#include "base/minmax.h"
+
 enum { METAPHONE_BYTES_MAX = 255 };
 
 #define VOWELS "AEIOU"
@@ -120,7 +122,7 @@ static Status metaphone(RowCall *r)
         len += strlen(s.code);
         w.at += s.letters;
     }
-    return row_give(r, (Str){code, len < (size_t)wanted ? len : (size_t)wanted});
+    return row_give(r, (Str){code, MIN(len, (size_t)wanted)});
 }
 
 Status k_metaphone(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)

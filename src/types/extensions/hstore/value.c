@@ -1,6 +1,7 @@
 /*
  * types/extensions/hstore/value.c: the text, binary form and order of hstore. Its syntax has no nesting.
  */
+#include "base/minmax.h"
 #include "types/extensions/hstore/hstore.h"
 #include "types/text/text_format.h"
 
@@ -279,7 +280,7 @@ static int compare_bytes(const JsonbList *a, const JsonbList *b)
     Str x = {"", 0}, y = {"", 0};
     for (;;) {
         const bool has_x = refill(a, &next_a, &x), has_y = refill(b, &next_b, &y);
-        const size_t len = x.len < y.len ? x.len : y.len;
+        const size_t len = MIN(x.len, y.len);
         const int order = has_x && has_y ? memcmp(x.p, y.p, len) : has_x - has_y;
         if (order != 0 || !has_x) {
             return order;

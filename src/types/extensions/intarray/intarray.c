@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/word_query.h"
 #include "types/text/text_format.h"
@@ -281,7 +282,7 @@ ROW_FN(subarray)
                           : start < 0 ? n + start
                                       : 0,
                   end = length > 0 ? first + length : n + length;
-    const int64_t from = first > 0 ? first : 0, to = end < n ? end : n;
+    const int64_t from = MAX(first, 0), to = MIN(end, n);
     return give(r, from < to ? (Integers){all.v + from, (uint32_t)(to - from)} : (Integers){all.v, 0}, NULL);
 }
 

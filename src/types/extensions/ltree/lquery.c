@@ -4,6 +4,7 @@
  * Matching keeps the set of places in the path that the levels so far can end at. So it never backtracks, and takes
  * at most one step for each level of the pattern and label of the path.
  */
+#include "base/minmax.h"
 #include "types/extensions/letters.h"
 #include "types/extensions/ltree/ltree.h"
 #include "types/text/text_format.h"
@@ -224,7 +225,7 @@ static Status advance(Ctx *cx, Str level, Str path, uint32_t n, const uint32_t *
         TRY(scan_count(&(WordScanner){cx, "lquery", level, level}, &count));
     }
     for (uint32_t i = 0, run = 0, total = 0; i <= n; i++) {
-        const uint32_t most = run < count.high ? run : count.high;
+        const uint32_t most = MIN(run, count.high);
         total += most >= count.low && reached[i - count.low] > (i > most ? reached[i - most - 1] : 0);
         out_next[i] = total;
         const Str label = take_until(&path, '.');

@@ -1,6 +1,7 @@
 /*
  * types/extensions/ltree/path.c: the type ltree, and the functions that take paths apart and join them.
  */
+#include "base/minmax.h"
 #include "types/extensions/letters.h"
 #include "types/extensions/ltree/ltree.h"
 #include "types/text/text_format.h"
@@ -127,7 +128,7 @@ ROW_FN(index)
 {
     const Str wanted = row_str(r, 1);
     const int64_t levels = ltree_levels(row_str(r, 0)), offset = r->n_args > 2 ? row_i32(r, 2) : 0;
-    int64_t at = offset >= 0 ? offset : levels + offset > 0 ? levels + offset : 0;
+    int64_t at = offset >= 0 ? offset : MAX(levels + offset, 0);
     r->value.i32 = -1;
     for (Str rest = without_levels(row_str(r, 0), at); rest.len > 0 && wanted.len > 0; at++) {
         if (ltree_is_ancestor(wanted, rest)) {

@@ -3,6 +3,7 @@
  *
  * The similarity of two sets of trigrams is the size of their intersection over that of their union.
  */
+#include "base/minmax.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/row.h"
 #include "types/extensions/pg_trgm/trigram.h"
@@ -127,7 +128,7 @@ static Status word_similarity(RowCall *r, Str word, Str text, bool is_strict, fl
         if (is_strict ? (s.text.v[i] & TRIGRAM_ENDS_WORD) != 0 : s.is_common[number]) {
             TRY(ctx_work(r->cx, 2 * (size_t)(i - s.extent.start + 1)));
             const float similarity = best_start(&s, i);
-            *out = similarity > *out ? similarity : *out;
+            *out = MAX(similarity, *out);
         }
     }
     return ST_OK;

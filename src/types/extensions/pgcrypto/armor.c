@@ -2,6 +2,7 @@
  * types/extensions/pgcrypto/armor.c: OpenPGP's ASCII armor (RFC 4880, section 6).
  */
 #include "auth/base64.h"
+#include "base/minmax.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 
 enum { LINE_BYTES = 57, CHECKSUM_BYTES = 3 }; /* before they are encoded */
@@ -76,7 +77,7 @@ ROW_FN(armor)
     TRY(r->n_args > 1 ? put_headers(r) : ST_OK);
     strbuf_putc(&r->text, '\n');
     for (size_t at = 0; at < data.len; at += LINE_BYTES) {
-        put_line(data.p + at, data.len - at < LINE_BYTES ? data.len - at : LINE_BYTES, &r->text);
+        put_line(data.p + at, MIN(data.len - at, LINE_BYTES), &r->text);
         TRY(ctx_work(r->cx, LINE_BYTES));
     }
     TRY(checksum(r->cx, data, sum));

@@ -6,6 +6,7 @@
 #include <openssl/provider.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "os/installed.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 #include "types/text/text_part.h"
@@ -33,7 +34,7 @@ static bool cipher_open(Cipher *c, const CipherRun *run)
 {
     uint8_t iv[EVP_MAX_IV_LENGTH] = {0};
     if (run->iv.len > 0) {
-        memcpy(iv, run->iv.p, run->iv.len < sizeof iv ? run->iv.len : sizeof iv);
+        memcpy(iv, run->iv.p, MIN(run->iv.len, sizeof iv));
     }
     c->type = EVP_CIPHER_fetch(NULL, run->name, NULL);
     if (c->type == NULL) {
@@ -134,15 +135,14 @@ static Status run_function(RowCall *r, bool encrypts)
                        (int)given.len, given.p);
     }
     char name[32], fitted[CIPHER_KEY_BYTES_MAX] = {0};
-    const size_t used = key.len < algorithms[found].key_bytes_max ? key.len : algorithms[found].key_bytes_max;
+    const size_t used = MIN(key.len, algorithms[found].key_bytes_max);
     memcpy(fitted, key.p, used);
     (void)snprintf(name, sizeof name, "%s-%.3s", algorithms[found].openssl, mode.p);
-    const CipherRun run = {
-        .name = name,
-        .encrypts = encrypts,
-        .pads = !is_named(padding, "pad:none"),
-        .key = {fitted, used > algorithms[found].key_bytes_min ? used : algorithms[found].key_bytes_min},
-        .iv = r->n_args == 4 ? row_str(r, 2) : STR_LIT("")};
+    const CipherRun run = {.name = name,
+                           .encrypts = encrypts,
+                           .pads = !is_named(padding, "pad:none"),
+                           .key = {fitted, MAX(used, algorithms[found].key_bytes_min)},
+                           .iv = r->n_args == 4 ? row_str(r, 2) : STR_LIT("")};
     Str result = {"", 0};
     TRY(cipher_run(r, &run, row_str(r, 0), &result));
     return row_give(r, result);

@@ -6,6 +6,7 @@
 #include <crypt.h>
 #include <openssl/crypto.h>
 
+#include "base/minmax.h"
 #include "os/thread.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 
@@ -54,7 +55,7 @@ static bool is_salt_digit(char c)
  */
 static Status make_setting(RowCall *r, const Method *m, Str salt, char out[SETTING_BYTES])
 {
-    const size_t len = salt.len < m->salt_bytes ? salt.len : m->salt_bytes;
+    const size_t len = MIN(salt.len, m->salt_bytes);
     if ((len < m->salt_bytes && m != &md5) || utf8_complete(salt.p, len) != len) {
         return invalid_salt(r);
     }
@@ -77,7 +78,7 @@ ROW_FN(crypt)
 {
     const Str password = row_str(r, 0), salt = row_str(r, 1);
     const Method *m = method_of(salt);
-    const size_t len = password.len < m->password_bytes ? password.len : m->password_bytes;
+    const size_t len = MIN(password.len, m->password_bytes);
     if (len >= CRYPT_MAX_PASSPHRASE_SIZE) {
         return err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "password must not exceed %d bytes",
                        CRYPT_MAX_PASSPHRASE_SIZE - 1);

@@ -5,6 +5,7 @@
 
 #include <openssl/crypto.h>
 
+#include "base/minmax.h"
 #include "os/thread.h"
 #include "types/text/text_part.h"
 
@@ -177,7 +178,7 @@ static Status hashed_parts(RowCall *r, const PgpS2k *s2k, Str password, Str **ou
     TRY(run > unit ? text_fill(r->cx, bytes, unit, run) : ST_OK);
     size_t n = 1;
     for (size_t at = 0; at < total; at += run) {
-        parts[n++] = (Str){bytes, total - at < run ? total - at : run};
+        parts[n++] = (Str){bytes, MIN(total - at, run)};
     }
     *out_parts = parts;
     *out_n = n;

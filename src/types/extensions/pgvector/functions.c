@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "types/extensions/pgvector/embedding.h"
 #include "types/extensions/row.h"
 
@@ -105,7 +106,7 @@ ROW_FN(subvector)
 {
     const Embedding e = argument(r, 0);
     const int64_t start = (int64_t)row_i32(r, 1) - 1, end = start + row_i32(r, 2);
-    const int64_t first = start > 0 ? start : 0, count = (end < e.n ? end : e.n) - first;
+    const int64_t first = MAX(start, 0), count = MIN(end, e.n) - first;
     const size_t element_bytes = e.kind == OID_HALFVEC ? sizeof(uint16_t) : sizeof(float);
     TRY(embedding_check_dimensions(r->cx->err, e.kind, count, -1));
     return row_give(r, (Str){row_str(r, 0).p + (size_t)first * element_bytes, (size_t)count * element_bytes});

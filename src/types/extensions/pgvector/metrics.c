@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "types/extensions/pgvector/embedding.h"
 #include "types/extensions/row.h"
 
@@ -53,7 +54,7 @@ static Status pair_of(RowCall *r, Pair *out)
 /* NaN, which a zero vector gives, stays NaN. */
 static double as_cosine(double x)
 {
-    return x > 1 ? 1 : x < -1 ? -1 : x;
+    return x > 1 ? 1 : MAX(-1, x);
 }
 
 #define SUM(kernel, x, y) ((double)distance_kernels()->kernel(p.x, p.y, p.n))

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "types/extensions/pgvector/embedding.h"
@@ -96,7 +97,7 @@ static Status read_integer(Reader *r, int32_t *out)
     const char *start = r->at;
     for (; r->at < r->end && *r->at >= '0' && *r->at <= '9'; r->at++) {
         size = size * 10 + (*r->at - '0');
-        size = size < INT32_MAX ? size : INT32_MAX;
+        size = MIN(size, INT32_MAX);
     }
     *out = (int32_t)(is_negative ? -size : size);
     return r->at > start ? ST_OK : refuse(r, NULL);

@@ -3,6 +3,7 @@
  */
 #include "types/extensions/postgis/geometry.h"
 
+#include "base/minmax.h"
 #include "types/extensions/postgis/library/library.h"
 
 const char *const geom_kind_names[GEOM_KINDS] = {"Geometry",   "Point",           "LineString",   "Polygon",
@@ -69,8 +70,8 @@ static void widen_box(const Geom *g, GeomBox *io)
         const Vertex v = geom_vertex(g, i);
         const double at[] = {v.x, v.y, v.z};
         for (size_t d = 0; d < ARRAY_LEN(at); d++) {
-            io->low[d] = at[d] < io->low[d] ? at[d] : io->low[d];
-            io->high[d] = at[d] > io->high[d] ? at[d] : io->high[d];
+            io->low[d] = MIN(at[d], io->low[d]);
+            io->high[d] = MAX(at[d], io->high[d]);
         }
     }
 }

@@ -1,6 +1,7 @@
 /*
  * types/extensions/postgis/formats/geojson.c: GeoJSON (RFC 7946), with the member "crs" of its earlier version.
  */
+#include "base/minmax.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/library/library.h"
 #include "types/json/json.h"
@@ -37,7 +38,7 @@ static Status read_position(JsonReader *j, Str *io_text, Geom *io)
     for (; is_well && !take_text(io_text, "]"); n++) {
         is_well = n == 0 || take_text(io_text, ",");
         const bool is_quoted = take_text(io_text, "\"");
-        is_well = is_well && take_number(io_text, &v[n < 3 ? n : 3]) && (!is_quoted || take_text(io_text, "\""));
+        is_well = is_well && take_number(io_text, &v[MIN(n, 3)]) && (!is_quoted || take_text(io_text, "\""));
         TRY(ctx_work(j->r->cx, WORK_NODE));
     }
     if (!is_well || n == 1) {
@@ -201,8 +202,7 @@ static void put_box(const Geom *g, int32_t decimals, StrBuf *out)
     strbuf_puts(out, "\"bbox\":[");
     for (unsigned i = 0; i < 2 * n; i++) {
         const double v = i < n ? box.low[i] : box.high[i - n];
-        strbuf_printf(out, "%.*f%s", decimals < DECIMALS_USUAL ? decimals : DECIMALS_USUAL, isfinite(v) ? v : 0,
-                      i + 1 < 2 * n ? "," : "],");
+        strbuf_printf(out, "%.*f%s", MIN(decimals, DECIMALS_USUAL), isfinite(v) ? v : 0, i + 1 < 2 * n ? "," : "],");
     }
 }
 

@@ -3,6 +3,8 @@
  */
 #include "types/extensions/postgis/formats/formats.h"
 
+#include "base/minmax.h"
+
 /* Relative steps are those between rounded positions, so that their errors do not add up. */
 static Status put_path(RowCall *r, const Geom *g, bool is_ring, bool is_relative, int32_t decimals)
 {
@@ -50,7 +52,7 @@ ROW_FN(as_svg)
     Geom g;
     const int32_t decimals = row_i32_or(r, 2, DECIMALS_USUAL);
     TRY(geom_or_text_arg(r, 0, &g));
-    return put_node(r, &g, false, row_i32_or(r, 1, 0) != 0, decimals > 0 ? decimals : 0);
+    return put_node(r, &g, false, row_i32_or(r, 1, 0) != 0, MAX(decimals, 0));
 }
 
 KERNEL_LIST(gis_svg_kernels, K("gis_as_svg", k_as_svg))

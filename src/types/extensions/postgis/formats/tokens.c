@@ -1,6 +1,7 @@
 /*
  * types/extensions/postgis/formats/tokens.c: the numbers, words and checks that the forms share.
  */
+#include "base/minmax.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/text/float_digits.h"
 #include "types/text/text_format.h"
@@ -57,7 +58,7 @@ void put_ordinate(double v, int32_t decimals, StrBuf *out)
     FloatDigits d = float8_digits(fabs(v));
     const int power = fabs(v) <= 1e-8 || fabs(v) >= 1e15 ? d.exponent + count_digits(d.digits) - 1 : 0;
     d.exponent -= power;
-    put_decimal(round_decimal(d, decimals > 0 ? decimals : 0), v < 0, out);
+    put_decimal(round_decimal(d, MAX(decimals, 0)), v < 0, out);
     if (power != 0) {
         strbuf_printf(out, "e%+d", power);
     }

@@ -3,6 +3,7 @@
  *
  * Ordinates are rounded to integers, and each is written as its difference from that of the previous vertex.
  */
+#include "base/minmax.h"
 #include "base/varint.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/library/library.h"
@@ -26,8 +27,8 @@ typedef struct Body {
 static void widen(const Twkb *t, const int64_t *low, const int64_t *high, Body *io)
 {
     for (unsigned d = 0; d < t->stride; d++) {
-        io->low[d] = low[d] < io->low[d] ? low[d] : io->low[d];
-        io->high[d] = high[d] > io->high[d] ? high[d] : io->high[d];
+        io->low[d] = MIN(low[d], io->low[d]);
+        io->high[d] = MAX(high[d], io->high[d]);
     }
 }
 

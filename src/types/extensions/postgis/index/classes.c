@@ -3,6 +3,7 @@
  */
 #include <float.h>
 
+#include "base/minmax.h"
 #include "types/extensions/postgis/index/index.h"
 #include "types/extensions/postgis/library/library.h"
 #include "types/extensions/postgis/measures/measures.h"
@@ -22,7 +23,7 @@
 static double within_floats(double v)
 {
     const double most = FLT_MAX;
-    return v > most ? most : v < -most ? -most : v;
+    return v > most ? most : MAX(-most, v);
 }
 
 /* A point keeps its own coordinates, so that all points are in one size class. The margin allows for its float box. */

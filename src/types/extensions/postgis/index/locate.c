@@ -7,6 +7,8 @@
  */
 #include "types/extensions/postgis/index/locate.h"
 
+#include "base/minmax.h"
+
 enum { RUN_EDGES = 8, PREPARED_BYTES_MIN = 1024, PREPARED_AT_USE = 8 };
 enum { CELL_MIXED = PLACE_BOUNDARY, CELL_UNKNOWN = PLACE_INSIDE + 1 };
 
@@ -151,7 +153,7 @@ static Status add_ring(RowCall *r, Locator *l, const Geom *ring, EdgeRun run, ui
     }
     for (uint32_t i = 0; i + 1 < ring->n; i += run.n_edges) {
         run.at = (uint32_t)((const char *)(ring->ordinates + (size_t)i * l->stride) - l->area.p);
-        run.n_edges = ring->n - 1 - i < edges_max ? ring->n - 1 - i : edges_max;
+        run.n_edges = MIN(ring->n - 1 - i, edges_max);
         if (!VEC_PUSH(&l->runs, run)) {
             return ctx_nomem(r->cx, l->runs.n * sizeof run);
         }

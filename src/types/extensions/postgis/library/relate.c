@@ -3,6 +3,8 @@
  */
 #include "types/extensions/postgis/library/library_int.h"
 
+#include "base/minmax.h"
+
 /* The last value of one argument. */
 typedef struct Operand {
     StrBuf stored;
@@ -120,7 +122,7 @@ static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
 
 static Status hold_bytes(Ctx *cx, GeosCache *cache, int64_t more)
 {
-    more = more > -cache->held_bytes ? more : -cache->held_bytes;
+    more = MAX(more, -cache->held_bytes);
     if (more < 0) {
         budget_release(cache->budget, (size_t)-more);
     } else if (!budget_charge(cache->budget, (size_t)more)) {

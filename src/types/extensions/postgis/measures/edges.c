@@ -3,6 +3,8 @@
  */
 #include "types/extensions/postgis/measures/edges.h"
 
+#include "base/minmax.h"
+
 enum { LEAF_EDGES = 8, SPATIAL_DEPTH_MAX = 48, EDGE_STEPS = 16, KEPT_CHUNK_BYTES = 8192 };
 
 /* Where rays on the sphere end. No round longitude or latitude passes through it. */
@@ -15,8 +17,8 @@ static inline void widen(Bounds *io, const Vec3 *v, double margin)
 {
     for (int d = 0; d < 3; d++) {
         const double low = v->at[d] - margin, high = v->at[d] + margin;
-        io->low.at[d] = low < io->low.at[d] ? low : io->low.at[d];
-        io->high.at[d] = high > io->high.at[d] ? high : io->high.at[d];
+        io->low.at[d] = MIN(low, io->low.at[d]);
+        io->high.at[d] = MAX(high, io->high.at[d]);
     }
 }
 
@@ -52,7 +54,7 @@ double bounds_gap(const Bounds *a, const Bounds *b)
     Vec3 gap;
     for (int d = 0; d < 3; d++) {
         const double above = a->low.at[d] - b->high.at[d], below = b->low.at[d] - a->high.at[d];
-        gap.at[d] = above > 0 ? above : below > 0 ? below : 0;
+        gap.at[d] = above > 0 ? above : MAX(below, 0);
     }
     return v3_length(gap);
 }

@@ -1,6 +1,7 @@
 /*
  * types/extensions/postgis/measures/sphere.c: arcs and rings on the unit sphere (vec.h), and sphere_box (measures.h).
  */
+#include "base/minmax.h"
 #include "types/extensions/postgis/measures/measures.h"
 #include "types/extensions/postgis/measures/vec.h"
 
@@ -93,8 +94,8 @@ bool arc_crossing(Vec3 a, Vec3 b, Vec3 normal, Vec3 c, Vec3 d, Vec3 *out)
 
 static void include(GeomBox *io, int axis, double degrees)
 {
-    io->low[axis] = degrees < io->low[axis] ? degrees : io->low[axis];
-    io->high[axis] = degrees > io->high[axis] ? degrees : io->high[axis];
+    io->low[axis] = MIN(degrees, io->low[axis]);
+    io->high[axis] = MAX(degrees, io->high[axis]);
 }
 
 static bool reaches_pole(const GeomBox *box)

@@ -5,6 +5,8 @@
  */
 #include "types/extensions/postgis/shapes/shapes.h"
 
+#include "base/minmax.h"
+
 ROW_FN(kind_in_capitals)
 {
     for (const char *c = geom_kind_names[stored_kind(row_str(r, 0))]; *c != '\0'; c++) {
@@ -38,7 +40,7 @@ static int dimension(const Geom *g)
     int most = g->kind == GEOM_COLLECTION ? 0 : (g->kind - GEOM_POINT) % GEOM_POLYGON;
     for (uint32_t i = 0; g->kind == GEOM_COLLECTION && i < g->n; i++) {
         const int of_part = dimension(&g->parts[i]);
-        most = of_part > most ? of_part : most;
+        most = MAX(of_part, most);
     }
     return most;
 }
@@ -194,7 +196,7 @@ static unsigned highest_kind(const Geom *g)
     unsigned most = g->kind <= GEOM_POLYGON ? g->kind : GEOM_ANY;
     for (uint32_t i = 0; g->kind > GEOM_POLYGON && i < g->n; i++) {
         const unsigned of_part = highest_kind(&g->parts[i]);
-        most = of_part > most ? of_part : most;
+        most = MAX(of_part, most);
     }
     return most;
 }

@@ -218,7 +218,8 @@ static void draw(Layer *l, const Geom *g, bool is_ring)
     }
     for (uint32_t i = 0; i + is_ring < g->n; i++) {
         if (g->kind == GEOM_LINE && i < 2) {
-            varint_append(&l->list, i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO);
+            varint_append(&l->list,
+                          i == 0 ? 1 << COUNT_SHIFT | MOVE_TO : (g->n - 1 - is_ring) << COUNT_SHIFT | LINE_TO);
         }
         if (geom_has_parts(g)) {
             draw(l, &g->parts[i], g->kind == GEOM_POLYGON);
