@@ -54,6 +54,9 @@ with_plugin = tools/install-deps.sh plugin && tools/raft_plugin.sh build $(PLUGI
 export CCACHE_SLOPPINESS := pch_defines,time_macros
 export CCACHE_DEPEND := 1
 
+# Where test scripts find the modules that they share. tools/run_tests.py and tools/oracle.sh set the same.
+export PYTHONPATH := $(CURDIR)/tests/support:$(CURDIR)/tools$(if $(PYTHONPATH),:$(PYTHONPATH))
+
 NINJA     := ninja -j$(JOBS)
 MESON     := $(firstword $(wildcard /usr/bin/meson) meson)
 CONFIGURE := tools/configure.sh

@@ -15,7 +15,7 @@ import random
 import sys
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("tests/support", "tools")]
 from server import Server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 

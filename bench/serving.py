@@ -26,7 +26,7 @@ from harness.figures import Figure, main, medians
 from harness.systems import RustDB, pgbench, thread_seconds, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "tests/support"))
+sys.path[:0] = [str(HERE.parent / "tools"), str(HERE.parent / "tests/support")]
 from web import websocket  # noqa: E402
 
 SECONDS, CLIENTS = 2, 8

@@ -96,9 +96,9 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 
 cluster-failover: plugin deps-test ## real nodes through restarts, base copies, bad disks, damage and force; founding with a cut at every write
 	$(NINJA) -C $(BUILD) tests/cluster_test_founding tests/isolation/machine_faults.so
-	/usr/bin/python3 tests/wire/test_cluster_failover.py $(BUILD)/rustdb all
-	/usr/bin/python3 tests/wire/test_cluster_health.py $(BUILD)/rustdb all
-	/usr/bin/python3 tests/wire/test_cluster_health.py $(BUILD)/rustdb shards
+	/usr/bin/python3 tests/cluster/test_cluster_failover.py $(BUILD)/rustdb all
+	/usr/bin/python3 tests/cluster/test_cluster_health.py $(BUILD)/rustdb all
+	/usr/bin/python3 tests/cluster/test_cluster_health.py $(BUILD)/rustdb shards
 	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding
 
 cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels
@@ -135,12 +135,12 @@ cluster-plants: configure-test ## show that each planted bug of a cluster is fou
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 100 || exit 1; done
 	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100
-	RDB_PLANT=stale_leader_keeps_channels RDB_CASE=reads_hang tests/wire/test_cluster_health.py $(BUILD)-test/rustdb shards | grep '^not ok'
+	RDB_PLANT=stale_leader_keeps_channels RDB_CASE=reads_hang tests/cluster/test_cluster_health.py $(BUILD)-test/rustdb shards | grep '^not ok'
 	for pair in hang_syncs:hung_leader_keeps_clients hang_reads:hung_disk_is_healthy slow_leader:slow_disk_is_healthy \
 	        slow_all_disks:disks_are_not_compared fill_follower:all_members_acknowledge cut_link:cut_node_is_healthy \
 	        cut_link:cut_node_waits long_reports:lag_is_healthy long_reports:promotion_waits_for_readers; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --fault $${pair%:*} --plant $${pair#*:} --runs 100 || exit 1; done
-	RDB_PLANT=slow_reader_is_silent RDB_CASE=slow_reader tests/wire/test_cluster_silence.py $(BUILD)-test/rustdb | grep -E '^not ok|SKIP'
+	RDB_PLANT=slow_reader_is_silent RDB_CASE=slow_reader tests/cluster/test_cluster_silence.py $(BUILD)-test/rustdb | grep -E '^not ok|SKIP'
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 	$(BUILD)-test/tests/raft_test_group # plants lease_outlives_pause, broken_promise and rest_outlives_leader
 	$(BUILD)-test/tests/peer_test_peers # plants credit_is_not_spent, no_idle_worker and close_is_ignored
@@ -152,13 +152,13 @@ shard-tests: $(SHARD_TEST_STEPS) ## the long forms of the tests of shards, also 
 shard-test-%: configure-test deps-oracle
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(call with_plugin,$(BUILD)-test)
-	/usr/bin/python3 tests/wire/test_$*.py $(BUILD)-test/rustdb $(if $(filter shard_doubts shard_growth,$*),,all)
+	/usr/bin/python3 $(wildcard tests/shards/test_$*.py tests/cluster/test_$*.py) $(BUILD)-test/rustdb $(if $(filter shard_doubts shard_growth,$*),,all)
 
 shard-answers: plugin deps-test ## three nodes answer as one does: random statements beside PostgreSQL 15, random queries and TPC-H beside plain copies
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	tools/oracle.sh tests/sql/random_statements.py $(BUILD)/rustdb --shards nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30}
 	tests/sql/random_shards.py $(BUILD)/rustdb --nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30} --tpch $(BUILD)/bench/tpch_data
-	tests/wire/test_shard_keys.py $(BUILD)/rustdb all
+	tests/shards/test_shard_keys.py $(BUILD)/rustdb all
 
 shard-sql: all deps-test ## the SQL tests with their tables distributed over three groups
 	tests/sql/run.py --hostile distributed $(BUILD)/rustdb
@@ -180,9 +180,9 @@ shard-soak: configure-test ## faulted histories while three nodes become five an
 shard-plants: configure-test ## show that each planted bug of snapshots, commits, calls and moves across shards is found within a minute
 	$(NINJA) -C $(BUILD)-test rustdb tests/txn_test_shared
 	$(BUILD)-test/tests/txn_test_shared # plants no_ceiling itself
-	/usr/bin/python3 tests/wire/test_shard_commit.py $(BUILD)-test/rustdb plants
-	RDB_CASE=not_repeated /usr/bin/python3 tests/wire/test_shard_calls.py $(BUILD)-test/rustdb # plants call_is_repeated
-	RDB_CASE=planted /usr/bin/python3 tests/wire/test_shard_moves.py $(BUILD)-test/rustdb # move_misses_writer and stale_map
+	/usr/bin/python3 tests/shards/test_shard_commit.py $(BUILD)-test/rustdb plants
+	RDB_CASE=not_repeated /usr/bin/python3 tests/shards/test_shard_calls.py $(BUILD)-test/rustdb # plants call_is_repeated
+	RDB_CASE=planted /usr/bin/python3 tests/shards/test_shard_moves.py $(BUILD)-test/rustdb # move_misses_writer and stale_map
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200

@@ -48,7 +48,7 @@ endforeach
 
 # The same over the whole engine: tests/<suite>/meson.build sets <suite>_tests, or calls test() itself for what is not
 # a cmocka program.
-foreach suite : ['crash', 'isolation', 'sql', 'hunt', 'wire', 'lib', 'clients', 'failures', 'cluster']
+foreach suite : ['crash', 'isolation', 'sql', 'hunt', 'wire', 'lib', 'clients', 'failures', 'cluster', 'shards']
   if fs.exists(suite / 'meson.build')
     subdir(suite)
     foreach source : get_variable(suite + '_tests', [])

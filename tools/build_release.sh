@@ -5,6 +5,7 @@
 # ${XDG_CACHE_HOME:-~/.cache}/rustdb/releases, by commit, options, system and compiler.
 # JOBS bounds the parallel work. PLUGIN_DIR may name a build of the plug-in, which is reused if its sources are the same.
 set -eu
+unset PYTHONPATH # the release's scripts must import its own modules
 if [ $# -lt 2 ]; then
     echo "usage: $0 COMMIT DIR [options of meson setup...]" >&2
     exit 2

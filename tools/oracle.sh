@@ -5,8 +5,10 @@
 #
 # The command finds the server in PGHOST (a socket folder), PGPORT and PGUSER. Data live in a temporary folder. The server
 # runs as the user `postgres` when started by root. RDB_ORACLE_BIN names the folder of another version's programs, and
-# RDB_ORACLE_OPTIONS has more options for the server.
+# RDB_ORACLE_OPTIONS has more options for the server. PYTHONPATH gets the modules that test scripts share.
 set -eu
+root=$(cd "$(dirname "$0")/.." && pwd)
+export PYTHONPATH="$root/tests/support:$root/tools${PYTHONPATH:+:$PYTHONPATH}"
 bin=${RDB_ORACLE_BIN:-/usr/lib/postgresql/15/bin}
 [ -x "$bin/postgres" ] || "$(dirname "$0")/install-deps.sh" oracle >&2
 [ -x "$bin/postgres" ] || { echo "oracle.sh: PostgreSQL 15 is missing in $bin; Debian 12 has it" >&2; exit 1; }

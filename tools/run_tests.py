@@ -22,7 +22,8 @@ import subprocess
 import sys
 
 MESON = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
-LONG_TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests/long.txt"
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+LONG_TESTS = ROOT / "tests/long.txt"
 SINGLE_THREADED = LONG_TESTS.with_name("single_threaded.txt")
 LISTED_SKIPS = LONG_TESTS.with_name("skips.txt")
 SKIP = re.compile(r"^(?:(?:ok|1\.\.0)\b[^#\n]*# *skip|not ok\b[^#\n]*# *(?:skip|todo))\b *(.*)", re.I | re.M)
@@ -112,12 +113,19 @@ def with_chosen_names(tests: list[dict], arguments: list[str]) -> list[str]:
     return rest + (names[part - 1::parts] or sys.exit("No test is chosen."))
 
 
+def test_environment() -> dict[str, str]:
+    """Our environment, with the modules that test scripts share at the front of PYTHONPATH."""
+    folders = [str(ROOT / "tests/support"), str(ROOT / "tools"), os.environ.get("PYTHONPATH")]
+    return os.environ | {"PYTHONPATH": os.pathsep.join(filter(None, folders))}
+
+
 def main(build_dir, meson_args):
     meson_args = with_chosen_names(registered(build_dir), meson_args)
     log = os.path.join(build_dir, "meson-logs", "testlog.json")
     if os.path.exists(log):
         os.unlink(log)  # never count an earlier run
-    status = subprocess.run([MESON, "test", "-C", build_dir, "--print-errorlogs", *meson_args]).returncode
+    status = subprocess.run([MESON, "test", "-C", build_dir, "--print-errorlogs", *meson_args],
+                            env=test_environment()).returncode
 
     totals = [0, 0, 0]
     times = []

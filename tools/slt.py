@@ -24,7 +24,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from pgwire import Connection, PgError  # noqa: E402
-import rustdb  # noqa: E402
+import in_process  # noqa: E402
 
 CUT = 20  # failures shown per file
 
@@ -113,7 +113,7 @@ class Runner:
         self.options = options
         self.passed = self.failed = self.skipped = self.queries = 0
         self.labels = {}
-        self.engine = rustdb.Engine(options.library, options.data) if options.library else None
+        self.engine = in_process.Engine(options.library, options.data) if options.library else None
 
     def connect(self, database):
         o = self.options

@@ -11,9 +11,9 @@ import tempfile
 
 import conda
 
+from server import Server
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "support"))
-from server import Server  # noqa: E402
 
 
 def flight_sql(program, prefix):

@@ -5,12 +5,11 @@ import sys
 
 import distributed
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from server import free_port  # noqa: E402
+import tap
+from cluster import Cluster
+from server import free_port
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 ROWS = 200_000
 
 

@@ -13,13 +13,12 @@ import uuid
 import pyarrow as pa
 from pyarrow import flight
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import tap
+import web
+from server import Server
+from pgwire import Connection
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SETUP = """CREATE TYPE mood AS ENUM ('sad', 'häppy'); CREATE TYPE pair AS (a int, b text);
            CREATE DOMAIN price AS numeric(6, 2); CREATE DOMAIN own_price AS price"""
 TEXT = pa.string()

@@ -12,11 +12,10 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 RUNNERS = {"python": ("example.py", "/usr/bin/python3"), "js": ("example.mjs", "node"), "ruby": ("example.rb", "ruby"),
            "java": ("Example.java", "java", "-cp", "/usr/share/java/postgresql.jar"), "php": ("example.php", "php")}
 

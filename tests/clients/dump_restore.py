@@ -14,11 +14,10 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "support"), str(HERE.parent / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
+HERE = pathlib.Path(__file__).resolve().parent
 SCRIPT, OF_POSTGRESQL = HERE / "dump_restore.sql", HERE / "dump_restore.out"
 
 

@@ -5,16 +5,13 @@
 """
 import contextlib
 import os
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from cluster import wait_until
+from pgwire import PgError
+from server import Server
 
 OLD, NEW = map(os.path.abspath, sys.argv[1:3])
 UNIT = "substring(t, '(m|mg).*')"  # of '5 mg' it was m, and is mg

@@ -12,11 +12,11 @@ import sys
 
 import conda
 
+import manual
+import web
+from server import Server
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
-import manual  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
 
 
 def output_of(*command):

@@ -22,15 +22,15 @@ import tempfile
 import threading
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import seaweed  # noqa: E402
-import tap  # noqa: E402
-from certificates import openssl  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from restoring import Archiving, listed, restored, rustdb, until  # noqa: E402
+import manual
+import seaweed
+import tap
+from answers import wait_until as until
+from certificates import openssl
+from cluster import Cluster, wait_until
+from restoring import Archiving, listed, restored, rustdb
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 PROGRAM = str(BUILD / "rustdb")
 ROWS = "select count(*), sum(i) from t"

@@ -12,11 +12,10 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+import tap
+from cluster import Cluster, wait_until
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 # For each key on standard input, these print the node that runs its transaction.
 USERS = {"python": ("recipe.py", "/usr/bin/python3", """
 for line in open(0):

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Debian's prometheus-postgres-exporter reads the server that the variables PG* name, without an error."""
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -10,9 +9,8 @@ import tempfile
 import time
 import types
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import web  # noqa: E402
-from server import free_port  # noqa: E402
+import web
+from server import free_port
 
 PROGRAM = "prometheus-postgres-exporter"
 QUERIES = """

@@ -15,14 +15,13 @@ import sys
 import tempfile
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster, Node, restart_steps, wait_until  # noqa: E402
-from cluster_ledger import Ledger  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from cluster import Cluster, Node, restart_steps, wait_until
+from cluster_ledger import Ledger
+from pgwire import PgError
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 OLD, NEW = map(os.path.abspath, sys.argv[1:3])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=64MB"
 FUNCTIONS = "SELECT oid, proname, pronargs - pronargdefaults FROM pg_proc WHERE oid < 16384"

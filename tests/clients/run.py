@@ -10,9 +10,9 @@ import shutil
 import subprocess
 import sys
 
+from via_follower import suite_server
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "support"))
-from via_follower import suite_server  # noqa: E402
 
 
 def install(folder):

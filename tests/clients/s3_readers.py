@@ -6,12 +6,10 @@
 import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import seaweed  # noqa: E402
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import seaweed
+import tap
+from server import Server
+from pgwire import PgError
 
 BUILD = pathlib.Path(sys.argv[1])
 

@@ -13,10 +13,9 @@ import tempfile
 
 import conda
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "support"))
-from server import Server  # noqa: E402
+from server import Server
 
+HERE = pathlib.Path(__file__).resolve().parent
 with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder, Server(sys.argv[1]) as server:
     os.chmod(folder, 0o755)
     programs = conda.environment(pathlib.Path(folder, "conda"), "python=3.12", "postgresql=18", "pgvector=0.8",

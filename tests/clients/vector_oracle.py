@@ -6,16 +6,13 @@ vector_clients.py runs it, with PGHOST and PGPORT naming a PostgreSQL that has p
 """
 import math
 import os
-import pathlib
 import random
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import Connection, PgError
 
 TYPES = ["vector", "halfvec", "sparsevec"]
 NUMBERS = "0 0 -0 1 1 2 -3 0.1 -2.5 1e-3 300".split() * 6 + "65519 65520 1e-8 1e-46 1e18 4e38 NaN -inf 0x10 +.5".split()

@@ -17,11 +17,10 @@ import tempfile
 
 import conda
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "support"), str(HERE.parent / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
+HERE = pathlib.Path(__file__).resolve().parent
 LOAD_AND_DUMP = "psql -Xq -v ON_ERROR_STOP=1 -o /dev/null && pg_dumpall --no-role-passwords"
 DESCRIBE = "psql -Xq -f psql_commands.sql 2>&1"
 

@@ -13,3 +13,30 @@ simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'health.c',
 )
 test('cluster/simulator', simulator, args: ['--runs', '200', '--seconds', '15'], suite: 'cluster', protocol: 'tap', timeout: 600)
 test('cluster/simulator_shards', simulator, args: ['--shards'], suite: 'cluster', protocol: 'tap', timeout: 600)
+
+# Real nodes. Each script gets the program's path and prints TAP.
+cluster_scripts = [
+  'test_cluster_busy',
+  'test_cluster_failover',
+  'test_cluster_founding',
+  'test_cluster_groups',
+  'test_cluster_jobs',
+  'test_cluster_manager',
+  'test_cluster_moves',
+  'test_cluster_mux',
+  'test_cluster_names',
+  'test_cluster_placement',
+  'test_cluster_replicas',
+  'test_cluster_restarts',
+  'test_cluster_routing',
+  'test_cluster_settings',
+  'test_cluster_silence',
+  'test_cluster_storage',
+]
+foreach name : cluster_scripts
+  test('cluster' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'cluster', protocol: 'tap', timeout: 600)
+endforeach
+if not sanitized # their runtime must be the first library
+  test('cluster/test_cluster_health', python, args: [files('test_cluster_health.py'), rustdb_program], depends: machine_faults,
+    suite: 'cluster', protocol: 'tap', timeout: 600)
+endif

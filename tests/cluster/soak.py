@@ -11,16 +11,13 @@ import itertools
 import pathlib
 import random
 import struct
-import sys
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "support"), str(TESTS / "unit/build")]
-import tap  # noqa: E402
-from cluster import Node, reports_holding_replay, wait_until  # noqa: E402
-from lossy import LossyCluster, enter_own_network  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from cluster import Node, reports_holding_replay, wait_until
+from lossy import LossyCluster, enter_own_network
+from pgwire import Connection, PgError
 
 ACCOUNTS, PAUSE_SECONDS = 30, 0.3
 SCHEMA = f"""CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (distributed_by = 'id', shards = 6);

@@ -9,14 +9,12 @@ The server must give right answers or name the damage, `rustdb check` must find 
 import argparse
 import collections
 import os
-import pathlib
 import random
 import sys
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from damage import PAGE, Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
+from damage import PAGE, Directory
+from pgwire import PgError
 
 os.environ.pop("RDB_ENCRYPTION", None)  # the targets are found by reading the pages
 

@@ -3,15 +3,12 @@
 The steps share one data directory. After each, searches by the index must give the rows that a scan gives.
 """
 import os
-import pathlib
 import sys
 from typing import NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import rows  # noqa: E402
-from damage import INDEX, OVERFLOW, Directory, Page  # noqa: E402
+import tap
+from answers import rows
+from damage import INDEX, OVERFLOW, Directory, Page
 
 
 class Sample(NamedTuple):

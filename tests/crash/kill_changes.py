@@ -10,19 +10,15 @@ Speaks TAP.
 import argparse
 import concurrent.futures
 import json
-import pathlib
 import random
 import subprocess
-import sys
 import threading
 import time
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import Connection, PgError
 
 KEYS, WRITERS = 60, 3
 CONFLICTS = {"40P01", "55P03"}

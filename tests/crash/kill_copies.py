@@ -10,19 +10,15 @@ import argparse
 import concurrent.futures
 import contextlib
 import itertools
-import pathlib
 import random
 import subprocess
-import sys
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import cluster  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import cluster
+import server
+import tap
+from pgwire import PgError
 
 parser = argparse.ArgumentParser()
 parser.add_argument("program")

@@ -7,16 +7,14 @@ After each kill `rustdb check` must pass, the indexes must answer as the table d
 """
 import concurrent.futures
 import itertools
-import pathlib
 import random
 import subprocess
 import sys
 import threading
 from typing import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 ROUNDS, WRITERS, COMMITS = 3, 3, 150
 EXPECTED_ERRORS = {"23P01", "40P01"}

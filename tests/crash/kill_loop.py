@@ -28,11 +28,11 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc_client  # noqa: E402
-import server  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import grpc_client
+import server
+import web
+from answers import raw_value
+from pgwire import PgError
 
 POOL_MB, MEMORY_MB = 64, 512
 MOVER_ROWS = 50
@@ -40,10 +40,6 @@ MOVER_ROWS = 50
 
 class Problem(Exception):
     pass
-
-
-def one(connection, sql):
-    return connection.query(sql)[-1].rows[0][0]
 
 
 class Worker(threading.Thread):
@@ -162,12 +158,12 @@ class Definer(Worker):
         self.sure, self.maybe = False, None
 
     def check(self, c):
-        exists = int(one(c, "select count(*) from pg_class where relname = 'made'")) == 1
+        exists = int(raw_value(c, "select count(*) from pg_class where relname = 'made'")) == 1
         if exists not in (self.sure, self.maybe) and self.sure is not None:
             raise Problem("definer: table is there or not against the last answer")
-        if exists and int(one(c, "select count(*) from made where b = 'x'")) != 500:
+        if exists and int(raw_value(c, "select count(*) from made where b = 'x'")) != 500:
             raise Problem("definer: table is not whole")
-        if int(one(c, "select count(*) from pg_class where relname = 'undone'")) != 0:
+        if int(raw_value(c, "select count(*) from pg_class where relname = 'undone'")) != 0:
             raise Problem("definer: a rolled back table exists")
 
 
@@ -320,7 +316,7 @@ class Loop:
 
     def verify(self, told, movers, definer, posters):
         c = self.server.connect()
-        history = int(one(c, "select count(*) from pgbench_history"))
+        history = int(raw_value(c, "select count(*) from pgbench_history"))
         if not told <= history - self.history <= told + self.options.clients:
             raise Problem(f"{told} transactions were acknowledged, {history - self.history} are there")
         self.history = history

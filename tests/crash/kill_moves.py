@@ -16,7 +16,6 @@ import sys
 import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 SCHEMAS = pathlib.Path(os.environ.get("RDB_SCHEMAS", TESTS.parents[1] / "shared/corpus/schemas"))
 if not SCHEMAS.is_dir():
     print(f"1..0 # SKIP {SCHEMAS} is missing")
@@ -24,9 +23,9 @@ if not SCHEMAS.is_dir():
 import oracle  # noqa: E402
 import sample_rows  # noqa: E402
 import tap  # noqa: E402
+from answers import cells  # noqa: E402
 from moves import Move, dump, findings, interrupt, ours  # noqa: E402
 from pgwire import PgError  # noqa: E402
-from streams import rows  # noqa: E402
 
 SEED = int(os.environ.get("RDB_SEED", random.randrange(10 ** 6)))
 SETTINGS = {"timezone": ("Asia/Tokyo", "America/St_Johns"), "datestyle": ("German", "SQL, DMY"),
@@ -134,7 +133,7 @@ def move_in_and_back(path):
         assert_equal(x, dumped_rows)
     assert_equal(x, dumped_schema)
     x.there = there()
-    assert sum(bool(rows(x.there, f"select from only {t.name} limit 1")) for t in tables) >= len(tables) * 0.75
+    assert sum(bool(cells(x.there, f"select from only {t.name} limit 1")) for t in tables) >= len(tables) * 0.75
     assert x.traces() == []
 
 

@@ -3,16 +3,13 @@
     tests/crash/kill_partitions.py PROGRAM [ROUNDS]      (3)
 """
 import concurrent.futures
-import pathlib
 import random
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import PgError
 
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 3
 ROWS = 200

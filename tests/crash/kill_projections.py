@@ -12,21 +12,18 @@ The first half is repeated over distributed tables, with half as many queries.
 import collections
 import concurrent.futures
 import json
-import pathlib
 import random
 import re
 import subprocess
 import sys
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import subscribers  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import subscribers
+import tap
+import web
+from server import Server
+from shards import Shards
+from pgwire import Connection, PgError
 
 QUERIES = int(sys.argv[2]) if len(sys.argv) > 2 else 24
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1

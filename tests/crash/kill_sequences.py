@@ -3,15 +3,12 @@
     tests/crash/kill_sequences.py PROGRAM [ROUNDS]      (4)
 """
 import concurrent.futures
-import pathlib
 import random
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import PgError
 
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 4
 DRAW = "SELECT max(nextval('s')) FROM generate_series(1, 20)"

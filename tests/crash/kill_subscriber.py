@@ -16,12 +16,10 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from streams import rows, value, wait_until  # noqa: E402
+import server
+import tap
+from answers import cells, value, wait_until
+from pgwire import Connection, PgError
 
 SCHEMA = """
 create type mood as enum ('sad', 'fine');
@@ -153,8 +151,8 @@ def differences() -> list[str]:
     with contextlib.closing(ours.connect()) as here, contextlib.closing(subscriber()) as there:
         digest = "select count(*), md5(string_agg(t::text, ',' order by t::text)) from ({}) t"
         return [name for name, sql in TABLES.items()
-                if rows(here, digest.format(sql + (" where id % 2 = 0" if name == "even" else "")))
-                != rows(there, digest.format(sql))]
+                if cells(here, digest.format(sql + (" where id % 2 = 0" if name == "even" else "")))
+                != cells(there, digest.format(sql))]
 
 
 def compare() -> None:
@@ -210,7 +208,7 @@ def both_sides_stay_equal_when_either_is_killed() -> None:
 
 def dropping_the_subscription_drops_its_slot() -> None:
     ask("drop subscription s")
-    assert rows(ours.connect(), "select slot_name from pg_replication_slots") == []
+    assert cells(ours.connect(), "select slot_name from pg_replication_slots") == []
 
 
 parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])

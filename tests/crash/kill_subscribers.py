@@ -14,19 +14,16 @@ Speaks TAP.
 import argparse
 import http.client
 import json
-import pathlib
 import random
-import sys
 import threading
 import time
 import traceback
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import subscribers  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import subscribers
+import web
+from server import Server
+from pgwire import PgError
 
 ACCOUNTS, WRITERS, LEDGER_ROWS = 20, 3, 200
 TABLES = ("account", "ledger")

@@ -4,15 +4,12 @@
     tests/crash/kill_triggers.py PROGRAM [ROUNDS]      (3)
 """
 import concurrent.futures
-import pathlib
 import random
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import Connection, PgError
 
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 3
 CLIENTS = 3

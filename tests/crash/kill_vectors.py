@@ -9,14 +9,12 @@ import sys
 import threading
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import one  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from nearest import assert_pages, assert_sound, fill, queries, recall  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import one
+from cluster import Cluster, wait_until
+from nearest import assert_pages, assert_sound, fill, queries, recall
+from server import Server
+from shards import Shards
 
 PROGRAM = sys.argv[1]
 OPTIONS = ("--set", "enable_seqscan=off")

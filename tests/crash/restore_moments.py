@@ -17,11 +17,10 @@ import sys
 import threading
 from typing import Any, Iterator, Optional
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from restoring import Archiving, rustdb, until  # noqa: E402
+import tap
+from answers import wait_until
+from pgwire import PgError
+from restoring import Archiving, rustdb
 
 os.environ.pop("RDB_ENCRYPTION", None)  # the cases bring their own keys
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -155,7 +154,8 @@ class Site:
 
     def let_work(self) -> None:
         goals = [len(worker.commits) + COMMITS_PER_STEP for worker in self.workers]
-        until(lambda: all(len(worker.commits) >= goal or worker.failure for worker, goal in zip(self.workers, goals)))
+        wait_until(lambda: all(len(worker.commits) >= goal or worker.failure
+                               for worker, goal in zip(self.workers, goals)))
 
     def backup(self) -> None:
         path = self.server.backup(f"backup{len(self.backups)}")
@@ -204,7 +204,7 @@ class Site:
         self.server.run(f"select rustdb_encrypt('{cipher}')")
 
     def await_encryption(self) -> None:
-        until(lambda: self.server.value("select state from rustdb_encryption") == "on")
+        wait_until(lambda: self.server.value("select state from rustdb_encryption") == "on")
 
 
 @contextlib.contextmanager
@@ -275,7 +275,7 @@ def encrypted_on_the_way() -> None:
         with Archiving(PROGRAM, "--set", "archive_directory=", *s.keys) as copy:  # a restore converts again
             copy.restore(s.backups[0][0], "--archive", s.server.archive, *s.keys)
             copy.start()
-            until(lambda: copy.value("select state from rustdb_encryption") == "on")
+            wait_until(lambda: copy.value("select state from rustdb_encryption") == "on")
             assert copy.stop() == 0 and not has_marker(pathlib.Path(copy.data))
 
 

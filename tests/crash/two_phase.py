@@ -5,18 +5,15 @@
 import concurrent.futures
 import itertools
 import os
-import pathlib
 import subprocess
 import sys
 import threading
 
 import psycopg2
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SMALL = ("--set", "buffer_pool_size=16MB", "--set", "autovacuum=off")

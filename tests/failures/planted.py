@@ -5,22 +5,11 @@ import pathlib
 import resource
 import struct
 import sys
-import time
-from collections.abc import Callable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-from server import Server  # noqa: E402
+from server import Server
 
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 os.environ["ASAN_OPTIONS"] = "detect_leaks=0"  # a contained failure loses the memory of the frames that it skips
-
-
-def until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, "it did not happen"
-        time.sleep(0.02)
 
 
 class FaultyServer(Server):

@@ -11,16 +11,13 @@ import argparse
 import collections
 import itertools
 import math
-import pathlib
 import random
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support")]
-import server  # noqa: E402
-from sweep_client import UNBUILT, Client  # noqa: E402
-from sweep_extremes import EXTREMES, STAND_INS, SYNTAX, WORDS  # noqa: E402
-from sweep_positions import (AGGREGATE_CALLS, CALLS, LONG_ARRAYS, LONG_TEXTS, OPERATOR_USES, PAIRS,  # noqa: E402
+import server
+from sweep_client import UNBUILT, Client
+from sweep_extremes import EXTREMES, STAND_INS, SYNTAX, WORDS
+from sweep_positions import (AGGREGATE_CALLS, CALLS, LONG_ARRAYS, LONG_TEXTS, OPERATOR_USES, PAIRS,
                              POSITIONS, STORED, TEXTS)
 
 SETUP = """

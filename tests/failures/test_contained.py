@@ -10,7 +10,8 @@ import subprocess
 from collections.abc import Callable
 from typing import Any
 
-from planted import FaultyServer, until
+from answers import wait_until
+from planted import FaultyServer
 import tap
 import web
 from grpc_client import Client, Failure
@@ -122,7 +123,7 @@ def grpc_calls() -> None:
 
 
 def nothing_is_left_behind() -> None:
-    until(lambda: b"\nrustdb_active_connections 1\n" in web.request(s, "GET", "/metrics").body)
+    wait_until(lambda: b"\nrustdb_active_connections 1\n" in web.request(s, "GET", "/metrics").body)
     assert s.stop() == 0, s.log()[-2000:]
     subprocess.run([s.program, "check", s.data], capture_output=True, check=True)
 

@@ -12,20 +12,15 @@ import signal
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import value
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SANITIZED = re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()) is not None
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 os.environ["ASAN_OPTIONS"] = "detect_leaks=0"  # a contained failure loses the memory of the frames that it skips
-
-
-def value(connection, sql):
-    return connection.query(sql)[-1].rows[0][0].decode()
 
 
 def ends_connection(connection, sql, data=None):

@@ -8,7 +8,8 @@ import re
 import signal
 import time
 
-from planted import FaultyServer, until
+from answers import wait_until
+from planted import FaultyServer
 import tap
 import web
 from pgwire import PgError
@@ -58,7 +59,7 @@ def sqlstate(s: FaultyServer, sql: str, user: str = "postgres") -> str:
 
 def start_with_sleeper(s: FaultyServer) -> None:
     s.start()
-    until(lambda: s.sql("select 1 from pg_stat_activity where wait_event = 'PgSleep'"))
+    wait_until(lambda: s.sql("select 1 from pg_stat_activity where wait_event = 'PgSleep'"))
 
 
 def a_projection() -> None:
@@ -83,7 +84,7 @@ def a_projection() -> None:
         s.sql("refresh materialized view days")
         s.sql("insert into t values (2, '2020-03-03')")
         assert s.sql("select rustdb_resume_work(kind, id, database) from rustdb_paused_work") == ["1"]
-        until(lambda: s.sql("table days order by 1") == ["1|2020-02-02", "2|2020-03-03"])
+        wait_until(lambda: s.sql("table days order by 1") == ["1|2020-02-02", "2|2020-03-03"])
         s.kill()
         assert paused(s.start()) == [] and s.stop() == 0 and not record.exists()
 
@@ -98,7 +99,7 @@ def a_dropped_projection_leaves_the_list() -> None:
         assert paused(s.start()) == ["projection|days"]
         s.sql("drop materialized view days")
         assert paused(s) == []
-        until(lambda: "\nrustdb_projections 1\n" in metrics(s))
+        wait_until(lambda: "\nrustdb_projections 1\n" in metrics(s))
 
 
 def a_job_but_not_the_one_beside_it() -> None:
@@ -110,7 +111,7 @@ def a_job_but_not_the_one_beside_it() -> None:
         start_with_sleeper(s)
         assert paused(s) == ["job|"] and s.sql("select id from rustdb_paused_work") == ["2"]
         s.sql("select cron.unschedule(2)")
-        until(lambda: s.sql("table rustdb_paused_work") == [])
+        wait_until(lambda: s.sql("table rustdb_paused_work") == [])
 
 
 def only_crashes_that_may_be_its_own_count() -> None:
@@ -134,7 +135,7 @@ def subscribe(s: FaultyServer, publisher: FaultyServer) -> None:
     s.sql("create table fed (id int primary key, day date)")
     s.sql(f"create subscription sub connection 'host=127.0.0.1 port={publisher.port} user=postgres dbname=postgres' "
           "publication p")
-    until(lambda: s.sql("select state from rustdb_subscriptions") == ["following"])
+    wait_until(lambda: s.sql("select state from rustdb_subscriptions") == ["following"])
 
 
 def a_subscription() -> None:
@@ -147,7 +148,7 @@ def a_subscription() -> None:
         assert s.sql("select state from rustdb_subscriptions") == ["paused"]
         s.sql("alter table fed alter day type text")
         s.sql("select rustdb_resume_work('subscription')")
-        until(lambda: s.sql("select day from fed where id = 1") == [FAULT])
+        wait_until(lambda: s.sql("select day from fed where id = 1") == [FAULT])
 
 
 def automatic_analyze() -> None:
@@ -158,7 +159,7 @@ def automatic_analyze() -> None:
             dies_of(s, fill.format("t", first, first))
             s.start()
         s.sql(fill.format("t", 200, 200) + ";" + fill.format("sound", 0, 0))
-        until(lambda: s.sql("select 1 from pg_stats where tablename = 'sound'"))
+        wait_until(lambda: s.sql("select 1 from pg_stats where tablename = 'sound'"))
         assert paused(s) == ["analyze|t"]
 
 
@@ -195,7 +196,7 @@ def safe_mode() -> None:
         s.plant("freeze_extent", 0)
         s.options = usual
         s.start()
-        until(lambda: s.sql(done) == ["t|t|t|t"])
+        wait_until(lambda: s.sql(done) == ["t|t|t|t"])
 
 
 tap.run(a_projection, a_dropped_projection_leaves_the_list, a_job_but_not_the_one_beside_it,

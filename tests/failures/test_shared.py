@@ -3,14 +3,11 @@
     tests/failures/test_shared.py PROGRAM
 """
 import os
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ANSWER_SECONDS = 20  # each loop below takes longer than that if it does not poll

@@ -10,10 +10,9 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "unit/build"))
-import tap  # noqa: E402
+import tap
 
+HERE = pathlib.Path(__file__).resolve().parent
 FUZZER = pathlib.Path(sys.argv[1]).resolve()
 RANDOM_INPUTS = 100
 STRIDES = {"lib_fuzz_sql": 10}  # All its seeds take minutes, and repeat the statements of the SQL files.

@@ -7,10 +7,9 @@ import pathlib
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
-import slt  # noqa: E402
+import slt
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 HEADS = ("statement", "query", "connection")
 MAKES = re.compile(r"(create|insert) (?:\w+ )*?(?:table|view|type|domain|sequence|into) (\w+)", re.I)
 SCRIPT_BYTES = 1000

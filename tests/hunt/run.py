@@ -11,7 +11,7 @@ import textwrap
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:1] = [str(TESTS), str(TESTS / "support")]
+sys.path[:1] = [str(TESTS), str(TESTS / "support"), str(TESTS.parent / "tools")]
 import oracle  # noqa: E402,F401 (it runs this program anew beside a PostgreSQL server)
 from hunt import companions  # noqa: E402
 from hunt.grammar import rounds  # noqa: E402

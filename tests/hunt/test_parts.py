@@ -3,7 +3,7 @@ import pathlib
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:1] = [str(TESTS), str(TESTS / "support"), str(TESTS / "unit/build")]
+sys.path[0] = str(TESTS)
 import tap  # noqa: E402
 from hunt import judge, markup  # noqa: E402
 from hunt.client import Answer  # noqa: E402

@@ -13,13 +13,11 @@ import contextlib
 import functools
 import itertools
 import os
-import pathlib
 import random
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 SESSIONS, KEYS = 5, 7
 SCHEMA = """drop table if exists child, item;

@@ -7,7 +7,7 @@ import tempfile
 import warnings
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/unit/build"), str(ROOT / "packages/python")]
+sys.path.append(str(ROOT / "packages/python"))
 import rustdb  # noqa: E402
 import tap  # noqa: E402
 

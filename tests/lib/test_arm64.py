@@ -18,7 +18,7 @@ import tempfile
 import zipfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / part) for part in ("tests/support", "tests/unit/build", "tools/package")]
+sys.path.append(str(ROOT / "tools/package"))
 import portable  # noqa: E402
 import tap  # noqa: E402
 from cluster import Cluster, wait_until  # noqa: E402

@@ -13,7 +13,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools/manual")]
+sys.path.append(str(ROOT / "tools/manual"))
 import cluster  # noqa: E402
 import links  # noqa: E402
 import server  # noqa: E402

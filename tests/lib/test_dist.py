@@ -22,7 +22,7 @@ import unittest.mock
 import zipfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / part) for part in ("tests/support", "tests/unit/build", "tests/clients", "tools/manual")]
+sys.path += [str(ROOT / "tests/clients"), str(ROOT / "tools/manual")]
 import cluster  # noqa: E402
 import conda  # noqa: E402
 import links  # noqa: E402

@@ -12,11 +12,10 @@ import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import free_port  # noqa: E402
+import tap
+from server import free_port
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 READY = "database system is ready to accept connections"
 PLAIN_USER = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
 TOP = tempfile.TemporaryDirectory(prefix="rustdb-test-")

@@ -17,13 +17,12 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import names  # noqa: E402
-import tap  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import names
+import tap
+from cluster import wait_until
+from pgwire import Connection
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 try:
     import yaml
 except ImportError:

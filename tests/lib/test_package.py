@@ -9,10 +9,9 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/unit/build"))
-import tap  # noqa: E402
+import tap
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD, EXAMPLES = pathlib.Path(sys.argv[1]), sys.argv[2:]
 MESON = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
 HEADER = ROOT / "include/rustdb.h"

@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("tests/support", "tests/clients", "tools", "bench")]
+sys.path += [str(ROOT / "tests/clients"), str(ROOT / "bench")]
 import backups  # noqa: E402
 import seaweed  # noqa: E402
 from deployment import MAX_WAL_MB, MEMORY_LIMIT_MB, Deployment, balancer, files_of, haproxy_command  # noqa: E402

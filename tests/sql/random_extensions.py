@@ -5,16 +5,14 @@
 """
 import argparse
 import os
-import pathlib
 import random
 import subprocess
 import sys
 from typing import Iterator, Sequence
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from random_json import answer, quoted  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection  # noqa: E402
+from random_json import answer, quoted
+from server import Server
+from pgwire import Connection
 
 EXTENSIONS = """btree_gin btree_gist citext fuzzystrmatch hstore ltree pg_trgm pgcrypto pgstattuple unaccent
     uuid-ossp""".split()

@@ -6,14 +6,12 @@
 import argparse
 import json
 import os
-import pathlib
 import random
 import re
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 KEYS = ["a", "b", "ab", "", "é", "0", "type"]
 SCALARS = ["null", "true", "false", "0", "1", "-1", "2", "1.0", "1.50", "-0.0", "128", "-129", "1e2", "1e-3", "1e30",

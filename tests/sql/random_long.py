@@ -8,14 +8,12 @@ or SQLSTATE. At the end `rustdb check` must find one owner for each value. Speak
 """
 import argparse
 import os
-import pathlib
 import random
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+from pgwire import Connection, PgError
 
 STEPS = 60
 SCHEMA = """

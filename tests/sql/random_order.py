@@ -18,11 +18,10 @@ import subprocess
 import sys
 import uuid
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
-from random_json import quoted  # noqa: E402
-from server import Server  # noqa: E402
+from random_json import quoted
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 RANGES = [(1, 0x80), (0xa0, 0x250), (0x300, 0x500), (0x590, 0x1000), (0x1e00, 0x3100)]
 POOLS = [string.printable, "ab12 -._/@'", "chszdaly", "äåéèñöøčıłß·\u0301", "иіь\u0306", "中文한글😀🥰あア",
          *("".join(map(chr, range(*codes))) for codes in RANGES)]

@@ -6,13 +6,11 @@ what the triggers have seen must be equal.
 """
 import argparse
 import os
-import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 COLUMNS = ["id int not null", "a int", "b int", "c text", "v int default 7"]
 SETUP = """

@@ -5,15 +5,13 @@
 """
 import argparse
 import os
-import pathlib
 import random
 import re
 import struct
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 SMALL = [str(n) for n in range(-2, 8)]
 LONG = "7" * 700  # more limbs than are read on the stack

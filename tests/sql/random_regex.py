@@ -12,14 +12,12 @@ The second test goes through the code points.
 import argparse
 import json
 import os
-import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from random_json import quoted  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from random_json import quoted
+from server import Server
+from pgwire import Connection, PgError
 
 ATOMS = [*"aaabbc.. é", "A", "[ab]", "[^a]", r"\w", r"\S", r"\d", "[[:alpha:]]", r"\."]
 CONSTRAINTS = ["^", "$", r"\m", r"\M", r"\y", "(?=a)", "(?!b)", "(?<=a)"]

@@ -5,13 +5,11 @@
 """
 import argparse
 import os
-import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 SETUP = """
 create table t (id int primary key, n int check (n < 500), s text);

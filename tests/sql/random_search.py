@@ -6,14 +6,12 @@
 import argparse
 import json
 import os
-import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from random_json import answer, quoted  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection  # noqa: E402
+from random_json import answer, quoted
+from server import Server
+from pgwire import Connection
 
 LEXEMES = ["a", "b", "ab", "abc", "c", "é", "'x y'", "'it''s'"]
 WORDS = """the The a of and or cats Cat running runs fat rats supernovae stars well-known 42 3.5 Häuser und les chevaux

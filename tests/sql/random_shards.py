@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "bench")]
+sys.path.append(str(ROOT / "bench"))
 import tpch  # noqa: E402
 from random_cuts import Cuts  # noqa: E402
 from random_joins import Joins  # noqa: E402

@@ -5,14 +5,12 @@
 """
 import argparse
 import os
-import pathlib
 import random
 import struct
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from server import Server
+from pgwire import Connection, PgError
 
 TYPES = "'{money,macaddr,macaddr8,point,box}'::regtype[]::oid[]"
 OTHERS = "'{int2,int4,int8,float4,float8,numeric,text,bool}'::regtype[]::oid[]"

@@ -3,13 +3,10 @@
 Answers must hang on nothing but the data: no order among equal rows, no sums of floats, no moment, no machine.
 """
 import collections
-import pathlib
 import random
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from pgwire import PgError  # noqa: E402
+from pgwire import PgError
 
 # What literals of a type are made of. Values repeat, so that joins and groups meet.
 VALUES = {

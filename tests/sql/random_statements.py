@@ -15,19 +15,17 @@ does not work shows nowhere else. Never generated: volatile functions, and texts
 import argparse
 import collections
 import os
-import pathlib
 import random
 import re
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from random_schema import Schema  # noqa: E402
-from random_script import Script  # noqa: E402
-from random_sql import STORED, Calls, Generator, Node  # noqa: E402
-from shards import three_groups  # noqa: E402
+import server
+from pgwire import Connection, PgError
+from random_schema import Schema
+from random_script import Script
+from random_sql import STORED, Calls, Generator, Node
+from shards import three_groups
 
 STATEMENTS = 150  # of a round
 WAYS = ["RESET enable_hashjoin; RESET enable_nestloop; RESET enable_seqscan; RESET work_mem; RESET plan_cache_mode",  # to plan and run; of RustDB only

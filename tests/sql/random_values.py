@@ -9,15 +9,12 @@ beside changes of the clock; overflows; templates of to_char put together at ran
 """
 import argparse
 import os
-import pathlib
 import random
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/sql")]
-import server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from random_sql import VALUES  # noqa: E402
+import server
+from pgwire import Connection, PgError
+from random_sql import VALUES
 
 TYPES = [t for t in VALUES if t not in ("mood", "small", "pair")] + ["inet", "json"]
 HOSTILE = {

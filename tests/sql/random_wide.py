@@ -9,14 +9,12 @@ an old snapshot of a second connection. After each step both must have the same 
 """
 import argparse
 import os
-import pathlib
 import random
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+from pgwire import Connection, PgError
 
 STEPS = 25
 CONTENTS = "SELECT id, md5(w::text) FROM w ORDER BY id"

@@ -12,7 +12,6 @@ import argparse
 import collections
 import itertools
 import os
-import pathlib
 import random
 import re
 import shutil
@@ -23,10 +22,9 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from random_sql import VALUES  # noqa: E402
+import server
+from pgwire import PgError
+from random_sql import VALUES
 
 ANSWER_SECONDS = 120  # SQLsmith sets a statement_timeout of one second
 

@@ -1,20 +1,41 @@
 """Short ways for a test to ask a connection for rows, one value or an error, and to wait for a condition."""
 import concurrent.futures
-import pathlib
-import sys
 import time
-from typing import Callable
+from typing import Any, Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from pgwire import Connection, PgError, Result  # noqa: E402
+from pgwire import Connection, PgError, Result
+
+PATIENCE_SECONDS = 240  # only a test that fails waits so long, so it can allow for a busy machine
 
 
 def rows(c: Connection, query: str) -> list[str]:
     """The rows of the last statement, with | between values; NULL is empty."""
-    return ["|".join((value or b"").decode() for value in row) for row in c.query(query)[-1].rows]
+    return ["|".join((cell or b"").decode() for cell in row) for row in c.query(query)[-1].rows]
+
+
+def cells(c: Connection, query: str) -> list[list[str | None]]:
+    """The rows of the last statement as lists of texts; NULL is None."""
+    return [[None if cell is None else cell.decode() for cell in row] for row in c.query(query)[-1].rows]
+
+
+def tuples(c: Connection, query: str) -> list[tuple[str | None, ...]]:
+    """The same as tuples, which can go into sets."""
+    return [tuple(row) for row in cells(c, query)]
+
+
+def raw_value(c: Connection, query: str) -> Any:
+    """The first value of the last statement's first row, as bytes; NULL is None."""
+    return c.query(query)[-1].rows[0][0]
+
+
+def value(c: Connection, query: str) -> Any:
+    """The same as a text."""
+    cell = raw_value(c, query)
+    return None if cell is None else cell.decode()
 
 
 def one(c: Connection, query: str) -> str:
+    """The only row of the last statement, as `rows` writes it."""
     [row] = rows(c, query)
     return row
 
@@ -33,11 +54,29 @@ def fails(c: Connection, query: str, sqlstate: str, words: str = "") -> None:
     raise AssertionError(f"no error: {query}: {got}")
 
 
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out: {what}"
-        time.sleep(0.01)
+class WaitError(AssertionError):
+    """A condition has not come true in time."""
+
+
+def wait_until(condition: Callable[[], Any], what: str = "the condition", seconds: float = PATIENCE_SECONDS,
+               ignoring: tuple[type[Exception], ...] = ()) -> Any:
+    """Calls `condition` until it returns a true value, and returns that. The exceptions in `ignoring` count as false.
+
+    Raises WaitError if a call that began after `seconds` is still false."""
+    deadline, last_error = time.monotonic() + seconds, None
+    pause = 0.004
+    while True:
+        is_last = time.monotonic() >= deadline
+        try:
+            if result := condition():
+                return result
+        except ignoring as error:
+            last_error = error
+        if is_last:
+            cause = f"; last error: {last_error!r}" if last_error else ""
+            raise WaitError(f"waited {seconds} s for {what}{cause}")
+        time.sleep(pause)
+        pause = min(2 * pause, 0.02)
 
 
 def start_blocked(pool: concurrent.futures.Executor, waiter: Connection, query: str,

@@ -6,26 +6,21 @@ import pathlib
 import random
 import re
 import signal
-import time
 
+import answers
 from partitions import Network
 from server import Server, free_port
-from pgwire import PgError  # server.py puts its folder on the path
+from pgwire import PgError
 
 PATIENCE_SECONDS = 90
 
 
 def wait_until(condition, what, seconds=PATIENCE_SECONDS):
     """The first true value of condition(). A node that is not there, or refuses, counts as false."""
-    deadline, last = time.monotonic() + seconds, None
-    while time.monotonic() < deadline:
-        try:
-            if value := condition():
-                return value
-        except (OSError, PgError) as e:
-            last = e
-        time.sleep(0.02)
-    raise TimeoutError(f"waited {seconds} s for {what}" + (f"; last error: {last!r}" if last else ""))
+    try:
+        return answers.wait_until(condition, what, seconds, ignoring=(OSError, PgError))
+    except answers.WaitError as error:
+        raise TimeoutError(error) from None
 
 
 def restart_steps():

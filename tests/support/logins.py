@@ -8,23 +8,15 @@ import contextlib
 import pathlib
 import signal
 import socket
-import time
 import unittest.mock
 
 import grpc_client
 import server
 import web
 import pgwire
+from answers import wait_until
 
 PROTOCOLS = ("postgres", "http", "neon", "websocket", "grpc")
-
-
-def until(condition):
-    for _ in range(3000):
-        if condition():
-            return
-        time.sleep(0.02)
-    raise AssertionError("the condition has not come true")
 
 
 def sqlstate_of(function, *args, **more):
@@ -71,7 +63,7 @@ class Server(server.Server):
         path.write_text(self.first_settings + "".join(f"{k} = '{v}'\n" for k, v in settings.items()), encoding="utf-8")
         reloads = self.log().count("host rules")
         self.process.send_signal(signal.SIGHUP)
-        until(lambda: self.log().count("host rules") > reloads)
+        wait_until(lambda: self.log().count("host rules") > reloads)
 
     def sqlstate(self, protocol, user, password="", database="postgres"):
         login = {"user": user, "password": password, "database": database}

@@ -8,7 +8,7 @@ import time
 
 import oracle
 import server
-from streams import rows
+from answers import cells
 
 PROGRAM = sys.argv[1]
 numbers = itertools.count()
@@ -59,12 +59,12 @@ class Move:
         return migrate(*self.arguments(step), *options, ok=ok)
 
     def traces(self):
-        return rows(self.there, "select slot_name from pg_replication_slots where database = current_database()"
-                                " and not temporary union all select pubname from pg_publication")
+        return cells(self.there, "select slot_name from pg_replication_slots where database = current_database()"
+                                 " and not temporary union all select pubname from pg_publication")
 
     def is_equal(self, sql):
         with contextlib.closing(self.here(TimeZone="UTC")) as here:
-            return sorted(rows(here, sql), key=str) == sorted(rows(self.there, sql), key=str)
+            return sorted(cells(here, sql), key=str) == sorted(cells(self.there, sql), key=str)
 
 
 def interrupt(x, step, rng, victim, activity=None, options=()):

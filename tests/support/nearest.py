@@ -2,11 +2,7 @@
 import json
 import subprocess
 
-from answers import one
-
-
-def rows(c, sql):
-    return [[value and value.decode() for value in row] for row in c.query(sql)[-1].rows]
+from answers import cells, one
 
 
 def vector(dimensions=12, row="i", shift="0"):
@@ -24,7 +20,7 @@ def queries(c, count=8, cast="{}", **how):
 
 
 def plan(c, sql):
-    return json.dumps(rows(c, f"explain (costs off) {sql}"))
+    return json.dumps(cells(c, f"explain (costs off) {sql}"))
 
 
 def recall(c, values, source="t", distance="v <-> {}", tail="limit 10"):
@@ -34,7 +30,7 @@ def recall(c, values, source="t", distance="v <-> {}", tail="limit 10"):
         key = distance.format(value)
         sql = f"select id, {key} from {source} order by 2 {tail}"
         assert "Order By" in plan(c, sql), plan(c, sql)
-        found, exact = rows(c, sql), rows(c, f"select id, ({key}) + 0 from {source} order by 2 {tail}")
+        found, exact = cells(c, sql), cells(c, f"select id, ({key}) + 0 from {source} order by 2 {tail}")
         distances = [float(row[1]) for row in found]
         assert len({row[0] for row in found}) == len(found) == len(exact) > 0, (sql, found, exact)
         assert distances == sorted(distances), (sql, found)
@@ -48,10 +44,10 @@ def assert_pages(c, sql):
     assert "Order By" in plan(c, f"{sql} limit 10"), plan(c, f"{sql} limit 10")
     ids = []
     for size in 7, 10, 3, 25, 15:
-        page = rows(c, f"{sql} limit {size}" + (f" offset {len(ids)}" if ids else ""))
+        page = cells(c, f"{sql} limit {size}" + (f" offset {len(ids)}" if ids else ""))
         assert len(page) == size and page == sorted(page, key=lambda row: float(row[1])), (sql, page)
         ids += [row[0] for row in page]
-    assert sorted(ids) == sorted({row[0] for row in rows(c, f"{sql} limit 60")}), (sql, ids)
+    assert sorted(ids) == sorted({row[0] for row in cells(c, f"{sql} limit 60")}), (sql, ids)
 
 
 def assert_sound(server):

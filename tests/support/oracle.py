@@ -8,9 +8,8 @@ import pathlib
 import signal
 import sys
 
-import server  # noqa: F401 (it puts pgwire on the path)
+from answers import wait_until
 from pgwire import Connection, PgError
-from streams import wait_until
 
 BIN = os.environ.get("RDB_ORACLE_BIN", "/usr/lib/postgresql/15/bin")
 if not os.path.exists(f"{BIN}/postgres"):

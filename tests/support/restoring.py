@@ -6,19 +6,13 @@ import pathlib
 import re
 import subprocess
 import time
-from typing import Any, Callable, Iterator
+from typing import Any, Iterator
 
 import web
+from answers import wait_until
 from damage import Directory
 
 RARELY = "0 0 29 2 *"
-
-
-def until(condition: Callable[[], Any]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, "waited for a minute"
-        time.sleep(0.02)
 
 
 def rustdb(program: str, *words: Any, status: int = 0) -> str:
@@ -61,13 +55,13 @@ class Archiving(Directory):
             connection.close()
             return not warnings
 
-        until(is_archived)
+        wait_until(is_archived)
         return answers[-1]
 
     def encrypt(self) -> None:
         self.configure(encryption_key_command=f"echo {os.urandom(32).hex()}")
         self.run("select rustdb_encrypt()")
-        until(lambda: self.value("select pages_left from rustdb_encryption") == "0")
+        wait_until(lambda: self.value("select pages_left from rustdb_encryption") == "0")
 
     def metric(self, name: str) -> float:
         text = web.request(self, "GET", "/metrics", user=None).body.decode()
@@ -81,7 +75,7 @@ class Archiving(Directory):
 
     def await_check(self, condition: str) -> dict[str, Any]:
         query = f"select to_json(c) from rustdb_backup_check c where {condition}"
-        until(lambda: self.run(query))
+        wait_until(lambda: self.run(query))
         return dict(json.loads(self.value("select to_json(c) from rustdb_backup_check c")))
 
     def back_up_by_schedule(self, **settings: Any) -> dict[str, Any]:
@@ -89,9 +83,9 @@ class Archiving(Directory):
         done = "select count(*) from rustdb_backups where state = 'done'"
         before = self.value(done)
         self.configure(backup_schedule="1 second", **settings)
-        until(lambda: self.value(done) != before)
+        wait_until(lambda: self.value(done) != before)
         self.configure(backup_schedule=RARELY)
-        until(lambda: self.metric("rustdb_backup_next_timestamp_seconds") > time.time() + 5)
+        wait_until(lambda: self.metric("rustdb_backup_next_timestamp_seconds") > time.time() + 5)
         return self.checked()
 
     def login(self) -> list[str]:

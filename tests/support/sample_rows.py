@@ -5,8 +5,8 @@ Foreign keys and triggers are off meanwhile. A statement that a constraint refus
 import collections
 import itertools
 
+from answers import cells
 from pgwire import PgError
-from streams import rows
 
 Table = collections.namedtuple("Table", "name columns")
 Column = collections.namedtuple("Column", "name type base element label is_required is_identity")
@@ -20,7 +20,7 @@ SAMPLES = {"text": "#é\t\\ \"", "varchar": "#é", "bool": "t", "numeric": "#.50
 
 
 def tables(c):
-    found = rows(c, """
+    found = cells(c, """
         select format('%I.%I', nspname, relname), quote_ident(attname), format_type(atttypid, atttypmod), b.typname,
                e.typname, (select min(enumlabel::text) from pg_enum where enumtypid in (b.oid, e.oid)),
                nullif(attnotnull and not atthasdef, false), nullif(attidentity, '')
@@ -68,12 +68,12 @@ def change(c, of):
 
 def remove_orphans(c):
     """Makes the foreign keys hold."""
-    deletes = rows(c, """
+    deletes = cells(c, """
         select format('delete from %s f where (%s) is not null and not exists (select from %s p where (%s) = (%2$s))'
                       ' returning 1', conrelid::regclass, string_agg(format('f.%I', f.attname), ','),
                       confrelid::regclass, string_agg(format('p.%I', p.attname), ','))
         from pg_constraint c, unnest(conkey, confkey) k (own, other), pg_attribute f, pg_attribute p
         where contype = 'f' and conparentid = 0 and (f.attrelid, f.attnum, p.attrelid, p.attnum) =
               (conrelid, own, confrelid, other) group by c.oid, conrelid, confrelid""")
-    while sum(len(rows(c, f"set local session_replication_role = replica; {sql}")) for (sql,) in deletes):
+    while sum(len(cells(c, f"set local session_replication_role = replica; {sql}")) for (sql,) in deletes):
         pass

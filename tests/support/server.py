@@ -7,13 +7,10 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from pgwire import Connection  # noqa: E402
-
+from pgwire import Connection
 
 RESERVATIONS_MAX = 200  # each takes a descriptor
 reservations = []

@@ -1,6 +1,5 @@
 """A client of logical replication for tests: START_REPLICATION, acknowledgements, and the messages of pgoutput."""
 import struct
-import time
 from dataclasses import dataclass
 from typing import Any, Callable
 
@@ -18,27 +17,12 @@ def lsn_text(position: int) -> str:
     return f"{position >> 32:X}/{position & 0xFFFFFFFF:X}"
 
 
-def rows(c: Connection, sql: str) -> list[list[str | None]]:
-    return [[None if v is None else v.decode() for v in row] for row in c.query(sql)[-1].rows]
-
-
-def value(c: Connection, sql: str) -> Any:
-    return rows(c, sql)[0][0]
-
-
 def refusal(call: Callable[..., Any], *arguments: Any, **more: Any) -> str:
     try:
         call(*arguments, **more)
     except PgError as e:
         return str(e)
     raise AssertionError(f"{arguments} {more} was not refused")
-
-
-def wait_until(condition: Callable[[], Any], what: str, seconds: float = 60) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"waited in vain until {what}"
-        time.sleep(0.02)
 
 
 class Fields:

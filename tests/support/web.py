@@ -12,7 +12,6 @@ import socket
 import struct
 import urllib.parse
 
-import server as _server  # noqa: F401  (puts tools/ on the path)
 import pgwire
 
 

@@ -8,11 +8,9 @@ import argparse
 import os
 import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
+import server
 
 STATE = """select (select count(*) from pgbench_history), (select sum(delta) from pgbench_history), (select sum(abalance) from pgbench_accounts),
                   (select sum(tbalance) from pgbench_tellers), (select sum(bbalance) from pgbench_branches)"""

@@ -13,15 +13,14 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import certificates  # noqa: E402
-import logins  # noqa: E402
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from logins import PROTOCOLS, coming_from, sqlstate_of, until  # noqa: E402
-from server import Server  # noqa: E402
+import certificates
+import logins
+import manual
+import tap
+import web
+from answers import wait_until
+from logins import PROTOCOLS, coming_from, sqlstate_of
+from server import Server
 
 SCRAM = "host all all all scram-sha-256"
 OF_PYTHON = ("postgres", "http", "neon", "websocket")
@@ -117,7 +116,7 @@ def a_remembered_login_follows_its_role():
     soon = server.sql("select now() + interval '1 s'")[0][0]
     server.sql(f"alter role bob valid until '{soon}'")
     server.sqlstate("http", "bob", "two")
-    until(lambda: server.sql(f"select now() > '{soon}'") == [["t"]])
+    wait_until(lambda: server.sql(f"select now() > '{soon}'") == [["t"]])
     assert server.sqlstate("http", "bob", "two") == "28P01"
 
 
@@ -243,7 +242,7 @@ def the_firewall_filters_at_accept():
         held = [web.websocket(server, "ann", password="secret") for _ in range(2)]
     assert not is_served_from("127.0.2.1") and is_served_from("127.0.2.2")
     held.pop().close()
-    until(lambda: is_served_from("127.0.2.1"))
+    wait_until(lambda: is_served_from("127.0.2.1"))
     held.pop().close()
 
 
@@ -260,7 +259,7 @@ def the_firewall_filters_while_the_server_starts():
         os.mkfifo(secret)  # nobody writes it, so the engine never opens
         with contextlib.suppress(RuntimeError):
             starting.start(seconds=0)
-        until(lambda: answer_to("127.0.1.6") == 503)
+        wait_until(lambda: answer_to("127.0.1.6") == 503)
         assert answer_to("127.0.1.7") is None
 
 
@@ -282,7 +281,7 @@ def failures_ban_a_role_and_then_the_address():
     server.configure(login_failure_limit=1, login_ban_time="1s", firewall_exempt="127.0.3.0/24")
     assert is_served_from("127.0.3.1")
     assert server.sqlstate("http", "ann", "wrong") == "28P01" and "user=ann is banned for 1 s" in server.log()
-    until(lambda: is_served_from("127.0.0.1"))
+    wait_until(lambda: is_served_from("127.0.0.1"))
 
 
 def a_client_that_falls_back_to_another_rule_is_not_banned():

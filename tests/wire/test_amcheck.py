@@ -4,19 +4,17 @@
 """
 import concurrent.futures
 import json
-import pathlib
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from streams import refusal, rows  # noqa: E402
+import server
+import tap
+from answers import cells
+from streams import refusal
 
 
 def check(table: str) -> None:
-    assert rows(root, f"select bt_index_check(indexrelid, true) from pg_index where indrelid = '{table}'::regclass")
-    assert not rows(root, f"select * from verify_heapam('{table}', check_toast => true)")
+    assert cells(root, f"select bt_index_check(indexrelid, true) from pg_index where indrelid = '{table}'::regclass")
+    assert not cells(root, f"select * from verify_heapam('{table}', check_toast => true)")
 
 
 def writers_cause_no_findings() -> None:
@@ -52,7 +50,7 @@ def repeated_keys_cost_no_more_pages_than_distinct_ones() -> None:
     counts = [pages(index) for index in ("by_id", "by_state", "by_owner")]
     assert 0 < max(counts) < 1.1 * counts[0], counts
     for skip in "all-visible", "all-frozen":
-        assert not rows(root, f"select * from verify_heapam('job', skip => '{skip}')")
+        assert not cells(root, f"select * from verify_heapam('job', skip => '{skip}')")
 
 
 def execute_is_the_only_privilege_needed() -> None:

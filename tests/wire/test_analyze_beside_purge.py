@@ -2,14 +2,11 @@
 
     tests/wire/test_analyze_beside_purge.py PROGRAM
 """
-import pathlib
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import tap  # noqa: E402
-from answers import one, wait_until  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import one, wait_until
+from server import Server
 
 
 def sampled_rows_are_purged_and_their_pages_reused():

@@ -2,16 +2,13 @@
 
     tests/wire/test_application_features.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import subscribers  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import subscribers
+import tap
+from pgwire import PgError
+from server import Server
 
 SCHEMA = r"""
     CREATE EXTENSION unaccent;

@@ -10,13 +10,12 @@ import shutil
 import sys
 from typing import Any, Iterator
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from restoring import Archiving, rustdb, until  # noqa: E402
+import manual
+import tap
+import web
+from answers import wait_until
+from pgwire import PgError
+from restoring import Archiving, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ROWS = "select string_agg(i::text, ' ' order by i) from t"
@@ -182,7 +181,7 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
         assert s.stop() == 0
         shutil.rmtree(s.archive)
         s.start()
-        until(lambda: s.value("select failed_count from pg_stat_archiver") != "0")  # it is not made anew
+        wait_until(lambda: s.value("select failed_count from pg_stat_archiver") != "0")  # it is not made anew
         s.archive = s.archive.with_name("second $(archive)")
         gate.touch()
         s.configure(archive_directory=s.archive,
@@ -192,8 +191,8 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
         gate.unlink()
         s.run("create table t (i int, v text)", "alter table t alter v set storage external",
               "insert into t select i, repeat(md5(i::text), 3000) from generate_series(1, 400) i", "checkpoint")
-        until(lambda: s.run("select from pg_stat_archiver "
-                            "where last_failed_wal like '%.wal' and last_failed_time > last_archived_time"))
+        wait_until(lambda: s.run("select from pg_stat_archiver "
+                                 "where last_failed_wal like '%.wal' and last_failed_time > last_archived_time"))
         assert s.metric("rustdb_archive_failures_total") > 0 and s.metric("rustdb_archive_pending_bytes") >= 2**24
         s.kill()
         rustdb(PROGRAM, "check", s.data)
@@ -207,7 +206,7 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
         s.configure(archive_command=f"touch {gate}.hangs; sleep 600")
         s.run("drop table t")
         s.configure(archive_timeout=1)
-        until(pathlib.Path(f"{gate}.hangs").exists)
+        wait_until(pathlib.Path(f"{gate}.hangs").exists)
         assert s.stop() == 0
 
 
@@ -219,7 +218,7 @@ def a_plain_copy_of_a_directory_does_not_write_into_the_archive() -> None:
         assert s.stop() == 0
         before = {file: file.read_bytes() for file in s.archive.iterdir()}
         twin.start().run("create table other ()")
-        until(lambda: "another copy of this data directory" in twin.log())
+        wait_until(lambda: "another copy of this data directory" in twin.log())
         assert twin.stop() == 0
         assert {file: file.read_bytes() for file in s.archive.iterdir()} == before
 

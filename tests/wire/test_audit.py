@@ -15,14 +15,13 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import grpc_client  # noqa: E402
-import manual  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import grpc_client
+import manual
+import server
+import tap
+import web
+from answers import cells, wait_until
+from pgwire import Connection, PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 FIELDS = "seq time class role address protocol database object statement sqlstate xid prev".split()
@@ -68,10 +67,6 @@ def login_state(connect):
         return e.sqlstate
 
 
-def rows(c, sql):
-    return [[value and value.decode() for value in row] for row in c.query(sql)[-1].rows]
-
-
 def run(*words):
     return subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, check=False, timeout=120)
 
@@ -82,20 +77,13 @@ def verified(data, *options):
     return done.stdout
 
 
-def wait_for(what):
-    end = time.monotonic() + 60
-    while not what():
-        assert time.monotonic() < end, what
-        time.sleep(0.05)
-
-
 def configure(s, c, **settings):
     """Returns when the connection sees the new values."""
     text = "".join(f"{name} = '{value}'\n" for name, value in settings.items())
     pathlib.Path(s.data, "rustdb.conf").write_text(text, encoding="utf-8")
     reloads = s.log().count("settings were read again")
     s.process.send_signal(signal.SIGHUP)
-    wait_for(lambda: s.log().count("settings were read again") > reloads)
+    wait_until(lambda: s.log().count("settings were read again") > reloads)
     c.query("")
 
 
@@ -264,7 +252,7 @@ def names_stay_text():
     new = Since(shared)
     c.query(sql)
     assert new("object", "statement") == [(name, sql)]
-    assert rows(c, "select object, statement from rustdb_audit_tail(2) where class = 'ddl'") == [[name, sql]]
+    assert cells(c, "select object, statement from rustdb_audit_tail(2) where class = 'ddl'") == [[name, sql]]
 
 
 def the_view_is_for_administrators():
@@ -273,15 +261,15 @@ def the_view_is_for_administrators():
         assert state(ann, f"select * from {what}") == "42501"
     configure(shared, boss, audit="ddl")
     boss.query("set timezone = 'UTC'")
-    shown = [json.loads(row[0]) for row in rows(boss, "select to_json(a) from rustdb_audit a")]
+    shown = [json.loads(row[0]) for row in cells(boss, "select to_json(a) from rustdb_audit a")]
     stored = records(shared)
     assert [{**r, "time": r["time"][:19]} for r in shown] == [{**r, "time": r["time"][:19]} for r in stored]
     last = len(stored)
     for arguments, expected in (("3", [last - 2, last - 1, last]), ("2, before => 5", [3, 4]), ("9, 3", [1, 2]),
                                 ("0", []), ("5, -1", [])):
-        assert [int(row[0]) for row in rows(boss, f"select seq from rustdb_audit_tail({arguments})")] == expected
+        assert [int(row[0]) for row in cells(boss, f"select seq from rustdb_audit_tail({arguments})")] == expected
     digest = hashlib.sha256(lines(shared.data)[-1]).hexdigest()
-    assert rows(boss, "select rustdb_audit_head()") == [[f"{last}:{digest}"]]
+    assert cells(boss, "select rustdb_audit_head()") == [[f"{last}:{digest}"]]
 
 
 def a_flood_of_denials_is_counted():
@@ -302,12 +290,12 @@ def a_flood_of_denials_is_counted():
         got.extend(new("role", "statement"))
         return sum(int(text.split()[0]) if text[0].isdigit() else 1 for _, text in got) == sent
 
-    wait_for(accounted)
+    wait_until(accounted)
     assert {role for role, _ in got} == {"ann"} and len(got) < sent
 
 
 def the_verifier_names_the_first_bad_record():
-    head = rows(shared.connect(), "select rustdb_audit_head()")[0][0]
+    head = cells(shared.connect(), "select rustdb_audit_head()")[0][0]
     assert f"head {head}" in verified(shared.data, "--head", head)
     good = [line + b"\n" for line in lines(shared.data)]
     last = len(good)
@@ -364,7 +352,7 @@ def committed_definitions_survive_a_kill_with_their_records():
         threads = [threading.Thread(target=define, args=(shared.connect(), f"k{turn}{i}")) for i in range(3)]
         for thread in threads:
             thread.start()
-        wait_for(lambda least=before + 40: len(lines(shared.data)) > least)
+        wait_until(lambda least=before + 40: len(lines(shared.data)) > least)
         shared.kill()
         for thread in threads:
             thread.join()
@@ -372,7 +360,7 @@ def committed_definitions_survive_a_kill_with_their_records():
             file.write(b'{"seq":99999,"time":"20')
         assert "an incomplete line follows" in verified(shared.data)
         c = shared.start().connect()
-        tables = {row[0] for row in rows(c, "select relname from pg_class where relname ~ '^k[0-9]'")}
+        tables = {row[0] for row in cells(c, "select relname from pg_class where relname ~ '^k[0-9]'")}
         assert tables and tables <= {r["object"] for r in records(shared)}
         assert "incomplete" not in verified(shared.data)
     assert b'"seq":99999' in next(pathlib.Path(shared.data, "audit").glob("*.torn")).read_bytes()
@@ -399,12 +387,12 @@ def without_its_log_only_a_local_superuser_works():
     c = shared.start().connect()
     assert state(c, "create table refused ()") == state(local("boss"), "checkpoint") == "58030"
     assert web.query(shared, "create table refused ()").sqlstate == "58030"
-    assert rows(c, "select to_regclass('refused') is null") == [["t"]]
+    assert cells(c, "select to_regclass('refused') is null") == [["t"]]
     local("postgres").query("create table allowed ()")
     assert "could not write the audit log" in shared.log() and "ddl 00000 create table allowed" in shared.log()
     configure(shared, c, audit="all")
     assert state(c, "table t") == state(c, "delete from t") == login_state(shared.connect) == "58030"
-    assert rows(local("postgres"), "select count(*) > 0 from t") == [["t"]]
+    assert cells(local("postgres"), "select count(*) > 0 from t") == [["t"]]
     directory.unlink()
     os.rename(f"{directory}.away", directory)
     c.query("create table refused ()")
@@ -413,15 +401,15 @@ def without_its_log_only_a_local_superuser_works():
 
 def old_files_are_removed_and_the_rest_verifies():
     c = shared.connect()
-    old_head = rows(c, "select rustdb_audit_head()")[0][0]
+    old_head = cells(c, "select rustdb_audit_head()")[0][0]
     oldest = files(shared.data)[0]
     configure(shared, c, audit="ddl", audit_retention="1s")
-    wait_for(lambda: not oldest.exists())
+    wait_until(lambda: not oldest.exists())
     configure(shared, c, audit="ddl", audit_retention="0")
     c.query("create table late ()")
     assert "records 1 to" not in verified(shared.data) and not list(oldest.parent.glob("*.torn"))
     assert "retention has removed" in run("audit", "verify", shared.data, "--head", old_head).stderr
-    assert rows(c, "select object from rustdb_audit_tail(1)") == [["late"]]
+    assert cells(c, "select object from rustdb_audit_tail(1)") == [["late"]]
 
 
 # ---- on directories of their own ----

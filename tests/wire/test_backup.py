@@ -14,16 +14,15 @@ import sys
 import tarfile
 import tempfile
 import threading
-import time
-from typing import Any, Callable, Iterator
+from typing import Any, Iterator
+
+import manual
+import tap
+from answers import wait_until
+from damage import OBJECT_HEADER, PAGE, TABLE, Directory
+from pgwire import PgError
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-from damage import OBJECT_HEADER, PAGE, TABLE, Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
-
 PROGRAM = os.path.abspath(sys.argv[1])
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 POSTGRES = pathlib.Path("/usr/lib/postgresql/15/bin")
@@ -50,13 +49,6 @@ def fails(*words: Any) -> str:
 
 def backup_words(s: Directory, to: Any, *more: str) -> list[str]:
     return [PROGRAM, "backup", "--host", s.host, "--port", str(s.port), "-U", "postgres", "--to", str(to), *more]
-
-
-def until(condition: Callable[[], Any]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, "waited for a minute"
-        time.sleep(0.02)
 
 
 def fill(s: Directory, table: str, rows: int) -> None:
@@ -122,7 +114,7 @@ def the_file_may_grow_and_tables_may_go_meanwhile() -> None:
     fill(origin, "doomed", 5000)
     stalled = Stalled(origin, "MANIFEST 'force-encode', MANIFEST_CHECKSUMS 'sha256', LABEL 'slow'")
     progress = "select phase, backup_streamed < backup_total from pg_stat_progress_basebackup"
-    until(lambda: origin.run(progress) == [("streaming database files", "t")])
+    wait_until(lambda: origin.run(progress) == [("streaming database files", "t")])
     size = origin.path("data").stat().st_size
     origin.run("drop table doomed", "update t set v = 'changed' where i % 100 = 0")
     origin.run("create table grown (v text)", "alter table grown alter v set storage plain")
@@ -164,7 +156,7 @@ def backups_under_load_hold_a_committed_state() -> None:
     worker = threading.Thread(target=work)
     worker.start()
     try:
-        until(lambda: acknowledged[0] > 0 or failures)
+        wait_until(lambda: acknowledged[0] > 0 or failures)
         for number in range(ROUNDS):
             with Directory(PROGRAM) as copy:
                 before = acknowledged[0]
@@ -198,7 +190,7 @@ def a_backup_has_all_commits_up_to_its_stop_time() -> None:
     worker.start()
     with Directory(PROGRAM) as copy:
         try:
-            until(ticking.is_set)
+            wait_until(ticking.is_set)
             succeeds(*backup_words(origin, copy.data))
         finally:
             stop.set()
@@ -229,7 +221,7 @@ def a_backup_rests_for_writers_unless_it_has_a_rate() -> None:
         with tempfile.TemporaryDirectory() as folder:
             sent = origin.log().count("s of rest")
             succeeds(*backup_words(origin, f"{folder}/copy", *more))
-        until(lambda: origin.log().count("s of rest") > sent)
+        wait_until(lambda: origin.log().count("s of rest") > sent)
         return re.findall(r"with ([\d.]+) s of rest", origin.log())[-1] != "0.0"
 
     def write() -> None:
@@ -240,7 +232,7 @@ def a_backup_rests_for_writers_unless_it_has_a_rate() -> None:
     done, writer = threading.Event(), threading.Thread(target=write)
     writer.start()
     try:
-        until(rests)
+        wait_until(rests)
         assert not rests("--max-rate", "1024")
     finally:
         done.set()
@@ -324,7 +316,7 @@ def an_interrupted_backup_does_not_look_whole() -> None:
     for how in ("cancel", "terminate", "kill"):
         with Directory(PROGRAM) as copy, \
                 subprocess.Popen(backup_words(origin, copy.data, "--max-rate", "1"), stderr=subprocess.PIPE) as client:
-            until(lambda: origin.run(f"select 1 {running}") and copy.path("data").exists())
+            wait_until(lambda: origin.run(f"select 1 {running}") and copy.path("data").exists())
             if how == "kill":
                 client.kill()
                 client.wait()
@@ -333,7 +325,7 @@ def an_interrupted_backup_does_not_look_whole() -> None:
             else:
                 origin.run(f"select pg_{how}_backend(pid) {running}")
                 assert client.wait(60) == 1 and not os.path.exists(copy.data)
-            until(lambda: origin.value("select state from rustdb_backups order by id desc") == "failed")
+            wait_until(lambda: origin.value("select state from rustdb_backups order by id desc") == "failed")
 
 
 def options_are_checked() -> None:
@@ -359,7 +351,7 @@ def a_client_that_does_not_read_loses_its_backup() -> None:
     failed = "select state = 'failed' and error ~ 'max_slot_wal_keep_size' from rustdb_backups order by id desc"
     for _ in range(4):
         origin.run("insert into churn select repeat('x', 5000) from generate_series(1, 2500)", "truncate churn")
-    until(lambda: origin.value("checkpoint", failed) == "t")
+    wait_until(lambda: origin.value("checkpoint", failed) == "t")
     try:
         stalled.finish(origin.folder)
         raise AssertionError("the backup has ended well")
@@ -438,12 +430,12 @@ def keys_may_change_meanwhile() -> None:
         keys.write_text(f"{old}\n")
         sealed.run(f"alter system set encryption_key_file = '{keys}'", "select pg_reload_conf()",
                    "select rustdb_encrypt('aes-256-gcm')")
-        until(lambda: sealed.value("select state from rustdb_encryption") == "on")
+        wait_until(lambda: sealed.value("select state from rustdb_encryption") == "on")
         stalled = Stalled(sealed)
         keys.write_text(f"{new}\n{old}\n")
         sealed.run("select pg_reload_conf()", "select rustdb_encrypt('chacha20-poly1305')",
                    "update t set i = -i where i < 99")
-        until(lambda: sealed.value("select pages_left from rustdb_encryption") == "0")
+        wait_until(lambda: sealed.value("select pages_left from rustdb_encryption") == "0")
         stalled.finish(copy.data)
         succeeds(PROGRAM, "backup", "verify", copy.data)
         for path in pathlib.Path(copy.data).rglob("*"):
@@ -453,7 +445,7 @@ def keys_may_change_meanwhile() -> None:
         pathlib.Path(copy.folder, "keys").write_text(f"{new}\n")
         assert copy.start().run(DIGEST) == sealed.run(DIGEST)
         for s in (sealed, copy):
-            until(lambda: s.run("select state, cipher from rustdb_encryption") == [("on", "chacha20-poly1305")])
+            wait_until(lambda: s.run("select state, cipher from rustdb_encryption") == [("on", "chacha20-poly1305")])
         assert copy.run(DIGEST) == sealed.run(DIGEST)
 
 

@@ -12,12 +12,10 @@ import sys
 import threading
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import sqlstate  # noqa: E402
-from damage import PAGE  # noqa: E402
-from restoring import RARELY, Archiving, inverted, listed, restored, rustdb, until  # noqa: E402
+import tap
+from answers import sqlstate, wait_until
+from damage import PAGE
+from restoring import RARELY, Archiving, inverted, listed, restored, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -85,7 +83,7 @@ def the_span_follows_damage_and_its_repair():
         s.configure()
         s.await_check("error ~ 'base that is missing'")
         s.configure(backup_check="off")
-        until(lambda: not s.run("table rustdb_backup_check"))
+        wait_until(lambda: not s.run("table rustdb_backup_check"))
 
 
 def an_archive_that_takes_no_log_and_damaged_hashes_are_shown():
@@ -139,7 +137,7 @@ def a_trial_changes_nothing_and_finds_a_bad_page():
         s.run("create table t as select repeat('needle', 3)", "create extension pg_cron",
               f"select cron.schedule('1 second', $$copy (select) to '{ran}'$$)")
         backup = s.backup("good")
-        until(ran.exists)
+        wait_until(ran.exists)
         s.run("select cron.unschedule(1)")
         assert s.stop() == 0
         ran.unlink()
@@ -176,7 +174,7 @@ def a_retention_without_a_unit_gets_a_warning():
             c.query(f"alter system set backup_retention = {value}")
         assert len(warnings) == 1 and "means 14 seconds" in str(warnings[0]), warnings
         s.configure()
-        until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
+        wait_until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
 
 
 def clock_of(s):
@@ -256,7 +254,7 @@ def backups_outlast_a_clock_that_was_ahead():
                 assert "ahead of the clock" in copy.refuses(backup, "--archive", s.archive, "--to-time", moment)
 
         s.configure(backup_schedule="1 second", backup_retention="1s")
-        until(lambda: not ahead.exists())
+        wait_until(lambda: not ahead.exists())
         assert "damaged" not in s.log() and "log is missing" not in s.log()
 
 

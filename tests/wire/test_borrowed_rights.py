@@ -13,13 +13,12 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import cells
+from cluster import Cluster
+from protocols import sqlstate
+from server import Server
+from shards import Shards
 
 ROLES = """
 create user boss superuser; create user ann in role pg_administrator; create user dev in role pg_developer;
@@ -136,10 +135,6 @@ PLACES = {
 tally: collections.Counter[str] = collections.Counter()
 
 
-def rows(connection, sql):
-    return [[v and v.decode() for v in row] for row in connection.query(sql)[-1].rows]
-
-
 def words(form, author):
     return {"s": f"{form}_{author}", "author": author, **{k: v.format(author=author) for k, v in FORMS[form].items()}}
 
@@ -226,7 +221,7 @@ def a_child_of_a_lower_roles_table_lends_nothing():
         assert outcome("dev", early, planted, "insert into t values (1, 1)") == "42501"
     root.query("""begin; set local role dev; create table plain (n int); create table coded (n int check (n > 0));
         reset role; create table kid1 () inherits (plain); create table kid2 (s serial) inherits (coded)""")
-    assert rows(root, "select relname, relowner::regrole from pg_class where relname like 'kid%' order by 1") == [
+    assert cells(root, "select relname, relowner::regrole from pg_class where relname like 'kid%' order by 1") == [
         ["kid1", "postgres"], ["kid2", "dev"], ["kid2_s_seq", "dev"]]
     root.query("rollback; drop function peek")
 
@@ -292,12 +287,12 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
         create table s.drawing (id serial, size text default current_setting('work_mem'));
         create index on s.drawing (s.same(id));
         reset role; create table plain (like s.t including all); alter table s.t owner to boss""")
-    assert rows(c, "table pg_seclabel") == []  # that code gains nothing
+    assert cells(c, "table pg_seclabel") == []  # that code gains nothing
 
     def runs_as(author: str) -> None:
         c.query("select s.run('truncate s.log restart identity')")
         c.query("insert into s.t default values; insert into s.drawing default values")
-        assert rows(c, "select who from s.fair") == [[author]]
+        assert cells(c, "select who from s.fair") == [[author]]
         c.query("select s.run('refresh materialized view s.total')")
         for sql in ("select s.run('table public.secret')", "table s.greedy", "insert into s.ruled values (1)"):
             assert sqlstate(c, sql) == "42501", sql
@@ -308,7 +303,7 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
     assert sqlstate(c, "set local role ann; security label for author on view s.greedy is null") == "42501"
     root.query("alter role leaver rename to gone; create role leaver")
     runs_as("gone")
-    [[stand_in]] = rows(c, "select format('gone (former role %s)', 'gone'::regrole::oid)")
+    [[stand_in]] = cells(c, "select format('gone (former role %s)', 'gone'::regrole::oid)")
     c.query("drop owned by gone; drop role gone")
     runs_as(stand_in)
     tool("psql", "handed_again", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "handed"))
@@ -317,7 +312,7 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
     c.query("alter function s.note owner to postgres")
     runs_as("postgres")
     c.query("security label for author on view s.greedy is null; table s.greedy; drop schema s cascade")
-    assert rows(c, "table pg_seclabel") == []
+    assert cells(c, "table pg_seclabel") == []
 
 
 def a_cast_lends_nothing():
@@ -359,8 +354,8 @@ def restricted_code_has_the_rights_that_both_roles_have():
               "as 'begin execute $1; return current_user; end'")
     assert sqlstate(watcher, "select run('table hers')") == "42501"
     both = "insert into hers default values; insert into mine default values"
-    assert rows(keeper, f"select run('{both}')") == [["keeper"]]
-    assert rows(root, "select who from mine") == [["keeper"]]
+    assert cells(keeper, f"select run('{both}')") == [["keeper"]]
+    assert cells(root, "select who from mine") == [["keeper"]]
     keeper.query("create temporary sequence guarded")
     keeper.query("select run('select setval($$hers_id_seq$$, nextval($$hers_id_seq$$::text))')")
     for sql in ("select nextval($$guarded$$)", "select setval($$guarded$$, 1)", "create role made",
@@ -370,7 +365,7 @@ def restricted_code_has_the_rights_that_both_roles_have():
     root.query("alter table mine enable row level security")
     assert sqlstate(server.connect("reader"), "select run('table mine')") == "42501"
     root.query("grant dev to keeper")
-    assert rows(keeper, "select run('create table made (); drop table made'), current_user") == [["dev", "keeper"]]
+    assert cells(keeper, "select run('create table made (); drop table made'), current_user") == [["dev", "keeper"]]
     root.query("revoke dev from keeper; drop table mine, hers; drop function run")
 
 
@@ -385,9 +380,9 @@ def lowered_code_leaves_nothing_behind():
     c.query("prepare p as select 1")
     for sql in ("set role postgres", "reset session authorization", "deallocate p", "prepare q as select", "reset all"):
         assert sqlstate(c, f"select run('{sql}')") == "42501", sql
-    assert rows(c, "select run('set search_path = bad_dev; set test.kept = 1'), current_user") == [["dev", "postgres"]]
+    assert cells(c, "select run('set search_path = bad_dev; set test.kept = 1'), current_user") == [["dev", "postgres"]]
     c.query("call work()")
-    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from steps") == [
+    assert cells(c, "select who, current_user, current_schema, current_setting('test.kept') from steps") == [
         ["dev", "postgres", "public", "1"]] * 2
     root.query("drop routine run, work; drop table steps")
 
@@ -415,19 +410,19 @@ def lowered_code_gets_nothing_of_its_callers_session():
         for use in ("take('c')", "run('fetch c')", "run('close c')"):
             assert sqlstate(c, opened.format(query, use)) == "42501", (query, use)
     assert sqlstate(c, opened.format("show data_directory", "take('c')")) == "42501"
-    assert rows(c, opened.format("select lower(x) from own where x = v", "take('c')")) == [["open"]]
-    assert rows(c, opened.format("select x from vault", "run('close all'); fetch c")) == [["secret"]]
-    assert rows(c, "select offered(), bytes(null), bytes(lo_open(8, 262144))") == [["secret", "secret", "open"]]
+    assert cells(c, opened.format("select lower(x) from own where x = v", "take('c')")) == [["open"]]
+    assert cells(c, opened.format("select x from vault", "run('close all'); fetch c")) == [["secret"]]
+    assert cells(c, "select offered(), bytes(null), bytes(lo_open(8, 262144))") == [["secret", "secret", "open"]]
     for use in ("bytes(lo_open(7, 262144))", "lo_open(7, 131072), run('select lo_truncate(0, 0)')"):
         assert sqlstate(c, f"select {use}") == "42501", use
-    assert rows(c, "select run('set client_encoding = sjis'); show client_encoding") == [["UTF8"]]
+    assert cells(c, "select run('set client_encoding = sjis'); show client_encoding") == [["UTF8"]]
     for planted in ("create temp table vault (x text)", "create temp table vault as select 1",
                     "create temp view v as select 1; alter view v rename to vault"):
         other = server.connect("postgres", "shared_session")
         other.query(f"select run('{planted}; create temp table plain (); table vault'); table plain")
         for sql in ("insert into vault values ('secret')", "select null::vault", "drop table vault"):
             assert sqlstate(other, sql) == "42P09", (planted, sql)
-        assert rows(other, "select 'public.vault'::regclass, 'public.vault'::regtype") == [["public.vault"] * 2]
+        assert cells(other, "select 'public.vault'::regclass, 'public.vault'::regtype") == [["public.vault"] * 2]
 
 
 def a_plan_follows_who_is_protected():
@@ -449,10 +444,10 @@ def a_view_over_statistics_shows_what_its_owner_may_read():
                "from generate_series(1, 9); analyze salary")
     server.connect("plain").query("create view plain.v as select most_common_vals::text from pg_stats "
                                   "where tablename = 'salary'")
-    assert rows(root, "table plain.v") == []
+    assert cells(root, "table plain.v") == []
     assert sqlstate(server.connect("reader"), "table plain.v") == "42501"
     root.query("grant select on salary to plain")
-    assert rows(root, "table plain.v") == [["{7}"]]
+    assert cells(root, "table plain.v") == [["{7}"]]
 
 
 def other_groups_and_moves_lend_nothing():
@@ -551,9 +546,10 @@ def queries_match_an_index_on_a_function_of_an_extension():
     for c in (dev, server.connect()):
         c.query("set enable_seqscan = off")
         for index, condition in ("by_digest", "digest(w, 'sha1') = 'x'"), ("with_key", "w = 'a' and exist(h, 'k')"):
-            assert index in str(rows(c, f"explain select * from hashed where {condition}"))
+            assert index in str(cells(c, f"explain select * from hashed where {condition}"))
         for target in "(digest(w, 'sha1'))", "(w) where exist(h, 'k')":
-            assert rows(c, f"insert into hashed values ('a', 'k=>2') on conflict {target} do nothing returning w") == []
+            assert cells(c, f"insert into hashed values ('a', 'k=>2') on conflict {target} do nothing "
+                            "returning w") == []
 
 
 def a_protected_role_that_is_no_member_draws_uuids():
@@ -562,19 +558,19 @@ def a_protected_role_that_is_no_member_draws_uuids():
     for owner in (keeper, server.connect("dev")):
         owner.query("create table keyed (id uuid default uuid_generate_v4(), query text default current_query())")
         insert = "insert into keyed default values returning id is not null, query"
-        assert rows(keeper, insert) == [["t", insert]]
+        assert cells(keeper, insert) == [["t", insert]]
         owner.query("drop table keyed")
 
 
 def a_marked_function_has_its_effect_row_by_row():
     server.connect("dev").query("create view counted as select set_config('test.n', n::text, true), "
                                 "current_setting('test.n') from generate_series(1, 2) n")
-    assert rows(root, "table counted") == [["1", "1"], ["2", "2"]]
+    assert cells(root, "table counted") == [["1", "1"], ["2", "2"]]
 
 
 def wait_until(sql):
     deadline = time.monotonic() + 120
-    while rows(root, sql) != [["t"]]:
+    while cells(root, sql) != [["t"]]:
         assert time.monotonic() < deadline, sql
         time.sleep(0.05)
 
@@ -586,7 +582,7 @@ def wait_until_refusals_get_records(c):
     while True:
         time.sleep(1.1)  # so the next refusal is the first of its second
         assert sqlstate(c, "select from pg_statistic") == "42501"
-        if rows(root, newest) == [["pg_statistic"]]:
+        if cells(root, newest) == [["pg_statistic"]]:
             return
         assert time.monotonic() < deadline
 
@@ -613,7 +609,7 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
         assert sqlstate(armed, sql) in ("", "42501"), sql
     log = server.log()[logged:]
     assert "ran good_ann" in log and "ran bad_ann" not in log
-    records = rows(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
+    records = cells(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
     assert ["postgres", "write", "public.good_copy"] in records, records
     assert ["ann", "denied"] in [r[:2] for r in records], records
     root.query("alter role postgres reset all; drop table good, bad cascade")
@@ -649,10 +645,10 @@ def a_dump_with_the_code_of_other_roles_restores():
         reset role; create table app.heir () inherits (app.u); alter table app.heir owner to postgres;
         insert into app.heir values (6)""")
     tool("psql", "restored", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "original"))
-    assert rows(server.connect("postgres", "restored"), "table m") == [["1", "2", "4"], ["2", "4", "8"]]
+    assert cells(server.connect("postgres", "restored"), "table m") == [["1", "2", "4"], ["2", "4", "8"]]
     restored = server.connect("postgres", "restored")
-    assert rows(restored, "table app.u") == [["8", "4"], ["6", "3"]]
-    assert rows(restored, "select tableowner from pg_tables where tablename = 'heir'") == [["postgres"]]
+    assert cells(restored, "table app.u") == [["8", "4"], ["6", "3"]]
+    assert cells(restored, "select tableowner from pg_tables where tablename = 'heir'") == [["postgres"]]
 
 
 def a_restore_opens_no_more_of_a_schema_than_plain_functions():
@@ -762,8 +758,9 @@ def no_command_of_the_program_lends_rights() -> None:
         c.query(f"set local code_privileges = author; {GUARDED}")
         assert sqlstate(c, "select guard(1)") == "P0001"
         assert re.findall("not restored.*", call_all(0)) == ["not restored: privileges {=r/app} on column id"]
-        assert rows(c, "select relowner::regrole, relforcerowsecurity, relchecks from pg_class "
-                       "where relname like '%restored' order by relname") == [["postgres", "f", "1"], ["app", "t", "1"]]
+        assert cells(c, "select relowner::regrole, relforcerowsecurity, relchecks from pg_class "
+                        "where relname like '%restored' "
+                        "order by relname") == [["postgres", "f", "1"], ["app", "t", "1"]]
         assert node.stop() == 0
         call_all(1)
     print("#", ", ".join(f"{count} {what}" for what, count in tally.items()))

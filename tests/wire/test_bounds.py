@@ -3,17 +3,15 @@
     tests/wire/test_bounds.py PROGRAM
 """
 import os
-import pathlib
 import re
 import signal
 import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import wait_until
+from server import Server
 
 PROGRAM = sys.argv[1]
 SEGMENT_BYTES = 16 << 20
@@ -25,14 +23,6 @@ def number(c, sql):
 
 def segments(s):
     return sorted(os.listdir(f"{s.data}/wal"))
-
-
-def eventually(condition):
-    for _ in range(60000):
-        if condition():
-            return
-        time.sleep(0.004)
-    raise AssertionError("it did not happen")
 
 
 def check(s):
@@ -58,7 +48,7 @@ def a_start_removes_surplus_segments():
             with open(f"{s.data}/wal/{spare:016x}.wal", "wb") as file:
                 file.truncate(SEGMENT_BYTES)
         s.start()
-        eventually(lambda: len(segments(s)) <= 4)
+        wait_until(lambda: len(segments(s)) <= 4)
         s.kill()
         s.start()
         assert number(s.connect(), "TABLE t") == 7
@@ -94,7 +84,7 @@ def purge_outlasts_two_runs(rows):
         s.start()
         assert number(s.connect(), "SELECT count(*) FROM t WHERE v > ''") == 100
         if outlasts:
-            eventually(lambda: gone in s.log())
+            wait_until(lambda: gone in s.log())
         check(s)
         return outlasts
 
@@ -113,7 +103,7 @@ def stop_during_a_long_rollback(timeout, answers):
         other.query("SET synchronous_commit = off; INSERT INTO late VALUES (1)")
         for answer in answers:
             s.process.send_signal(signal.SIGTERM)
-            eventually(lambda: answer in s.log())
+            wait_until(lambda: answer in s.log())
         s.process.send_signal(signal.SIGSTOP)
         time.sleep(1.1)
         s.process.send_signal(signal.SIGCONT)

@@ -10,12 +10,10 @@ import sys
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import fails  # noqa: E402
-from restoring import RARELY, Archiving, listed, rustdb, until  # noqa: E402
-from s3_mock import Service, xml  # noqa: E402
+import tap
+from answers import fails, wait_until
+from restoring import RARELY, Archiving, listed, rustdb
+from s3_mock import Service, xml
 
 PROGRAM = os.path.abspath(sys.argv[1])
 BACKUPS, ARCHIVE = "s3://vault/backups", "s3://vault/archive"
@@ -57,7 +55,7 @@ def locked_objects_expire_later():
         assert "still locked" in s.log() and s.metric("rustdb_backup_schedule_failing") == 0
         released.update(oldest, service.keys("wal$"))
         s.configure()
-        until(lambda: not any(key in service.objects for key in oldest))
+        wait_until(lambda: not any(key in service.objects for key in oldest))
         assert s.checked()["state"] == "ok" and s.metric("rustdb_archive_failures_total") == 0
         restores_the_present(s)
 
@@ -76,7 +74,7 @@ def a_cold_base_makes_the_next_backup_full():
         assert s.stop() == 0
         restores_the_present(s.start())
         s.configure(backup_schedule="1 second", backup_retention="1s")
-        until(lambda: not cold & set(service.objects))
+        wait_until(lambda: not cold & set(service.objects))
 
 
 def the_archive_begins_again_when_it_is_gone():
@@ -169,7 +167,7 @@ def list_after(blanks, silence_s):
     service = Service().use()
     service.override = lambda r: len(service.seen) == 1 and (200, pieces())
     future = concurrent.futures.ThreadPoolExecutor().submit(run)
-    until(lambda: service.seen)
+    wait_until(lambda: service.seen)
     return future
 
 

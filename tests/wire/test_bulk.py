@@ -3,15 +3,12 @@
 
     tests/wire/test_bulk.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+import tap
+from pgwire import Connection, PgError
 
 
 def answer(c: Connection, sql: str) -> str:

@@ -4,28 +4,16 @@
 """
 import concurrent.futures
 import json
-import pathlib
 import subprocess
 import sys
-import time
 import urllib.request
-from typing import Any, Callable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from answers import cells, value, wait_until
+from server import Server
+from pgwire import Connection, PgError
 
 HISTORY = "with (history = '1 day')"
-
-
-def rows(c: Connection, sql: str) -> list[list[Any]]:
-    return [[None if v is None else v.decode() for v in row] for row in c.query(sql)[-1].rows]
-
-
-def value(c: Connection, sql: str) -> Any:
-    return rows(c, sql)[0][0]
 
 
 def state_of(c: Connection, sql: str) -> str:
@@ -34,13 +22,6 @@ def state_of(c: Connection, sql: str) -> str:
         return ""
     except PgError as e:
         return str(e.sqlstate)
-
-
-def wait_for(holds: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 60
-    while not holds():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def events(c: Connection, sql: str, tables: str, data: bytes | None = None) -> list[str]:
@@ -55,7 +36,7 @@ def events(c: Connection, sql: str, tables: str, data: bytes | None = None) -> l
 
     after = value(c, "select last_lsn from rustdb_event_store")
     c.query(sql, data)
-    found = rows(c, f"select table_name, op, old, new from rustdb_changes('{{{tables}}}', '{after}')")
+    found = cells(c, f"select table_name, op, old, new from rustdb_changes('{{{tables}}}', '{after}')")
     return [f"{table} {op} {shown(op, old)} {shown(op, new)}" for table, op, old, new in found]
 
 
@@ -82,11 +63,11 @@ def every_way_of_writing_is_captured() -> None:
         assert sorted(events(c, sql, "w")) == sorted("w " + e for e in expected), sql
     copied = events(c, "copy w from stdin", "w", "".join(f"{i}\tline\n" for i in range(20000)).encode())
     assert copied == [f"w insert - {i},line" for i in range(20000)]
-    assert rows(c, "select min(seq), max(seq), count(distinct xid), min(role) from rustdb_changes('{w}') "
-                "where new->>'b' = 'line'") == [
+    assert cells(c, "select min(seq), max(seq), count(distinct xid), min(role) from rustdb_changes('{w}') "
+                 "where new->>'b' = 'line'") == [
         ["1", "20000", "1", "postgres"]]
     c.query(f"create table made {HISTORY} as select 7 as a")
-    assert rows(c, "select op, new->>'a' from rustdb_changes('{made}')") == [["schema", None], ["insert", "7"]]
+    assert cells(c, "select op, new->>'a' from rustdb_changes('{made}')") == [["schema", None], ["insert", "7"]]
 
 
 def a_prepared_statement_learns_of_history() -> None:
@@ -98,8 +79,8 @@ def a_prepared_statement_learns_of_history() -> None:
     before = value(c, "select last_lsn from rustdb_event_store")
     server.connect().query("alter table late set (history = '1 hour')")
     assert events(c, "execute up", "late") == ["late update 1,2 1,3"]
-    assert rows(c,
-                "select op, new->>'rewritten' from rustdb_changes('{late}')") == [["schema", "true"], ["update", None]]
+    assert cells(c,
+                 "select op, new->>'rewritten' from rustdb_changes('{late}')") == [["schema", "true"], ["update", None]]
     assert state_of(c, f"select * from rustdb_changes('{{late}}', '{before}')") == "72000"
     assert state_of(c, "select * from rustdb_changes('{late}', 'FFFF/0')") == "72000"
     c.query("alter table late reset (history)")
@@ -184,7 +165,7 @@ def the_old_row_is_the_one_that_was_replaced() -> None:
 
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         list(pool.map(count, ways * 2))
-    assert rows(c, "select old->>'n', new->>'n' from rustdb_changes('{counter}') where op = 'update'") == [
+    assert cells(c, "select old->>'n', new->>'n' from rustdb_changes('{counter}') where op = 'update'") == [
         [str(i), str(i + 1)] for i in range(600)]
 
 
@@ -205,8 +186,8 @@ def values_are_those_of_to_jsonb() -> None:
                  "on new = to_jsonb(v) and old = new || jsonb_build_object('k', k - 2, 'g', g - 4)") == "2"
     c.query("alter type mood rename value 'sad' to 'blue'; drop type mood, pair cascade; "
             "insert into v (j) values ('\"\\u0000\"')")
-    assert rows(c, "select new->>'m', new->>'ms', new->>'p' from rustdb_changes('{v}') "
-                "where op = 'insert' and new->>'k' = '1'") == [["sad", "{glad}", "(1,y)"]]
+    assert cells(c, "select new->>'m', new->>'ms', new->>'p' from rustdb_changes('{v}') "
+                 "where op = 'insert' and new->>'k' = '1'") == [["sad", "{glad}", "(1,y)"]]
     assert value(c,
                  "select new->>'j' from rustdb_changes('{v}') where op = 'insert' and new->>'k' is null") == '"\\u0000"'
 
@@ -225,16 +206,16 @@ def privileges_and_policies_apply() -> None:
     c.query("grant select (team) on notes to ann")
     assert state_of(ann, read) == "42501"
     c.query("grant select on notes to ann")
-    assert len(rows(ann, read)) == 5 and state_of(ann, "select * from rustdb_changes('{all_notes}')") == "42501"
+    assert len(cells(ann, read)) == 5 and state_of(ann, "select * from rustdb_changes('{all_notes}')") == "42501"
     c.query("alter table notes enable row level security")
-    assert rows(ann, read) == []
+    assert cells(ann, read) == []
     c.query("create policy own on notes for select using (team in (select team from members m "
             "where name = current_user and m.team = notes.team))")
-    assert rows(ann, read) == [["insert", None, "a"], ["delete", "a", None], ["insert", None, "b"],
-                               ["update", "b", "c"]]
+    assert cells(ann, read) == [["insert", None, "a"], ["delete", "a", None], ["insert", None, "b"],
+                                ["update", "b", "c"]]
     c.query("create function is_c(notes) returns bool language plpgsql as 'begin return $1.note = ''c''; end';"
             "create policy narrow on notes as restrictive using (is_c(notes))")
-    assert rows(ann, read) == [["insert", None, "c"]] and len(rows(c, read)) == 5
+    assert cells(ann, read) == [["insert", None, "c"]] and len(cells(c, read)) == 5
     assert state_of(ann, "set row_security = off; " + read) == "42501"
     for table in ("rdb_event", "pg_catalog.rdb_commit", "rdb_description"):
         assert state_of(c, f"select * from {table}") == "42P01"
@@ -242,7 +223,7 @@ def privileges_and_policies_apply() -> None:
     c.query(f"""create table signed (a int) {HISTORY};
         create function sign() returns void security definer language sql as 'insert into signed values (1)'""")
     ann.query("select sign()")
-    assert rows(c, "select role from rustdb_changes('{signed}') where op = 'insert'") == [["ann"]]
+    assert cells(c, "select role from rustdb_changes('{signed}') where op = 'insert'") == [["ann"]]
 
 
 def a_parent_does_not_show_the_columns_of_its_child() -> None:
@@ -255,10 +236,10 @@ def a_parent_does_not_show_the_columns_of_its_child() -> None:
     eve = server.connect(user="eve")
     read = "select old, new from rustdb_changes('{people}') where op = 'update'"
     inherited = [['{"name": "Bo", "town": "Ulm"}', '{"name": "Bo", "town": "Hof"}']]
-    assert rows(eve, read) == inherited
+    assert cells(eve, read) == inherited
     assert value(c, "select new->>'salary' from rustdb_changes('{people,staff}') where op = 'insert'") == "9000"
     c.query("drop table staff")
-    assert rows(eve, read) == [['{"name": "Bo"}', '{"name": "Bo"}']]  # nothing tells any more that town became city
+    assert cells(eve, read) == [['{"name": "Bo"}', '{"name": "Bo"}']]  # nothing tells any more that town became city
 
 
 def a_revoke_stops_an_open_cursor() -> None:
@@ -283,7 +264,7 @@ def bad_options_are_refused() -> None:
     assert state_of(c, "select * from rustdb_changes('{null}')") == "22004"
     assert state_of(c, "select * from rustdb_changes('{999999}')") == "42P01"
     assert state_of(c, "select * from rustdb_changes('{pg_class}')") == "55000"
-    assert rows(c, "select * from rustdb_changes('{}')") == []
+    assert cells(c, "select * from rustdb_changes('{}')") == []
 
 
 def databases_and_dumps_keep_the_window() -> None:
@@ -301,8 +282,8 @@ def databases_and_dumps_keep_the_window() -> None:
     for name, known in (("restored", ["1", "2"]), ("copied", ["2"])):
         there = server.connect(database=name)
         there.query("insert into t values (2)")
-        assert rows(there, "select kind, name, history from rustdb_event_holders") == [["history", "t", "3 days"]]
-        assert [a for a, in rows(there, "select new->>'a' from rustdb_changes('{t}') where op = 'insert'")] == known
+        assert cells(there, "select kind, name, history from rustdb_event_holders") == [["history", "t", "3 days"]]
+        assert [a for a, in cells(there, "select new->>'a' from rustdb_changes('{t}') where op = 'insert'")] == known
         there.close()
         c.query(f"drop database {name} with (force)")
 
@@ -316,15 +297,15 @@ def events_go_when_no_window_needs_them() -> None:
         for sql in ("insert into lasting values (1)", "insert into brief select generate_series(1, 30000)",
                     "insert into lasting values (2)"):
             c.query(sql)
-        wait_for(lambda: int(value(c, size)) > 100000)
+        wait_until(lambda: int(value(c, size)) > 100000)
         c.query("alter table brief set (history = '1 ms')")
-        wait_for(lambda: int(value(c, size)) < 2000)
+        wait_until(lambda: int(value(c, size)) < 2000)
         assert state_of(c, f"select * from rustdb_changes('{{brief}}', '{start}')") == "72000"
         assert value(c, f"select count(*) from rustdb_changes('{{lasting}}', '{start}')") == "2"
         c.query("alter table brief set (history = '1 day')")
         assert state_of(c, f"select * from rustdb_changes('{{brief}}', '{start}')") == "72000"
         c.query("drop table lasting, brief")
-        wait_for(lambda: value(c, size) == "0")
+        wait_until(lambda: value(c, size) == "0")
         assert not own.has_warned() and own.stop() == 0
         assert subprocess.run([own.program, "check", own.data], capture_output=True, check=False).returncode == 0
 
@@ -336,17 +317,17 @@ def the_size_limit_shrinks_the_window() -> None:
         start = value(c, "select last_lsn from rustdb_event_store")
         for i in range(12):
             c.query(f"insert into big select {i}, repeat('x', 200) from generate_series(1, 1000)")
-        wait_for(lambda: value(c, f"select kept_after > '{start}' from rustdb_event_holders") == "t")
-        wait_for(lambda: "event store has taken more than half" in own.log())
+        wait_until(lambda: value(c, f"select kept_after > '{start}' from rustdb_event_holders") == "t")
+        wait_until(lambda: "event store has taken more than half" in own.log())
 
         def metric(name: str) -> float:
             text = urllib.request.urlopen(f"http://{own.host}:{own.port}/metrics", timeout=60).read().decode()
             return next(float(line.split()[1]) for line in text.splitlines() if line.startswith(name + " "))
 
-        wait_for(lambda: metric("rustdb_event_transactions_total") == 13)
-        wait_for(lambda: metric("rustdb_event_store_bytes") <= 2**20)
+        wait_until(lambda: metric("rustdb_event_transactions_total") == 13)
+        wait_until(lambda: metric("rustdb_event_store_bytes") <= 2**20)
         assert state_of(c, f"select * from rustdb_changes('{{big}}', '{start}')") == "72000"
-        kept = rows(c, "select new->>'a', count(*) from rustdb_changes('{big}') group by 1 order by min(lsn)")
+        kept = cells(c, "select new->>'a', count(*) from rustdb_changes('{big}') group by 1 order by min(lsn)")
         assert kept == [[str(i), "1000"] for i in range(8, 12)]
 
 

@@ -3,18 +3,15 @@
     tests/wire/test_code_privileges.py PROGRAM
 """
 import concurrent.futures
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import manual
+import tap
+from cluster import Cluster, wait_until
+from protocols import sqlstate
+from server import Server
+from shards import Shards
 
 PROGRAM = sys.argv[1]
 # `who` is the superuser's, so only the author of the code that calls it can lower it.

@@ -7,13 +7,11 @@ import pathlib
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import certificates  # noqa: E402
-import oracle  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from streams import value, wait_until  # noqa: E402
+import certificates
+import oracle
+import server
+import tap
+from answers import value, wait_until
 
 THEIRS = oracle.address("postgres")
 

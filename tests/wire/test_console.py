@@ -3,15 +3,12 @@
     tests/wire/test_console.py PROGRAM with|without
 """
 import gzip
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
+import manual
+import tap
+import web
+from server import Server
 
 PATHS = ("/", "/console/console.js", "/console/console.css", "/console/notices.txt")
 

@@ -12,11 +12,10 @@ import shutil
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/support"))
-from cluster import Cluster  # noqa: E402
-from server import Server  # noqa: E402
+from cluster import Cluster
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 MODULES = ROOT / "web/node_modules"
 
 chromium = shutil.which(os.environ.get("CHROMIUM", "chromium"))

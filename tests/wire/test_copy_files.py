@@ -3,14 +3,11 @@
     tests/wire/test_copy_files.py PROGRAM
 """
 import gzip
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import PgError
 
 
 class Load:

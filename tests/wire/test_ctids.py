@@ -1,15 +1,12 @@
 """A ctid counts pages from its table's start, so tools can copy a table by ranges."""
 import itertools
 import json
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from protocols import sqlstate
+from server import Server
+from pgwire import PgError
 
 ROWS = "select i, repeat('x', 900) from generate_series(1, 4000) i"
 PAGES = "select pg_relation_size('t') / current_setting('block_size')::int"

@@ -13,9 +13,8 @@ import sys
 import time
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from damage import EXTENT_MAP, INDEX, OBJECT_HEADER, OVERFLOW, TABLE, Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
+from damage import EXTENT_MAP, INDEX, OBJECT_HEADER, OVERFLOW, TABLE, Directory
+from pgwire import PgError
 
 ROWS = 3000
 COUNT = "SELECT count(*) FROM item"

@@ -12,12 +12,11 @@ import re
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import PgError
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SEEDS = int(sys.argv[2]) if len(sys.argv) > 2 else 150
 SAMPLE = ROOT / "tests/wire/parquet/metadata.parquet"
 VALUES = {  # The last value of each is rare, and changes how the others are read.

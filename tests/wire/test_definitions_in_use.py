@@ -2,15 +2,12 @@
 
     tests/wire/test_definitions_in_use.py PROGRAM
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from answers import expect, fails  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import server
+import tap
+from answers import expect, fails
+from pgwire import Connection
 
 
 def fresh(schema: str) -> Connection:

@@ -9,21 +9,15 @@ import resource
 import socket
 import sys
 import tempfile
-import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import value, wait_until
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 FILES = 128
 SORT = "select sum(g) from (select g from generate_series(1, 20000) g order by -g offset 0) s"
-
-
-def one(c, query):
-    return c.query(query)[-1].rows[0][0].decode()
 
 
 def sqlstate(call):
@@ -32,13 +26,6 @@ def sqlstate(call):
     except PgError as e:
         return e.sqlstate
     return None
-
-
-def wait_for(what):
-    end = time.monotonic() + 60
-    while not what():
-        assert time.monotonic() < end, what
-        time.sleep(0.02)
 
 
 @contextlib.contextmanager
@@ -57,8 +44,8 @@ def engine_has_descriptors(c):
     c.query("create table big (v text); alter table big alter v set storage external")
     c.query("insert into big select repeat(g::text, 100000) from generate_series(10, 99) g")
     c.query("checkpoint")
-    assert one(c, SORT) == "200010000"
-    assert one(c, "select timestamptz '2020-01-01 00:00+0' at time zone 'Asia/Tokyo'") == "2020-01-01 09:00:00"
+    assert value(c, SORT) == "200010000"
+    assert value(c, "select timestamptz '2020-01-01 00:00+0' at time zone 'Asia/Tokyo'") == "2020-01-01 09:00:00"
 
 
 def hold_cursors(c, count):
@@ -84,9 +71,9 @@ def clients_cannot_take_the_last_descriptor():
         assert refused == "53300" and len(sessions) > FILES / 3, (refused, len(sessions))
         s.connect().close()  # a superuser still has a place
         silent = [socket.create_connection((s.host, s.port)) for _ in range(FILES)]
-        wait_for(lambda: "no file descriptor left" in s.log())
+        wait_until(lambda: "no file descriptor left" in s.log())
         engine_has_descriptors(admin)
-        assert one(sessions[0], SORT) == "200010000"
+        assert value(sessions[0], SORT) == "200010000"
         for i in (0, FILES + 19):
             rows = greedy.query(f"fetch all c{i}")[0].rows
             assert rows == [[f"{str(i % 10) * 60}{g}".encode()] for g in range(1, 3001)]

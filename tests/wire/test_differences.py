@@ -9,17 +9,14 @@ unless they say /* fails */.
 """
 import contextlib
 import dataclasses
-import pathlib
 import re
 import sys
 from collections.abc import Callable, Iterator
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import manual  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import manual
+import server
+import tap
+from pgwire import Connection, PgError
 
 NEEDS = {f"*needs {what}*" for what in ("two sessions", "a restart", "a cluster", "a library", "protocol messages")}
 ROW = re.compile(r"^\| (.*)\|$(?!\n\|-)", re.MULTILINE)  # not the head of a table

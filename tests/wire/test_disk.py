@@ -14,11 +14,9 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM, FAILING_DISK = (os.path.abspath(p) for p in sys.argv[1:3])
 

@@ -5,16 +5,13 @@
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import struct
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import tap  # noqa: E402
-from damage import OBJECT_SLOTS, PAGE, TABLE, Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from damage import OBJECT_SLOTS, PAGE, TABLE, Directory
+from pgwire import PgError
 
 PROGRAM = sys.argv[1]
 EXTENT = 64 * PAGE

@@ -4,18 +4,15 @@
 """
 import io
 import os
-import pathlib
 import struct
 import subprocess
 import sys
 
 import psycopg2
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from server import Server
+from pgwire import PgError
 
 # An encoding, Python's name for it, and a text. In SJIS, GBK and BIG5 one character ends with a backslash, one with |.
 SAMPLES = [("LATIN1", "latin-1", "Größe é"), ("WIN1252", "cp1252", "5 € – œ"), ("WIN1251", "cp1251", "Привет"),

@@ -15,17 +15,16 @@ import struct
 import subprocess
 import sys
 import threading
-import time
-from typing import Callable, Iterator
+from typing import Iterator
+
+import manual
+import tap
+import web
+from answers import wait_until
+from damage import PAGE, TABLE, Directory
+from pgwire import PgError
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from damage import PAGE, TABLE, Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
-
 PROGRAM = os.path.abspath(sys.argv[1])
 KILLS = int(sys.argv[2]) if len(sys.argv) > 2 else 2
 MARKER = "PLANTED_MARKER"
@@ -66,13 +65,6 @@ class Keyed(Directory):
     def metric(self, name: str) -> float:
         lines = web.request(self, "GET", "/metrics").body.decode().splitlines()
         return float(next(line for line in lines if line.startswith(name + " ")).split()[1])
-
-
-def wait_until(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline, "waited in vain"
-        time.sleep(0.05)
 
 
 def sqlstate_of(s: Keyed, *statements: str) -> str:

@@ -2,14 +2,12 @@
 
     tests/wire/test_event_limit.py PROGRAM
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from damage import OVERFLOW, TABLE, Directory  # noqa: E402
-from streams import refusal, wait_until  # noqa: E402
+import tap
+from answers import wait_until
+from damage import OVERFLOW, TABLE, Directory
+from streams import refusal
 
 PROGRAM = sys.argv[1]
 HISTORY = "with (history = '1 day')"

@@ -6,11 +6,9 @@ import pathlib
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import expect, fails, rows, wait_until  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import expect, fails, rows, wait_until
+from shards import Shards
 
 FILES = {"x.control": "default_version = '1'\nrelocatable = true\nrequires = 'cube'",
          "x--1.sql": "create table conf (k serial); select pg_extension_config_dump('conf', '');"

@@ -13,13 +13,11 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import cluster  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import cluster
+import tap
+import web
+from pgwire import PgError
+from server import Server
 
 PROGRAM, FAILING_DISK, LIBRARY = (os.path.abspath(p) for p in sys.argv[1:4])
 PATIENCE_SECONDS = 120

@@ -7,20 +7,18 @@ Arrow's own clients are in tests/clients. Here the parameters of a statement are
 import concurrent.futures
 import contextlib
 import itertools
-import pathlib
 import queue
 import sys
 import time
 
 import grpc
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from flight_client import SERVICE, Flight, descriptor, first_column, flight, sealed, state_of  # noqa: E402
-from server import Server  # noqa: E402
+import manual
+import tap
+import web
+from answers import wait_until
+from flight_client import SERVICE, Flight, descriptor, first_column, flight, sealed, state_of
+from server import Server
 
 COMMIT, ROLLBACK = 1, 2
 
@@ -35,13 +33,6 @@ def fresh_table():
 
 def keys():
     return [int(row[0]) for row in admin.query("SELECT a FROM t ORDER BY a")[0].rows]
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def open_transactions():

@@ -8,13 +8,11 @@ import pathlib
 import sys
 import unittest.mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from flight_client import SERVICE, Flight, descriptor, first_column, flight, sealed, state_of  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards, requests_of  # noqa: E402
+import tap
+from cluster import Cluster, wait_until
+from flight_client import SERVICE, Flight, descriptor, first_column, flight, sealed, state_of
+from server import Server
+from shards import Shards, requests_of
 
 BY_GROUP = [("rustdb-endpoints", "groups")]
 ALL = list(range(1, 301))

@@ -9,12 +9,10 @@ import sys
 import tempfile
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+import tap
+from cluster import Cluster, wait_until
+from pgwire import Connection, PgError
 
 PROGRAM = sys.argv[1]
 PAGE_BYTES, GROUP_PAGE, TYPE_AT, FLAGS_AT = 16384, 11, 44, 46

@@ -20,14 +20,13 @@ import h2.connection
 import h2.events
 from google.protobuf import descriptor_pb2
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from grpc_client import (Client, Code, Failure, QueryRequest, QueryResponse, message_type, request,  # noqa: E402
+import tap
+import web
+from grpc_client import (Client, Code, Failure, QueryRequest, QueryResponse, message_type, request,
                          result_of)
-from server import Server  # noqa: E402
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXECUTE, QUERY = "rustdb.v1.Database.Execute", "rustdb.v1.Database.Query"
 CHECK, WATCH = "grpc.health.v1.Health.Check", "grpc.health.v1.Health.Watch"
 HealthRequest = message_type("grpc.health.v1.HealthCheckRequest")

@@ -5,15 +5,12 @@
 The statement has PostgreSQL's result unless the policy hides a row that the code reads.
 The code learns nothing of such a row.
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from pgwire import PgError
+from server import Server
+from shards import Shards
 
 SCHEMA = """create user shop; grant create on schema public to shop;
     create table rate (id int primary key, country text, percent int, retired bool);

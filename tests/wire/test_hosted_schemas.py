@@ -3,15 +3,13 @@
     tests/wire/test_hosted_schemas.py PROGRAM
 """
 import itertools
-import pathlib
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from streams import refusal, rows, value, wait_until  # noqa: E402
+import server
+import tap
+from answers import cells, value, wait_until
+from streams import refusal
 
 numbers = itertools.count()
 # A language, a word, and its stems in PostgreSQL 15 and 18.
@@ -155,8 +153,8 @@ def indexes_follow_the_stemmers():
 
 def ts_stat_counts_what_its_caller_may_read():
     root, app = database("create table t (v tsvector); insert into t values ('a:1A,2 b'), (null), ('a:3B c:1A,2A')")
-    assert rows(root, "select * from ts_stat('table t')") == [["c", "1", "2"], ["b", "1", "1"], ["a", "2", "3"]]
-    assert rows(root, "select ts_stat('table t', 'bx')") == [["(a,1,1)"]]
+    assert cells(root, "select * from ts_stat('table t')") == [["c", "1", "2"], ["b", "1", "1"], ["a", "2", "3"]]
+    assert cells(root, "select ts_stat('table t', 'bx')") == [["(a,1,1)"]]
     fails(root, "select ts_stat('select 1')", "one tsvector column")
     fails(root, "select ts_stat('delete from t returning v')", "not allowed")
     fails(app, "select ts_stat('table t')", "permission denied")
@@ -166,13 +164,13 @@ def system_rows_gives_so_many_rows():
     c, _ = database("create table t as select generate_series(1, 3000) n")
     fails(c, "select from t tablesample system_rows (1)", "does not exist")
     c.query("create extension tsm_system_rows; create view v as select n from t tablesample system_rows (100)")
-    assert rows(c, "select count(distinct n), max(n) > 100 from v") == [["100", "t"]]
+    assert cells(c, "select count(distinct n), max(n) > 100 from v") == [["100", "t"]]
     assert value(c, "select count(*) from t where n in (select n from v where v.n = t.n)") == "100"
     assert int(value(c, "select count(*) from v where n <= 100")) < 100
     assert "TABLESAMPLE public.system_rows (100)" in value(c, "select pg_get_viewdef('v')")
     fails(c, "drop extension tsm_system_rows", "other objects depend")
-    assert rows(c, "select k, count(n) from unnest('{0,2,4000}'::int[]) k, t tablesample system_rows (k)"
-                   " group by 1 order by 1") == [["2", "2"], ["4000", "3000"]]
+    assert cells(c, "select k, count(n) from unnest('{0,2,4000}'::int[]) k, t tablesample system_rows (k)"
+                    " group by 1 order by 1") == [["2", "2"], ["4000", "3000"]]
     for rest, text in (("(-1)", "negative"), ("(null)", "cannot be null"), ("(1) repeatable (1)", "REPEATABLE")):
         fails(c, f"select from t tablesample system_rows {rest}", text)
 
@@ -196,14 +194,14 @@ def copy_shows_its_progress():
     data = b"0\n0\nx\n" + b"1\n" * 5000
     app.send_query("copy t from stdin (on_error ignore) where n > 0")
     app._send(b"d", data)
-    wait_until(lambda: rows(root, shown) == [["t", "COPY FROM", "PIPE", str(len(data)), "t", "2", "1"]], "it shows")
+    wait_until(lambda: cells(root, shown) == [["t", "COPY FROM", "PIPE", str(len(data)), "t", "2", "1"]], "it shows")
     app._send(b"f", b"enough\0")
-    wait_until(lambda: rows(root, shown) == [], "it has ended")
+    wait_until(lambda: cells(root, shown) == [], "it has ended")
     app.send_query("copy (select repeat('x', 100) from generate_series(1, 10000000)) to stdout")
-    wait_until(lambda: rows(root, "select command, relid, bytes_processed / nullif(tuples_processed, 0)"
-                                  " from pg_stat_progress_copy") == [["COPY TO", "0", "101"]], "it shows")
+    wait_until(lambda: cells(root, "select command, relid, bytes_processed / nullif(tuples_processed, 0)"
+                                   " from pg_stat_progress_copy") == [["COPY TO", "0", "101"]], "it shows")
     app.drop()
-    wait_until(lambda: rows(root, shown) == [], "it has ended")
+    wait_until(lambda: cells(root, shown) == [], "it has ended")
 
 
 with server.Server(sys.argv[1]) as ours:

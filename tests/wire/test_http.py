@@ -6,17 +6,14 @@ import csv
 import http.client
 import io
 import json
-import pathlib
 import sys
 import time
 import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
+import manual
+import tap
+import web
+from server import Server
 
 NASTY = 'a,"b"\r\n<script>\\ é\x01'
 FAILS_LATE = "select repeat('x', 100), 1 / (50000 - i) from generate_series(1, 50000) i"

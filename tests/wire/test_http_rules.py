@@ -19,12 +19,11 @@ import types
 import h2.connection
 import h2.events
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server, free_port  # noqa: E402
+import tap
+import web
+from server import Server, free_port
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASIC = web.authorization()["Authorization"]
 FIELDS = f"Host: localhost\r\nAuthorization: {BASIC}\r\nConnection: close\r\n"
 

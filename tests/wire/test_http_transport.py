@@ -17,12 +17,10 @@ import time
 import h2.connection
 import h2.events
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+import web
+from server import Server
+from pgwire import PgError
 
 BASIC = web.authorization()["Authorization"]
 POST = f"POST /query HTTP/1.1\r\nHost: localhost\r\nAuthorization: {BASIC}\r\n"

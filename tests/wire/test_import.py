@@ -14,11 +14,9 @@ import sys
 import time
 import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+import web
+from server import Server
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PARTS = b"part,stock\nbolt,4\nnut,7\n"

@@ -16,10 +16,8 @@ import zipfile
 import openpyxl
 import xlsxwriter
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PARTS = [["part", "stock"], ["bolt", 4]]

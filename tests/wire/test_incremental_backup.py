@@ -11,12 +11,10 @@ import shutil
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import fails  # noqa: E402
-from damage import PAGE  # noqa: E402
-from restoring import Archiving, inverted, listed, restored, rustdb, until  # noqa: E402
+import tap
+from answers import fails, wait_until
+from damage import PAGE
+from restoring import Archiving, inverted, listed, restored, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ROWS = "select count(*), md5(string_agg(t::text, '' order by i)) from t"
@@ -111,12 +109,12 @@ def wrong_settings_are_refused_or_reported():
         for name in "s3_endpoint", "s3_credentials_file", "s3_region", "backup_directory", "backup_retention":
             fails(c, f"alter system reset {name}", "42501")
         s.configure(backup_schedule="@daily")
-        until(lambda: s.run("select from rustdb_backups where error like '%backup_directory is not'"))
+        wait_until(lambda: s.run("select from rustdb_backups where error like '%backup_directory is not'"))
         assert s.metric("rustdb_backup_schedule_failing") == 1
         s.configure(backup_directory="series")
-        until(lambda: s.metric("rustdb_backups_stored") > 0 and s.metric("rustdb_backup_schedule_failing") == 0)
+        wait_until(lambda: s.metric("rustdb_backups_stored") > 0 and s.metric("rustdb_backup_schedule_failing") == 0)
         s.configure(archive_directory=s.archive)  # the first backup may not reach it
-        until(lambda: s.metric("rustdb_backups_stored") > 1)
+        wait_until(lambda: s.metric("rustdb_backups_stored") > 1)
 
 
 def the_schedule_goes_on_and_keeps_what_the_retention_needs():
@@ -125,19 +123,19 @@ def the_schedule_goes_on_and_keeps_what_the_retention_needs():
         done = "select count(*) from rustdb_backups where state = 'done'"
         wanted = int(s.value(done)) + n
         s.configure(backup_schedule="1 second", **settings)
-        until(lambda: int(s.value(done)) >= wanted)
+        wait_until(lambda: int(s.value(done)) >= wanted)
         s.configure(backup_schedule="")
-        until(lambda: s.metric("rustdb_backup_next_timestamp_seconds") == 0)
+        wait_until(lambda: s.metric("rustdb_backup_next_timestamp_seconds") == 0)
         return listed(PROGRAM, series)
 
     with Archiving(PROGRAM).start_archiving() as s:
         series = pathlib.Path(s.folder, "series")
         s.run("create table t as select 1 as i")
         s.configure(backup_directory=series, backup_schedule="0 0 29 2 *", backup_retention="1d")
-        until(lambda: s.metric("rustdb_backups_stored") == 1)
+        wait_until(lambda: s.metric("rustdb_backups_stored") == 1)
         assert s.stop() == 0
         s.start()
-        until(lambda: s.metric("rustdb_backup_next_timestamp_seconds"))
+        wait_until(lambda: s.metric("rustdb_backup_next_timestamp_seconds"))
         (oldest, _), = listed(PROGRAM, series)  # the restart has taken none
         assert s.metric("rustdb_backup_stored_bytes") == size(series / oldest)
         moment = s.value("insert into t values (2)", "select clock_timestamp()")
@@ -160,10 +158,10 @@ def the_schedule_goes_on_and_keeps_what_the_retention_needs():
         content = blocks.read_bytes()
         blocks.write_bytes(bytes(len(content)))
         s.configure(backup_schedule="1 second", backup_retention="1s", backup_check="off")  # no full one follows
-        until(lambda: re.search("removing old backups.*damaged|damaged.*removing old backups", s.log()))
+        wait_until(lambda: re.search("removing old backups.*damaged|damaged.*removing old backups", s.log()))
         assert (series / oldest).exists() and first_log.exists()
         s.configure(backup_full_interval=0)
-        until(lambda: not blocks.exists() and not (series / oldest).exists())
+        wait_until(lambda: not blocks.exists() and not (series / oldest).exists())
         more(0)
         assert stranger.exists() and not first_log.exists()
         s.run("insert into t values (4)")
@@ -177,10 +175,11 @@ def a_copy_leaves_the_backups_and_log_of_its_original_alone():
         """Starts the server for one turn of its scheduler, and returns whether that has succeeded."""
         server.start()
         server.configure(**{"backup_schedule": "0 0 29 2 *", **settings})
-        until(lambda: server.metric("rustdb_backup_next_timestamp_seconds"))
+        wait_until(lambda: server.metric("rustdb_backup_next_timestamp_seconds"))
         failing = server.metric("rustdb_backup_schedule_failing")
         server.configure(backup_schedule="")
-        until(lambda: server.metric("rustdb_backup_next_timestamp_seconds") == 0)  # a stop would cut the next one short
+        # A stop would cut the next one short.
+        wait_until(lambda: server.metric("rustdb_backup_next_timestamp_seconds") == 0)
         assert server.stop() == 0
         return not failing
 

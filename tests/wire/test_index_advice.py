@@ -2,13 +2,10 @@
 
     tests/wire/test_index_advice.py PROGRAM
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 
 def rows(sql, connection=None):

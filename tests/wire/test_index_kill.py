@@ -4,20 +4,15 @@
     tests/wire/test_index_kill.py build/rustdb
 """
 import concurrent.futures
-import pathlib
 import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
+from answers import value
+from server import Server
 
 # What is found after a kill at each wait: the invalid index, indislive, indisready.
 LEFT_BEHIND = ["i_ccnew t f", "i_ccnew t t", "i_ccold t t", "i_ccold f f"]
-
-
-def value(connection, sql):
-    return connection.query(sql)[-1].rows[0][0].decode()
 
 
 def begin_writer(server, residue):

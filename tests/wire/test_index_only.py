@@ -6,15 +6,12 @@
 import concurrent.futures
 import contextlib
 import json
-import pathlib
 import random
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 ROWS, ACCOUNTS, PAGES_OF_INDEX_MAX = 4000, 40, 30
 SUM = "select sum(amount), count(*) from entry where account = 7"

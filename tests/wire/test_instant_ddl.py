@@ -2,15 +2,12 @@
 
     tests/wire/test_instant_ddl.py PROGRAM
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from damage import Directory  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from streams import value  # noqa: E402
+import tap
+from answers import value
+from damage import Directory
+from pgwire import PgError
 
 INSTANT, READS = "instant", "reads"
 # A rewrite counts no scan, but gives the table another file.

@@ -11,11 +11,9 @@ import struct
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+import tap
+from pgwire import Connection, PgError
 
 ENDLESS = "select repeat('x', 1000) from generate_series(1, 2000) a, generate_series(1, 2000) b"
 

@@ -6,17 +6,14 @@ After each kind of DDL, a session with warm caches must answer as a new session 
 """
 import contextlib
 import json
-import pathlib
 import sys
 from collections.abc import Callable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from damage import Directory  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from streams import value, wait_until  # noqa: E402
+import tap
+from answers import value, wait_until
+from cluster import Cluster
+from damage import Directory
+from pgwire import Connection, PgError
 
 PROGRAM = sys.argv[1]
 TABLE = "create table t (a int) {placed}; insert into t values (1), (2);"

@@ -10,12 +10,10 @@ import socket
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import fails, rows, start_blocked, wait_until  # noqa: E402
-from restoring import Archiving, rustdb  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import fails, rows, start_blocked, wait_until
+from restoring import Archiving, rustdb
+from server import Server
 
 NEVER = "0 0 30 2 *"
 

@@ -4,16 +4,13 @@
     tests/wire/test_kept_plans.py PROGRAM
 """
 import json
-import pathlib
 import struct
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 # Team 1 has a third of the rows, and each other team about ten.
 SCHEMA = """

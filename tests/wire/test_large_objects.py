@@ -8,11 +8,9 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import server
+import tap
+from pgwire import Connection
 
 READ = 0x40000
 

@@ -2,13 +2,10 @@
 
     tests/wire/test_large_transactions.py PROGRAM [DEPTH]      (10000)
 """
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 DEPTH = int(sys.argv[2]) if len(sys.argv) > 2 else 10000
 

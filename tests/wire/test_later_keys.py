@@ -2,16 +2,13 @@
 
     tests/wire/test_later_keys.py PROGRAM [SEED]
 """
-import pathlib
 import random
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 TEXTS = ["''", "'a'", "'ab'", "'A b'", "'é'"]
 WIDENED = "int8"  # begins as int2, so that the index has keys of both widths

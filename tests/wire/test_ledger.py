@@ -4,17 +4,14 @@
     tests/wire/test_ledger.py PROGRAM [SECONDS [ROUNDS [SEED]]]      (3, 2, 1; each round ends in a kill -9)
 """
 import concurrent.futures
-import pathlib
 import random
 import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM = sys.argv[1]
 SECONDS, ROUNDS, SEED = [*map(int, sys.argv[2:]), *(3, 2, 1)[len(sys.argv) - 2:]]

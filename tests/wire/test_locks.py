@@ -4,21 +4,15 @@
 """
 import concurrent.futures
 import os
-import pathlib
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import value
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
-
-
-def one(c, query):
-    return c.query(query)[-1].rows[0][0].decode()
 
 
 def error_of(c, query):
@@ -31,7 +25,7 @@ def error_of(c, query):
 
 def start_blocked(pool, waiter, query, holder):
     running = pool.submit(waiter.query, query)
-    while one(holder, f"select pg_blocking_pids({waiter.pid})") != f"{{{holder.pid}}}":
+    while value(holder, f"select pg_blocking_pids({waiter.pid})") != f"{{{holder.pid}}}":
         assert not running.done(), query
         time.sleep(0.002)
     return running
@@ -40,7 +34,7 @@ def start_blocked(pool, waiter, query, holder):
 def a_failed_wait_names_its_row():
     with server.Server(PROGRAM) as s:
         a, b = s.connect(), s.connect()
-        ctid = one(a, "create table t (k int primary key, v int); insert into t values (1, 0) returning ctid")
+        ctid = value(a, "create table t (k int primary key, v int); insert into t values (1, 0) returning ctid")
         a.query("begin; update t set v = 1; insert into t values (2, 0)")
         b.query("set lock_timeout = 10")
         for query, doing in (("update t set v = 2", "updating"), ("update t set k = 3", "updating"), ("delete from t", "deleting"),
@@ -69,7 +63,7 @@ def advisory_locks_belong_to_a_connection_and_a_database():
         a, b = s.connect(), s.connect()
         a.query("create database other")
         a.query("select pg_advisory_lock(1)")
-        assert one(s.connect(database="other"), "select pg_try_advisory_lock(1)") == "t"
+        assert value(s.connect(database="other"), "select pg_try_advisory_lock(1)") == "t"
         waiting = start_blocked(pool, b, "select pg_advisory_lock(1)", a)
         a.drop()
         waiting.result()
@@ -90,8 +84,8 @@ def a_crowd_on_one_row_loses_nothing():
         a = s.connect()
         a.query("create table t as select 0 as v")
         list(pool.map(work, [s.connect() for _ in range(clients)]))
-        assert one(a, "table t") == str(clients * transactions)
-        while one(a, "select count(*) from pg_stat_activity where backend_type = 'client backend'") != "1":
+        assert value(a, "table t") == str(clients * transactions)
+        while value(a, "select count(*) from pg_stat_activity where backend_type = 'client backend'") != "1":
             time.sleep(0.002)
 
 
@@ -104,7 +98,7 @@ def a_plan_that_is_used_again_locks_and_checks_its_partitions():
         a.query("prepare reading as select count(*) from t where k + 0 = $1; prepare writing as insert into t values ($1, -1)")
         for query in (read, write) * 2:
             a.query(query)
-        assert one(a, f"begin; {read}; {read}; {held}") == "9"
+        assert value(a, f"begin; {read}; {read}; {held}") == "9"
         dropping = start_blocked(pool, b, "truncate t5", a)
         a.query(f"{read}; {write}; table t5; commit")  # it goes before the waiter
         dropping.result()
@@ -122,11 +116,11 @@ def a_plan_that_is_used_again_locks_and_checks_its_partitions():
         b.query("commit prepared 'x'")
 
         b.query("truncate t2; alter table t2 add check (v > 0)")
-        assert error_of(a, write).sqlstate == "23514" and one(a, "execute reading (2)") == "0"
+        assert error_of(a, write).sqlstate == "23514" and value(a, "execute reading (2)") == "0"
         a.query(f"begin; {read}; {read}")
         b.query("create table t8 as select 8 as k, 0 as v; alter table t attach partition t8 for values in (8)")
-        assert one(a, "execute reading (8)") == "1"
-        assert one(a, "truncate t8; execute reading (8)") == "0" and one(a, "rollback; execute reading (8)") == "1"
+        assert value(a, "execute reading (8)") == "1"
+        assert value(a, "truncate t8; execute reading (8)") == "0" and value(a, "rollback; execute reading (8)") == "1"
 
 
 def below_level_0_5_the_writer_fails_in_place_of_a_reader():
@@ -149,7 +143,7 @@ def a_partition_is_dropped_beside_the_users_of_the_table_that_it_references():
                 "create table e2 partition of e default; insert into u values (1), (2); insert into e table u")
         a.query("begin; insert into u values (3)")
         b.query("drop table e1")
-        assert one(a, "insert into e values (3); delete from u where id < 3; commit; select sum(u) from e") == "3"
+        assert value(a, "insert into e values (3); delete from u where id < 3; commit; select sum(u) from e") == "3"
 
 
 tap.run(a_plan_that_is_used_again_locks_and_checks_its_partitions, a_failed_wait_names_its_row,

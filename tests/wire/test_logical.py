@@ -6,7 +6,6 @@ test_logical_postgres.py compares the messages with PostgreSQL's.
 """
 import base64
 import contextlib
-import pathlib
 import shutil
 import subprocess
 import sys
@@ -16,14 +15,13 @@ import time
 import urllib.request
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from streams import Pgoutput, Stream, lsn, lsn_text, refusal, rows, value, wait_until  # noqa: E402
+import manual
+import server
+import tap
+import web
+from answers import cells, value, wait_until
+from pgwire import Connection
+from streams import Pgoutput, Stream, lsn, lsn_text, refusal
 
 PROGRAM = sys.argv[1]
 PGOUTPUT = "(proto_version '1', publication_names 'p')"
@@ -52,7 +50,7 @@ def create(c: Connection, name: str = "s", plugin: str = "test_decoding") -> int
 def changes(c: Connection, verb: str = "get", limits: str = "null, null") -> list[str]:
     options = "'include-xids', '0', 'skip-empty-xacts', '1'"
     sql = f"select data from pg_logical_slot_{verb}_changes('s', {limits}, {options})"
-    return [line for line, in rows(c, sql) if line and line not in ("BEGIN", "COMMIT")]
+    return [line for line, in cells(c, sql) if line and line not in ("BEGIN", "COMMIT")]
 
 
 def inserted(*ids: int) -> list[str]:
@@ -94,17 +92,17 @@ def functions_peek_get_and_advance() -> None:
     assert lsn(value(c, "select end_lsn from pg_replication_slot_advance('s', 'FF/0')")) <= now(c)
     assert value(c, "select total_txns > 5 and total_bytes > 0 from pg_stat_replication_slots") == "t"
     c.query("select pg_stat_reset_replication_slot(null)")
-    assert rows(c, "select total_txns, stats_reset is null from pg_stat_replication_slots") == [["0", "f"]]
+    assert cells(c, "select total_txns, stats_reset is null from pg_stat_replication_slots") == [["0", "f"]]
 
 
 def a_function_in_the_select_list_runs_only_for_a_row() -> None:
     c = fresh()
     once = ("select pg_create_logical_replication_slot('s', 'test_decoding') "
             "where not exists (select from pg_replication_slots where slot_name = 's')")
-    assert [len(rows(c, once)) for _ in range(2)] == [1, 0]
+    assert [len(cells(c, once)) for _ in range(2)] == [1, 0]
     c.query("insert into t values (1); analyze t")
     for source in "where false", "from t where id + 0 < 0", "from t a, t b, pg_class where a.id + b.id < 0":
-        assert rows(c, f"select pg_logical_slot_get_changes('s', null, null) {source}") == []
+        assert cells(c, f"select pg_logical_slot_get_changes('s', null, null) {source}") == []
     assert changes(c) == inserted(1)
 
 
@@ -144,7 +142,7 @@ def bad_requests_name_their_cause() -> None:
         r.query(before)
         assert "25001" in refusal(r.query, f"CREATE_REPLICATION_SLOT x LOGICAL pgoutput {command}")
         r.query("rollback")
-    assert rows(c, "select slot_name, active from pg_replication_slots") == [["s", "f"]]
+    assert cells(c, "select slot_name, active from pg_replication_slots") == [["s", "f"]]
     stream = Stream(r, "s", PGOUTPUT)
     r._send(b"d", b"r short")
     assert "08P01" in refusal(stream.until, 1 << 60)
@@ -153,7 +151,7 @@ def bad_requests_name_their_cause() -> None:
 def slots_are_limited_and_temporary_ones_end() -> None:
     c, r = fresh(), replication()
     r.query("CREATE_REPLICATION_SLOT s TEMPORARY LOGICAL test_decoding NOEXPORT_SNAPSHOT")
-    shown = rows(c, "select plugin, slot_type, database, temporary, active_pid, wal_status from pg_replication_slots")
+    shown = cells(c, "select plugin, slot_type, database, temporary, active_pid, wal_status from pg_replication_slots")
     assert shown == [["test_decoding", "logical", "postgres", "t", str(r.pid), "reserved"]]
     assert "55006" in refusal(changes, c)
     c.query("insert into t values (1)")
@@ -193,20 +191,20 @@ def a_snapshot_and_its_stream_have_each_row_once() -> None:
     try:
         for n in range(3):
             r, importer = replication(), shared.connect()
-            name = rows(r, f"CREATE_REPLICATION_SLOT export{n} LOGICAL pgoutput")[0][2]
+            name = cells(r, f"CREATE_REPLICATION_SLOT export{n} LOGICAL pgoutput")[0][2]
             importing = f"begin isolation level repeatable read; set transaction snapshot '{name}'; select id from t"
-            copies[f"export{n}"] = rows(importer, importing)
+            copies[f"export{n}"] = cells(importer, importing)
             importer.query("commit")
             r.query("begin read only isolation level repeatable read")
             assert "22023" in refusal(importer.query, importing)
             r.query(f"CREATE_REPLICATION_SLOT use{n} LOGICAL pgoutput (SNAPSHOT 'use')")
-            copies[f"use{n}"] = rows(r, "select id from t")
+            copies[f"use{n}"] = cells(r, "select id from t")
             r.query("commit")
     finally:
         stop.set()
         for w in writers:
             w.join()
-    everything = sorted(int(i or "") for i, in rows(c, "select id from t"))
+    everything = sorted(int(i or "") for i, in cells(c, "select id from t"))
     for name, copy in copies.items():
         decoder = Pgoutput()
         messages = [decoder.decode(m.data) for m in Stream(replication(), name, PGOUTPUT).until(now(c)) if m.data]
@@ -220,7 +218,7 @@ def creation_waits_for_writers_and_can_be_cancelled() -> None:
     r._send(b"Q", b"CREATE_REPLICATION_SLOT s LOGICAL test_decoding\0")
     wait_until(lambda: value(c, waits) == "Lock", "the creation waits")
     r.cancel()
-    assert "57014" in refusal(r.read_results) and rows(c, "select from pg_replication_slots") == []
+    assert "57014" in refusal(r.read_results) and cells(c, "select from pg_replication_slots") == []
     r._send(b"Q", b"CREATE_REPLICATION_SLOT s LOGICAL test_decoding\0")
     wait_until(lambda: value(c, waits) == "Lock", "the creation waits")
     writer.query("commit prepared 'x'")
@@ -262,11 +260,11 @@ def acknowledgements_move_the_slot_only_over_what_was_sent() -> None:
     stream.acknowledge(commit)
     wait_until(lambda: lsn(slot(c, "confirmed_flush_lsn")) == commit, "the slot moves")
     shown = "select application_name, state, flush_lsn, sync_state, sent_lsn >= flush_lsn from pg_stat_replication"
-    wait_until(lambda: rows(c, shown) == [["follower", "streaming", lsn_text(commit), "async", "t"]], "it is shown")
+    wait_until(lambda: cells(c, shown) == [["follower", "streaming", lsn_text(commit), "async", "t"]], "it is shown")
     assert "55006" in refusal(c.query, "select pg_drop_replication_slot('s')")
     stream.acknowledge(1)
     stream.end()
-    assert lsn(slot(c, "confirmed_flush_lsn")) == commit and rows(c, shown) == []
+    assert lsn(slot(c, "confirmed_flush_lsn")) == commit and cells(c, shown) == []
     c.query("insert into t select i, repeat('x', 100000) from generate_series(2, 400) i")
     stream = Stream(r, "s", PLAIN)  # it reads nothing, so the transaction stays unfinished
     stream.acknowledge(1 << 60)
@@ -277,7 +275,7 @@ def acknowledgements_move_the_slot_only_over_what_was_sent() -> None:
     r.buffer.close()
     r.sock.close()
     assert dropper.read_results()[0].tag == "DROP_REPLICATION_SLOT"
-    assert rows(c, "select from pg_replication_slots") == []
+    assert cells(c, "select from pg_replication_slots") == []
 
 
 def acknowledging_keepalives_writes_nothing() -> None:
@@ -367,7 +365,7 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     long = value(c, "select v from t where id = 3")
     assert text_of(stream, c) == [*inserted(2), "table public.t: DELETE: id[integer]:2",
                                   f"table public.t: INSERT: id[integer]:3 v[text]:'{long}'"]
-    assert rows(shared.connect("nobody"), "select state, sent_lsn from pg_stat_replication") == [[None, None]]
+    assert cells(shared.connect("nobody"), "select state, sent_lsn from pg_stat_replication") == [[None, None]]
     c.query("revoke select on t from follower")
     c.query("insert into t values (4)")
     assert "42501" in refusal(stream.until, now(c))
@@ -380,7 +378,7 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     c.query("insert into t values (6)")
     assert "42501" in refusal(stream.until, now(c))
     audited = "select statement from rustdb_audit where role = 'follower' and class = 'admin' and object = 's'"
-    assert [(line or "").split()[0] for line, in rows(c, audited)] == ["select", *["START_REPLICATION"] * 2]
+    assert [(line or "").split()[0] for line, in cells(c, audited)] == ["select", *["START_REPLICATION"] * 2]
 
 
 def policies_judge_rows_of_which_values_are_missing() -> None:
@@ -447,7 +445,7 @@ def a_crash_never_moves_a_slot_forward_and_a_backup_has_none() -> None:
         s.kill()
         c = s.start().connect()
         c.query("insert into t values (3)")
-        assert rows(c, "select slot_name from pg_replication_slots") == [["s"]] and changes(c) == inserted(2, 3)
+        assert cells(c, "select slot_name from pg_replication_slots") == [["s"]] and changes(c) == inserted(2, 3)
         Stream(replication(s), "s", PLAIN)
         assert s.stop() == 0
         c = s.start().connect()
@@ -457,7 +455,7 @@ def a_crash_never_moves_a_slot_forward_and_a_backup_has_none() -> None:
             subprocess.run([PROGRAM, "backup", "--host", s.host, "--port", str(s.port), "--to", f"{folder}/data"],
                            check=True, capture_output=True)
             with server.Server(PROGRAM, data=folder) as copy:
-                assert rows(copy.connect(), "select from pg_replication_slots") == []
+                assert cells(copy.connect(), "select from pg_replication_slots") == []
         finally:
             shutil.rmtree(folder)
         assert s.stop() == 0

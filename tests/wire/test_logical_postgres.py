@@ -9,12 +9,11 @@ import subprocess
 import sys
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from streams import Pgoutput, rows, value  # noqa: E402
+import server
+import tap
+from answers import cells, value
+from pgwire import Connection
+from streams import Pgoutput
 
 BIN = pathlib.Path("/usr/lib/postgresql/15/bin")
 LONG = "(select string_agg(md5(i::text), '') from generate_series(1, 2000) i)"
@@ -95,7 +94,7 @@ def assert_same(what: str, theirs: list[Any], here: list[Any]) -> None:
 
 
 def text(c: Connection, options: str) -> list[Any]:
-    return rows(c, f"select data from pg_logical_slot_peek_changes('text', null, null, 'include-xids', '0'{options})")
+    return cells(c, f"select data from pg_logical_slot_peek_changes('text', null, null, 'include-xids', '0'{options})")
 
 
 def test_decoding_writes_the_same_lines() -> None:
@@ -107,7 +106,7 @@ def messages(c: Connection, options: str) -> list[Any]:
     """Each change with what the client then knows of its table. When Relation is repeated is up to the server."""
     sql = f"select encode(data, 'hex') from pg_logical_slot_peek_binary_changes('bytes', null, null, {options})"
     decoder, relations, result = Pgoutput(), {}, []
-    for data, in rows(c, sql):
+    for data, in cells(c, sql):
         message = decoder.decode(bytes.fromhex(data or ""))
         if message[0] == "R":
             relations[message[1]] = message
@@ -132,7 +131,7 @@ def tables_are_described_again_around_a_truncate() -> None:
         c.query("select pg_create_logical_replication_slot('again', 'pgoutput', true)")
         for sql in 2 * ["insert into emptied values (1)", "insert into emptied values (2)", "truncate emptied, other"]:
             c.query(sql)
-        kinds += [rows(c, """select chr(get_byte(data, 0)) from pg_logical_slot_get_binary_changes('again', null, null,
+        kinds += [cells(c, """select chr(get_byte(data, 0)) from pg_logical_slot_get_binary_changes('again', null, null,
                              'proto_version', '1', 'publication_names', 'e')""")]
         c.query("select pg_drop_replication_slot('again'); drop publication e; drop table emptied, other")
     assert_same("kinds of messages", *kinds)

@@ -11,18 +11,13 @@ import subprocess
 import sys
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import psycopg2  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import psycopg2
+import server
+import tap
+from answers import value
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
-
-
-def one(c, query):
-    return c.query(query)[-1].rows[0][0].decode()
 
 
 def message(kind, body):
@@ -48,8 +43,8 @@ def start_up_values_are_checked():
     for pairs in ({"user": b"\xfc"}, {"database": b"a\xc3"}, {"search_path": b"\xfc"}, {"options": b"-c a.b=\xfc"},
                   {"a.\xfc": b"1"}):
         assert login(shared, **pairs) == "22021", pairs
-    assert one(shared.connect(options="-c a.b=é"), "show a.b") == "é"
-    assert one(shared.connect(), "set application_name = 'é'; show application_name") == "??"
+    assert value(shared.connect(options="-c a.b=é"), "show a.b") == "é"
+    assert value(shared.connect(), "set application_name = 'é'; show application_name") == "??"
 
 
 def shown_texts_are_valid():
@@ -59,11 +54,11 @@ def shown_texts_are_valid():
         c.query(b"select 'B\xfcro'")
     except PgError as e:
         assert e.sqlstate == "22021"
-    assert one(other, shown) == "select 'B?ro'"
+    assert value(other, shown) == "select 'B?ro'"
     for text in ("select 'é" + "é" * 5000 + "'", "select 'x" + "é" * 5000 + "'"):  # one is cut within a character
         c.query(text)
-        assert text.startswith(one(other, shown))
-    assert one(other, "show cluster_name") == "B?ro"
+        assert text.startswith(value(other, shown))
+    assert value(other, "show cluster_name") == "B?ro"
     lines = pathlib.Path(shared.folder, "log").read_text(encoding="utf-8").splitlines()
     assert any("B\\xfcro" in json.loads(line)["message"] for line in lines)
 
@@ -86,9 +81,9 @@ def the_shell_shows_bad_bytes():
 
 
 def replication_is_a_boolean():
-    for value, answer in ((b"off", ""), (b"no", ""), (b"0", ""), (b"FALSE", ""), (b"on", ""),
+    for given, answer in ((b"off", ""), (b"no", ""), (b"0", ""), (b"FALSE", ""), (b"on", ""),
                           (b"database", ""), (b"perhaps", "22023")):
-        assert login(shared, replication=value) == answer, value
+        assert login(shared, replication=given) == answer, given
 
 
 def long_names_are_truncated():
@@ -96,7 +91,7 @@ def long_names_are_truncated():
     for name, kept in (("n" * 70, "n" * 63), ("é" * 40, "é" * 31)):
         c.query(f'create role "{name}" login')
         c.query(f'create database "{name}"')
-        both = one(shared.connect(user=name, database=name), "select current_user || '/' || current_database()")
+        both = value(shared.connect(user=name, database=name), "select current_user || '/' || current_database()")
         assert both == f"{kept}/{kept}"
 
 

@@ -1,14 +1,11 @@
 """Keys that are too long for an entry of a B+tree behave like all others."""
-import pathlib
 import random
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 BY_INDEX = "set local enable_seqscan = off; set local enable_sort = off; set local work_mem = '64kB'"
 BY_BITMAP = "set local enable_seqscan = off; set local enable_indexscan = off"

@@ -6,16 +6,14 @@
 tests/sql/random_long.py compares the answers with PostgreSQL's.
 """
 import json
-import pathlib
 import sys
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import value
+from pgwire import PgError
 
 ROWS, VALUE_BYTES, PAGE_BYTES = 48, 1000000, 16384  # The values together exceed what memory_limit leaves to queries.
 VALUE_PAGES = VALUE_BYTES // PAGE_BYTES
@@ -56,10 +54,6 @@ def connect(schema="long"):
     c = db.connect(timeout=120)
     c.query(f"set search_path = {schema}, public")
     return c
-
-
-def value(c, sql):
-    return c.query(sql)[-1].rows[0][0].decode()
 
 
 def cost(schema, setup, sql):

@@ -3,21 +3,15 @@
 
     tests/wire/test_long_values.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
+from answers import raw_value
 
 PROGRAM = sys.argv[1]
 DIGEST = "select md5(string_agg(md5(v), '' order by id)) from t"
-
-
-def value(c, sql):
-    return c.query(sql)[-1].rows[0][0]
 
 
 def noise(size, salt):
@@ -27,7 +21,7 @@ def noise(size, salt):
 
 def share(c):
     """The table's size beside that of its values."""
-    return float(value(c, "select pg_relation_size('t')::float8 / sum(length(v)) from t"))
+    return float(raw_value(c, "select pg_relation_size('t')::float8 / sum(length(v)) from t"))
 
 
 def assert_sound(s):
@@ -42,14 +36,14 @@ def values_are_compressed_unless_storage_is_external():
         fill = "insert into t select i, repeat(md5(i::text), 100) from generate_series(1, 5000) i"
         c.query("create table t (dropped int, id int, v text); alter table t drop dropped")
         c.query(fill)
-        digest = value(c, DIGEST)
+        digest = raw_value(c, DIGEST)
         assert share(c) < 0.1
         c.query("truncate t; alter table t alter v set storage external")
         c.query(fill)
-        assert 1 < share(c) < 1.15 and value(c, DIGEST) == digest
+        assert 1 < share(c) < 1.15 and raw_value(c, DIGEST) == digest
         c.query("truncate t; alter table t alter v set storage extended")
         c.query(fill)
-        assert share(c) < 0.1 and value(c, DIGEST) == digest
+        assert share(c) < 0.1 and raw_value(c, DIGEST) == digest
 
 
 def shorter_values_are_compressed_if_they_shrink_to_half():
@@ -58,7 +52,7 @@ def shorter_values_are_compressed_if_they_shrink_to_half():
         c.query("create table t as select i as id, repeat(md5(i::text), 45) as v from generate_series(1, 10000) i")
         c.query("update t set v = repeat(md5(id::text), 60)")
         assert share(c) < 0.2, share(c)
-        assert value(c, "select count(*) from t where v like '%' || repeat(md5(id::text), 60)") == b"10000"
+        assert raw_value(c, "select count(*) from t where v like '%' || repeat(md5(id::text), 60)") == b"10000"
         assert_sound(s)
 
 
@@ -72,7 +66,7 @@ def prose_shrinks_more_than_by_its_repeats():
             texts = f"select i as id, substr(b, i * 20, {size}) as v from book, generate_series(1, {rows}) i"
             c.query(f"drop table if exists t; create table t as {texts}")
             assert share(c) < 0.55, share(c)
-            assert value(c, DIGEST) == value(c, f"with t as ({texts}) {DIGEST}")
+            assert raw_value(c, DIGEST) == raw_value(c, f"with t as ({texts}) {DIGEST}")
         assert_sound(s)
 
 
@@ -106,7 +100,7 @@ def unfinished_changes_leave_nothing():
         c = s.connect()
         mixed = f"repeat('x', i * 3000)::bytea || {noise('i * 3000', 'i')}"
         c.query(f"create table t as select i as id, {mixed} as v from generate_series(1, 30) i")
-        digest = value(c, DIGEST)
+        digest = raw_value(c, DIGEST)
         change = "begin; update t set v = v || v where id % 3 = {}; insert into t select -id, v from t where id % 5 = 0"
         c.query(change.format(0) + "; rollback")
         c.query(change.format(1) + "; prepare transaction 'p'")
@@ -117,7 +111,7 @@ def unfinished_changes_leave_nothing():
         assert_sound(s)
         c = s.start().connect()
         c.query("rollback prepared 'p'")
-        assert value(c, DIGEST) == digest
+        assert raw_value(c, DIGEST) == digest
         assert_sound(s)
 
 

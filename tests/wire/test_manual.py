@@ -9,12 +9,11 @@ import pathlib
 import re
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import manual  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
+import manual
+import server
+import tap
 
+TESTS = pathlib.Path(__file__).resolve().parents[1]
 SETTINGS = {"KEYS.md": ["--set", f"encryption_key_command=echo {os.urandom(32).hex()}"]}
 
 

@@ -10,11 +10,10 @@ import struct
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import value
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"__asan_init", b"__tsan_init"))
@@ -29,10 +28,6 @@ def small_server(limit_mib, *more):
 def status_mib(s, name):
     text = pathlib.Path(f"/proc/{s.process.pid}/status").read_text(encoding="ascii")
     return int(text.split(name + ":")[1].split()[0]) / 1024
-
-
-def value(c, sql):
-    return c.query(sql)[-1].rows[0][0].decode()
 
 
 def error_of(c, sql):

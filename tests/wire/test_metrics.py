@@ -7,14 +7,12 @@ import pathlib
 import signal
 import ssl
 import sys
-import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+import web
+from answers import wait_until
+from server import Server
+from pgwire import PgError
 
 
 def get(of, path, user=None, **more):
@@ -30,14 +28,6 @@ def scrape():
 
 def growth(before):
     return {name: value - before[name] for name, value in scrape().items()}
-
-
-def until(condition):
-    for _ in range(3000):
-        if condition():
-            return
-        time.sleep(0.02)
-    raise AssertionError("it did not happen")
 
 
 def fails(connection, sql):
@@ -87,7 +77,7 @@ def gauges_show_the_present():
     holder, waiter = server.connect(), server.connect()
     holder.query("begin; lock table t")
     waiter.send_query("select * from t")
-    until(lambda: scrape()["rustdb_lock_waiting_sessions"] == 1)
+    wait_until(lambda: scrape()["rustdb_lock_waiting_sessions"] == 1)
     now = scrape()
     assert (now["rustdb_active_connections"], now["rustdb_max_connections"]) == (3, 4), now
     assert now['rustdb_sessions{state="idle_in_transaction"}'] == 1 and now["rustdb_oldest_transaction_seconds"] > 0
@@ -98,7 +88,7 @@ def gauges_show_the_present():
     assert scrape()["rustdb_active_connections"] == 4, "the metrics need no free connection"
     for connection in (holder, waiter, last):
         connection.close()
-    until(lambda: scrape()["rustdb_active_connections"] == 1)
+    wait_until(lambda: scrape()["rustdb_active_connections"] == 1)
 
 
 def logins_are_counted():
@@ -138,10 +128,10 @@ def a_server_that_stops_or_starts_is_alive_but_not_ready():
         context = ssl.create_default_context(cafile=f"{s.data}/server.crt")
         holder, waiter = s.connect(), s.connect()
         waiter.send_query("select pg_sleep(600)")
-        until(lambda: holder.query("select 1 from pg_stat_activity where wait_event = 'PgSleep'")[0].rows)
+        wait_until(lambda: holder.query("select 1 from pg_stat_activity where wait_event = 'PgSleep'")[0].rows)
         s.process.send_signal(signal.SIGTERM)
-        until(lambda: status(s, "/ready") == 503)
-        until(lambda: status(s, "/health") == 200)
+        wait_until(lambda: status(s, "/ready") == 503)
+        wait_until(lambda: status(s, "/health") == 200)
         assert status(s, "/ready") == 503
         s.kill()
 
@@ -151,7 +141,7 @@ def a_server_that_stops_or_starts_is_alive_but_not_ready():
         try:
             s.start(seconds=0)
         except RuntimeError:
-            until(lambda: status(s, "/health") == 200)
+            wait_until(lambda: status(s, "/health") == 200)
         for tls in (None, context):
             assert status(s, "/health", tls) == 200
             for path, body in (("/ready", None), ("/healthy", None), ("/query", "x" * 99999)):

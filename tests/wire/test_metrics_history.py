@@ -16,21 +16,16 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import tap
+from answers import rows
+from cluster import Cluster, wait_until
+from server import Server
+from pgwire import Connection, PgError
 
 PROGRAM = sys.argv[1]
 OFTEN = ("--set", "metrics_history_interval=50ms")
 ONLY_AT_STOPS = ("--set", "metrics_history_interval=1h")
 FILE_BYTES_MAX, FILES_MAX = 512 * 1024, 169
-
-
-def rows(c: Connection, sql: str) -> list[str]:
-    return ["|".join((v or b"").decode() for v in row) for row in c.query(sql)[-1].rows]
 
 
 def failure(c: Connection, sql: str) -> str:

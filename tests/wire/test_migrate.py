@@ -13,18 +13,16 @@ import random
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import manual  # noqa: E402
-import oracle  # noqa: E402
-import tap  # noqa: E402
-from moves import PROGRAM, Move, dump, facts, findings, interrupt, migrate, ours  # noqa: E402
-from streams import rows, value, wait_until  # noqa: E402
+import manual
+import oracle
+import tap
+from answers import cells, value, wait_until
+from moves import PROGRAM, Move, dump, facts, findings, interrupt, migrate, ours
 
+TESTS = pathlib.Path(__file__).resolve().parents[1]
 SCALE, KILLS = os.environ.get("RDB_SCALE", "1"), int(os.environ.get("RDB_KILLS", "8"))
 RATE = os.environ.get("RDB_RATE", "100")
 IS_VERSION_18 = int(value(oracle.connect(), "show server_version_num")) >= 180000  # by RDB_ORACLE_BIN
@@ -108,11 +106,11 @@ def everything_moves_and_the_source_follows_back():
     assert x.is_equal("select rolpassword, rolconnlimit from pg_authid where rolname = 'app'")
     assert x.is_equal("select matviewname, ispopulated from pg_matviews")
     here, app = x.here(), x.here(user="app", password="open-sesame")
-    assert rows(here, "select nextval('unused'), n = (select count(*) + 1 from keyless) from a_more") == [["50", "t"]]
+    assert cells(here, "select nextval('unused'), n = (select count(*) + 1 from keyless) from a_more") == [["50", "t"]]
     assert value(here, "show postgres_version") == str(min(18, max(15, version)))
-    assert rows(app, "select current_setting('search_path'), current_setting('work_mem'),"
-                     " has_database_privilege(current_database(), 'temp'),"
-                     " pg_has_role('odd \" role', 'member'), b from keyless") == [['"odd schema", public', "7MB", "f",
+    assert cells(app, "select current_setting('search_path'), current_setting('work_mem'),"
+                      " has_database_privilege(current_database(), 'temp'),"
+                      " pg_has_role('odd \" role', 'member'), b from keyless") == [['"odd schema", public', "7MB", "f",
                                                                                    "t", "y"]]
     here.query(WRITES.replace("update deferred set a = a + 1;", ""))
     for table in TABLES:
@@ -120,7 +118,7 @@ def everything_moves_and_the_source_follows_back():
     assert facts(x.run("status"))["way_back"] == "following"
     x.run("abort")
     assert dump(x.source, "--schema-only") == before
-    assert rows(here, "select slot_name from pg_replication_slots union all select pubname from pg_publication") == []
+    assert cells(here, "select slot_name from pg_replication_slots union all select pubname from pg_publication") == []
     assert "sesame" not in ours.log() and "SCRAM-SHA-256$" not in ours.log()
 
 
@@ -192,7 +190,7 @@ def a_finish_that_is_run_again_sees_what_has_changed():
     x.run("finish", "--way-back", "--accept-ddl")
     here.query("insert into new values (1)")
     wait_until(lambda: x.is_equal("table new"), "the new table has gone back")
-    assert rows(x.there, "select from pg_stat_statements where query ~ 'back-sesame'") == []
+    assert cells(x.there, "select from pg_stat_statements where query ~ 'back-sesame'") == []
     x.run("abort")
 
     x = Move("create table t (id int primary key)")
@@ -218,7 +216,7 @@ def finish_notices_every_late_write():
         here.query("begin; table v")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             finish = pool.submit(x.run, "finish", "--no-verify", ok=False)
-            wait_until(lambda: rows(here, "select from pg_locks where not granted"), "finish waits")
+            wait_until(lambda: cells(here, "select from pg_locks where not granted"), "finish waits")
             x.there.query(write)
             here.query("commit")
             assert place in finish.result()[-1]["detail"], write
@@ -279,7 +277,7 @@ def abort_leaves_the_source_as_it_was():
         assert dump(x.source) == before and x.traces() == []
         x.run("start", ok=False)
         x.run("abort")
-        assert rows(x.here(), "table rustdb_subscriptions") == []
+        assert cells(x.here(), "table rustdb_subscriptions") == []
 
 
 def what_is_refused_is_listed_and_can_be_left_out():
@@ -296,7 +294,7 @@ def what_is_refused_is_listed_and_can_be_left_out():
         assert set(findings(migrate("check", "--dump", file.name, ok=False))) == refused
     assert set(findings(x.run("start", ok=False))) == refused and x.traces() == []
     assert refused <= set(findings(x.run("start", "--skip-refused"), "warning"))
-    assert rows(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
+    assert cells(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
     for step in "status", "verify", "finish":
         assert refused <= set(findings(x.run(step), "warning")), step
     assert x.is_equal("table t")
@@ -322,7 +320,7 @@ def offline_changes_nothing_in_the_source():
     x.run("finish", ok=False)
     x.there.query("update t set v = 'é'")
     x.run("finish")
-    assert rows(x.here(), "select nextval('t_id_seq'), v from t") == [["2", "é"]]
+    assert cells(x.here(), "select nextval('t_id_seq'), v from t") == [["2", "é"]]
 
 
 def an_owner_with_replication_suffices():
@@ -403,7 +401,7 @@ def pgcopydb_clones_and_follows():
     x = Move("create table t (id serial primary key, v text); insert into t (v) values ('a');"
              " create table u (t int references t)")
     ours.connect().query(f"create database new_{x.name}")
-    if rows(x.there, "select from pg_settings where name = 'output_plugin_libraries'"):
+    if cells(x.there, "select from pg_settings where name = 'output_plugin_libraries'"):
         x.there.query("alter system set output_plugin_libraries = pgoutput, wal2json")
         x.there.query("select pg_reload_conf()")
     with tempfile.TemporaryDirectory() as folder:
@@ -414,7 +412,7 @@ def pgcopydb_clones_and_follows():
                                  stdout=subprocess.DEVNULL,
                                  stderr=subprocess.DEVNULL, start_new_session=True)
         try:
-            wait_until(lambda: rows(x.here(), "select from pg_constraint where conname = 'u_t_fkey'"),
+            wait_until(lambda: cells(x.here(), "select from pg_constraint where conname = 'u_t_fkey'"),
                        "the copy is complete")
             x.there.query("insert into t (v) values ('b'); update t set v = 'c' where id = 1")
             subprocess.run(["pgcopydb", "stream", "sentinel", "set", "endpos", "--current"], env=env,
@@ -424,7 +422,7 @@ def pgcopydb_clones_and_follows():
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(clone.pid, signal.SIGKILL)
-    assert rows(x.here(), "table t order by 1") == [["1", "c"], ["2", "b"]]
+    assert cells(x.here(), "table t order by 1") == [["1", "c"], ["2", "b"]]
 
 
 def the_manuals_examples_run():
@@ -463,7 +461,7 @@ def event_triggers_may_rely_on_the_search_path():
     x.run("finish", "--way-back")
     x.here().query("comment on table keyless is null")
     x.run("back")
-    assert rows(x.there, "select tag from ddl") == [["COMMENT"]] and x.traces() == []
+    assert cells(x.there, "select tag from ddl") == [["COMMENT"]] and x.traces() == []
 
 
 def level_0_3_minds_only_changes_of_the_source():

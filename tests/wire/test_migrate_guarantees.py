@@ -8,19 +8,16 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 os.environ["LOCPATH"] = "."  # PostgreSQL then finds a locale in its data directory
 import certificates  # noqa: E402
 import oracle  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
+from answers import cells, value, wait_until  # noqa: E402
 from moves import PROGRAM, Move, facts, findings, migrate, ours  # noqa: E402
-from streams import rows, value, wait_until  # noqa: E402
 
 ORACLE = pathlib.Path(oracle.HOST)
 VERSION = int(value(oracle.connect(), "show server_version_num")) // 10000
@@ -65,9 +62,9 @@ def no_commit_counts_on_the_target():
         lsn = value(x.there, "insert into t values (1) returning pg_current_wal_insert_lsn()")
         wait_until(lambda: x.is_equal("table t"), "the row arrives")
         applied = value(x.there, "select now()")
-        wait_until(lambda: rows(x.there, f"{slot} and reply_time - '{applied}' > '2 s'"), "the target reports")
-        assert rows(x.there, f"{slot} and (sync_state = 'sync' or confirmed_flush_lsn > '{lsn}')") == []
-    wait_until(lambda: rows(x.there, f"{slot} and confirmed_flush_lsn > '{lsn}'"), "the slot advances")
+        wait_until(lambda: cells(x.there, f"{slot} and reply_time - '{applied}' > '2 s'"), "the target reports")
+        assert cells(x.there, f"{slot} and (sync_state = 'sync' or confirmed_flush_lsn > '{lsn}')") == []
+    wait_until(lambda: cells(x.there, f"{slot} and confirmed_flush_lsn > '{lsn}'"), "the slot advances")
     assert "TARGET" in findings(migrate("abort", "--from", x.source, "--to", x.target + "?dbname=postgres"), "warning")
     assert x.traces() == [], "abort needs no record"
     x.run("abort")
@@ -106,7 +103,7 @@ def abort_needs_no_target_and_waits_for_no_step():
     step = x.here(application_name="rustdb migrate")
     step.query("select pg_advisory_lock(hashtext('rustdb_migrate'), 0)")
     x.run("abort")
-    assert rows(x.here(), "table rustdb_subscriptions") == []
+    assert cells(x.here(), "table rustdb_subscriptions") == []
 
 
 def no_code_runs_as_the_sources_superuser():
@@ -266,7 +263,7 @@ def two_starts_create_one_target():
     x = Move()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda _: x.run("start", "--offline", "--wait", "300"), range(2)))
-    assert rows(x.here(), "select stage from rustdb_migrate.state") == [["started"]]
+    assert cells(x.here(), "select stage from rustdb_migrate.state") == [["started"]]
 
 
 def an_interrupted_switch_advances_sequences():
@@ -276,7 +273,7 @@ def an_interrupted_switch_advances_sequences():
     here.query("update rustdb_migrate.state set stage = 'finishing'; select setval('used', 9), nextval('down')")
     x.there.query("select setval('up', 5), setval('down', -5), setval('used', 5)")
     x.run("finish")
-    assert rows(here, "select nextval('up'), nextval('down'), nextval('used')") == [["6", "-6", "10"]]
+    assert cells(here, "select nextval('up'), nextval('down'), nextval('used')") == [["6", "-6", "10"]]
 
 
 def writes_after_a_failed_switch_go_back():
@@ -309,7 +306,7 @@ def a_dropped_role_and_a_new_member_are_differences():
 def jobs_are_compared_and_active_on_one_side():
     """The source has only pg_cron's table, through a setting of Debian's PostgreSQL."""
     x = Move()
-    if not rows(x.there, "select from pg_settings where name = 'extension_destdir'"):
+    if not cells(x.there, "select from pg_settings where name = 'extension_destdir'"):
         raise tap.Skip("PostgreSQL is not Debian's")
     shared = value(x.there, "select setting from pg_config where name = 'SHAREDIR'")
     folder = pathlib.Path(f"{ORACLE}{shared}/extension")
@@ -325,7 +322,7 @@ def jobs_are_compared_and_active_on_one_side():
     here = x.here()
 
     def active():
-        return [rows(c, "select jobid from cron.job where active and database = current_database()")
+        return [cells(c, "select jobid from cron.job where active and database = current_database()")
                 for c in (x.there, here)]
     here.query("update cron.job set command = 'select 2' where jobid = 2")
     assert list(findings(x.run("verify", ok=False))) == ["ROW (2) of cron.job"] and active() == [[["1"]], []]
@@ -419,9 +416,10 @@ def money_with_other_decimals_is_refused():
     here = x.here()
     here.query("create table t (p money[])")
     here.query(f"create subscription yen connection '{x.source}' publication p")
-    wait_until(lambda: rows(here, "select from rustdb_subscriptions where error ~ 'money with 0 decimals'"), "it fails")
+    wait_until(lambda: cells(here, "select from rustdb_subscriptions where error ~ 'money with 0 decimals'"),
+               "it fails")
     here.query("drop subscription yen")
-    assert rows(here, "table t") == []
+    assert cells(here, "table t") == []
 
 
 def check_refuses_partitions_by_the_hash_of_an_enum():
@@ -525,7 +523,7 @@ def the_way_back_is_verified_and_taken():
     for sql in "table job", "table tenant", "table scratch", "table total":
         assert x.is_equal(sql), sql
     assert x.is_equal("select lo_get(5000), lomacl, nextval('job_id_seq') from pg_largeobject_metadata")
-    assert rows(here, "select from pg_replication_slots where database = current_database()") == []
+    assert cells(here, "select from pg_replication_slots where database = current_database()") == []
     assert facts(x.run("status"))["stage"] == "returned"
 
 
@@ -540,11 +538,11 @@ def a_table_goes_back_anew_with_each_row_once():
     holder.query("begin; lock held in share mode")
     here.query("insert into t values (1); insert into held values (1); insert into t values (2)")
     waiting = "select pid from pg_locks where not granted and relation = 'held'::regclass"
-    wait_until(lambda: rows(x.there, waiting), "the worker waits")
+    wait_until(lambda: cells(x.there, waiting), "the worker waits")
     worker = value(x.there, waiting)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         copying = pool.submit(x.run, "start", "--copy-again", "t")
-        wait_until(lambda: copying.done() or not rows(x.there, f"select from pg_locks where pid = {worker}"),
+        wait_until(lambda: copying.done() or not cells(x.there, f"select from pg_locks where pid = {worker}"),
                    "the worker has been ended")
         holder.query("commit")
         copying.result()
@@ -586,7 +584,7 @@ def changes_under_a_temporary_name_are_not_lost():
     x.there.query(f"""insert into away.filled values (1); truncate away.emptied; insert into hidden values (1);
         {swap}; insert into one values (1); {swap}""")
     x.there.query("alter schema away rename to s")
-    wait_until(lambda: rows(here, "select from one where a = 1"), "the transaction is applied")
+    wait_until(lambda: cells(here, "select from one where a = 1"), "the transaction is applied")
     here.query("alter table away rename to hidden")
     x.run("finish", "--no-verify")
     assert [t for t in tables if not x.is_equal(f"table {t}")] == []
@@ -607,7 +605,7 @@ def versions_of_columns_in_a_dump_are_no_difference():
         x.run("start", "--offline", "--pg-dump", str(program))
         x.run("status", "--pg-dump", str(program))
     options = "select attoptions from pg_attribute where attrelid = 't'::regclass and attnum > 0 order by attnum"
-    assert rows(x.here(), options) == [["{n_distinct=1}"], ["{n_distinct=2}"], [None]]
+    assert cells(x.here(), options) == [["{n_distinct=1}"], ["{n_distinct=2}"], [None]]
     x.here().query("alter table only t alter column c set (pg_attver=5000000000)")  # as psql restores such a dump
 
 

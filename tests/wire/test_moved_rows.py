@@ -3,15 +3,13 @@
 
     tests/wire/test_moved_rows.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
+from answers import raw_value
 
 PROGRAM = sys.argv[1]
 NOISE = "(select string_agg(encode(sha512((i || '/' || g)::bytea), 'base64'), '') from generate_series(1, 300) g)"
@@ -20,22 +18,18 @@ HEAD = "create function head(text) returns text language plpgsql immutable as $$
 MOVE = "update t set state = state + 1"
 
 
-def value(c, sql):
-    return c.query(sql)[-1].rows[0][0]
-
-
 def create(c, *indexes, kind="", more=""):
     c.query(f"create {kind} table t (id int primary key, state int, body text, other text {more})")
     for index in ("(state)", *indexes):
         c.query(f"create index on t {index}")
     c.query(f"insert into t select i, 0, {NOISE}, 'x' || {NOISE} from generate_series(1, 12) i")
-    return value(c, DIGEST)
+    return raw_value(c, DIGEST)
 
 
 def wal_bytes(c, sql):
-    before = value(c, "select pg_current_wal_insert_lsn()").decode()
+    before = raw_value(c, "select pg_current_wal_insert_lsn()").decode()
     c.query(sql)
-    return int(value(c, f"select pg_current_wal_insert_lsn() - '{before}'"))
+    return int(raw_value(c, f"select pg_current_wal_insert_lsn() - '{before}'"))
 
 
 def purge(c):
@@ -60,7 +54,7 @@ def values_are_not_logged_again_even_if_indexes_read_them():
             c.query(step)
             assert wal_bytes(c, MOVE) < 100_000, step  # the values have 640,000 bytes
             purge(c)
-            assert value(c, DIGEST) == digest
+            assert raw_value(c, DIGEST) == digest
         assert_sound(s)
 
 
@@ -75,7 +69,7 @@ def each_value_has_one_owner():
             c.query(f"begin; {MOVE}; update t set other = null; rollback")
             c.query(f"{MOVE}, body = other, other = body;" * 2)
             purge(c)
-            assert value(c, DIGEST) == digest
+            assert raw_value(c, DIGEST) == digest
             c.query(f"{MOVE}, other = body where id % 2 = 0; alter table t drop body; {MOVE}")
             c.query(f"{MOVE}; delete from t where id % 3 = 0; alter table t rename to t{number}")
         assert_sound(s)
@@ -89,8 +83,8 @@ def values_outlast_old_snapshots_prepared_moves_and_a_crash():
         for statement in (MOVE, MOVE, "update t set other = 'y' || other where id < 6", "delete from t where id > 9"):
             c.query(statement)
         purge(c)
-        assert value(old, DIGEST) == first
-        digest = value(c, DIGEST)
+        assert raw_value(old, DIGEST) == first
+        digest = raw_value(c, DIGEST)
         c.query(f"begin; {MOVE} where id = 1; prepare transaction 'kept'")
         s.connect().query(f"begin; {MOVE} where id = 2")
         c.query(f"begin; {MOVE} where id = 3; delete from t where id = 3; prepare transaction 'undone'")
@@ -100,7 +94,7 @@ def values_outlast_old_snapshots_prepared_moves_and_a_crash():
         c.query("commit prepared 'kept'")
         c.query("rollback prepared 'undone'")
         purge(c)
-        assert value(c, DIGEST) == digest
+        assert raw_value(c, DIGEST) == digest
         assert_sound(s)
 
 
@@ -113,12 +107,12 @@ def rows_wait_for_an_index_on_a_function():
                     create unique index on t (head(body)); create index on t (state)""")
         c.query(f"{MOVE} where id = 1; delete from t where id = 2")
         time.sleep(0.3)
-        assert value(c, dead) == b"2"
+        assert raw_value(c, dead) == b"2"
         c.query("insert into t values (2, 0, repeat(md5('2'), 16))")
-        assert value(c, "select count(*) from t where head(body) = head(repeat(md5('2'), 16))") == b"1"
+        assert raw_value(c, "select count(*) from t where head(body) = head(repeat(md5('2'), 16))") == b"1"
         c.query(f"{MOVE} where id <= 20")
         deadline = time.monotonic() + 30
-        while value(c, dead) != b"0":
+        while raw_value(c, dead) != b"0":
             assert time.monotonic() < deadline
             time.sleep(0.05)
         for statement in ("vacuum t", "reindex table t", "vacuum full t", "drop index t_head_idx"):

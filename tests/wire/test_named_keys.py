@@ -9,13 +9,11 @@ import sys
 import tempfile
 from typing import Iterator
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from answers import expect, fails, one, wait_until  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from shards import Shards  # noqa: E402
+import server
+import tap
+from answers import expect, fails, one, wait_until
+from pgwire import PgError
+from shards import Shards
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OLD, NEW = "11" * 32, "22" * 32

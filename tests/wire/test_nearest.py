@@ -1,15 +1,12 @@
 """Scans by distance on one server: vector indexes, points and trigrams."""
-import pathlib
 import re
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import fails, one  # noqa: E402
-from nearest import assert_sound, fill, plan, queries, recall, rows, vector  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import cells, fails, one
+from nearest import assert_sound, fill, plan, queries, recall, vector
+from server import Server
 
 AIM = 0.95
 
@@ -20,19 +17,19 @@ def table(name, count, dimensions=12):
 
 
 def pages_read(sql):
-    return int(re.search(r"hit=(\d+)", str(rows(c, f"explain (analyze, buffers) {sql}")))[1])
+    return int(re.search(r"hit=(\d+)", str(cells(c, f"explain (analyze, buffers) {sql}")))[1])
 
 
 def same(sql, key):
     """With the index, and without."""
     assert "Order By" in plan(c, sql.format(key)), plan(c, sql.format(key))
-    assert rows(c, sql.format(key)) == rows(c, sql.format(f"({key}) + 0")), (sql, key)
+    assert cells(c, sql.format(key)) == cells(c, sql.format(f"({key}) + 0")), (sql, key)
 
 
 def every_operator_class_finds_the_nearest():
     operators = {"l2": "<->", "ip": "<#>", "cosine": "<=>", "l1": "<+>", "hamming": "<~>", "jaccard": "<%>"}
-    classes = rows(c, "select amname, opcname from pg_opclass join pg_am a on a.oid = opcmethod "
-                      "where amname in ('hnsw', 'ivfflat')")
+    classes = cells(c, "select amname, opcname from pg_opclass join pg_am a on a.oid = opcmethod "
+                       "where amname in ('hnsw', 'ivfflat')")
     assert len(classes) == 21
     c.query(f"create table kinds (id int, v vector(40)); {fill(1, 1500, 'kinds', dimensions=40)}")
     for method, name in classes:
@@ -93,10 +90,10 @@ def rows_that_are_found_late_are_not_lost():
             "set hnsw.ef_search = 1; set enable_hashjoin = off; set enable_mergejoin = off")
     try:
         for value in Q:
-            few = ",".join(row[0] for row in rows(c, f"select id from t order by l2_distance(v, {value}) limit 9"))
+            few = ",".join(row[0] for row in cells(c, f"select id from t order by l2_distance(v, {value}) limit 9"))
             assert recall(c, [value], f"t left join other using (id) where coalesce(other.id, 0) in ({few})") == 1
-            assert len(rows(c, f"select rank() over (order by v <-> {value}) from t left join other using (id) "
-                               f"where coalesce(other.id, 0) in ({few}) order by v <-> {value} limit 9")) == 9
+            assert len(cells(c, f"select rank() over (order by v <-> {value}) from t left join other using (id) "
+                                f"where coalesce(other.id, 0) in ({few}) order by v <-> {value} limit 9")) == 9
         assert recall(c, Q[:1], tail="limit (select 100000)") == 1
         assert recall(c, Q[:1], tail="limit (select null::int)") == 1
         same("select {}, count(*) from t group by 1 order by 1 limit (select 500)", f"v <-> {Q[0]}")

@@ -4,20 +4,17 @@
 
 Each statement raises a notice and then sleeps for an hour. The client cancels it when the notice has come.
 """
-import pathlib
 import signal
 import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import certificates  # noqa: E402
-import cluster  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import certificates
+import cluster
+import tap
+import web
+from pgwire import PgError
+from server import Server
 
 PROGRAM = sys.argv[1]
 BODY = "raise notice 'halfway'; perform pg_sleep(3600);"

@@ -1,13 +1,10 @@
 """Any mix of NULLs takes little room, and filling a NULL leaves the row where it is."""
 import contextlib
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 ROWS = 2000
 DIGEST = "select md5(string_agg(t::text, '' order by id)) from {} t"

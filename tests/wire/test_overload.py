@@ -4,19 +4,17 @@
 """
 import collections
 import contextlib
-import pathlib
 import socket
 import struct
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import grpc_client  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import grpc_client
+import tap
+import web
+from answers import wait_until
+from pgwire import PgError
+from server import Server
 
 CONNECTIONS, TASKS = 2 * 5 + 64, 2 * 5 + 1024  # at max_connections = 5
 HEADERS, SETTINGS, PING = 1, 4, 6
@@ -55,14 +53,6 @@ def probes_answer(s):
         assert c.call("grpc.health.v1.Health.Check", asked)[0].status == 1
 
 
-def eventually(condition):
-    for _ in range(600):
-        if condition():
-            return
-        time.sleep(0.05)
-    raise AssertionError("it has not come true")
-
-
 def login_state(s):
     try:
         s.connect().close()
@@ -74,7 +64,7 @@ def login_state(s):
 def calls_without_a_login_have_a_small_share():
     with small_server() as s:
         begin_requests(s, "/grpc.health.v1.Health/Check", False, **{"content-type": "application/grpc"})
-        eventually(lambda: web.query(s, "select 1").status == 200)
+        wait_until(lambda: web.query(s, "select 1").status == 200)
         probes_answer(s)
 
 
@@ -89,8 +79,8 @@ def a_refused_login_waits_without_a_task():
 def probes_pass_a_backlog_of_requests():
     with small_server() as s:
         held = [s.connect() for _ in range(4)]
-        eventually(lambda: login_state(s) == "")
-        eventually(lambda: "rustdb_active_connections 4" in web.request(s, "GET", "/metrics").body.decode())
+        wait_until(lambda: login_state(s) == "")
+        wait_until(lambda: "rustdb_active_connections 4" in web.request(s, "GET", "/metrics").body.decode())
         held.append(s.connect())
         begin_requests(s, "/query", True, authorization=web.authorization()["Authorization"])
         assert web.query(s, "select 1").sqlstate == "53300"
@@ -112,7 +102,7 @@ def probes_and_cancel_requests_pass_silent_clients():
         assert web.query(s, "select 1", connection=waiting).sqlstate == "53300"
         for sock in silent:
             sock.close()
-        eventually(lambda: web.query(s, "select 1", connection=waiting).status == 200)
+        wait_until(lambda: web.query(s, "select 1", connection=waiting).status == 200)
 
 
 def without_memory_every_client_gets_an_error():
@@ -132,7 +122,7 @@ def without_memory_every_client_gets_an_error():
         assert set(outcomes) <= {"", "53200"} and outcomes["53200"] > 20, outcomes
         for c in kept:
             c.close()
-        eventually(lambda: login_state(s) == "")
+        wait_until(lambda: login_state(s) == "")
 
 
 tap.run(calls_without_a_login_have_a_small_share, a_refused_login_waits_without_a_task,

@@ -1,15 +1,12 @@
 """Queries that workers share give the answers, errors and figures of one thread."""
 import contextlib
 import json
-import pathlib
 import sys
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 SCHEMA = """
 create type mood as enum ('sad', 'fine');

@@ -3,15 +3,12 @@
     tests/wire/test_parallel_load.py PROGRAM
 """
 import contextlib
-import pathlib
 import sys
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 ALONE, FORCED = "set max_parallel_workers_per_gather = 0", "set force_parallel_mode = on"
 SMALL = "set debug_execution = small_vectors"  # blocks of two lines, so that a short input has many rounds

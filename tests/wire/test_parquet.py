@@ -8,13 +8,12 @@ import re
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+import web
+from server import Server
+from pgwire import PgError
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SAMPLES = ROOT / "tests/wire/parquet"
 NUMBERS = """SELECT i, i % 7 AS k, nullif('name ' || i % 50, 'name 3') AS name, (i / 8.0 - 500)::numeric(9,3) AS price,
     date '2020-01-01' + i / 100 AS day, CASE WHEN i = 77 THEN 'NaN' ELSE i::float8 END AS f, ARRAY[i, NULL] AS a,

@@ -2,17 +2,14 @@
 
     tests/wire/test_partitions.py PROGRAM
 """
-import pathlib
 import random
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+import web
+from pgwire import PgError
 
 WORD = "a text that is too long to be inline "
 

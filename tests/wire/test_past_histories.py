@@ -7,16 +7,12 @@ import argparse
 import collections
 import copy
 import dataclasses
-import pathlib
 import random
-import sys
 from typing import Optional
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from answers import fails, one, rows  # noqa: E402
+import server
+import tap
+from answers import fails, one, rows
 
 Row = dict[str, Optional[int]]
 State = dict[str, list[Row]]

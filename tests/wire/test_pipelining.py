@@ -6,21 +6,18 @@ In each case the later statement would last for hours. The client ends it only w
 """
 import contextlib
 import http.client
-import pathlib
 import socket
 import ssl
 import struct
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import cluster  # noqa: E402
-import grpc_client  # noqa: E402
-import shards  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import cluster
+import grpc_client
+import shards
+import tap
+import web
+from pgwire import Connection, PgError
+from server import Server
 
 PROGRAM = sys.argv[1]
 PATIENCE_SECONDS = 60

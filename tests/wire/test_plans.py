@@ -3,15 +3,12 @@
     tests/wire/test_plans.py PROGRAM
 """
 import json
-import pathlib
 import sys
 from collections.abc import Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 SCHEMA = """
 create table t (id int primary key, a int, b int, c text, owner int, rare bool, code varchar(20));

@@ -17,20 +17,15 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
+
+import server
+import tap
+from answers import value, wait_until
+from pgwire import Connection, PgError
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-
 PROGRAM = os.path.abspath(sys.argv[1])
 NOBODY = 65534
-
-
-def one(c, query):
-    return c.query(query)[-1].rows[0][0].decode()
 
 
 def mode(path):
@@ -39,13 +34,6 @@ def mode(path):
 
 def owners(folder):
     return {path.lstat().st_uid for path in [pathlib.Path(folder), *pathlib.Path(folder).rglob("*")]}
-
-
-def wait_for(what):
-    end = time.monotonic() + 60
-    while not what():
-        assert time.monotonic() < end, what
-        time.sleep(0.02)
 
 
 def run(*arguments, **more):
@@ -93,7 +81,7 @@ def root_is_warned_and_can_hand_a_directory_over():
     need_root()
     with server.Server(PROGRAM) as s:
         s.connect().query("create table t as select 7 as a")
-        wait_for(lambda: "running as root" in s.log())
+        wait_until(lambda: "running as root" in s.log())
         s.stop()
         # The folder around the data directory stays closed to the user.
         pathlib.Path(s.data, "rules").write_text("host all all 127.0.0.1/32 trust\n", encoding="ascii")
@@ -104,8 +92,8 @@ def root_is_warned_and_can_hand_a_directory_over():
         c = s.start().connect()
         os.unlink(f"{s.data}/link")
         assert uids(s) == owners(s.data) == {NOBODY} and outside.stat().st_uid == 0
-        assert one(c, "select a from t") == "7" and one(c, "select count(*) from pg_hba_file_rules") == "1"
-        assert one(c, "show data_directory") == os.path.realpath(s.data)
+        assert value(c, "select a from t") == "7" and value(c, "select count(*) from pg_hba_file_rules") == "1"
+        assert value(c, "show data_directory") == os.path.realpath(s.data)
         try:
             c.query(f"copy t to '{outside}'")
         except PgError:
@@ -191,15 +179,15 @@ def the_log_is_private_and_rotates():
         path = pathlib.Path(folder, "server.log")
         with server.Server(PROGRAM, "--set", f"log_file={path}") as s:
             c = s.connect()
-            assert mode(path) == 0o600 and one(c, "show log_file_mode") == "0600"
+            assert mode(path) == 0o600 and value(c, "show log_file_mode") == "0600"
             pathlib.Path(s.data, "rustdb.conf").write_text("log_file_mode = 0664", encoding="ascii")
             s.process.send_signal(signal.SIGHUP)
-            wait_for(lambda: one(c, "show log_file_mode") == "0664")
+            wait_until(lambda: value(c, "show log_file_mode") == "0664")
             path.rename(path.with_suffix(".old"))
             s.process.send_signal(signal.SIGUSR1)
             s.process.send_signal(signal.SIGUSR2)
-            wait_for(lambda: path.exists() and mode(path) == 0o664)
-            assert one(c, "select 1") == "1" and s.stop() == 0
+            wait_until(lambda: path.exists() and mode(path) == 0o664)
+            assert value(c, "select 1") == "1" and s.stop() == 0
             assert "stopped" in path.read_text(encoding="utf-8")
 
 
@@ -223,7 +211,7 @@ def a_file_size_limit_is_a_full_disk():
         except PgError as e:
             assert e.sqlstate == "53100", e
         resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, before)
-        assert one(c, "insert into t values ('more'); select count(*) from t") == "2"
+        assert value(c, "insert into t values ('more'); select count(*) from t") == "2"
 
 
 def a_refused_io_uring_is_replaced():
@@ -268,7 +256,7 @@ def server_with_sockets(folder, directories, *options):
     with open(f"{folder}/log", "wb") as log:
         s.process = subprocess.Popen(command, stderr=log)
     try:
-        wait_for(lambda: "ready for connections" in s.log() or s.process.poll() is not None)
+        wait_until(lambda: "ready for connections" in s.log() or s.process.poll() is not None)
         assert s.process.poll() is None, s.log()
         yield s
     finally:
@@ -283,7 +271,7 @@ def sockets_follow_their_settings():
         with server_with_sockets(folder, f'{places[0]} , "{places[1]}"', "--set", "unix_socket_permissions=0770",
                                  "--set", f"unix_socket_group={group}") as s:
             for place in places:
-                assert one(Connection(host=place, port=s.port), "show unix_socket_permissions") == "0770"
+                assert value(Connection(host=place, port=s.port), "show unix_socket_permissions") == "0770"
                 path = f"{place}/.s.PGSQL.{s.port}"
                 assert (mode(path), os.stat(path).st_gid) == (0o770, group)
         assert os.listdir(places[1]) == []

@@ -4,22 +4,18 @@
 """
 import contextlib
 import json
-import pathlib
 import re
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import subscribers  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import manual
+import subscribers
+import tap
+import web
+from answers import wait_until
+from pgwire import Connection, PgError
+from server import Server
 
 
 def rows(c: Connection, sql: str) -> list[str]:
@@ -50,13 +46,6 @@ def metric(name: str, of: Server | None = None) -> float:
     return float(found[1])
 
 
-def eventually(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
-
-
 def fresh(definitions: str = "") -> Connection:
     c = server.connect()
     c.query("SET client_min_messages = warning; DROP SCHEMA public CASCADE; CREATE SCHEMA public;"
@@ -72,9 +61,9 @@ SUMS = "CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT g, sum(x) FROM t
 def follows_without_being_asked() -> None:
     c = fresh(SUMS)
     c.query("INSERT INTO t VALUES (4, NULL, 1)")
-    eventually(lambda: rows(c, "TABLE v") == ["1|30", "2|30", "NULL|1"])
+    wait_until(lambda: rows(c, "TABLE v") == ["1|30", "2|30", "NULL|1"])
     assert rows(c, "SELECT state, lag, error, lsn > '0/0' FROM rustdb_projections") == ["active|00:00:00|NULL|t"]
-    eventually(lambda: rows(c, "SELECT 1 FROM pg_stat_activity WHERE application_name = 'projection worker'") == [])
+    wait_until(lambda: rows(c, "SELECT 1 FROM pg_stat_activity WHERE application_name = 'projection worker'") == [])
 
 
 def refusals_name_the_construct() -> None:
@@ -118,8 +107,8 @@ def its_own_transaction_counts_once() -> None:
         assert current(c, "v") == (["1|232", "2|32"] if captured else ["1|131", "2|31"])
         c.query("DROP MATERIALIZED VIEW v; ALTER TABLE t SET (history = '1 hour')")
     c.query(f"BEGIN; {SUMS}; ROLLBACK")
-    eventually(lambda: metric("projections") == 0)
-    eventually(lambda: rows(c, "SELECT 1 FROM rustdb_event_holders WHERE kind = 'projection'") == [])
+    wait_until(lambda: metric("projections") == 0)
+    wait_until(lambda: rows(c, "SELECT 1 FROM rustdb_event_holders WHERE kind = 'projection'") == [])
 
 
 def writers_never_wait_for_it() -> None:
@@ -187,7 +176,7 @@ def an_error_stops_it() -> None:
     c.query("REFRESH MATERIALIZED VIEW v; UPDATE t SET x = g + k; ")
     assert current(c, "v") == ["1|60", "2|30", "3|20"]
     c.query("CREATE UNIQUE INDEX ON v (\"?column?\"); UPDATE t SET x = g + 1")
-    eventually(lambda: state(c, "v") == ["failed"])
+    wait_until(lambda: state(c, "v") == ["failed"])
 
 
 def it_has_its_owners_rights() -> None:
@@ -199,9 +188,9 @@ def it_has_its_owners_rights() -> None:
     c.query("INSERT INTO t VALUES (4, 3, 1), (5, 3, 100)")
     assert current(owner, "v") == ["1|30", "3|1"] and failure(stranger, "SELECT rustdb_wait('v')").startswith("42501")
     c.query("ALTER POLICY small ON t USING (x < 15)")
-    eventually(lambda: rows(owner, "TABLE v") == ["1|10", "3|1"])
+    wait_until(lambda: rows(owner, "TABLE v") == ["1|10", "3|1"])
     c.query("REVOKE SELECT ON t FROM owner; INSERT INTO t VALUES (6, 6, 6)")
-    eventually(lambda: rows(owner, "SELECT error FROM rustdb_projections") == ["permission denied for table t"])
+    wait_until(lambda: rows(owner, "SELECT error FROM rustdb_projections") == ["permission denied for table t"])
     assert rows(stranger, "SELECT state, error FROM rustdb_projections") == ["failed|NULL"]
     assert rows(owner, "TABLE v") == ["1|10", "3|1"]
 
@@ -315,7 +304,7 @@ def dumps_and_copies() -> None:
     for name in ("restored", "copied", "source"):
         other = server.connect(database=name)
         other.query("INSERT INTO t VALUES (1, 2)")
-        eventually(lambda: rows(other, "SELECT avg::int FROM w") == ["3"])
+        wait_until(lambda: rows(other, "SELECT avg::int FROM w") == ["3"])
         other.close()
         c.query(f"DROP DATABASE {name}")
 
@@ -332,12 +321,12 @@ def restarts_and_a_lost_place() -> None:
         c, holder = own.start().connect(), own.connect()
         c.query("COMMIT PREPARED 'create'")
         c.query("COMMIT PREPARED 'insert'")
-        eventually(lambda: rows(c, "TABLE late") == ["5"] and rows(c, "TABLE v") == ["1|3"])
+        wait_until(lambda: rows(c, "TABLE late") == ["5"] and rows(c, "TABLE v") == ["1|3"])
         assert metric("projection_rebuilds_total", own) == 0
         holder.query("BEGIN; CREATE INDEX ON v (g)")
         c.query("INSERT INTO t SELECT 2, 1, (SELECT string_agg(md5((i * k)::text), '') FROM generate_series(1, 30) k)"
                 " FROM generate_series(1, 3000) i")
-        eventually(lambda: state(c, "v") == ["rebuilding"])
+        wait_until(lambda: state(c, "v") == ["rebuilding"])
         c.query("INSERT INTO t VALUES (3, 3)")
         holder.query("COMMIT")
         assert current(c, "v") == ["1|3", "2|3000", "3|3"] and state(c, "v") == ["active"]
@@ -378,7 +367,7 @@ def a_right_that_goes_during_a_step() -> None:
         live.reaches([{"k": 1}])
         writer.query("BEGIN; INSERT INTO s VALUES (0)")
         c.query("CREATE OR REPLACE VIEW w AS TABLE s")  # the step waits for the writer, to capture s
-        eventually(lambda: rows(c, "SELECT 1 FROM pg_locks WHERE NOT granted") != [])
+        wait_until(lambda: rows(c, "SELECT 1 FROM pg_locks WHERE NOT granted") != [])
         c.query("REVOKE SELECT ON w FROM bob")
         writer.query("INSERT INTO s VALUES (7); COMMIT")
         assert live.failure() == "42501" and live.result() == ['{"k": 1}']

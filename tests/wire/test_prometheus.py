@@ -13,13 +13,12 @@ import time
 import types
 import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server, free_port  # noqa: E402
+import manual
+import tap
+import web
+from server import Server, free_port
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLES = ROOT / "examples/monitoring"
 
 

@@ -2,14 +2,11 @@
 
     tests/wire/test_psql_commands.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 SCHEMA = """
 create table a(id int primary key, name text not null default 'x', v varchar(10), n numeric(10,2) check (n > 0),

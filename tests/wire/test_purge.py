@@ -3,12 +3,10 @@
 
     tests/wire/test_purge.py build/rustdb
 """
-import pathlib
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server  # noqa: E402
+from server import Server
 
 LONG = range(7)
 # What is done before an old snapshot begins, and while it keeps the deleted rows.

@@ -12,10 +12,8 @@ import sys
 import time
 import urllib.request
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 PROGRAM = sys.argv[1]
 ROWS, KEYS = 24000, 300

@@ -10,11 +10,9 @@ import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import expect, fails, rows, wait_until  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import expect, fails, rows, wait_until
+from server import Server
 
 SURVEYS = "from pg_stat_activity where state = 'active' and query = 'POST /import?table=t&dry-run'"
 

@@ -2,15 +2,12 @@
 
     tests/wire/test_regex.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+import tap
+from pgwire import Connection, PgError
 
 # Each is true with PostgreSQL's classes and rules, and false with those of a database from before format 7.
 SIGNS = r"""select 'ि' ~ '\w', '²' !~ '\w', chr(160) !~ '\s', '€' ~ '[[:punct:]]', 'ς' !~* 'σ',

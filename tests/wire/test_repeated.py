@@ -3,7 +3,6 @@
 
     tests/wire/test_repeated.py PROGRAM
 """
-import pathlib
 import random
 import re
 import shutil
@@ -12,11 +11,9 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from pgwire import Connection, PgError
+from server import Server
 
 TABLES = """
 create table t (k int primary key, v int, s text);

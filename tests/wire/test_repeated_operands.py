@@ -5,16 +5,13 @@
 """
 import itertools
 import os
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import oracle  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import oracle
+import tap
+from pgwire import PgError
+from server import Server
 
 SCHEMA = """
 CREATE SEQUENCE s;

@@ -7,22 +7,18 @@ import contextlib
 import html.parser
 import io
 import os
-import pathlib
 import resource
 import struct
-import sys
 
 import psycopg2
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import certificates  # noqa: E402
-import manual  # noqa: E402
-import replays  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from replays import SHOP, Recording, counts, new_file, record, replay, replay_text, run, shape  # noqa: E402
-from streams import wait_until  # noqa: E402
+import certificates
+import manual
+import replays
+import server
+import tap
+from answers import wait_until
+from replays import SHOP, Recording, counts, new_file, record, replay, replay_text, run, shape
 
 authority = certificates.Authority(replays.scratch.name, "ca")
 CERTIFICATE, KEY = authority.sign("server", "localhost")

@@ -6,17 +6,14 @@ import gzip
 import os
 import pathlib
 import subprocess
-import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
 os.environ["RDB_ORACLE_OPTIONS"] = "-c logging_collector=on -c log_destination=csvlog,jsonlog -c log_filename=all"
 import oracle  # noqa: E402
 import replays  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
+from answers import wait_until  # noqa: E402
 from replays import Recording, counts, new_database, new_file, replay, run, shape  # noqa: E402
-from streams import wait_until  # noqa: E402
 
 ours = server.Server(replays.PROGRAM)
 THERE, HERE = oracle.address("postgres"), f"host=127.0.0.1 port={ours.port} user=postgres dbname=postgres"

@@ -2,17 +2,14 @@
 
     tests/wire/test_replication_login.py PROGRAM
 """
-import pathlib
 import re
 import sys
 import tempfile
 from typing import Any, Callable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM = sys.argv[1]
 

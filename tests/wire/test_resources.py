@@ -13,13 +13,12 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import manual
+import server
+import tap
+import web
+from answers import value, wait_until
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 MB = 1 << 20
@@ -28,10 +27,6 @@ SANITIZED = re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()) is
 
 def serve(*settings):
     return server.Server(PROGRAM, *(word for setting in ("autovacuum=off", *settings) for word in ("--set", setting)))
-
-
-def one(c, sql):
-    return c.query(sql)[-1].rows[0][0].decode()
 
 
 def fails(sqlstate, call, *arguments):
@@ -43,13 +38,6 @@ def fails(sqlstate, call, *arguments):
     raise AssertionError(f"no error, expected {sqlstate}")
 
 
-def wait_for(condition):
-    end = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < end, "waited in vain"
-        time.sleep(0.01)
-
-
 def usage(c, name):
     """used, current_limit and ceiling."""
     rows = c.query(f"select used, current_limit, ceiling from rustdb_resources where name = '{name}'")[0].rows
@@ -57,7 +45,7 @@ def usage(c, name):
 
 
 def await_limit(c, name, limit):
-    wait_for(lambda: usage(c, name)[1] == limit)
+    wait_until(lambda: usage(c, name)[1] == limit)
 
 
 def alter(c, name, value, limit=None):
@@ -68,7 +56,7 @@ def alter(c, name, value, limit=None):
 
 
 def counter(c, column):
-    return int(one(c, f"select sum({column}) from pg_stat_database"))
+    return int(value(c, f"select sum({column}) from pg_stat_database"))
 
 
 def fill(c, table, megabytes):
@@ -94,18 +82,18 @@ def alter_system_stands_above_the_file():
         with open(f"{s.data}/rustdb.conf", "a", encoding="utf-8") as conf:
             conf.write("statement_timeout = 2min\n")
         assert c.query("alter system set statement_timeout = '3min'")[0].tag == "ALTER SYSTEM"
-        assert one(c, "show statement_timeout") == "0"
+        assert value(c, "show statement_timeout") == "0"
         alter(c, "undo_memory", "32MB")
         assert c.query(shown.format("statement_timeout"))[0].rows == [[b"180000", b"configuration file", b"f"]]
         assert c.query(shown.format("undo_memory"))[0].rows == [[b"65536", b"default", b"t"]]
         alter(c, "lock_timeout", "1s")
-        assert one(c, "show lock_timeout") == "9s"
+        assert value(c, "show lock_timeout") == "9s"
         s.kill()
         c = s.start().connect()
         assert c.query(shown.format("undo_memory"))[0].rows == [[b"32768", b"configuration file", b"f"]]
         c.query("alter system reset statement_timeout")
         c.query("select pg_reload_conf()")
-        assert (one(c, "show statement_timeout"), one(c, "show undo_memory")) == ("2min", "32MB")
+        assert (value(c, "show statement_timeout"), value(c, "show undo_memory")) == ("2min", "32MB")
         c.query("alter system reset all")
         c.query("select pg_reload_conf()")
         assert c.query(shown.format("undo_memory"))[0].rows == [[b"32768", b"configuration file", b"t"]]
@@ -116,7 +104,7 @@ def alter_system_checks_what_it_writes():
         c = s.connect()
         for text in ("it's", "ends in \\", "\\'", "a' # b", " <b>é</b>\t", "", "x' \r port = '1"):
             alter(c, "dynamic_library_path", text.replace("'", "''"))
-            assert one(c, "show dynamic_library_path") == text
+            assert value(c, "show dynamic_library_path") == text
         written = pathlib.Path(s.data, "rustdb.auto.conf").read_bytes()
         for sqlstate, rest in (
                 ("42704", "set nonsense = 1"), ("42704", "reset nonsense"), ("22023", "set work_mem = 'much'"),
@@ -135,7 +123,7 @@ def alter_system_checks_what_it_writes():
             fails("42501", boss.query, f"alter system {rest}")
         assert pathlib.Path(s.data, "rustdb.auto.conf").read_bytes() == written
         alter(boss, "max_connections", 77, 77)
-        assert one(c, "select class from rustdb_audit where role = 'boss' and object = 'max_connections'") == "admin"
+        assert value(c, "select class from rustdb_audit where role = 'boss' and object = 'max_connections'") == "admin"
 
 
 # ---- sizes that change ----
@@ -169,15 +157,15 @@ def sizes_change_under_load():
                 alter(c, "buffer_pool_size", f"{size}MB", size * MB)
                 alter(c, "run_tokens", 1 + step * 2 % 5, 1 + step * 2 % 5)
                 alter(c, "memory_limit", f"{128 << step % 2}MB", 128 * MB << step % 2)
-                assert one(c, "select (select sum(balance) from accounts) = (select balance from branch)") == "t"
+                assert value(c, "select (select sum(balance) from accounts) = (select balance from branch)") == "t"
         finally:
             stop.append(True)
         done = sum(client.result() for client in clients)
         assert "buffer_pool_size changed from 512MB to 2MB" in s.log() and not s.has_warned(), s.log()
         s.kill()
         c = s.start().connect()
-        assert one(c, "select count(*) from history") == str(done)
-        assert one(c, "select (select sum(balance) from accounts) = (select sum(amount) from history)") == "t"
+        assert value(c, "select count(*) from history") == str(done)
+        assert value(c, "select (select sum(balance) from accounts) = (select sum(amount) from history)") == "t"
 
 
 def a_smaller_pool_gives_memory_back():
@@ -186,8 +174,8 @@ def a_smaller_pool_gives_memory_back():
         fill(c, "t", 64)
         before = resident_bytes(s)
         alter(c, "buffer_pool_size", "4MB", 4 * MB)
-        wait_for(lambda: resident_bytes(s) < before - 40 * MB)
-        assert one(c, "select count(*) from t where length(pad) = 1000") == "64000"
+        wait_until(lambda: resident_bytes(s) < before - 40 * MB)
+        assert value(c, "select count(*) from t where length(pad) = 1000") == "64000"
 
 
 def requests_queue_for_a_connection():
@@ -216,7 +204,7 @@ def more_connections_can_all_have_a_transaction():
             other.query("begin; select 1")
         assert usage(c, "max_connections")[0] > 300
         alter(c, "max_connections", 5, 5)
-        assert one(others[-1], "select 2") == "2"
+        assert value(others[-1], "select 2") == "2"
         fails("53300", s.connect)
 
 
@@ -233,9 +221,9 @@ def it_starts_with_few_addresses():
                 assert resource.prlimit(s.process.pid, limit)[0] == 1500 * MB
                 c = s.connect()
                 alter(c, "buffer_pool_size", "1450MB")
-                wait_for(lambda: re.search("WARNING.*(no more addresses|resizing the buffer pool)", s.log()))
+                wait_until(lambda: re.search("WARNING.*(no more addresses|resizing the buffer pool)", s.log()))
                 alter(c, "buffer_pool_size", "300MB", 300 * MB)
-                assert one(c, sort_of(1)) == "1000"
+                assert value(c, sort_of(1)) == "1000"
 
 
 # ---- auto ----
@@ -263,9 +251,9 @@ def the_pool_follows_its_cgroup():
         c = s.connect()
         assert usage(c, "buffer_pool_size")[1:] == [256 * MB, 1024 * MB]
         assert usage(c, "memory_limit")[1:] == [512 * MB, 512 * MB]
-        shown = [one(c, f"show {name}") for name in ("buffer_pool_size", "memory_limit", "work_mem")]
+        shown = [value(c, f"show {name}") for name in ("buffer_pool_size", "memory_limit", "work_mem")]
         assert shown == ["256MB", "512MB", "128MB"]
-        assert one(c, "select setting::bigint from pg_settings where name = 'buffer_pool_size'") == "262144"
+        assert value(c, "select setting::bigint from pg_settings where name = 'buffer_pool_size'") == "262144"
         fill(c, "t", 40)
         alter(c, "buffer_pool_size", "8MB", 8 * MB)
         c.query("alter system reset buffer_pool_size")
@@ -273,10 +261,10 @@ def the_pool_follows_its_cgroup():
 
         def scan_misses():
             before = counter(c, "blks_read")
-            assert one(c, "select count(*) from t where i > 0") == "40000"
+            assert value(c, "select count(*) from t where i > 0") == "40000"
             return counter(c, "blks_read") - before
 
-        wait_for(lambda: scan_misses() == 0)
+        wait_until(lambda: scan_misses() == 0)
         assert usage(c, "buffer_pool_size")[1] == 64 * MB
         assert "buffer_pool_size changed from 8MB to 16MB: over 80% was in use" in s.log()
         alter(c, "buffer_pool_size", "128MB", 128 * MB)
@@ -285,7 +273,7 @@ def the_pool_follows_its_cgroup():
         write("cpu.max", "50000 100000")
         await_limit(c, "buffer_pool_size", 64 * MB)
         await_limit(c, "run_tokens", 1)
-        wait_for(lambda: "buffer_pool_size changed from 128MB to 64MB: the machine is short of memory" in s.log())
+        wait_until(lambda: "buffer_pool_size changed from 128MB to 64MB: the machine is short of memory" in s.log())
         assert "memory_limit changed from 512MB to 256MB: the machine is short of memory" in s.log()
         write("memory.current", 0)
         write("memory.max", 64 * MB)
@@ -302,7 +290,7 @@ def memory_doubles_before_it_refuses():
         large = "select length(repeat('x', 80000000 + (random() * 0)::int))"
         fails("53200", c.query, large)
         alter(c, "memory_limit", "auto")
-        assert one(c, large) == "80000000"
+        assert value(c, large) == "80000000"
         c.query(f"begin; declare held cursor for {sort_of(50).replace('count(*)', '*')}; fetch held")
         used, limit, ceiling = usage(c, "memory_limit")
         assert 64 * MB < used < limit <= ceiling == 512 * MB, (used, limit, ceiling)
@@ -312,7 +300,7 @@ def memory_doubles_before_it_refuses():
 def one_query_gets_much_memory_and_many_spill():
     with serve("memory_limit=256MB") as s, ThreadPoolExecutor(12) as pool:
         c = s.connect()
-        assert one(c, sort_of(24)) == "24000" and counter(c, "temp_bytes") == 0
+        assert value(c, sort_of(24)) == "24000" and counter(c, "temp_bytes") == 0
         others = [s.connect() for _ in range(12)]
         held = f"begin; declare held cursor for {sort_of(24).replace('count(*)', '*')}; fetch held"
         assert all(len(answer[-1].rows) == 1 for answer in pool.map(lambda other: other.query(held), others))
@@ -331,12 +319,13 @@ def statements_borrow_from_a_full_pool():
         fill(c, "t", 130)
         fails("53200", c.query, length_of(300))
         assert usage(c, "buffer_pool_size")[1] > 100 * MB
-        assert one(c, length_of(120)) == str(120 * MB)
+        assert value(c, length_of(120)) == str(120 * MB)
         c.query("insert into t values " + ", ".join(f"(-{i}, 'name {i}')" for i in range(60000)))
         status = pathlib.Path(f"/proc/{s.process.pid}/status").read_text(encoding="ascii")
         assert SANITIZED or int(re.search(r"VmHWM:\s*(\d+)", status)[1]) * 1024 < 256 * MB, status
         await_limit(c, "memory_limit", 64 * MB)
-        wait_for(lambda: one(c, "select count(pad) from t") == "190000" and usage(c, "buffer_pool_size")[1] == 128 * MB)
+        wait_until(lambda: value(c, "select count(pad) from t") == "190000" and
+                   usage(c, "buffer_pool_size")[1] == 128 * MB)
         alter(c, "buffer_pool_size", "128MB")
         fails("53200", c.query, length_of(120))
         assert not s.has_warned(), s.log()
@@ -357,10 +346,10 @@ def busy_sessions_drop_plans():
         c.query("begin; declare held cursor for select f(i) from generate_series(1, 1) i")
         for i in range(250):
             c.query(f"prepare p{i} as select length(pad) + {i} from v")
-        assert one(c, "fetch held") == "251"
-        assert [one(c, f"execute p{i}") for i in (0, 249)] == ["200001", "200250"]
+        assert value(c, "fetch held") == "251"
+        assert [value(c, f"execute p{i}") for i in (0, 249)] == ["200001", "200250"]
         c.query("drop view v; create view v as select 'y' as pad")
-        assert one(c, "execute p1") == "2"
+        assert value(c, "execute p1") == "2"
 
 
 def idle_sessions_give_their_plans_to_a_statement():
@@ -372,8 +361,8 @@ def idle_sessions_give_their_plans_to_a_statement():
         while usage(c, "memory_limit")[0] // MB + size <= 128:
             idle.query(f"prepare p{count} as select length(pad) from v")
             count += 1
-        assert one(c, length_of(size)) == str(size * MB)
-        assert (one(idle, "execute p0"), one(idle, "select f(1)")) == ("200001", "11")
+        assert value(c, length_of(size)) == str(size * MB)
+        assert (value(idle, "execute p0"), value(idle, "select f(1)")) == ("200001", "11")
 
 
 # ---- the limits of a role ----
@@ -394,7 +383,7 @@ def sessions_of_a_role_share_its_memory():
                     "set temp_file_limit = -1"):
             fails("42501", a.query, sql)
         a.query("alter role app reset all")
-        assert one(s.connect("app"), "show role_memory_limit") == "32MB"
+        assert value(s.connect("app"), "show role_memory_limit") == "32MB"
         hold = "begin; " + holding("held", 20000000)
         a.query(hold)
         assert "role_memory_limit" in fails("53200", b.query, hold).fields["H"]
@@ -402,7 +391,7 @@ def sessions_of_a_role_share_its_memory():
         assert 20000000 < usage(b, "role_memory_limit")[0] <= 32 * MB
         admin.query(hold)
         fails("53200", lambda: [a.query("savepoint s; " + holding(f"c{i}", 60000)) for i in range(1000)])
-        assert one(s.connect("app"), "select 1") == "1"
+        assert value(s.connect("app"), "select 1") == "1"
         a.query("rollback")
         notify = "do $$begin for i in 1..{} loop perform pg_notify('c', repeat('x', 7000) || i); end loop; end$$"
         a.query("begin; savepoint s; " + notify.format(2000))
@@ -410,7 +399,7 @@ def sessions_of_a_role_share_its_memory():
         fails("53200", a.query, notify.format(6000))
         a.query("rollback to s; " + notify.format(2000) + "; commit")
         b.query(hold + "; commit")
-        assert one(b, sort_of(36)) == "36000"
+        assert value(b, sort_of(36)) == "36000"
         fails("53400", b.query, sort_of(60))
 
 
@@ -423,8 +412,8 @@ def other_groups_limit_a_roles_memory():
         for k in range(1, 13):
             large = f"select length(repeat('x', 10000000 + k)) from d where k = {k}"
             assert "role_memory_limit" in fails("53200", app.query, large).fields["H"]
-            assert one(exempt, large) == str(10000000 + k)
-        assert one(app, "update d set k = k + 12; select count(*) from d") == "12"
+            assert value(exempt, large) == str(10000000 + k)
+        assert value(app, "update d set k = k + 12; select count(*) from d") == "12"
 
 
 def statements_of_a_role_queue():
@@ -434,7 +423,7 @@ def statements_of_a_role_queue():
 
         def await_waits(event, n):
             waiting = f"select count(*) from pg_stat_activity where wait_event ~ '{event}'"
-            wait_for(lambda: one(admin, waiting) == str(n))
+            wait_until(lambda: value(admin, waiting) == str(n))
 
         c.query("set statement_timeout = '200ms'")
         sleeps = pool.submit(fails, "57014", a.query, "select pg_sleep(600)")
@@ -444,7 +433,7 @@ def statements_of_a_role_queue():
         await_waits("RoleStatementQueue", 1)
         b.cancel()
         cancelled.result(60)
-        queued = pool.submit(one, b, "select 2")
+        queued = pool.submit(value, b, "select 2")
         await_waits("RoleStatementQueue", 1)
         a.cancel()
         sleeps.result(60)
@@ -455,7 +444,7 @@ def statements_of_a_role_queue():
         await_waits("tuple|transactionid", 1)
         a.query("update t set i = i + 1; commit")
         blocked.result(60)
-        assert one(a, "table t") == "30" and usage(a, "role_max_statements") == [1, 1, 1]
+        assert value(a, "table t") == "30" and usage(a, "role_max_statements") == [1, 1, 1]
 
 
 def the_manual_is_right():

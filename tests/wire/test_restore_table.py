@@ -8,10 +8,9 @@ import signal
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from restoring import Archiving, rustdb, until  # noqa: E402
+import tap
+from answers import wait_until
+from restoring import Archiving, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ODD = '''"a b"."it's ""%s"" \\ USING ü"'''
@@ -93,7 +92,7 @@ def a_signal_removes_the_temporary_directory():
     pipe.unlink()
     os.mkfifo(pipe)
     with subprocess.Popen([PROGRAM, *command("-q", "-t", "parts")]) as process:
-        until(lambda: list(scratch.glob("*/data")))
+        wait_until(lambda: list(scratch.glob("*/data")))
         process.send_signal(signal.SIGINT)
     assert process.returncode == 130 and not list(scratch.iterdir())
 

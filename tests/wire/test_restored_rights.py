@@ -3,16 +3,13 @@
     tests/wire/test_restored_rights.py PROGRAM
 """
 import itertools
-import pathlib
 import subprocess
 import sys
-from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import value
+from protocols import sqlstate
+from server import Server
 
 # The results do not depend on the rows of base.rate, which a parallel restore may load later.
 HONEST = """
@@ -88,10 +85,6 @@ def restored(original: str, *options: str, by: tuple[str, ...] = ()) -> tuple[st
     copy, file = new_database("copy"), f"{server.folder}/dump"
     tool("pg_dump", original, "-f", file, "-Fc" if by else "-Fp", *options)
     return copy, tool("pg_restore", copy, *by, file) if by else tool("psql", copy, "-Xv", "ON_ERROR_STOP=1", "-f", file)
-
-
-def value(connection: Any, sql: str) -> str:
-    return str(connection.query(sql)[-1].rows[0][0].decode())
 
 
 def honest(placement: str = "", of_rates: str = "") -> str:

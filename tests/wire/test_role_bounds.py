@@ -10,19 +10,14 @@ import socket
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server, free_port  # noqa: E402
+import tap
+import web
+from answers import cells
+from protocols import sqlstate
+from server import Server, free_port
 
 PROGRAM = sys.argv[1]
 CATALOG_PATH = "/* search_path: pg_catalog */ "
-
-
-def rows(connection, sql):
-    return [[v and v.decode() for v in row] for row in connection.query(sql)[-1].rows]
 
 
 def a_borrowed_role_gives_no_token():
@@ -81,13 +76,13 @@ def only_an_owner_undoes_past_triggers():
     app = server.connect("app")
     for table, level in (("ledger", "row"), ("ledger", "statement"), ("part", "row")):
         root.query(f"create trigger refuse before delete on {table} for each {level} execute function refuse()")
-        [[xid]] = rows(root, "insert into ledger values (1) returning pg_current_xact_id()")
+        [[xid]] = cells(root, "insert into ledger values (1) returning pg_current_xact_id()")
         assert sqlstate(app, f"select from rustdb_undo({xid})") == "42501", (table, level)
-        assert rows(app, f"select op from rustdb_undo({xid}, true)") == [["delete"]]
-        assert rows(server.connect("ann"), f"select op from rustdb_undo({xid})") == [["delete"]]
+        assert cells(app, f"select op from rustdb_undo({xid}, true)") == [["delete"]]
+        assert cells(server.connect("ann"), f"select op from rustdb_undo({xid})") == [["delete"]]
         root.query(f"drop trigger refuse on {table}")
-    [[xid]] = rows(root, "insert into ledger values (1) returning pg_current_xact_id()")
-    assert rows(app, f"select op from rustdb_undo({xid})") == [["delete"]]
+    [[xid]] = cells(root, "insert into ledger values (1) returning pg_current_xact_id()")
+    assert cells(app, f"select op from rustdb_undo({xid})") == [["delete"]]
 
 
 def others_undo_what_the_triggers_would_let_them_do() -> None:
@@ -96,19 +91,19 @@ def others_undo_what_the_triggers_would_let_them_do() -> None:
         create table trail (id serial primary key) with (history = '1 h'); create table alarms ();
         insert into notes values (1, 1, '{}', '2001-01-01'), (2, 2, null, null)""")
     app, state = server.connect("app"), "select *, (select count(*) from trail) from notes order by id"
-    before = rows(root, state)
+    before = cells(root, state)
     for when, body, wanted in (("before", "new.at = now(); notify c", ""), ("after", "insert into trail select", ""),
                                ("before", "new.at = clock_timestamp(); new.plain = now()", ""),
                                ("before", "new.at = 'epoch'", "42501"), ("before", "new.plain = 'epoch'", "42501"),
                                ("before", "new.n = 7", "42501"), ("before", "return null", "42501"),
                                ("after", "raise 'no'", "42501"), ("after", "insert into alarms select", "42501")):
-        [[xid]] = rows(app, """update notes set n = 5 where id = 1; delete from notes where id = 2;
+        [[xid]] = cells(app, """update notes set n = 5 where id = 1; delete from notes where id = 2;
                                insert into trail select returning pg_current_xact_id()""")
         root.query(f"""create function fire() returns trigger language plpgsql as $$begin {body}; return new; end$$;
             create trigger g {when} insert or update on notes for each row execute function fire()""")
         assert sqlstate(app, f"select from rustdb_undo({xid})") == wanted, body
         root.query("drop function fire cascade" + (f"; select from rustdb_undo({xid})" if wanted else ""))
-        assert rows(root, state) == before, body
+        assert cells(root, state) == before, body
 
 
 def limits_for_many_roles_spare_superusers():
@@ -122,10 +117,10 @@ def limits_for_many_roles_spare_superusers():
             ann.close()
             own.stop()
             c = own.start().connect()
-            assert rows(c, limits) == [["0"]]
+            assert cells(c, limits) == [["0"]]
             assert sqlstate(own.connect("ann"), "select 1") == "42501"
             c.query("alter role postgres set role_max_statements = 1")
-            assert rows(own.connect(), limits) == [["1"]]
+            assert cells(own.connect(), limits) == [["1"]]
 
 
 def own_queries_call_nothing_on_the_search_path():
@@ -145,7 +140,7 @@ def own_queries_call_nothing_on_the_search_path():
             "from pg_class where relname = 't'"
     for _ in range(3):  # a text that comes again keeps its plan, whatever its comments say
         assert sqlstate(ann, "/* other */ " + query) == "P0001"
-        assert rows(ann, CATALOG_PATH + query) == [["t", "t", "t", "0"]]
+        assert cells(ann, CATALOG_PATH + query) == [["t", "t", "t", "0"]]
     commands = [word for command in ("d+ t", "d t_pkey", "d q", "dt+", "dp", "dT+", "df+", "du", "sf shout")
                 for word in ("-c", "\\" + command)]
     done = subprocess.run([PROGRAM, "shell", *commands, f"postgresql://ann@127.0.0.1:{server.port}/planted"],

@@ -6,15 +6,12 @@ Every caller runs every probe. Under code_privileges = caller the outcome is Pos
 caller may get an error that names the setting instead, where the table allows it.
 """
 import os
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from pgwire import Connection, PgError
+from server import Server
 
 PLAIN = {"owner": "", "other": "", "app": "", "teammate": "in role owner"}
 PROTECTED = {"dba": "superuser", "migrator": "createrole in role owner", "service": "bypassrls in role owner",

@@ -2,20 +2,18 @@
 
     tests/wire/test_roles.py PROGRAM
 """
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-import protocols  # noqa: E402
-import subscribers  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
+import manual
+import tap
+import web
+import protocols
+import subscribers
+from answers import cells
+from pgwire import PgError
+from protocols import sqlstate
+from server import Server
 
 USERS = ("plain", "reader", "writer", "dev", "admin")
 ALL, READER, WRITER, DEV, ADMIN, NOBODY = range(6)  # the first of USERS who may
@@ -178,10 +176,6 @@ copy s.t to program 'true'
 """.strip().splitlines()
 
 
-def rows(connection, sql):
-    return [[v and v.decode() for v in row] for row in connection.query(sql)[-1].rows]
-
-
 def role_against_action(protocol):
     def check():
         wrong = []
@@ -236,7 +230,7 @@ def a_foreign_key_action_lends_no_rights_to_a_planted_call():
     admin.query("alter table child add check (id = 3 or rustdb_create_token('boss', '1 h') <> '') not valid")
     admin.query("update parent set id = 3 where id = 1")
     assert sqlstate(admin, "update parent set id = 4 where id = 3") == "42501"
-    assert rows(root, "select id from child") == [["3"]]
+    assert cells(root, "select id from child") == [["3"]]
     root.query("drop table child, parent")
 
 
@@ -261,7 +255,7 @@ def routines_lend_an_administrator_no_rights():
 def temporary_objects_stay_with_their_session():
     owner, admin = server.connect("dev2"), server.connect("admin")
     owner.query("create temp table mine ()")
-    [[schema]] = rows(owner, "select relnamespace::regnamespace from pg_class where oid = 'mine'::regclass")
+    [[schema]] = cells(owner, "select relnamespace::regnamespace from pg_class where oid = 'mine'::regclass")
     for sql in (f"select * from {schema}.mine", f"drop table {schema}.mine", f"drop schema {schema} cascade"):
         assert sqlstate(admin, sql) in ("42501", "0A000"), sql
     owner.query("drop table mine")
@@ -274,11 +268,11 @@ def an_administrator_manages_the_life_of_a_user():
                 "grant usage on schema s to temp2; create schema home authorization temp2 create table notes ()")
     user = server.connect("temp2")
     user.query("update s.t set id = 1; select * from s.t, home.notes")
-    assert rows(root, "select distinct grantor from information_schema.column_privileges where grantee = 'temp2' "
-                      "and table_name = 't'") == [["postgres"]]
+    assert cells(root, "select distinct grantor from information_schema.column_privileges where grantee = 'temp2' "
+                       "and table_name = 't'") == [["postgres"]]
     admin.query("revoke select on s.t from temp2")
     assert sqlstate(user, "select * from s.t") == "42501"
-    assert rows(admin, f"select pg_terminate_backend({user.pid}, 60000)") == [["t"]]
+    assert cells(admin, f"select pg_terminate_backend({user.pid}, 60000)") == [["t"]]
     admin.query("checkpoint; reassign owned by temp2 to app; drop owned by temp2; drop user temp2;"
                 "drop schema home cascade")
 
@@ -286,9 +280,9 @@ def an_administrator_manages_the_life_of_a_user():
 def only_an_owner_or_administrator_grants():
     for user, table, granted in (("writer", "of_dev", "f"), ("dev", "of_app", "f"), ("dev", "of_dev", "t")):
         server.connect(user).query(f"grant select on {table} to plain")
-        assert rows(root, f"select has_table_privilege('plain', '{table}', 'select')") == [[granted]]
-    assert rows(root, "select has_table_privilege('reader', 's.t', 'select'), has_table_privilege('reader', 's.t', "
-                      "'insert'), has_schema_privilege('dev', 's', 'create')") == [["t", "f", "t"]]
+        assert cells(root, f"select has_table_privilege('plain', '{table}', 'select')") == [[granted]]
+    assert cells(root, "select has_table_privilege('reader', 's.t', 'select'), has_table_privilege('reader', 's.t', "
+                       "'insert'), has_schema_privilege('dev', 's', 'create')") == [["t", "f", "t"]]
 
 
 def a_revoked_role_ends_at_once():
@@ -304,8 +298,8 @@ def a_role_keeps_its_own_limits():
     for user in ("writer", "admin"):
         root.query(f"alter role {user} set temp_file_limit = '1GB'; alter role {user} set work_mem = '1MB'")
         server.connect(user).query("alter role current_user reset all")
-        assert rows(root, f"select rolconfig from pg_roles where rolname = '{user}'") == [["{temp_file_limit=1GB}"]]
-        assert rows(server.connect(user), "set role pg_regular; reset all; show temp_file_limit") == [["1GB"]]
+        assert cells(root, f"select rolconfig from pg_roles where rolname = '{user}'") == [["{temp_file_limit=1GB}"]]
+        assert cells(server.connect(user), "set role pg_regular; reset all; show temp_file_limit") == [["1GB"]]
         for packet in ({"temp_file_limit": "-1"}, {"options": "-c statement_firewall=off"}):
             try:
                 server.connect(user, **packet)
@@ -313,7 +307,7 @@ def a_role_keeps_its_own_limits():
             except PgError as error:
                 assert error.sqlstate == "42501", error
         root.query(f"alter role {user} reset all")
-    assert rows(server.connect("admin", log_duration="on"), "show log_duration") == [["on"]]
+    assert cells(server.connect("admin", log_duration="on"), "show log_duration") == [["on"]]
 
 
 def a_dump_restores_memberships_and_grants():
@@ -326,7 +320,7 @@ def a_dump_restores_memberships_and_grants():
         tool("psql", other, "-X", "-v", "ON_ERROR_STOP=1", input=dump)
         for sql in ("select name, role from rustdb_users", "select relacl, relowner::regrole from pg_class "
                     "where relnamespace = 's'::regnamespace order by relname"):
-            assert rows(other.connect(), sql) == rows(root, sql)
+            assert cells(other.connect(), sql) == cells(root, sql)
         other.connect("writer").query("truncate s.t")
     root.query("revoke truncate on s.t from pg_regular")
 
@@ -338,15 +332,15 @@ def rustdb_users_shows_roles_and_times_across_a_restart():
                 "create user cy in role pg_administrator")
         own.connect("ann").close()
         assert web.query(own, "select 1", user="cy").status == 200
-        assert rows(c, "select name, role, created_at <= now(), last_login >= created_at from rustdb_users") == [
+        assert cells(c, "select name, role, created_at <= now(), last_login >= created_at from rustdb_users") == [
             ["ann", "pg_regular", "t", "t"], ["bob", None, "t", None], ["cy", "pg_administrator", "t", "t"],
             ["postgres", "superuser", "t", "t"]]
-        assert rows(own.connect("ann"), "select name from rustdb_users where last_login is not null") == [["ann"]]
+        assert cells(own.connect("ann"), "select name from rustdb_users where last_login is not null") == [["ann"]]
         times = "select * from rustdb_users where name <> 'postgres'"
-        before = rows(c, times)
+        before = cells(c, times)
         c.close()
         own.stop()
-        assert rows(own.start().connect(), times) == before
+        assert cells(own.start().connect(), times) == before
 
 
 def the_examples_of_the_manual_run():

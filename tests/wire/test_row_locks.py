@@ -3,14 +3,11 @@
     tests/wire/test_row_locks.py PROGRAM [TRANSACTIONS]      (of each client; 150)
 """
 import concurrent.futures
-import pathlib
 import random
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 PROGRAM = sys.argv[1]
 TRANSACTIONS = int(sys.argv[2]) if len(sys.argv) > 2 else 150

@@ -10,11 +10,10 @@ import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from answers import value
+from server import Server
+from pgwire import PgError
 
 FORMS = [(codecs.BOM_UTF8, "utf-8"), (codecs.BOM_UTF16_LE, "utf-16-le"), (codecs.BOM_UTF16_BE, "utf-16-be"),
          (b"", "utf-16-le"), (b"", "utf-16-be")]
@@ -28,10 +27,6 @@ def shell(*arguments, script=b""):
     done = subprocess.run([server.program, "shell", "-qAt", "-p", str(server.port), "-h", server.host, *arguments],
                           input=script, capture_output=True)
     return done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
-
-
-def value(c, sql):
-    return c.query(sql)[-1].rows[0][0].decode()
 
 
 def scripts_in_every_form():

@@ -7,12 +7,10 @@ import pathlib
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from answers import expect, one, wait_until  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import server
+import tap
+from answers import expect, one, wait_until
+from pgwire import Connection
 
 PROGRAM = os.path.abspath(sys.argv[1])
 MARKER = "planted-marker"

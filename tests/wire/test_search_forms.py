@@ -1,14 +1,11 @@
 """The forms of vector searches, each against the same statement without the index."""
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import one  # noqa: E402
-from nearest import assert_pages, assert_sound, fill, plan, queries, rows  # noqa: E402
-from search_forms import EXACT_FORMS, FORMS, LIKE_SEVEN, POLICY_FORMS, ROLES, SCHEMA, THRESHOLDS, TOP, D  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from answers import cells, one
+from nearest import assert_pages, assert_sound, fill, plan, queries
+from search_forms import EXACT_FORMS, FORMS, LIKE_SEVEN, POLICY_FORMS, ROLES, SCHEMA, THRESHOLDS, TOP, D
+from server import Server
 
 ROWS = 6000
 ZEROS = "array_fill(0, '{12}')::vector"
@@ -19,13 +16,13 @@ def exact(sql):
     """With all its lists probed, an index of ivfflat is not read, whatever plan a function has kept."""
     c.query("set enable_indexscan = off; set ivfflat.probes = 32768")
     try:
-        return rows(c, sql)
+        return cells(c, sql)
     finally:
         c.query("reset enable_indexscan; reset ivfflat.probes")
 
 
 def same(sql):
-    found, right = rows(c, sql), exact(sql)
+    found, right = cells(c, sql), exact(sql)
     assert found == right, (sql, found, right)
 
 
@@ -36,7 +33,7 @@ def served(form, probes=999):
     for value, sql in (Q[0], form.replace("$1", Q[0])), (Q[1], f"execute form({Q[1]})"):
         c.query(f"begin; set local ivfflat.probes = {probes}")
         try:
-            (before,), found, (after,) = rows(c, SCANS), rows(c, sql), rows(c, SCANS)
+            (before,), found, (after,) = cells(c, SCANS), cells(c, sql), cells(c, SCANS)
         finally:
             c.query("rollback")
         assert before[0] != after[0] and before[1] == after[1], (form, before, after, plan(c, sql))
@@ -115,7 +112,7 @@ def a_radius_and_a_cursor_miss_no_row():
         for key in (f"v {operator} {value}" for value in Q[:3]):
             search = f"select {key} from uneven order by 1"
             right = exact(search)
-            assert rows(c, f"declare c cursor for {search}; fetch all from c") == right
+            assert cells(c, f"declare c cursor for {search}; fetch all from c") == right
             radius = f"select count(*) from uneven where {key} <= {right[60][0]}"
             assert "Order By" in plan(c, radius)
             same(radius)
@@ -155,11 +152,11 @@ def nulls_and_zeros_come_first_among_similarities():
                 "vacuum odd", "vacuum full odd", "reindex table concurrently odd", f"truncate odd; {refill}"):
         d.query(sql)
         assert "Order By" in plan(d, search)
-        assert rows(d, search) == rows(d, search.replace("desc", "+ 0 desc")), sql
-    right = rows(d, search)
+        assert cells(d, search) == cells(d, search.replace("desc", "+ 0 desc")), sql
+    right = cells(d, search)
     d.close()
     c.query("create database copied template original")
-    assert rows(server.connect(database="copied"), f"set enable_seqscan = off; {search}")[:3] == right[:3]
+    assert cells(server.connect(database="copied"), f"set enable_seqscan = off; {search}")[:3] == right[:3]
 
 
 def pages_have_each_row_once():
@@ -180,7 +177,7 @@ def pages_have_each_row_once():
         assert_pages(c, f"select id, {key} from whole where id % 50 = 0 order by 2")
     for key in (f"(v <=> {value})" for value in Q):
         search = f"select id, row_number() over (order by {key}) from whole where {key} < 0.35 order by 2 limit 7"
-        ids, numbers = zip(*(row for offset in range(0, 70, 7) for row in rows(c, f"{search} offset {offset}")))
+        ids, numbers = zip(*(row for offset in range(0, 70, 7) for row in cells(c, f"{search} offset {offset}")))
         assert list(map(int, numbers)) == list(range(1, len(set(ids)) + 1)), (search, ids, numbers)
     c.query("reset hnsw.ef_search; reset enable_seqscan")
 

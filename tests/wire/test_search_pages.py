@@ -1,12 +1,10 @@
 """Pages of vector searches that miss many rows: each form gives every row once, on one table, partitions and shards."""
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from nearest import fill, queries, rows  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import cells
+from nearest import fill, queries
+from shards import Shards
 
 ROWS, PAGE = 3000, 7
 SCHEMA = f"""
@@ -56,7 +54,7 @@ OTHERS = RANKS | {
 
 def page(form, source, condition, key, offset, count=PAGE):
     sql = form.format(d=key, rows=f"{source} where {SOURCES[source]} and {condition}", count=count, offset=offset)
-    return [(row[0], float(row[1])) for row in rows(c, sql.replace(" offset 0", ""))]
+    return [(row[0], float(row[1])) for row in cells(c, sql.replace(" offset 0", ""))]
 
 
 def is_sound(form, source, condition, key, total, count=PAGE):
@@ -110,7 +108,7 @@ def ranks_go_on_from_page_to_page():
         for count, offset in (7, 0), (7, 7), (1, 31), (32, 32), (5, 2100), (0, 3), ("null", 2990), (20, 2990):
             sql = form.format(d=KEYS[0], rows="parts join near using (id)", count=count, offset=offset)
             end = ROWS if count == "null" else min(ROWS, offset + count)
-            assert [int(row[2]) for row in rows(c, sql)] == list(range(offset + 1, end + 1)), sql
+            assert [int(row[2]) for row in cells(c, sql)] == list(range(offset + 1, end + 1)), sql
 
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as server:

@@ -9,21 +9,17 @@ import re
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import setting_classes  # noqa: E402
-import settings_doc  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import setting_classes
+import settings_doc
+import tap
+from answers import value as one
+from pgwire import PgError
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
 SETTINGS = {s["name"]: s for s in settings_doc.read()}
 LIMITED = setting_classes.limited()
-
-
-def one(connection, query):
-    return connection.query(query)[-1].rows[0][0].decode()
 
 
 def sqlstate(call):

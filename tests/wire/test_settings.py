@@ -14,12 +14,12 @@ import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import raw_value, wait_until
+from pgwire import PgError
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
 
 
@@ -36,21 +36,10 @@ def expect_error(sqlstate, call):
     raise AssertionError(f"no error, expected {sqlstate}")
 
 
-def one(c, query):
-    return c.query(query)[-1].rows[0][0]
-
-
-def wait_for(what, seconds=10):
-    end = time.monotonic() + seconds
-    while not what():
-        assert time.monotonic() < end, what
-        time.sleep(0.02)
-
-
 def reload(s):
     seen = s.log().count("reading the configuration again")
     s.process.send_signal(signal.SIGHUP)
-    wait_for(lambda: s.log().count("reading the configuration again") > seen and s.log().endswith("\n"))
+    wait_until(lambda: s.log().count("reading the configuration again") > seen and s.log().endswith("\n"))
     time.sleep(0.1)
 
 
@@ -60,13 +49,13 @@ def the_later_source_counts():
     with server.Server(PROGRAM, "--set", "work_mem=128kB") as s:
         c = s.connect()
         conf = pathlib.Path(s.data, "rustdb.conf")
-        expect(one(c, "show data_directory").decode(), os.path.realpath(s.data))
-        expect(one(c, "show config_file").decode(), os.path.realpath(conf))
+        expect(raw_value(c, "show data_directory").decode(), os.path.realpath(s.data))
+        expect(raw_value(c, "show config_file").decode(), os.path.realpath(conf))
         template = conf.read_text(encoding="utf-8")
         conf.write_text(template + "\nstatement_timeout = 2min\nwork_mem = 1MB\nmax_prepared_transactions = 7\nlock_timeout='3 s' # note\n", encoding="utf-8")
         c.query("set lock_timeout = 5")
         reload(s)
-        expect([one(c, f"show {name}") for name in ("statement_timeout", "work_mem", "max_prepared_transactions", "lock_timeout")],
+        expect([raw_value(c, f"show {name}") for name in ("statement_timeout", "work_mem", "max_prepared_transactions", "lock_timeout")],
                [b"2min", b"128kB", b"1000", b"5ms"])
         assert 'parameter "max_prepared_transactions" cannot be changed without restarting the server' in s.log()
         assert '"work_mem"' not in s.log()
@@ -76,7 +65,7 @@ def the_later_source_counts():
                       [b"port", b"command line", b"f"], [b"statement_timeout", b"configuration file", b"f"], [b"work_mem", b"command line", b"f"]])
         conf.write_text(template + "\nstatement_timeout = 3min\nlock_timeout = soon\n", encoding="utf-8")
         reload(s)
-        expect(one(c, "show statement_timeout"), b"2min")
+        expect(raw_value(c, "show statement_timeout"), b"2min")
         last = template.count("\n") + 3
         assert f'"lock_timeout": "soon" CONTEXT: line {last} of configuration file "rustdb.conf"' in s.log(), s.log()
         s.stop()
@@ -85,7 +74,7 @@ def the_later_source_counts():
         conf.write_text("max_connections = 7\nhba_file = 'rules'\n", encoding="utf-8")
         pathlib.Path(s.data, "rules").write_text("host all all 127.0.0.1/32 trust\n", encoding="utf-8")  # relative to the directory
         s.start()
-        expect(one(s.connect(), "show max_connections"), b"7")
+        expect(raw_value(s.connect(), "show max_connections"), b"7")
 
 
 def the_host_rules_are_shown():
@@ -117,7 +106,7 @@ def binary_cursors_give_binary_rows():
         c = s.connect()
         c.query("begin")
         c.query("declare b binary cursor for select 258 i, 'xy'::text t, null::int n")
-        expect(one(c, "select is_binary from pg_cursors where name = 'b'"), b"t")
+        expect(raw_value(c, "select is_binary from pg_cursors where name = 'b'"), b"t")
         expect(c.query("fetch b")[-1].rows, [[b"\0\0\1\2", b"xy", None]])
 
 
@@ -132,9 +121,9 @@ def sockets_are_kept_alive():
         c = s.connect()
         assert [t for t in timers() if 60 < t < 78], timers()
         c.query("set tcp_keepalives_idle = 33")
-        wait_for(lambda: [t for t in timers() if 20 < t < 34])
+        wait_until(lambda: [t for t in timers() if 20 < t < 34])
         d = s.connect(options="-c tcp_keepalives_idle=500")
-        wait_for(lambda: [t for t in timers() if 400 < t < 501])
+        wait_until(lambda: [t for t in timers() if 400 < t < 501])
         d.close()
 
 
@@ -165,7 +154,7 @@ def passwords_stay_secret():
                 c.query(query % SECRET)
             except PgError as e:
                 assert SECRET not in str(e.fields), (query, e.fields)
-            shown = one(other, "select string_agg(query, '') from pg_stat_activity where pid <> pg_backend_pid()").decode()
+            shown = raw_value(other, "select string_agg(query, '') from pg_stat_activity where pid <> pg_backend_pid()").decode()
             assert SECRET not in shown and ("***" in shown or "select 1" in shown), (query, shown)
         c._send(b"P", b"p\0" + b"alter role a password '%s'\0\0\0" % SECRET.encode())
         c._send(b"B", b"\0p\0\0\0\0\0\0\0")
@@ -217,7 +206,7 @@ def a_password_from_the_start():
         connect = s.connect
         s.connect = lambda: connect(user="boss", password=SECRET)
         with s:
-            expect(one(s.connect(), "select string_agg(rolname, ',') from pg_roles where rolsuper"), b"boss")
+            expect(raw_value(s.connect(), "select string_agg(rolname, ',') from pg_roles where rolsuper"), b"boss")
             expect_error("28P01", lambda: connect(user="boss"))
             assert SECRET not in s.log()
 
@@ -229,7 +218,7 @@ def a_first_start_that_was_cut_off():
         path.write_text(SECRET + "\n", encoding="utf-8")
         command = [PROGRAM, "serve", "--data", str(data), "--port", str(server.free_port()), "--password-file", str(path)]
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as first:
-            wait_for(lambda: (data / "control").exists())
+            wait_until(lambda: (data / "control").exists())
             first.kill()
         assert not (data / "rustdb.secret").exists()
         s = server.Server(PROGRAM, "--password-file", str(path), data=folder)
@@ -257,9 +246,9 @@ def the_log_tells():
         c.query("checkpoint")
         expect_error("22012", lambda: c.query("select 1/0"))
         d.query("set idle_session_timeout = 50")
-        wait_for(lambda: "idle-session" in s.log())
+        wait_until(lambda: "idle-session" in s.log())
         c.close()
-        wait_for(lambda: "session time" in s.log())
+        wait_until(lambda: "session time" in s.log())
         log = s.log()
         for wanted in (r"duration: 1\d\d\.\d{3} ms  statement: select pg_sleep", r"process \d+ still waiting for .* after \d+\.\d{3} ms",
                        r"process \d+ acquired ", r"checkpoint complete: \d+ ms", r"ERROR +\[\d+ postgres@postgres\] 22012: division by zero\n",
@@ -286,7 +275,7 @@ def the_log_as_json():
             expect_error("42P01", lambda: c.query('select * from "no\x01such"'))
             path.rename(path.with_suffix(".old"))
             s.process.send_signal(signal.SIGHUP)
-            wait_for(path.exists)
+            wait_until(path.exists)
             time.sleep(0.2)
             c.query("select 'in the new file'")
             expect(s.log(), "")

@@ -1,17 +1,14 @@
 """Tables and indexes give back their empty pages, and nothing else shows."""
 import contextlib
 import os
-import pathlib
 import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from cluster import Cluster, wait_until
+from pgwire import PgError
 
 PROGRAM = sys.argv[1]
 MB = 1 << 20

@@ -2,15 +2,12 @@
 
     tests/wire/test_snapshots.py PROGRAM
 """
-import pathlib
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 REPEATABLE, SERIALIZABLE = "begin isolation level repeatable read", "begin isolation level serializable"
 

@@ -3,18 +3,15 @@
     tests/wire/test_spatial_features.py PROGRAM
 """
 import json
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import subscribers  # noqa: E402
-import tap  # noqa: E402
-from answers import expect, fails, one, rows, wait_until  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import subscribers
+import tap
+from answers import expect, fails, one, rows, wait_until
+from cluster import Cluster
+from server import Server
+from shards import Shards
 
 PROGRAM = sys.argv[1]
 EXTENSION = "create schema gis; create extension postgis schema gis; set search_path = public, gis"

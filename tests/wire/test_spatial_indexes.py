@@ -5,15 +5,12 @@
 """
 import fractions
 import math
-import pathlib
 import random
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 INDEX = "set local enable_seqscan = off"
 SCAN = "set local enable_indexscan = off; set local enable_bitmapscan = off"

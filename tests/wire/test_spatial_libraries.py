@@ -12,14 +12,13 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import expect, fails, one  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import expect, fails, one
+from pgwire import Connection
+from server import Server
+from shards import Shards
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
 # Its segments cross each other some hundred million times.
 TANGLE = "(select ST_MakeLine(ST_Point(sin(i * 1.7 * i), cos(i * 2.3 * i))) from generate_series(1, 40000) i)"

@@ -5,15 +5,12 @@
 The cases race with the rollback, and must pass whoever wins. tests/unit/txn/test_losers.c holds it at each step.
 """
 import contextlib
-import pathlib
 import re
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from server import Server
 
 PROGRAM = sys.argv[1]
 ROWS = 20000

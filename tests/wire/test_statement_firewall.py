@@ -3,17 +3,14 @@
     tests/wire/test_statement_firewall.py PROGRAM
 """
 import concurrent.futures
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-import protocols  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+import web
+import protocols
+from protocols import sqlstate
+from server import Server
 
 STATEMENTS_MAX = 5000
 

@@ -7,17 +7,14 @@ With a second program, that one makes the definitions, and PROGRAM upgrades its 
 """
 import dataclasses
 import os
-import pathlib
 import re
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
-import oracle  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import oracle
+import tap
+from pgwire import Connection, PgError
+from server import Server
 
 SCHEMA = """
 CREATE SCHEMA app; CREATE SCHEMA decoy; CREATE SCHEMA checks;

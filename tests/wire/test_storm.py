@@ -6,16 +6,14 @@
 What must hold: the server lives, no statement fails for a reason of its own (XX...), nobody waits once all the others have ended, and the
 verifier finds every index in step with its table. Speaks TAP.
 """
-import pathlib
 import random
 import subprocess
 import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import server  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+from pgwire import PgError
 
 CLIENTS, TABLES, PATIENCE_S = 16, 4, 90
 STATEMENTS = [

@@ -9,17 +9,16 @@ import subprocess
 import sys
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import certificates  # noqa: E402
-import cluster  # noqa: E402
-import manual  # noqa: E402
-import oracle  # noqa: E402
-import server  # noqa: E402
-import shards  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from streams import refusal, rows, value, wait_until  # noqa: E402
+import certificates
+import cluster
+import manual
+import oracle
+import server
+import shards
+import tap
+from answers import cells, value, wait_until
+from pgwire import PgError
+from streams import refusal
 
 PROGRAM = sys.argv[1]
 QUICK = ("--set", "wal_retrieve_retry_interval=50ms")
@@ -60,7 +59,7 @@ class Pair:
         self.catch_up()
         for table in tables:
             sql = f"select t::text from {table} t"
-            here, there = sorted(rows(self.here, sql)), sorted(rows(self.there, sql))
+            here, there = sorted(cells(self.here, sql)), sorted(cells(self.there, sql))
             assert here == there, (table, len(here), len(there), here[:5], there[:5])
 
     def __enter__(self):
@@ -68,7 +67,7 @@ class Pair:
 
     def __exit__(self, kind, error, trace):
         self.here.query(f"drop subscription if exists {self.name}")
-        assert rows(self.there, f"select 1 from pg_replication_slots where slot_name = '{self.name}'") == []
+        assert cells(self.there, f"select 1 from pg_replication_slots where slot_name = '{self.name}'") == []
 
 
 def every_identity_and_long_values():
@@ -171,11 +170,11 @@ def a_conflict_stops_and_skip_goes_on():
         wait_until(lambda: x.shown("state") == "disabled", "the conflict is met")
         error, position = x.shown("error"), x.shown("error_lsn")
         assert 'table "public.t" with key (id)=(2)' in error and position in error, error
-        assert rows(x.here, "table t order by 1") == [["1"], ["2"]]
+        assert cells(x.here, "table t order by 1") == [["1"], ["2"]]
         x.alter(f"skip (lsn = '{position}')")
         x.alter("enable")
         x.catch_up()
-        assert rows(x.here, "table t order by 1") == [["1"], ["2"], ["4"]]
+        assert cells(x.here, "table t order by 1") == [["1"], ["2"], ["4"]]
         assert value(x.here, "select subskiplsn from pg_subscription") == "0/0"
         assert value(x.here, "select apply_error_count from pg_stat_subscription_stats") == "1"
 
@@ -194,9 +193,9 @@ def rows_are_applied_with_their_owners_rights():
         x.catch_up()
         x.there.query("insert into t values (2); update t set v = 1; delete from t where id = 3")
         x.catch_up()
-        assert rows(x.here, "select id, v from t order by 1") == [["1", "1"], ["2", "1"]]
+        assert cells(x.here, "select id, v from t order by 1") == [["1", "1"], ["2", "1"]]
         assert value(x.here, "select who from t where id = 2") == "owner"
-        assert rows(x.here, "table log") == [["owner"]] * 3
+        assert cells(x.here, "table log") == [["owner"]] * 3
         x.alter("set (run_as_owner = true)")
         x.there.query("insert into t values (4)")
         x.catch_up()
@@ -234,7 +233,7 @@ def no_code_of_an_owner_runs_as_the_superuser():
         x.there.query("insert into t values (2, 2); update t set v = 3; truncate t; insert into t values (4, 4);"
                       "insert into others values ('a<b/>')")
         x.expect_equal("others")
-        assert rows(x.here, "table t") == [["4", "4", "t", "t"]]
+        assert cells(x.here, "table t") == [["4", "4", "t", "t"]]
 
 
 def refresh_copies_new_tables_and_pause_waits():
@@ -248,7 +247,7 @@ def refresh_copies_new_tables_and_pause_waits():
         x.here.query(f"select rustdb_pause_subscription('{x.name}', '0/1')")
         x.there.query("insert into a values (1)")
         wait_until(lambda: x.shown("state") == "paused", "it pauses")
-        assert rows(x.here, "table a") == []
+        assert cells(x.here, "table a") == []
         x.here.query(f"select rustdb_pause_subscription('{x.name}', null)")
         x.expect_equal("a")
         assert "55000" in refusal(x.here.query, f"select rustdb_set_copy_position('{x.name}', 'a', '0/1')")
@@ -304,10 +303,10 @@ def the_publisher_hears_only_of_durable_commits():
                 x.catch_up()
                 mark = value(x.there, "insert into t values (1) returning pg_current_wal_insert_lsn()")
                 told = f"select from pg_replication_slots where confirmed_flush_lsn > '{mark}'"
-                wait_until(lambda c=x.there, sql=told: rows(c, sql), "the publisher has been told")
+                wait_until(lambda c=x.there, sql=told: cells(c, sql), "the publisher has been told")
                 lazy.kill()
                 x.here = lazy.start().connect(database=x.name)
-                assert rows(x.here, "table t") == [["1"]]
+                assert cells(x.here, "table t") == [["1"]]
 
 
 def a_new_leader_goes_on():
@@ -389,7 +388,7 @@ def rustdb_publishes_over_tls_and_the_password_stays_secret():
         assert "sesame" not in refusal(c.query, create("-not")) + refusal(c.query, create(" sesame"))
         c.query(create(""))
         publisher.query("insert into t values (2, 'c'), (-2, 'd'); update t set v = 'e' where id = 1")
-        wait_until(lambda: rows(c, "table t order by 1") == [["1", "e"], ["2", "c"]], "all is applied")
+        wait_until(lambda: cells(c, "table t order by 1") == [["1", "e"], ["2", "c"]], "all is applied")
         assert value(c, "select count(pid) from pg_stat_subscription where relid is null") == "1"
         uri = f"postgresql://r:open-sesame@127.0.0.1:{there.port}/postgres"
         for address in (uri, uri.replace("r:open-sesame", "r") + "?password=open-sesame",
@@ -398,9 +397,9 @@ def rustdb_publishes_over_tls_and_the_password_stays_secret():
         c.query("create role reader; grant pg_readonly, pg_monitor to reader; set role reader")
         assert "42501" in refusal(c.query, "select subconninfo from pg_subscription")
         assert "42501" in refusal(c.query, "select s::text from pg_subscription s")
-        assert rows(c, "select subname from pg_subscription") == [["s"]]
+        assert cells(c, "select subname from pg_subscription") == [["s"]]
         c.query("reset role")
-        assert rows(c, "select query from pg_stat_statements where query ~ 'ses[a]me'") == []
+        assert cells(c, "select query from pg_stat_statements where query ~ 'ses[a]me'") == []
         c.query("drop subscription s")
         assert "sesame" not in ours.log()
 
@@ -414,13 +413,13 @@ def origin_none_leaves_out_what_the_publisher_has_received():
         other.query("insert into t select generate_series(2, 3000)")
         x.there.query("insert into t values (1)")
         x.catch_up()
-        assert rows(x.here, "table t") == [["1"]]
+        assert cells(x.here, "table t") == [["1"]]
         newer = ours.connect(database=x.name, postgres_version="17")
-        assert rows(newer, "select suborigin, subrunasowner from pg_subscription") == [["none", "f"]]
+        assert cells(newer, "select suborigin, subrunasowner from pg_subscription") == [["none", "f"]]
         x.alter("set (origin = any)")
         other.query("insert into t values (2)")
         x.catch_up()
-        assert rows(x.here, "table t order by 1") == [["1"], ["2"]]
+        assert cells(x.here, "table t order by 1") == [["1"], ["2"]]
 
 
 def two_servers_follow_each_other_without_a_loop():
@@ -434,8 +433,8 @@ def two_servers_follow_each_other_without_a_loop():
                     f" publication p with (origin = none, copy_data = {copies})")
         for n, (writer, reader) in enumerate(((a, b), (b, a), (a, b)), 1):
             writer.query(f"insert into t values ({n})")
-            wait_until(lambda c=reader, n=n: rows(c, f"select from t where n = {n}"), "the row has come")
-        assert rows(a, "table t order by 1") == rows(b, "table t order by 1") == [[n] for n in "0123"]
+            wait_until(lambda c=reader, n=n: cells(c, f"select from t where n = {n}"), "the row has come")
+        assert cells(a, "table t order by 1") == cells(b, "table t order by 1") == [[n] for n in "0123"]
 
 
 def an_origin_moves_with_its_transaction():
@@ -467,7 +466,7 @@ def keys_are_rounded_as_their_rows_were():
             x.there.query("insert into t select '2024-01-01 10:00:00.123456', i + 0.126, '{1:02:03.6}', i"
                           " from generate_series(1, 2) i; update t set n = 10 where n = 1; delete from t where n = 2")
             x.catch_up()
-            assert rows(x.here, "select b, n from t") == [["1.13", "10"]]
+            assert cells(x.here, "select b, n from t") == [["1.13", "10"]]
 
 
 def a_trigger_on_the_key_fires_for_each_update():

@@ -5,25 +5,22 @@
 import base64
 import contextlib
 import json
-import pathlib
 import re
 import socket
 import struct
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import manual  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
-from subscribers import TRANSPORTS, Event, Subscriber, changes, live, over_http1, read_messages  # noqa: E402
+import manual
+import tap
+import web
+from answers import wait_until
+from server import Server
+from subscribers import TRANSPORTS, Event, Subscriber, changes, live, over_http1, read_messages
 
 SUBSCRIBERS = "from pg_stat_activity where query like 'SELECT * FROM rustdb_changes%' or query like '%-- followed'"
 ODD = 'é🦀 "a"\\\r\n\ndata: x'
@@ -35,13 +32,6 @@ def server_with(*settings: str) -> Server:
 
 def value(sql: str) -> str:
     return str(root.query(sql)[-1].rows[0][0].decode())
-
-
-def until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, "the condition never holds"
-        time.sleep(0.02)
 
 
 def metric(name: str, on: Server | None = None) -> float:
@@ -131,7 +121,7 @@ def a_lost_place_is_told() -> None:
     for after in "0/0", f"{lsn}@{history}", f"{lsn}@{int(history, 16) ^ 1:016x}", f"FF/0@{history}":
         assert [outcome(changes(server, t, "t", after=after)) for t in TRANSPORTS] == ["72000"] * 4, after
         assert web.request(server, "GET", f"/changes?tables=t&after={after}").status == 410
-    until(lambda: metric("rustdb_subscriptions_lost_total") == lost + 20)
+    wait_until(lambda: metric("rustdb_subscriptions_lost_total") == lost + 20)
     with on_each_transport(lambda transport: changes(server, transport, "t")) as feeds:
         start = feeds[0].cursor.split("@")[0]
         root.query("insert into t values (2)")
@@ -179,9 +169,9 @@ def a_slow_subscriber_holds_nothing() -> None:
     with on_each_transport(lambda transport: changes(server, transport, "t")) as feeds:
         before = metric("rustdb_subscription_rows_total")
         root.query(f"insert into t select i, repeat('x', {pad}) from generate_series(1, {rows}) i")
-        until(lambda: metric("rustdb_subscription_rows_total") > before)
-        until(lambda: value(f"select count(*) from (select * {SUBSCRIBERS}) s where xact_start is null "
-                            "and state_change < now() - interval '0.2 s'") == "4")
+        wait_until(lambda: metric("rustdb_subscription_rows_total") > before)
+        wait_until(lambda: value(f"select count(*) from (select * {SUBSCRIBERS}) s where xact_start is null "
+                                 "and state_change < now() - interval '0.2 s'") == "4")
         assert metric("rustdb_subscription_rows_total") - before < 3 * rows, "rows wait in the store"
         root.query("alter table t add c int")  # no lock is held
         for feed in feeds:
@@ -191,11 +181,11 @@ def a_slow_subscriber_holds_nothing() -> None:
 
 def a_subscriber_that_leaves_frees_its_session() -> None:
     table("t")
-    until(lambda: metric("rustdb_subscriptions") == 0)
+    wait_until(lambda: metric("rustdb_subscriptions") == 0)
     with on_each_transport(lambda transport: changes(server, transport, "t")), \
             on_each_transport(lambda transport: live(server, transport, "table t")):
         assert metric("rustdb_subscriptions") == 8
-    until(lambda: metric("rustdb_subscriptions") == 0 and value(f"select count(*) {SUBSCRIBERS}") == "0")
+    wait_until(lambda: metric("rustdb_subscriptions") == 0 and value(f"select count(*) {SUBSCRIBERS}") == "0")
 
 
 # ---- live queries ----
@@ -306,7 +296,7 @@ def a_revoked_right_ends_a_snapshot_that_is_being_sent() -> None:
         with socket.create_connection((server.host, server.port), timeout=60) as client:
             client.sendall(f"GET /live?query={query} HTTP/1.1\r\nHost: localhost\r\n"
                            f"Authorization: Basic {base64.b64encode(b'dan:').decode()}\r\n\r\n".encode())
-            until(lambda: metric("rustdb_subscription_rows_total") > before)
+            wait_until(lambda: metric("rustdb_subscription_rows_total") > before)
             root.query(definition)
             while received < rows * pad and (more := client.recv(1 << 20)):  # within an event the connection just ends
                 received += len(more)
@@ -463,7 +453,7 @@ def limits_and_keepalives() -> None:
         c = own.connect()
         c.query("create table t (id int) with (history = '1 h'); create table other (id int)")
         silent = web.WebSocket(own, path="/changes?tables=t")
-        until(lambda: metric("rustdb_active_connections", own) == 1)
+        wait_until(lambda: metric("rustdb_active_connections", own) == 1)
         with on_each_transport(lambda transport: changes(own, transport, "t")) as feeds:
             assert [outcome(changes(own, transport, "t")) for transport in TRANSPORTS] == ["53300"] * 4
             again = web.request(own, "GET", "/changes?tables=t", headers={"Last-Event-ID": feeds[0].cursor})
@@ -493,10 +483,10 @@ def a_feed_that_falls_behind_the_store_is_told() -> None:
             gate.query("begin; lock gate")  # the feeds wait at their first row
             c.query("insert into t values (0)")
             lsn = c.query("select max(lsn) from rustdb_changes('{t}')")[0].rows[0][0].decode()
-            until(lambda: metric("rustdb_lock_waiting_sessions", own) == 4)
+            wait_until(lambda: metric("rustdb_lock_waiting_sessions", own) == 4)
             for i in range(1, 5):
                 c.query(f"insert into t select {i}, md5(n::text) from generate_series(1, 15000) n")
-            until(lambda: outcome(changes(own, "http/1.1", "t", after=lsn)) == "72000")
+            wait_until(lambda: outcome(changes(own, "http/1.1", "t", after=lsn)) == "72000")
             gate.query("commit")
             for feed in feeds:  # what is still sent has no gap
                 ids = []
@@ -530,7 +520,8 @@ def a_client_that_never_reads_is_dropped() -> None:
         query = "select+repeat('x',100000)+from+generate_series(1,300)"
         deaf.sendall(f"GET /live?query={query} HTTP/1.1\r\nHost: localhost\r\n"
                      f"Authorization: {web.authorization()['Authorization']}\r\n\r\n".encode())
-        until(lambda: metric("rustdb_subscription_rows_total", own) > 0 and metric("rustdb_subscriptions", own) == 0)
+        wait_until(lambda: metric("rustdb_subscription_rows_total", own) > 0 and
+                   metric("rustdb_subscriptions", own) == 0)
         assert metric("rustdb_subscription_rows_total", own) < 300
 
 
@@ -541,8 +532,8 @@ def the_examples_of_the_manual_run() -> None:
 def the_server_stops_cleanly() -> None:
     query = "select repeat('x', 100000) from generate_series(1, 300)"
     with live(server, "http/1.1", query), live(server, "http/2", query):  # nobody reads them
-        until(lambda: value("select count(*) from pg_stat_activity where query like 'select repeat%' and "
-                            "xact_start is null and state_change < now() - interval '0.2 s'") == "2")
+        wait_until(lambda: value("select count(*) from pg_stat_activity where query like 'select repeat%' and "
+                                 "xact_start is null and state_change < now() - interval '0.2 s'") == "2")
         assert server.stop() == 0 and not server.sanitizer_report(), server.log()[-2000:]
 
 

@@ -4,18 +4,15 @@
 """
 import contextlib
 import os
-import pathlib
 import re
 import socket
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+import web
+from cluster import Cluster
+from server import Server
 
 PROGRAM = sys.argv[1]
 OTHER_ICU = """

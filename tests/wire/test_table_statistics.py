@@ -8,13 +8,11 @@ import socket
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import tap
+from cluster import Cluster
+from server import Server
+from shards import Shards
+from pgwire import PgError
 
 READS = "seq_scan, seq_tup_read, idx_scan, idx_tup_fetch"
 WRITES = "n_tup_ins, n_tup_upd, n_tup_hot_upd, n_tup_del, n_live_tup"

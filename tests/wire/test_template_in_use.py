@@ -5,17 +5,14 @@
 import concurrent.futures
 import contextlib
 import itertools
-import pathlib
 import subprocess
 import sys
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from pgwire import PgError
 
 PROGRAM = sys.argv[1]
 

@@ -4,16 +4,13 @@
 """
 import concurrent.futures
 import contextlib
-import pathlib
 import subprocess
 import sys
 import tempfile
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from streams import rows  # noqa: E402
+import server
+import tap
+from answers import cells
 
 PROGRAM = sys.argv[1]
 CATALOGS = ("select oid, relname, relacl from pg_class", "select attrelid, attname from pg_attribute",
@@ -29,7 +26,7 @@ def catalogs(db, database, change=""):
     with contextlib.closing(db.connect(database=database)) as c:
         for sql in change.split("; "):
             c.query(sql)
-        return [sorted(rows(c, sql), key=str) for sql in CATALOGS]
+        return [sorted(cells(c, sql), key=str) for sql in CATALOGS]
 
 
 def stop_and_check(db):
@@ -65,7 +62,7 @@ class Temporary(server.Server):
 
 
 def has_stored_template1(db):
-    return rows(db.connect(), "select from pg_database where datname = 'template1' and pg_database_size(oid) > 0")
+    return cells(db.connect(), "select from pg_database where datname = 'template1' and pg_database_size(oid) > 0")
 
 
 def a_temporary_server_stores_template1_for_its_first_sessions():

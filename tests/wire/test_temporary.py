@@ -4,24 +4,18 @@
 """
 import contextlib
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from pgwire import Connection  # noqa: E402
+import tap
+from answers import value
+from pgwire import Connection
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SERVE = [PROGRAM, "serve", "--temporary", "--port", "0"]
-
-
-def one(c, query):
-    return c.query(query)[-1].rows[0][0].decode()
 
 
 @contextlib.contextmanager
@@ -46,16 +40,16 @@ def refusal(*options, **environment):
 def it_spills_checkpoints_and_leaves_nothing_after_a_kill():
     with temporary("--set", "max_wal_size=2MB", "--set", "max_files_per_process=64") as (process, port, folder):
         c = Connection(port=port, work_mem="64kB")
-        assert one(c, "show port") == str(port)
+        assert value(c, "show port") == str(port)
         c.query("create table t(id int primary key, pad text)")
         for _ in range(3):  # The log recycles segments, which renames them.
             c.query("truncate t; insert into t select g, string_agg(md5(g || ' ' || k), '')"
                     " from generate_series(1, 2000) g, generate_series(1, 100) k group by g")
             c.query("checkpoint")
-        assert one(c, "select count(*) from (select distinct pad from t order by 1) s") == "2000"
+        assert value(c, "select count(*) from (select distinct pad from t order by 1) s") == "2000"
         c.query("alter system set work_mem = '7MB'")
         c.query("select pg_reload_conf()")
-        assert one(Connection(port=port), "show work_mem") == "7MB"
+        assert value(Connection(port=port), "show work_mem") == "7MB"
         assert os.listdir(folder) == []
         process.kill()
         process.wait()

@@ -1,15 +1,12 @@
 """The rows of temporary tables are not logged. Backups, repairs and followers do without them."""
 import contextlib
-import pathlib
 import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+import server
+import tap
+from cluster import Cluster, wait_until
 
 PROGRAM = sys.argv[1]
 SMALL_POOL = ("--set", "buffer_pool_size=4MB")

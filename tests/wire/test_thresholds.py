@@ -6,12 +6,11 @@ import pathlib
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-import web  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+import web
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCHEMA = """
 create table t (id int primary key, kind int, note text);
 insert into t select i, i * 7 % 11, 'note ' || i % 90 from generate_series(1, 600) i;

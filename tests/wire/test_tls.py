@@ -15,11 +15,9 @@ import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import certificates  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
+import certificates
+import server
+import tap
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SSL_REQUEST = struct.pack("!ii", 8, 80877103)

@@ -12,13 +12,12 @@ import pathlib
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import grpc_client  # noqa: E402
-import logins  # noqa: E402
-import tap  # noqa: E402
-import web  # noqa: E402
-from logins import sqlstate_of  # noqa: E402
+import grpc_client
+import logins
+import tap
+from answers import wait_until
+import web
+from logins import sqlstate_of
 
 NASTY = 'a"b\\\n<é>' + "\x01" * 54  # as long as a name can be
 pool = concurrent.futures.ThreadPoolExecutor(16)
@@ -180,7 +179,7 @@ def a_stream_that_nobody_reads_ends_too():
         connection.request("POST", "/query", endless, web.authorization(token=token))
         assert connection.getresponse().status == 200 and server.sql(stalled) == [["1"]]
         server.sql(revoke(token))
-        logins.until(lambda: server.sql(stalled) == [["0"]])
+        wait_until(lambda: server.sql(stalled) == [["0"]])
 
 
 def a_request_whose_body_is_late_does_not_outlive_its_token():

@@ -23,11 +23,10 @@ import shlex
 import struct
 import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parents[1] / "tools")]
-from pgwire import Connection  # noqa: E402
-from server import Server  # noqa: E402
+from pgwire import Connection
+from server import Server
 
+HERE = pathlib.Path(__file__).resolve().parent
 OWN = "differences.txt"  # our own answers, where they are known not to be PostgreSQL's: never recorded
 SECONDS_MAX = 30
 FIRST_USER_OID = 16384

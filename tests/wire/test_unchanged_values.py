@@ -3,16 +3,14 @@
     tests/wire/test_unchanged_values.py PROGRAM
 """
 import json
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import oracle  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from streams import UNCHANGED, Pgoutput, rows, value  # noqa: E402
+import oracle
+import server
+import tap
+from answers import cells, value
+from pgwire import Connection
+from streams import UNCHANGED, Pgoutput
 
 MIB = 1 << 20
 NOISE = "(select string_agg(md5(i::text), '') from generate_series(1, {}) i)"
@@ -58,7 +56,7 @@ def updates(c: Connection) -> list[tuple[object, ...]]:
     decoder = Pgoutput()
     sql = """select encode(data, 'hex') from pg_logical_slot_get_binary_changes(
              'pgoutput', null, null, 'proto_version', '1', 'publication_names', 'p')"""
-    return [m for m in (decoder.decode(bytes.fromhex(data or "")) for data, in rows(c, sql)) if m[0] == "U"]
+    return [m for m in (decoder.decode(bytes.fromhex(data or "")) for data, in cells(c, sql)) if m[0] == "U"]
 
 
 def sent_values(c: Connection) -> dict[int, bytes]:
@@ -80,11 +78,11 @@ def values_that_fit_no_row_are_left_out() -> None:
 
 
 def the_other_plugins_send_the_same() -> None:
-    lines = rows(here, """select substring(left(data, 99), 'id.integer.:(\\d+)')
+    lines = cells(here, """select substring(left(data, 99), 'id.integer.:(\\d+)')
         from pg_logical_slot_get_changes('test_decoding', null, null)
         where left(data, 99) ~ 'UPDATE(?!.*unchanged-toast)'""")
     assert {int(number or "") for number, in lines} == sent.keys()
-    lines = rows(here, "select data from pg_logical_slot_get_changes('wal2json', null, null, 'format-version', '2')")
+    lines = cells(here, "select data from pg_logical_slot_get_changes('wal2json', null, null, 'format-version', '2')")
     changes = [json.loads(line or "").get("columns", []) for line, in lines]
     assert {columns[0]["value"] for columns in changes if len(columns) == 3} == sent.keys()
 

@@ -4,15 +4,12 @@
 """
 import concurrent.futures
 import os
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from answers import expect, fails, one, rows, start_blocked  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+import server
+import tap
+from answers import expect, fails, one, rows, start_blocked
+from pgwire import Connection, PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 KEPT = "with (history = '1 day')"

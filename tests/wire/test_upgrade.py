@@ -15,13 +15,12 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from cluster import Cluster, wait_until
+from protocols import sqlstate
+from server import Server
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
 FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5 = (ROOT.parent / "shared/compat" / name
                                           for name in ("a8aeede", "2bcce3b2", "3061e359", "ba6d4697"))

@@ -6,13 +6,12 @@ import pathlib
 import sys
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from damage import Directory  # noqa: E402
-from protocols import sqlstate  # noqa: E402
-from streams import refusal, rows, value, wait_until  # noqa: E402
+import tap
+from answers import cells, value, wait_until
+from cluster import Cluster
+from damage import Directory
+from protocols import sqlstate
+from streams import refusal
 
 PROGRAM = sys.argv[1]
 ROWS = "select i, repeat(md5(i::text), 20) from generate_series(1, 6000) i"
@@ -93,7 +92,7 @@ def histories_slots_and_projections_go_on():
     c.query("delete from h where k = 1")
     assert "compacted by REFRESH" in warnings(c, "vacuum full h, total, plain") and file_of(c, "h") != file
     c.query("update h set v = 5")
-    assert rows(c, f"select op from rustdb_changes('{{h}}', '{then}')") == [["delete"], ["update"]]
+    assert cells(c, f"select op from rustdb_changes('{{h}}', '{then}')") == [["delete"], ["update"]]
     assert value(c, "select count(*) from pg_logical_slot_get_changes('s', null, null) where data ~ '^table'") == "2"
     c.query("select pg_drop_replication_slot('s'), rustdb_wait('total')")
     assert (value(c, "table total"), value(c, "select count(*) from plain")) == ("5", "2")

@@ -4,18 +4,16 @@
 """
 import json
 import os
-import pathlib
 import re
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build")]
-import oracle  # noqa: E402
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from streams import refusal, rows, value  # noqa: E402
+import oracle
+import server
+import tap
+from answers import cells, value
+from pgwire import Connection
+from streams import refusal
 
 SCHEMA = """
     create schema "a.b"; create type "Mo od" as enum ('low'); create domain code as numeric(5, 1);
@@ -48,7 +46,7 @@ def load(c: Connection) -> Connection:
 
 def peek(c: Connection, options: str) -> list[str]:
     more = "".join(f", '{word}'" for option in options.split() for word in option.split("="))
-    return [str(row[0]) for row in rows(c, f"select data from pg_logical_slot_peek_changes('s', null, null{more})")]
+    return [str(row[0]) for row in cells(c, f"select data from pg_logical_slot_peek_changes('s', null, null{more})")]
 
 
 def streamed(c: Connection, host: str, port: int) -> list[str]:

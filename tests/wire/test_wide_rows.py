@@ -3,16 +3,14 @@
     tests/wire/test_wide_rows.py PROGRAM
 """
 import os
-import pathlib
 import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from pgwire import PgError  # noqa: E402
+import server
+import tap
+from answers import cells
+from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -26,10 +24,6 @@ KINDS = [
     ("uuid", lambda n: f"00000000-0000-0000-0000-{n:012}"),
     ("varchar", lambda n: f"{n:0100}"),
 ]
-
-
-def rows_of(c, sql):
-    return [[None if v is None else v.decode() for v in row] for row in c.query(sql)[-1].rows]
 
 
 def literal(value):
@@ -59,7 +53,7 @@ class Table:
         return [[str(key), *values] for key, values in sorted(self.rows.items())]
 
     def verify(self, c=None):
-        assert rows_of(c or self.c, "select * from w order by id") == self.expected()
+        assert cells(c or self.c, "select * from w order by id") == self.expected()
 
 
 def check_offline(s):
@@ -95,10 +89,10 @@ def versions_survive_rollback_snapshots_and_a_crash():
         del t.rows[2]
         t.c.query("begin; update w set c5 = repeat('x', 50000); delete from w where id = 3; rollback")
         t.verify()
-        assert rows_of(old, "select * from w order by id") == before
+        assert cells(old, "select * from w order by id") == before
         old.query("commit")
         for plan in ("set enable_seqscan = off", "reset enable_seqscan; set enable_indexscan = off"):
-            assert rows_of(t.c, f"{plan}; select id, c0 from w where c998 = 'found'") == [["1", t.text(1)]]
+            assert cells(t.c, f"{plan}; select id, c0 from w where c998 = 'found'") == [["1", t.text(1)]]
         old.query("begin; update w set c7 = 'lost'; insert into w (id) values (9)")
         t.c.query("checkpoint; create table flushed ()")
         s.kill()
@@ -112,12 +106,12 @@ def purge_frees_the_pages_of_old_versions():
         t = Table(s.connect(), KINDS[4])
         t.insert({1: t.values(1)})
         size = "select pg_relation_size('w')"
-        one_row = int(rows_of(t.c, size)[0][0])
+        one_row = int(cells(t.c, size)[0][0])
         for n in range(30):
             t.update(1, {3: str(n)})
             t.c.query("vacuum w")
             time.sleep(0.01)
-        assert int(rows_of(t.c, size)[0][0]) < 15 * one_row
+        assert int(cells(t.c, size)[0][0]) < 15 * one_row
         check_offline(s)
 
 
@@ -132,7 +126,7 @@ def columns_are_added_dropped_and_retyped():
         t.c.query("alter table w alter c1 type text; analyze w")
         t.verify()
         fractions = "select attname, null_frac from pg_stats where tablename = 'w' and attname in ('c1498', 'c1499')"
-        assert sorted(rows_of(t.c, fractions)) == [["c1498", "0"], ["c1499", "0.5"]]
+        assert sorted(cells(t.c, fractions)) == [["c1498", "0"], ["c1499", "0.5"]]
         check_offline(s)
 
 
@@ -165,7 +159,7 @@ def a_table_widened_by_defaults_is_restored():
         subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", *where, "restored"], input=dump, capture_output=True,
                        check=True)
         expected = [[key, *map(KINDS[5][1], range(1100))] for key in "12"]
-        assert rows_of(s.connect(database="restored"), "select * from w order by id") == expected
+        assert cells(s.connect(database="restored"), "select * from w order by id") == expected
 
 
 tap.run(every_type_is_stored_in_all_columns, versions_survive_rollback_snapshots_and_a_crash,

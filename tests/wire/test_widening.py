@@ -4,18 +4,16 @@
 
 The table t is compared with its twin, which was created with the wide types and has no index.
 """
-import pathlib
 import random
 import sys
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from damage import INDEX, Directory  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from streams import refusal, rows, value, wait_until  # noqa: E402
+import tap
+from answers import cells, value, wait_until
+from cluster import Cluster
+from damage import INDEX, Directory
+from pgwire import Connection
+from streams import refusal
 
 PROGRAM = sys.argv[1]
 dice = random.Random(int(sys.argv[2]) if len(sys.argv) > 2 else 1)
@@ -77,10 +75,10 @@ def compare(c: Connection, count: int = 12) -> None:
                             f"(a, b) > ({dice.choice(BIGINTS)}, 0)"])
         queries.append(dice.choice([DIGEST, "select count(*), sum(a), sum(b) from {}"]) + f" where {test}")
     for query in queries:
-        expected = rows(c, query.format("twin"))
+        expected = cells(c, query.format("twin"))
         for scans, indexes in ("off", "on"), ("on", "off"):
-            found = rows(c, f"set local enable_seqscan = {scans}; set local enable_indexscan = {indexes};"
-                            f"set local enable_bitmapscan = {indexes}; {query.format('t')}")
+            found = cells(c, f"set local enable_seqscan = {scans}; set local enable_indexscan = {indexes};"
+                             f"set local enable_bitmapscan = {indexes}; {query.format('t')}")
             assert found == expected, (query, indexes, found[:3], expected[:3])
 
 
@@ -223,13 +221,13 @@ def history_and_slots() -> None:
     c.query("update h set v = -2; alter table h alter k type bigint, alter v type bigint; update h set v = -3")
     second = value(c, "select pg_current_wal_lsn()")
     c.query("update h set v = 1e10")
-    assert rows(c, f"select coalesce(new ->> 'v', new ->> 'rewritten') from rustdb_changes('{{h}}', '{first}')") == [
+    assert cells(c, f"select coalesce(new ->> 'v', new ->> 'rewritten') from rustdb_changes('{{h}}', '{first}')") == [
         ["-2"], ["true"], ["-3"], ["10000000000"]]
-    assert rows(c, "select substring(data from 'k.*') from pg_logical_slot_get_changes('s', null, null)"
-                   " where data ~ '^table'") == [
+    assert cells(c, "select substring(data from 'k.*') from pg_logical_slot_get_changes('s', null, null)"
+                    " where data ~ '^table'") == [
         ["k[integer]:-1 v[integer]:-2"], ["k[bigint]:-1 v[bigint]:-3"], ["k[bigint]:-1 v[bigint]:10000000000"]]
     c.query(f"select pg_drop_replication_slot('s'); set as_of = '{second}'")
-    assert rows(c, "table h") == [["-1", "-3"]]
+    assert cells(c, "table h") == [["-1", "-3"]]
     c.query(f"set as_of = '{first}'")
     assert "72000" in refusal(c.query, "table h")
 

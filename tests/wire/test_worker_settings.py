@@ -3,15 +3,12 @@
     tests/wire/test_worker_settings.py PROGRAM
 """
 import contextlib
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from answers import expect, one, rows, wait_until  # noqa: E402
-from pgwire import Connection  # noqa: E402
-from shards import Shards  # noqa: E402
+import tap
+from answers import expect, one, rows, wait_until
+from pgwire import Connection
+from shards import Shards
 
 # For each setting: the value that is stored, and the one with which the test itself connects.
 SETTINGS = {

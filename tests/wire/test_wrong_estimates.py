@@ -4,13 +4,10 @@
 """
 import itertools
 import json
-import pathlib
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
+import server
+import tap
 
 SCHEMA = """
 set max_parallel_workers_per_gather = 0;

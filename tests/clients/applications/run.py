@@ -19,7 +19,7 @@ import time
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1]), str(HERE.parents[1] / "support")]
+sys.path.insert(0, str(HERE.parents[1]))
 import server  # noqa: E402
 from clients.installs import detached, node_modules, unpacked, upstream_source  # noqa: E402
 

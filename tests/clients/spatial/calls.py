@@ -18,10 +18,9 @@ import sys
 
 import psycopg2
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "support"))
-import server  # noqa: E402
+import server
 
+HERE = pathlib.Path(__file__).resolve().parent
 TOLERANCE = 1e-9
 SIMPLE = ("POINT", "LINESTRING", "POLYGON")
 MULTI = tuple("MULTI" + kind for kind in SIMPLE)

@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "support"), str(TESTS / "unit/build"), str(TESTS / "clients")]
+sys.path.append(str(TESTS / "clients"))
 import oracle  # noqa: E402 (it runs this program anew)
 import geoalchemy2  # noqa: E402
 import geopandas  # noqa: E402

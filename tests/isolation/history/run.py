@@ -20,14 +20,12 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools")]
-import checker  # noqa: E402
-import commit_steps  # noqa: E402
-import workload  # noqa: E402
-from model import History, Outcome  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+import checker
+import commit_steps
+import workload
+from model import History, Outcome
+from pgwire import Connection, PgError
+from server import Server
 
 LEVELS = ("repeatable read", "serializable")
 KEYS_PER_CLIENT = (3, 1, 12)  # by turns, round after round

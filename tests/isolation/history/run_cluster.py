@@ -13,7 +13,7 @@ import re
 import sys
 import time
 
-import run  # first: it puts the folders of the harness on the path
+import run
 import checker
 import faults
 import workload

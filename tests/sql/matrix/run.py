@@ -12,19 +12,16 @@ type in 16, runs each operation of each type under one of the conditions, and tr
 has all of them.
 """
 import argparse
-import pathlib
 import random
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tools")]
-import kinds  # noqa: E402
-import structures  # noqa: E402
-from judge import Judge  # noqa: E402
-from operations import CONDITIONS, OPERATIONS, PARALLEL, SHARDED, SPILLED, Draw  # noqa: E402
-from pgwire import PgError  # noqa: E402
-from server import Server  # noqa: E402
+import kinds
+import structures
+from judge import Judge
+from operations import CONDITIONS, OPERATIONS, PARALLEL, SHARDED, SPILLED, Draw
+from pgwire import PgError
+from server import Server
 
 ROWS = 3600
 LATE = 2300  # later rows have two values only, so that the bounds of their frozen group decide conditions

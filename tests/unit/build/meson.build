@@ -1,6 +1,7 @@
 # Tests of the build itself.
 test('build/test_memory_orders', python, args: files('test_memory_orders.py'), suite: 'build', protocol: 'tap')
 test('build/test_bench_apps', python, args: files('test_bench_apps.py'), suite: 'build', protocol: 'tap')
+test('build/test_kit', python, args: files('test_kit.py'), suite: 'build', protocol: 'tap', timeout: 120)
 test('build/test_ports', python, args: files('test_ports.py'), suite: 'build', protocol: 'tap')
 test('build/test_run_tests', python, args: files('test_run_tests.py'), suite: 'build', protocol: 'tap')
 test('build/test_settings_doc', python, args: [meson.project_source_root() / 'tools/settings_doc.py', '--check'],

@@ -5,7 +5,7 @@ import sys
 import tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / folder) for folder in ("bench", "tests", "tests/support", "tools")]
+sys.path[1:1] = [str(ROOT / "bench"), str(ROOT / "tests")]
 from apps.programs import PROGRAMS  # noqa: E402
 from apps.report import Measured, report, shape_name  # noqa: E402
 

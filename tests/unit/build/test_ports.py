@@ -1,13 +1,10 @@
 """Tests that run side by side get different ports: else one could take another's server for its own."""
 
-import pathlib
 import socket
-import sys
 
 import tap
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import RESERVATIONS_MAX, free_port  # noqa: E402
+from server import RESERVATIONS_MAX, free_port
 
 
 def any_port():

@@ -1,12 +1,8 @@
 """The test runner counts what the programs report: a swallowed failure would make every other test worthless."""
 
-import os
-import sys
-
 import tap
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../../tools"))
-from run_tests import count_program, failed_cases, summary, unlisted_skips, with_chosen_names  # noqa: E402
+from run_tests import count_program, failed_cases, summary, unlisted_skips, with_chosen_names
 
 
 def check(expected, output, result, returncode=0):

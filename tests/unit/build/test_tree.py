@@ -166,7 +166,7 @@ def extensions_stay_in_their_folders() -> None:
 def invariants_name_their_checks() -> None:
     """In cluster and distributed, each numbered invariant names the function that asserts it, or its test."""
     invariant = re.compile(r"^(?:- \*\*| \* +)([A-Z]+\d+)(?:\*\*|  )(.*\n(?:(?: \*  )?  .*\n)*)", re.MULTILINE)
-    tests = [*ROOT.glob("tests/wire/test_*.py"), *ROOT.glob("tests/unit/cluster/*.c"), ROOT / "tests/long.mk"]
+    tests = [*ROOT.glob("tests/*/test_*.py"), *ROOT.glob("tests/unit/cluster/*.c"), ROOT / "tests/long.mk"]
     known = "".join(path.read_text(encoding="utf-8") for path in tests)
     files = [*sources("cluster"), *sources("distributed")]
     code = "".join(path.read_text(encoding="utf-8") for path in [*files, ROOT / "src/session/feed/capture.c"])

@@ -8,13 +8,12 @@ import subprocess
 import sys
 from collections.abc import Callable
 
+import tap
+from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server
+from server import Server
+
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server  # noqa: E402
-from server import Server  # noqa: E402
-
 CORPUS = pathlib.Path(os.environ.get("RDB_SCHEMAS", ROOT.parent / "shared/corpus/schemas"))
 # With + these two show the size of whole databases, which may change between two calls.
 SIZED = ["l", "db"]

@@ -3,7 +3,6 @@
     tests/unit/cli/test_false_server.py PROGRAM
 """
 import os
-import pathlib
 import signal
 import socket
 import ssl
@@ -14,10 +13,9 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import certificates  # noqa: E402
-import tap  # noqa: E402
+import certificates
+import tap
+from answers import wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SSL_REQUEST = 80877103
@@ -130,23 +128,16 @@ def the_roots_of_the_system_are_not_for_clear_text():
 def a_server_that_hangs_does_not_hold_the_shell():
     with FalseServer(WELCOME) as s:
         shell = start(s)
-        wait_for(lambda: len(s.seen) == 2)
+        wait_until(lambda: len(s.seen) == 2)
         s.hangs = True
         shell.send_signal(signal.SIGINT)
-        wait_for(lambda: len(s.connections) == 2)
+        wait_until(lambda: len(s.connections) == 2)
         time.sleep(0.2)
         shell.send_signal(signal.SIGTERM)  # while the shell waits for an answer to its request to cancel
         try:
             shell.communicate(timeout=5)
         finally:
             shell.kill()
-
-
-def wait_for(condition):
-    end = time.monotonic() + 20
-    while not condition():
-        assert time.monotonic() < end, "it did not come to that"
-        time.sleep(0.01)
 
 
 def main():

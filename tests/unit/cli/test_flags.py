@@ -7,11 +7,9 @@ import pathlib
 import shlex
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server  # noqa: E402
-from server import Server  # noqa: E402
+import tap
+from beside_psql import PSQL, SHELL, compare, run, skip_without_psql, use_server
+from server import Server
 
 FILES = {
     "good": "-- first\n\nselect 1 as a,\n\n  'x\n\ny' as b; select 2;\n\\echo between\n"

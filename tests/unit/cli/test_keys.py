@@ -4,16 +4,13 @@
 """
 import hashlib
 import pathlib
-import sys
 import tempfile
 import termios
 import threading
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import tap  # noqa: E402
-from server import Server  # noqa: E402
-from typist import PROGRAM, Typist  # noqa: E402
+import tap
+from server import Server
+from typist import PROGRAM, Typist
 
 PROMPT = "postgres=# "
 MARKS_ON, MARKS_OFF = "\x1b[?2004h", "\x1b[?2004l"

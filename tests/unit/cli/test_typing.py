@@ -9,11 +9,9 @@ import sys
 import tempfile
 import termios
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/unit/build")]
-import server  # noqa: E402
-import tap  # noqa: E402
-from typist import PROGRAM, Typist  # noqa: E402
+import server
+import tap
+from typist import PROGRAM, Typist
 
 shared = None
 UP, CTRL_A, CTRL_C, CTRL_D = "\x1b[A", "\x01", "\x03", "\x04"
