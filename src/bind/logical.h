@@ -133,7 +133,7 @@ typedef struct LogicalFunctions {
     LogicalExprs calls;     /* EXPR_SET, or scalar calls that yield one row */
     const uint32_t *widths; /* columns that each call delivers: srf_columns; 1 of what is no call */
     bool ordinality;        /* the last column */
-    bool of_select_list;    /* volatile ones run for each row of the left side, whatever their arguments name */
+    bool of_select_list;    /* they run for each row of the join's left side, whatever their arguments name */
     const char *alias;
 } LogicalFunctions;
 

@@ -8,6 +8,7 @@
  * A select list does this for each input row. Its rows are gathered beside the input's columns until a chunk is full, and the list's
  * expressions are evaluated over that.
  */
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 #include "exec/long_values/used_columns.h"
@@ -221,6 +222,9 @@ typedef struct FunctionScan {
     bool knows_used_fields; /* Its parents are made after scan_open. */
     bool started;
     int64_t ordinal;
+    RowStore *kept; /* with `runs_once`: all rows; NULL until the functions have run */
+    RowReader reader;
+    Chunk *made; /* where the functions write */
 } FunctionScan;
 
 static Status scan_open(Op *op)
@@ -232,7 +236,9 @@ static Status scan_open(Op *op)
     if (st == ST_OK) {
         st = lockstep_open(op, p->types, 1, &s->lockstep);
     }
-    return st == ST_OK && !single ? op_new_chunk(op, p->types, p->n_columns, &op->out) : st;
+    st = st == ST_OK && !single ? op_new_chunk(op, p->types, p->n_columns, &op->out) : st;
+    s->made = op->out;
+    return st;
 }
 
 /* One function: it writes into the output. */
@@ -240,16 +246,15 @@ static Status scan_one(Op *op, FunctionScan *s, uint32_t *out_n)
 {
     SetCall *c = &s->lockstep.calls[0];
     Status st = next_rows(op, &s->lockstep, c, 0);
-    op->out->count = *out_n = c->n;
+    s->made->count = *out_n = c->n;
     return st;
 }
 
-static Status scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+/* Fills s->made with the next rows of the functions. It is empty when they have ended. */
+static Status make_rows(Op *op, FunctionScan *s)
 {
-    (void)in;
-    FunctionScan *s = op->state;
     const PhysicalFunctions *fs = &op->node->u.functions;
-    Chunk *out = op->out;
+    Chunk *out = s->made;
     Status st = ST_OK;
     uint32_t n;
     if (!s->knows_used_fields && fs->n == 1 && fs->v[0].def != NULL) {
@@ -275,7 +280,43 @@ static Status scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             numbers[i] = ++s->ordinal;
         }
     }
-    *out_answer = n > 0 ? EXEC_OUTPUT : EXEC_DONE;
+    return ST_OK;
+}
+
+static Status keep_all_rows(Op *op, FunctionScan *s)
+{
+    const Physical *p = op->node;
+    COUNT_PATH(function_scan_keeps_rows);
+    TRY(rows_new(op, p->types, p->n_columns, op->exec->env->work_mem_bytes, &s->kept));
+    do {
+        TRY(ctx_poll(op->exec->cx));
+        TRY(make_rows(op, s));
+        TRY(rows_add(s->kept, s->made));
+    } while (s->made->count > 0);
+    return rows_read_begin(s->kept, &s->reader);
+}
+
+static void forget_rows(FunctionScan *s)
+{
+    rows_read_end(&s->reader);
+    rows_free(s->kept);
+    s->kept = NULL;
+}
+
+static Status scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    (void)in;
+    FunctionScan *s = op->state;
+    if (!op->node->u.functions.runs_once) {
+        TRY(make_rows(op, s));
+        *out_answer = s->made->count > 0 ? EXEC_OUTPUT : EXEC_DONE;
+        return ST_OK;
+    }
+    if (s->kept == NULL) {
+        TRY(keep_all_rows(op, s));
+    }
+    TRY(rows_read(&s->reader, &op->out));
+    *out_answer = op->out != NULL ? EXEC_OUTPUT : EXEC_DONE;
     return ST_OK;
 }
 
@@ -283,6 +324,9 @@ static Status scan_restart(Op *op)
 {
     FunctionScan *s = op->state;
     s->started = false;
+    if (s->kept != NULL) {
+        rows_read_again(&s->reader);
+    }
     op_exprs_restart(&s->lockstep.args);
     return ST_OK;
 }
@@ -291,6 +335,7 @@ static bool scan_renew(Op *op)
 {
     FunctionScan *s = op->state;
     lockstep_rest(&s->lockstep);
+    forget_rows(s);
     return op_renew_by_restart(op);
 }
 
@@ -298,8 +343,9 @@ static void scan_end(Op *op)
 {
     FunctionScan *s = op->state;
     lockstep_end(&s->lockstep);
-    if (op->out != NULL) {
-        chunk_done(op->out);
+    forget_rows(s);
+    if (s->made != NULL) {
+        chunk_done(s->made);
     }
 }
 

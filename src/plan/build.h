@@ -35,6 +35,8 @@ STATUS build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken);
 /* build_source.c */
 STATUS build_values(Planner *p, const Rel *r, Physical **out);
 STATUS build_functions(Planner *p, const Rel *r, Physical **out);
+/* Does a call have effects, or cost much more than reading its rows again? Routines do, and functions that read the database. */
+bool build_calls_matter(const PhysicalFunctions *functions);
 STATUS build_function(Planner *p, const Expr *call, uint32_t n_columns, Exprs *args, PhysicalFunction *out);
 STATUS build_cte_scan(Planner *p, const Rel *r, Physical **out);
 STATUS build_input(Planner *p, const Rel *r, Physical **out);

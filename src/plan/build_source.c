@@ -3,6 +3,7 @@
  */
 #include "expr/fold.h"
 #include "plan/build.h"
+#include "types/user_fn.h"
 
 Status build_values(Planner *p, const Rel *r, Physical **out)
 {
@@ -51,6 +52,32 @@ Status build_function(Planner *p, const Expr *call, uint32_t n_columns, Exprs *a
     return ST_OK;
 }
 
+bool build_calls_matter(const PhysicalFunctions *functions)
+{
+    bool matter = false;
+    for (uint32_t i = 0; i < functions->n; i++) {
+        const Expr *call = functions->v[i].call;
+        const FnRow *fn = call->kind == EXPR_SET || call->kind == EXPR_CALL ? call->u.call->call.fn : NULL;
+        const bool is_routine = fn != NULL && user_fn(fn) != NULL && user_fn_has_body(user_fn(fn));
+        const bool reads_database = (expr_properties(call) & (FN_READS_CATALOG | FN_READS_STORAGE)) != 0;
+        matter |= is_routine || reads_database || (call->facts & EXPR_HAS_VOLATILE) != 0;
+    }
+    return matter;
+}
+
+/*
+ * Should the scan keep its rows? As in PostgreSQL, a function in FROM whose arguments name no outer column runs once, however
+ * often the subquery around it runs.
+ */
+static bool runs_once(const Planner *p, const LogicalFunctions *written, const PhysicalFunctions *scan)
+{
+    bool once = p->outer != NULL && !written->of_select_list && build_calls_matter(scan);
+    for (uint32_t i = 0; i < scan->args.n; i++) {
+        once &= (scan->args.exprs[i]->facts & EXPR_HAS_EXEC_PARAM) == 0;
+    }
+    return once;
+}
+
 Status build_functions(Planner *p, const Rel *r, Physical **out)
 {
     const LogicalFunctions *f = &r->l->u.functions;
@@ -80,6 +107,7 @@ Status build_functions(Planner *p, const Rel *r, Physical **out)
                                               .args = {.exprs = args.v, .n = args.n},
                                               .ordinality = f->ordinality,
                                               .alias = f->alias};
+    (*out)->u.functions.runs_once = runs_once(p, f, &(*out)->u.functions);
     return build_delivers(p, *out, &r->l->columns, types);
 }
 

@@ -235,13 +235,18 @@ static void check_join(const Check *c, const Physical *n)
         ASSERT(p->number < c->plan->n_exec_params && p->column < n->left->n_columns);
         ASSERT(rep_same(&c->plan->exec_params[p->number], &n->left->types[p->column]));
     }
+    for (uint32_t i = 0; i < j->n_row_numbers; i++) {
+        ASSERT(j->restarts && j->fallback == NULL && (j->kind == LOGICAL_INNER || j->kind == LOGICAL_LEFT));
+        ASSERT(j->row_numbers[i] < n->left->n_columns && n->left->types[j->row_numbers[i]].phys == P_I64);
+    }
     ASSERT(j->left_keys.n == j->right_keys.n && (n->kind == PHYSICAL_NESTED_LOOP) == (j->left_keys.n == 0));
     for (uint32_t i = 0; i < j->left_keys.n; i++) {
         ASSERT(rep_same(&j->left_keys.exprs[i]->type, &j->right_keys.exprs[i]->type));
     }
     ASSERT(n->kind != PHYSICAL_NESTED_LOOP || (j->kind != LOGICAL_RIGHT && j->kind != LOGICAL_FULL));
     for (uint32_t i = 0; j->band != NULL && !band_is_of_boxes(j->band) && i < 2; i++) {
-        ASSERT(!j->restarts && rep_same(&j->band->ends.exprs[i]->type, &j->band->bounds.exprs[i]->type));
+        ASSERT(!j->restarts || j->n_row_numbers > 0);
+        ASSERT(rep_same(&j->band->ends.exprs[i]->type, &j->band->bounds.exprs[i]->type));
     }
     if (j->fallback != NULL) {
         ASSERT(j->fallback->left == n->left && j->fallback->u.join.kind == j->kind && !j->with_partner);

@@ -590,6 +590,9 @@ static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
     for (uint32_t i = 0; i < j->n_params; i++) {
         TRY(use(p, params[i].column));
     }
+    for (uint32_t i = 0; i < j->n_row_numbers; i++) {
+        TRY(use(p, j->row_numbers[i]));
+    }
     const uint32_t own = p->used.n;
     TRY(j->fallback != NULL ? use_join_exprs(p, &j->fallback->u.join) : ST_OK);
     TRY(layout(p, &n->left, (Wanted){0}));
@@ -597,6 +600,9 @@ static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
     TRY(layout(p, &n->right, (Wanted){0}));
     for (uint32_t i = 0; i < j->n_params; i++) {
         params[i].column = position(n->left, params[i].column);
+    }
+    for (uint32_t i = 0; i < j->n_row_numbers; i++) {
+        j->row_numbers[i] = position(n->left, j->row_numbers[i]);
     }
     TRY(compile_join(p, n, &both));
     forget(p, mark); /* the join's own uses */

@@ -35,6 +35,7 @@ plan_sources = files(
   'join/join_first.c',
   'join/join_merge.c',
   'join/join_method.c',
+  'join/join_once.c',
   'join/join_order.c',
   'join/join_price.c',
   'join/join_risk.c',

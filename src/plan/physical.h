@@ -141,6 +141,7 @@ typedef struct PhysicalFunctions {
     uint32_t n;
     PhysicalExprs args; /* FUNCTION_SCAN: over nothing (parameters only); SET_PROJECT: over the child's chunk */
     bool ordinality;    /* FUNCTION_SCAN: the last column */
+    bool runs_once;     /* FUNCTION_SCAN: a restart reads the rows of the first run again */
     const char *alias;
     /* SET_PROJECT: output columns over [child's columns, then the functions' columns]. */
     PhysicalExprs output;
@@ -187,6 +188,12 @@ typedef struct PhysicalJoin {
     const PhysicalParam *params;
     uint32_t n_params;
     bool restarts; /* the right side runs for each left row, as it must with parameters; otherwise it is read once and kept */
+    /*
+     * With `restarts`, INNER and LEFT: bigint columns of the left chunk. The right side runs only for a left row that differs from the
+     * row before in one of them. Its rows are kept for the following left rows (join/join_once.c).
+     */
+    uint32_t *row_numbers;
+    uint32_t n_row_numbers;
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
      * A HASH_JOIN with the same output, which takes over as `change` says; NULL = none. It has no number, and the

@@ -79,6 +79,7 @@ typedef struct PlanOrder {
 typedef struct PlanColumn {
     const Expr *alias; /* what it stands for; the column itself with another type: the representation it really has */
     const Logical *producer;
+    const Expr *shown_as; /* for EXPLAIN, of a column that the planner has added; NULL = none */
     const Rel *guard; /* of an alias with a subquery that may fail: the join or window above which it was written */
     uint32_t index; /* in producer->columns */
     uint32_t place; /* 0: none yet */

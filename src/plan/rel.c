@@ -449,6 +449,37 @@ static void is_any_inside(void *arg, const Column *c)
 }
 
 /*
+ * In LATERAL (SELECT ... FROM f(t.x) r WHERE r.a = u.a), moves the conditions that compare the function's rows with outer columns to ON.
+ * The function then depends only on the relations that its arguments name. Nothing moves if a condition that stays might need a guard.
+ */
+static Status lift_function_conditions(Planner *p, Rel *join)
+{
+    Rel *filter = join->right;
+    if (!join->lateral || filter->kind != LOGICAL_FILTER || filter->left->kind != LOGICAL_FUNCTIONS ||
+        (join->join != LOGICAL_INNER && join->join != LOGICAL_LEFT)) {
+        return ST_OK;
+    }
+    Exprs lifted = {0}, rest = {0};
+    for (uint32_t i = 0; i < filter->conds.n; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, filter->conds.v[i], &e));
+        Inside all = {filter, true}, any = {filter, false};
+        TRY(rel_columns(p, e, is_inside, &all));
+        TRY(rel_columns(p, e, is_any_inside, &any));
+        const bool moves = any.yes && !all.yes;
+        const bool is_plain = !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
+        if (!is_plain || (!moves && any.yes && !expr_is_leakproof(e))) {
+            return ST_OK;
+        }
+        TRY(PUSH(p, moves ? &lifted : &rest, filter->conds.v[i]));
+    }
+    TRY(plan_append(p, &lifted, &join->conds));
+    join->conds = lifted;
+    filter->conds = rest;
+    return ST_OK;
+}
+
+/*
  * A kept WITH query has rows for one set of outer values at a time (exec/cte.c). If it names columns of the left side, all
  * of the right side must run for one left row before the next. An empty LIMIT keeps its parts from moving out of it.
  */
@@ -610,6 +641,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         r->lateral = l->u.join.lateral;
         TRY(take_apart(p, l->u.join.condition, &r->conds));
         TRY(merge_lateral(p, r));
+        TRY(lift_function_conditions(p, r));
         break;
     case LOGICAL_LIMIT:
         cost_note_barriers(p, l->u.limit.barrier ? l : NULL, NULL);

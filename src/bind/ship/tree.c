@@ -120,12 +120,10 @@ static void functions(Ship *s, LogicalFunctions *f)
 {
     ship_expr_list(s, &f->calls);
     ship_u32s(s, &f->widths, f->calls.n);
-    /* No released format has the second bit, so calls that need it do not travel. */
-    const bool acts_for_each_row = !s->is_taking && f->of_select_list && has_volatile_call(&f->calls);
-    if (acts_for_each_row) {
+    if (!s->is_taking && f->of_select_list && has_volatile_call(&f->calls)) {
         ship_own_only(s, "a volatile function that returns records in a select list");
     }
-    const uint64_t flags = ship_number(s, (f->ordinality ? 1U : 0U) | (acts_for_each_row ? 2U : 0U), 3);
+    const uint64_t flags = ship_number(s, (f->ordinality ? 1U : 0U) | (f->of_select_list ? 2U : 0U), 3);
     if (s->is_taking) {
         f->ordinality = (flags & 1) != 0;
         f->of_select_list = (flags & 2) != 0;

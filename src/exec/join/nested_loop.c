@@ -4,6 +4,9 @@
  * The right side depends on the left row (its parameters are set and it starts anew: an index look-up, a lateral subquery), or it does
  * not: then it is read once, kept, and gone through again. A merge join is the same loop over the right rows of one key (merge.h).
  *
+ * A lateral right side with PhysicalJoin.row_numbers does both. It runs for the first of the left rows that have the same numbers, and its
+ * rows are kept as they come. The other left rows go through the kept rows.
+ *
  * Key idea: a left row stands beside a chunk of right rows as constants, so the condition is evaluated a chunk at a time. Matches are
  * gathered until a chunk is full or the left chunk is done with: left columns by row number, right ones copied, since their rows go
  * with the next ones. Many matches at a time need no copy: then the output looks at both sides.
@@ -52,6 +55,7 @@ typedef struct NestedLoop {
     RowStore *kept;      /* the right side without parameters; NULL: not read yet */
     RowReader reader;
     bool read, empty; /* `empty`: it was read, and has no rows */
+    int64_t *numbers; /* [n_row_numbers] of the left row for which `kept` was made */
     Merge *merge;     /* NULL: no merge join */
 
     double work, work_max; /* since the method was last changed; and when that is considered next */
@@ -66,6 +70,12 @@ typedef struct NestedLoop {
 static bool left_only(const Op *op)
 {
     return physical_gives_one_side(&op->node->u.join);
+}
+
+/* Does the right side run for the current left row? Otherwise its rows are kept. */
+static bool runs_right(const Op *op, const NestedLoop *s)
+{
+    return op->node->u.join.restarts && !s->read;
 }
 
 static Status pair_open(Op *op, NestedLoop *s)
@@ -85,6 +95,9 @@ static Status pair_open(Op *op, NestedLoop *s)
 static double first_work_max(const Op *op)
 {
     const PhysicalJoin *j = &op->node->u.join;
+    if (j->n_row_numbers > 0) {
+        return HUGE_VAL; /* until the right side has run to its end */
+    }
     if (band_is_of_boxes(j->band)) {
         return 0;
     }
@@ -98,7 +111,8 @@ static Status loop_open(Op *op)
     Exec *e = op->exec;
     s->matches = ARENA_ARRAY(&e->arena, uint16_t, e->env->vector_size);
     s->left_rows = ARENA_ARRAY(&e->arena, uint16_t, e->env->vector_size);
-    if (s->matches == NULL || s->left_rows == NULL) {
+    s->numbers = ARENA_ARRAY(&e->arena, int64_t, p->u.join.n_row_numbers);
+    if (s->matches == NULL || s->left_rows == NULL || s->numbers == NULL) {
         return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->matches);
     }
     s->work_max = first_work_max(op);
@@ -137,6 +151,50 @@ static Status keep_right(Op *op, NestedLoop *s)
     }
     s->read = st == ST_OK;
     return st;
+}
+
+static void forget_right(NestedLoop *s)
+{
+    rows_read_end(&s->reader);
+    rows_free(s->kept);
+    s->kept = NULL;
+    s->read = false;
+}
+
+/* Drops the kept rows if the left row has other row numbers than the one for which the right side ran. */
+static Status follow_row_numbers(Op *op, NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    const Physical *r = op->node->right;
+    const uint32_t row = sel_row(s->left->sel, s->row);
+    bool are_same = s->read;
+    for (uint32_t i = 0; i < j->n_row_numbers; i++) {
+        const Vector *column = &s->left->columns[j->row_numbers[i]];
+        const int64_t number = vec_is_null(column, row) ? 0 : *(const int64_t *)vec_at(column, row);
+        are_same &= number == s->numbers[i];
+        s->numbers[i] = number;
+    }
+    COUNT_PATH_IF(loop_repeats_lateral_rows, are_same);
+    if (are_same) {
+        return ST_OK;
+    }
+    forget_right(s);
+    band_restart(s->band);
+    s->is_sorted = false;
+    s->work_max = HUGE_VAL;
+    return rows_new(op, r->types, r->n_columns, op->exec->env->work_mem_bytes, &s->kept);
+}
+
+/* Adds a chunk of the running right side to the kept rows. NULL says that it has ended. */
+static Status keep_lateral_rows(Op *op, NestedLoop *s, const Chunk *rows)
+{
+    if (rows != NULL) {
+        return rows_add(s->kept, rows);
+    }
+    s->read = true;
+    s->work = 0;
+    s->work_max = op->node->u.join.band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
+    return rows_read_begin(s->kept, &s->reader);
 }
 
 static void set_params(const Op *op, const NestedLoop *s, uint32_t left_row)
@@ -185,11 +243,14 @@ static Status open_right(Op *op, NestedLoop *s)
     if (s->merge != NULL) {
         return merge_find(s->merge, sel_row(s->left->sel, s->row));
     }
+    if (j->n_row_numbers > 0) {
+        TRY(follow_row_numbers(op, s));
+    }
     if (s->is_sorted) {
         return band_find(s->band, sel_row(s->left->sel, s->row));
     }
-    s->work += j->restarts ? COST_LOOKUP : COST_TURN;
-    if (!j->restarts) {
+    s->work += runs_right(op, s) ? COST_LOOKUP : COST_TURN;
+    if (!runs_right(op, s)) {
         COUNT_PATH(loop_over_kept_rows);
         return keep_right(op, s);
     }
@@ -221,7 +282,7 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
     if (s->merge != NULL) {
         return merge_next(s->merge, out);
     }
-    if (!op->node->u.join.restarts) {
+    if (!runs_right(op, s)) {
         return s->is_sorted ? band_next(s->band, out) : rows_read(&s->reader, out);
     }
     /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */
@@ -235,7 +296,7 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
         s->work += (double)index_scan_take_failed(op->child[1]) * COST_ENTRY_TEST;
     }
     *out = answer == EXEC_OUTPUT ? *out : NULL;
-    return ST_OK;
+    return s->kept != NULL ? keep_lateral_rows(op, s, *out) : ST_OK;
 }
 
 /* ---- matches ---- */
@@ -369,7 +430,7 @@ static bool runs_by_morsels(const Op *op)
 static double change_limit(const Op *op, const NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
-    if (!j->restarts) {
+    if (!runs_right(op, s)) {
         const double rows = (double)rows_count(s->kept);
         if (band_is_of_boxes(j->band)) {
             return chunk_rows(s->left) >= TREE_TURNS ? 0 : TREE_TURNS * (COST_TURN + rows * COST_PAIR);
@@ -390,7 +451,7 @@ static double change_limit(const Op *op, const NestedLoop *s)
 /* Look-ups for the rest of the left chunk are sure to come if all rows are wanted, so the loop need not make them to know their work. */
 static double work_at_hand(const Op *op, const NestedLoop *s)
 {
-    return op->wanted == UINT32_MAX && s->lookups > 0 ? s->work / s->lookups * (chunk_rows(s->left) - s->row) : 0;
+    return op->wanted == UINT32_MAX && s->lookups > 0 && !s->read ? s->work / s->lookups * (chunk_rows(s->left) - s->row) : 0;
 }
 
 static Status sort_kept_rows(Op *op, NestedLoop *s)
@@ -405,10 +466,10 @@ static Status sort_kept_rows(Op *op, NestedLoop *s)
 static Status consider_change(Op *op, NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
-    TRY(j->restarts ? ST_OK : keep_right(op, s));
+    TRY(runs_right(op, s) ? ST_OK : keep_right(op, s));
     const double due = threshold_scaled_cost(op->exec->env->threshold_divisor, change_limit(op, s));
     if (s->work + work_at_hand(op, s) < due) {
-        s->work_max = j->restarts && due < HUGE_VAL ? fmin(due, 2 * s->work) : due;
+        s->work_max = runs_right(op, s) && due < HUGE_VAL ? fmin(due, 2 * s->work) : due;
         return ST_OK;
     }
     const bool repeats = s->runs > 0 || runs_by_morsels(op);
@@ -585,14 +646,6 @@ static Status loop_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return left_only(op) ? semi_step(op, s, out_answer) : inner_step(op, s, out_answer);
 }
 
-static void forget_right(NestedLoop *s)
-{
-    rows_read_end(&s->reader);
-    rows_free(s->kept);
-    s->kept = NULL;
-    s->read = false;
-}
-
 static Status loop_restart(Op *op)
 {
     NestedLoop *s = op->state;
@@ -605,7 +658,7 @@ static Status loop_restart(Op *op)
     band_restart(s->band);
     s->is_sorted = false;
     /* Kept rows are read anew, and what was compared with the last ones does not count. */
-    s->work = op->node->u.join.restarts ? s->work : 0;
+    s->work = op->node->u.join.restarts && op->node->u.join.n_row_numbers == 0 ? s->work : 0;
     s->work_max = s->work > 0 ? s->work_max : first_work_max(op);
     s->runs++;
     return fallback_restart(&s->fallback);

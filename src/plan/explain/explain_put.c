@@ -34,7 +34,7 @@ static const Expr *computed_by(const Column *c, ColumnId id)
         return c->alias;
     }
     if (l == NULL) {
-        return NULL;
+        return c->shown_as;
     }
     switch (l->kind) {
     case LOGICAL_PROJECT:

@@ -147,9 +147,16 @@ static bool any_volatile(const Exprs *conds)
     return (facts & EXPR_HAS_VOLATILE) != 0;
 }
 
+/* Is the join's right side a function of a select list (bind_record_sets)? It runs for each row that WHERE has let through. */
+static bool joins_select_list(const Rel *r)
+{
+    const Rel *right = r->right->kind == LOGICAL_FILTER ? r->right->left : r->right;
+    return right->kind == LOGICAL_FUNCTIONS && right->l->u.functions.of_select_list;
+}
+
 /*
- * A built-in function with effects beside each row of the left side, as a select list makes it (bind_record_sets). It must not run unless
- * there is such a row. Users' functions are volatile by default, and keep their free place in the order.
+ * A built-in function with effects beside each row of the left side. It must not run unless there is such a row. Users' functions are
+ * volatile by default, and keep their free place in the order.
  */
 static bool acts_for_left_rows(const Rel *r)
 {
@@ -184,11 +191,14 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
         return ST_OK;
     }
     LogicalJoinKind kind = reduced(p, r, &g->conds);
-    if (kind == LOGICAL_INNER && acts_for_left_rows(r)) {
+    if (kind == LOGICAL_INNER && (joins_select_list(r) || acts_for_left_rows(r))) {
+        TRY(add_inner_conds(g, &r->conds));
         add_leaf_of(g, r->left, lateral);
         add_leaf_of(g, r->right, true);
-        g->v[g->n - 1].needs = join_bit(g->n - 2);
-        g->v[g->n - 1].for_each_row = r->right->l->u.functions.of_select_list;
+        Leaf *function = &g->v[g->n - 1];
+        function->needs = join_bit(g->n - 2);
+        function->for_each_row = joins_select_list(r);
+        function->named = function->for_each_row ? function->needs : 0;
         return ST_OK;
     }
     if (kind == LOGICAL_INNER) {
@@ -354,6 +364,7 @@ static Status build_leaf(Group *g, Leaf *leaf)
         add_leaf(&m, plan_column(p, leaf->outer.params.v[i].column));
     }
     leaf->needs |= m.leaves;
+    leaf->named |= m.leaves;
     return st;
 }
 
@@ -388,6 +399,7 @@ static Status join_group(Group *g, const Rel *r, const PlanOrder *order, Physica
     TRY(join_order(g, &tree));
     TRY(join_for_first_rows(g, order, &tree));
     join_place_late(g, tree);
+    TRY(join_plan_row_numbers(g, tree));
     TRY(join_make(g, tree, out));
     return build_filter(g->p, &g->conds, out);
 }

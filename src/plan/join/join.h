@@ -10,6 +10,7 @@
  *   join_stream.c  which scan a hash join's keys will filter
  *   join_method.c  making the nodes
  *   join_adapt.c   what a nested loop may change to while it runs
+ *   join_once.c    keeps other leaves from multiplying the calls of a lateral function
  *   join_unique.c  left joins that may be dropped
  *   join_merge.c   merge joins: inputs in order
  *
@@ -47,7 +48,9 @@ typedef struct Leaf {
         needs; /* leaves that must be there before: whose columns it takes, or its join's conditions name; 0: none */
     uint64_t near; /* leaves that conditions tie it to */
     bool lateral;
-    bool for_each_row; /* it has effects for each row of the leaves that it needs */
+    bool for_each_row;     /* it is a function of a select list, and runs for each row of the leaves that it needs */
+    uint64_t named;        /* the leaves for whose rows it runs: those whose columns it takes, or that select list's input */
+    ColumnIds row_numbers; /* columns that identify those rows, if other leaves may repeat them (join_once.c) */
     Lookup *lookups;
     double unfiltered; /* its rows before its conditions; set if the group weighs risk */
 } Leaf;
@@ -75,11 +78,18 @@ typedef struct Edge {
     bool done;          /* other conditions say it already */
 } Edge;
 
+/* A part of the join order whose rows are numbered. */
+typedef struct NumberedTree {
+    const struct JoinTree *tree;
+    ColumnId column;
+} NumberedTree;
+
 typedef struct Group {
     Planner *p;
     Leaf *v; /* [LEAVES_MAX], in the order of places */
     uint32_t n;
     PLAN_VEC(Edge) edges;
+    PLAN_VEC(NumberedTree) numbered;
     Exprs conds;    /* not yet given to leaves or edges; then: to be computed for each row of the result */
     Arena *scratch; /* for estimates */
     double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
@@ -194,6 +204,18 @@ STATUS join_order_from(Group *g, uint64_t giver, uint32_t first, const PhysicalC
 
 /* Replaces the order that join_order has chosen, and the plan of its first leaf, if that suits the wish `o` (or NULL) better. */
 STATUS join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io);
+
+/* Is it certain, whatever the estimates say, that the plan returns no more than one row? */
+bool join_has_one_row_at_most(const Planner *p, const Physical *n);
+
+/* ---- join_once.c ---- */
+
+/* Sets Leaf.row_numbers and Group.numbered for the chosen order `t`. It is called before join_make. */
+STATUS join_plan_row_numbers(Group *g, const JoinTree *t);
+/* Adds a row number to *io, which is the plan of `t`, if Group.numbered asks for one. */
+STATUS join_number_rows(Group *g, const JoinTree *t, Physical **io);
+/* Makes `loop` run its right side, which is `leaf`, once for each value of the leaf's row numbers. May sort its left side. */
+STATUS join_run_once_per_row(Planner *p, const Leaf *leaf, Physical *loop);
 
 /* ---- join_unique.c ---- */
 

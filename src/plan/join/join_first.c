@@ -38,7 +38,7 @@ static bool finds_one_row(const Physical *n)
     return is_one;
 }
 
-static bool has_one_row_at_most(const Planner *p, const Physical *n)
+bool join_has_one_row_at_most(const Planner *p, const Physical *n)
 {
     for (double count = 0; n != NULL; n = n->kind == PHYSICAL_CTE_SCAN ? p->ctes.v[n->u.cte.number].root : n->left) {
         switch (n->kind) {
@@ -71,7 +71,7 @@ static Status find_giver(const Group *g, const Expr *key, Lead *io)
     TRY(join_leaves_of(g, key, &leaves));
     const uint64_t others = leaves & ~join_bit(io->leaf);
     const Leaf *giver = others != 0 && others != leaves && join_is_lone(others) ? &g->v[join_first(others)] : NULL;
-    if (giver == NULL || !stands_alone(giver) || !has_one_row_at_most(g->p, giver->plan)) {
+    if (giver == NULL || !stands_alone(giver) || !join_has_one_row_at_most(g->p, giver->plan)) {
         return ST_OK;
     }
     io->giver = others;

@@ -207,7 +207,13 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
     const bool restarts = leaf != NULL && join_leaf_restarts(leaf);
     TRY(nested_loop(p, kind, left, right, restarts ? &leaf->outer : NULL, &placed, out));
     (*out)->u.join.restarts = restarts;
-    TRY(restarts ? ST_OK : join_add_band(g, t, conds, &placed, *out));
+    const bool runs_once_per_row = restarts && leaf->row_numbers.n > 0;
+    if (runs_once_per_row) {
+        TRY(join_run_once_per_row(p, leaf, *out));
+    }
+    if (!restarts || runs_once_per_row) {
+        TRY(join_add_band(g, t, conds, &placed, *out));
+    }
     return join_add_fallback(g, t, conds, *out);
 }
 
@@ -259,7 +265,8 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     Exprs above = {0};
     if (t->method == JOIN_LEAF) {
         *out = g->v[join_first(t->leaves)].plan;
-        return test_late(g, t, out);
+        TRY(test_late(g, t, out));
+        return join_number_rows(g, t, out);
     }
     const Leaf *needy = join_needy(g, t->right->leaves);
     TRY(plan_deeper(g->p));
@@ -270,7 +277,8 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     (*out)->order = g->keeps_order ? (t->has_right_order ? (*out)->right : (*out)->left)->order : (PhysicalOrder){0};
     TRY(build_filter(g->p, &above, out));
     (*out)->cost = t->cost;
-    return test_late(g, t, out);
+    TRY(test_late(g, t, out));
+    return join_number_rows(g, t, out);
 }
 
 /* ---- full joins ---- */

@@ -281,14 +281,10 @@ static Status join_lateral(Cutter *c, const Logical *l, const Pair *pair, const 
     return pair_join_here(c, pair, left, right, out);
 }
 
-/* A volatile function of a select list runs for each row of the left side, also if it names none of its columns. */
+/* A function of a select list runs for each row of the left side, also if it names none of its columns. */
 static bool runs_for_each_row(const Logical *right)
 {
-    bool runs = false;
-    for (uint32_t i = 0; right->kind == LOGICAL_FUNCTIONS && i < right->u.functions.calls.n; i++) {
-        runs |= right->u.functions.of_select_list && (right->u.functions.calls.v[i]->facts & EXPR_HAS_VOLATILE) != 0;
-    }
-    return runs;
+    return right->kind == LOGICAL_FUNCTIONS && right->u.functions.of_select_list;
 }
 
 static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], Part *out)
