@@ -372,6 +372,8 @@ void cache_done(Catalog *c)
 
 /* ---- what a transaction sees ---- */
 
+enum { UNCHANGED_LOCAL_MAX = 4096 }; /* entries in CatView.local, beyond one for each key that the transaction has changed */
+
 /* Where CatView.local has the partitions of the table with this hash. */
 static uint64_t place_of_partitions(uint64_t hash)
 {
@@ -512,11 +514,15 @@ static STATUS find_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
         return ST_OK;
     }
     SYNC_POINT("catalog.before_load");
-    Status st = load_entry(cx, v, k, load, out_entry);
+    /* An entry may reflect the transaction's own DDL, so others must not get it. It is kept for this transaction instead. */
+    uint64_t kept;
+    const bool is_private = v->changed.count > 0;
+    const bool keeps = is_private && (v->local.count < v->changed.count + UNCHANGED_LOCAL_MAX || u64map_get(&v->local, hash, &kept));
+    const Status st = keeps ? local_entry(cx, v, k, hash, load, out_entry) : load_entry(cx, v, k, load, out_entry);
     if (st == ST_OK) {
         allow_shrinking(*out_entry);
     }
-    if (st == ST_OK && v->changed.count == 0) { /* what own changes might show through is not for others */
+    if (st == ST_OK && !is_private) {
         SYNC_POINT("catalog.before_put");
         cache_put(v->catalog, *out_entry, seq);
     }

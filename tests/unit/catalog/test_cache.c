@@ -143,10 +143,35 @@ static void a_lock_holder_sees_the_newest_definition(void **state)
     check_store(f);
 }
 
+/* Its entries must not enter the shared cache, but loading a table's entry for each row would be a hundred times slower. */
+static void a_transaction_with_ddl_loads_an_entry_once(void **state)
+{
+    Fixture *f = *state;
+    CatColumnNew column = {.name = STR_LIT("a"), .type = OID_INT4, .typmod = -1};
+    CatRelation *first, *second;
+    Oid old_table, new_table;
+    CatView v = view_of(f, OID_POSTGRES_DB);
+    begin(f, &v);
+    OK(f, catalog_create_table(&f->cx, &v, OID_PUBLIC, STR_LIT("old"), &column, 1, &old_table));
+    commit(f, &v);
+    cache_forget_relations(f->cat);
+    begin(f, &v);
+    OK(f, catalog_create_table(&f->cx, &v, OID_PUBLIC, STR_LIT("new"), &column, 1, &new_table));
+    OK(f, catalog_relation(&f->cx, &v, old_table, &first));
+    OK(f, catalog_relation(&f->cx, &v, old_table, &second));
+    assert_ptr_equal(first, second);
+    assert_false(catalog_is_cached(&v, first));
+    catalog_release(first);
+    catalog_release(second);
+    commit(f, &v);
+    catalog_view_done(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_lock_holder_sees_the_newest_definition, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_transaction_with_ddl_loads_an_entry_once, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
