@@ -219,8 +219,7 @@ static bool is_volatile(const Step *t, uint32_t i)
     return (t->expr->args[i]->facts & EXPR_HAS_VOLATILE) != 0;
 }
 
-/* Besides bad data: a domain's constraint, RAISE, and a name that finds no object. */
-static bool may_be_guarded(Status st)
+bool expr_error_may_wait(Status st)
 {
     const char *code = status_sqlstate(st);
     return expr_is_row_error(st) || strncmp(code, "23", 2) == 0 || strncmp(code, "P0", 2) == 0 ||
@@ -230,7 +229,7 @@ static bool may_be_guarded(Status st)
 /* May condition i, which has failed, be tested again later? A nested AND has changed the selection. */
 static bool may_put_off(const ExprState *s, const Step *t, uint32_t i, Status st)
 {
-    return may_be_guarded(st) && !is_volatile(t, i) && !s->error_has_effects &&
+    return expr_error_may_wait(st) && !is_volatile(t, i) && !s->error_has_effects &&
            s->program->steps[t->args[i]].kind != STEP_AND;
 }
 

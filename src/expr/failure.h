@@ -9,6 +9,8 @@
 
 #include "expr/eval.h"
 
+/* Is it an error that a row's values may have caused, also within a routine? One of resources, locks or a cancel is not. */
+bool expr_error_may_wait(Status st);
 /* After a failure: has the call or subquery that failed had effects? */
 bool expr_failure_has_effects(const ExprState *s);
 /*

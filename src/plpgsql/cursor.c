@@ -4,6 +4,7 @@
  * A refcursor variable holds the name of a portal of the session, so a cursor can be passed to other functions and clients.
  */
 #include "plpgsql/run.h"
+#include "session/statement/loop_prefetch.h"
 
 /* ---- opening ---- */
 
@@ -84,6 +85,7 @@ static Status loop_over(PlRun *run, const PlStmt *st, Portal *cursor)
     if (st->kind == PL_FOR_QUERY) { /* Others can fetch from a cursor that has a name. */
         TRY(pl_used_columns(run, st->targets, &row, &used));
         frame_cursor_use_columns(cursor, used);
+        TRY(loop_prefetch_begin(run->frame, cursor));
     }
     const ArenaMark scratch = arena_mark(run->s->cx.arena);
     for (bool goes_on = true; goes_on;) {

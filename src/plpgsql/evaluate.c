@@ -297,7 +297,8 @@ static Status select_value(PlRun *run, PlSite *site, const BindDestination *to, 
     if (!tree_is_planned(statement_tree(statement))) {
         return err_set(&run->s->error, ST_SYNTAX_ERROR, "syntax error at or near \"INTO\"");
     }
-    TRY(pl_run_sql(run, statement, site->expr->text, &(FrameRun){&site->variables, &sink, 2}, NULL, &counts));
+    const FrameRun how = {.variables = &site->variables, .sink = &sink, .max_rows = 2};
+    TRY(pl_run_sql(run, statement, site->expr->text, &how, NULL, &counts));
     if (counts.rows > 1) {
         return err_set(&run->s->error, ST_CARDINALITY_VIOLATION, "query returned more than one row");
     }

@@ -211,7 +211,8 @@ static Status run_prepared(PlRun *run, const PlStmt *st, const PlPrepared *prepa
     const bool is_static = !st->query.is_dynamic;
     FirstRow first = {.run = run, .targets = st->targets};
     const RowSink sink = {take_first_row, begin_first_row, &first};
-    const FrameRun how = {prepared->variables, &sink, is_static && st->targets != NULL ? 1u + st->u.is_strict : 0};
+    const uint64_t max_rows = is_static && st->targets != NULL ? 1u + st->u.is_strict : 0;
+    const FrameRun how = {.variables = prepared->variables, .sink = &sink, .max_rows = max_rows};
     const AstNode *tree = NULL;
     FrameCounts counts = {0};
     Statement *statement;
@@ -341,7 +342,7 @@ Status pl_exec_call(PlRun *run, const PlStmt *st)
     TRY(pl_only_statement(run, &prepared, &statement));
     CallOutputs outputs = {{.run = run}, st->query.sql, statement};
     const RowSink sink = {take_first_row, begin_outputs, &outputs};
-    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){prepared.variables, &sink, 0}, NULL, &counts));
+    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){.variables = prepared.variables, .sink = &sink}, NULL, &counts));
     const PlRow *row = &outputs.first.row;
     for (uint32_t i = 0; i < row->n; i++) {
         TRY(pl_assign(run, &outputs.first.targets[i], &(PlValue){row->values[i], &row->types[i]}));

@@ -81,6 +81,7 @@ typedef struct RoutineCall {
     bool may_end_transaction;    /* a procedure that may run COMMIT and ROLLBACK */
 
     struct RoutineResults *results; /* private */
+    struct CalledRoutine *called;   /* private */
 } RoutineCall;
 
 /*

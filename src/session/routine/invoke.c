@@ -9,6 +9,7 @@
 #include "session/access/authors.h"
 #include "session/access/code_privileges.h"
 #include "session/cluster/distribution.h"
+#include "session/routine/called.h"
 #include "session/routine/routine_int.h"
 #include "session/routine/used_columns.h"
 #include "types/array/record.h"
@@ -141,7 +142,9 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_poll(&s->cx));
+    const Portal *query = s->own->frame->computing;
     call->routine = &r->routine;
+    call->called = query != NULL ? called_routine_find(query, r) : NULL;
     call->may_end_transaction &= !r->is_definer && r->n_settings == 0;
     strbuf_init(&call->results->record, &s->budget);
     const bool ignores_as_of = r->is_definer || call->trigger != NULL;
@@ -223,8 +226,13 @@ static Status routine_of_call(FnCtx *fx, CachedRoutine **out)
 {
     const UserFn *u = user_fn(fx->call->fn);
     Session *s = fx->cx->session;
+    Portal *query = s->own->frame->computing;
     TRY(routine_get(s, u->row.oid, u, 0, out));
-    return routine_may_call(s, *out);
+    CalledRoutine *called = query != NULL ? called_routine_find(query, *out) : NULL;
+    if (called == NULL || s->own->frame->author != 0) {
+        TRY(routine_may_call(s, *out));
+    }
+    return called == NULL && query != NULL ? called_routine_add(s, query, *out, &called) : ST_OK;
 }
 
 static ExprParam argument(const void *value, PhysType phys)

@@ -6,6 +6,7 @@
 #include "bind/modify/rewrite.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
+#include "session/routine/called.h"
 #include "session/routine/routine_int.h"
 #include "session/routine/used_columns.h"
 
@@ -249,7 +250,11 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
     const FrameVariables variables = variables_of(r, &arguments, statement->tree);
     Run run = {.s = s, .call = call, .gives_result = number + 1 == body->source->n && has_result(r)};
     const RowSink sink = {.take = take_rows, .begin = begin_statement, .arg = &run};
-    const FrameRun how = {.variables = &variables, .sink = &sink, .max_rows = run.gives_result && !r->returns_set};
+    FrameRun how = {.variables = &variables, .sink = &sink, .max_rows = run.gives_result && !r->returns_set};
+    if (call->called != NULL) {
+        TRY(called_routine_plans(s, call->called, body->source->n));
+        how.first_plan = &call->called->plans[number];
+    }
     FrameCounts counts;
     const Status st = statement->tree->tag == AST_TRANSACTION_STMT
                           ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "%s is not allowed in an SQL function",

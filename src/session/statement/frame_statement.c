@@ -8,7 +8,9 @@
 #include "session/access/caller.h"
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"
+#include "session/routine/called.h"
 #include "session/routine/used_columns.h"
+#include "session/statement/loop_prefetch.h"
 
 /* ---- arguments ---- */
 
@@ -212,7 +214,13 @@ Status frame_run_using(Frame *f, Statement *st, const FrameRun *how, const UsedC
     uint64_t rows = 0;
     const bool is_tracked = s->own->stats.track == TRACK_ALL;
     const StatsMark begin = is_tracked ? stats_mark(s) : (StatsMark){0};
+    FirstPlan *first = st->tree != NULL && tree_is_planned(st->tree) ? how->first_plan : NULL;
+    f->first_plan = first;
     Status status = enter_statement(f, st, how->variables, NULL, &p);
+    f->first_plan = NULL;
+    if (status == ST_OK && first != NULL && first->plan == NULL && st->plan != NULL) {
+        *first = (FirstPlan){plan_keep(st->plan), s->own->reads.own_definitions};
+    }
     if (status == ST_OK) {
         status = deliver(s, p, how, used, &rows);
     }
@@ -316,8 +324,12 @@ Status frame_fetch_next(Frame *f, Portal *cursor, FrameCursorRow *out_row)
         uint64_t n = 0;
         return frame_fetch(f, cursor, &(AstFetchStmt){.direction = AST_FETCH_FORWARD, .count = 1}, out_row, &n);
     }
-    TRY(portal_pull(f->session, cursor, 1, &chunk));
-    *out_row = (FrameCursorRow){chunk, chunk != NULL ? sel_row(chunk->sel, 0) : 0};
+    if (cursor->prefetch != NULL) {
+        TRY(loop_prefetch_next(f->session, cursor, out_row));
+    } else {
+        TRY(portal_pull(f->session, cursor, 1, &chunk));
+        *out_row = (FrameCursorRow){chunk, chunk != NULL ? sel_row(chunk->sel, 0) : 0};
+    }
     return cursor_layout_update_row(f->session, cursor, out_row);
 }
 

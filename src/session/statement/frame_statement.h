@@ -44,6 +44,7 @@ typedef struct FrameRun {
     const FrameVariables *variables; /* NULL = none */
     const RowSink *sink;             /* NULL: the rows are dropped. It must run no statements */
     uint64_t max_rows;               /* a query that changes nothing stops after so many; 0 = no limit */
+    struct FirstPlan *first_plan;    /* of an SQL function that a query calls (routine/called.h); NULL = none */
 } FrameRun;
 
 /*

@@ -11,8 +11,10 @@
 #include "session/access/authors.h"
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
+#include "session/routine/called.h"
 #include "session/statement/direct.h"
 #include "session/statement/plan_tables.h"
+#include "session/statement/loop_prefetch.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -71,6 +73,9 @@ static void end_execution(Portal *p)
     }
     plan_end(p->session, executed_plan(p), p->exec, p->broken);
     p->exec = NULL;
+    if (p->called != NULL) {
+        called_routines_forget(p->session, p);
+    }
     remote_plan_ends(p->session, p);
     if (p->aside) {
         txn_view_drop(p->session->txn); /* it is there still: S3 */
@@ -103,6 +108,9 @@ void portal_close(Session *s, Portal *p)
     }
     exec_kept_free(p->kept);
     exec_kept_free(p->passed);
+    if (p->prefetch != NULL) {
+        loop_prefetch_end(p);
+    }
     list_remove(s, p);
     if (p->named.name != NULL) {
         names_remove(&own->portals.named, &p->named);
@@ -208,6 +216,13 @@ static Status lock_members(Session *s, Portal *p, Statement *st)
 
 Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n)
 {
+    if (s->own->frame->first_plan != NULL) {
+        TRY(first_plan_take(s, s->own->frame->first_plan, &p->plan));
+        if (p->plan != NULL) { /* A plan for the values would analyse the statement again. */
+            TRY(read_params(s, p, values, n));
+            return lock_members(s, p, st);
+        }
+    }
     TRY(plan_get_unlocked(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
     const PlanSettings *planning = &s->own->config.planning;
@@ -448,7 +463,7 @@ static Status advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Txn *txn = p->session->txn;
     Frame *frame = p->session->own->frame;
-    const Portal *outer = frame->computing;
+    Portal *outer = frame->computing;
     Status st = ST_OK;
     exec_follow_settings(p->exec, settings_serial(p->session->settings));
     frame->computing = p;

@@ -866,9 +866,9 @@ static bool names_are_same(const Session *s, const Plan *p)
            (p->cache_clears == s->own->texts.clears || !(p->names_relations || p->logical->depends_on_role));
 }
 
-static bool role_is_same(const Session *s, const Plan *p)
+static bool author_is_same(const Session *s, const Plan *p)
 {
-    return p->role == s->role && p->author == author_of_statements(s->own->frame) && p->caller == caller_hash(s);
+    return p->author == author_of_statements(s->own->frame) && p->caller == caller_hash(s);
 }
 
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
@@ -880,7 +880,13 @@ static bool suits_isolation(const Session *s, const Plan *p)
 Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
-    if (!role_is_same(s, p) || !names_are_same(s, p) || !definitions_are_same(s, p) || !suits_isolation(s, p) ||
+    return p->role == s->role && names_are_same(s, p) ? plan_lock_for_any_role(s, p, out_good) : ST_OK;
+}
+
+Status plan_lock_for_any_role(Session *s, Plan *p, bool *out_good)
+{
+    *out_good = false;
+    if (!author_is_same(s, p) || !definitions_are_same(s, p) || !suits_isolation(s, p) ||
         (p->has_rules && p->is_replica != session_is_replica(s)) || p->reads_past != as_of_applies(s) ||
         p->logical->reads_source || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;

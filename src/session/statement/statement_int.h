@@ -61,8 +61,9 @@ struct Frame {
     uint64_t written; /* for txn_expression */
     /* Of the statement that it runs now (frame_statement.c): */
     Portal *portal;
-    const Portal *computing; /* whose rows are being computed: that portal, or a cursor that it fetches from */
+    Portal *computing; /* whose rows are being computed: that portal, or a cursor that it fetches from */
     const FrameVariables *variables;
+    const struct FirstPlan *first_plan; /* for the statement that is being opened (routine/called.h); NULL = none */
     bool opens_cursor;
     uint64_t rows_wanted;         /* of the statement that frame_run starts; 0 = all */
     const GivenRelations *tables; /* the transition tables of a trigger */
@@ -359,6 +360,8 @@ struct Portal {
     size_t passed_bytes;           /* about what they take */
     struct CursorLayouts *layouts; /* cursor_layout.c; NULL: no column has a composite type */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
+    struct LoopPrefetch *prefetch; /* of a loop's query (loop_prefetch.h); NULL: rows are fetched one by one */
+    U64Map *called;               /* the functions that its execution has called (routine/called.h); NULL = none */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
     PortalAudit audit;
