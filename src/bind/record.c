@@ -11,6 +11,7 @@
 #include "bind/stored/query_text.h"
 #include "catalog/index_text.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/upgrade/features.h"
 #include "types/srf.h"
 #include "types/system_row.h"
 
@@ -129,6 +130,16 @@ Status bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out)
     return PUSH(b, &s->record_sets, set);
 }
 
+/* Nodes of format 3 cannot read LogicalFunctions.of_select_list. Volatile calls never travel to another node. */
+static bool may_mark_select_list(const Binder *b, const Expr *const *calls, uint32_t n)
+{
+    bool may = b->c.view == NULL || feature_is_active(b->c.view->catalog, FEATURE_SELECT_LIST_RECORDS);
+    for (uint32_t i = 0; i < n; i++) {
+        may |= calls[i]->u.call->call.fn->volatility == 'v';
+    }
+    return may;
+}
+
 /* Runs them beside each other, as the select list does, for each row that WHERE let through. */
 Status bind_record_sets(Binder *b, Scope *s, Logical **io, const Expr **out_number)
 {
@@ -162,7 +173,7 @@ Status bind_record_sets(Binder *b, Scope *s, Logical **io, const Expr **out_numb
     functions->u.functions = (LogicalFunctions){.calls = {calls, n},
                                                 .widths = widths,
                                                 .ordinality = out_number != NULL,
-                                                .of_select_list = true,
+                                                .of_select_list = may_mark_select_list(b, calls, n),
                                                 .alias = calls[0]->u.call->call.fn->name};
     TRY(bind_logical(b, LOGICAL_JOIN, *io, functions, io));
     (*io)->u.join.kind = LOGICAL_INNER;

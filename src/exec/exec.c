@@ -540,7 +540,11 @@ static Status start(Exec *e, const ExecEnv *env, const Physical *root)
     if (e->ops == NULL || e->order == NULL || e->exec == NULL) {
         return ctx_nomem(e->cx, p->n_nodes * sizeof *e->ops);
     }
-    e->expr = (ExprEnv){.exec = e->exec, .nexec = p->n_exec_params, .subplan = exec_subplan, .subplan_arg = e};
+    e->expr = (ExprEnv){.exec = e->exec,
+                        .nexec = p->n_exec_params,
+                        .subplan = exec_subplan,
+                        .subplan_is_false = exec_subplan_is_false,
+                        .subplan_arg = e};
     e->expr.met_long_values = &p->met_long_values;
     e->expr.long_values = &e->long_values;
     e->long_values.tally = e->tally;

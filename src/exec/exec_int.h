@@ -314,6 +314,7 @@ void exec_look_end(Op *op); /* by the `end` of those who have called it */
 /* ExprEnv.subplan; `arg` is the Exec. */
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                     Vector *out, uint32_t *out_row);
+Status exec_subplan_is_false(void *arg, uint32_t number, bool *out_is_false); /* ExprEnv.subplan_is_false */
 /* Is its answer one value for the whole execution? Parallel workers take such an answer from the leader, if that has it. */
 static inline bool subplan_is_constant(const PhysicalSubplan *p)
 {

@@ -710,6 +710,19 @@ Status subplan_put_answer(void *exec, const ExprBuilder *b, const Expr *e, const
     return expr_const(b, &e->type, s->answer.is_null ? NULL : &s->answer.value, -1, out);
 }
 
+Status exec_subplan_is_false(void *arg, uint32_t number, bool *out_is_false)
+{
+    Exec *e = arg;
+    ExecSubplan *s = NULL;
+    *out_is_false = false;
+    if (e->plan->subplans[number].hashed) {
+        TRY(get_subplan(e, number, &s));
+        TRY(hash_rows(e, s));
+        *out_is_false = s->n_rows == 0;
+    }
+    return ST_OK;
+}
+
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                     Vector *out, uint32_t *out_row)
 {

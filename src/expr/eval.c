@@ -77,7 +77,8 @@ void expr_params_changed(ExprState *s)
 bool expr_is_row_error(Status st)
 {
     const char *code = status_sqlstate(st);
-    return code[0] == '2' && (code[1] == '1' || code[1] == '2');
+    const bool violates_domain = st == ST_CHECK_VIOLATION || st == ST_NOT_NULL_VIOLATION;
+    return violates_domain || (code[0] == '2' && (code[1] == '1' || code[1] == '2'));
 }
 
 bool expr_failure_has_effects(const ExprState *s)
@@ -257,13 +258,45 @@ static inline bool may_meet_references(const ExprState *s)
     return flag != NULL && UNLIKELY(atomic_load_explicit(flag, memory_order_relaxed));
 }
 
-static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+/* As in PostgreSQL, the left side of IN is not computed if the subquery has no rows. */
+static Status ask_if_subplan_is_false(ExprState *s, const Expr *e, const uint16_t *sel, bool *out_is_false)
+{
+    *out_is_false = false;
+    if (e->nargs == 0 || s->env->subplan_is_false == NULL) {
+        return ST_OK;
+    }
+    const uint64_t n_effects = expr_count_effects(s->cx);
+    const Status st = s->env->subplan_is_false(s->env->subplan_arg, e->u.number, out_is_false);
+    if (st != ST_OK) {
+        s->error_row = sel_row(sel, 0);
+        s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
+    }
+    return st;
+}
+
+static Status answer_false(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 {
     Vector *out = NULL;
+    TRY(step_output(s, id, &out));
+    for (uint32_t i = 0; i < n; i++) {
+        ((uint8_t *)out->data)[sel_row(sel, i)] = 0;
+    }
+    s->steps[id].v = out;
+    return ST_OK;
+}
+
+static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    const Expr *e = s->program->steps[id].expr;
+    Vector *out = NULL;
+    bool is_false = false;
+    TRY(ask_if_subplan_is_false(s, e, sel, &is_false));
+    if (is_false) {
+        return answer_false(s, id, sel, n);
+    }
     Status st = call_begin(s, id, sel, n, &out);
     if (st == ST_OK) {
         ASSERT(s->env->subplan != NULL);
-        const Expr *e = s->program->steps[id].expr;
         const uint64_t n_effects = expr_count_effects(s->cx);
         st = s->env->subplan(s->env->subplan_arg, e->u.number, s->argv, sel, n, out, &s->error_row);
         s->error_has_effects |= st != ST_OK && expr_count_effects(s->cx) != n_effects;

@@ -62,6 +62,8 @@ typedef struct ExprEnv {
      */
     Status (*subplan)(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                       Vector *out, uint32_t *out_row);
+    /* Sets *out_is_false if the subplan is a hashed IN without rows, whose arguments then need not be computed. May be NULL. */
+    Status (*subplan_is_false)(void *arg, uint32_t number, bool *out_is_false);
     void *subplan_arg;
     uint64_t settings_serial; /* when it changes between batches, what is the same for all rows is computed again */
     /* While *met_long_values, columns may hold references (long_ref.h), which are read by `long_values`. NULL: never. */

@@ -20,6 +20,8 @@ STATUS build_row_column(Planner *p, ColumnId id, const Expr **out);
 uint32_t build_range_of(const Planner *p, const Expr *column); /* the FROM item whose scan produces it */
 /* partners.c: makes `rows` deliver what identifies the partners of the FROM items `ranges`. layout.c turns their columns into positions. */
 STATUS build_partners(Planner *p, Physical *rows, const uint32_t *ranges, uint32_t n_ranges, PhysicalPartners *out);
+/* Appends to `io` a column expression for each column that the node can deliver. The node has not been laid out yet. */
+STATUS build_possible_columns(Planner *p, const Physical *n, Exprs *io);
 
 /* An expression over the columns of `l` in terms of its input, by the definitions v[0..n-1] of the columns; *out NULL: it has no such form. */
 STATUS build_rewrite_below(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const Expr *e, const Expr **out);

@@ -62,6 +62,8 @@ typedef struct SetCalls {
     Exprs args;
     ColumnIds ids;
     PLAN_VEC(ValueType) types;
+    bool shares_calls; /* equal calls run once, */
+    Exprs results;     /* and this is what stands for each of `v` */
 } SetCalls;
 
 static bool is_result(void *arg, ColumnId id)
@@ -86,6 +88,34 @@ static Status record_of_columns(const ExprBuilder *b, const Expr *const *columns
     return expr_case(b, false, arms, ARRAY_LEN(arms), -1, out);
 }
 
+/* As in PostgreSQL, equal calls of a select list run once, as those of (f(x)).* do, unless each call is a column by itself. */
+static bool shares_calls(const PhysicalExprs *list)
+{
+    bool is_nested = false;
+    for (uint32_t i = 0; i < list->n; i++) {
+        const Expr *e = list->exprs[i];
+        while (e->kind == EXPR_CALL && e->op == EXPR_FORM_REP) {
+            e = e->args[0];
+        }
+        is_nested |= e->kind != EXPR_SET && (e->facts & EXPR_HAS_SET) != 0;
+    }
+    return is_nested;
+}
+
+/* Sets *io to the result of an earlier call that equals it, if there is one. */
+static Status find_equal_call(const SetCalls *s, const Expr **io)
+{
+    for (uint32_t i = 0; i < s->v.n; i++) {
+        bool is_equal = false;
+        TRY(expr_equal(s->v.v[i].call, *io, s->p->cx->err, &is_equal));
+        if (is_equal) {
+            *io = s->results.v[i];
+            break;
+        }
+    }
+    return ST_OK;
+}
+
 /* Bottom-up: a call becomes the column that it delivers, or the record of its columns. */
 static Status set_call(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
@@ -95,7 +125,10 @@ static Status set_call(void *arg, const ExprBuilder *b, const Expr *e, const Exp
     ColumnId id;
     bool nested = false;
     *out = e;
-    if (e->kind != EXPR_SET) {
+    if (e->kind == EXPR_SET && s->shares_calls) {
+        TRY(find_equal_call(s, out));
+    }
+    if ((*out)->kind != EXPR_SET) {
         return ST_OK;
     }
     TRY(expr_uses_columns(e, is_result, s, p->cx->err, &nested));
@@ -116,7 +149,10 @@ static Status set_call(void *arg, const ExprBuilder *b, const Expr *e, const Exp
         TRY(expr_column(b, id, &types[i], e->location, &columns[i]));
     }
     *out = columns[0];
-    return n > 1 ? record_of_columns(b, columns, names, n, out) : ST_OK;
+    if (n > 1) {
+        TRY(record_of_columns(b, columns, names, n, out));
+    }
+    return PUSH(p, &s->results, *out);
 }
 
 /* The calls' results stand behind the node's columns in ids and types: layout.c compiles `output` by them. */
@@ -147,6 +183,7 @@ Status build_set_project(Planner *p, const Rel *r, Exprs *conds, Physical **out)
     TRY(build_rel(p, r->left, below, NULL, &n));
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     s.first = p->n_columns;
+    s.shares_calls = shares_calls(&exprs);
     const Expr **output = (const Expr **)(uintptr_t)exprs.exprs;
     for (uint32_t i = 0; i < exprs.n; i++) {
         TRY(expr_rewrite(&p->b, output[i], set_call, &s, &output[i]));

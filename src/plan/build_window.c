@@ -13,6 +13,7 @@
 #include "parse/ast.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
+#include "plan/window_arguments.h"
 #include "plan/window_hashed.h"
 
 /* ---- order ---- */
@@ -371,21 +372,23 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *ord
 {
     const Logical *l = r->l;
     const LogicalWindow *w = &l->u.window;
-    const LogicalColumns columns = {l->columns.v + l->left->columns.n, w->calls.n};
-    PhysicalWindowCall *calls = ARENA_ARRAY(p->b.arena, PhysicalWindowCall, w->calls.n);
-    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, w->calls.n);
     Exprs below = {0};
     Exprs inputs = {0};
     Physical *from = NULL, *unsorted = NULL;
-    if (calls == NULL || types == NULL) {
-        return plan_nomem(p);
-    }
     TRY(build_push_by_keys(p, r, &w->partition, conds, &below));
     double limit;
     bool is_by_rank = false;
     TRY(is_wanted_by_rank(p, r, order, &is_by_rank));
     TRY(rows_wanted(p, r, conds, is_by_rank ? &(PlanOrder){.limit = order->limit} : order, &limit));
     TRY(build_sorted(p, r, below, limit, &from, &unsorted));
+    WindowArguments arguments;
+    TRY(window_arguments_defer(p, l, &arguments));
+    const LogicalColumns columns = {arguments.calls.columns.v, arguments.calls.columns.n};
+    PhysicalWindowCall *calls = ARENA_ARRAY(p->b.arena, PhysicalWindowCall, columns.n);
+    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, columns.n);
+    if (calls == NULL || types == NULL) {
+        return plan_nomem(p);
+    }
     TRY(build_node(p, PHYSICAL_WINDOW, from, NULL, out));
     if (is_by_rank && conds->n == 0) {
         order_promise(*out, order, 1);
@@ -395,8 +398,8 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *ord
         const Expr *key = i < w->partition.n ? w->partition.v[i] : w->order[i - w->partition.n].key;
         TRY(build_input_expr(p, key, NULL, &inputs));
     }
-    for (uint32_t i = 0; i < w->calls.n; i++) {
-        TRY(build_call(p, w->calls.v[i], &inputs, &calls[i], &types[i]));
+    for (uint32_t i = 0; i < columns.n; i++) {
+        TRY(build_call(p, arguments.calls.exprs.v[i], &inputs, &calls[i], &types[i]));
     }
     TRY(build_bound(p, w, w->start_offset, w->start_in_range, &inputs, &x->start, &x->start_in_range));
     TRY(build_bound(p, w, w->end_offset, w->end_in_range, &inputs, &x->end, &x->end_in_range));
@@ -407,12 +410,13 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *ord
         w->n_order > 0 ? (PhysicalSortKey){w->order[0].descending, w->order[0].nulls_first} : (PhysicalSortKey){0};
     x->frame = w->frame;
     x->calls = calls;
-    x->n_calls = w->calls.n;
+    x->n_calls = columns.n;
     const bool spares_sort = from != unsorted && (order == NULL || order->n == 0 || !order_is_served(order, from));
     if ((spares_sort || x->n_partition == 0) && is_better_hashed(p, x, from->cost.rows)) {
         x->frame |= WINDOW_FRAME_HASHED;
         (*out)->left = unsorted;
         (*out)->order = spares_sort ? (PhysicalOrder){0} : from->order;
     }
-    return build_delivers(p, *out, &columns, types);
+    TRY(build_delivers(p, *out, &columns, types));
+    return window_arguments_compute(p, &arguments, out);
 }

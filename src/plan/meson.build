@@ -102,4 +102,5 @@ plan_sources = files(
   'subplan/subplan_input.c',
   'trial.c',
   'walk.c',
+  'window_arguments.c',
 )

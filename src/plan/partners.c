@@ -40,15 +40,14 @@ static Status push_column(Planner *p, ColumnId id, const ValueType *type, Exprs 
     return PUSH(p, io, column);
 }
 
-/* Appends all that the node can deliver. */
-static Status columns_of(Planner *p, const Physical *n, Exprs *io)
+Status build_possible_columns(Planner *p, const Physical *n, Exprs *io)
 {
     TRY(plan_deeper(p));
     if (is_join(n) && physical_gives_one_side(&n->u.join)) {
-        return columns_of(p, n->u.join.right_only ? n->right : n->left, io);
+        return build_possible_columns(p, n->u.join.right_only ? n->right : n->left, io);
     }
-    TRY(passes_columns(n) ? columns_of(p, n->left, io) : ST_OK);
-    TRY(is_join(n) ? columns_of(p, n->right, io) : ST_OK);
+    TRY(passes_columns(n) ? build_possible_columns(p, n->left, io) : ST_OK);
+    TRY(is_join(n) ? build_possible_columns(p, n->right, io) : ST_OK);
     for (uint32_t i = 0; i < n->n_columns; i++) {
         TRY(push_column(p, n->ids[i], &n->types[i], io));
     }
@@ -146,7 +145,7 @@ static Status mark_source(Marking *m, Physical **io, bool nullable)
     Exprs columns = {0};
     ColumnId present = NO_COLUMN;
     const Expr *yes = NULL;
-    TRY(columns_of(p, *io, &columns));
+    TRY(build_possible_columns(p, *io, &columns));
     if (nullable) {
         TRY(expr_const_bool(&p->b, true, &yes));
         TRY(plan_new_column(p, &present));

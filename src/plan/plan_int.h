@@ -38,6 +38,12 @@
 typedef PLAN_VEC(const Expr *) Exprs;
 typedef PLAN_VEC(ColumnId) ColumnIds;
 
+/* Columns, each with the expression that computes it. */
+typedef struct ComputedColumns {
+    PLAN_VEC(LogicalColumn) columns;
+    Exprs exprs;
+} ComputedColumns;
+
 /* The logical tree as the planner wants it. */
 typedef struct Rel Rel;
 struct Rel {
@@ -206,6 +212,8 @@ STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const 
 STATUS rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept);
 /* The same for arguments of lag, first_value and their like that may fail: *out_kept fetches their columns in their place. */
 STATUS rel_defer_window(Planner *p, const Logical *window, const Logical **out_kept);
+/* Rewrites such a call as *out, an expression over calls that fetch its columns. Those calls are appended to `io_fetches`. */
+STATUS rel_split_window_call(Planner *p, const Expr *call, ComputedColumns *io_fetches, const Expr **out);
 /* Does `cond` name a column whose Column.guard is `r`? It is then tested above `r`. */
 bool rel_guards(const Planner *p, const Rel *r, const Expr *cond);
 /* Does a select list at the top of `l` call a routine that costs far more than passing its result on? */

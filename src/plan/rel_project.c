@@ -72,15 +72,14 @@ bool rel_is_huge(const Expr *e)
 /* The columns and expressions of a project or a window that takes the place of a written one. */
 typedef struct Kept {
     Planner *p;
-    PLAN_VEC(LogicalColumn) columns;
-    Exprs exprs;
+    ComputedColumns list;
     const Expr *call; /* of a window: the one that is being taken apart */
 } Kept;
 
 static Status keep(Kept *k, const LogicalColumn *column, const Expr *e)
 {
-    TRY(PUSH(k->p, &k->columns, *column));
-    return PUSH(k->p, &k->exprs, e);
+    TRY(PUSH(k->p, &k->list.columns, *column));
+    return PUSH(k->p, &k->list.exprs, e);
 }
 
 static Status keep_new(Kept *k, const Expr *e, const Expr **out_column)
@@ -97,8 +96,8 @@ static Status make_kept(const Kept *k, const Logical *written, const Logical **o
     if (l == NULL) {
         return plan_nomem(k->p);
     }
-    l->columns = (LogicalColumns){k->columns.v, k->columns.n};
-    *(l->kind == LOGICAL_WINDOW ? &l->u.window.calls : &l->u.project) = (LogicalExprs){k->exprs.v, k->exprs.n};
+    l->columns = (LogicalColumns){k->list.columns.v, k->list.columns.n};
+    *(l->kind == LOGICAL_WINDOW ? &l->u.window.calls : &l->u.project) = (LogicalExprs){k->list.exprs.v, k->list.exprs.n};
     *out = l;
     return ST_OK;
 }
@@ -277,6 +276,14 @@ static Status take_apart(Kept *k, const Expr *call, const Expr **out)
     return expr_case(b, false, arms, n, call->location, out);
 }
 
+Status rel_split_window_call(Planner *p, const Expr *call, ComputedColumns *io_fetches, const Expr **out)
+{
+    Kept k = {.p = p, .list = *io_fetches};
+    TRY(take_apart(&k, call, out));
+    *io_fetches = k.list;
+    return ST_OK;
+}
+
 /* *out is the call without aliases, if it takes one row's value and that may fail; otherwise NULL. */
 static Status failing_fetch(const Planner *p, const Expr *call, const Expr **out)
 {
@@ -295,7 +302,7 @@ Status rel_defer_window(Planner *p, const Logical *window, const Logical **out_k
     const uint32_t n_passed = window->left->columns.n;
     Kept k = {.p = p};
     for (uint32_t i = 0; i < n_passed; i++) {
-        TRY(PUSH(p, &k.columns, window->columns.v[i]));
+        TRY(PUSH(p, &k.list.columns, window->columns.v[i]));
     }
     for (uint32_t i = 0; i < window->u.window.calls.n; i++) {
         const LogicalColumn *column = &window->columns.v[n_passed + i];

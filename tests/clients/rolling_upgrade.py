@@ -259,6 +259,11 @@ TRIALS = {
         "SELECT key = 'a' FROM {0}.json_keys",
         "CREATE OR REPLACE VIEW {0}.json_keys AS SELECT (json_each(json_build_object('a', 1))).key GROUP BY 1",
         "55000"),
+    "SELECT_LIST_RECORDS": Trial(
+        """CREATE TABLE {0}.report (id int, body jsonb) {1};
+           INSERT INTO {0}.report SELECT i, jsonb_build_object('a', i) FROM generate_series(1, 20) i""",
+        "SELECT count(key) = 20 FROM (SELECT (jsonb_each(body)).* FROM {0}.report) fields",
+        "SELECT (jsonb_each('7')).* FROM {0}.report WHERE id < 0", None),
     "SYSTEM_ROW_TYPES": Trial(
         """CREATE FUNCTION {0}.first_schema() RETURNS name LANGUAGE plpgsql AS
            'DECLARE n pg_namespace; BEGIN SELECT * INTO n FROM pg_namespace ORDER BY oid; RETURN n.nspname; END'""",

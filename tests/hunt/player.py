@@ -68,7 +68,7 @@ class Player:
         failure = judge.difference(text, ours, theirs)
         if ours.error == REFUSED:
             self.report.skip(step, "refused", ours.message)
-        elif failure and not ours.error and theirs.error and step.family == "guards":
+        elif failure and not ours.error and theirs.error and step.family in ("guards", "calls"):
             self.report.skip(step, "fails only on PostgreSQL", theirs.message)
         elif failure and not judge.is_fatal(ours) and self.postgres.depends_on_plan(*question, theirs):
             self.report.skip(step, "depends on the plan", failure.kind)

@@ -579,11 +579,28 @@ static STATUS end_build(JoinState *s)
     return shared_tasks_run(s->op->exec, count_finishing_threads(s), 1 + s->n_keys, finish_table, s);
 }
 
+/* NOT IN is true for any value if the subquery has no rows. As in PostgreSQL, the value is then not computed. */
+static STATUS add_left_without_key(JoinState *s, const Chunk *in)
+{
+    static const uint64_t nothing[2] VALUE_ALIGNED = {0, 0};
+    static uint64_t null_bit = 1; /* never written */
+    s->null_key = (Vector){.phys = s->node->left_keys.exprs[0]->type.phys,
+                           .kind = VEC_CONSTANT,
+                           .capacity = 1,
+                           .data = (void *)(uintptr_t)nothing,
+                           .nulls = &null_bit};
+    s->left_keys.values[0] = &s->null_key;
+    return join_add_left(s, in, s->left_keys.values);
+}
+
 static STATUS take_input(JoinState *s, const Chunk *in)
 {
     const bool is_right = s->op->wants == 1;
     if (s->phase == BUILD && !is_right) {
         return join_keep_ahead(s, in);
+    }
+    if (!is_right && s->node->null_aware && !s->has_right_row) {
+        return add_left_without_key(s, in);
     }
     OpExprs *keys = is_right ? &s->right_keys : &s->left_keys;
     TRY(op_exprs_eval(keys, in, in->sel, chunk_rows(in)));

@@ -101,6 +101,7 @@ typedef struct JoinState {
     Spread spread; /* 0 left, 1 right */
     bool spilled;
     bool has_right_row, has_right_null; /* among the keys that were read, for PhysicalJoin.null_aware */
+    Vector null_key; /* stands for the left key of NOT IN if there is no right row */
     bool restarted, keeps_table; /* it stays for the next run, because the right side is always the same */
     bool has_kept_table;
     bool borrows; /* a parallel worker's: the table and its index are the leader's, and the phase is PROBE or END */

@@ -3,6 +3,8 @@
  */
 #include "exec/window/window.h"
 
+#include "base/try.h"
+#include "expr/failure.h"
 #include "parse/ast.h"
 
 /* ---- opening ---- */
@@ -168,11 +170,12 @@ static void note_begins(WindowState *s, const uint16_t *sel, uint32_t n)
     }
 }
 
-static STATUS add_input(Op *op, const Chunk *in)
+/* Adds the first rows of `in`, at most `rows_max`, to the buffer. The others become s->rest. */
+static STATUS add_input(Op *op, const Chunk *in, uint32_t rows_max)
 {
     WindowState *s = op->state;
     uint32_t keys = s->node->n_partition + s->node->n_order;
-    uint32_t n = chunk_rows(in);
+    uint32_t n = chunk_rows(in) < rows_max ? chunk_rows(in) : rows_max;
     uint32_t column = 0;
     const Vector marks = {.phys = P_BOOL, .kind = VEC_FLAT, .capacity = op->exec->env->vector_size, .data = s->marks};
     Status st = op_exprs_project(&s->inputs, in, in->sel, &n);
@@ -181,6 +184,9 @@ static STATUS add_input(Op *op, const Chunk *in)
         return st;
     }
     note_begins(s, in->sel, n);
+    s->marks[sel_row(in->sel, 0)] |= s->next_mark;
+    s->next_mark = 0;
+    s->has_seen_next = false;
     s->columns[column++] = &marks;
     for (uint32_t i = keys; i < s->node->inputs.n; i++) {
         s->columns[column++] = s->inputs.values[i];
@@ -191,6 +197,49 @@ static STATUS add_input(Op *op, const Chunk *in)
     st = window_buffer_add(&s->buffer, s->columns, in->sel, n);
     chunk_rest(in, n, s->rest_sel, &s->rest);
     return st;
+}
+
+/* Can the keys of the next row be computed apart from its arguments, and make buffered rows ready? */
+static bool may_look_at_next(const WindowState *s)
+{
+    const uint32_t keys = s->node->n_partition + s->node->n_order;
+    bool may = keys > 0 && !s->has_seen_next && s->at < s->buffer.end;
+    for (uint32_t i = 0; i < keys; i++) {
+        may &= (s->node->inputs.exprs[i]->facts & EXPR_HAS_VOLATILE) == 0;
+    }
+    return may;
+}
+
+/* Computes only the keys of the first row of s->rest, and notes whether it begins a partition or a group of peers. */
+static STATUS look_at_next(WindowState *s)
+{
+    for (uint32_t i = 0; i < s->node->n_partition + s->node->n_order; i++) {
+        TRY(op_exprs_eval_one(&s->inputs, i, &s->rest, s->rest.sel, 1));
+    }
+    TRY(changes_mark(&s->changes, s->inputs.values, s->rest.sel, 1, s->marks));
+    note_begins(s, s->rest.sel, 1);
+    s->next_mark = s->marks[sel_row(s->rest.sel, 0)];
+    s->has_seen_next = true;
+    return ST_OK;
+}
+
+/*
+ * Takes rows of s->rest. A LIMIT may end the window before the next group of peers, so that group's arguments must not fail yet, nor
+ * call a routine. In those cases the keys are computed first, and the arguments only if no buffered row becomes ready.
+ */
+static STATUS take_rest(Op *op)
+{
+    WindowState *s = op->state;
+    if (s->inputs.is_paced && op->wanted < UINT32_MAX) {
+        return may_look_at_next(s) ? look_at_next(s) : add_input(op, &s->rest, 1);
+    }
+    const Status st = add_input(op, &s->rest, UINT32_MAX);
+    if (st == ST_OK || s->inputs.is_volatile || !expr_is_row_error(st) || expr_failure_has_effects(s->inputs.state) ||
+        !may_look_at_next(s)) {
+        return st;
+    }
+    err_clear(op->exec->cx->err);
+    return look_at_next(s);
 }
 
 /* ---- rows that are given out ---- */
@@ -249,10 +298,11 @@ static Status window_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->started ? ST_OK : window_frames_start(op); /* offsets that make no sense are errors without rows, too */
     s->started = true;
     if (st == ST_OK && in != NULL) {
-        st = add_input(op, in);
+        s->rest = *in;
+        st = chunk_rows(in) > 0 ? take_rest(op) : ST_OK;
     }
     while (st == ST_OK && chunk_rows(&s->rest) > 0 && s->at >= ready(op)) {
-        st = add_input(op, &s->rest);
+        st = take_rest(op);
     }
     if (st != ST_OK) {
         return st;
@@ -283,6 +333,8 @@ static Status window_restart(Op *op)
     s->at = s->last_partition = s->last_peers = 0;
     s->started = false;
     s->rest = (Chunk){0};
+    s->has_seen_next = false;
+    s->next_mark = 0;
     return ST_OK;
 }
 

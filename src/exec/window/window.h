@@ -155,8 +155,10 @@ typedef struct WindowCall {
 typedef struct WindowState {
     const PhysicalWindow *node;
     OpExprs inputs;
-    Chunk rest; /* of the last input, from a row on for which `inputs` fail; no rows: there is none */
+    Chunk rest; /* the rows of the last input that are not in the buffer yet */
     uint16_t *rest_sel;
+    bool has_seen_next; /* the keys of the first row of `rest` have been compared with those before, */
+    uint8_t next_mark;  /* with this result */
     KeyChanges changes;
     uint8_t *marks;
     const Vector **columns; /* of the buffer, for adding */

@@ -365,6 +365,7 @@ static Status build_leaf(Group *g, Leaf *leaf)
     }
     leaf->needs |= m.leaves;
     leaf->named |= m.leaves;
+    g->named |= leaf->named;
     return st;
 }
 

@@ -90,6 +90,7 @@ typedef struct Group {
     uint32_t n;
     PLAN_VEC(Edge) edges;
     PLAN_VEC(NumberedTree) numbered;
+    uint64_t named; /* Leaf.named of all leaves */
     Exprs conds;    /* not yet given to leaves or edges; then: to be computed for each row of the result */
     Arena *scratch; /* for estimates */
     double first_part; /* of the rows, that will be read; 1 but in join_first.c, */

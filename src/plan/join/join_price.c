@@ -678,7 +678,9 @@ static Status consider_lookups(const Choice *c)
     const JoinTree *a = c->left;
     const JoinTree *b = c->right;
     const Lookup *l;
-    if (b->method == JOIN_LEAF && may_pay(c, a->cost.total, a->cost.rows)) {
+    /* Without a join condition each look-up would find the same rows, and a lateral function would run for them again. */
+    const bool repeats_named_rows = c->tie.n_keys + c->tie.n_others == 0 && (b->leaves & g->named) != 0;
+    if (b->method == JOIN_LEAF && !repeats_named_rows && may_pay(c, a->cost.total, a->cost.rows)) {
         TRY(lookup(c, &g->v[join_first(b->leaves)], fmax(1, a->cost.rows * g->first_part), false, &l));
         if (l->found) {
             consider_loop(c, JOIN_LOOKUP, &a->cost, &l->cost);

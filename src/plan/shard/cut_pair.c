@@ -287,20 +287,54 @@ static bool runs_for_each_row(const Logical *right)
     return right->kind == LOGICAL_FUNCTIONS && right->u.functions.of_select_list;
 }
 
-static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], Part *out)
+static void find_effect(TreeWalk *w, const Expr *e)
+{
+    *(bool *)w->arg |= effects_may_set(e);
+}
+
+static Status cut_sides(Cutter *c, const Logical *l, const Exprs *conds, bool stays_here, Part *out);
+
+/*
+ * Cuts what stands left of a lateral call with effects. Its lateral joins and cross joins stay in the coordinator. The planner can then
+ * keep them from multiplying the calls (plan/join/join_once.c), which it cannot do for the rows of a fragment.
+ */
+static Status cut_before_call(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+{
+    bool is_connected = false;
+    TRY(plan_deeper(&c->p));
+    if (l->kind != LOGICAL_JOIN) {
+        return cut(c, l, conds, out);
+    }
+    for (uint32_t i = 0; i < conds->n; i++) {
+        Named left, right;
+        TRY(tree_names(c, conds->v[i], &l->left->columns, &left));
+        TRY(tree_names(c, conds->v[i], &l->right->columns, &right));
+        is_connected |= left.own && right.own;
+    }
+    is_connected |= l->u.join.condition != NULL && !expr_is_true(l->u.join.condition);
+    return l->u.join.lateral || !is_connected ? cut_sides(c, l, conds, true, out) : cut(c, l, conds, out);
+}
+
+/* With `stays_here` the coordinator makes the join, unless rows of a side are changed or locked. */
+static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], bool stays_here, Part *out)
 {
     Part left, right;
-    bool may_fail = false, done;
+    bool may_fail = false, has_effects = false, done = false;
     for (uint32_t i = 0; i < pair->conds.n; i++) {
         may_fail |= !build_is_simple(pair->conds.v[i]);
     }
+    if (pair->lateral && !runs_for_each_row(l->right)) {
+        TRY(tree_walk(&(TreeWalk){.c = c, .expr = find_effect, .arg = &has_effects}, &(LogicalQuery){.root = l->right}));
+    }
+    TRY((stays_here || has_effects ? cut_before_call : cut)(c, l->left, &below[0], &left));
     /* The left side's conditions may wait only if nothing that could fail sees its rows meanwhile. */
-    TRY(cut(c, l->left, &below[0], &left));
     TRY(pair->kind != LOGICAL_LEFT || pair->lateral || may_fail ? part_settle(c, &left) : ST_OK);
     TRY(cut_right(c, l, &below[1], c->pulls_once && !pair->lateral, &right));
-    TRY(pair_join(c, pair, &left, &right, out, &done));
-    TRY(done || runs_for_each_row(l->right) ? ST_OK : pair_send(c, pair, &left, &right, false, out, &done));
-    TRY(done ? ST_OK : pair_send(c, pair, &left, &right, true, out, &done));
+    if (!stays_here || left.anchors + right.anchors > 0) {
+        TRY(pair_join(c, pair, &left, &right, out, &done));
+        TRY(done || runs_for_each_row(l->right) ? ST_OK : pair_send(c, pair, &left, &right, false, out, &done));
+        TRY(done ? ST_OK : pair_send(c, pair, &left, &right, true, out, &done));
+    }
     if (done) {
         return ST_OK;
     }
@@ -308,7 +342,7 @@ static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Ex
                          : pair_join_here(c, pair, &left, &right, out);
 }
 
-Status cut_pair(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+static Status cut_sides(Cutter *c, const Logical *l, const Exprs *conds, bool stays_here, Part *out)
 {
     Pair pair = {pair_reduced(l, conds), l->u.join.lateral, {0}};
     const bool is_inner = pair.kind == LOGICAL_INNER;
@@ -319,9 +353,14 @@ Status cut_pair(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
     TRY(tree_conjuncts(c, l->u.join.condition, &own));
     TRY(deal_conditions(c, l, &own, from_on, &pair.conds));
     TRY(deal_conditions(c, l, conds, from_above, is_inner ? &pair.conds : &above));
-    TRY(join_sides(c, l, &pair, below, out));
+    TRY(join_sides(c, l, &pair, below, stays_here, out));
     if (l->u.join.condition != NULL && (l->u.join.condition->facts & EXPR_HAS_VOLATILE)) {
         TRY(part_settle(c, out));
     }
     return part_apply(c, out, &above);
+}
+
+Status cut_pair(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+{
+    return cut_sides(c, l, conds, false, out);
 }

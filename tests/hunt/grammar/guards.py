@@ -60,7 +60,7 @@ def guards(q: Queries) -> str:
     both = dice.one(f"{guard} and {test}", f"{guard} and {test}", f"{test} and {guard}")
     safe = dice.one(f"case when {guard} then {test} end", f"(not ({guard}) or {test})",
                     f"({guard} and {test} or x.id = 2)")
-    # A subquery runs too early in a window's argument and in a view of shards (docs/reference/KNOWN_ISSUES.md).
+    # A subquery runs too early in a view of shards (docs/reference/SHARD_QUERY_DETAILS.md).
     plain = "x.id" if "select" in risk else risk
     view = f"(select x.*, {plain if table.placement == 'distributed' else risk} risk from {rows}) x"
     is_late = table.placement == "distributed" and "in (select" in guard  # a known fault too
@@ -88,7 +88,7 @@ def guards(q: Queries) -> str:
         f"select risk from {united} where {guard}",
         f"select total from (select {columns}, sum({risk}) total from {rows} "
         f"group by {columns}) x where {guard}",
-        f"select x.id, first_value({plain}) over (order by ({guard}) is not true, x.id) from {rows}",
+        f"select x.id, first_value({risk}) over (order by ({guard}) is not true, x.id) from {rows}",
         f"select x.id, y.k from (select * from {rows} where {guard} offset 0) x join {other} y on y.id = {risk}")
 
 

@@ -2,7 +2,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, matrix, shapes, uneven
+from hunt.grammar import calls, changes, expressions, extremes, guards, idioms, lookups, matrix, shapes, uneven
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -14,11 +14,11 @@ READS: dict[str, Callable[[Queries], str]] = {
     "general": shapes.general, "scans": shapes.scans, "joins": shapes.joins, "rescans": shapes.rescans,
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
-    "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven,
+    "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven, "calls": calls.calls,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7, "uneven": 2}
+            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -43,7 +43,7 @@ UNDERESTIMATED = ("debug_estimate_scale=0.00001", "debug_threshold_divisor=1000"
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
-           *extremes.FUNCTIONS, *changes.FUNCTIONS]
+           *extremes.FUNCTIONS, *changes.FUNCTIONS, *calls.FUNCTIONS]
 
 
 def turned_off(methods: str) -> tuple[str, ...]:
@@ -99,7 +99,7 @@ class Round:
             table = changes.target(self.q)
             text, probe = changes.change(self.q, table), f"{digest(table.base)} union all {guards.NOTES}"
         else:
-            text, probe = READS[family](self.q), guards.NOTES if family == "effects" else ""
+            text, probe = READS[family](self.q), guards.NOTES if family in ("effects", "calls") else ""
         for _ in range(dice.choice([1, 1, 1, 2])):
             settings = self.conditions() if dice.chance(.85) else ()
             if family == "guards":  # With such estimates PostgreSQL too would hash a subquery, and fail.
@@ -172,7 +172,7 @@ class Round:
         """All its rows are certain, so it needs no comment for the judge."""
         return self.q.select(self.q.kinds(), self.dice.choice([-1, -1, 0, 1]), [])
 
-    def transaction(self, calls: list[str]) -> Iterator[Step]:
+    def transaction(self, executions: list[str]) -> Iterator[Step]:
         dice = self.dice
         watched, block = dice.chance(.4), dice.chance(.7)
         if watched:  # Its locks would keep a definition waiting.
@@ -186,7 +186,7 @@ class Round:
             yield Step(Action.APPLY, f"declare early no scroll cursor for {self.read()}", "state")
             yield Step(Action.CONTROL, "savepoint a", "state")
         for _ in range(dice.randrange(3, 14)):
-            yield Step(Action.APPLY, dice.one(self.change, *[self.varied(dice.choice(calls))] * 3), "state")
+            yield Step(Action.APPLY, dice.one(self.change, *[self.varied(dice.choice(executions))] * 3), "state")
             if dice.chance(.2):
                 yield from self.trials(["lookups", "scans", "general"])
             if block and dice.chance(.2):
@@ -206,19 +206,19 @@ class Round:
     def state(self) -> Iterator[Step]:
         """Prepared statements, functions and cursors outlive changes of rows and definitions."""
         yield from self.schema([0, 12, 100, 300], permanent=True)
-        calls = []
+        executions = []
         for i in range(20):
             text, values = parametrised(self.change() if i < 7 else self.read())
             arguments = ", ".join(f"‹{value}›" for value in values)
             if i < 16:
                 yield Step(Action.APPLY, f"prepare p{i} as {text}", "state")
-                calls.append(f"execute p{i}({arguments})" if values else f"execute p{i}")
+                executions.append(f"execute p{i}({arguments})" if values else f"execute p{i}")
             else:
                 yield Step(Action.APPLY, f"create function f{i}({', '.join(map(type_of, values))}) returns setof int8 "
                            f"language plpgsql as $$begin return query select c0::int8 from ({text}) q; end$$", "state")
-                calls.append(f"select * from f{i}({arguments})")
+                executions.append(f"select * from f{i}({arguments})")
         for _ in range(20):
-            yield from self.transaction(calls)
+            yield from self.transaction(executions)
 
     def projections(self) -> Iterator[Step]:
         """PostgreSQL has a plain view in the place of each projection."""
