@@ -284,7 +284,11 @@ static Status limit_partitions(Planner *p, const LogicalWindow *w, const ExprBou
 Status build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *filter)
 {
     const LogicalWindow *w = &r->l->u.window;
-    if (filter->kind != PHYSICAL_FILTER || filter->left->kind != PHYSICAL_WINDOW) {
+    if (filter->kind != PHYSICAL_FILTER) {
+        return ST_OK;
+    }
+    Physical *window = filter->left->kind == PHYSICAL_PROJECT ? filter->left->left : filter->left; /* window_arguments.h */
+    if (window->kind != PHYSICAL_WINDOW) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < conds->n; i++) {
@@ -293,11 +297,11 @@ Status build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *
         bool found;
         TRY(find_end(p, r, conds->v[i], &fn, &bound, &found));
         if (found && w->partition.n > 0) {
-            return limit_partitions(p, w, &bound, filter->left);
+            return limit_partitions(p, w, &bound, window);
         }
         if (found) {
             TRY(place_exprs(p, &conds->v[i], 1, &filter->u.filter.lasting));
-            return fn == WINDOW_ROW_NUMBER ? limit_sort(p, w, &bound, filter->left) : ST_OK;
+            return fn == WINDOW_ROW_NUMBER ? limit_sort(p, w, &bound, window) : ST_OK;
         }
     }
     return ST_OK;

@@ -97,7 +97,8 @@ static Status make_kept(const Kept *k, const Logical *written, const Logical **o
         return plan_nomem(k->p);
     }
     l->columns = (LogicalColumns){k->list.columns.v, k->list.columns.n};
-    *(l->kind == LOGICAL_WINDOW ? &l->u.window.calls : &l->u.project) = (LogicalExprs){k->list.exprs.v, k->list.exprs.n};
+    *(l->kind == LOGICAL_WINDOW ? &l->u.window.calls : &l->u.project) =
+        (LogicalExprs){k->list.exprs.v, k->list.exprs.n};
     *out = l;
     return ST_OK;
 }
@@ -280,6 +281,9 @@ Status rel_split_window_call(Planner *p, const Expr *call, ComputedColumns *io_f
 {
     Kept k = {.p = p, .list = *io_fetches};
     TRY(take_apart(&k, call, out));
+    for (uint32_t i = io_fetches->columns.n; i < k.list.columns.n; i++) {
+        plan_column(p, k.list.columns.v[i].id)->shown_as = k.list.exprs.v[i];
+    }
     *io_fetches = k.list;
     return ST_OK;
 }

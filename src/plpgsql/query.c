@@ -342,7 +342,8 @@ Status pl_exec_call(PlRun *run, const PlStmt *st)
     TRY(pl_only_statement(run, &prepared, &statement));
     CallOutputs outputs = {{.run = run}, st->query.sql, statement};
     const RowSink sink = {take_first_row, begin_outputs, &outputs};
-    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){.variables = prepared.variables, .sink = &sink}, NULL, &counts));
+    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){.variables = prepared.variables, .sink = &sink}, NULL,
+                   &counts));
     const PlRow *row = &outputs.first.row;
     for (uint32_t i = 0; i < row->n; i++) {
         TRY(pl_assign(run, &outputs.first.targets[i], &(PlValue){row->values[i], &row->types[i]}));

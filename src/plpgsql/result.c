@@ -251,7 +251,8 @@ static Status return_rows_of(PlRun *run, const PlPrepared *prepared)
     Statement *statement = NULL;
     FrameCounts counts = {0};
     TRY(pl_only_statement(run, prepared, &statement));
-    TRY(pl_run_sql(run, statement, prepared->text, &(FrameRun){.variables = prepared->variables, .sink = &sink}, &result.used, &counts));
+    TRY(pl_run_sql(run, statement, prepared->text, &(FrameRun){.variables = prepared->variables, .sink = &sink},
+                   &result.used, &counts));
     run->row_count = counts.rows;
     pl_set_found(run, counts.rows > 0);
     return ST_OK;

@@ -316,7 +316,8 @@ static Status cut_before_call(Cutter *c, const Logical *l, const Exprs *conds, P
 }
 
 /* With `stays_here` the coordinator makes the join, unless rows of a side are changed or locked. */
-static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], bool stays_here, Part *out)
+static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], bool stays_here,
+                         Part *out)
 {
     Part left, right;
     bool may_fail = false, has_effects = false, done = false;
@@ -324,7 +325,8 @@ static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Ex
         may_fail |= !build_is_simple(pair->conds.v[i]);
     }
     if (pair->lateral && !runs_for_each_row(l->right)) {
-        TRY(tree_walk(&(TreeWalk){.c = c, .expr = find_effect, .arg = &has_effects}, &(LogicalQuery){.root = l->right}));
+        TRY(tree_walk(&(TreeWalk){.c = c, .expr = find_effect, .arg = &has_effects},
+                      &(LogicalQuery){.root = l->right}));
     }
     TRY((stays_here || has_effects ? cut_before_call : cut)(c, l->left, &below[0], &left));
     /* The left side's conditions may wait only if nothing that could fail sees its rows meanwhile. */

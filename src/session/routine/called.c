@@ -57,6 +57,7 @@ Status called_routine_add(Session *s, Portal *query, CachedRoutine *routine, Cal
     if (called == NULL) {
         TRY(new_entry(s, query, routine->routine.oid, &called));
     }
+    ASSERT(called != NULL);
     routine->references++;
     release_entry(s, called);
     called->routine = routine;
@@ -110,7 +111,8 @@ Status first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan)
         has_row_security(p->logical)) {
         return ST_OK;
     }
-    if (code_privileges_are_authors(s)) { /* A plan for another role lacks the precautions that a protected role needs. */
+    if (code_privileges_are_authors(
+            s)) { /* A plan for another role lacks the precautions that a protected role needs. */
         TRY(authors_is_protected(s, s->role, &is_protected));
     }
     if (!is_protected) {

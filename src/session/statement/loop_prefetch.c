@@ -120,9 +120,7 @@ static Status read_batch(Session *s, Portal *cursor, LoopPrefetch *r)
         const uint64_t n_effects = expr_count_effects(&s->cx);
         const Status st = pull(s, cursor, r);
         if (st != ST_OK) {
-            /* An error in another group has already aborted that group's part of the transaction. */
-            const bool may_wait = expr_error_may_wait(st) && expr_count_effects(&s->cx) == n_effects &&
-                                  s->own->cluster.coordinator == NULL;
+            const bool may_wait = expr_error_may_wait(st) && expr_count_effects(&s->cx) == n_effects;
             return may_wait ? put_off_error(s, cursor, r, st) : st;
         }
     }

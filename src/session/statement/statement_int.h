@@ -361,7 +361,7 @@ struct Portal {
     struct CursorLayouts *layouts; /* cursor_layout.c; NULL: no column has a composite type */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     struct LoopPrefetch *prefetch; /* of a loop's query (loop_prefetch.h); NULL: rows are fetched one by one */
-    U64Map *called;               /* the functions that its execution has called (routine/called.h); NULL = none */
+    U64Map *called;                /* the functions that its execution has called (routine/called.h); NULL = none */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
     PortalAudit audit;

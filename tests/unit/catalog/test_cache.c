@@ -3,6 +3,8 @@
  */
 #include "fixture.h"
 
+#include "catalog/catalog_int.h"
+#include "catalog/many_tables.h"
 #include "os/thread.h"
 
 enum { CHANGES = 60, READERS = 3 };
