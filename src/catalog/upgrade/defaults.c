@@ -37,8 +37,9 @@ Status catalog_each_default(Ctx *cx, CatView *v, DefaultVisitor *visit, void *ar
 {
     const int format = catalog_active_format(v->catalog); /* read once, because it may rise meanwhile */
     CatRowSet set;
+    TRY(each_kept(format, visit, arg));
     if (format < feature_format(FEATURE_STORED_DEFAULTS)) {
-        return each_kept(format, visit, arg);
+        return ST_OK;
     }
     TRY(cat_find(cx, v, rdb_default_name_index, NULL, 0, &set));
     for (uint32_t i = 0; i < set.n; i++) {

@@ -2,8 +2,8 @@
  * catalog/upgrade/defaults.h: the defaults of settings that a data directory has in place of the program's.
  *
  * They are the rows of rdb_default, so backups, followers and further groups have them too. An upgrade writes them, to keep
- * the behaviour of the release that it came from. A cluster that keeps an earlier format has no such table, and gets the
- * values that its upgrade will write.
+ * the behaviour of the release that it came from. A cluster that keeps an earlier format also gets the values that its
+ * upgrade will write. Before format 6 it has no such table.
  */
 #ifndef RDB_CATALOG_UPGRADE_DEFAULTS_H
 #define RDB_CATALOG_UPGRADE_DEFAULTS_H
@@ -11,7 +11,7 @@
 #include "catalog/catalog.h"
 
 typedef Status DefaultVisitor(void *arg, Str name, Str value);
-/* Calls `visit` for each default that the view sees. The texts live in cx->arena. */
+/* Calls `visit` for each default that the view sees. If a name comes twice, the later value holds. The texts live in cx->arena. */
 STATUS catalog_each_default(Ctx *cx, CatView *v, DefaultVisitor *visit, void *arg);
 /* out_value->p is NULL if the directory has no default of this name. */
 STATUS catalog_default(Ctx *cx, CatView *v, const char *name, Str *out_value);
