@@ -483,7 +483,8 @@ def an_encrypted_cluster_is_upgraded():
                 prepare_features(second, "by_new")
                 try_features(second, are_active=False)
                 try_backup(second, OLD, key.name)
-                try_drain(cluster, second)
+                if OLD_FORMAT < 6:
+                    try_drain(cluster, second)
                 with contextlib.closing(first.connect()) as relayed:  # an old relay would pass its state to the client
                     restart(second, OLD, load)  # the way back is open
                     assert OLD_FORMAT >= 5 or relayed.buffer.read(1) == b"E"
