@@ -1,5 +1,6 @@
 /*
- * access/key_filter.h: a set of integers that a scan tests on its pages: the keys of a hash join's table.
+ * access/key_filter.h: a runtime join filter: the set of integer keys of a hash join's table, against which a scan
+ * tests its rows.
  *
  * Keys of a dense range have a bit each, and the answer is exact. Others set three bits in one word of a blocked Bloom filter
  * (Putze et al., WEA 2007), which also passes about one in a hundred values that are not in the set.
@@ -13,28 +14,31 @@
 
 typedef struct KeyFilter {
     int64_t min, max;
-    uint64_t *words; /* the owner's, zero at first */
+    uint64_t *words; /* allocated and zeroed by the filter's owner */
     size_t n_words;  /* of a Bloom filter: a power of two, at most 2^32 */
     bool is_exact;   /* bit i stands for min + i */
 } KeyFilter;
 
+/* Returns the hash of a key, from which the Bloom filter takes the key's word and bits. */
 static inline uint64_t key_filter_hash(int64_t key)
 {
     const uint64_t h = (uint64_t)key * UINT64_C(0x9e3779b97f4a7c15);
     return (h ^ h >> 32) * UINT64_C(0xd6e8feb86659fd93);
 }
 
+/* Returns the index of the Bloom filter's word for this hash. */
 static inline size_t key_filter_bloom_word(const KeyFilter *f, uint64_t hash)
 {
     return (size_t)(hash >> 32) & (f->n_words - 1);
 }
 
+/* Returns the mask of up to three bits that this hash sets in its word. */
 static inline uint64_t key_filter_bloom_bits(uint64_t hash)
 {
     return UINT64_C(1) << (hash >> 14 & 63) | UINT64_C(1) << (hash >> 20 & 63) | UINT64_C(1) << (hash >> 26 & 63);
 }
 
-/* The key lies between min and max. */
+/* Adds a key, which must lie between f->min and f->max, to the set. */
 static inline void key_filter_add(KeyFilter *f, int64_t key)
 {
     if (f->is_exact) {
@@ -46,6 +50,7 @@ static inline void key_filter_add(KeyFilter *f, int64_t key)
     }
 }
 
+/* Returns whether the key may be in the set. False is always right; true can be wrong unless the filter is exact. */
 static inline bool key_filter_may_have(const KeyFilter *f, int64_t key)
 {
     if (f->is_exact) {
@@ -57,7 +62,7 @@ static inline bool key_filter_may_have(const KeyFilter *f, int64_t key)
     return (f->words[key_filter_bloom_word(f, hash)] & bits) == bits;
 }
 
-/* The signed integer of 2, 4 or 8 bytes at p, which need not be aligned. */
+/* Returns the signed integer of 2, 4 or 8 bytes at `p`, which need not be aligned. */
 static inline int64_t key_filter_load(const void *p, size_t bytes)
 {
     int16_t narrow;
@@ -70,9 +75,16 @@ static inline int64_t key_filter_load(const void *p, size_t bytes)
     }
 }
 
-/* Clears in `io_words` the bits of those among n signed integers of 2, 4 or 8 bytes that are not in the set. Bits beyond n are zero. */
+/*
+ * Tests `n` signed integers of 2, 4 or 8 bytes, and clears in `io_words` the bits of those that the filter rejects. The
+ * bits from `n` on must be zero. It uses AVX2 where it can.
+ */
 void key_filter_apply(const KeyFilter *f, size_t bytes, const void *values, unsigned n, uint64_t *io_words);
-/* The same without vector instructions, for tests. */
+
+/*
+ * Clears the bits of the values that the filter rejects, as key_filter_apply does, but without vector instructions. It
+ * is exported for tests.
+ */
 void key_filter_apply_portable(const KeyFilter *f, size_t bytes, const void *values, unsigned n, uint64_t *io_words);
 
 #endif

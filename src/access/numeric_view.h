@@ -1,8 +1,10 @@
 /*
- * access/numeric_view.h: a fixed-point number as a value of a numeric column of variable width (types/numeric/numeric.h).
+ * access/numeric_view.h: conversion between fixed-point numbers and the values of a numeric column of variable width
+ * (types/numeric/numeric.h).
  *
- * Such a column may have pages from when it had a fixed width (heap_width.h). Their readers have no memory for strings, so
- * each value must fit its view. A number of up to two limbs does. A longer one gets the dense form, of 12 bytes:
+ * Such a column may have pages from when it had a fixed width (heap_width.h). Their readers have no memory for strings,
+ * so each converted value must fit inline in its string view. A number of up to two limbs does. A longer one gets the
+ * *dense* form, of 12 bytes:
  *
  *     offset 0  u16  3 << 14 | scale << 8 | bits 80 to 87 of the coefficient, in two's complement
  *     offset 2  u16  bits 64 to 79
@@ -22,27 +24,35 @@ enum {
     DENSE_KIND = 3,
 };
 
-/* coefficient * 10^-scale */
+/* The number coefficient * 10^-scale, or NaN. */
 typedef struct FixedNumber {
     __int128 coefficient;
     uint8_t scale;
     bool is_nan;
 } FixedNumber;
 
-/* False: it has too many digits. */
+/* Encodes a number as a numeric value that lies inline in *out_view. Returns false if it has too many digits. */
 MUST_CHECK bool numeric_view_make(const FixedNumber *number, HeapView *out_view);
-/* The inverse, at the value's display scale. False: numeric_view_make does not give such a view. */
+
+/*
+ * Decodes a view into a fixed-point number at the value's display scale. Returns false if the view is not one that
+ * numeric_view_make produces.
+ */
 MUST_CHECK bool numeric_view_read(const HeapView *view, FixedNumber *out_number);
 
-/* `bytes` are those of a value. */
+/* Returns whether the numeric value at `bytes` has the dense form. */
 static inline bool numeric_is_dense(const char *bytes)
 {
     return load_u16(bytes) >> 14 == DENSE_KIND;
 }
+
+/* Decodes the numeric value at `bytes`, which must have the dense form. */
 FixedNumber numeric_dense_read(const char *bytes);
-/* Writes a dense value with limbs instead, and returns its length in bytes. */
+
+/* Converts a dense value to the ordinary form with limbs, in `out_words`, and returns its length in bytes. */
 uint32_t numeric_dense_expand(const char *bytes, uint32_t out_words[1 + DENSE_LIMBS_MAX]);
-/* Are they the same number with the same display scale, in whichever form? */
+
+/* Returns whether two numeric values are the same number with the same display scale, whichever form each has. */
 bool numeric_views_match(const HeapView *a, const HeapView *b);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * access/usage.h: how the pages of a table or B+tree are filled.
+ * access/usage.h: statistics on how the pages of a table or B+tree are filled, like those of pgstattuple.
  *
  * Pages are latched one at a time and no snapshot is used, so the figures are exact only while nobody writes.
  */
@@ -24,7 +24,10 @@ typedef struct PageUsage {
     uint64_t leaf_bytes, leaf_free_bytes;
 } PageUsage;
 
-/* The caller holds a lock that keeps the object. */
+/*
+ * Reads every page of a table or B+tree and returns its usage statistics. The caller holds a lock that keeps the object
+ * from being dropped.
+ */
 STATUS page_usage(Ctx *cx, StoreObject *o, PageUsage *out_usage);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * access/btree/btree_builder.h: btree_build for a caller that pushes runs of one key, or whole leaves. Private to access/.
+ * access/btree/btree_builder.h: bulk loading of a B+tree by a caller that pushes runs of one key, or whole leaves. It
+ * is private to access/.
  */
 #ifndef RDB_ACCESS_BTREE_BUILDER_H
 #define RDB_ACCESS_BTREE_BUILDER_H
@@ -8,14 +9,22 @@
 
 typedef struct Builder BTreeBuilder;
 
-/* As btree_build. `fill` adds all entries, in ascending order. */
+/* Adds all entries of the new tree to `b`, in ascending order. */
 typedef Status BTreeFill(void *arg, Ctx *cx, BTreeBuilder *b);
+
+/*
+ * Bulk-loads the empty tree `t`, as btree_build does, with the entries that `fill` adds to the builder. *out receives
+ * the number of entries, the number of pages and the height.
+ */
 STATUS btree_build_with(Ctx *cx, BTree *t, BTreeFill *fill, void *arg, BTreeBuilt *out);
 
-STATUS btree_builder_add_run(Ctx *cx, BTreeBuilder *b, const BTreeEntry *entries, uint32_t n); /* of one key */
+/* Appends `n` entries to the tree that is being built. They all have the same key, and their TIDs ascend. */
+STATUS btree_builder_add_run(Ctx *cx, BTreeBuilder *b, const BTreeEntry *entries, uint32_t n);
+
 /*
- * Takes a sound leaf with its fences, which lie between the earlier and the later entries. If *out_taken is false, the
- * caller adds its entries instead.
+ * Appends a copy of a whole leaf, with its fence keys, to the tree that is being built. The leaf must be valid and have
+ * a high fence, and its fences must lie between the earlier and the later entries. Sets *out_taken to false if the leaf
+ * does not begin where the previous one ends; the caller then adds its entries one by one.
  */
 STATUS btree_builder_add_leaf(Ctx *cx, BTreeBuilder *b, const Node *leaf, bool *out_taken);
 

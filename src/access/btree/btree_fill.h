@@ -1,5 +1,5 @@
 /*
- * access/btree/btree_fill.h: how full splits leave the nodes of a B+tree.
+ * access/btree/btree_fill.h: hints about a B+tree's keys, which decide how a full node is split or deduplicated.
  */
 #ifndef RDB_ACCESS_BTREE_FILL_H
 #define RDB_ACCESS_BTREE_FILL_H
@@ -7,14 +7,16 @@
 #include "access/btree/btree.h"
 
 /*
- * New keys mostly follow the ones inserted before, in one or a few places of the tree. All inserts through this handle then
- * split as BTreeRun.bulk does. To be called before other threads have the handle.
+ * Declares that new keys mostly follow the ones inserted before, in one or a few places of the tree. All inserts
+ * through this handle then split nodes as with BTreeRun.bulk, which leaves them fuller. Call it before other threads
+ * have the handle.
  */
 void btree_expect_ascending(BTree *t);
 
 /*
- * The index is not unique, so a full leaf takes the shared form as soon as that pays. Otherwise most of its keys must
- * repeat, and the two versions of rows that have just moved leave it plain. To be called as the function above.
+ * Declares that the index is not unique, so that a full leaf is deduplicated (btree_shared.h) as soon as that saves
+ * space. Without this hint most keys of the leaf must repeat, so the two versions of rows that have just moved do not
+ * cause deduplication. Call it before other threads have the handle.
  */
 void btree_expect_repeats(BTree *t);
 

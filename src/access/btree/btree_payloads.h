@@ -6,7 +6,11 @@
 
 #include "access/btree/btree.h"
 
-/* As btree_lookup_from, but the batch's keys are empty, so its bytes are the payloads one after the other. */
+/*
+ * Copies the payloads of the entries with `key`, from TID `from` on, into the batch. It works as btree_lookup_from
+ * does, but leaves the batch's keys empty, so the batch's bytes are the concatenated payloads. *out_more tells whether
+ * further entries remain.
+ */
 STATUS btree_lookup_payloads(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more);
 
 #endif

@@ -13,18 +13,20 @@
 
 enum { SHORT_TID_MIN = 4 };
 
+/* Returns the bits of a TID in the order of the short form. */
 static inline uint64_t short_tid_bits(uint64_t tid)
 {
     return (tid >> 8 & 0x7ff) | (tid >> 13 & 0xfffff800) | (tid & 0xff) << 32 | tid >> 45 << 40 | tid >> 19 << 59;
 }
 
-/* 8: it has no short form. */
+/* Returns the bytes that the short form of a TID takes, 4 to 7, or 8 if the TID has no short form. */
 static inline uint32_t short_tid_bytes(uint64_t tid)
 {
     const uint64_t first_four = UINT64_C(0x1fffff07ff00);
     return (tid & ~first_four) == 0 ? SHORT_TID_MIN : 8 - (uint32_t)__builtin_clzll(short_tid_bits(tid)) / 8;
 }
 
+/* Writes the short form of `tid` to `at`. `bytes` is what short_tid_bytes returned. */
 static inline void short_tid_write(uint8_t *at, uint32_t bytes, uint64_t tid)
 {
     const uint64_t bits = short_tid_bits(tid);
@@ -32,7 +34,10 @@ static inline void short_tid_write(uint8_t *at, uint32_t bytes, uint64_t tid)
     store_u32(at + bytes - 4, (uint32_t)(bits >> 8 * (bytes - 4)));
 }
 
-/* `bytes` is 1 to 7. Eight bytes are read, for which a page's trailer leaves room. */
+/*
+ * Returns the TID whose short form of `bytes` bytes, 1 to 7, is at `at`. It loads eight bytes, for which a page's
+ * trailer leaves room.
+ */
 static inline uint64_t short_tid_read(const uint8_t *at, uint32_t bytes)
 {
     const uint64_t word = load_u64(at), low = (word & 0x7ff) << 8 | (word & 0xfffff800) << 13;

@@ -1,5 +1,5 @@
 /*
- * access/copy/tid_map.h: where the rows of a table are in its copy.
+ * access/copy/tid_map.h: a map from the TIDs of a table's rows to their TIDs in a copy of the table.
  *
  * A row keeps its slot and generation in the copy of its page. So the map has one entry for a page, and a bit for each
  * slot only if the page has gaps. The few rows that are inserted anew have entries of their own.
@@ -16,25 +16,38 @@ typedef struct MappedPage {
     const uint64_t *used; /* NULL: all of those slots have a row */
 } MappedPage;
 
-/* For one thread. */
+/* The map. Only one thread may use it, even for look-ups. */
 typedef struct TidMap {
     U64Map pages, rows;
     VEC(uint64_t) words; /* for each page with gaps: the id of its copy, then its bitmap */
-    MappedPage last;     /* that was looked up */
+    MappedPage last;     /* the page that was looked up last */
 } TidMap;
 
+/* Initializes an empty map that will allocate from `budget`. */
 void tid_map_init(TidMap *map, Budget *budget);
-void tid_map_done(TidMap *map);
-STATUS tid_map_add_page(Ctx *cx, TidMap *map, PageId from, const HeapPage *copy);
-STATUS tid_map_add_row(Ctx *cx, TidMap *map, Tid from, Tid to);
-void tid_map_seek(TidMap *map, PageId from); /* sets `last` */
 
+/* Frees the memory of the map. */
+void tid_map_done(TidMap *map);
+
+/*
+ * Records that the rows of page `from` are in the same slots of the page `copy`, which must have no delete marks. Fails
+ * only for lack of memory.
+ */
+STATUS tid_map_add_page(Ctx *cx, TidMap *map, PageId from, const HeapPage *copy);
+
+/* Records that the single row `from` was inserted into the copy as `to`. Fails only for lack of memory. */
+STATUS tid_map_add_row(Ctx *cx, TidMap *map, Tid from, Tid to);
+
+/* Looks up page `from` and caches the result in map->last, whose n_slots is 0 if the page was not copied. */
+void tid_map_seek(TidMap *map, PageId from);
+
+/* Returns whether the map has neither pages nor rows. */
 static inline bool tid_map_is_empty(const TidMap *map)
 {
     return map->pages.count == 0 && map->rows.count == 0;
 }
 
-/* False: no row of that slot was copied. */
+/* Stores in *out_tid the TID that row `from` has in the copy. Returns false if no row of that slot was copied. */
 static inline bool tid_map_get(TidMap *map, Tid from, Tid *out_tid)
 {
     const unsigned slot = tid_slot(from);

@@ -14,8 +14,9 @@
 #include "access/copy/tid_map.h"
 
 /*
- * Fills the empty tree `to` with the entries of the rows in `map`. Others may change `from` meanwhile, except for those
- * entries. Nothing undoes this, so `to` must be a tree that a rollback drops.
+ * Fills the empty tree `to` with those entries of `from` whose rows are in `map`, with their TIDs translated by the
+ * map. Others may change `from` meanwhile, except for those entries. The copy writes no undo, so `to` must be a tree
+ * that a rollback drops.
  */
 STATUS tree_copy(Ctx *cx, BTree *from, TidMap *map, BTree *to);
 

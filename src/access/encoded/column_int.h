@@ -1,5 +1,6 @@
 /*
- * access/encoded/column_int.h: the format of an encoded column (COLUMNS.md), and what its writer and its readers share.
+ * access/encoded/column_int.h: the format of an encoded column (COLUMNS.md), and what its writer and readers share. A
+ * *frame* is a frame-of-reference encoding.
  *
  * Terms
  *   stored row  a row that has a value in the encoding: every row, or under NULLS_OMITTED every row that is not NULL
@@ -15,7 +16,7 @@
 
 STATIC_ASSERT((int)PACKED_SLACK <= (int)COLUMN_SLACK, "the kernels stay within the slack");
 
-/* The numbers of both enums are stored. */
+/* The numbers of both enums are stored on disk. */
 typedef enum NullForm { NULLS_NONE, NULLS_MARKED, NULLS_OMITTED, NULLS_ALL } NullForm;
 typedef enum ListForm { LIST_PLAIN, LIST_FRAME, LIST_STRINGS, LIST_SYMBOLS } ListForm;
 
@@ -40,43 +41,66 @@ STATIC_ASSERT(sizeof(StringsHead) == 8, "on-disk format");
 
 /* ---- bitmaps ---- */
 
+/* Returns the number of 64-bit words that hold `n_bits` bits. */
 static inline uint32_t bitmap_words(uint32_t n_bits)
 {
     return (n_bits + 63) / 64;
 }
+
+/* Returns whether bit `i` is set. */
 static inline bool bitmap_has(const uint64_t *words, size_t i)
 {
     return (words[i / 64] >> (i % 64) & 1) != 0;
 }
+
+/* Sets bit `i`. */
 static inline void bitmap_add(uint64_t *words, size_t i)
 {
     words[i / 64] |= UINT64_C(1) << (i % 64);
 }
-/* These three read and write whole words, which have no bits from n_bits on. */
+
+/* Returns the number of set bits. It reads whole words, so no bit may be set from `n_bits` on. */
 uint32_t bitmap_count(const uint64_t *words, uint32_t n_bits);
+
+/* Sets the first `n_bits` bits, and clears the rest of the last word. */
 void bitmap_fill(uint64_t *out, uint32_t n_bits);
+
+/* Inverts the first `n_bits` bits, and clears the rest of the last word. */
 void bitmap_invert(uint64_t *io_words, uint32_t n_bits);
-/* Bits first to first + n_bits - 1 of a stored bitmap. Loads a word beyond them. */
+
+/* Copies `n_bits` bits of a stored bitmap, from bit `first` on, to the start of `out`. It loads a word beyond them. */
 void bitmap_slice(const uint8_t *bitmap, uint32_t first, uint32_t n_bits, uint64_t *out);
-/* Bit k of `out` is the bit of `words` at the place of the k-th set bit of `mask`; and the reverse. */
+
+/* Gathers the bits of `words` that `mask` selects into consecutive bits of `out`, as the PEXT instruction does. */
 void bitmap_extract(const uint64_t *words, const uint64_t *mask, uint32_t n_bits, uint64_t *out);
+
+/*
+ * Scatters consecutive bits of `dense` to the positions of the set bits of `mask`, as the PDEP instruction does. The
+ * other bits of `out` are cleared.
+ */
 void bitmap_deposit(const uint64_t *dense, const uint64_t *mask, uint32_t n_bits, uint64_t *out);
-/* `first` plus the place of each set bit. Writes up to PACKED_SPARE more. */
+
+/*
+ * Writes to `out` the position of each set bit plus `first`, in ascending order. It may write up to PACKED_SPARE
+ * further numbers.
+ */
 void bitmap_places(const uint64_t *words, uint32_t n_bits, uint32_t first, uint32_t *out);
 
 /* ---- writing ---- */
 
+/* Returns whether the value of `row` is NULL. */
 static inline bool column_is_null(const ColumnValues *values, uint32_t row)
 {
     return values->nulls != NULL && bitmap_has(values->nulls, row);
 }
 
+/* Returns the bytes of a string value, without copying them. */
 static inline Str column_string(const HeapValue *value)
 {
     return (Str){heap_view_ptr(&value->view), value->view.len};
 }
 
-/* A value of at most 8 bytes, extended by its sign. */
+/* Returns a value of at most 8 bytes as a sign-extended integer. */
 static inline int64_t column_signed(const void *value, unsigned value_bytes)
 {
     switch (value_bytes) {
@@ -87,16 +111,26 @@ static inline int64_t column_signed(const void *value, unsigned value_bytes)
     }
 }
 
-/* Distinct values: sorted up to 8 bytes, else in the order of their first rows. A NULL has some entry's code. */
+/*
+ * The distinct values of a column, and a code for each row. Values of up to 8 bytes are sorted; wider ones are in the
+ * order of their first rows. A NULL has the code of an arbitrary entry.
+ */
 typedef struct ColumnDictionary {
     ColumnValues entries; /* n is 0 if there are too many */
     const uint64_t *codes;
 } ColumnDictionary;
-/* At least one value is not NULL. ST_OUT_OF_MEMORY. */
+
+/*
+ * Builds the dictionary of `values` in `arena`. At least one value must not be NULL. If there are more than
+ * `entries_max` distinct values, out->entries.n is 0. Fails only with ST_OUT_OF_MEMORY.
+ */
 STATUS column_dictionary_build(Ctx *cx, Arena *arena, const ColumnValues *values, uint32_t entries_max,
                                ColumnDictionary *out);
 
-/* Of `n_rows` rows, `n_nulls` are NULL; `values` has each value of the others at least once. */
+/*
+ * Computes the summary (bounds and counts) of a column of `n_rows` rows, of which `n_nulls` are NULL. `values` must
+ * have each value of the other rows at least once.
+ */
 void column_summarize(const ColumnValues *values, uint32_t n_rows, uint32_t n_nulls, ColumnSummary *out);
 
 /* ---- reading ---- */
@@ -110,11 +144,15 @@ typedef struct ColumnLayout {
     uint32_t symbols;
     uint32_t values; /* plain ones, or the bytes of strings */
 } ColumnLayout;
-/* False if the head is malformed, or its parts do not fill `bytes`. Strings may have any number of bytes. */
+
+/*
+ * Validates the head of an encoding of `bytes` bytes and computes the offsets of its parts. Returns false if the head
+ * is malformed or the parts do not add up to `bytes`. The part with the strings may have any size.
+ */
 MUST_CHECK bool column_layout(const ColumnHead *head, unsigned width, uint32_t n_rows, size_t bytes,
                               ColumnLayout *out_layout);
 
-/* Everything up to `kernels` has been checked against the size of the encoding. */
+/* An opened encoding. The fields before `kernels` have been checked against the size of the encoding. */
 struct ColumnReader {
     ColumnHead head;
     uint32_t n_rows;
@@ -129,13 +167,13 @@ struct ColumnReader {
 
     const PackedKernels *kernels;
     Arena *arena;
-    const void *entries;   /* of a dictionary as an array; for strings NULL until it pays */
-    uint32_t rows_decoded; /* while it is NULL */
+    const void *entries;   /* the dictionary as an array; for strings, NULL until it is worth building */
+    uint32_t rows_decoded; /* rows decoded while `entries` was NULL */
     uint32_t rank_word;    /* NULLS_OMITTED: before this word of `nulls` ... */
     uint32_t rank;         /* ... so many rows are stored */
 };
 
-/* Some of at most HEAP_SLOTS_MAX consecutive rows, stored rows or values. */
+/* A selection among at most HEAP_SLOTS_MAX consecutive rows, stored rows or values. */
 typedef struct ColumnRows {
     uint32_t first;
     uint32_t n;
@@ -143,6 +181,10 @@ typedef struct ColumnRows {
     uint32_t n_selected;
 } ColumnRows;
 
+/*
+ * Returns the ColumnRows for the bits of `words` (NULL: all) among `n` rows from `first` on. If all rows are selected,
+ * the result's `words` is NULL.
+ */
 static inline ColumnRows column_rows(uint32_t first, uint32_t n, const uint64_t *words)
 {
     const uint32_t n_selected = words == NULL ? n : bitmap_count(words, n);
@@ -152,26 +194,45 @@ static inline ColumnRows column_rows(uint32_t first, uint32_t n, const uint64_t 
 /* Room for the codes of any ColumnRows. */
 enum { COLUMN_CODES_ROOM = HEAP_SLOTS_MAX + PACKED_SPARE };
 
+/* Reports a malformed encoded column in cx->err, and returns ST_CORRUPTED. */
 Status column_corrupted(Ctx *cx);
-/* NULLS_OMITTED: the stored rows among n from `first` on, of which `present` marks those that are not NULL. ST_CORRUPTED. */
+
+/*
+ * Translates the `n` rows from `first` on into a range of stored rows, for a column with NULLS_OMITTED. `present` marks
+ * those of the rows that are not NULL. Fails with ST_CORRUPTED if the range exceeds the stored rows.
+ */
 STATUS column_stored_range(Ctx *cx, ColumnReader *reader, uint32_t first, uint32_t n, const uint64_t *present,
                            uint32_t *out_first, uint32_t *out_n);
-/* The selected values of a LIST_FRAME, cut or extended to `value_bytes`. */
+
+/* Decodes the selected values of a LIST_FRAME densely into `out`, truncated or extended to `value_bytes` each. */
 void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned value_bytes, void *out);
 
-/* column_part.c. Bytes from .. to - 1 of a part of the encoding, which lies in source->room. */
+/*
+ * Reads bytes `from` to `to` - 1 of a part of the encoding, and up to COLUMN_SLACK bytes on either side, from the
+ * source into their place in source->room. `part` points to the part's start in source->room.
+ */
 STATUS column_fetch(const ColumnSource *source, const uint8_t *part, size_t from, size_t to);
+
+/* Reads from the source into source->room the bytes that `reader` needs to decode the `n` rows from `first` on. */
 STATUS column_fetch_rows(Ctx *cx, const ColumnSource *source, ColumnReader *reader, uint32_t first, uint32_t n);
 
-/* Values of a list of strings: n from `first` on, or those that `indexes` names. */
+/* Selects values of a list of strings: `n` values from `first` on, or those that `indexes` names. */
 typedef struct StringChoice {
     uint32_t first;
     uint32_t n;
     const uint32_t *indexes;
 } StringChoice;
-/* Both: ST_CORRUPTED, also for an index beyond the list; ST_OUT_OF_MEMORY. */
+
+/*
+ * Decodes the chosen strings into the views `out`. Compressed strings are expanded into `arena`. Fails with
+ * ST_OUT_OF_MEMORY or ST_CORRUPTED, the latter also for an index beyond the list.
+ */
 STATUS column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice choice, Arena *arena, HeapView *out);
-/* Bit i of `out_words` says whether the i-th string chosen passes. */
+
+/*
+ * Evaluates `pred` on the chosen strings, and sets bit i of `out_words` if the i-th of them passes. Fails with
+ * ST_OUT_OF_MEMORY or ST_CORRUPTED, the latter also for an index beyond the list.
+ */
 STATUS column_strings_test(Ctx *cx, const ColumnReader *reader, StringChoice choice, const HeapPredicate *pred,
                            uint64_t *out_words);
 

@@ -1,5 +1,5 @@
 /*
- * access/encoded/row_group_format.h: the bytes of a row group.
+ * access/encoded/row_group_format.h: the on-disk format of a row group, and the functions that read its parts.
  *
  *   RowGroupHead
  *   GroupColumn for each column of the pages, then for the stamps and for the skeletons
@@ -22,7 +22,7 @@ enum { ROW_GROUP_FORMAT = 1, GROUP_EXTRA_COLUMNS = 2 };
 enum { LONG_COLUMN_BYTES = 4 * PAGE_BYTES };
 
 typedef struct RowGroupHead {
-    uint64_t pages;
+    uint64_t pages; /* a bit for each page of the extent that the row group holds */
     uint16_t n_columns;
     uint16_t format;
     uint32_t first_row[GROUP_PAGES + 1]; /* by the page's index in its extent; the last is the number of rows */
@@ -35,24 +35,33 @@ typedef struct GroupColumn {
     uint8_t width;   /* HeapWidth */
     uint8_t is_fill; /* no page has an array, and all rows have the layout's fill; it has no bytes */
     uint16_t n_runs; /* of its map; 0: it has none */
-    uint32_t map;    /* the offset of that */
+    uint32_t map;    /* the offset of its map */
     ColumnSummary summary;
 } GroupColumn;
 STATIC_ASSERT(sizeof(GroupColumn) == 56, "on-disk format");
 
+/* Returns the number of the extra column that holds the rows' stamps. */
 static inline unsigned stamps_column(const RowGroupHead *h)
 {
     return h->n_columns;
 }
+
+/* Returns the number of the extra column that holds the pages' skeletons. */
 static inline unsigned skeletons_column(const RowGroupHead *h)
 {
     return h->n_columns + 1U;
 }
-/* The row of a page in the column of skeletons. */
+
+/* Returns the row that the page with this index has in the column of skeletons. */
 static inline uint32_t skeleton_row(const RowGroupHead *h, unsigned index)
 {
     return (uint32_t)__builtin_popcountll(h->pages & ((UINT64_C(1) << index) - 1));
 }
+
+/*
+ * Returns the number of values in a column: one for each page in the column of skeletons, and otherwise one for each
+ * row.
+ */
 static inline uint32_t column_rows(const RowGroupHead *h, unsigned column)
 {
     return column == skeletons_column(h) ? (uint32_t)__builtin_popcountll(h->pages) : h->first_row[GROUP_PAGES];
@@ -66,20 +75,42 @@ typedef struct Skeleton {
     const uint8_t *generations;
 } Skeleton;
 
-/* row_group_read.c. All check what they read, and give ST_CORRUPTED. */
+/* Reads and validates the head of a row group. Fails with ST_CORRUPTED if it is inconsistent. */
 STATUS row_group_head(Ctx *cx, const GroupReader *group, RowGroupHead *out_head);
+
+/* Reads and validates the directory entry of `column`. Fails with ST_CORRUPTED if it is malformed. */
 STATUS row_group_column(Ctx *cx, const GroupReader *group, unsigned column, GroupColumn *out_column);
-/* A column of the layout: *out_constant is the value of all rows, or NULL if *out_stored tells where they are. */
+
+/*
+ * Finds out how column `number` of the layout is stored. If all rows have one implicit value (the column's fill, or
+ * NULL for a dropped column), *out_constant points to it. Otherwise *out_constant is NULL and *out_stored is the
+ * column's directory entry. Fails with ST_CORRUPTED if the stored width does not suit the layout.
+ */
 STATUS row_group_describe(Ctx *cx, const GroupReader *group, const RowGroupHead *head, const HeapLayout *layout,
                           unsigned number, GroupColumn *out_stored, const HeapValue **out_constant);
-/* Copies the column's bytes to `room`, which has COLUMN_SLACK more, and opens them. */
+
+/* Copies the column's encoded bytes to `room`, which has space for COLUMN_SLACK more, and opens a reader on them. */
 STATUS row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColumn *column, uint32_t n_rows,
                              uint8_t *room, Arena *arena, ColumnReader **out_reader);
+
+/*
+ * Decodes the skeleton of the page with this index from the reader `skeletons`, and parses it as
+ * row_group_parse_skeleton does.
+ */
 STATUS row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skeletons, unsigned index, Arena *arena,
                           Skeleton *out_skeleton);
+
+/*
+ * Splits the skeleton string `view` of the page with this index into its parts, which point into the string. Fails with
+ * ST_CORRUPTED if it is malformed or disagrees with the row group's head.
+ */
 STATUS row_group_parse_skeleton(Ctx *cx, const RowGroupHead *head, unsigned index, HeapView view,
                                 Skeleton *out_skeleton);
-STATUS row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slots); /* of any of its pages */
+
+/* Stores in *out_slots the largest number of slots that any page of the row group has. */
+STATUS row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slots);
+
+/* Reports in cx->err that a row group contradicts itself or its table, and returns ST_CORRUPTED. */
 Status row_group_contradiction(Ctx *cx);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * access/encoded/symbol.h: strings as one-byte codes for symbols of 1 to 8 bytes.
+ * access/encoded/symbol.h: string compression that replaces frequent substrings (symbols) of 1 to 8 bytes with one-byte
+ * codes.
  *
  * After Boncz, Neumann and Leis, "FSST: Fast Random Access String Compression", VLDB 2020, but without an escape code: every byte
  * that occurs in the strings is a symbol too. So expansion has no branch, and any sequence of codes is valid.
@@ -26,17 +27,23 @@ typedef struct SymbolStrings {
 } SymbolStrings;
 
 /*
- * Finds a table for the strings and gives their codes, all in `arena`. *out_table is NULL if the codes would take more than
- * `bytes_max`, or a sample says so. ST_OUT_OF_MEMORY.
+ * Trains a symbol table on the strings, which must not all be empty, and compresses them with it. The table and the
+ * codes are allocated in `arena`. *out_table is NULL if the codes would take more than `bytes_max` bytes, or if a
+ * sample predicts that. Fails only with ST_OUT_OF_MEMORY.
  */
 STATUS symbol_compress(Ctx *cx, Arena *arena, const SymbolStrings *strings, size_t bytes_max,
                        const SymbolTable **out_table, SymbolStrings *out_codes);
 
-/* No symbol is longer than SYMBOL_BYTES_MAX. The functions below rely on it. */
+/* Returns whether no symbol of the table is longer than SYMBOL_BYTES_MAX. The functions below rely on that. */
 bool symbol_table_is_valid(const SymbolTable *table);
-/* `out` has room for n * SYMBOL_BYTES_MAX bytes. Returns the length of the text. */
+
+/* Decompresses `n` codes into `out`, which has room for n * SYMBOL_BYTES_MAX bytes. Returns the length of the text. */
 size_t symbol_expand(const SymbolTable *table, const uint8_t *codes, size_t n, char *out);
-/* The same, faster, given where each symbol begins and where the last one ends. Seven more places are loaded and ignored. */
+
+/*
+ * Decompresses `n` codes into `out`, faster than symbol_expand, given in `places` the offset at which each symbol
+ * begins and the one at which the last ends. It loads and ignores seven further offsets.
+ */
 void symbol_expand_at(const SymbolTable *table, const uint8_t *codes, size_t n, const uint16_t *places, char *out);
 
 #endif

@@ -9,7 +9,7 @@
  * A packed row never changes in place: an update moves it. Values longer than HEAP_INLINE_MAX have chains of their own,
  * as in other rows, and the image holds their references.
  *
- * The readers want the page latched and may read overflow pages. Unlike heap_read they allocate.
+ * The functions that read require the page to be latched, and may read overflow pages. Unlike heap_read, they allocate.
  */
 #ifndef RDB_ACCESS_HEAP_PACKED_H
 #define RDB_ACCESS_HEAP_PACKED_H
@@ -26,22 +26,23 @@ enum {
 extern const HeapShape heap_packed_shape;
 
 /*
- * Encodes a row of the layout, in which no string is longer than HEAP_INLINE_MAX unless it is HEAP_OVERFLOW. The pieces
- * live in cx->arena. Before the insert, the caller moves the tail to an overflow chain if it is longer than
- * HEAP_VIEW_INLINE. ST_OUT_OF_MEMORY.
+ * Encodes a row as a row image and cuts it into HEAP_PACKED_PIECES strings, which it allocates in cx->arena. No string
+ * of the row may be longer than HEAP_INLINE_MAX unless it is HEAP_OVERFLOW. Before the insert, the caller moves the
+ * last piece (the tail) to an overflow chain if it is longer than HEAP_VIEW_INLINE. Fails only with ST_OUT_OF_MEMORY.
  */
 STATUS heap_pack(Ctx *cx, const HeapLayout *layout, const HeapValue *row, HeapValue **out_pieces);
 
 /*
- * Reads columns of a row in use of a packed page, as heap_read does for other pages. Strings are copied to cx->arena.
- * ST_CORRUPTED, ST_OUT_OF_MEMORY, and the statuses of long_value_read.
+ * Reads `n` columns of the packed row in `slot`, which must be in use, as heap_read does for other pages. Strings are
+ * copied to cx->arena. Fails with ST_CORRUPTED, with ST_OUT_OF_MEMORY, or as long_value_read does.
  */
 STATUS heap_packed_read(Ctx *cx, Store *store, const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n,
                         HeapValue *out_values);
 
 /*
- * Lists the overflow chains that the image of a row in use refers to, also in dropped columns. heap_row_chains finds the
- * chain of the tail. The arrays have room for HEAP_COLUMNS_MAX entries; `out_lengths` may be NULL.
+ * Lists the references and lengths of the long values of the packed row in `slot`, which must be in use, including
+ * those in dropped columns. The tail is not listed; heap_row_chains finds it. The arrays have room for HEAP_COLUMNS_MAX
+ * entries, and `out_lengths` may be NULL.
  */
 STATUS heap_packed_chains(Ctx *cx, Store *store, const HeapPage *p, unsigned slot, PageId *out_heads,
                           uint32_t *out_lengths, unsigned *out_n);

@@ -1,7 +1,8 @@
 /*
- * access/heap/rows_ahead.h: reading the pages of rows that are about to be fetched, many at a time.
+ * access/heap/rows_ahead.h: read-ahead of the pages of rows that are about to be fetched.
  *
- * These are hints, as a page stream is: they never fail and change nothing. No latch may be held.
+ * Like a page stream, these functions are only hints: they never fail and change no data. The caller must hold no
+ * latch.
  */
 #ifndef RDB_ACCESS_ROWS_AHEAD_H
 #define RDB_ACCESS_ROWS_AHEAD_H
@@ -10,28 +11,43 @@
 #include "access/heap/heap.h"
 #include "base/observe/relation_tally.h"
 
-/* The columns matter for frozen rows, which have each in other pages. */
+/* Says what will be fetched. The columns matter for frozen rows, whose columns lie in different pages. */
 typedef struct RowsWanted {
     StoreObject *table;
     const HeapLayout *layout;
     const uint16_t *columns; /* NULL: all, as when the rows will be locked or changed */
     unsigned n_columns;
     RelationCounts *counts; /* is charged with the table's pages; may be NULL */
-    bool will_change;       /* so their pages are needed once more */
+    bool will_change;       /* the rows will be changed, so their pages are needed again */
 } RowsWanted;
 
+/* Reads the pages that hold the `n` rows `tids` into the buffer pool, many at a time. */
 void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n);
-/* For a loop over TIDs that are grouped by page, before it fetches number `at`. */
+
+/*
+ * Reads the pages of the next rows of `tids` into the buffer pool, if *io_window says that a read is due. A loop over
+ * TIDs that are grouped by page calls it before it fetches number `at`.
+ */
 void rows_read_listed_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, size_t n, size_t at,
                             ReadWindow *io_window);
-/* The leaves of the keys, and the rows that they lead to unless `rows` is NULL. Sorts the list. */
+
+/*
+ * Sorts `keys` and reads their leaves of `index` into the buffer pool. Unless `rows` is NULL, it also reads the pages
+ * of the rows that those keys point to. The index's pages are counted in `index_counts`.
+ */
 void rows_read_ahead_by_keys(Ctx *cx, BTree *index, RelationCounts *index_counts, EntryList *keys,
                              const RowsWanted *rows);
 
-/* The page that a long value's reference names. It holds the whole value, unless that is longer than a page. */
+/*
+ * Adds to `stream` the page that a long value's reference names. That page holds the whole value, unless the value is
+ * longer than a page.
+ */
 void long_value_read_ahead(PageStream *stream, PageId ref);
 
-/* For a list that is only read ahead: a key that is too long or finds no memory is left out. */
+/*
+ * Appends `key` to a list that serves only for read-ahead. The key is silently left out if it is empty or too long, or
+ * if there is no memory.
+ */
 void ahead_list_add(EntryList *keys, BTreeBytes key);
 
 #endif

@@ -22,19 +22,22 @@ typedef struct LongCompressed {
 } LongCompressed;
 
 /*
- * Compresses a value if that saves an eighth of it, and if there is memory for the result. Fails
- * only for an interrupt. The caller calls long_compressed_done in any case.
+ * Compresses `value` into *out. out->bytes stays NULL if that would save less than an eighth, or if there is no memory
+ * for the result. Fails only for an interrupt. The caller calls long_compressed_done in any case.
  */
 STATUS long_compress(Ctx *cx, Str value, LongCompressed *out);
+
+/* Frees the compressed bytes, if there are any, and leaves *c empty. */
 void long_compressed_done(LongCompressed *c);
 
-/* Gives `len` stored bytes from `offset` on, which are valid until the next call. len <= LONG_BLOCK_BYTES. */
+/* Points *out_bytes to `len` <= LONG_BLOCK_BYTES stored bytes from `offset` on. They are valid until the next call. */
 typedef Status LongSource(Ctx *cx, void *arg, uint32_t offset, uint32_t len, const char **out_bytes);
 
 /*
- * Restores a value of `value_len` bytes from `stored_len` stored ones. ST_NOT_FOUND, without an error message, if they are
- * not such a value; otherwise ST_OUT_OF_MEMORY and the statuses of `source`.
- * It stops behind the block that has the first `wanted` bytes, and `out` needs room up to there.
+ * Decompresses a value of `value_len` bytes into `out`, from the `stored_len` bytes that `source` supplies. It stops
+ * after the block that completes the first `wanted` bytes, and `out` needs room up to there. Returns ST_NOT_FOUND,
+ * without an error message, if the stored bytes are malformed. It can also fail with ST_OUT_OF_MEMORY or as `source`
+ * does.
  */
 STATUS long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, uint32_t wanted,
                        char *out);

@@ -5,7 +5,8 @@
  * An entry is a byte and the payload of heap_value.c. The byte has the tag in its low 3 bits, and above them the number
  * of columns since the entry before. Where 32 or more lie between two entries, each 32nd gets an entry that is NULL.
  *
- * So the same values always give the same bytes (H10). The page's first array has a TupleRef for each slot.
+ * So the same values always give the same bytes, and undo gives a tuple its old length. The page's first array has a
+ * TupleRef for each slot.
  */
 #ifndef RDB_ACCESS_SPARSE_TUPLE_H
 #define RDB_ACCESS_SPARSE_TUPLE_H
@@ -20,25 +21,29 @@ typedef struct TupleRef {
 } __attribute__((may_alias)) TupleRef;
 STATIC_ASSERT(sizeof(TupleRef) == HEAP_TUPLE_REF_BYTES, "on-disk format");
 
-/* Of a page with the flag HEAP_TUPLES. */
+/* Returns the array with a TupleRef for each slot. The page must have the flag HEAP_TUPLES. */
 static inline TupleRef *tuple_refs(uint8_t *page)
 {
     const HeapHead *h = heap_head(page);
     return (TupleRef *)(void *)(page + heap_arrays_at(h->n_columns, h->capacity));
 }
+
+/* Returns the array with a TupleRef for each slot of a read-only page, which must have the flag HEAP_TUPLES. */
 static inline const TupleRef *tuple_refs_const(const uint8_t *page)
 {
     return tuple_refs(heap_unconst(page));
 }
+
+/* Returns whether the tuple that `ref` describes lies within the page's string area. */
 static inline bool tuple_ref_ok(const uint8_t *page, TupleRef ref)
 {
     return (ref.len == 0 || ref.offset >= heap_head_const(page)->strings_start) &&
            ref.offset + ref.len <= PAGE_BODY_END;
 }
 
-/* ---- reading. A result of false means that the page contradicts itself. ---- */
+/* ---- reading. A result of false means that the page is corrupted. ---- */
 
-/* A place in a tuple, in offsets of the page. The entries before `at` are those of the columns below `next`. */
+/* A position in a tuple, in offsets of the page. The entries before `at` are those of the columns below `next`. */
 typedef struct TupleCursor {
     uint16_t at;
     uint16_t end;
@@ -46,7 +51,7 @@ typedef struct TupleCursor {
 } TupleCursor;
 #define TUPLE_NOT_OPENED ((TupleCursor){.next = UINT16_MAX})
 
-/* In a page without tuples, each row has an empty one. */
+/* Positions a cursor at the start of the tuple of `slot`. In a page without tuples, each row has an empty one. */
 MUST_CHECK static inline bool tuple_open(const uint8_t *page, unsigned slot, TupleCursor *out_cursor)
 {
     const TupleRef ref = heap_has_tuples(page) ? tuple_refs_const(page)[slot] : (TupleRef){0};
@@ -54,7 +59,10 @@ MUST_CHECK static inline bool tuple_open(const uint8_t *page, unsigned slot, Tup
     return tuple_ref_ok(page, ref);
 }
 
-/* Reads the entry at the cursor, which is not at its end. The entry's column is then cursor->next - 1. */
+/*
+ * Reads the entry at the cursor, which must not be at its end, and advances the cursor. The entry's column is then
+ * cursor->next - 1.
+ */
 MUST_CHECK static inline bool tuple_step(const uint8_t *page, TupleCursor *cursor, HeapField *out_field)
 {
     const uint8_t *at = page + cursor->at;
@@ -66,38 +74,51 @@ MUST_CHECK static inline bool tuple_step(const uint8_t *page, TupleCursor *curso
 }
 
 /*
- * The value of a sparse column at the page's width, as heap_stored gives that of an array. The cursor belongs to this
- * slot, or is TUPLE_NOT_OPENED. Reading columns in ascending order walks the tuple once.
+ * Reads the value of a sparse column of the row in `slot`, at the page's width, as heap_stored does for an array. The
+ * value is NULL if the tuple has no entry for the column. The cursor must belong to this slot, or be TUPLE_NOT_OPENED.
+ * Reading columns in ascending order walks the tuple only once.
  */
 MUST_CHECK bool tuple_read(const uint8_t *page, unsigned slot, unsigned column, TupleCursor *cursor,
                            HeapValue *out_value);
 
-/* Moves on to the next long value. *out_value is NULL if there is none. */
+/*
+ * Advances the cursor to the tuple's next long value and stores that in *out_value, which is a SQL NULL if there is
+ * none.
+ */
 MUST_CHECK bool tuple_next_long_value(const uint8_t *page, TupleCursor *cursor, HeapValue *out_value);
 
-/* The same cursors for many rows. */
+/* One cursor for each of many rows, to read their sparse columns one column at a time. */
 typedef struct TupleScan {
     const uint16_t *slots;
     unsigned n;
     unsigned next; /* no cursor has passed this column; UINT16_MAX before the first */
     TupleCursor cursors[HEAP_SLOTS_MAX];
 } TupleScan;
+
+/* Begins a scan of the tuples of `n` slots. It keeps the pointer `slots`, and reads nothing yet. */
 static inline void tuple_scan_begin(TupleScan *scan, const uint16_t *slots, unsigned n)
 {
     scan->slots = slots;
     scan->n = n;
     scan->next = UINT16_MAX;
 }
-/* Writes a sparse column of those rows as an array has it: strings are views with offsets of the page. */
+
+/*
+ * Reads one sparse column of all the scan's rows into an array of values and a bitmap of NULLs. Strings become views
+ * with offsets of the page, as in a stored array.
+ */
 MUST_CHECK bool tuple_scan_column(const uint8_t *page, TupleScan *scan, unsigned column, void *out_values,
                                   uint64_t *out_nulls);
 
-/* H10 for one row. Returns what is wrong, or NULL. */
+/*
+ * Checks that the tuple of `slot` is well-formed, matches the column directory and has no needless entries. Returns a
+ * description of the problem, or NULL if there is none.
+ */
 const char *tuple_check(const uint8_t *page, unsigned slot);
 
 /* ---- writing ---- */
 
-/* Counts the bytes of a tuple, and writes them while they fit. All zero: it only counts. */
+/* Counts the bytes of a tuple, and writes them as long as they fit in `room`. A zeroed writer only counts. */
 typedef struct TupleWriter {
     uint8_t *bytes;
     uint32_t room;
@@ -105,7 +126,10 @@ typedef struct TupleWriter {
     unsigned next;
 } TupleWriter;
 
-/* Adds an entry, in column order. Returns the place for its payload, or NULL if that is beyond the room. */
+/*
+ * Appends an entry for `column`; entries are added in column order. Returns where the caller is to write the payload,
+ * or NULL if the entry exceeds the room and was only counted.
+ */
 static inline uint8_t *tuple_add(TupleWriter *w, unsigned column, unsigned tag, uint32_t payload_bytes)
 {
     unsigned gap = column - w->next;
@@ -123,7 +147,10 @@ static inline uint8_t *tuple_add(TupleWriter *w, unsigned column, unsigned tag, 
     return at;
 }
 
-/* The field comes from heap_field_read, so a string's length stands before it. A NULL adds nothing. */
+/*
+ * Appends an entry with a copy of the field's value, or nothing for a NULL. The field must come from heap_field_read,
+ * so that a string's length precedes its bytes.
+ */
 static inline void tuple_add_field(TupleWriter *w, unsigned column, const HeapField *f)
 {
     if (f->tag == HEAP_TAG_NULL) {
@@ -136,17 +163,33 @@ static inline void tuple_add_field(TupleWriter *w, unsigned column, const HeapFi
     }
 }
 
-/* Writes the row's tuple with the values that a list has for sparse columns. The list has been checked against the page. */
+/*
+ * Writes to `w` the tuple that the row in `slot` has after an update: its old entries, with the sparse columns in the
+ * value list `list` replaced. The page is not changed. The list must have been checked against the page. Returns false
+ * if the page is corrupted.
+ */
 MUST_CHECK bool tuple_merge(const uint8_t *page, unsigned slot, const uint8_t *list, const uint8_t *list_end,
                             TupleWriter *w);
 
-/* Gives a slot without a tuple `len` bytes of the gap, which has them. */
+/*
+ * Allocates `len` bytes from the page's free gap as the tuple of `slot`, and returns their address. The slot must have
+ * no tuple, and the gap must be large enough.
+ */
 uint8_t *tuple_allocate(uint8_t *page, unsigned slot, uint32_t len);
-/* Cuts the slot's tuple to `len` bytes; the rest becomes garbage. */
+
+/* Truncates the tuple of `slot` to `len` bytes, and counts the rest as garbage. */
 void tuple_shorten(uint8_t *page, unsigned slot, uint32_t len);
 
-/* The parts of heap_live_strings and heap_gather_strings for a page with tuples. */
+/*
+ * Adds the lengths of all tuples of the page to *io_bytes, for heap_live_strings. Returns false if a tuple is out of
+ * bounds or the sum exceeds a page.
+ */
 MUST_CHECK bool tuples_count_bytes(const uint8_t *page, uint32_t *io_bytes);
+
+/*
+ * Copies all tuples from `from`, the old image of the page, without gaps into the string area of `page`, and updates
+ * their references. It is part of compaction (heap_gather_strings).
+ */
 void tuples_gather(uint8_t *page, const uint8_t *from);
 
 #endif
