@@ -1,5 +1,5 @@
 /*
- * txn/commit_record.h: what a reader of the log outside recovery can tell of a commit.
+ * txn/commit_record.h: the timestamps of commit records, for code that reads the WAL outside recovery.
  */
 #ifndef RDB_TXN_COMMIT_RECORD_H
 #define RDB_TXN_COMMIT_RECORD_H
@@ -7,13 +7,18 @@
 #include "storage/storage.h"
 
 /*
- * Does the record tell the time of the newest commit? A commit does, and so does the state of a checkpoint, which belongs to no
- * transaction. *out_us is in microseconds since 1970, and never falls along the log.
+ * Extracts the time of the newest commit from a record, and returns false if the record has none. A commit record has
+ * one, and so does the state record of a checkpoint, which belongs to no transaction. *out_us is in microseconds since
+ * 1970, and never decreases along the WAL.
  */
 bool commit_record_time(const WalRecord *record, int64_t *out_us);
-/* The whole timestamp of such a record. It rises along the log. */
+
+/*
+ * Returns the full commit timestamp of a record for which commit_record_time returns true. It increases along the WAL.
+ */
 Ts commit_record_ts(const WalRecord *record);
-/* The time of a timestamp, in microseconds since 1970. */
+
+/* Returns the wall-clock time of a timestamp, in microseconds since 1970. */
 int64_t commit_ts_time(Ts ts);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * txn/copy_table.h: copying a table page by page while others change it.
  *
- * Key idea: a private image of each page is rolled back to the snapshot, gets references to copies of its long values,
- * and is logged whole. Frozen pages are rebuilt by the pool, and the copy freezes in its own time.
+ * A private image of each page is rolled back to the snapshot, gets references to copies of its long values, and is
+ * logged whole. The buffer pool rebuilds frozen pages for this, and the copy is frozen later like any table.
  */
 #ifndef RDB_TXN_COPY_TABLE_H
 #define RDB_TXN_COPY_TABLE_H
@@ -11,8 +11,9 @@
 #include "txn/txn.h"
 
 /*
- * Copies the rows that t's snapshot sees into `to`, which t has created, and adds their addresses to `map`. They are
- * visible to every snapshot there. The caller keeps the table's columns from changing.
+ * Copies the rows of `from` that t's snapshot sees into the empty table `to`, which t has created, and records their
+ * old and new TIDs in the empty `map`. The copied rows are visible to every snapshot. The caller keeps the table's
+ * columns from changing.
  */
 STATUS txn_copy_table(Ctx *cx, Txn *t, TxnTable *from, const HeapShape *shape, TxnTable *to, TidMap *map);
 
@@ -25,9 +26,16 @@ typedef struct PageImage {
     uint32_t n_left_out;
 } PageImage;
 
-/* read.c: the page as the snapshot sees it. ST_NOT_FOUND, without an error: it is no page of rows. */
+/*
+ * Fills *out with a private copy of page `id` as the transaction's snapshot sees it. Returns ST_NOT_FOUND, without an
+ * error message, if the page holds no rows. It is defined in read.c.
+ */
 STATUS page_image_read(Ctx *cx, Txn *t, TxnTable *tb, PageId id, PageImage *out);
-/* insert.c: copies a long value that the snapshot sees. Uses cx->arena. */
+
+/*
+ * Copies the long value at *io_ref, which the snapshot sees, from table `from` to table `to`, and sets *io_ref to the
+ * copy. It uses cx->arena, and is defined in insert.c.
+ */
 STATUS overflow_copy(Ctx *cx, Txn *t, TxnTable *from, TxnTable *to, uint32_t value_len, PageId *io_ref);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * txn/objects.h: tables and indexes that need less than txn.h promises for all.
+ * txn/objects.h: tables and indexes with weaker guarantees than txn.h gives: unlogged ones, and those that are freed
+ * without waiting for old snapshots.
  */
 #ifndef RDB_TXN_OBJECTS_H
 #define RDB_TXN_OBJECTS_H
@@ -12,18 +13,25 @@ typedef enum ObjectLogging {
     TXN_UNLOGGED /* see storage/object/unlogged.h; it needs STORE_OBJECT_SLOTS */
 } ObjectLogging;
 
+/* Returns whether the object is logged or unlogged, which its id tells. */
 static inline ObjectLogging txn_logging_of(ObjectRef object)
 {
     return object_is_unlogged(object.id) ? TXN_UNLOGGED : TXN_LOGGED;
 }
 
-/* As txn_create_table and txn_create_index. An index is logged if its table is. */
+/* Creates the storage of a logged or unlogged table, as txn_create_table does. A rollback frees it again. */
 STATUS txn_create_table_as(Ctx *cx, Txn *t, ObjectLogging logging, ObjectRef *out_ref);
+
+/*
+ * Creates the storage of a logged or unlogged B+tree index, as txn_create_index does. A rollback frees it again. An
+ * index must be logged if its table is.
+ */
 STATUS txn_create_index_as(Ctx *cx, Txn *t, ObjectLogging logging, BTreeRef *out_ref);
 
 /*
- * As txn_drop_object, but old snapshots do not keep the object. The caller holds a lock until its commit that excludes
- * all readers and writers. Others may still open the object within a txn_fresh_begin from before that commit.
+ * Drops a table or index as txn_drop_object does, but frees it once the commit is durable, without waiting for old
+ * snapshots. Until its commit, the caller holds a lock that excludes all readers and writers. Others may still open the
+ * object within a txn_fresh_begin from before that commit.
  */
 STATUS txn_drop_locked_object(Ctx *cx, Txn *t, ObjectRef ref);
 

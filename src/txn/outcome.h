@@ -17,7 +17,10 @@ typedef enum TxnOutcome {
     OUTCOME_FUTURE
 } TxnOutcome;
 
-/* For a committed transaction it raises the gate of `t`, so that the answer leaves once the commit is durable. */
+/*
+ * Returns the status of transaction `id`, or OUTCOME_FORGOTTEN if the history no longer tells. For a committed
+ * transaction it raises the gate of `t`, so that the client gets the answer only when that commit is durable.
+ */
 TxnOutcome txn_outcome(Txn *t, TxnId id);
 
 /* A snapshot as ids: it sees the commits of all ids below `xmax` but those in `running`. */
@@ -28,8 +31,8 @@ typedef struct SnapshotIds {
 } SnapshotIds;
 
 /*
- * The transaction's current snapshot, in cx->arena. Fails with 72000 (snapshot_too_old) if more than OUTCOME_COMMITS
- * transactions have committed since it was taken.
+ * Describes the transaction's current snapshot by transaction ids, as pg_current_snapshot does, in cx->arena. Fails
+ * with 72000 (snapshot_too_old) if more than OUTCOME_COMMITS transactions have committed since it was taken.
  */
 STATUS txn_snapshot_ids(Ctx *cx, Txn *t, SnapshotIds *out_ids);
 
@@ -47,8 +50,16 @@ typedef struct Outcomes {
     uint64_t aborted[OUTCOME_ABORTS]; /* by id modulo the size */
 } Outcomes;
 
-/* Counts it too. Caller holds commit_lock, and has not yet published. `t` is NULL for a replayed transaction that has no other record. */
+/*
+ * Records a commit in the history, and counts it in TxnSystem.commits. The caller holds commit_lock, and has not yet
+ * published the commit. `t` is NULL for a replayed transaction that has no other record.
+ */
 void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts);
-void outcome_note_abort(TxnSystem *ts, TxnId id); /* Before the transaction leaves the list of running ones. */
+
+/*
+ * Records in the history that transaction `id` was rolled back. Call it before the transaction leaves the list of
+ * running ones.
+ */
+void outcome_note_abort(TxnSystem *ts, TxnId id);
 
 #endif

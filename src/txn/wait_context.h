@@ -6,7 +6,10 @@
 
 #include "txn/txn.h"
 
-/* Gives the error PostgreSQL's CONTEXT, with the row's ctid: while `doing` tuple (1,2) in relation "t". */
+/*
+ * Adds PostgreSQL's CONTEXT line to the error in cx->err, with the row's ctid: while `doing` tuple (1,2) in relation
+ * "t".
+ */
 void txn_set_wait_context(Ctx *cx, const char *doing, TxnTable *tb, Tid tid, const char *relation);
 
 #endif

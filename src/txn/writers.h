@@ -14,7 +14,7 @@ typedef struct Writers {
     const UndoLane *next;
 } Writers;
 
-/* Takes TxnSystem.mutex, until writers_close. */
+/* Begins an iteration over the running writers. It takes TxnSystem.mutex, which stays held until writers_close. */
 static inline Writers writers_open(TxnSystem *ts)
 {
     mutex_lock(&ts->mutex);
@@ -22,7 +22,7 @@ static inline Writers writers_open(TxnSystem *ts)
     return (Writers){ts, ts->all_lanes};
 }
 
-/* Returns NULL after the last. */
+/* Returns the next running writer, or NULL after the last. */
 static inline Txn *writers_next(Writers *w)
 {
     Txn *t = NULL;
@@ -32,13 +32,17 @@ static inline Txn *writers_next(Writers *w)
     return t;
 }
 
+/* Ends the iteration and releases TxnSystem.mutex. */
 static inline void writers_close(Writers *w)
 {
     atomic_store(&w->ts->writers_are_open, false);
     mutex_unlock(&w->ts->mutex);
 }
 
-/* Sequential consistency: either a walk sees the empty lane, or we see that it is open. */
+/*
+ * Removes `t` from the running writers, and waits for an iteration that is open, since that may still use `t`. The
+ * atomics are sequentially consistent: either an iteration sees the empty lane, or this function sees that it is open.
+ */
 static inline void writers_leave(Txn *t)
 {
     atomic_store(&t->lane->writer, NULL);

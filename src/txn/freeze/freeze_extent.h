@@ -1,5 +1,5 @@
 /*
- * txn/freeze/freeze_extent.h: deciding about one extent of a table, and freezing it. Private.
+ * txn/freeze/freeze_extent.h: deciding whether to freeze one extent of a table, and freezing it. It is private to txn/.
  */
 #ifndef RDB_TXN_FREEZE_EXTENT_H
 #define RDB_TXN_FREEZE_EXTENT_H
@@ -7,14 +7,18 @@
 #include "storage/storage.h"
 
 typedef struct FreezeRule {
-    Lsn cold;         /* no page may have a change beyond it (LSN_NONE: nothing is cold yet), */
-    Lsn long_cold;    /* or beyond this one, if many pages have rows of several transactions */
-    bool everything;  /* however little is gained */
-    bool looks_again; /* at a settled extent: a page that was dirty before may have changed unnoticed */
+    Lsn cold;         /* no page may have changed after this LSN; LSN_NONE: nothing is cold yet */
+    Lsn long_cold;    /* replaces `cold` if many pages have rows of several transactions */
+    bool everything;  /* freeze however little is gained */
+    bool looks_again; /* examine a settled extent too: a dirty page may have changed unnoticed */
     bool replaces;    /* an extent with frozen pages may get a new row group */
 } FreezeRule;
 
-/* Does nothing if the extent that begins at ordinal `start` is settled or too warm. *out_worked: it has read the extent. */
+/*
+ * Freezes the extent that begins at ordinal `start` into a row group, if `rule` allows it. It does nothing if the
+ * extent changed too recently, or is *settled*: examined already and unchanged since. *out_worked is false in those
+ * cases. Damage is logged as a warning, and leaves the extent unfrozen.
+ */
 STATUS freeze_extent(Ctx *cx, StoreObject *o, uint32_t start, const FreezeRule *rule, bool *out_worked);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * txn/purge/dead_ranges.h: index scans jump over entries that only older snapshots need.
+ * txn/purge/dead_ranges.h: letting index scans skip entries that only older snapshots need.
  *
  * A queue that is read from its head meets the entries of all rows that were deleted since the oldest snapshot. Scans remember such
  * stretches of an index in memory, so that each entry is looked at about once (SNAPSHOTS.md).
@@ -9,11 +9,13 @@
 
 #include "txn/txn.h"
 
-enum { DEAD_SKIP_AFTER = 16 }; /* entries in a row that led to no row: then a scan calls txn_skip_dead */
+/* A scan calls txn_skip_dead after so many consecutive entries have led to no row. */
+enum { DEAD_SKIP_AFTER = 16 };
 
 /*
- * Moves a cursor on `index` past the entries that come next, as far as commits that the snapshot sees have deleted their rows. The gate
- * is raised as if the rows had been read. Statuses: those of btree_cursor_next and txn_fetch; the cursor is then of no further use.
+ * Advances a cursor on `index` past the next entries, as long as their rows were deleted by commits that the snapshot
+ * sees, and remembers that range for later scans. It raises the gate as if the rows had been read, and does nothing on
+ * a follower. Fails as btree_cursor_next or txn_fetch does; the cursor is then unusable.
  */
 STATUS txn_skip_dead(Ctx *cx, Txn *t, TxnTable *tb, BTree *index, BTreeCursor *cursor);
 

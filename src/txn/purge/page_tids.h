@@ -7,8 +7,9 @@
 #include "txn/txn.h"
 
 /*
- * Gives the TIDs of those of `n_slots` slots from `first_slot` on that are in use, ascending, whether or not the snapshot sees their rows.
- * The page must belong to the table; one that holds no rows, such as an overflow page, gives none. `out_tids` has n_slots places.
+ * Lists, in ascending order, the TIDs of the slots in use among the `n_slots` slots from `first_slot` on, whether or
+ * not the snapshot sees their rows. The page must belong to the table; one that holds no rows, such as an overflow
+ * page, has none. `out_tids` has room for `n_slots` TIDs. Fails if the snapshot has been cancelled.
  */
 STATUS txn_page_tids(Ctx *cx, Txn *t, TxnTable *tb, PageId page, unsigned first_slot, unsigned n_slots, Tid *out_tids,
                      uint32_t *out_n);

@@ -1,8 +1,8 @@
 /*
  * txn/repair/damaged.h: what rollback, recovery and purge do about damaged pages. Private to txn.
  *
- * In all functions cx->err holds the error that the damage gave. It is logged and cleared when they return ST_OK. No
- * latch may be held.
+ * On entry to a function that handles a failure, cx->err holds the error that the damage caused. The function logs and
+ * clears it when it returns ST_OK. The caller must hold no latch.
  */
 #ifndef RDB_TXN_DAMAGED_H
 #define RDB_TXN_DAMAGED_H
@@ -14,20 +14,28 @@
 enum { SKIPPED_CHAIN = 1 };
 
 /*
- * A table page that holds uncommitted changes cannot be read: sets it aside, so that these never show, and frees its
- * version table. If the page can be read, the damage is elsewhere, and its status is returned.
+ * Sets aside (marks as lost) an unreadable table page that holds uncommitted changes, so that these never become
+ * visible, and frees its version table. If the page can be read after all, the damage is elsewhere, and its status is
+ * returned. A follower succeeds only if its leader has set the page aside.
  */
 STATUS damaged_give_up_page(Ctx *cx, TxnSystem *ts, PageId page, ObjId table);
+
 /*
- * Precedes that outside of recovery, without the undo mutex. Puts the page on the sweep list if it has deleted rows, since
- * those keep their index entries (V5). It leaves cx->err as it is.
+ * Puts a damaged page on the sweep list if its version table shows deleted rows, since those keep their index entries.
+ * Outside recovery it precedes damaged_give_up_page, without the undo mutex. It leaves cx->err as it is.
  */
 STATUS damaged_list_deletes(Ctx *cx, TxnSystem *ts, PageId page);
-/* Undoing the record has failed. ST_OK: it is safe to leave it out, and the log says that it was. */
-STATUS damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec);
+
 /*
- * A deleted row cannot be purged. It keeps its delete mark and loses its version, so that nobody sees it and purge goes
- * on; the sweep of the next start tries again. Logs only if *io_said is false, and sets it.
+ * Skips an undo record whose undoing has met damage: sets the page of a row change aside, and logs WAL_TXN_SKIPPED in
+ * place of a compensation record. ST_OK means that the rollback may go on. The undo of an index insert cannot be
+ * skipped, and returns the original error.
+ */
+STATUS damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec);
+
+/*
+ * Gives up purging a deleted row for now. The row keeps its delete mark and loses its version, so that nobody sees it
+ * and purge goes on; the sweep of the next start tries again. It logs a warning only if *io_said is false, and sets it.
  */
 STATUS damaged_leave_row(Ctx *cx, TxnSystem *ts, const DeadRow *row, bool *io_said);
 

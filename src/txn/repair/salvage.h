@@ -1,5 +1,6 @@
 /*
- * txn/repair/salvage.h: the part of transactions in the salvage of a damaged store (storage/salvage/salvage.h). Nobody else is at work.
+ * txn/repair/salvage.h: the transaction system's part in the salvage of a damaged store (storage/salvage/salvage.h). No
+ * other thread may use the system meanwhile.
  */
 #ifndef RDB_TXN_SALVAGE_H
 #define RDB_TXN_SALVAGE_H
@@ -7,8 +8,9 @@
 #include "txn/txn.h"
 
 /*
- * Right after txn_open. Reports up to when commits are kept, lets go of all that refers to pages newer than the log, and
- * then makes those pages readable.
+ * Prepares the transaction system for a salvage, right after txn_open. It reports up to when commits are kept, drops
+ * the pending cleanup and the prepared transactions that refer to pages newer than the log, and then makes those pages
+ * readable.
  */
 STATUS txn_salvage_begin(Ctx *cx, TxnSystem *ts);
 /* Rolls back, and reports, the prepared transactions that have changed or locked rows of a table that is to be replaced. */

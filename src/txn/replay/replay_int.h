@@ -17,7 +17,7 @@
 #include "txn/replay/replay.h"
 #include "txn/txn_int.h"
 
-/* Fields without a remark belong to the replay thread, and to whoever has joined it. */
+/* The state of replay. Fields without a remark belong to the replay thread, or to the thread that has joined it. */
 typedef struct Replayer {
     TxnSystem *ts;
     ReplayHooks hooks;
@@ -58,22 +58,49 @@ typedef struct Replayer {
 } Replayer;
 
 /* replayer.c */
-/* Before the store opens; `registry` has the functions of recovery. */
+
+/*
+ * Allocates the replay state, ts->replayer, and adds its own recovery functions and hooks to `registry`, which must
+ * already have those of recovery. Call it before the store opens.
+ */
 STATUS replayer_new(Ctx *cx, TxnSystem *ts, const ReplayHooks *hooks, StoreRegistry *registry);
-void replayer_stop(TxnSystem *ts); /* the first step of txn_close; a single server is fine */
-void replayer_free(TxnSystem *ts); /* the last */
+
+/* Stops replay, as the first step of txn_close. It does nothing on a single server. */
+void replayer_stop(TxnSystem *ts);
+
+/* Frees the replay state, if there is one, as the last step of txn_close. */
+void replayer_free(TxnSystem *ts);
 
 /* notes.c */
-/* *out_note is set, and *out_is_new true, unless the record is a checkpoint's copy of a note that replay knows. */
+
+/*
+ * Decodes a NOTE record into *out_note, and adds the note to its transaction if that is unfinished. *out_is_new is true
+ * for a note of no transaction and for one that was added. It is false for a checkpoint's copy of a note that replay
+ * already has.
+ */
 STATUS note_replay(Ctx *cx, TxnSystem *ts, const WalRecord *rec, ReplayNote *out_note, bool *out_is_new);
+
+/* Replays a NOTE record during recovery, and passes a note of no transaction to the `recovered` hook. */
 Status note_recover(void *ts, Ctx *cx, const WalRecord *rec);
-STATUS notes_log_again(Ctx *cx, Txn *t); /* for a checkpoint, which holds undo_mutex */
+
+/* Logs all notes of the transaction again, for a checkpoint. The caller holds undo_mutex. */
+STATUS notes_log_again(Ctx *cx, Txn *t);
 
 /* thread.c */
-void replay_join(TxnSystem *ts); /* ends the thread; those who wait go on waiting */
-/* After a step has failed with `st`: ST_OK when it should be repeated, because memory or disk space may come back. */
+
+/*
+ * Interrupts the replay thread, waits for it to end, and closes its log reader and its tables. Threads that wait for a
+ * position go on waiting.
+ */
+void replay_join(TxnSystem *ts);
+
+/*
+ * Decides whether a step of replay that failed with `st` is retried. If memory or disk space was lacking, it clears the
+ * error, pauses and returns ST_OK, for up to 30 s in all. Otherwise it returns `st`.
+ */
 STATUS replay_bear(Ctx *cx, Replayer *r, Status st);
-/* TRY for a step of replay that may be repeated. */
+
+/* Works as TRY, but repeats the step of replay for as long as replay_bear allows. */
 #define PERSIST(cx, r, step)                                                                                           \
     do {                                                                                                               \
         Status persist_status_;                                                                                        \
@@ -83,21 +110,48 @@ STATUS replay_bear(Ctx *cx, Replayer *r, Status st);
     } while (0)
 
 /* apply.c */
+
+/* Applies one record of the leader's log on a follower, to the pages and to the state of its transaction. */
 STATUS replay_record(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
 
 /* rows.c */
-STATUS replay_rows(Ctx *cx, TxnSystem *ts, const WalRecord *rec);  /* a change of rows, after store_replay_prepare */
-STATUS replay_pages(Ctx *cx, TxnSystem *ts, const WalRecord *rec); /* the pages of any other record */
+
+/*
+ * Applies a record that changes rows of a table page: builds its undo, updates the version chains under the latch of
+ * the redo, and notes free space. store_replay_prepare must have been called.
+ */
+STATUS replay_rows(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
+
+/*
+ * Redoes the page changes of any record that is not a change of rows. A record without pages only advances the replay
+ * position.
+ */
+STATUS replay_pages(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
+
+/* Closes the table handles that replay has opened to note free space. */
 void replay_close_tables(Replayer *r);
 
 /* conflict.c */
-/* Returns when no snapshot below `horizon` can read any more. */
+
+/*
+ * Applies a HORIZON record: waits until no snapshot below `horizon` is left, and cancels those that remain at
+ * txn_replay_deadline_us.
+ */
 STATUS replay_horizon(Ctx *cx, TxnSystem *ts, uint64_t horizon);
-/* For purge on a leader, before it removes anything that a snapshot below `horizon` could see. */
+
+/*
+ * Logs a HORIZON record for the followers, unless one as high has been logged or the server is not replicated. The
+ * leader's purge calls it before it removes anything that a snapshot below `horizon` could see.
+ */
 STATUS horizon_announce(Ctx *cx, TxnSystem *ts, uint64_t horizon);
-/* For the census: 0 if there is none to heed. */
+
+/*
+ * Returns the oldest snapshot that followers have reported (txn_set_follower_floor), for purge's census of snapshots.
+ * Returns 0 if there is none, or if this system is not a leader.
+ */
 uint64_t follower_floor(const TxnSystem *ts);
 
+/* Returns whether this is a follower that has finished recovery and has not been promoted. */
 static inline bool replay_is_live(const TxnSystem *ts)
 {
     return ts->replayer != NULL && ts->replayer->live;

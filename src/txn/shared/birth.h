@@ -1,5 +1,5 @@
 /*
- * txn/shared/birth.h: since when a row exists.
+ * txn/shared/birth.h: the timestamp from which a row is visible.
  */
 #ifndef RDB_TXN_SHARED_BIRTH_H
 #define RDB_TXN_SHARED_BIRTH_H
@@ -7,8 +7,8 @@
 #include "txn/txn.h"
 
 /*
- * For a row that the transaction sees and that has never been updated: the least snapshot that sees it. TS_NONE if all snapshots
- * do, or if the row is the transaction's own.
+ * Finds the oldest snapshot that sees the insert of row `tid`. The transaction must see the row, which must never have
+ * been updated. *out_birth is TS_NONE if all snapshots see the row, or if it is the transaction's own.
  */
 STATUS txn_row_birth(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Ts *out_birth);
 

@@ -7,9 +7,10 @@
 #include "txn/txn.h"
 
 /*
- * On a follower that has replayed up to `lsn`: waits until each part of a distributed transaction has ended that was prepared by
- * then. With `staleness_us` above 0, parts younger than that do not count: their commit cannot be older.
- * Returns at once on a leader. Statuses: those of txn_wait_replayed, so ST_WOULD_BLOCK after `timeout_us`, which may be 0.
+ * Waits, on a follower that has replayed up to `lsn`, until every part of a distributed transaction that was prepared
+ * by then has ended. If `staleness_us` is above 0, younger parts do not count, since their commit cannot be older. It
+ * returns at once on a leader. Fails as txn_wait_replayed does, so with ST_WOULD_BLOCK after `timeout_us`, which may be
+ * 0 but not negative.
  */
 STATUS txn_wait_parts(Ctx *cx, TxnSystem *ts, Lsn lsn, int64_t staleness_us, int64_t timeout_us);
 

@@ -8,17 +8,25 @@
 
 enum { SHRINK_TICK_US = 5000000, SHRINK_DELAY_TICKS = 2 };
 
-/* The background thread's own; all zero at first. */
+/* The state of the background thread that shrinks. It is all zero at first. */
 typedef struct Shrinker {
     int64_t due_us;                /* of the next tick */
     Lsn notes[SHRINK_DELAY_TICKS]; /* the end of the log at the last ticks, the oldest first */
 } Shrinker;
 
-/* If a tick is due, gives back what has been empty for SHRINK_DELAY_TICKS. A busy queue uses its pages again sooner. */
+/*
+ * Releases, if a tick is due, the pages of tables and indexes that have been empty for SHRINK_DELAY_TICKS ticks. The
+ * delay lets a busy queue table reuse its pages first.
+ */
 STATUS shrinker_tick(Ctx *cx, Store *s, Shrinker *io_shrinker);
-/* Gives back now what the ticks would. */
+
+/* Releases now the empty pages of all objects that shrinker_tick would release later. */
 STATUS txn_shrink_all(Ctx *cx, TxnSystem *ts);
-/* Gives back the pages of a table or index that have been empty since `since`. The caller keeps it from being dropped. */
+
+/*
+ * Releases the pages of a table or index that have been empty since the LSN `since`. The caller keeps the object from
+ * being dropped.
+ */
 STATUS txn_shrink_object(Ctx *cx, StoreObject *o, Lsn since);
 
 #endif

@@ -28,17 +28,26 @@ typedef struct StressFollowerStats {
     uint64_t notes;
 } StressFollowerStats;
 
-/* Recovers, and starts replay and the readers. Any failure goes to the workload's sink. */
-StressFollower *stress_follow(Stress *s, const StressFollowerConfig *config);
-TxnSystem *stress_follower_system(StressFollower *f);
-/* Errors of its disk are expected from now on. */
-void stress_follower_expect_faults(StressFollower *f);
 /*
- * Promotes it at `end`, while its readers read, and makes it the system of the workload, which is closed. Then as after stress_open.
- * stress_close closes the system, and stress_follower_free follows.
+ * Opens and recovers a follower, and starts its replay and its reader threads. Any failure is reported to the
+ * workload's sink.
+ */
+StressFollower *stress_follow(Stress *s, const StressFollowerConfig *config);
+
+/* Returns the follower's transaction system. */
+TxnSystem *stress_follower_system(StressFollower *f);
+
+/* Declares that I/O errors of the follower's disk are expected from now on, and are not failures of the test. */
+void stress_follower_expect_faults(StressFollower *f);
+
+/*
+ * Promotes the follower at `end` while its readers read, stops them, and makes it the system of the workload, whose own
+ * system must be closed. The state is then as after stress_open. stress_close closes the system, and
+ * stress_follower_free follows.
  */
 void stress_promote(StressFollower *f, Lsn end, uint64_t acknowledged);
-/* Closes the system unless it was promoted, and adds to *io_stats. */
+
+/* Frees the follower, closing its system unless it was promoted, and adds its counts to *io_stats. */
 void stress_follower_free(StressFollower *f, StressFollowerStats *io_stats);
 
 #endif

@@ -1,23 +1,29 @@
 /*
- * txn/undo/rollback_entries.h: a rollback removes index entries ahead of their undo records, in the order of each index. Private.
+ * txn/undo/rollback_entries.h: during a large rollback, removing index entries in bulk and in key order, ahead of their
+ * undo records. It is private to txn/.
  */
 #ifndef RDB_TXN_ROLLBACK_ENTRIES_H
 #define RDB_TXN_ROLLBACK_ENTRIES_H
 
 #include "txn/txn_int.h"
 
-/* Of one rollback; zero at its start. Addresses grow along a lane, so they tell which of two records is the newer. */
+/*
+ * The progress of one rollback, which is zero at its start. Undo addresses grow along a lane, so they tell which of two
+ * records is the newer.
+ */
 typedef struct EntriesAhead {
     UndoPtr tried_to; /* the oldest record that was looked at */
     bool gone;        /* the entries of that record and of all newer ones are removed */
 } EntriesAhead;
 
 /*
- * Unless t->last was looked at already: removes the entries of as many records from there towards `until` as fit in memory. Without
- * memory, at damage and after any other failure they are left to their records. Holds no lock.
+ * Removes in bulk the index entries of as many undo records, from t->last back towards `until`, as fit in memory. It
+ * does nothing if the transaction is small or t->last has been examined already. After any failure, including lack of
+ * memory and damage, the entries are left to be undone record by record. The caller holds no lock.
  */
 void entries_remove_ahead(Ctx *cx, Txn *t, UndoPtr until, EntriesAhead *io_ahead);
 
+/* Returns whether entries_remove_ahead has already removed the index entries of this undo record. */
 static inline bool entries_are_gone(const EntriesAhead *ahead, UndoPtr record)
 {
     return ahead->gone && record >= ahead->tried_to;

@@ -18,10 +18,19 @@ typedef struct VersionedPages {
     void *_Atomic root;
 } VersionedPages;
 
-MUST_CHECK bool versioned_pages_set(VersionedPages *v, Budget *budget, PageId page); /* false: no memory */
+/* Sets the page's bit, allocating tree nodes from `budget` if necessary. Returns false if there is no memory. */
+MUST_CHECK bool versioned_pages_set(VersionedPages *v, Budget *budget, PageId page);
+
+/* Clears the page's bit, which must be set, and advances the clock. */
 void versioned_pages_clear(VersionedPages *v, PageId page);
-/* True only if the page's bit has been clear ever since the clock showed `since`. */
+
+/*
+ * Returns true only if the page's bit has been clear ever since the clock showed `since`. It may return false although
+ * that is so, if the bit of a neighbouring page was cleared meanwhile.
+ */
 bool versioned_pages_stayed_clear(VersionedPages *v, PageId page, uint64_t since);
+
+/* Frees the tree. */
 void versioned_pages_done(VersionedPages *v, Budget *budget);
 
 #endif
