@@ -1,6 +1,6 @@
 /*
- * distributed/link/aligned.h: reading all groups at a position of home's log, as projections and live queries must.
- * It rests on the aligned timestamps of txn/shared/align.h.
+ * distributed/link/aligned.h: reading all groups at a snapshot that is a position of the home group's log, as
+ * projections and live queries must. It uses the aligned timestamps of txn/shared/align.h.
  */
 #ifndef RDB_DISTRIBUTED_LINK_ALIGNED_H
 #define RDB_DISTRIBUTED_LINK_ALIGNED_H
@@ -9,16 +9,26 @@
 #include "session/services.h"
 
 /*
- * If the statement reads distributed tables in a cluster: locks their shards, and replaces the snapshot that the caller
- * has just taken by an aligned one of all groups. 40001 if shards have moved since the statement was bound. The view
- * lasts until aligned_view_end, which may be called in any case, or until the transaction ends.
+ * Begins a view of all groups at an aligned snapshot, if the statement reads distributed tables in a cluster; otherwise
+ * it does nothing. It locks the tables' shards, and replaces the snapshot that the caller has just taken with the
+ * aligned one. Fails with 40001 if shards have moved since the statement was bound. The view lasts until
+ * aligned_view_end or the end of the transaction.
  */
 STATUS aligned_view_begin(Session *s, const LogicalStatement *l);
+
+/* Releases the view that aligned_view_begin made. It does nothing if there is none. */
 void aligned_view_end(Session *s);
-/* ExecEnv.remote for any plan over the tables of that statement; NULL if there is no such view. */
+
+/*
+ * Returns the aligned view, to be used as ExecEnv.remote of any plan over that statement's tables, or NULL if there is
+ * no such view.
+ */
 const struct ExecRemote *aligned_view(const Session *s);
 
-/* views.c: gives `owner` a view at a new snapshot of all members, of which the `needed` ones must be up. */
+/*
+ * Creates a view for `owner` at a new snapshot that all reachable member groups share. Fails if one of the `needed`
+ * groups is down. It is defined in views.c.
+ */
 STATUS remote_view_of_newest(Session *s, const void *owner, const GroupList *needed);
 
 #endif

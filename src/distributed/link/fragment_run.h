@@ -1,6 +1,6 @@
 /*
- * distributed/link/fragment_run.h: a fragment's plans and executions in the group that has its rows: in a participant, or in the
- * coordinator itself. The caller provides the transaction's view.
+ * distributed/link/fragment_run.h: planning and executing a fragment in the group that has its rows, either in a
+ * participant or in the coordinator itself. The caller provides the transaction's view.
  */
 #ifndef RDB_DISTRIBUTED_LINK_FRAGMENT_RUN_H
 #define RDB_DISTRIBUTED_LINK_FRAGMENT_RUN_H
@@ -11,10 +11,12 @@
 
 /* ---- plans (fragment_plans.c) ---- */
 
-/* Slot 0 is for fragments that are too long to be kept. */
+/* Slot 0 is for fragments that are too long to be cached. */
 enum { FRAGMENT_SLOTS = 128, FRAGMENT_KEPT_BYTES = 32 * 1024 };
 
-/* Which fragments a session has in its slots. The coordinator decides that, also for its participants. */
+/*
+ * Records which fragments a session has cached in its slots. The coordinator decides that, also for its participants.
+ */
 typedef struct FragmentSlots {
     struct {
         uint64_t hash, used;
@@ -22,8 +24,10 @@ typedef struct FragmentSlots {
     } v[FRAGMENT_SLOTS];
     uint64_t clock;
 } FragmentSlots;
+
 /*
- * Returns the fragment's slot. *out_is_new: the fragment was not in that slot yet, and the caller must store it there.
+ * Returns the cache slot for a fragment: the one that has it, or else the least recently used one, or 0 if the fragment
+ * is too long. *out_is_new is true if the fragment was not in that slot yet; the caller must then store it there.
  */
 uint32_t fragment_slot(const Session *s, FragmentSlots *slots, const Fragment *f, bool *out_is_new);
 
@@ -34,24 +38,43 @@ typedef struct FragmentPlans {
         Plan *plan; /* NULL = none yet */
     } v[FRAGMENT_SLOTS];
 } FragmentPlans;
+
+/* Stores a copy of a serialized fragment in `slot`, and drops the fragment and the plan that were there. */
 STATUS fragment_store(Session *s, FragmentPlans *plans, uint32_t slot, Str bytes);
-/* A plan that is good now, with its relations and `shards` locked. The caller releases it with plan_drop. */
+
+/*
+ * Returns a valid plan for the fragment stored in `slot`, with its relations and `shards` locked. It plans again if the
+ * cached plan is stale. The caller releases the plan with plan_drop.
+ */
 STATUS fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const ShardUse *shards, Plan **out_plan);
-/* The same for the statement of a callback, which is cut as any other. Its shards are locked when it begins. */
+
+/*
+ * Returns a valid plan for the statement of a callback that is stored in `slot`. Unlike a fragment, that statement is
+ * split into fragments as any other, and its shards are locked only when it begins. The caller releases the plan with
+ * plan_drop.
+ */
 STATUS fragment_plan_whole(Session *s, FragmentPlans *plans, uint32_t slot, Plan **out_plan);
+
+/* Frees the fragments and plans of all slots, which stay usable. */
 void fragment_plans_done(Session *s, FragmentPlans *plans);
 
-/* When the shard map of a statement's tables changed last. */
+/*
+ * Returns the timestamp of the latest change to the shard map of any distributed table of the statement, or 0 if it has
+ * no such table.
+ */
 Ts fragment_valid_from(const LogicalStatement *l);
-/* Records 40001: the statement would miss rows that have moved. */
+
+/*
+ * Reports and returns the serialization failure (40001) of a statement that would miss rows because shards have moved.
+ */
 Status fragment_refuse_moved(Session *s);
 
 /* ---- executions (fragment_run.c) ---- */
 
 typedef struct FragmentRows {
     FragmentInput input;
-    ExecKept *fed;     /* for the next execution */
-    ExecKept *reading; /* of this one */
+    ExecKept *fed;     /* the rows for the next execution */
+    ExecKept *reading; /* the rows of the current execution */
 } FragmentRows;
 
 typedef struct FragmentRun {
@@ -64,26 +87,51 @@ typedef struct FragmentRun {
     Arena scratch;
     const LogicalStatement *logical; /* NULL: there is none */
     Plan *plan;                      /* NULL: `logical` belongs to the caller */
-    PhysicalPlan *special;           /* made for this execution; NULL: it runs that of `plan` */
+    PhysicalPlan *special;           /* planned for this execution alone; NULL: it runs `plan` */
     ExprParam *params;
     Exec *exec;       /* NULL after its end */
-    ExecKept *result; /* of a change */
+    ExecKept *result; /* the rows that a data-modifying fragment returns */
     uint64_t result_at, changed, failed_row;
-    uint64_t read_before; /* input rows that an execution which has rested had counted already */
+    uint64_t read_before; /* input rows that a cached executor had counted before this execution */
 } FragmentRun;
 
+/* Initializes a run without inputs and without an execution. It allocates nothing yet. */
 void fragment_run_init(FragmentRun *r, Session *s);
+
+/* Ends the run's execution, if it has one, and frees its memory. */
 void fragment_run_done(FragmentRun *r);
-/* Makes `inputs`, whose `input` the caller then fills in. */
+
+/* Allocates `n` entries of r->inputs. The caller then fills in the `input` of each. */
 STATUS fragment_run_inputs(FragmentRun *r, uint32_t n);
+
+/* Appends a copy of `rows` to input number `input`, for the next execution to read. */
 STATUS fragment_run_feed(FragmentRun *r, uint32_t input, const Chunk *rows);
-/* Ends the last execution, and makes room for the `params` of the next. Takes over the reference to `plan`, which may be NULL. */
+
+/*
+ * Ends the previous execution and prepares the next: the rows fed so far become its input, and r->params is allocated
+ * for the caller to fill in. It takes over the reference to `plan`, which may be NULL.
+ */
 STATUS fragment_run_prepare(FragmentRun *r, Plan *plan, const LogicalStatement *logical);
+
+/*
+ * Starts the executor for the prepared execution, with r->params. If the cached plan cannot be used, it first plans the
+ * fragment for this execution alone.
+ */
 STATUS fragment_run_begin(FragmentRun *r);
-/* Runs a change to its end, and keeps its rows. Does nothing for a query, or a second time. */
+
+/*
+ * Runs a data-modifying fragment to its end, and buffers the rows that it returns. It does nothing for a query, or when
+ * it is called a second time.
+ */
 STATUS fragment_run_change(FragmentRun *r);
-/* As ExecRemote.next, but in fragment_run_types, and perhaps with further columns. */
+
+/*
+ * Returns the next chunk of result rows, or NULL at the end. A data-modifying fragment runs to its end first. `wanted`
+ * is as for ExecRemote.next. The chunk has the types of fragment_run_types, and may have extra columns.
+ */
 STATUS fragment_run_next(FragmentRun *r, uint32_t wanted, const Chunk **out_chunk);
+
+/* Returns the column types of the chunks that fragment_run_next returns for the current execution. */
 const ValueType *fragment_run_types(const FragmentRun *r);
 
 #endif

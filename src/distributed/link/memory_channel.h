@@ -6,7 +6,9 @@
 
 #include "session/cluster/links.h"
 
-/* Its memory is given back to `budget` when both ends are closed. */
+/*
+ * Creates an in-memory channel and returns its two ends. Its memory is returned to `budget` when both ends are closed.
+ */
 STATUS memory_channel_new(Budget *budget, Error *err, Channel **out_one, Channel **out_other);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * distributed/link/participant_int.h: the participant's side from inside, and what an engine keeps of all its participants.
+ * distributed/link/participant_int.h: the internals of the participant's side, and the engine's registry of its
+ * participants.
  */
 #ifndef RDB_DISTRIBUTED_LINK_PARTICIPANT_INT_H
 #define RDB_DISTRIBUTED_LINK_PARTICIPANT_INT_H
@@ -12,7 +13,7 @@
 /* What a request knows of its callbacks (callback.h). */
 typedef struct Calling {
     bool is_allowed;
-    bool has_told_savepoints;    /* the coordinator has mirrors */
+    bool has_told_savepoints;    /* the coordinator has mirrors of the request's savepoints */
     size_t first_savepoint;      /* those of the session from here on are the request's own */
     uint32_t undone;             /* the lowest savepoint that it has rolled back to since the last callback; 0 = none */
     const Frame *changing;       /* the frame in which the request changes rows; NULL = none */
@@ -35,7 +36,7 @@ typedef struct Participant {
     _Atomic int64_t origin_transaction_us; /* relaxed: it only orders the victims of deadlocks */
 
     SpinLock lock;                             /* guards the next four */
-    uint64_t running;                          /* the request; 0 = none */
+    uint64_t running;                          /* the number of the running request; 0 = none */
     uint64_t cancelled;                        /* the last one for which a cancel request has come */
     bool is_idle;                              /* it waits for a message, outside of any transaction */
     Ts exported;                               /* the snapshot that it has exported */
@@ -49,7 +50,7 @@ typedef struct Participant {
     FragmentPlans plans;
     struct HomeListener *listener; /* home/home.h; NULL unless its coordinator has listened */
     bool takes_state;              /* false for remote_ask */
-    bool has_begun_request;        /* and has not answered it, so it may have had an effect */
+    bool has_begun_request;        /* and has not answered it, so the request may have had an effect */
     bool owes_answer;              /* engine_owe_answer */
 
     /* Of the coordinator's transaction: */
@@ -75,23 +76,39 @@ typedef struct Participant {
     bool is_out_of_step;    /* it has ended without a reply, so the participant must end */
 } Participant;
 
-/* Is it still in the transaction, which the handler of a call may have ended? */
+/*
+ * Returns whether the participant is still in its coordinator's transaction, which the handler of a call may have
+ * ended.
+ */
 static inline bool participant_is_joined(const Participant *p)
 {
     return p->is_joined && p->session->txn != NULL && p->session->own->block.n_ended == p->joined_at;
 }
 
-/* Takes the fields of one step, and does it. */
+/* Reads the fields of one step (README.md, "Messages") and executes it. A malformed step fails with 08P01. */
 typedef Status StepHandler(Participant *p, WireReader *r);
 
 /* ---- participant.c ---- */
 
+/* Removes the session's pending notices, and appends an ITEM_NOTICE for each to `out`. */
 void participant_put_notices(Session *s, StrBuf *out);
-/* Sends a callback, and serves nested requests until the reply has come. Its items point into *io_message. */
+
+/*
+ * Sends the callback in *io_message to the coordinator, and serves nested requests until the reply arrives. *out_items
+ * then reads the reply's items, which point into *io_message. The request must allow callbacks. If no reply comes, it
+ * fails with an error that ends the participant.
+ */
 STATUS participant_call_back(Participant *p, StrBuf *io_message, WireReader *out_items);
 
 /* ---- participant_views.c ---- */
 
+/*
+ * serve_floor      holds a purge floor for a view, and answers with the group's published timestamp.
+ * serve_snapshot   sets the snapshot of a transaction above READ COMMITTED: the one sent, or a new one if that is 0.
+ * serve_drop_view  releases a view's snapshot or floor.
+ * serve_export     exports the transaction's snapshot, for the participants of the sessions that will import it.
+ * serve_import     imports the snapshot that another participant has exported here, and answers whether there was one.
+ */
 StepHandler serve_floor, serve_snapshot, serve_drop_view, serve_export, serve_import;
 
 typedef struct ViewWanted {
@@ -99,29 +116,53 @@ typedef struct ViewWanted {
     Ts snapshot; /* TS_NONE: the participant's own */
     TxnNewerRows newer;
 } ViewWanted;
-/* The view's snapshot, which is taken or raised now if the view has none yet. */
+
+/*
+ * Returns the snapshot of the view `wanted`. If the view has none yet, it takes one now, or advances the view's purge
+ * floor to wanted->snapshot.
+ */
 STATUS participant_view(Participant *p, const ViewWanted *wanted, Ts *out_snapshot);
-/* Would participant_view take a new snapshot? */
+
+/* Returns whether the participant does not know the view yet, so that participant_view would take a new snapshot. */
 bool participant_view_is_new(const Participant *p, const ViewWanted *wanted);
+
+/* Forgets the view with this id, if there is one, and releases its snapshot or its purge floor. */
 void participant_drop_view(Participant *p, uint32_t id);
-void participant_forget_views(Participant *p); /* with the transaction */
+
+/* Forgets all views without releasing their snapshots, which the end of the transaction does. */
+void participant_forget_views(Participant *p);
 
 /* ---- participant_runs.c ---- */
 
+/*
+ * serve_fragment  stores a fragment in a slot of the participant's plan cache.
+ * serve_open      creates a run, and declares its inputs.
+ * serve_feed      appends a chunk of rows to an input of a run.
+ * serve_start     starts a run with a fragment, a view and parameters, and answers with its first rows.
+ * serve_fetch     answers with the next rows of a started run.
+ * serve_close     frees a run, if it still exists.
+ */
 StepHandler serve_fragment, serve_open, serve_feed, serve_start, serve_fetch, serve_close;
 
 /* ---- temporaries.c ---- */
 
+/*
+ * Serves STEP_TEMPORARIES: replaces the hashes of the coordinator's temporary names, and invalidates cached statements.
+ */
 StepHandler serve_temporaries;
 
 /* ---- handlers.c, calls.c ---- */
 
-CallHandler *call_handler(unsigned kind); /* NULL: there is none */
+/* Returns the handler for this kind of call, or NULL if there is none. */
+CallHandler *call_handler(unsigned kind);
+
 /*
- * Must a majority confirm the leader before a call of this kind is answered? Not if the answer depends on a log record
- * that the call itself has written, or if a stale answer is harmless.
+ * Returns whether a majority must confirm the leader before a call of this kind is answered. That is unnecessary if the
+ * answer depends on a log record that the call itself has written, or if a stale answer is harmless.
  */
 bool call_needs_lead(unsigned kind);
+
+/* Runs the SQL query whose zero-terminated text is the request in this group, and appends its rows to the answer. */
 CallHandler serve_sql;
 
 /* ---- participants.c ---- */
@@ -156,19 +197,46 @@ typedef struct Participants {
     GroupList down; /* the last attempt to dial these has failed */
 } Participants;
 
+/* Creates the engine's empty registry of participants, e->participants, and its metrics. */
 STATUS participants_new(Engine *e, Error *err);
+
+/*
+ * Stops the watcher thread, closes the idle channels and frees the registry, if the engine has one. No participant may
+ * be left.
+ */
 void participants_free(Engine *e);
+
+/*
+ * Registers a participant under its session's pid and under its id, and starts the watcher thread if necessary. Fails
+ * with 08P01 if the id is invalid or in use.
+ */
 STATUS participants_add(Participant *p, Error *err);
+
+/* Removes a participant from the registry, if it is there. */
 void participants_remove(Participant *p);
-/* A thread begins and ends to serve a channel. The watcher sleeps while none does. */
+
+/* Counts a thread that begins to serve a channel, and wakes the watcher thread, which sleeps while none does. */
 void participants_thread_begins(Participants *all);
+
+/* Counts down the threads that serve a channel, after participants_thread_begins. */
 void participants_thread_ends(Participants *all);
-/* False: there is no participant with this id. */
+
+/*
+ * Cancels request number `request` of the participant with this id, whether it is running or has not begun yet. Returns
+ * false if there is no such participant.
+ */
 bool participants_cancel(Engine *e, uint64_t id, uint64_t request);
-/* The name under which a participant of that group's sessions has exported the snapshot; false: none has. */
+
+/*
+ * Finds the name under which a participant of a session of group `origin` has exported `snapshot`. Returns false if
+ * none has.
+ */
 bool participants_find_export(Engine *e, GroupId origin, Ts snapshot, char out_name[TXN_SNAPSHOT_NAME_BYTES]);
 
+/* Returns whether the last attempt to connect to the group failed. It is always true for an engine without links. */
 bool group_was_down(Engine *e, GroupId group);
+
+/* Records whether the last attempt to connect to the group failed, for group_was_down. */
 void group_note_down(Engine *e, GroupId group, bool is_down);
 
 #endif

@@ -2,7 +2,7 @@
  * distributed/link/temporaries.h: how a participant knows the names of its coordinator's temporary objects, in order to refuse
  * them (catalog/shard/far_temp.h).
  *
- * Names travel as hashes. A collision could only refuse a name without need.
+ * Names are sent as hashes. A collision can only cause a name to be refused needlessly.
  */
 #ifndef RDB_DISTRIBUTED_LINK_TEMPORARIES_H
 #define RDB_DISTRIBUTED_LINK_TEMPORARIES_H
@@ -10,19 +10,26 @@
 #include "session/core.h"
 #include "distributed/link/wire.h"
 
-/* A coordinator's. */
+/* A coordinator's list of the names of its temporary objects. */
 typedef struct Temporaries {
     StrBuf hashes;
     uint64_t digest;    /* of the hashes; 0 without any */
-    uint64_t listed_at; /* changes whenever the session's objects may have */
+    uint64_t listed_at; /* changes whenever the session's objects may have changed */
 } Temporaries;
 
-/* Before a request that may run users' code or a definition: lists the names again if they may have changed. */
+/*
+ * Recomputes the hashes of the names of the session's temporary objects, if they may have changed. Call it before a
+ * request that may run user code or DDL.
+ */
 STATUS temporaries_list(Session *s, Temporaries *t);
-/* Appends STEP_TEMPORARIES, unless the participant has these names. *io_digest is 0 at first. */
+
+/*
+ * Appends STEP_TEMPORARIES, unless *io_digest shows that the participant already has these names, and updates
+ * *io_digest, which is 0 at first.
+ */
 void temporaries_put(const Temporaries *t, uint64_t *io_digest, StrBuf *out);
 
-/* A participant's. */
+/* What a participant knows of its coordinator's temporary objects. */
 typedef struct FarTemporaries {
     U64Map hashes;
     uint64_t digest;

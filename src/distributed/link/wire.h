@@ -1,5 +1,6 @@
 /*
- * distributed/link/wire.h: the bytes between a coordinator and a participant. README.md lists the fields of steps and items.
+ * distributed/link/wire.h: the encoding of the messages between a coordinator and a participant. README.md lists the
+ * fields of steps and items.
  *
  * A message is cut into pieces, each of which begins with a byte that is 1 if more follow. Numbers are little-endian. A field is
  * its length in four bytes and its bytes; a length of all ones is NULL.
@@ -10,10 +11,11 @@
 #include "session/cluster/links.h"
 
 enum { LINK_FORMAT = 1 };
-/* In the count of STEP_SAVEPOINT: it makes no new one. */
+
+/* A flag in the count of STEP_SAVEPOINT: the step only releases savepoints, and makes no new one. */
 enum { SAVEPOINT_ONLY_RELEASES = 1 << 30 };
 
-/* A coordinator's message is a list of steps. The numbers are sent. */
+/* A coordinator's message is a list of steps. Their numbers are part of the protocol. */
 typedef enum Step {
     /* These bring the participant up to date. They have no answer, and a failure ends the participant. */
     STEP_HELLO = 1,
@@ -32,10 +34,10 @@ typedef enum Step {
     /* Each of these is a message of its own. */
     STEP_BYE = 14,  /* ends the participant, and leaves its channel spare */
     STEP_PING = 15, /* comes back on a spare channel */
-    STEP_HELD = 16, /* from a participant, also unasked: it has not begun the next request, and will hang up */
+    STEP_HELD = 16, /* from a participant, also unasked: it has not begun the next request, and will disconnect */
     /* This one ends its message. */
     STEP_RESUME = 17, /* the reply to a callback (callback.h) */
-    /* The steps behind this one have one answer together. The first that fails ends the request. */
+    /* The steps after STEP_REQUEST have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,
     STEP_FLOOR = 34,
@@ -86,62 +88,100 @@ enum {
     START_COMMITS = 1u << 2,   /* it is all that the transaction does */
     START_KEYED = 1u << 3,     /* it uses only the shards that the step lists */
     START_COUNTS = 1u << 4,    /* the answer is to say how many rows it has changed in each table, and how */
-    START_CONFIRMS = 1u << 5,  /* the answer is to spare the coordinator its own round (confirm.h) */
+    START_CONFIRMS = 1u << 5,  /* the answer is to confirm leadership for the coordinator (confirm.h) */
 };
 
 enum { VIEW_OF_TRANSACTION = 0 };
 
+/* Appends one byte. */
 static inline void wire_put_u8(StrBuf *out, unsigned n)
 {
     strbuf_putc(out, (char)n);
 }
 
+/* Appends a number of four bytes. */
 static inline void wire_put_u32(StrBuf *out, uint32_t n)
 {
     strbuf_append(out, &n, sizeof n);
 }
 
+/* Appends a number of eight bytes. */
 static inline void wire_put_u64(StrBuf *out, uint64_t n)
 {
     strbuf_append(out, &n, sizeof n);
 }
 
+/* Returns whether the message consists of exactly this one step, without fields. */
 static inline bool wire_is_step(Str message, Step step)
 {
     return message.len == 1 && message.p[0] == (char)step;
 }
 
-/* Between transactions: frees a buffer that has grown large, with what is in it. */
+/*
+ * Frees the buffer's memory and contents if it has grown large, and leaves it usable. It is called between
+ * transactions.
+ */
 void wire_shrink(StrBuf *buffer);
+
+/* Appends a field: its length and its bytes, or NULL if field.p is NULL. */
 void wire_put_field(StrBuf *out, Str field);
-/* Around the bytes of a field whose length is not known beforehand. */
+
+/* Begins a field whose length is not known yet. Returns the offset of its bytes, to be passed to wire_field_end. */
 size_t wire_field_begin(StrBuf *out);
+
+/* Ends the field that began at offset `begin`, by filling in its length. */
 void wire_field_end(StrBuf *out, size_t begin);
+
+/* Appends an error: the name of its status, its SQLSTATE and its ten texts, each as a field. */
 void wire_put_error(StrBuf *out, const Error *err);
 
-/* After a read beyond its end it is broken, and gives zeros and empty fields. */
+/* Reads a message. After a read beyond its end it is *broken*, and returns zeros and empty fields. */
 typedef struct WireReader {
     Str left;
     bool is_broken;
 } WireReader;
 
+/* Reads one byte. Returns 0 and marks the reader broken if none is left. */
 uint8_t wire_take_u8(WireReader *r);
+
+/* Reads a number of four bytes. Returns 0 and marks the reader broken if too few bytes are left. */
 uint32_t wire_take_u32(WireReader *r);
+
+/* Reads a number of eight bytes. Returns 0 and marks the reader broken if too few bytes are left. */
 uint64_t wire_take_u64(WireReader *r);
+
+/* Reads a field, and returns its bytes without copying them. For a NULL field, `p` is NULL. */
 Str wire_take_field(WireReader *r);
-Str wire_take_text(WireReader *r); /* a field in UTF-8 that is not NULL */
+
+/*
+ * Reads a field that must be valid UTF-8, without zero bytes and not NULL. Otherwise it marks the reader broken and
+ * returns an empty string.
+ */
+Str wire_take_text(WireReader *r);
+
+/* Returns all remaining bytes, and leaves the reader at its end. */
 Str wire_take_rest(WireReader *r);
-/* Records the error and returns its status, which is never one that would end the receiver's session. */
+
+/*
+ * Reads an error that wire_put_error wrote into *out_err, and returns its status. A status that would end the
+ * receiver's session becomes a connection failure, and a malformed error becomes 08P01.
+ */
 Status wire_take_error(WireReader *r, Error *out_err);
-/* 08P01 if it is broken, or `is_valid` is false. */
+
+/* Fails with 08P01 (protocol_violation) if the reader is broken or `is_valid` is false. */
 STATUS wire_check(Ctx *cx, const WireReader *r, bool is_valid);
 
-/* Sends the parts as one message, and counts it in the engine's metrics. */
 enum { WIRE_PARTS_MAX = 6 };
+
+/* Sends at most WIRE_PARTS_MAX parts as one message, cut into pieces, and counts it in the engine's metrics. */
 STATUS wire_send(Ctx *cx, Engine *e, Channel *c, const Str *parts, unsigned n_parts);
-/* Appends a message. After an interrupt, another call goes on with it. */
+
+/*
+ * Waits for one whole message and appends it to *io_message. After an interrupt, another call continues that message.
+ */
 STATUS wire_receive(Ctx *cx, Channel *c, StrBuf *io_message);
-/* Has a wait failed with `st` because `cx` was interrupted? */
+
+/* Returns whether a wait failed with `st` because of a pending interrupt of `cx`, and not because of the channel. */
 bool wire_was_interrupted(Ctx *cx, Status st);
 
 #endif
