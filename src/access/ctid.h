@@ -7,9 +7,9 @@
  * A *store ctid* has the page's number in the store instead, so it differs between the partitions of a table. SQL never
  * shows one. Statements on shards and projections identify rows by them.
  *
- * A *marked ctid* is a store ctid with CTID_MARK added to its offset and CTID_PAGE_MARK to its page. Either tells it from a
- * *plain* one, so a bound that is made from its page alone is marked too. SQL shows it for a row that is read through a parent
- * table (plan/ctid/forms.h).
+ * A *marked ctid* is a store ctid with CTID_MARK added to its offset and CTID_PAGE_MARK to its page. Either tells it
+ * from a *plain* one, so a bound that is made from its page alone is marked too. SQL shows it for a row that is read
+ * through a parent table (plan/ctid/forms.h).
  */
 #ifndef RDB_ACCESS_CTID_H
 #define RDB_ACCESS_CTID_H

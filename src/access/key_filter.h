@@ -2,8 +2,8 @@
  * access/key_filter.h: a runtime join filter: the set of integer keys of a hash join's table, against which a scan
  * tests its rows.
  *
- * Keys of a dense range have a bit each, and the answer is exact. Others set three bits in one word of a blocked Bloom filter
- * (Putze et al., WEA 2007), which also passes about one in a hundred values that are not in the set.
+ * Keys of a dense range have a bit each, and the answer is exact. Others set three bits in one word of a blocked Bloom
+ * filter (Putze et al., WEA 2007), which also passes about one in a hundred values that are not in the set.
  */
 #ifndef RDB_ACCESS_KEY_FILTER_H
 #define RDB_ACCESS_KEY_FILTER_H

@@ -5,7 +5,8 @@
  * Terms
  *   stored row  a row that has a value in the encoding: every row, or under NULLS_OMITTED every row that is not NULL
  *   list        the values: one for each stored row, or the entries of a dictionary
- *   code        with a dictionary, a stored row's index in the list; in a frame, a value's distance from the base in steps
+ *   code        with a dictionary, a stored row's index in the list; in a frame, a value's distance from the base
+ *               in steps
  */
 #ifndef RDB_ACCESS_ENCODED_COLUMN_INT_H
 #define RDB_ACCESS_ENCODED_COLUMN_INT_H

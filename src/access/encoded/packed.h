@@ -1,8 +1,9 @@
 /*
  * access/encoded/packed.h: bit-packed arrays of unsigned codes, and the kernels that read them.
  *
- * Code i has the bits i * bits to (i + 1) * bits - 1 of a little-endian bit string. Eight codes take a whole number of bytes, so
- * one shuffle serves every group of eight, wherever a range begins. Readers load up to PACKED_SLACK bytes beyond the last code.
+ * Code i has the bits i * bits to (i + 1) * bits - 1 of a little-endian bit string. Eight codes take a whole number of
+ * bytes, so one shuffle serves every group of eight, wherever a range begins. Readers load up to PACKED_SLACK bytes
+ * beyond the last code.
  */
 #ifndef RDB_ACCESS_ENCODED_PACKED_H
 #define RDB_ACCESS_ENCODED_PACKED_H

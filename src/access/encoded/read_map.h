@@ -1,9 +1,10 @@
 /*
  * access/encoded/read_map.h: which pages of a row group are needed to read one value.
  *
- * A value is found in steps: the column's head, its NULLs, a code or an offset, and then the bytes. Each step could wait
- * for the disk. So each long column has a map, near the row group's start, that names all those pages for runs of rows.
- * The map is only a hint for read-ahead. Row groups of releases before 0.5 have none, and those releases ignore it.
+ * A value is found in steps: the column's head, its NULLs, a code or an offset, and then the bytes. Each step could
+ * wait for the disk. So each long column has a map, near the row group's start, that names all those pages for runs of
+ * rows. The map is only a hint for read-ahead. Row groups of releases before 0.5 have none, and those releases ignore
+ * it.
  */
 #ifndef RDB_ACCESS_ENCODED_READ_MAP_H
 #define RDB_ACCESS_ENCODED_READ_MAP_H

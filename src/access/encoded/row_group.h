@@ -85,11 +85,14 @@ typedef struct GroupQuery {
     HeapColumnOut *columns;
     unsigned n_columns;
     /*
-     * Only the least and the greatest value of each column matter, as signed integers, and no TID. Two rows may then stand for a row
-     * group, also more than once. Their columns of more than 8 bytes are NULL.
+     * Only the least and the greatest value of each column matter, as signed integers, and no TID. Two rows may then
+     * stand for a row group, also more than once. Their columns of more than 8 bytes are NULL.
      */
     bool wants_extremes;
-    /* Only the number of rows that pass matters. There are no columns and no TIDs, and a batch may have any number of rows. */
+    /*
+     * Only the number of rows that pass matters. There are no columns and no TIDs, and a batch may have any number of
+     * rows.
+     */
     bool wants_count;
 } GroupQuery;
 

@@ -6,9 +6,9 @@
  *   the maps of the long columns (read_map.h)
  *   the encoded columns (column.h), in any order, each at a multiple of 8
  *
- * Rows are in the order of pages and slots. A page's *skeleton* is what it has besides values and stamps: the bytes from its HeapHead to
- * the end of its used bitmap, with an empty string area, followed by its generations. The skeletons are a column of strings with one
- * row for each page.
+ * Rows are in the order of pages and slots. A page's *skeleton* is what it has besides values and stamps: the bytes
+ * from its HeapHead to the end of its used bitmap, with an empty string area, followed by its generations. The
+ * skeletons are a column of strings with one row for each page.
  */
 #ifndef RDB_ACCESS_ENCODED_ROW_GROUP_FORMAT_H
 #define RDB_ACCESS_ENCODED_ROW_GROUP_FORMAT_H

@@ -2,8 +2,9 @@
  * access/encoded/symbol.h: string compression that replaces frequent substrings (symbols) of 1 to 8 bytes with one-byte
  * codes.
  *
- * After Boncz, Neumann and Leis, "FSST: Fast Random Access String Compression", VLDB 2020, but without an escape code: every byte
- * that occurs in the strings is a symbol too. So expansion has no branch, and any sequence of codes is valid.
+ * After Boncz, Neumann and Leis, "FSST: Fast Random Access String Compression", VLDB 2020, but without an escape code:
+ * every byte that occurs in the strings is a symbol too. So expansion has no branch, and any sequence of codes is
+ * valid.
  */
 #ifndef RDB_ACCESS_ENCODED_SYMBOL_H
 #define RDB_ACCESS_ENCODED_SYMBOL_H

@@ -6,11 +6,11 @@
  * 16. Pages, row groups, packed rows and before images record their own widths, and readers convert. Between 8 and 16
  * bytes, the least number of one width converts to the least of the other, because that is a numeric's NaN.
  *
- * A numeric of 8 or 16 bytes can also become a string (numeric_view.h), for which the layout keeps its scale. Its pages of the
- * fixed width then take no new value.
+ * A numeric of 8 or 16 bytes can also become a string (numeric_view.h), for which the layout keeps its scale. Its pages
+ * of the fixed width then take no new value.
  *
- * Any other narrower page takes the values that fit it; a row with another value goes elsewhere. A page may also be wider than the
- * layout, if the widening was rolled back. It is read, but takes no new value.
+ * Any other narrower page takes the values that fit it; a row with another value goes elsewhere. A page may also be
+ * wider than the layout, if the widening was rolled back. It is read, but takes no new value.
  */
 #ifndef RDB_ACCESS_HEAP_WIDTH_H
 #define RDB_ACCESS_HEAP_WIDTH_H

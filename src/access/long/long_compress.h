@@ -1,10 +1,10 @@
 /*
  * access/long/long_compress.h: the compressed form of a long value.
  *
- * The value is cut into blocks of LONG_BLOCK_BYTES, each compressed by itself, so a reader needs memory for one block and can
- * be cancelled between two. A block is stored as [length 4][bytes]; a block whose stored length equals its own length is
- * not compressed. The method is LZ4, or zstd if the length has its top bit set: prose has few long repeats, and shrinks
- * by coding its letters, which LZ4 does not do.
+ * The value is cut into blocks of LONG_BLOCK_BYTES, each compressed by itself, so a reader needs memory for one block
+ * and can be cancelled between two. A block is stored as [length 4][bytes]; a block whose stored length equals its own
+ * length is not compressed. The method is LZ4, or zstd if the length has its top bit set: prose has few long repeats,
+ * and shrinks by coding its letters, which LZ4 does not do.
  */
 #ifndef RDB_ACCESS_LONG_COMPRESS_H
 #define RDB_ACCESS_LONG_COMPRESS_H

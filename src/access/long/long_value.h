@@ -3,9 +3,9 @@
  * PostgreSQL's TOAST.
  *
  * Key idea: a value is compressed if that pays (long_compress.h). What then fills whole pages goes into a chain
- * (overflow.h), and the rest into a piece of a page that values share (piece.h). The piece is written last and names the
- * chain; the record that frees the chain's head removes the piece too. So one reference stands for the whole value at all
- * times, for rows, undo and purge alike.
+ * (overflow.h), and the rest into a piece of a page that values share (piece.h). The piece is written last and names
+ * the chain; the record that frees the chain's head removes the piece too. So one reference stands for the whole value
+ * at all times, for rows, undo and purge alike.
  *
  * A reference is passed as a PageId: 40 bits of page id, and above them the number of the piece. With the number 0 it
  * names a chain that holds the uncompressed value, as format 2 wrote all long values.

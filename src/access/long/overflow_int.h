@@ -1,6 +1,6 @@
 /*
- * access/long/overflow_int.h: the parts of overflow.c from which long_value.c makes records that change a chain and a shared
- * page together.
+ * access/long/overflow_int.h: the parts of overflow.c from which long_value.c makes records that change a chain and a
+ * shared page together.
  */
 #ifndef RDB_ACCESS_OVERFLOW_INT_H
 #define RDB_ACCESS_OVERFLOW_INT_H

@@ -1,10 +1,10 @@
 /*
  * distributed/link/shard_locks.h: the locks that keep shards where they are while a transaction uses them.
  *
- * A statement whose keys name its shards locks those. Any other locks *all shards* of the colocation, which is one lock too. A
- * change of the map takes that lock and those of the moving shards exclusively, in all members. So a shard's owner
- * cannot change while its lock is held, and no part of the CatColocation can change while the lock of all shards is
- * held.
+ * A statement whose keys name its shards locks those. Any other locks *all shards* of the colocation, which is one lock
+ * too. A change of the map takes that lock and those of the moving shards exclusively, in all members. So a shard's
+ * owner cannot change while its lock is held, and no part of the CatColocation can change while the lock of all shards
+ * is held.
  *
  * Transactions take these locks in any order, so a move that wants several of them exclusively would soon deadlock with
  * a transaction. Therefore each lock has a *barrier*. While the barrier is closed, a transaction waits before it takes

@@ -1,6 +1,6 @@
 /*
- * distributed/link/temporaries.h: how a participant knows the names of its coordinator's temporary objects, in order to refuse
- * them (catalog/shard/far_temp.h).
+ * distributed/link/temporaries.h: how a participant knows the names of its coordinator's temporary objects, in order to
+ * refuse them (catalog/shard/far_temp.h).
  *
  * Names are sent as hashes. A collision can only cause a name to be refused needlessly.
  */

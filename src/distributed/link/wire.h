@@ -2,8 +2,8 @@
  * distributed/link/wire.h: the encoding of the messages between a coordinator and a participant. README.md lists the
  * fields of steps and items.
  *
- * A message is cut into pieces, each of which begins with a byte that is 1 if more follow. Numbers are little-endian. A field is
- * its length in four bytes and its bytes; a length of all ones is NULL.
+ * A message is cut into pieces, each of which begins with a byte that is 1 if more follow. Numbers are little-endian. A
+ * field is its length in four bytes and its bytes; a length of all ones is NULL.
  */
 #ifndef RDB_DISTRIBUTED_LINK_WIRE_H
 #define RDB_DISTRIBUTED_LINK_WIRE_H

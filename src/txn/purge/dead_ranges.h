@@ -1,8 +1,8 @@
 /*
  * txn/purge/dead_ranges.h: letting index scans skip entries that only older snapshots need.
  *
- * A queue that is read from its head meets the entries of all rows that were deleted since the oldest snapshot. Scans remember such
- * stretches of an index in memory, so that each entry is looked at about once (SNAPSHOTS.md).
+ * A queue that is read from its head meets the entries of all rows that were deleted since the oldest snapshot. Scans
+ * remember such stretches of an index in memory, so that each entry is looked at about once (SNAPSHOTS.md).
  */
 #ifndef RDB_TXN_DEAD_RANGES_H
 #define RDB_TXN_DEAD_RANGES_H

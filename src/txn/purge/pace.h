@@ -1,9 +1,10 @@
 /*
  * txn/purge/pace.h: throttling the writers that make dead rows faster than purge frees them.
  *
- * Key idea: purge frees in one batch what has died during the batch before, and measures its time for a row. Each delete or move
- * of a row adds that time to a debt, which shrinks as time passes, somewhat slower than purge works. While the debt exceeds a few
- * seconds, the writers wait. No debt is kept while batches are short, so rows that an old snapshot keeps slow nobody.
+ * Key idea: purge frees in one batch what has died during the batch before, and measures its time for a row. Each
+ * delete or move of a row adds that time to a debt, which shrinks as time passes, somewhat slower than purge works.
+ * While the debt exceeds a few seconds, the writers wait. No debt is kept while batches are short, so rows that an old
+ * snapshot keeps slow nobody.
  *
  * All atomics are relaxed, because they are only measurements.
  */

@@ -1,5 +1,6 @@
 /*
- * txn/purge/page_tids.h: the addresses of the rows of one page, for a reader that knows a page or a slot but not its generation.
+ * txn/purge/page_tids.h: the addresses of the rows of one page, for a reader that knows a page or a slot but not its
+ * generation.
  */
 #ifndef RDB_TXN_PAGE_TIDS_H
 #define RDB_TXN_PAGE_TIDS_H

@@ -13,7 +13,10 @@
  * readable.
  */
 STATUS txn_salvage_begin(Ctx *cx, TxnSystem *ts);
-/* Rolls back, and reports, the prepared transactions that have changed or locked rows of a table that is to be replaced. */
+/*
+ * Rolls back, and reports, the prepared transactions that have changed or locked rows of a table that is to be
+ * replaced.
+ */
 STATUS txn_salvage_release_table(Ctx *cx, TxnSystem *ts, ObjId table);
 
 #endif

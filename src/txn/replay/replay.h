@@ -11,9 +11,10 @@
  * There is no way back: a leader that is deposed is closed (store_stop, txn_close) and opened again as a follower.
  *
  * On a follower, txn_assign_id, every change or lock of a row, prepared_claim and op_begin fail with 25006
- * (read_only_sql_transaction). prepared_each lists the leader's prepared transactions. wal_end and wal_durable both give
- * the position of replay, so every gate is open. txn_sweep may be called before or after promotion; TxnHooks are called
- * only once both have happened. Commits with events enter the commit queue without their CommitNote, as in recovery.
+ * (read_only_sql_transaction). prepared_each lists the leader's prepared transactions. wal_end and wal_durable both
+ * give the position of replay, so every gate is open. txn_sweep may be called before or after promotion; TxnHooks are
+ * called only once both have happened. Commits with events enter the commit queue without their CommitNote, as in
+ * recovery.
  */
 #ifndef RDB_TXN_REPLAY_H
 #define RDB_TXN_REPLAY_H
@@ -201,12 +202,14 @@ void txn_set_followers_replayed(TxnSystem *ts, Lsn replayed);
  * Makes a follower the leader, whose first record will be at `end`, the committed end of the log. The log must accept
  * records of this engine by now. In order, the call
  *   1. replays to `end`, without waiting for readers, and ends the replay thread;
- *   2. calls `replayed` (may be NULL), where the layers above release the locks that they hold for replayed transactions;
+ *   2. calls `replayed` (may be NULL), where the layers above release the locks that they hold for replayed
+ *      transactions;
  *   3. cancels the snapshots that are older than the last commit (40001);
  *   4. rolls back unfinished transactions; `ended` is not called for them;
  *   5. gives prepared transactions their locks, which nobody else may hold in a conflicting mode.
  * The caller lets no transaction write before it returns. Large transactions without notes are rolled back by a thread
- * afterwards; they keep their rows but hold no table locks (txn_wait_losers). After a failure only txn_close may follow.
+ * afterwards; they keep their rows but hold no table locks (txn_wait_losers). After a failure only txn_close may
+ * follow.
  */
 STATUS txn_promote(Ctx *cx, TxnSystem *ts, Lsn end, Status (*replayed)(void *arg, Ctx *cx), void *arg);
 

@@ -1,5 +1,6 @@
 /*
- * txn/stress/follower.h: a replica beside the stress workload, whose readers compare their snapshots with the leader's model.
+ * txn/stress/follower.h: a replica beside the stress workload, whose readers compare their snapshots with the leader's
+ * model.
  *
  * The caller moves the entries from log to log. A follower may outlast the workload's leader, and become the next one.
  */

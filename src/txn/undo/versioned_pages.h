@@ -1,5 +1,6 @@
 /*
- * txn/undo/versioned_pages.h: a bit for each page that has a version table, to be read without a latch. Private to txn/.
+ * txn/undo/versioned_pages.h: a bit for each page that has a version table, to be read without a latch. Private to
+ * txn/.
  *
  * It is a radix tree over page ids that only grows, by 16 bytes for 64 pages. Those pages share the time at which one
  * of their bits was last cleared. A page's bit changes under its exclusive latch.

@@ -1,5 +1,6 @@
 /*
- * txn/undo/versions_spill.h: latching a table page together with its version table, whose entries may be in the spill file. Private to txn/.
+ * txn/undo/versions_spill.h: latching a table page together with its version table, whose entries may be in the spill
+ * file. Private to txn/.
  */
 #ifndef RDB_TXN_VERSIONS_SPILL_H
 #define RDB_TXN_VERSIONS_SPILL_H
