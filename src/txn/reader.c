@@ -32,6 +32,7 @@ void txn_reader_free(Budget *budget, Txn *reader)
 
 void txn_reader_begin(Txn *reader, const Txn *t)
 {
+    ASSERT(reader->ts == t->ts);
     reader->id = t->id;
     reader->snapshot = t->snapshot;
     reader->command = t->command;

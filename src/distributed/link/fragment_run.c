@@ -141,6 +141,7 @@ static Status begin(FragmentRun *r)
 
 Status fragment_run_begin(FragmentRun *r)
 {
+    ASSERT(r->logical != NULL);
     Ctx *cx = &r->session->cx;
     Arena *outer = cx->arena;
     cx->arena = &r->scratch;

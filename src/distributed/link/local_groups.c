@@ -550,6 +550,7 @@ uint64_t local_groups_log_bytes(Engine *e)
 {
     LocalGroups *all = e->local_groups;
     uint64_t bytes = 0;
+    ASSERT(all != NULL);
     mutex_lock(&all->mutex);
     for (const LocalGroup *g = all->groups; g < all->groups + GROUPS_MAX; g++) {
         bytes += g->serves ? wal_end(engine_store(g->engine)).v : 0;

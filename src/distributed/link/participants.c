@@ -106,7 +106,8 @@ void participants_thread_begins(Participants *all)
 
 void participants_thread_ends(Participants *all)
 {
-    atomic_fetch_sub(&all->n_threads, 1);
+    const uint32_t before = atomic_fetch_sub(&all->n_threads, 1);
+    ASSERT(before > 0);
 }
 
 /* ---- the table ---- */

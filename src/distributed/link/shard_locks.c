@@ -23,7 +23,8 @@ void shard_barriers_begin(Engine *e)
 
 void shard_barriers_end(Engine *e)
 {
-    atomic_fetch_sub(&e->participants->n_barriers, 1);
+    const uint32_t before = atomic_fetch_sub(&e->participants->n_barriers, 1);
+    ASSERT(before > 0);
 }
 
 /* With LOCK_TRY it gives ST_WOULD_BLOCK if the barrier is closed. */

@@ -198,6 +198,7 @@ void losers_add(TxnSystem *ts, Txn *t, const ChangedTables *tables)
 
 Status losers_start(Ctx *cx, TxnSystem *ts, LosersState state, bool has_thread)
 {
+    ASSERT(state != LOSERS_NONE);
     if (ts->losers.all.n == 0 || state == LOSERS_LINKED) {
         wal_start_trimming(ts->store); /* otherwise the spare segments are the reserve of the rollback */
     }

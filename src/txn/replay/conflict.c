@@ -18,6 +18,7 @@ enum { READERS_LOOK_US = 2000, GRACE_LOOK_US = 100 };
 /* Relaxed, here and in follower_floor: a floor that comes late only costs a conflict. */
 void txn_set_follower_floor(TxnSystem *ts, Ts floor)
 {
+    ASSERT(txn_is_replicated(ts));
     atomic_store_explicit(&ts->replayer->floor, floor.v, memory_order_relaxed);
 }
 
@@ -66,6 +67,7 @@ void txn_set_replay_delay(TxnSystem *ts, int64_t delay_us)
 
 void txn_hurry_replay(TxnSystem *ts, bool hurries)
 {
+    ASSERT(txn_is_replicated(ts));
     atomic_store(&ts->replayer->promoting, hurries);
 }
 
