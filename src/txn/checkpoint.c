@@ -125,7 +125,10 @@ static bool may_be_late(const Txn *t)
            (t->is_late || t->undo_bytes >= t->ts->config.large_undo_bytes);
 }
 
-/* undo_mutex is held. */
+/*
+ * Preserves a running transaction across the checkpoint: either logs its undo and its other state again, or has the WAL
+ * kept from where they are. The caller holds undo_mutex.
+ */
 static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_needed)
 {
     Dump d = {.ts = ts, .t = t, .body = body, .first = true};
@@ -156,6 +159,7 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
     return st;
 }
 
+/* Calls dump_one for each running writer that got its id before this call. */
 static Status dump_running(Ctx *cx, TxnSystem *ts, uint8_t *body, Lsn *io_needed)
 {
     /* Later writers have all their records behind the checkpoint's begin, and under load there is always another. */
@@ -245,6 +249,7 @@ static Status copy_lists(Ctx *cx, TxnSystem *ts, PendingVec *pending, SweepVec *
     return ok ? ST_OK : ctx_nomem(cx, ts->pending.n * sizeof(PendingFree));
 }
 
+/* Logs the counters, the pending frees and the sweep list in one or more WAL_TXN_STATE records. */
 static Status log_state(Ctx *cx, TxnSystem *ts, const PendingVec *pending, const SweepVec *pages, uint8_t *body)
 {
     size_t p = 0;

@@ -24,6 +24,7 @@ static Status copy_long_value(void *arg, Ctx *cx, uint32_t value_len, PageId *io
     return st;
 }
 
+/* Copies a row that the page's image has left out by an ordinary insert, and adds it to the TID map. */
 static Status insert_anew(Ctx *cx, const Copying *c, Tid tid)
 {
     const HeapLayout *layout = heap_newest(c->shape);

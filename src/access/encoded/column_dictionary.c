@@ -65,7 +65,10 @@ static inline __attribute__((always_inline)) bool same_value(const uint8_t *a, c
     return memcmp(a, b, heap_width_bytes(width)) == 0;
 }
 
-/* Returns the number of entries, or 0 to give up. */
+/*
+ * Gives each row the code of its value, and collects the distinct values in a hash table. Returns their number, or 0 if
+ * there are too many or the probes take too long.
+ */
 static inline __attribute__((always_inline)) uint32_t assign_codes(Builder b, const ColumnValues *values,
                                                                    unsigned width)
 {

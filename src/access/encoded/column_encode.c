@@ -245,7 +245,10 @@ static Status plan_strings(Ctx *cx, Arena *arena, ColumnValues *io_values, Plan 
 
 /* ---- NULLs ---- */
 
-/* *io_values become those of the stored rows. Bits of values->nulls beyond the rows are ignored. */
+/*
+ * Chooses how the NULLs are stored, and replaces *io_values with the values of the stored rows. Bits of values->nulls
+ * beyond the rows are ignored.
+ */
 static Status plan_nulls(Ctx *cx, Arena *arena, ColumnValues *io_values, Plan *plan, uint32_t *out_n_nulls)
 {
     const uint32_t n = io_values->n;

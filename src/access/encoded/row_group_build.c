@@ -326,6 +326,7 @@ static unsigned rank_of(const Building *b, unsigned column)
     return column == skeletons_column(&b->head) ? 0 : bytes < PAGE_BYTES / 2 ? 1 : bytes < LONG_COLUMN_BYTES ? 2 : 3;
 }
 
+/* Assigns offsets to the read maps and the encoded columns, and assembles the row group's bytes in the arena. */
 static Status put_together(const Building *b, Str *out_bytes)
 {
     const unsigned n = b->head.n_columns + (unsigned)GROUP_EXTRA_COLUMNS;

@@ -65,7 +65,10 @@ static Status find_row(RowFetch *f, unsigned index, uint32_t *out_row)
     return ST_OK;
 }
 
-/* `out_value` is NULL if only its pages are wanted. */
+/*
+ * Reads one column of a row and converts it to the layout's width. `out_value` is NULL if only the value's pages are
+ * wanted.
+ */
 static Status fetch_value(RowFetch *f, unsigned column, uint32_t row, HeapValue *out_value)
 {
     GroupColumn stored = {0};

@@ -134,7 +134,10 @@ static Stream stream_of(const SymbolStrings *strings, uint8_t *lefts)
     return stream;
 }
 
-/* Each match waits for the one before it, so several parts are parsed in turns. `out` has room for a code for each byte. */
+/*
+ * Replaces the stream's bytes with symbol codes, and returns the number of codes. `out` has room for a code for each
+ * byte. Each match depends on the one before it, so several parts of the stream are parsed in turns.
+ */
 static size_t parse(const Matcher *m, Stream stream, uint8_t *out)
 {
     size_t places[LANES];

@@ -174,6 +174,7 @@ static Status place_piece(Ctx *cx, const LongValueWriter *w, StoreOp *op, uint8_
     return ST_OK;
 }
 
+/* Writes the value's piece into a shared page with one WAL record, and sets w->head to the final reference. */
 static Status write_piece(Ctx *cx, LongValueWriter *w, TxnId txn, const void *body, uint32_t body_len)
 {
     StoreObject *o = w->table->object;

@@ -35,10 +35,10 @@ enum {
 /* ---- the participant (callback_send.c) ---- */
 
 /*
- * Returns whether this participant must send the portal's statement to its coordinator instead of running it. That is
- * so if the request allows callbacks, and the statement uses another group (`reach`) or writes a reference table. It is
- * not so for an unplanned command, in a frame with `tables`, or for some scrollable cursors. The portal is about to
- * begin.
+ * Returns whether this participant must send the portal's statement, which is about to begin, to its coordinator
+ * instead of running it. That is so if the request allows callbacks, and the statement uses another group (`reach`) or
+ * writes a reference table. Utility commands, statements of a trigger with transition tables, and some scrollable
+ * cursors are never sent.
  */
 bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *reach);
 

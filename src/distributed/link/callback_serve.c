@@ -141,7 +141,10 @@ static Status put_rows(Session *s, const Plan *plan, Exec *exec, uint32_t wanted
     return ST_OK;
 }
 
-/* ST_RETRY: shards have moved since the plan was made. */
+/*
+ * Executes the plan of a callback's statement, and appends the items of the reply to `out`. Returns ST_RETRY if shards
+ * have moved since the plan was made.
+ */
 static Status execute(Session *s, const Called *c, Plan *plan, Str params, StrBuf *out)
 {
     const LogicalStatement *l = plan->logical;
@@ -219,7 +222,10 @@ static Status run_with_settings(Serving *v, const Called *c, WireReader *r)
                                                 : plan_and_execute(s, c, r, &v->reply);
 }
 
-/* The participant has bound the statement, and has checked the privileges. */
+/*
+ * Reads a callback's statement and runs it in a frame with the role and the settings that the participant sent. The
+ * participant has bound the statement, and has checked the privileges.
+ */
 static Status run_called(Serving *v, WireReader *r)
 {
     Session *s = v->session;

@@ -201,6 +201,10 @@ static void note_state(Link *link, unsigned flags, uint32_t last_command)
     }
 }
 
+/*
+ * Hands the answer in the inbox to its request, or drops it, and updates the link's state from its flags. A malformed
+ * or fatal answer closes the channel.
+ */
 static void deliver(Link *link)
 {
     WireReader head = {.left = strbuf_str(&link->inbox)};
@@ -284,7 +288,10 @@ static Status refuse_callback(Ctx *cx, Link *link)
     return is_sent ? ST_OK : ST_CONNECTION_FAILURE;
 }
 
-/* With `serves` a callback stays in the inbox, and its request underway. */
+/*
+ * Waits for the outstanding answer, and delivers it. With `serves`, a callback stays in the inbox and its request stays
+ * underway; otherwise callbacks are refused. A broken channel is closed, and only an interrupt is an error.
+ */
 static Status drain(Link *link, bool serves)
 {
     Ctx *cx = &link->session->cx;

@@ -74,6 +74,7 @@ static Status refuse_closed(Ctx *cx)
     return err_set(cx->err, ST_CONNECTION_FAILURE, "the other group has closed the connection");
 }
 
+/* Copies the parts into one piece and queues it at the other end, waiting until there is room. */
 static Status end_send(Ctx *cx, Channel *c, const Str *parts, unsigned n_parts)
 {
     End *end = (End *)c, *to = end->other;

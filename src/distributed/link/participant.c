@@ -63,6 +63,7 @@ static bool can_say_held(const Participant *p)
     return feature_is_active(p->engine->catalog, FEATURE_SHARD_LOCKS);
 }
 
+/* Serves STEP_BEGIN: leaves any earlier transaction and begins the coordinator's, unless a switchover holds it back. */
 static Status serve_begin(Participant *p, WireReader *r)
 {
     Session *s = p->session;
@@ -714,7 +715,7 @@ static void choose_interrupts(Participant *p)
     p->cx->intr = p->session != NULL && p->engine->has_threads ? &p->intr : p->stop;
 }
 
-/* ST_END: the participant is over, and the channel is spare. */
+/* Receives one message and serves it. Returns ST_END if the participant has ended and its channel is now a spare. */
 static Status serve_next(Participant *p)
 {
     Ctx *cx = p->cx;

@@ -457,6 +457,10 @@ static Status end_if_possible(Participant *p, unsigned start_flags)
     return ST_OK;
 }
 
+/*
+ * Computes the next piece of a run's rows for the answer, first starting the run if `start` is given. A run that fails
+ * is freed, and so is one that has finished, unless it will be started again.
+ */
 static Status serve_piece(Participant *p, ParticipantRun *r, const Start *start, uint32_t wanted)
 {
     Txn *t = p->session->txn;

@@ -255,6 +255,10 @@ static bool reports_counts(const RemoteRun *run)
            feature_is_active(run->view->session->engine->catalog, FEATURE_CALLBACKS);
 }
 
+/*
+ * Sends the request that starts a remote run, with the fragment if the participant does not have it. If the run may
+ * commit or call back, it also waits for the answer.
+ */
 static Status send_start(RemoteRun *run, uint32_t wanted)
 {
     FarRun *far = &run->far;
@@ -380,6 +384,7 @@ static void guess_counts(const RemoteRun *run)
     }
 }
 
+/* Returns the next chunk of a remote run, fetching pieces and handling their other items as needed. */
 static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
 {
     FarRun *far = &run->far;
@@ -473,6 +478,7 @@ static Status lock_unforeseen(RemoteView *v, const Fragment *fragment, const Cat
     return is_current ? ST_OK : fragment_refuse_moved(v->session);
 }
 
+/* Creates a run of a fragment in `group`, which may be the coordinator's own. The run holds a reference to the view. */
 static Status run_open(void *view, const Fragment *fragment, GroupId group, const CatRelation *rel, uint32_t shard,
                        RemoteRun **out_run)
 {

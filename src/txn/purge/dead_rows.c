@@ -262,6 +262,10 @@ typedef struct Freeing {
     unsigned n_chains;
 } Freeing;
 
+/*
+ * Frees, with one WAL record, the slots of the latched page whose rows are still dead. It also queues the frees of
+ * their overflow chains, and removes their version entries.
+ */
 static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, const Freeing *what)
 {
     TxnSystem *ts = d->pg->ts;
@@ -307,6 +311,7 @@ static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, co
     return ST_OK;
 }
 
+/* Reserves WAL, takes the locks and the latch, and calls log_free. Then it reports the page's free space. */
 static Status free_slots(Ctx *cx, const DeadTable *d, const Freeing *what)
 {
     TxnSystem *ts = d->pg->ts;

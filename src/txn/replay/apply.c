@@ -31,6 +31,7 @@ static Status publish_commit(Ctx *cx, TxnSystem *ts, Txn *t, const ReplayEnd *en
     return ST_OK;
 }
 
+/* Applies a commit or abort record: publishes the outcome, calls the `ended` hook and frees the transaction. */
 static Status replay_end(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
 {
     const bool commits = rec->type == WAL_TXN_COMMIT;
