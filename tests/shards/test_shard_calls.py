@@ -10,7 +10,8 @@ import tempfile
 from unittest import mock
 
 import tap
-from answers import expect, fails, one
+from answers import expect, fails, one, wait_until
+from pgwire import PgError
 from shard_twins import outcome, twins
 from shards import Shards, requests_of
 
@@ -113,7 +114,7 @@ def a_call_reaches_other_groups_and_fails_whole():
         call = define(t, "perform pg_sleep(60)")
         t.spread.query("set statement_timeout = 100")
         fails(t.spread, call, "57014")
-        t.spread.query("reset statement_timeout")
+        wait_until(lambda: t.spread.query("reset statement_timeout"), ignoring=(PgError,))  # it can time out too
         same_shop(t)
 
 

@@ -7,11 +7,10 @@ import os
 import re
 import struct
 import sys
-import time
 import urllib.request
 
 import tap
-from answers import tuples, value
+from answers import tuples, value, wait_for_value
 from shards import Shards
 from pgwire import Connection, PgError
 
@@ -58,11 +57,7 @@ def there(c, group, sql):
 
 
 def await_there(group, sql, wanted):
-    for _ in range(3000):
-        if there(admin, group, sql) == wanted:
-            return
-        time.sleep(0.01)
-    raise AssertionError(f"{sql} has not become {wanted}")
+    wait_for_value(lambda: there(admin, group, sql), wanted)
 
 
 def await_waiters(group, n):

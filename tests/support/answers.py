@@ -79,6 +79,26 @@ def wait_until(condition: Callable[[], Any], what: str = "the condition", second
         pause = min(2 * pause, 0.02)
 
 
+def wait_for_value(read: Callable[[], Any], expected: Any) -> None:
+    """Waits until `read` returns the expected value. A failure shows the last other one."""
+    found = None
+
+    def is_expected() -> bool:
+        nonlocal found
+        found = read()
+        return bool(found == expected)
+    try:
+        wait_until(is_expected, repr(expected))
+    except WaitError as error:
+        raise WaitError(f"{error}; last value: {found!r}") from None
+
+
+def wait_for_session(observer: Connection, condition: str) -> None:
+    """Waits until the row of another session in pg_stat_activity meets the condition."""
+    query = f"select from pg_stat_activity where pid <> pg_backend_pid() and ({condition})"
+    wait_until(lambda: rows(observer, query), condition)
+
+
 def start_blocked(pool: concurrent.futures.Executor, waiter: Connection, query: str,
                   holder: Connection) -> "concurrent.futures.Future[list[Result]]":
     """Returns when the query waits for a lock of the holder."""

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import traceback
 import types
+from collections.abc import Mapping
 
 VALUE_CHARACTERS_MAX = 500
 STANDARD_LIBRARY = os.path.dirname(os.__file__)
@@ -26,6 +27,8 @@ def need_pgbench():
 def shown(value):
     """The value's repr on one line. Of a long one, only the start and the end."""
     try:
+        if isinstance(value, Mapping) and "PATH" in value:  # an environment: what it inherits may be secret
+            value = {name: text for name, text in value.items() if os.environ.get(name) != text}
         text = repr(value).replace("\n", " ")
     except Exception as error:
         return f"<repr raised {type(error).__name__}>"

@@ -12,10 +12,10 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 import server
 import tap
+from answers import wait_until
 from pgwire import PgError
 
 PROGRAM, FAILING_DISK = (os.path.abspath(p) for p in sys.argv[1:3])
@@ -149,10 +149,7 @@ def a_full_disk():
                 s.connect().close()
             assert state(s.connect(), "drop table unwanted") == ""
             os.remove(f"{folder}/ballast")
-            end = time.monotonic() + 20
-            while state(c, f"insert into t values ({n + 1}, 'space')") != "":
-                assert time.monotonic() < end
-                time.sleep(0.1)
+            wait_until(lambda: state(c, f"insert into t values ({n + 1}, 'space')") == "", "writes to succeed again")
             assert state(c, "update t set b = b || 'w' where a < 10000") == ""
             assert s.process.poll() is None
         check(s)
@@ -198,7 +195,7 @@ def a_log_that_cannot(what):
         threads = [threading.Thread(target=work, args=(s.connect(), i * 1000000)) for i in range(4)]
         for t in threads:
             t.start()
-        time.sleep(0.5)
+        wait_until(lambda: len(acknowledged) >= 100, "commits")
         flag.write_text(f"{what} /wal/", encoding="ascii")
         for t in threads:
             t.join(30)

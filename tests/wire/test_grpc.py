@@ -21,6 +21,7 @@ import h2.events
 from google.protobuf import descriptor_pb2
 
 import tap
+from answers import wait_for_value
 import web
 from grpc_client import (Client, Code, Failure, QueryRequest, QueryResponse, message_type, request,
                          result_of)
@@ -58,11 +59,7 @@ def one(sql):
 
 
 def until(sql, expected):
-    for _ in range(3000):
-        if one(sql) == expected:
-            return
-        time.sleep(0.02)
-    raise AssertionError(f"{sql} never gives {expected}")
+    wait_for_value(lambda: one(sql), expected)
 
 
 def resident_mb():

@@ -7,11 +7,11 @@ import http.client
 import io
 import json
 import sys
-import time
 import urllib.parse
 
 import manual
 import tap
+from answers import wait_for_value
 import web
 from server import Server
 
@@ -32,11 +32,7 @@ def value(sql):
 
 
 def until(sql, expected):
-    for _ in range(3000):
-        if value(sql) == expected:
-            return
-        time.sleep(0.02)
-    raise AssertionError(f"{sql} gives {value(sql)}, not {expected}")
+    wait_for_value(lambda: value(sql), expected)
 
 
 def in_url(sql):

@@ -18,6 +18,7 @@ import h2.connection
 import h2.events
 
 import tap
+from answers import wait_for_value
 import web
 from server import Server
 from pgwire import PgError
@@ -49,11 +50,8 @@ def statuses(text, to=None):
 
 def until(sql, expected, to=None):
     c = (to or server).connect()
-    for _ in range(3000):
-        if c.query(sql)[0].rows[0][0].decode() == expected:
-            return c.close()
-        time.sleep(0.02)
-    raise AssertionError(f"{sql} never gives {expected}")
+    wait_for_value(lambda: c.query(sql)[0].rows[0][0].decode(), expected)
+    c.close()
 
 
 def resident_mb():
@@ -313,8 +311,10 @@ def a_long_row_may_take_longer_than_the_timeout():
 def a_stop_lets_running_requests_finish():
     idle, h, ws = web.connect(server), Http2(), web.websocket(server)
     assert web.query(server, "select 1", connection=idle).status == 200
+    holder = server.connect()  # the stop ends this idle session, and only then can the request finish
+    holder.query("select pg_advisory_lock(1)")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        running = pool.submit(web.query, server, "insert into loaded select 'last' from pg_sleep(2)")
+        running = pool.submit(web.query, server, "insert into loaded select 'last' from pg_advisory_xact_lock(1)")
         until(RUNNING, "1")
         server.process.send_signal(signal.SIGTERM)
         assert running.result().json()["tag"] == "INSERT 0 1"

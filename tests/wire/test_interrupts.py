@@ -9,10 +9,10 @@ import os
 import pathlib
 import struct
 import sys
-import time
 
 import server
 import tap
+from answers import wait_until
 from pgwire import Connection, PgError
 
 ENDLESS = "select repeat('x', 1000) from generate_series(1, 2000) a, generate_series(1, 2000) b"
@@ -56,11 +56,7 @@ def one(sql):
 
 
 def until(sql):
-    for _ in range(12000):
-        if one(sql) == b"t":
-            return
-        time.sleep(0.005)
-    raise AssertionError(f"never true: {sql}")
+    wait_until(lambda: one(sql) == b"t", sql)
 
 
 def spill_files():

@@ -7,10 +7,10 @@ import pathlib
 import re
 import struct
 import sys
-import time
 
 import manual
 import tap
+from answers import wait_until
 import web
 from pgwire import PgError
 from server import Server
@@ -184,11 +184,7 @@ def a_lock_wait_names_the_holder():
 
     def waits(c, sql, line):
         c.send_query(sql)
-        for _ in range(3000):
-            if re.search(line, server.log()):
-                return
-            time.sleep(0.01)
-        raise AssertionError(server.log()[-500:])
+        wait_until(lambda: re.search(line, server.log()), line)
 
     holder.query("begin; lock account")
     waits(first, "begin; lock account; commit",

@@ -9,7 +9,7 @@ import time
 
 import server
 import tap
-from answers import raw_value
+from answers import raw_value, wait_for_value
 
 PROGRAM = sys.argv[1]
 NOISE = "(select string_agg(encode(sha512((i || '/' || g)::bytea), 'base64'), '') from generate_series(1, 300) g)"
@@ -111,10 +111,7 @@ def rows_wait_for_an_index_on_a_function():
         c.query("insert into t values (2, 0, repeat(md5('2'), 16))")
         assert raw_value(c, "select count(*) from t where head(body) = head(repeat(md5('2'), 16))") == b"1"
         c.query(f"{MOVE} where id <= 20")
-        deadline = time.monotonic() + 30
-        while raw_value(c, dead) != b"0":
-            assert time.monotonic() < deadline
-            time.sleep(0.05)
+        wait_for_value(lambda: raw_value(c, dead), b"0")
         for statement in ("vacuum t", "reindex table t", "vacuum full t", "drop index t_head_idx"):
             c.query(f"{MOVE} where id = 1")
             time.sleep(0.1)

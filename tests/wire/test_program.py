@@ -2,6 +2,7 @@
 
     tests/wire/test_program.py PROGRAM
 """
+import contextlib
 import os
 import pathlib
 import random
@@ -16,6 +17,7 @@ import time
 
 import server
 import tap
+from answers import value, wait_for_session, wait_for_value, wait_until
 from pgwire import PgError
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -167,10 +169,16 @@ def settings_come_with_the_connection():
     expect_error("3D000", lambda: shared.connect(database="nosuch"))
 
 
+def await_sleep(s):
+    """Returns when a session of the server is inside pg_sleep."""
+    with contextlib.closing(s.connect()) as observer:
+        wait_for_session(observer, "wait_event = 'PgSleep'")
+
+
 def statements_can_be_cancelled():
     c = Raw(shared)
     c.send(b"Q", b"select pg_sleep(60)\0")
-    time.sleep(0.2)
+    await_sleep(shared)
     k = Raw(shared, user=None)
     k.packet(struct.pack("!i", 80877102) + c.key)
     expect(k.reply(), "!")
@@ -264,11 +272,7 @@ def random_conversations():
     for t in threads:
         t.join()
     c = shared.connect()
-    for _ in range(100):
-        if c.query("select count(*) from pg_stat_activity")[0].rows == [[b"1"]]:
-            return
-        time.sleep(0.1)
-    raise AssertionError("sessions are left over")
+    wait_for_value(lambda: value(c, "select count(*) from pg_stat_activity"), "1")
 
 
 def long_values_go_both_ways():
@@ -300,9 +304,7 @@ def two_hundred_idle_connections():
     idle += [shared.connect() for _ in range(400)]
     for c in idle:
         c.query("select 1")
-    time.sleep(6)  # they give back what they can
-    each = (memory() - before) / 400
-    assert each < 32 * 1024, f"{each:.0f} bytes for an idle connection"
+    wait_until(lambda: (memory() - before) / 400 < 32 * 1024, "idle connections to give back their memory")
     for c in idle:
         expect(c.query("select 2")[0].rows, [[b"2"]])
         c.close()
@@ -310,8 +312,8 @@ def two_hundred_idle_connections():
 
 def too_many_connections():
     with server.Server(PROGRAM, "--set", "max_connections=5", "--set", "superuser_reserved_connections=2") as s:
-        time.sleep(0.2)  # the one that looked whether it is there
         admin = s.connect()
+        wait_for_value(lambda: value(admin, "select count(*) from pg_stat_activity"), "1")  # Server.start has left
         admin.query("create role app login")
         users = [s.connect(user="app") for _ in range(2)]
         expect_error("53300", lambda: s.connect(user="app"))
@@ -347,17 +349,13 @@ def host_rules():
             rules.write("host all other 127.0.0.1/32 trust\n")
             rules.flush()
             s.connect().query("select pg_reload_conf()")  # does all that SIGHUP does
-            for _ in range(500):
-                if "host rules were read again" in s.log():
-                    break
-                time.sleep(0.02)
+            wait_until(lambda: "host rules were read again" in s.log())
             s.connect(user="other").close()
             rules.write("nonsense\n")
             rules.flush()
             s.process.send_signal(signal.SIGHUP)
-            time.sleep(0.5)
-            s.connect(user="other").close()  # the old rules stay, and the log says why
-            assert "host rules" in s.log() and "line 4" in s.log(), s.log()
+            wait_until(lambda: "line 4" in s.log(), "the reason in the log")
+            s.connect(user="other").close()  # the old rules stay
 
 
 # ---- the program ----
@@ -457,14 +455,17 @@ def the_shell_minds_where_it_writes():
 
 def a_stop_lets_statements_finish():
     with server.Server(PROGRAM) as s:
+        s.connect().query("create table t (a int)")
         idle, busy = Raw(s), Raw(s)
-        busy.send(b"Q", b"select pg_sleep(1)\0")
-        time.sleep(0.2)
+        busy.send(b"Q", b"copy t from stdin\0")  # it runs until its data end
+        expect(busy.reply(b"G"), "G")
         s.process.send_signal(signal.SIGTERM)
         expect(idle.reply(), "E!")
         expect(idle.sqlstate, "57P01")
         expect_error("57P03", s.connect)
-        expect(busy.reply(), "TDCZ")
+        busy.send(b"d", b"1\n")
+        busy.send(b"c")
+        expect(busy.reply(), "CZ")
         expect(busy.reply(), "E!")
         expect(s.process.wait(30), 0)
 
@@ -473,9 +474,10 @@ def a_second_signal_does_not_wait():
     with server.Server(PROGRAM) as s:
         busy = Raw(s)
         busy.send(b"Q", b"select pg_sleep(60)\0")
-        time.sleep(0.2)
+        idle = Raw(s)
+        await_sleep(s)
         s.process.send_signal(signal.SIGTERM)
-        time.sleep(0.3)
+        expect(idle.reply(), "E!")  # two pending signals would count as one
         s.process.send_signal(signal.SIGTERM)
         assert busy.reply().endswith("E!")
         expect(busy.sqlstate, "57P01")
@@ -500,9 +502,10 @@ def acknowledged_commits_survive_a_kill():
 
         for _ in range(3):
             threads = [threading.Thread(target=insert, args=(w,)) for w in range(4)]
+            goals = [n + 50 for n in last]
             for t in threads:
                 t.start()
-            time.sleep(0.7)
+            wait_until(lambda: all(n >= goal for n, goal in zip(last, goals)), "commits of each worker")
             s.kill()
             for t in threads:
                 t.join()
@@ -524,14 +527,8 @@ def reload_reads_the_configuration():
         with open(os.path.join(s.data, "rustdb.conf"), "a", encoding="utf-8") as f:
             f.write("\nwork_mem = '3MB'\n")
         s.process.send_signal(signal.SIGHUP)
-        for _ in range(100):
-            c = s.connect()
-            value = c.query("show work_mem")[0].rows[0][0]
-            c.close()
-            if value == b"3MB":
-                return
-            time.sleep(0.05)
-        raise AssertionError(value)
+        c = s.connect()
+        wait_for_value(lambda: value(c, "show work_mem"), "3MB")
 
 
 def stress_on_real_files():

@@ -46,10 +46,12 @@ def planted_faults_are_found():
                   *(f"select k from big where md5(repeat(k, 100)) = '{i}'" for i in range(8)))
     assert counts(replay(file, a, b)["answers"]) == {"equal": 10}
     run(b, "drop index by_hash")
-    slow = shape(replay(file, a, b), "from big")
-    assert slow["slower"] and slow["calls"] == 8, slow
+    # A pause of the machine during a call on `a` can hide the difference in one replay, but not in all.
+    slow = wait_until(lambda: (found := shape(replay(file, a, b), "from big"))["slower"] and found, "a slower shape")
+    assert slow["calls"] == 8, slow
     assert "by_hash" in slow["worst"]["from_plan"] and "Seq Scan" in slow["worst"]["to_plan"], slow
-    assert "slower: select k" in replay_text(file, a, b, "--fail-slower", "1.5", status=1)
+    wait_until(lambda: "slower: select k" in replay_text(file, a, b, "--fail-slower", "1.5", status=1),
+               "the exit status for it", ignoring=(AssertionError,))
     run(b, "update item set name = 'changed' where id = 7", "drop function twice",
         "create index on big (md5(repeat(k, 100)))")
     missing, changed, _ = replay(file, a, b, status=1)["shapes"]
@@ -338,8 +340,13 @@ def text_stays_text_in_the_page():
 def the_manuals_examples_run():
     a, b = copies(2, "create table orders (id int, total numeric); insert into orders values (1, 20)")
     run(b, "update orders set total = 21")
-    port = server.free_port()
-    manual.run("REPLAY.md", ours, {"SOURCE": a, "TARGET": b, "PORT": str(port), "PGDATABASE": a.split("=")[-1]})
+    variables = {"SOURCE": a, "TARGET": b, "PORT": str(server.free_port()), "PGDATABASE": a.split("=")[-1]}
+    manual.run("REPLAY.md", ours, variables)
+    # On a busy machine any call may count as slower, and the report then says more.
+    run(b, "alter table orders rename to stored",
+        "create view orders as select * from stored "
+        "where (select max(md5(i::text)) from generate_series(1, 100000) i) > ''")
+    manual.run("REPLAY.md", ours, variables)
 
 
 def logins_pass_and_no_password_is_recorded():

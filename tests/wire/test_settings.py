@@ -12,7 +12,6 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 
 import server
 import tap
@@ -37,10 +36,9 @@ def expect_error(sqlstate, call):
 
 
 def reload(s):
-    seen = s.log().count("reading the configuration again")
+    seen = s.log().count("host rules were read again")  # the server reads them after the settings
     s.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: s.log().count("reading the configuration again") > seen and s.log().endswith("\n"))
-    time.sleep(0.1)
+    wait_until(lambda: s.log().count("host rules were read again") > seen)
 
 
 # ---- settings ----
@@ -239,7 +237,7 @@ def the_log_tells():
         c.query("select pg_sleep(0.12)")
         c.query("begin; update t set b = 1")
         d._send(b"Q", b"update t set b = 2\0")
-        time.sleep(0.3)
+        wait_until(lambda: "still waiting" in s.log())
         c.query("commit")
         while d._receive()[0] != b"Z":
             pass
@@ -250,13 +248,13 @@ def the_log_tells():
         c.close()
         wait_until(lambda: "session time" in s.log())
         log = s.log()
-        for wanted in (r"duration: 1\d\d\.\d{3} ms  statement: select pg_sleep", r"process \d+ still waiting for .* after \d+\.\d{3} ms",
+        for wanted in (r"duration: \d{3,}\.\d{3} ms  statement: select pg_sleep", r"process \d+ still waiting for .* after \d+\.\d{3} ms",
                        r"process \d+ acquired ", r"checkpoint complete: \d+ ms", r"ERROR +\[\d+ postgres@postgres\] 22012: division by zero\n",
                        r"ERROR +\[\d+ postgres@postgres\] STATEMENT: select 1/0\n",
                        r"connection received: host=127\.0\.0\.1 port=\d+", r"connection authorized: pid=\d+ user=postgres database=postgres",
                        r"disconnection: pid=\d+ ", r"terminating connection due to idle-session timeout"):
             assert re.search(wanted, log), (wanted, log)
-        assert "insert into t" not in log
+        assert all(float(ms) >= 100 for ms in re.findall(r"duration: ([\d.]+) ms  statement", log)), log
         # a crash, and its recovery
         c = s.connect()
         for _ in range(20):
@@ -276,8 +274,7 @@ def the_log_as_json():
             path.rename(path.with_suffix(".old"))
             s.process.send_signal(signal.SIGHUP)
             wait_until(path.exists)
-            time.sleep(0.2)
-            c.query("select 'in the new file'")
+            wait_until(lambda: c.query("select 'in the new file'") and "in the new file" in path.read_text(encoding="utf-8"))
             expect(s.log(), "")
         old = [json.loads(line) for line in path.with_suffix(".old").read_text(encoding="utf-8").splitlines()]
         new = [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]

@@ -9,6 +9,7 @@ import sys
 import time
 
 import tap
+from answers import wait_for_value
 from cluster import Cluster
 from server import Server
 from shards import Shards
@@ -54,13 +55,6 @@ def removed(sql):
     plan = admin.query(f"begin; {settings}; explain (analyze, format json) {query}")[-1].rows[0][0]
     admin.query("rollback")
     return list(walk(json.loads(plan)[0]["Plan"]))
-
-
-def wait_for(read, expected):
-    deadline = time.monotonic() + 60
-    while (found := read()) != expected:
-        assert time.monotonic() < deadline, found
-        time.sleep(0.02)
 
 
 def scans_and_lookups_are_counted():
@@ -207,10 +201,7 @@ def dead_rows_are_counted_until_they_are_purged():
     admin.query("begin; delete from dead; rollback")
     assert table("dead", "n_live_tup, n_dead_tup") == (700, 320)
     worker.query("commit")
-    deadline = time.monotonic() + 60
-    while table("dead", "n_dead_tup") != (0,):
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
+    wait_for_value(lambda: table("dead", "n_dead_tup"), (0,))
     assert table("dead_id_seq", "blks_read, blks_hit", "pg_statio_user_sequences") == (0, 0)
     assert numbers("select count(*) - count(checksum_failures) from pg_stat_database") == (0,)
 
@@ -242,7 +233,7 @@ def sessions_are_timed_and_their_ends_counted():
     lost.sock.shutdown(socket.SHUT_RDWR)
     admin.query(f"select pg_terminate_backend({numbers('select pg_backend_pid()', killed)[0]})")
     idle.query("set idle_session_timeout = 1")
-    wait_for(lambda: figures("sessions_abandoned, sessions_killed, sessions_fatal"), (1, 1, 1))
+    wait_for_value(lambda: figures("sessions_abandoned, sessions_killed, sessions_fatal"), (1, 1, 1))
 
 
 def move_rows(c, options=""):
@@ -323,7 +314,7 @@ def counts_of_tables_that_never_were_are_swept():
         for n in range(4):  # over a thousand relations with counts
             c.query(f"create database d{n}")
             s.connect(database=f"d{n}").query("select pg_stat_reset_single_table_counters(oid) from pg_class")
-        wait_for(lambda: numbers(f"select pg_stat_get_numscans({never})", c), (0,))
+        wait_for_value(lambda: numbers(f"select pg_stat_get_numscans({never})", c), (0,))
         assert table("kept", "seq_scan", connection=c) == (1,)
 
 
@@ -332,7 +323,7 @@ def a_follower_counts_its_own_reads():
         leader, follower = cluster.leader().local(), cluster.followers()[0].local()
         leader.query("create table t as select i as k, i as v from generate_series(1, 9000) i; create index on t (k); "
                      "analyze t; select pg_stat_reset()")
-        wait_for(lambda: numbers("select count(*) from pg_indexes where tablename = 't'", follower), (1,))
+        wait_for_value(lambda: numbers("select count(*) from pg_indexes where tablename = 't'", follower), (1,))
         follower.query("select * from t where k = 1; select * from t where v = 1")
         assert table("t", READS + ", n_live_tup", connection=follower) == (1, 9000, 1, 1, 9000)
         assert table("t", connection=leader) == (0, 0, 0, 0)

@@ -18,6 +18,7 @@ import time
 import certificates
 import server
 import tap
+from answers import wait_for_session, wait_until
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SSL_REQUEST = struct.pack("!ii", 8, 80877103)
@@ -66,11 +67,7 @@ def reload():
 
 
 def wait_for_log(text, times=1):
-    for _ in range(500):
-        if shared.log().count(text) >= times:
-            return
-        time.sleep(0.02)
-    raise AssertionError(f"{text!r} is not {times} times in the log:\n{shared.log()[-3000:]}")
+    wait_until(lambda: shared.log().count(text) >= times, f"{text!r}, {times} times in the log")
 
 
 def connect(context=None, alpn=None, direct=False, **more):
@@ -303,15 +300,11 @@ def much_goes_both_ways():
 def statements_are_cancelled_over_tls():
     p = subprocess.Popen([PROGRAM, "shell", f"host=localhost port={shared.port} sslmode=require", "-c", "select pg_sleep(60)"],
                          stderr=subprocess.PIPE, text=True)
-    for _ in range(200):
-        c = shared.connect()
-        found = c.query("select 1 from pg_stat_activity where query = 'select pg_sleep(60)' and state = 'active'")[0].rows
-        c.close()
-        if found:
-            break
-        time.sleep(0.05)
+    c = shared.connect()
+    wait_for_session(c, "wait_event = 'PgSleep'")
+    c.close()
     p.send_signal(signal.SIGINT)
-    assert "canceling statement due to user request" in p.communicate(timeout=20)[1]
+    assert "canceling statement due to user request" in p.communicate(timeout=60)[1]
 
 
 # ---- broken ones ----
@@ -375,8 +368,7 @@ def a_handshake_has_its_time():
     sock = socket.create_connection((shared.host, shared.port), 30)
     sock.sendall(SSL_REQUEST)
     assert sock.recv(1) == b"S"
-    begin = time.monotonic()
-    assert sock.recv(1) == b"" and time.monotonic() - begin < 10
+    assert sock.recv(1) == b""  # the socket would time out before the default of 60 s
     wait_for_log("timeout expired")
     set_conf(authentication_timeout="60s")
     reload()

@@ -11,7 +11,7 @@ from answers import WaitError, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 FAILING = """
-import tap
+import os, tap
 LIMIT, UNRELATED = 7, 8
 
 class Unprintable:
@@ -23,6 +23,7 @@ def check(found):
 
 def fails():
     long, odd = "a" + "x" * 10000 + "z", Unprintable()
+    env = os.environ | {"ADDED": "1"}
     check(6 * 7)
 
 def passes():
@@ -42,6 +43,7 @@ def a_failed_assert_shows_its_values():
     assert [line for line in lines if not line.startswith("#")] == ["1..2", "not ok 1 - fails", "ok 2 - passes"]
     assert lines[-4:-1] == ["# Variables of check, line 10:", "#   LIMIT = 7", "#   found = 42"]
     assert re.search(r"long = 'ax{200,300} \.\.\. x{200,300}z'", done.stdout)
+    assert "#   env = {'ADDED': '1'}" in lines
     assert "#   odd = <repr raised ValueError>" in lines
 
 

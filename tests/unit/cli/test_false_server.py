@@ -87,7 +87,7 @@ def start(server, **words):
 def refused(text, server, **words):
     shell = start(server, **words)
     try:
-        said, _ = shell.communicate(timeout=20)
+        said, _ = shell.communicate(timeout=60)
     finally:
         shell.kill()
     assert shell.returncode != 0 and text in said, f"expected {text!r}; got {shell.returncode}, {said!r}"

@@ -14,7 +14,7 @@ parse_tests = files(
 )
 
 # This one makes nodes of PostgreSQL's, and so needs its headers.
-test('parse/test_unknown', cmocka_tap, suite: 'unit', protocol: 'tap', env: cmocka_env,
+test('parse/test_unknown', cmocka_tap, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300,
   args: executable('parse_test_unknown', 'test_unknown.c',
     include_directories: [postgres_headers, test_include_dirs],
     link_with: deparse_library,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "auth/password.h"
+#include "base/try.h"
 #include "os/thread.h"
 #include "fake_session.h"
 #include "replication/replication.h"
@@ -37,6 +38,7 @@ struct Engine {
     WalWaiter *waiters;
     _Atomic int resting;
     _Atomic bool hogs_may_end;
+    _Atomic int busy;
     _Atomic int waiting; /* statements that `wait` */
     uint8_t secret[32];
     int32_t last_pid;
@@ -134,6 +136,19 @@ void fake_engine_password(Engine *e, const char *password)
 void fake_engine_end_hogs(Engine *e)
 {
     atomic_store(&e->hogs_may_end, true);
+}
+
+int fake_engine_busy(Engine *e)
+{
+    return atomic_load(&e->busy);
+}
+
+bool fake_engine_commit_waits(Engine *e)
+{
+    mutex_lock(&e->mutex);
+    const bool waits = e->waiters != NULL;
+    mutex_unlock(&e->mutex);
+    return waits;
 }
 
 int fake_engine_waiting(Engine *e)
@@ -1023,6 +1038,11 @@ static Status run(Portal *p)
         s->reports++;
     } else if (strcmp(p->word, "spin") == 0) {
         return compute(p);
+    } else if (strcmp(p->word, "busy") == 0) {
+        atomic_fetch_add(&s->e->busy, 1);
+        while (!atomic_load(&s->e->hogs_may_end)) {
+            TRY(ctx_poll(&s->cx));
+        }
     } else if (strcmp(p->word, "hog") == 0) {
         while (!atomic_load(&s->e->hogs_may_end)) {
             os_cpu_relax();

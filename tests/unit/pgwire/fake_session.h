@@ -8,6 +8,7 @@
  *     copyin        COPY FROM STDIN, tag COPY <bytes>    copyout N     N lines
  *     begin, end    transaction block                    notice, set   a notice; a reported setting
  *     (nothing)     an empty statement              hog           computes without a poll until fake_engine_end_hogs
+ *     busy          computes, polling, until fake_engine_end_hogs
  */
 #ifndef RDB_TESTS_NET_FAKE_SESSION_H
 #define RDB_TESTS_NET_FAKE_SESSION_H
@@ -27,6 +28,8 @@ void fake_engine_hold_log(Engine *e);                       /* commits wait ... 
 void fake_engine_release_log(Engine *e, bool durable);      /* ... until here; false: the log has failed */
 void fake_engine_end_hogs(Engine *e);
 int fake_engine_waiting(Engine *e); /* statements that `wait` now */
+int fake_engine_busy(Engine *e);    /* statements that have begun to be `busy` */
+bool fake_engine_commit_waits(Engine *e); /* for the held log */
 int fake_engine_resting(Engine *e); /* calls of session_rest */
 
 #endif

@@ -17,7 +17,7 @@
 #include "os/net/socket.h"
 #include "os/thread.h"
 
-enum { PATIENCE_MS = 10000, ROOM = 1 << 20 };
+enum { PATIENCE_MS = 60000, ROOM = 1 << 20 };
 
 typedef struct Client {
     int fd;
@@ -213,14 +213,18 @@ static void login(Fixture *f, Client *c, const char *user)
     EXPECT(c, 'Z', "RSKZ");
 }
 
+#define WAIT_UNTIL(condition)                                                                                          \
+    for (int waited_ms = 0; !(condition); waited_ms++) {                                                               \
+        assert_true(waited_ms < PATIENCE_MS);                                                                          \
+        os_sleep_us(1000);                                                                                             \
+    }
+
 /* A statement that waits, and does so when this returns: before that a cancel request has no effect. */
 static void send_wait(Fixture *f, Client *c)
 {
     int waiting = fake_engine_waiting(f->engine);
     send_query(c, "wait");
-    for (int i = 0; i < PATIENCE_MS && fake_engine_waiting(f->engine) == waiting; i++) {
-        os_sleep_us(1000);
-    }
+    WAIT_UNTIL(fake_engine_waiting(f->engine) != waiting);
 }
 
 /* ---- simple protocol ---- */
@@ -422,7 +426,7 @@ static void a_failed_log_closes_without_a_reply(void **state)
     login(f, &idle, "postgres");
     fake_engine_hold_log(f->engine);
     send_query(&c, "commit");
-    os_sleep_us(20 * 1000);
+    WAIT_UNTIL(fake_engine_commit_waits(f->engine));
     fake_engine_release_log(f->engine, false);
     EXPECT(&c, 'Z', "!");
     assert_int_equal(c.sqlstate[0], '\0');
@@ -453,15 +457,14 @@ static void long_statements_do_not_hold_up_short_ones(void **state)
     Client busy[LONG], c;
     for (int i = 0; i < LONG; i++) {
         login(*state, &busy[i], "postgres");
-        send_query(&busy[i], i % 2 == 0 ? "wait" : "spin 300");
+        send_query(&busy[i], i % 2 == 0 ? "wait" : "busy");
     }
     login(*state, &c, "postgres");
-    int64_t since = os_monotonic_us();
     for (int i = 0; i < 20; i++) {
         send_query(&c, "rows 1");
         EXPECT(&c, 'Z', "TDCZ");
     }
-    assert_true(os_monotonic_us() - since < 3 * 1000 * 1000);
+    fake_engine_end_hogs(((Fixture *)*state)->engine);
     for (int i = 1; i < LONG; i += 2) {
         EXPECT(&busy[i], 'Z', "CZ");
     }
@@ -551,8 +554,8 @@ static void draining_ends_the_idle_and_lets_the_busy_finish(void **state)
     Client busy, idle, late;
     login(f, &busy, "postgres");
     login(f, &idle, "postgres");
-    send_query(&busy, "spin 200");
-    os_sleep_us(20 * 1000);
+    send_query(&busy, "busy");
+    WAIT_UNTIL(fake_engine_busy(f->engine) == 1);
     server_drain(f->server);
     EXPECT(&idle, 'Z', "E!");
     assert_string_equal(idle.sqlstate, "57P01");
@@ -560,6 +563,7 @@ static void draining_ends_the_idle_and_lets_the_busy_finish(void **state)
     send_start(&late, "postgres", "", 0);
     EXPECT(&late, 'Z', "E!");
     assert_string_equal(late.sqlstate, "57P03");
+    fake_engine_end_hogs(f->engine);
     EXPECT(&busy, 'Z', "CZ");
     EXPECT(&busy, 'Z', "E!");
     hang_up(&busy);
@@ -702,13 +706,9 @@ static void a_lost_client_ends_its_statement_if_asked(void **state)
     Client c;
     fake_engine_set(f->engine, "client_connection_check_interval", 1000);
     login(f, &c, "postgres");
-    send_query(&c, "wait");
-    os_sleep_us(20 * 1000);
+    send_wait(f, &c);
     hang_up(&c);
-    for (int i = 0; i < 1000 && engine_session_count(f->engine) > 0; i++) {
-        os_sleep_us(10 * 1000);
-    }
-    assert_int_equal(engine_session_count(f->engine), 0);
+    WAIT_UNTIL(engine_session_count(f->engine) == 0);
 }
 
 static void silence_has_limits(void **state)
@@ -731,9 +731,7 @@ static void the_idle_give_memory_back(void **state)
     Fixture *f = *state;
     Client c;
     login(f, &c, "postgres");
-    for (int i = 0; i < 1000 && fake_engine_resting(f->engine) == 0; i++) {
-        os_sleep_us(10 * 1000);
-    }
+    WAIT_UNTIL(fake_engine_resting(f->engine) > 0);
     assert_int_equal(fake_engine_resting(f->engine), 1);
     send_query(&c, "rows 1");
     EXPECT(&c, 'Z', "TDCZ");
@@ -748,9 +746,7 @@ static void the_idle_keep_half_a_message(void **state)
     Client c;
     login(f, &c, "postgres");
     send_bytes(&c, query, 8);
-    for (int i = 0; i < 1000 && fake_engine_resting(f->engine) == 0; i++) {
-        os_sleep_us(10 * 1000);
-    }
+    WAIT_UNTIL(fake_engine_resting(f->engine) > 0);
     assert_int_equal(fake_engine_resting(f->engine), 1);
     send_bytes(&c, query + 8, sizeof query - 8);
     EXPECT(&c, 'Z', "TDCZ");

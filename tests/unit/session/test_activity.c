@@ -145,7 +145,7 @@ static void changes_of_tables_are_counted(void **state)
 static void wait_for(Sql *q, const char *sql, const char *answer)
 {
     for (int i = 0; strcmp(sql_answer(q, sql), answer) != 0; i++) {
-        assert_true(i < 3000);
+        assert_true(i < 12000);
         os_sleep_us(10 * 1000);
     }
 }

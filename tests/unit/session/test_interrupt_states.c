@@ -279,6 +279,19 @@ static void transaction_timeout_follows_its_setting(void **state)
     session_close(s);
 }
 
+/* The interrupt of a transaction's timeout goes with the transaction: its successor has a time of its own. */
+static void late_timeout_is_forgotten(void **state)
+{
+    (void)state;
+    Session *s = sql_session(&q);
+    run(s, "SET transaction_timeout = 20");
+    run(s, "BEGIN");
+    os_sleep_us(60000);
+    SQL_AS(&q, s, "ROLLBACK", TRANSACTION_TIMEOUT);
+    SQL_AS(&q, s, "ROLLBACK; DELETE FROM child", "ROLLBACK\nDELETE 0\n");
+    session_close(s);
+}
+
 static void the_error_can_come_before_the_undo(void **state)
 {
     (void)state;
@@ -323,6 +336,7 @@ static void run_all(void *out_failures)
         cmocka_unit_test(lock_timeout_is_for_locks),
         cmocka_unit_test(statement_timeout_is_for_each_statement_and_run),
         cmocka_unit_test(transaction_timeout_follows_its_setting),
+        cmocka_unit_test(late_timeout_is_forgotten),
         cmocka_unit_test(the_error_can_come_before_the_undo),
         cmocka_unit_test(waiting_for_a_termination_has_a_limit),
         cmocka_unit_test(each_interrupt_in_each_state),

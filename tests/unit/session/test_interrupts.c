@@ -4,6 +4,8 @@
 #include "os/thread.h"
 #include "sql_fixture.h"
 
+enum { PATIENCE_MS = 120 * 1000 };
+
 static Sql fixture;
 
 static int setup(void **state)
@@ -21,7 +23,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* A text that runs on a thread of its own. */
+/* A text that runs on a thread of its own, and has to wait for a lock of the fixture's session. */
 typedef struct Other {
     Session *s;
     const char *text;
@@ -35,11 +37,18 @@ static void other_main(void *arg)
     (void)!sql_run(o->s, o->text, &o->out);
 }
 
+/* Returns when the text waits. */
 static void start(Sql *q, Other *o, Session *s, const char *text)
 {
     *o = (Other){.s = s, .text = text};
     strbuf_init(&o->out, &q->disk_budget);
     assert_int_equal(os_thread_start("other", other_main, o, &q->err, &o->thread), ST_OK);
+    char is_blocked[64];
+    (void)snprintf(is_blocked, sizeof is_blocked, "SELECT pg_blocking_pids(%d) <> '{}'", (int)session_pid(s));
+    for (int i = 0; strcmp(sql_answer(q, is_blocked), "t\nSELECT 1\n") != 0; i++) {
+        assert_true(i < PATIENCE_MS);
+        os_sleep_us(1000);
+    }
 }
 
 static void ended(Other *o, const char *expected)
@@ -57,7 +66,6 @@ static void writers_wait(void **state)
     SQL(q, "BEGIN; UPDATE t SET b = b + 1 WHERE a = 1", "BEGIN\nUPDATE 1\n");
     SQL_AS(q, s, "SELECT b FROM t WHERE a = 1", "0\nSELECT 1\n");
     start(q, &o, s, "UPDATE t SET b = b + 10 WHERE a = 1 RETURNING b");
-    os_sleep_us(20000);
     SQL(q, "COMMIT", "COMMIT\n");
     ended(&o, "11\nUPDATE 1\n");
     session_close(s);
@@ -70,18 +78,17 @@ static void waits_are_interrupted(void **state)
     Session *s = sql_session(q);
     SQL(q, "BEGIN; UPDATE t SET b = 0 WHERE a = 1", "BEGIN\nUPDATE 1\n");
     start(q, &o, s, "UPDATE t SET b = 1 WHERE a = 1");
-    os_sleep_us(20000);
     assert_true(engine_interrupt(q->engine, session_pid(s), INTR_CANCEL));
     ended(&o, "ERROR 57014: canceling statement due to user request\n");
     SQL_AS(q, s, "SET lock_timeout = 20; UPDATE t SET b = 1 WHERE a = 1",
            "SET\nERROR 55P03: canceling statement due to lock timeout\n");
-    SQL_AS(q, s, "SET statement_timeout = 30; SET lock_timeout = 0", "SET\nSET\n");
+    /* The timeout is local, so that it cannot hit any statement but the one that waits. */
+    SQL_AS(q, s, "SET lock_timeout = 0; BEGIN; SET LOCAL statement_timeout = 30", "SET\nBEGIN\nSET\n");
     SQL_AS(q, s, "UPDATE t SET b = 1 WHERE a = 1", "ERROR 57014: canceling statement due to statement timeout\n");
-    SQL_AS(q, s, "BEGIN", "BEGIN\n");
+    SQL_AS(q, s, "ROLLBACK; BEGIN; SET LOCAL statement_timeout = 30", "ROLLBACK\nBEGIN\nSET\n");
     SQL_AS(q, s, "LOCK TABLE t", "ERROR 57014: canceling statement due to statement timeout\n");
-    SQL_AS(q, s, "COMMIT; SET statement_timeout = 0", "ROLLBACK\nSET\n");
+    SQL_AS(q, s, "COMMIT", "ROLLBACK\n");
     start(q, &o, s, "UPDATE t SET b = 1 WHERE a = 1");
-    os_sleep_us(20000);
     assert_true(engine_interrupt(q->engine, session_pid(s), INTR_TERMINATE));
     ended(&o, "ERROR 57P01: terminating connection due to administrator command\n");
     session_close(s);
@@ -107,13 +114,15 @@ static void conflicts(void **state)
     Session *s = sql_session(q);
     SQL(q, "BEGIN; UPDATE t SET b = 1 WHERE a = 1", "BEGIN\nUPDATE 1\n");
     SQL_AS(q, s, "BEGIN; UPDATE t SET b = 2 WHERE a = 2", "BEGIN\nUPDATE 1\n");
-    start(q, &o, s, "UPDATE t SET b = 2 WHERE a = 1");
-    os_sleep_us(150000); /* the other waits longer, so it looks first and is the victim; less than deadlock_timeout */
-    SQL(q, "UPDATE t SET b = 1 WHERE a = 2", "UPDATE 1\n");
-    ended(&o, "ERROR 40P01: deadlock detected\n");
-    SQL(q, "COMMIT", "COMMIT\n");
-    SQL_AS(q, s, "ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT b FROM t WHERE a = 1",
-           "ROLLBACK\nBEGIN\n1\nSELECT 1\n");
+    /* Only the session that closes the cycle looks for a deadlock, so it is the victim. */
+    SQL(q, "SET LOCAL deadlock_timeout = 10", "SET\n");
+    SQL_AS(q, s, "SET LOCAL deadlock_timeout = '1h'", "SET\n");
+    start(q, &o, s, "UPDATE t SET b = 1 WHERE a = 1");
+    SQL(q, "UPDATE t SET b = 1 WHERE a = 2", "ERROR 40P01: deadlock detected\n");
+    SQL(q, "ROLLBACK", "ROLLBACK\n");
+    ended(&o, "UPDATE 1\n");
+    SQL_AS(q, s, "COMMIT; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT b FROM t WHERE a = 1",
+           "COMMIT\nBEGIN\n1\nSELECT 1\n");
     SQL(q, "UPDATE t SET b = 5 WHERE a = 1", "UPDATE 1\n");
     SQL_AS(q, s, "SELECT b FROM t WHERE a = 1", "1\nSELECT 1\n");
     SQL_AS(q, s, "UPDATE t SET b = 6 WHERE a = 1",
@@ -147,18 +156,6 @@ typedef struct Raiser {
     Session *s;
     int countdown;
 } Raiser;
-
-/* The interrupt of a transaction's timeout goes with the transaction: its successor has a time of its own. */
-static void late_timeout_is_forgotten(void **state)
-{
-    Sql *q = *state;
-    SQL(q, "SET transaction_timeout = 20", "SET\n");
-    SQL(q, "BEGIN", "BEGIN\n");
-    os_sleep_us(60000);
-    SQL(q, "ROLLBACK", "ERROR 25P04: terminating connection due to transaction timeout\n");
-    SQL(q, "ROLLBACK; UPDATE t SET b = 0 WHERE a = 1", "ROLLBACK\nUPDATE 1\n");
-    SQL(q, "SET transaction_timeout = 0", "SET\n");
-}
 
 static void count_down(void *arg)
 {
@@ -235,7 +232,6 @@ int main(void)
         cmocka_unit_test(conflicts),
         cmocka_unit_test(reindex_locks_one_schema),
         cmocka_unit_test(late_cancel_is_forgotten),
-        cmocka_unit_test(late_timeout_is_forgotten),
         cmocka_unit_test(cancel_at_any_poll),
         cmocka_unit_test(who_may_cancel),
     };
