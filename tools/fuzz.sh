@@ -23,7 +23,7 @@ export TMPDIR
 export UBSAN_OPTIONS="${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}"
 trap 'rm -rf "$TMPDIR"' EXIT
 mkdir -p "$dir/corpus-$name"
-"$(dirname "$0")/../tests/fuzz/seeds.py" "$name" "$dir/corpus-$name"
+PYTHONPATH="$(dirname "$0")/../tools" "$(dirname "$0")/../tests/fuzz/seeds.py" "$name" "$dir/corpus-$name"
 
 # Over a whole engine libFuzzer's entropic schedule takes a hundred times as long as the inputs. Leaks are looked for at the end.
 fuzz() {
