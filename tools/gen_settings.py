@@ -33,6 +33,13 @@ OWN_INERT = {'auto_explain.log_triggers', 'composite_type_mismatch', 'output_plu
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
           'standard_conforming_strings', 'TimeZone'}
+# Those that the planner reads, and those that decide what a literal or a folded constant means. Changing one empties the session's text cache.
+AFFECTS_PLANS = {'seq_page_cost', 'random_page_cost', 'cpu_tuple_cost', 'cpu_index_tuple_cost', 'cpu_operator_cost', 'cursor_tuple_fraction',
+                 'debug_estimate_scale', 'debug_threshold_divisor', 'work_mem', 'plan_cache_mode', 'compatibility_level',
+                 'enable_seqscan', 'enable_indexscan', 'enable_indexonlyscan', 'enable_bitmapscan', 'enable_tidscan', 'enable_hashjoin',
+                 'enable_nestloop', 'enable_mergejoin', 'enable_hashagg', 'enable_sort', 'enable_incremental_sort',
+                 'TimeZone', 'DateStyle', 'IntervalStyle', 'xmloption', 'xmlbinary', 'bytea_output', 'lc_monetary', 'extra_float_digits',
+                 'default_text_search_config'}
 # name, type, context, unit, category, description, boot value, min, max, enum words
 MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Settings', 'Reporting and Logging / Where to Log',
                               'Client Connection Defaults / Statement Behavior')
@@ -285,7 +292,7 @@ HIDDEN = [  # PostgreSQL's that its own pg_settings does not show
 ]
 HEAD = """/*
  * settings/settings.def: SETTING(name, type, context, unit, category, description, boot value, min, max, words of an enum, reported, inert,
- * secret). DOTTED_SETTING(prefix, name, ...) is the same for a parameter prefix.name.
+ * secret, AFFECTS_PLANS or false). DOTTED_SETTING(prefix, name, ...) is the same for a parameter prefix.name.
  * Written by tools/gen_settings.py from a PostgreSQL 15. Do not edit.
  */
 """
@@ -336,7 +343,7 @@ def main():
             head = 'DOTTED_SETTING(' + name.replace('.', ', ') if '.' in name else 'SETTING(' + name
             out.write(f'{head}, SETTING_{kind.upper()}, SETTING_{context}, {c(unit)}, {c(category)}, {c(text)}, {c(boot)}, '
                       f'{float(low)!r}, {float(high)!r}, {c(words)}, {str(report).lower()}, {str(inert).lower()}, '
-                      f'{str(secret).lower()})\n')
+                      f'{str(secret).lower()}, {"AFFECTS_PLANS" if name in AFFECTS_PLANS else "false"})\n')
 
 
 if __name__ == '__main__':

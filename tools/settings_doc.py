@@ -14,7 +14,7 @@ import setting_classes
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 DOC = ROOT / "docs/reference/SETTINGS.md"
 SETTING = re.compile(r'SETTING\(([\w.]+), SETTING_(\w+), SETTING_(\w+), ("[^"]*"), (".*?(?<!\\)"), (".*?(?<!\\)"), (NULL|".*?(?<!\\)"), '
-                     r'([^,]*), ([^,]*), (NULL|"[^"]*"), (true|false), (true|false), (?:true|false)\)')
+                     r'([^,]*), ([^,]*), (NULL|"[^"]*"), (true|false), (true|false), (?:true|false), \w+\)')
 AUTO = {"buffer_pool_size", "memory_limit", "work_mem"}
 WHEN = {"POSTMASTER": "restart", "SIGHUP": "reload", "SU_BACKEND": "connection, superuser", "SUSET": "SET, superuser", "USER": "SET",
         "INTERNAL": "never"}

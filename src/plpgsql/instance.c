@@ -101,12 +101,11 @@ void pl_add_context(PlRun *run)
 
 static Status check_names(PlRun *run, bool has_values)
 {
-    FrameNames now;
-    TRY(frame_names(run->s, &now));
-    if (frame_names_same(&now, &run->names)) {
+    bool have_changed = false;
+    TRY(frame_names_update(run->s, &run->names, &have_changed));
+    if (!have_changed) {
         return ST_OK;
     }
-    run->names = now;
     run->epoch++;
     u64map_clear(&run->composites);
     return pl_renew_layouts(run, has_values);

@@ -19,6 +19,7 @@
 #include "session/log/statement_log.h"
 #include "session/origin.h"
 #include "session/past/as_of.h"
+#include "session/plan_cache/plan_cache_int.h"
 #include "session/resources/role_limits.h"
 #include "session/routine/cache_int.h"
 #include "session/settings/facts_int.h"
@@ -190,7 +191,7 @@ typedef struct SessionPrivate {
     SessionStatements statements; /* statement/ */
     SessionPlans plans;           /* statement/ */
     SessionPortals portals;       /* statement/ */
-    TextCache texts;              /* statement/ */
+    PlanCache plan_cache;         /* plan_cache/ */
     Frame root_frame, *frame;     /* statement/; `frame` is the top of the stack */
     SessionAccess access;         /* access/ */
     SessionCluster cluster;       /* cluster/ */

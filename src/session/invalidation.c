@@ -4,6 +4,7 @@
 #include "session/invalidation.h"
 
 #include "session/core.h"
+#include "session/plan_cache/validation.h"
 #include "session/transaction/two_phase.h"
 
 enum { SESSION_KEYS_MAX = 4096 };
@@ -53,7 +54,7 @@ void session_own_definitions_changed(Session *s)
     SessionPrivate *own = s->own;
     if (!is_tracked(s)) {
         session_reads_reset(s);
-        own->names.path_serial++; /* all plans, but none of other sessions before the commit */
+        plan_cache_invalidate(s); /* other sessions follow at the commit */
     }
     references_clear(s);
     own->reads.own_definitions++;

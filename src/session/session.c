@@ -11,7 +11,7 @@
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
 #include "session/resources/governor.h"
-#include "session/statement/text_slots.h"
+#include "session/plan_cache/text_slots.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };

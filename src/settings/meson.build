@@ -4,6 +4,7 @@ settings_sources = files(
   'conf_file.c',
   'file_report.c',
   'limited.c',
+  'plan_hash.c',
   'scope.c',
   'settings.c',
   'settings_check.c',

@@ -11,9 +11,11 @@
 #include "settings/value.h"
 
 const SettingDef setting_defs[SETTING_COUNT] = {
-#define SETTING(name, type, context, unit, category, text, boot, min, max, enums, report, inert, secret)               \
+#define SETTING(name, type, context, unit, category, text, boot, min, max, enums, report, inert, secret, plans)        \
     {#name, type, context, unit, category, text, boot, min, max, enums, report, inert, secret},
-#define DOTTED_SETTING(prefix, name, ...) {#prefix "." #name, __VA_ARGS__},
+#define DOTTED_SETTING(prefix, name, type, context, unit, category, text, boot, min, max, enums, report, inert, secret, \
+                       plans)                                                                                          \
+    {#prefix "." #name, type, context, unit, category, text, boot, min, max, enums, report, inert, secret},
 #include "settings/settings.def"
 #undef DOTTED_SETTING
 #undef SETTING

@@ -78,6 +78,7 @@ wire_scripts = [
   'test_later_keys',
   'test_wrong_estimates',
   'test_kept_plans',
+  'test_plan_key',
   'test_thresholds',
   'test_application_features',
   'test_process',

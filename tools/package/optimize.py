@@ -34,8 +34,8 @@ HOT_FILES = {
     "exec": "exec result scan/index_range scan/index_scan scan/scan write/batch write/modify write/writer",
     "sysinfo": "statement_stats/statement_table",
     "session": "access/firewall audit/statements client_text constraint/references interrupts notice notify/notify "
-               "query session settings/facts statement/names statement/plan_tables statement/portal "
-               "statement/statement statement/text_cache statement/text_slots stats/measure transaction/txn_block",
+               "query session settings/facts statement/names plan_cache/plan_tables statement/portal "
+               "statement/statement plan_cache/text_cache plan_cache/text_slots stats/measure transaction/txn_block",
     "lib": "row run statement",
     "net": "batch_io connection gate outq worker",
     "pgwire": "order pgwire_frame pgwire_message pgwire_read protocol query reply rows",

@@ -11,7 +11,7 @@
  * In a hierarchy that *locks late* the binder reads the definitions of the descendants without their locks.
  *
  * L1  No page of such a member is read or written before the member is locked, and its definition is found to be current
- *     under that lock. The session does this for scans (session/statement/plan_tables.h), the router for new rows
+ *     under that lock. The session does this for scans (session/plan_cache/plan_tables.h), the router for new rows
  *     (exec/route/enter.c), and the planner asks PlanStatistics.may_read.
  */
 #ifndef RDB_BIND_RANGE_HIERARCHY_H

@@ -84,13 +84,12 @@ static Status keep_role(Session *s, const TriggerCall *t)
 /* C2. Code that runs restricted has its caller's name, but must not borrow that role's rights for later. */
 static Status check_owner(Session *s, const TriggerCall *t, const ExprParam *row)
 {
-    FrameNames names;
     CatObject role;
     Str owner = {0};
-    TRY(frame_names(s, &names));
+    TRY(session_prepare(s));
     TRY(text_of(s, t, row, "username", &owner));
     TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
-    return names.author == 0 && (s->superuser || (role.oid != 0 && str_eq(owner, str_from(role.name))))
+    return s->own->frame->author == 0 && (s->superuser || (role.oid != 0 && str_eq(owner, str_from(role.name))))
                ? ST_OK
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be superuser to change a job of another role");
 }

@@ -133,9 +133,7 @@ static bool is_far_temporary(Ctx *cx, const CatView *v, FarKind kind, Str name, 
 void participant_place_temporaries(Session *s, uint32_t place)
 {
     FarTemporaries *far = &s->own->cluster.participant->temporaries;
-    const uint64_t serial = far->digest != 0 ? mix64(far->digest + place) : 0;
-    s->own->names.path_serial += serial - far->path_serial;
-    far->path_serial = serial;
+    s->own->names.far_temporaries = far->digest != 0 ? mix64(far->digest + place) : 0;
     far->place = place;
 }
 

@@ -33,8 +33,7 @@ void temporaries_put(const Temporaries *t, uint64_t *io_digest, StrBuf *out);
 typedef struct FarTemporaries {
     U64Map hashes;
     uint64_t digest;
-    uint32_t place;       /* how many schemas of the search path come before the temporary one */
-    uint64_t path_serial; /* what `digest` and `place` have added to SessionPrivate.names.path_serial */
+    uint32_t place; /* how many schemas of the search path come before the temporary one */
 } FarTemporaries;
 
 #endif

@@ -15,7 +15,7 @@
 #include "session/cluster/distribution.h"
 #include "session/feed/feeds.h"
 #include "incremental/live/live_int.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
 #include "types/user_fn.h"
 
 enum { COMPARE_PAUSE_US = 100000, POLL_US = 1000000 };

@@ -18,7 +18,7 @@
 #include "os/thread.h"
 #include "session/access/code_privileges.h"
 #include "session/engine/paused_work.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
 #include "types/search/config.h"
 #include "types/text/collator.h"
 #include "types/user_fn.h"

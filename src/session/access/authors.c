@@ -200,7 +200,7 @@ Status authors_admit_cursor(Session *s, const Portal *cursor)
 {
     const Oid author = authors_lowered_for(s);
     const Plan *plan = cursor->plan;
-    if (LIKELY(author == 0 || author == cursor->opened_for) || (plan != NULL && plan->role == author)) {
+    if (LIKELY(author == 0 || author == cursor->opened_for) || (plan != NULL && plan->key.names.role == author)) {
         return ST_OK;
     }
     Status st = plan != NULL ? could_run(s, plan->logical, author) : ST_INSUFFICIENT_PRIVILEGE;

@@ -94,11 +94,7 @@ Status code_privileges_note_administrator(Session *s)
     return ST_OK;
 }
 
-/* Plans depend on the value as they do on the search path. */
 void code_privileges_follow_settings(Session *s)
 {
-    SessionPrivate *own = s->own;
-    const bool is_on = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
-    own->names.path_serial += mix64(is_on) - mix64(own->access.runs_as_authors);
-    own->access.runs_as_authors = is_on;
+    s->own->access.runs_as_authors = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
 }

@@ -287,7 +287,7 @@ static void close_cursors_of_code(Session *s)
 {
     for (Portal *p = s->own->portals.all, *next; p != NULL; p = next) {
         next = p->next;
-        if (p->plan != NULL && p->plan->role != s->role && !portal_is_in_use(p)) {
+        if (p->plan != NULL && p->plan->key.names.role != s->role && !portal_is_in_use(p)) {
             portal_close(s, p);
         }
     }

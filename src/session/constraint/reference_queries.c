@@ -2,7 +2,7 @@
  * session/constraint/reference_queries.c: see reference_queries.h.
  */
 #include "session/constraint/reference_queries.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
 
 /* The statements for one constraint; their texts have names in them, of these versions of the tables. */
 struct RefConstraint {

@@ -28,7 +28,7 @@
 #include "session/engine/paused_work.h"
 #include "session/feed/engine_feed.h"
 #include "session/replica/replica_int.h"
-#include "session/statement/shared_plans.h"
+#include "session/plan_cache/shared_plans.h"
 #include "settings/bare_time.h"
 #include "settings/compatibility.h"
 #include "settings/conf_file.h"

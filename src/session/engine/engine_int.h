@@ -52,9 +52,10 @@ void notify_hub_done(NotifyHub *hub);
 /* routine/invoke.c: the kernels that call users' routines. */
 STATUS routines_register(Registry *registry, Error *err);
 
-typedef struct SharedPlans { /* statement/shared_plans.h */
+typedef struct SharedPlans { /* plan_cache/shared_plans.h */
     Mutex mutex;             /* RANK_LEAF: all but `seen` */
-    struct SharedText *buckets[1024], *oldest, *newest;
+    struct SharedText *buckets[1024];
+    TAILQ_HEAD(, SharedText) by_age; /* the oldest first */
     size_t bytes;
     _Atomic uint16_t seen[16384];
 } SharedPlans;

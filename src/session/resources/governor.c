@@ -19,7 +19,7 @@
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
 #include "session/resources/sizing.h"
-#include "session/statement/shared_plans.h"
+#include "session/plan_cache/shared_plans.h"
 #include "settings/value.h"
 
 enum {

@@ -5,6 +5,7 @@
 
 #include "session/access/authors.h"
 #include "session/access/code_privileges.h"
+#include "session/plan_cache/validation.h"
 #include "session/statement/direct.h"
 
 static CalledRoutine *entry_of(const Portal *query, Oid function)
@@ -107,7 +108,7 @@ Status first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan)
     Plan *p = first->plan;
     bool is_protected = false, is_good = false;
     *out_plan = NULL;
-    if (p == NULL || p->role == s->role || first->own_definitions != s->own->reads.own_definitions ||
+    if (p == NULL || p->key.names.role == s->role || first->own_definitions != s->own->reads.own_definitions ||
         has_row_security(p->logical)) {
         return ST_OK;
     }

@@ -16,6 +16,7 @@
 #include "session/engine/defaults.h"
 #include "session/resources/sizing.h"
 #include "settings/compatibility.h"
+#include "settings/plan_hash.h"
 #include "types/search/config.h"
 
 static bool has_older_nodes(const Session *s)
@@ -65,7 +66,14 @@ static int64_t ms(const Session *s, SettingId id)
     return setting_i64(s->settings, id) * 1000;
 }
 
-/* The bytes between the fields are zero, so two of them compare as memory. */
+/* Returns the work_mem that the planner assumes, in bytes. */
+static size_t planned_work_mem(const Session *s)
+{
+    const SessionConfig *c = &s->own->config;
+    return c->work_mem_is_auto ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
+                               : c->work_mem_bytes;
+}
+
 static void read_planning(const Session *s, PlanSettings *out)
 {
     const SessionSettings *v = s->settings;
@@ -78,9 +86,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->cursor_tuple_fraction = (float)setting_real(v, SETTING_cursor_tuple_fraction);
     out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
     out->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
-    out->work_mem_bytes = s->own->config.work_mem_is_auto
-                              ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
-                              : s->own->config.work_mem_bytes;
+    out->work_mem_bytes = planned_work_mem(s);
     out->enable_seqscan = setting_on(v, SETTING_enable_seqscan);
     out->enable_indexscan = setting_on(v, SETTING_enable_indexscan);
     out->enable_hashjoin = setting_on(v, SETTING_enable_hashjoin);
@@ -98,12 +104,22 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->force_custom_plan = setting_i64(v, SETTING_plan_cache_mode) == 2;
 }
 
-static bool read_alike(const SessionFacts *a, const SessionFacts *b)
+/*
+ * Empties the text cache if a setting has changed that its plans and constants depend on. The planner's settings are read
+ * only then, so one that lacks the mark AFFECTS_PLANS has no effect at all.
+ */
+static void follow_plan_settings(Session *s)
 {
-    return a->date_style == b->date_style && a->date_order == b->date_order && a->interval_style == b->interval_style &&
-           a->text_search_config == b->text_search_config && a->xml_document == b->xml_document &&
-           a->xml_hex == b->xml_hex && a->bytea_escape == b->bytea_escape && a->dollar_currency == b->dollar_currency &&
-           a->extra_float_digits == b->extra_float_digits;
+    SessionPrivate *own = s->own;
+    /* Two settings mean more than their text says: `auto`, and the name of a user's text search configuration. */
+    uint64_t hash = settings_plan_hash(s->settings, load_u64(s->engine->secret));
+    hash = mix64(hash + planned_work_mem(s));
+    hash = mix64(hash + s->facts.text_search_config);
+    if (hash != own->plan_cache.settings_hash) {
+        own->plan_cache.settings_hash = hash;
+        read_planning(s, &own->config.planning);
+        source_cache_clear(s);
+    }
 }
 
 void facts_from_settings(Session *s)
@@ -112,8 +128,6 @@ void facts_from_settings(Session *s)
     SessionConfig *c = &own->config;
     const SessionSettings *v = s->settings;
     SessionFacts *f = &s->facts;
-    const SessionFacts before = *f;
-    PlanSettings planning;
     const TimeZone *zone = NULL;
     Error ignored;
     err_clear(&ignored);
@@ -123,7 +137,6 @@ void facts_from_settings(Session *s)
     if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
         c->timezone = *zone;
         f->timezone = &c->timezone;
-        source_cache_clear(s);
     }
     client_encoding_from_settings(s);
     date_style(setting_str(v, SETTING_DateStyle), f);
@@ -143,8 +156,6 @@ void facts_from_settings(Session *s)
     f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
     f->postgres_version = (uint8_t)setting_postgres_version(v);
-    /* The version decides what the names of catalogs mean, so plans depend on it as they do on the search path. */
-    own->names.path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
     c->statement_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
     c->lock_timeout_us = ms(s, SETTING_lock_timeout);
     c->transaction_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_transaction_timeout);
@@ -175,11 +186,7 @@ void facts_from_settings(Session *s)
     spin_unlock(&own->activity_lock);
     c->serial = settings_serial(v);
     own->names.are_old = true;
-    read_planning(s, &planning);
-    if (memcmp(&planning, &c->planning, sizeof planning) != 0 || !read_alike(f, &before)) {
-        source_cache_clear(s);
-    }
-    memcpy(&c->planning, &planning, sizeof planning);
+    follow_plan_settings(s);
 }
 
 /* ---- the role ---- */
@@ -354,10 +361,9 @@ static uint32_t count_names(Str list)
     return n;
 }
 
-/* Plans are good again when the path comes back, as it does around each call of a function with SET search_path. */
-static uint64_t path_hash(const Oid *path, size_t n)
+static uint64_t path_hash(const Session *s, const Oid *path, size_t n)
 {
-    uint64_t hash = 0;
+    uint64_t hash = load_u64(s->engine->secret);
     for (size_t i = 0; i < n; i++) {
         hash = mix64(hash + path[i]);
     }
@@ -373,13 +379,13 @@ Status facts_find_path(Session *s)
         return ctx_nomem(&s->cx, max * sizeof *path);
     }
     TRY(make_path(s, path, max, &n));
-    if (n == names->path.n && names->path_serial != 0 && memcmp(path, names->path.v, n * sizeof *path) == 0) {
+    if (n == names->path.n && memcmp(path, names->path.v, n * sizeof *path) == 0) {
         return ST_OK;
     }
     if (n > names->path.n && !VEC_RESERVE(&names->path, n - names->path.n)) {
         return ctx_nomem(&s->cx, n * sizeof *path);
     }
-    names->path_serial += path_hash(path, n) - path_hash(names->path.v, names->path.n);
+    names->path_hash = path_hash(s, path, n);
     memcpy(names->path.v, path, n * sizeof *path);
     names->path.n = n;
     s->view.path = names->path.v;
@@ -401,7 +407,7 @@ static Status find_search_objects(Session *s)
     TRY(catalog_search_config_named(&s->cx, &s->view, setting, &config));
     if (config != s->facts.text_search_config) {
         s->facts.text_search_config = config;
-        source_cache_clear(s);
+        follow_plan_settings(s);
     }
     return ST_OK;
 }

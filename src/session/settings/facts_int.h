@@ -45,9 +45,9 @@ typedef struct SessionNames {
     uint64_t rights_serial;           /* rises with each lookup: since then the role may have lost or got privileges */
     NameHooks hooks;
     VEC(Oid) path;
-    uint64_t path_serial;             /* a hash of the path, plus the number of times that types have changed */
-    char role_name[CAT_NAME_MAX + 1]; /* of s->role */
-    NameTable known_roles;            /* which role a name in `role` and `session_authorization` was when it was set */
+    uint64_t path_hash, far_temporaries; /* the current values for NameContext */
+    char role_name[CAT_NAME_MAX + 1];    /* of s->role */
+    NameTable known_roles; /* which role a name in `role` and `session_authorization` was when it was set */
 } SessionNames;
 
 void facts_init(Session *s);

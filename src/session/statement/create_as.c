@@ -5,7 +5,7 @@
 
 #include "parse/parse.h"
 #include "session/core.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
 
 typedef struct CreateAs {
     Session *s;

@@ -36,9 +36,10 @@ Status cursor_layout_note(Session *s, Portal *cursor)
 static Status read_present_layouts(Session *s, Portal *cursor)
 {
     CursorLayouts *layouts = cursor->layouts;
-    FrameNames names;
-    TRY(frame_names(s, &names));
-    if (frame_names_same(&names, &layouts->checked)) {
+    FrameNames names = layouts->checked;
+    bool have_changed = false;
+    TRY(frame_names_update(s, &names, &have_changed));
+    if (!have_changed) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < cursor->columns->n; i++) {

@@ -8,6 +8,7 @@
 
 #include "bind/derive/functions_used.h"
 #include "session/core.h"
+#include "session/plan_cache/validation.h"
 
 /* Outside of a block: the end of the transaction that calls have begun implicitly. */
 static Status end_implicit(Session *s)
@@ -44,11 +45,11 @@ uint64_t session_definitions(Session *s)
     return atomic_load(&s->engine->definitions) + s->own->reads.own_definitions;
 }
 
-static Status lock_statement(Session *s, Statement *st, bool *out_good)
+static Status lock_statement(Session *s, Statement *st, uint64_t definitions, bool *out_good)
 {
     TRY(block_admits(s, st->tree));
     TRY(session_prepare(s));
-    return plan_lock(s, st->plan, out_good);
+    return statement_is_current(s, st, definitions, out_good);
 }
 
 Status session_statement_is_current(Session *s, Statement *st, uint64_t definitions, bool *out_is)
@@ -60,7 +61,7 @@ Status session_statement_is_current(Session *s, Statement *st, uint64_t definiti
     session_settings_refresh(s->settings);
     session_enter(s);
     session_running_prepared(s, st);
-    const Status status = SESSION_GUARDED(s, lock_statement(s, st, out_is));
+    const Status status = SESSION_GUARDED(s, lock_statement(s, st, definitions, out_is));
     *out_is &= definitions == session_definitions(s);
     return session_leave(s, status == ST_OK ? end_implicit(s) : status);
 }

@@ -40,10 +40,4 @@ void session_value_style(const Session *s, ValueStyle *out_style);
 /* Appends the text of a value, as session_write_value would have under these settings. */
 STATUS session_write_styled(Session *s, const ValueStyle *style, const ValueType *type, const void *value, StrBuf *out);
 
-/* For this folder: locks what the plan uses, and tells whether all of it is still the same. */
-struct Plan;
-STATUS plan_lock(Session *s, struct Plan *p, bool *out_good);
-/* The same, but the role and the search path need not be those for which the plan was made. */
-STATUS plan_lock_for_any_role(Session *s, struct Plan *p, bool *out_good);
-
 #endif

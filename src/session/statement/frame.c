@@ -5,7 +5,8 @@
 #include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
+#include "session/plan_cache/validation.h"
 #include "settings/undo.h"
 #include "txn/deferred.h"
 

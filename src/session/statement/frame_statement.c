@@ -369,15 +369,6 @@ Status frame_see_changes(Frame *f)
     return ST_OK;
 }
 
-Status frame_names(Session *s, FrameNames *out_names)
-{
-    const SessionPrivate *own = s->own;
-    TRY(session_prepare(s));
-    *out_names = (FrameNames){own->names.generation, own->texts.clears, own->names.path_serial + caller_hash(s),
-                              s->role, own->frame->author};
-    return ST_OK;
-}
-
 BindEnv frame_bind_env(Session *s, BindCatalog *catalog, Str text)
 {
     *catalog = bind_catalog(&s->view);

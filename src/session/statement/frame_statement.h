@@ -9,6 +9,7 @@
 #define RDB_SESSION_STATEMENT_FRAME_STATEMENT_H
 
 #include "bind/routine/variable.h"
+#include "session/plan_cache/plan_key.h"
 #include "session/statement/frame.h"
 
 /* The variables of one statement. A name must have the same number and type in every run, or see statement_forget_plan. */
@@ -104,18 +105,16 @@ STATUS frame_close_cursor(Session *s, Portal *cursor);
 /* Before an expression that may read tables: in all but a read-only frame it sees what earlier statements have done. */
 STATUS frame_see_changes(Frame *f);
 
-/* What names were resolved under. Whatever was bound outside a plan is good as long as this stays the same. */
+/* The context in which expressions were bound outside a plan. They are valid as long as it stays the same. */
 typedef struct FrameNames {
-    uint64_t generation, cache_clears, path;
-    Oid role, author;
+    PlanKey key;
+    uint64_t generation; /* session_generation */
 } FrameNames;
-/* Begins a transaction if there is none, and brings role and search path up to date. */
-STATUS frame_names(Session *s, FrameNames *out_names);
-static inline bool frame_names_same(const FrameNames *a, const FrameNames *b)
-{
-    return a->generation == b->generation && a->cache_clears == b->cache_clears && a->path == b->path &&
-           a->author == b->author && a->role == b->role;
-}
+/*
+ * Sets *io_names to the current context, and tells whether that differs from what it held. Begins a transaction if there
+ * is none, and brings role and search path up to date.
+ */
+STATUS frame_names_update(Session *s, FrameNames *io_names, bool *out_have_changed);
 /* For binding outside a plan. `catalog` is filled, and must outlive the result. */
 BindEnv frame_bind_env(Session *s, BindCatalog *catalog, Str text);
 

@@ -6,6 +6,7 @@
 #include "catalog/other_database.h"
 #include "session/access/code_privileges.h"
 #include "session/core.h"
+#include "session/plan_cache/validation.h"
 #include "session/routine/routine_int.h"
 #include "settings/undo.h"
 
@@ -70,7 +71,7 @@ static void forget_database(Session *s)
     routines_forget_if_stale(s);
     source_cache_clear(s);
     s->own->names.are_old = true;
-    s->own->names.path_serial++;
+    plan_cache_invalidate(s);
 }
 
 static Status change_elsewhere(Change *c, Oid database)

@@ -13,7 +13,8 @@
 #include "session/cluster/distribution.h"
 #include "session/routine/called.h"
 #include "session/statement/direct.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
+#include "session/plan_cache/validation.h"
 #include "session/statement/loop_prefetch.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
@@ -451,10 +452,10 @@ static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_an
 {
     Session *s = p->session;
     Step step = {p, out_chunk, out_answer};
-    if (LIKELY(p->plan == NULL || p->plan->role == s->role)) {
+    if (LIKELY(p->plan == NULL || p->plan->key.names.role == s->role)) {
         return make_step(&step);
     }
-    const AuthoredCode code = {.author = p->plan->role, .is_cursor = true, .is_binding = p->opened_for != 0};
+    const AuthoredCode code = {.author = p->plan->key.names.role, .is_cursor = true, .is_binding = p->opened_for != 0};
     return authors_run(s, &code, make_step, &step);
 }
 

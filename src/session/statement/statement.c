@@ -3,7 +3,6 @@
  */
 #include "catalog/many_tables.h"
 #include "catalog/rights/loan.h"
-#include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/access/authors.h"
@@ -14,7 +13,6 @@
 #include "catalog/rights/membership.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "catalog/statistics/statistics.h"
-#include "exec/resting.h"
 #include "parse/normalize.h"
 #include "parse/old_strings.h"
 #include "parse/catalog_path.h"
@@ -22,7 +20,8 @@
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
 #include "session/statement/direct.h"
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
+#include "session/plan_cache/validation.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
 #include "txn/serial/serial.h"
@@ -279,43 +278,6 @@ Plan *plan_keep(Plan *p)
     return p;
 }
 
-/* ---- executions that rest ---- */
-
-/* A session's resting executions may hold this much, and the larger amount while the engine has memory to spare. */
-enum { RESTED_BYTES_SURE = 256 * 1024, RESTED_BYTES_MAX = 8 * 1024 * 1024 };
-
-static Exec *wake(Session *s, Plan *p)
-{
-    SessionPrivate *own = s->own;
-    Exec *e = p->resting;
-    if (e != NULL) {
-        *(p->rested_before != NULL ? &p->rested_before->rested_after : &own->plans.rested.oldest) = p->rested_after;
-        *(p->rested_after != NULL ? &p->rested_after->rested_before : &own->plans.rested.newest) = p->rested_before;
-        own->plans.rested.bytes -= p->resting_bytes;
-        p->resting = NULL;
-    }
-    return e;
-}
-
-static void put_to_rest(Session *s, Plan *p, Exec *e)
-{
-    SessionPrivate *own = s->own;
-    p->resting = e;
-    p->resting_bytes = exec_resting_bytes(e);
-    p->rested_before = own->plans.rested.newest;
-    p->rested_after = NULL;
-    *(own->plans.rested.newest != NULL ? &own->plans.rested.newest->rested_after : &own->plans.rested.oldest) = p;
-    own->plans.rested.newest = p;
-    own->plans.rested.bytes += p->resting_bytes;
-}
-
-static void free_rested_down_to(Session *s, size_t bytes)
-{
-    while (s->own->plans.rested.bytes > bytes) {
-        exec_free(wake(s, s->own->plans.rested.oldest));
-    }
-}
-
 void plan_env(const Plan *p, ExecEnv *env)
 {
     env->uses = p->logical->uses;
@@ -341,7 +303,7 @@ Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
     if (UNLIKELY(s->own->cluster.participant != NULL)) {
         TRY(check_loans_of_group(s, p->logical));
     }
-    Exec *e = wake(s, p);
+    Exec *e = plan_take_executor(s, p);
     plan_env(p, env);
     if (e != NULL && exec_again(e, env)) {
         *out = e;
@@ -351,30 +313,11 @@ Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
     return exec_start(env, p->physical, out);
 }
 
-void plan_end(Session *s, Plan *p, Exec *e, bool failed)
-{
-    SessionPrivate *own = s->own;
-    failed |= s->error.status != ST_OK; /* also where another portal met the error */
-    if (e == NULL || failed || p->resting != NULL || !exec_rest(e)) {
-        exec_free(e);
-        return;
-    }
-    put_to_rest(s, p, e);
-    if (own->plans.rested.bytes > RESTED_BYTES_SURE) {
-        free_rested_down_to(s, budget_surplus(&s->budget) >= RESTED_BYTES_MAX ? RESTED_BYTES_MAX : RESTED_BYTES_SURE);
-    }
-}
-
-void plans_forget_rested(Session *s)
-{
-    free_rested_down_to(s, 0);
-}
-
 /* It shares the bound statement of `p`. */
 static void drop_uncut(Session *s, Plan *p)
 {
     if (UNLIKELY(p->uncut != NULL)) {
-        exec_free(wake(s, p->uncut));
+        exec_free(plan_take_executor(s, p->uncut));
         plan_release(p->uncut->physical);
         mem_free(&s->budget, p->uncut, sizeof *p);
         p->uncut = NULL;
@@ -396,7 +339,7 @@ void plan_drop(Session *s, Plan *p)
     if (p == NULL || --p->references > 0) {
         return;
     }
-    exec_free(wake(s, p));
+    exec_free(plan_take_executor(s, p));
     plan_drop(s, p->next_variant);
     p->next_variant = NULL;
     drop_uncut(s, p);
@@ -504,16 +447,6 @@ static bool may_read(void *arg, const CatRelation *r)
         a->failed = st == ST_OK ? catalog_is_current(&s->cx, &s->view, r, &is_current) : st;
     }
     return is_current;
-}
-
-static uint64_t pages_of(const LogicalStatement *l)
-{
-    uint64_t pages = 0;
-    for (uint32_t i = 0; i < l->n_relations; i++) {
-        TxnTable *t = l->relations[i]->table;
-        pages += t != NULL ? object_plain_pages(txn_table_object(t)) : 0;
-    }
-    return pages;
 }
 
 /* What a plan is made for, beside its statement. */
@@ -642,12 +575,6 @@ static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, LogicalSt
     return st;
 }
 
-/* What the engine writes is no code of the routine for which it does so. */
-static Oid author_of_statements(const Frame *f)
-{
-    return f->options.internal ? f->options.author : f->author;
-}
-
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                         const PlanFor *use)
 {
@@ -674,7 +601,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .policy_view = obeys_policies(s) ? &s->view : NULL,
                          .user = frame->options.role != 0 ? frame->options.role : s->role,
                          .starter = s->role,
-                         .author = p->author,
+                         .author = p->key.names.author,
                          .is_validation = frame->options.internal && frame->options.author != 0,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
@@ -690,14 +617,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     p->is_rewritten = rewrite->is_replaced || rewrite->n_steps > 0;
     p->written_catalog = rewrite->catalog;
     p->narrow_reads = txn_records_reads(s->txn);
-    p->pages = pages_of(p->logical);
+    p->pages = plan_table_pages(p->logical);
     return plan_rows(s, p->logical, rows_meant(frame), use, &p->physical);
-}
-
-/* Rises with every definition, the session's own or another's. */
-static uint64_t definitions_seen(const Session *s)
-{
-    return s->own->names.definitions + s->own->reads.own_definitions;
 }
 
 /* An empty plan that knows what it is made under. */
@@ -708,16 +629,7 @@ static Plan *plan_for_now(Session *s)
         return NULL;
     }
     p->references = 1;
-    p->role = s->role;
-    p->author = author_of_statements(s->own->frame);
-    p->caller = caller_hash(s);
-    p->path_serial = s->own->names.path_serial;
-    cat_reads_init(&p->reads, s->engine->catalog, &s->budget, UINT32_MAX);
-    /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
-    p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
-    p->locked_serial = s->own->block.serial;
-    plan_tables_begin_check(s, p);
-    p->rights_serial = 0;
+    plan_record_context(s, p);
     p->has_rules = p->is_rewritten = false;
     return p;
 }
@@ -738,7 +650,7 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     catalog_record_reads(&s->view, reads);
     p->has_folded_routine = s->own->routines.immutable_calls != immutable_calls || relative_times_read() != times;
     p->names_relations = s->view.regclass_reads != regclass_reads;
-    p->cache_clears = s->own->texts.clears;
+    p->key.flushes = s->own->plan_cache.flushes; /* a function that was folded may have changed a setting */
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -839,68 +751,6 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
         TRY(plan_may_run(s, p));
         TRY(plan_lock_members(s, p, params, LOCK_WAIT, &is_current));
     }
-    return ST_OK;
-}
-
-/* What was right for a few rows may take forever for many. The more tables a plan has, the less often they are measured. */
-static bool has_outgrown(Plan *p)
-{
-    enum { TIMES = 4, FREE_PAGES = 64, TABLES_FOR_RUN = 16 };
-    if (p->runs_unmeasured++ < p->logical->n_relations / TABLES_FOR_RUN) {
-        return false;
-    }
-    p->runs_unmeasured = 0;
-    return pages_of(p->logical) > TIMES * p->pages + FREE_PAGES;
-}
-
-static bool definitions_are_same(const Session *s, Plan *p)
-{
-    return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire) &&
-           cat_reads_are_valid(&p->reads, s->engine->catalog);
-}
-
-/* No catalog tells of a restore that begins, or of temporary tables in another group. Both clear the caches. */
-static bool names_are_same(const Session *s, const Plan *p)
-{
-    return p->path_serial == s->own->names.path_serial &&
-           (p->cache_clears == s->own->texts.clears || !(p->names_relations || p->logical->depends_on_role));
-}
-
-static bool author_is_same(const Session *s, const Plan *p)
-{
-    return p->author == author_of_statements(s->own->frame) && p->caller == caller_hash(s);
-}
-
-/* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
-static bool suits_isolation(const Session *s, const Plan *p)
-{
-    return s->own->block.isolation != ISOLATION_SERIALIZABLE || p->narrow_reads || !txn_records_reads(s->txn);
-}
-
-Status plan_lock(Session *s, Plan *p, bool *out_good)
-{
-    *out_good = false;
-    return p->role == s->role && names_are_same(s, p) ? plan_lock_for_any_role(s, p, out_good) : ST_OK;
-}
-
-Status plan_lock_for_any_role(Session *s, Plan *p, bool *out_good)
-{
-    *out_good = false;
-    if (!author_is_same(s, p) || !definitions_are_same(s, p) || !suits_isolation(s, p) ||
-        (p->has_rules && p->is_replica != session_is_replica(s)) || p->reads_past != as_of_applies(s) ||
-        p->logical->reads_source || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
-        return ST_OK;
-    }
-    bool same;
-    CatReadSet *reads = catalog_record_reads(&s->view, NULL); /* the plan's own set has them */
-    const Status st = plan_tables_lock(s, p, p->locked_serial == s->own->block.serial, &same);
-    catalog_record_reads(&s->view, reads);
-    TRY(st);
-    if (!same || !definitions_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
-        return ST_OK;
-    }
-    *out_good = p->locked_serial == s->own->block.serial || !has_outgrown(p);
-    p->locked_serial = s->own->block.serial;
     return ST_OK;
 }
 
@@ -1040,35 +890,26 @@ Status plan_new_variant(Session *s, const Statement *st, const Plan *first, cons
     return ST_OK;
 }
 
-/* Whether it may be run is not asked: PREPARE and Parse are free to all, as in PostgreSQL. */
-static Status refresh_plan(Session *s, Statement *st)
+Status statement_plan_again(Session *s, Statement *st)
 {
-    bool good = false;
-    if (st->plan != NULL) {
-        /* As in PostgreSQL, a prepared statement stays with the tables that it has found. */
-        st->plan->reads.keeps_names = st->analysed && !st->plan->names_relations && !st->plan->logical->depends_on_role;
-        st->plan->was_used = true;
-        TRY(plan_lock(s, st->plan, &good));
+    Plan *p;
+    const Oid *types = st->analysed ? st->params : st->given;
+    const PlanFor use = kept_use(st);
+    kept_plans_make_room(s);
+    const bool is_timed = s->own->stats.tracks_planning;
+    const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
+    TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
+    if (is_timed) {
+        stats_planned(s, st, &begin);
     }
-    if (!good) {
-        Plan *p;
-        const Oid *types = st->analysed ? st->params : st->given;
-        const PlanFor use = kept_use(st);
-        kept_plans_make_room(s);
-        const bool is_timed = s->own->stats.tracks_planning;
-        const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
-        TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
-        if (is_timed) {
-            stats_planned(s, st, &begin);
-        }
-        if (st->analysed && st->columns != NULL && !same_columns(st->columns, plan_columns(p))) {
-            plan_drop(s, p);
-            Status failed = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
-            err_routine(&s->error, "RevalidateCachedQuery");
-            return failed;
-        }
-        statement_keep_plan(s, st, p);
+    if (st->analysed && st->columns != NULL && !same_columns(st->columns, plan_columns(p))) {
+        plan_drop(s, p);
+        Status failed = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
+        err_routine(&s->error, "RevalidateCachedQuery");
+        return failed;
     }
+    st->is_replanned = st->analysed;
+    statement_keep_plan(s, st, p);
     return ST_OK;
 }
 
@@ -1076,23 +917,16 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, 
 {
     p->has_variables = false;
     p->names_relations = false;
-    p->cache_clears = s->own->texts.clears;
     p->reads_past = as_of_applies(s);
     TRY(bind(arg, s, &p->logical));
     p->narrow_reads = txn_records_reads(s->txn);
-    p->pages = pages_of(p->logical);
+    p->pages = plan_table_pages(p->logical);
     p->definitions = definitions_seen(s);
     return plan_rows(s, p->logical, rows, &(PlanFor){0}, &p->physical);
 }
 
-/* It was bound elsewhere, so its read set is not complete: it is planned anew after any definition or change of the planner's settings. */
-static Status refresh_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **io_plan)
+Status plan_new_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **out_plan)
 {
-    bool good = false;
-    TRY(*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s) ? plan_lock(s, *io_plan, &good) : ST_OK);
-    if (good) {
-        return ST_OK;
-    }
     Plan *p = plan_for_now(s);
     if (p == NULL) {
         return ctx_nomem(&s->cx, sizeof *p);
@@ -1101,42 +935,11 @@ static Status refresh_bound(Session *s, PlanBinder *bind, void *arg, SplitRows r
     s->cx.arena = &p->arena;
     const Status st = make_bound_plan(s, p, bind, arg, rows);
     s->cx.arena = outer;
-    plan_drop(s, st == ST_OK ? *io_plan : p);
-    *io_plan = st == ST_OK ? p : *io_plan;
-    return st;
-}
-
-Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
-{
-    return refresh_bound(s, bind, arg, SPLIT_OWNED, io_plan);
-}
-
-Status plan_refresh_bound_whole(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
-{
-    return refresh_bound(s, bind, arg, SPLIT_ALL, io_plan);
-}
-
-Status plan_get(Session *s, Statement *st, Plan **out_plan)
-{
-    for (;;) { /* as in new_current_plan */
-        Plan *p = NULL;
-        bool is_current = false;
-        TRY(plan_get_unlocked(s, st, &p));
-        const Status status = plan_lock_members(s, p, NULL, LOCK_WAIT, &is_current);
-        if (status == ST_OK && is_current) {
-            *out_plan = p;
-            return ST_OK;
-        }
+    if (st != ST_OK) {
         plan_drop(s, p);
-        TRY(status);
+        return st;
     }
-}
-
-Status plan_get_unlocked(Session *s, Statement *st, Plan **out_plan)
-{
-    TRY(refresh_plan(s, st));
-    TRY(plan_may_run(s, st->plan));
-    *out_plan = plan_keep(st->plan);
+    *out_plan = p;
     return ST_OK;
 }
 
@@ -1178,7 +981,7 @@ static Status note_params(Session *s, Statement *st, const LogicalStatement *l)
 static Status analyse_planned(Session *s, Statement *st)
 {
     TRY(session_prepare(s));
-    TRY(refresh_plan(s, st));
+    TRY(statement_refresh_plan(s, st));
     TRY(note_params(s, st, st->plan->logical));
     const LogicalColumns *output = plan_columns(st->plan);
     return output->n > 0 ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
@@ -1279,6 +1082,8 @@ void statements_init(Session *s)
 {
     u64map_init(&s->own->statements.named.map, &s->budget);
     u64map_init(&s->own->portals.named.map, &s->budget);
+    TAILQ_INIT(&s->own->plan_cache.kept.queue);
+    TAILQ_INIT(&s->own->plan_cache.executors.plans);
 }
 
 void statements_free_spares(Session *s)

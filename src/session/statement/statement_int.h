@@ -11,12 +11,16 @@
 #ifndef RDB_SESSION_STATEMENT_STATEMENT_INT_H
 #define RDB_SESSION_STATEMENT_STATEMENT_INT_H
 
+#include <sys/queue.h>
+
 #include "bind/modify/rewrite.h"
 #include "catalog/read_set.h"
 #include "parse/scan.h"
+#include "plan/shard/split.h"
 #include "session/audit/session_audit.h"
 #include "session/engine/engine_int.h"
 #include "session/log/auto_explain.h"
+#include "session/planning.h"
 #include "session/statement/frame_statement.h"
 #include "txn/snapshot.h"
 
@@ -117,58 +121,44 @@ struct Plan {
     PhysicalPlan *physical;
     uint64_t pages; /* of its tables when it was made */
     /* It was made under these. */
-    Oid role;
-    Oid author;         /* of BindEnv */
-    uint64_t caller;    /* caller_hash */
+    PlanKey key;
     bool narrow_reads;  /* of PlanSettings */
     bool reads_past;    /* of BindEnv */
     bool has_variables; /* its parameters are the variables of a routine */
     bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
     bool is_replica;
-    bool is_rewritten;   /* it cannot run by itself: see statement/rewritten.c */
-    Oid written_catalog; /* BindRewrite.catalog */
-    uint64_t path_serial;
+    bool is_rewritten;       /* it cannot run by itself: see statement/rewritten.c */
+    Oid written_catalog;     /* BindRewrite.catalog */
     uint64_t type_changes;   /* Engine.type_changes */
     uint64_t definitions;    /* for plan_refresh_bound */
-    uint64_t cache_clears;   /* TextCache.clears; counts if it depends on the role, or with names_relations */
     bool has_folded_routine; /* an immutable function of a user ran while it was made, or an inlined one read 'now' */
     bool names_relations;    /* by literals, as in nextval('s') */
     CatReadSet reads;        /* of binding, planning and the check of privileges */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
     Plan *uncut;                         /* plan_uncut; NULL = none so far */
-    struct PlanDescendants *descendants; /* statement/plan_tables.c */
+    struct PlanDescendants *descendants; /* plan_cache/plan_tables.c */
     /* The transaction's locks and catalog_generation, before its relations were last found unchanged. */
     LockMark checked_locks;
     uint64_t checked_generation;
     bool knows_descendants;
     bool lacks_uncut;         /* plan_uncut has found that there can be none */
     uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */
-    Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->plans.rested */
-    size_t resting_bytes;
-    Plan *rested_before, *rested_after;
-    Plan *next_variant; /* statement/plan_variants.c; this plan holds it */
+    Exec *executor;           /* of the last execution, cached for the next one; NULL = none */
+    size_t executor_bytes;
+    TAILQ_ENTRY(Plan) in_executors; /* while it has one */
+    Plan *next_variant;             /* plan_cache/plan_variants.c; this plan holds it */
     uint64_t variant;
-    /* statement/kept_plans.c */
+    /* plan_cache/kept_plans.c */
     Statement *keeper; /* NULL = none */
-    Plan *kept_before, *kept_after;
+    TAILQ_ENTRY(Plan) in_kept;
     size_t kept_bytes;
     bool was_used;
     uint64_t rights_serial; /* of SessionNames, when the role was last found to be allowed what it does; 0 = never */
 };
 
-typedef struct KeptPlans {
-    Plan *front, *back;
-    size_t count, bytes;
-} KeptPlans;
-
 typedef struct SessionPlans {
-    Plan *spare; /* the next one is made of it */
-    struct {
-        Plan *oldest, *newest;
-        size_t bytes;
-    } rested; /* those with an execution that rests */
-    KeptPlans kept;
+    Plan *spare;    /* the next one is made of it */
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
 } SessionPlans;
 
@@ -185,6 +175,7 @@ struct Statement {
     const Oid *params;
     uint32_t n_params;
     const LogicalColumns *columns; /* NULL: returns no rows */
+    bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
     bool from_sql;
     bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
     bool wants_first_rows; /* of PlanSettings */
@@ -234,33 +225,8 @@ Source *source_hold(Source *source);
  */
 uint64_t statement_fingerprint(Statement *st);
 
-/* ---- texts that come again (text_cache.c) ---- */
-
-typedef struct TextSlots { /* statement/text_slots.h */
-    struct CachedText *v;
-    uint32_t n, n_sources, hand;
-    size_t bytes; /* of the sources */
-    uint64_t clock;
-} TextSlots;
-
-typedef struct TextCache {
-    TextSlots slots;
-    uint64_t clears;                  /* counts source_cache_clear */
-    uint64_t definitions, generation; /* when it was last used */
-} TextCache;
-
-/*
- * As source_new, but a text that was seen lately, up to some of its literals, comes with its plan; those literals are then the parameters
- * in own->simple.values. Forgotten when a definition or a setting changes under which the other constants were read or the plan was made.
- */
-STATUS source_cached(Session *s, Str text, Source **out);
-/* The same for a text of at most one statement that has parameters of its own: it is kept by its exact text. */
-STATUS source_parameterized(Session *s, Str text, Source **out);
-/* Instead of one that came with parameters and could not be opened with them: the text as it was written. */
-STATUS source_plain(Session *s, Source **io_source);
 /* Is this failure of opening a statement of the source followed by source_plain and another try? */
 bool source_is_tried_plain(const Source *source, const Error *err);
-void source_cache_clear(Session *s);
 
 /* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; a SELECT INTO as it is; NULL for all others. */
 AstNode *tree_query(AstNode *tree);
@@ -268,17 +234,16 @@ AstNode *tree_query(AstNode *tree);
 bool tree_is_harmless(const Session *s, const AstNode *tree);
 
 /*
- * A plan of the statement that is good now and may be run, its relations locked in this transaction: the one it has, or a new one. Holds a
- * reference for the caller. session_prepare has been called.
+ * Plans the statement, and makes the result its plan. Fails with 0A000 if a prepared statement would return other columns.
+ * It checks no privileges, because PREPARE and Parse need none.
  */
-STATUS plan_get(Session *s, Statement *st, Plan **out_plan);
+STATUS statement_plan_again(Session *s, Statement *st);
+/* Plans the statement that `bind` makes, over the given rows of distributed tables. The caller releases *out_plan. */
+STATUS plan_new_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **out_plan);
 Plan *plan_keep(Plan *p);
 const LogicalColumns *plan_columns(const Plan *p); /* that its statement returns */
 /* Begins an execution of the plan: the one that rests, or a new one. */
 STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
-/* Ends one; unless it `failed` it may rest for the next time. NULL is allowed. */
-void plan_end(Session *s, Plan *p, Exec *e, bool failed);
-void plans_forget_rested(Session *s);
 void plan_clear(Plan *p); /* lets go of all but its arena; it has no execution and no uncut plan */
 /* Another plan in place of *io_plan, for one execution with these parameters (PhysicalPlan.wants_params). */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
@@ -289,8 +254,6 @@ STATUS plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint
 STATUS statement_analyse(Session *s, Statement *st);
 /* A text of one statement, or none, parsed and analysed. *out is the caller's to release, also after a failure unless it is NULL. */
 STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
-/* The same for the unnamed statement, which may come from the cache of texts. */
-STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
 STATUS statement_add(Session *s, const char *name, Statement *st);    /* 42P05 */
 Statement *statement_named(Session *s, const char *name);             /* NULL = none */
 STATUS statement_find(Session *s, const char *name, Statement **out); /* 26000 */
@@ -439,23 +402,6 @@ void portals_give_way(Session *s, const Portal *running);
 STATUS portal_find(Session *s, const char *name, Portal **out); /* 34000 */
 /* A row of texts for PORTAL_ROWS (p NULL = NULL), as many as the portal has columns. */
 STATUS portal_add_row(Portal *p, const Str *values);
-
-/* ---- kept_plans.c ---- */
-
-/* In place of the plan that it had. The statement takes over the caller's reference. */
-void statement_keep_plan(Session *s, Statement *st, Plan *p);
-void kept_plan_measure(Session *s, Plan *first); /* after its variants have changed */
-/* In bytes. All sessions together are sure of a quarter of the limit that applies to this one. */
-size_t kept_plans_share(Session *s);
-/* Before a plan is made: while over half of the memory is in use, a session with more than its share drops a few. */
-void kept_plans_make_room(Session *s);
-/* Drops all that nobody else holds. */
-void kept_plans_drop_unused(Session *s);
-
-/* ---- plan_variants.c ---- */
-
-/* *io_plan is from plan_get_unlocked, and has guards. It is replaced if another one suits the values better. */
-STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
 
 /* statement.c: a new plan for any values, estimated for these. ST_NOT_FOUND: the statement has come to mean something else. */
 STATUS plan_new_variant(Session *s, const Statement *st, const Plan *first, const ExprParam *typical, Plan **out_plan);

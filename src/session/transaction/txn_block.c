@@ -10,6 +10,7 @@
 #include "session/origin.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
+#include "session/plan_cache/validation.h"
 #include "settings/value.h"
 #include "session/transaction/two_phase.h"
 #include "settings/compatibility.h"
@@ -140,7 +141,7 @@ void session_types_changed(Session *s)
 {
     s->own->block.types_changed = true;
     s->own->routines.is_stale = true; /* The statement may go on to call one, as for an index. */
-    s->own->names.path_serial++;
+    plan_cache_invalidate(s);
 }
 
 static void note_innermost(Session *s)
@@ -219,7 +220,9 @@ static void roll_back(Session *s)
         atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
     }
     settings_back_to(s, 0);
-    s->own->names.path_serial += b->types_changed; /* plans may have been made with them */
+    if (b->types_changed) { /* plans may have been made with them */
+        plan_cache_invalidate(s);
+    }
     if (b->defined) {
         session_own_definitions_changed(s);
     }
@@ -625,7 +628,9 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     portals_drop(s, b->savepoints.v[at].number, p);
     TRY(undo_since(s, &b->savepoints.v[at]));
     notify_back_to(s, b->savepoints.v[at].notify);
-    s->own->names.path_serial += b->types_changed;
+    if (b->types_changed) {
+        plan_cache_invalidate(s);
+    }
     if (b->defined) {
         session_own_definitions_changed(s);
     }

@@ -1,10 +1,10 @@
 /*
- * session/statement/text_slots.c: see text_slots.h.
+ * session/plan_cache/text_slots.c: see text_slots.h.
  */
-#include "session/statement/text_slots.h"
+#include "session/plan_cache/text_slots.h"
 
 #include "session/core.h"
-#include "session/statement/shared_plans.h"
+#include "session/plan_cache/shared_plans.h"
 
 enum { WAYS = 8, SLOTS_FIRST = 32, SLOTS_MAX = 1024, SOURCES_SURE = 32, SETS_SEARCHED = 16, BYTES_MAX = 32 << 20 };
 
@@ -28,7 +28,7 @@ static CachedText *place_of(const TextSlots *t, uint64_t hash)
 
 static bool grow(Session *s)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     const TextSlots old = *t;
     const uint32_t n = old.n > 0 ? 2 * old.n : SLOTS_FIRST;
     CachedText *v = n <= SLOTS_MAX ? mem_alloc0(&s->budget, n * sizeof *v) : NULL;
@@ -59,12 +59,12 @@ static Source *detach(TextSlots *t, CachedText *slot)
 
 static void release(Session *s, CachedText *slot)
 {
-    source_release(s, detach(&s->own->texts.slots, slot));
+    source_release(s, detach(&s->own->plan_cache.slots, slot));
 }
 
 CachedText *text_slot_find(Session *s, uint64_t hash)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     if (t->n == 0 && !grow(s)) {
         return NULL;
     }
@@ -89,15 +89,15 @@ CachedText *text_slot_find(Session *s, uint64_t hash)
 
 static bool is_too_large(Session *s)
 {
-    const TextSlots *t = &s->own->texts.slots;
-    const size_t bytes = t->bytes + s->own->plans.kept.bytes;
+    const TextSlots *t = &s->own->plan_cache.slots;
+    const size_t bytes = t->bytes + s->own->plan_cache.kept.bytes;
     return t->n_sources >= SOURCES_SURE && (bytes > BYTES_MAX || bytes > kept_plans_share(s));
 }
 
 /* Goes round the table, and takes the oldest of several sets at each step. */
 static void make_room(Session *s)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     while (is_too_large(s)) {
         CachedText *oldest = NULL;
         for (uint32_t i = 0; i < SETS_SEARCHED * WAYS || oldest == NULL; i++) {
@@ -110,7 +110,7 @@ static void make_room(Session *s)
 
 void text_slot_set(Session *s, CachedText *slot, Source *source)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     release(s, slot);
     if (source != NULL) {
         make_room(s);
@@ -123,7 +123,7 @@ void text_slot_set(Session *s, CachedText *slot, Source *source)
 
 void text_slots_share(Session *s)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     plans_forget_rested(s);
     for (uint32_t i = 0; i < t->n; i++) {
         if (t->v[i].source != NULL && shared_plans_give(s, &t->v[i])) {
@@ -134,7 +134,7 @@ void text_slots_share(Session *s)
 
 void text_slots_clear(Session *s)
 {
-    TextSlots *t = &s->own->texts.slots;
+    TextSlots *t = &s->own->plan_cache.slots;
     for (uint32_t i = 0; i < t->n; i++) {
         release(s, &t->v[i]);
     }

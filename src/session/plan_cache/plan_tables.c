@@ -1,10 +1,10 @@
 /*
- * session/statement/plan_tables.c: see plan_tables.h.
+ * session/plan_cache/plan_tables.c: see plan_tables.h.
  *
  * The descendants of a table cost as much as one: they are locked as a set (lock/lock_set.h), and their versions are compared only
  * if some definition has changed since that was last done.
  */
-#include "session/statement/plan_tables.h"
+#include "session/plan_cache/plan_tables.h"
 
 #include "base/try.h"
 #include "bind/range/hierarchy.h"

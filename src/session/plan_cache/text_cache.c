@@ -1,5 +1,5 @@
 /*
- * session/statement/text_cache.c: texts that come again with other literals keep their plan.
+ * session/plan_cache/text_cache.c: texts that come again with other literals keep their plan.
  *
  * Key idea: the scanner cuts a text into fixed pieces and gaps, the literals (parse/scan.h). When a fingerprint comes for the second
  * time, literals that stand where a parameter would mean the same become parameters in the tree: operands of comparisons and of
@@ -16,8 +16,9 @@
 #include "parse/parse.h"
 #include "session/core.h"
 #include "session/statement/direct.h"
-#include "session/statement/literals.h"
-#include "session/statement/text_slots.h"
+#include "session/plan_cache/literals.h"
+#include "session/plan_cache/text_slots.h"
+#include "session/plan_cache/validation.h"
 
 enum { TEXT_BYTES_MAX = 32768 };
 
@@ -26,7 +27,7 @@ enum { TEXT_BYTES_MAX = 32768 };
 void source_cache_clear(Session *s)
 {
     references_clear(s);
-    s->own->texts.clears++;
+    s->own->plan_cache.flushes++;
     s->own->reads.own_definitions++;
     text_slots_clear(s);
 }
@@ -110,14 +111,14 @@ static Status second_time(Session *s, CachedText *slot, Str text, const ScanGap 
 static void forget_outdated(Session *s)
 {
     SessionPrivate *own = s->own;
-    if (own->texts.generation != session_generation(s)) {
-        own->texts.generation = own->reads.generation;
+    if (own->plan_cache.generation != session_generation(s)) {
+        own->plan_cache.generation = own->reads.generation;
         references_clear(s);
     }
-    if (own->texts.definitions != own->reads.definitions) {
-        own->texts.definitions = own->reads.definitions;
-        for (uint32_t i = 0; i < own->texts.slots.n; i++) {
-            own->texts.slots.v[i].useless = false;
+    if (own->plan_cache.definitions != own->reads.definitions) {
+        own->plan_cache.definitions = own->reads.definitions;
+        for (uint32_t i = 0; i < own->plan_cache.slots.n; i++) {
+            own->plan_cache.slots.v[i].useless = false;
         }
     }
 }
@@ -173,12 +174,11 @@ static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
     Statement *st = slot.source->statements;
     TRY(statement_firewall_admit(s, st));
     TRY(session_prepare(s));
-    if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine ||
-        slot.definitions != s->own->names.definitions || slot.own_names != text_slot_own_names(s)) {
+    if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine || st->is_replanned) {
         return ST_OK;
     }
     st->plan->reads.keeps_names = false;
-    return plan_lock(s, st->plan, out_is_same);
+    return statement_is_current(s, st, slot.definitions, out_is_same);
 }
 
 Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
@@ -207,8 +207,7 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
     if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {
         text_slot_set(s, slot, *out);
-        slot->definitions = s->own->names.definitions;
-        slot->own_names = text_slot_own_names(s);
+        slot->definitions = definitions_seen(s);
     }
     return ST_OK;
 }
@@ -265,10 +264,10 @@ Status source_cached(Session *s, Str text, Source **out)
 Status source_plain(Session *s, Source **io_source)
 {
     SessionPrivate *own = s->own;
-    for (uint32_t i = 0; i < own->texts.slots.n; i++) {
-        if (own->texts.slots.v[i].source == *io_source) {
-            text_slot_set(s, &own->texts.slots.v[i], NULL);
-            own->texts.slots.v[i].useless = true;
+    for (uint32_t i = 0; i < own->plan_cache.slots.n; i++) {
+        if (own->plan_cache.slots.v[i].source == *io_source) {
+            text_slot_set(s, &own->plan_cache.slots.v[i], NULL);
+            own->plan_cache.slots.v[i].useless = true;
         }
     }
     source_release(s, *io_source);

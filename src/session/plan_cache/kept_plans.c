@@ -1,5 +1,5 @@
 /*
- * session/statement/kept_plans.c: the plans that a session's statements keep for their next run, and which of them go when
+ * session/plan_cache/kept_plans.c: the plans that a session's statements keep for their next run, and which of them go when
  * memory is short. A statement without a plan makes one when it runs.
  *
  * They form a queue. A plan that has been used since it came to the front goes to the back once more ("second chance").
@@ -13,19 +13,15 @@ enum { STEPS_FOR_PLAN = 16 };
 
 static void enqueue(KeptPlans *q, Plan *p)
 {
-    p->kept_before = q->back;
-    p->kept_after = NULL;
     p->was_used = false;
-    *(q->back != NULL ? &q->back->kept_after : &q->front) = p;
-    q->back = p;
+    TAILQ_INSERT_TAIL(&q->queue, p, in_kept);
     q->bytes += p->kept_bytes;
     q->count++;
 }
 
 static void dequeue(KeptPlans *q, Plan *p)
 {
-    *(p->kept_before != NULL ? &p->kept_before->kept_after : &q->front) = p->kept_after;
-    *(p->kept_after != NULL ? &p->kept_after->kept_before : &q->back) = p->kept_before;
+    TAILQ_REMOVE(&q->queue, p, in_kept);
     q->bytes -= p->kept_bytes;
     q->count--;
 }
@@ -35,7 +31,7 @@ void statement_forget_plan(Session *s, Statement *st)
     Plan *p = st->plan;
     if (p != NULL) {
         ASSERT(p->keeper == st); /* K1 */
-        dequeue(&s->own->plans.kept, p);
+        dequeue(&s->own->plan_cache.kept, p);
         p->keeper = NULL;
         st->plan = NULL;
         plan_drop(s, p);
@@ -49,7 +45,7 @@ void kept_plan_measure(Session *s, Plan *first)
         for (const Plan *p = first; p != NULL; p = p->next_variant) {
             bytes += p->arena.total_bytes + (p->physical != NULL ? p->physical->arena.total_bytes : 0);
         }
-        s->own->plans.kept.bytes += bytes - first->kept_bytes;
+        s->own->plan_cache.kept.bytes += bytes - first->kept_bytes;
         first->kept_bytes = bytes;
     }
 }
@@ -60,7 +56,7 @@ void statement_keep_plan(Session *s, Statement *st, Plan *p)
     statement_forget_plan(s, st);
     st->plan = p;
     p->keeper = st;
-    enqueue(&s->own->plans.kept, p);
+    enqueue(&s->own->plan_cache.kept, p);
     kept_plan_measure(s, p);
 }
 
@@ -72,8 +68,8 @@ static bool is_in_use(const Session *s, const Plan *p)
 
 static void visit_front(Session *s, bool spares_used)
 {
-    KeptPlans *q = &s->own->plans.kept;
-    Plan *p = q->front;
+    KeptPlans *q = &s->own->plan_cache.kept;
+    Plan *p = TAILQ_FIRST(&q->queue);
     if (is_in_use(s, p) || (spares_used && p->was_used)) {
         dequeue(q, p);
         enqueue(q, p);
@@ -90,7 +86,7 @@ size_t kept_plans_share(Session *s)
 
 void kept_plans_make_room(Session *s)
 {
-    const KeptPlans *q = &s->own->plans.kept;
+    const KeptPlans *q = &s->own->plan_cache.kept;
     for (unsigned i = 0; i < STEPS_FOR_PLAN && q->count > 0; i++) {
         if (budget_surplus(&s->budget) > 0 || q->bytes <= kept_plans_share(s)) {
             return;
@@ -101,7 +97,7 @@ void kept_plans_make_room(Session *s)
 
 void kept_plans_drop_unused(Session *s)
 {
-    const KeptPlans *q = &s->own->plans.kept;
+    const KeptPlans *q = &s->own->plan_cache.kept;
     for (size_t left = q->count; left > 0 && q->count > 0; left--) {
         visit_front(s, false);
     }

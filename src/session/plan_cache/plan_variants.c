@@ -1,11 +1,10 @@
 /*
- * session/statement/plan_variants.c: the further plans that a statement keeps for values with other estimates (plan/guards.h).
+ * session/plan_cache/plan_variants.c: the further plans that a statement keeps for values with other estimates (plan/guards.h).
  *
  * They hang on its plan, the one used last first, and go with it. Each is checked like that plan before it runs.
  */
 #include "plan/guards.h"
-#include "session/statement/direct.h"
-#include "session/core.h"
+#include "session/plan_cache/validation.h"
 
 enum { VARIANTS_MAX = 8 };
 

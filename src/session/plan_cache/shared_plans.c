@@ -1,22 +1,22 @@
 /*
- * session/statement/shared_plans.c: see shared_plans.h.
+ * session/plan_cache/shared_plans.c: see shared_plans.h.
  */
-#include "session/statement/shared_plans.h"
+#include "session/plan_cache/shared_plans.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "session/core.h"
+#include "session/plan_cache/validation.h"
 
 enum { BYTES_MAX = 64 << 20, BUCKET_MAX = 32 };
 
 typedef struct SharedText {
-    struct SharedText *older, *newer;
+    TAILQ_ENTRY(SharedText) by_age;
     struct SharedText *next; /* in its bucket, the newest first */
     XXH128_hash_t key;
     Source *source;
     Plan *plan;
-    uint64_t definitions;
+    uint64_t definitions; /* Engine.definitions when an unnamed statement was analysed */
     size_t bytes;
 } SharedText;
 
@@ -28,42 +28,40 @@ static bool takes_part(const Session *s)
            s->view.lender == NULL && s->facts.timezone != NULL;
 }
 
-/* H1. The seed is a secret, so nobody can aim at another's key. */
-static XXH128_hash_t key_of(const Session *s, uint64_t text_hash, Oid role)
+/*
+ * Returns the key of a text in the server-wide cache (H1). It covers all of PlanKey but the session's own counters. The
+ * seed is a secret, so nobody can construct a text that collides with another role's.
+ */
+static XXH128_hash_t shared_key(const Session *s, uint64_t text_hash, const PlanKey *key)
 {
-    const SessionPrivate *own = s->own;
-    const SessionFacts *f = &s->facts;
-    const uint64_t seed = load_u64(s->engine->secret);
-    const char *zone = tz_name(f->timezone);
-    const uint8_t modes[] = {f->date_style,       f->date_order,
-                             f->interval_style,   f->xml_document,
-                             f->xml_hex,          f->bytea_escape,
-                             f->dollar_currency,  (uint8_t)f->extra_float_digits,
-                             f->postgres_version, own->access.runs_as_authors};
-    const uint64_t parts[] = {text_hash,
-                              s->view.database,
-                              own->login.role,
-                              s->session_role,
-                              role,
-                              f->text_search_config,
-                              XXH3_64bits_withSeed(own->names.path.v, own->names.path.n * sizeof(Oid), seed),
-                              XXH3_64bits_withSeed(&own->config.planning, sizeof own->config.planning, seed),
-                              XXH3_64bits_withSeed(zone, strlen(zone), seed),
-                              XXH3_64bits_withSeed(modes, sizeof modes, seed)};
-    return XXH3_128bits_withSeed(parts, sizeof parts, seed);
+    const NameContext *names = &key->names;
+    const uint64_t parts[] = {text_hash,          s->own->login.role,      s->session_role,
+                              key->settings_hash, names->path_hash,        names->far_temporaries,
+                              names->caller,      names->database,         names->role,
+                              names->author,      names->postgres_version, names->runs_as_authors};
+    return XXH3_128bits_withSeed(parts, sizeof parts, load_u64(s->engine->secret));
 }
 
-/* H3: descendants that lock late are bound later, by the session's view of the catalog. */
-static bool can_leave(const Session *s, const Source *source)
+/* Returns whether the text and its plans are unused, valid under `now` for some role, and independent of the session (H3). */
+static bool can_leave(const Session *s, const CachedText *slot, const PlanKey *now)
 {
-    const Statement *st = source->statements;
-    bool can = source->references == 1 && st->plan != NULL && st->for_rows == NULL && !st->is_cursor;
-    for (const Plan *p = st->plan; can && p != NULL; p = p->next_variant) {
-        can = p->references == 1 && p->resting == NULL && p->path_serial == s->own->names.path_serial &&
-              p->logical->hierarchies == NULL && !p->logical->reads_source && !p->has_folded_routine &&
-              p->physical->arena.budget == &s->budget && atomic_load(&p->physical->references) == 1;
+    const Statement *st = slot->source->statements;
+    if (slot->source->references > 1 || st->plan == NULL || st->for_rows != NULL || st->is_cursor) {
+        return false;
     }
-    return can;
+    if (st->analysed && (st->is_replanned || slot->definitions != definitions_seen(s))) {
+        return false;
+    }
+    for (const Plan *p = st->plan; p != NULL; p = p->next_variant) {
+        const bool is_in_use = p->references > 1 || p->executor != NULL || atomic_load(&p->physical->references) > 1;
+        /* Partitions are bound on first use, through the session's view of the catalog. */
+        const bool needs_session = p->logical->hierarchies != NULL || p->physical->arena.budget != &s->budget;
+        const bool is_reusable = !p->logical->reads_source && !p->has_folded_routine;
+        if (is_in_use || needs_session || !is_reusable || !plan_key_same_names(&p->key, now)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- memory ---- */
@@ -108,15 +106,14 @@ static SharedText **bucket_of(SharedPlans *all, XXH128_hash_t key)
     return &all->buckets[key.low64 % ARRAY_LEN(all->buckets)];
 }
 
-static void remove_locked(SharedPlans *all, const SharedText *t)
+static void remove_locked(SharedPlans *all, SharedText *t)
 {
     SharedText **link = bucket_of(all, t->key);
     while (*link != t) {
         link = &(*link)->next;
     }
     *link = t->next;
-    *(t->older != NULL ? &t->older->newer : &all->oldest) = t->newer;
-    *(t->newer != NULL ? &t->newer->older : &all->newest) = t->older;
+    TAILQ_REMOVE(&all->by_age, t, by_age);
     all->bytes -= t->bytes;
 }
 
@@ -127,9 +124,7 @@ static SharedText *add(SharedPlans *all, SharedText *t)
     mutex_lock(&all->mutex);
     t->next = *bucket_of(all, t->key);
     *bucket_of(all, t->key) = t;
-    t->older = all->newest;
-    *(all->newest != NULL ? &all->newest->newer : &all->oldest) = t;
-    all->newest = t;
+    TAILQ_INSERT_TAIL(&all->by_age, t, by_age);
     all->bytes += t->bytes;
     for (unsigned i = 0; i < BUCKET_MAX && surplus != NULL; i++) {
         surplus = surplus->next;
@@ -160,7 +155,7 @@ static void shrink_to(Engine *e, size_t bytes)
     SharedPlans *all = &e->shared_plans;
     for (;;) {
         mutex_lock(&all->mutex);
-        SharedText *t = all->bytes > bytes ? all->oldest : NULL;
+        SharedText *t = all->bytes > bytes ? TAILQ_FIRST(&all->by_age) : NULL;
         if (t != NULL) {
             remove_locked(all, t);
         }
@@ -175,6 +170,7 @@ static void shrink_to(Engine *e, size_t bytes)
 void shared_plans_init(Engine *e)
 {
     mutex_init(&e->shared_plans.mutex, RANK_LEAF);
+    TAILQ_INIT(&e->shared_plans.by_age);
 }
 
 void shared_plans_drop(Engine *e)
@@ -203,8 +199,8 @@ bool shared_plans_give(Session *s, const CachedText *slot)
 {
     Engine *e = s->engine;
     Statement *st = slot->source->statements;
-    if (s->txn != NULL || !takes_part(s) || !can_leave(s, slot->source) ||
-        (st->analysed && slot->own_names != text_slot_own_names(s))) {
+    const PlanKey now = plan_key_now(s);
+    if (s->txn != NULL || !takes_part(s) || !can_leave(s, slot, &now)) {
         return false;
     }
     const size_t bytes = bytes_of(slot->source, st->plan);
@@ -213,10 +209,10 @@ bool shared_plans_give(Session *s, const CachedText *slot)
         mem_free(&e->budget, t, t != NULL ? sizeof *t : 0);
         return false;
     }
-    *t = (SharedText){.key = key_of(s, slot->hash, st->plan->role),
+    *t = (SharedText){.key = shared_key(s, slot->hash, &st->plan->key),
                       .source = slot->source,
                       .plan = plan_keep(st->plan),
-                      .definitions = slot->definitions,
+                      .definitions = s->own->names.definitions,
                       .bytes = bytes};
     statement_forget_plan(s, st);
     move_memory(t, &e->budget);
@@ -232,7 +228,8 @@ bool shared_plans_give(Session *s, const CachedText *slot)
 Source *shared_plans_take(Session *s, CachedText *io_slot)
 {
     Engine *e = s->engine;
-    SharedText *t = takes_part(s) ? take(&e->shared_plans, key_of(s, io_slot->hash, s->role)) : NULL;
+    const PlanKey now = plan_key_now(s);
+    SharedText *t = takes_part(s) ? take(&e->shared_plans, shared_key(s, io_slot->hash, &now)) : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -242,16 +239,15 @@ Source *shared_plans_take(Session *s, CachedText *io_slot)
     }
     move_memory(t, &s->budget);
     for (Plan *p = t->plan; p != NULL; p = p->next_variant) { /* H2 */
-        p->path_serial = s->own->names.path_serial;
-        p->cache_clears = s->own->texts.clears;
+        p->key.local_epoch = now.local_epoch;
+        p->key.flushes = now.flushes;
         p->locked_serial = p->rights_serial = UINT64_MAX;
     }
     Source *source = t->source;
     source->statements->allowed_at = 0;
     source->statements->shown = UINT64_MAX;
     statement_keep_plan(s, source->statements, t->plan);
-    io_slot->definitions = t->definitions;
-    io_slot->own_names = text_slot_own_names(s);
+    io_slot->definitions = t->definitions + s->own->reads.own_definitions;
     mem_free(&e->budget, t, sizeof *t);
     return source;
 }

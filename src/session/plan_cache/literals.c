@@ -1,7 +1,7 @@
 /*
- * session/statement/literals.c: see literals.h.
+ * session/plan_cache/literals.c: see literals.h.
  */
-#include "session/statement/literals.h"
+#include "session/plan_cache/literals.h"
 
 #include "bind/derive/walk.h"
 #include "bind/range/hierarchy.h"
