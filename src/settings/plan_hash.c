@@ -6,8 +6,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "base/rng.h"
-
 static const SettingId marked[] = {
 #define ID_IF_AFFECTS_PLANS(id) id,
 #define ID_IF_false(id)
@@ -36,9 +34,9 @@ static uint64_t value_bits(const SessionSettings *s, SettingId id, uint64_t seed
 
 uint64_t settings_plan_hash(const SessionSettings *s, uint64_t seed)
 {
-    uint64_t hash = seed;
+    uint64_t values[ARRAY_LEN(marked)];
     for (size_t i = 0; i < ARRAY_LEN(marked); i++) {
-        hash = mix64(hash + value_bits(s, marked[i], seed));
+        values[i] = value_bits(s, marked[i], seed);
     }
-    return hash;
+    return XXH3_64bits_withSeed(values, sizeof values, seed);
 }

@@ -22,8 +22,8 @@ from server import Server
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
-FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5 = (ROOT.parent / "shared/compat" / name
-                                          for name in ("a8aeede", "2bcce3b2", "3061e359", "ba6d4697"))
+FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6 = (
+    ROOT.parent / "shared/compat" / name for name in ("a8aeede", "2bcce3b2", "3061e359", "ba6d4697", "d39cd759"))
 STORED_PEERS = [f"127.0.0.1:{port}" for port in (26971, 26972, 26973)]
 
 # What a dump has that only RustDB knows, and that whoever moves to PostgreSQL takes out.
@@ -261,6 +261,10 @@ def format_5_passes_its_own_check():
     passes_its_own_check(FORMAT_5)
 
 
+def format_6_passes_its_own_check():
+    passes_its_own_check(FORMAT_6)
+
+
 if not FORMAT_2.exists():
     print("1..0 # SKIP there is no ../shared/compat")
     sys.exit(0)
@@ -271,4 +275,5 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
         an_upgrade_keeps_the_defaults_of_its_release,
-        format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check)
+        format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
+        format_6_passes_its_own_check)

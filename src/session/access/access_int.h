@@ -7,6 +7,7 @@
 #include "session/access/firewall.h"
 
 typedef struct SessionAccess {
+    bool has_requested_paths;            /* requested_search_path has had a value in this session (caller.h) */
     bool runs_as_authors;                /* code_privileges is `author` (code_privileges.h) */
     uint16_t n_maintained;               /* tables whose maintenance has begun (safe_path.h) */
     uint16_t n_safe_paths;               /* that have begun (safe_path.h) */

@@ -97,4 +97,5 @@ Status code_privileges_note_administrator(Session *s)
 void code_privileges_follow_settings(Session *s)
 {
     s->own->access.runs_as_authors = setting_i64(s->settings, SETTING_code_privileges) == WORD_AUTHOR;
+    s->own->access.has_requested_paths |= setting_str(s->settings, SETTING_requested_search_path).len > 0;
 }

@@ -14,9 +14,10 @@
 /* Returns the key for whatever the session binds or plans at this moment. No other function builds a key. */
 static inline PlanKey plan_key_now(const Session *s)
 {
-    const uint64_t caller = caller_hash(s);
     const SessionPrivate *own = s->own;
     const Frame *f = own->frame;
+    const bool may_have_caller = f->caller != 0 || f->serves_key || own->access.has_requested_paths;
+    const uint64_t caller = UNLIKELY(may_have_caller) ? caller_hash(s) : 0;
     /* A statement that the engine generates is not code of the routine that has caused it. */
     const Oid author = f->options.internal ? f->options.author : f->author;
     return (PlanKey){.names = {.path_hash = own->names.path_hash,
