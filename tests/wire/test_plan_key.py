@@ -55,11 +55,13 @@ STRINGS = {
     "application_name": ["other"], "client_encoding": ["LATIN1"], "DateStyle": ["ISO, DMY", "German", "SQL, YMD"],
     "default_text_search_config": ["simple", "other.plain"], "lc_monetary": ["en_US.UTF-8"], "role": ["reader"],
     "session_authorization": ["reader"], "search_path": ["other, public"], "TimeZone": ["Asia/Tokyo"],
-    "restrict_nonsystem_relation_kind": ["view"], "requested_search_path": ["other"], "default_tablespace": ["pg_default"],
+    "restrict_nonsystem_relation_kind": ["view"], "requested_search_path": ["other"],
+    "default_tablespace": ["pg_default"],
     "as_of": [], "cluster_key": [],  # test_as_of and the tests of shards run cached texts under these
 }
 # These would end or refuse the statements, or hide the plans that the test reads.
-LEFT_ALONE = re.compile(r".*_timeout|auto_explain\..*|client_min_messages|transaction_.*|.*_memory_limit|seed|statement_firewall")
+LEFT_ALONE = re.compile(r".*_timeout|auto_explain\..*|client_min_messages|transaction_.*|.*_memory_limit|"
+                        r"seed|statement_firewall")
 SHOW_PLANS = "set auto_explain.log_min_duration = 0; set auto_explain.log_level = notice"
 column_names = (f"c{i}" for i in itertools.count())
 
@@ -128,9 +130,9 @@ def a_cached_text_follows_every_setting():
         if new != usual:
             mattered.add(name)
         s.c.query(f"reset {name}")
-    expected = {"DateStyle", "IntervalStyle", "TimeZone", "bytea_output", "cpu_tuple_cost", "default_text_search_config",
-                "enable_hashjoin", "enable_indexscan", "enable_tidscan", "extra_float_digits",
-                "postgres_version", "role", "search_path", "xmlbinary", "xmloption"}
+    expected = {"DateStyle", "IntervalStyle", "TimeZone", "bytea_output", "cpu_tuple_cost",
+                "default_text_search_config", "enable_hashjoin", "enable_indexscan", "enable_tidscan",
+                "extra_float_digits", "postgres_version", "role", "search_path", "xmlbinary", "xmloption"}
     assert mattered >= expected, expected - mattered
 
 
@@ -160,11 +162,12 @@ def other_settings_keep_the_cached_plans():
         for setting in settings:
             c.query(f"begin; set local {setting}; commit")
             c.query("select label as counted from kind where id = 1")
-        return int(value(admin, "select sum(plans) from pg_stat_statements where query like 'select label as counted%'"))
+        return int(value(admin, "select sum(plans) from pg_stat_statements where query ~ '^select label as c'"))
 
     plans_after("lock_timeout = 9000", "lock_timeout = 9000")
     # One plan is allowed, since a session that is idle for two seconds empties its cache.
-    assert plans_after(*["application_name = 'x'", "app.tenant = 5", "lock_timeout = 9000", "TimeZone = 'UTC'"] * 3) <= 1
+    harmless = ["application_name = 'x'", "app.tenant = 5", "lock_timeout = 9000", "TimeZone = 'UTC'"]
+    assert plans_after(*harmless * 3) <= 1
     assert plans_after(*["enable_sort = off"] * 6) >= 3
 
 
