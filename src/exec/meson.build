@@ -30,6 +30,7 @@ exec_sources = files(
   'long_values/outlet.c',
   'long_values/receivers.c',
   'long_values/used_columns.c',
+  'join/lateral_results.c',
   'join/merge.c',
   'scan/late_rows.c',
   'scan/member_scan.c',

@@ -194,6 +194,7 @@ typedef struct PhysicalJoin {
      */
     uint32_t *row_numbers;
     uint32_t n_row_numbers;
+    bool numbers_recur; /* left rows with equal numbers need not be adjacent, so the rows of every run are kept */
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
      * A HASH_JOIN with the same output, which takes over as `change` says; NULL = none. It has no number, and the

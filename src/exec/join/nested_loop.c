@@ -25,6 +25,7 @@
 #include "base/try.h"
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
+#include "exec/join/lateral_results.h"
 #include "exec/join/merge.h"
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
@@ -56,6 +57,7 @@ typedef struct NestedLoop {
     RowReader reader;
     bool read, empty; /* `empty`: it was read, and has no rows */
     int64_t *numbers; /* [n_row_numbers] of the left row for which `kept` was made */
+    LateralResults *results; /* NULL: left rows with equal numbers are adjacent */
     Merge *merge;     /* NULL: no merge join */
 
     double work, work_max; /* since the method was last changed; and when that is considered next */
@@ -126,6 +128,9 @@ static Status loop_open(Op *op)
     if (st == ST_OK && p->kind == PHYSICAL_MERGE_JOIN) {
         st = merge_open(op, &s->merge);
     }
+    if (st == ST_OK && p->u.join.numbers_recur) {
+        st = lateral_results_open(op, &s->results);
+    }
     return st == ST_OK && !left_only(op) ? op_new_chunk(op, p->types, p->n_columns, &s->out) : st;
 }
 
@@ -161,7 +166,16 @@ static void forget_right(NestedLoop *s)
     s->read = false;
 }
 
-/* Drops the kept rows if the left row has other row numbers than the one for which the right side ran. */
+/* Notes that `kept` has all rows of the lateral right side. */
+static Status end_lateral_rows(Op *op, NestedLoop *s)
+{
+    s->read = true;
+    s->work = 0;
+    s->work_max = op->node->u.join.band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
+    return rows_read_begin(s->kept, &s->reader);
+}
+
+/* Replaces the kept rows if the left row has other row numbers than the one for which the right side ran. */
 static Status follow_row_numbers(Op *op, NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
@@ -182,19 +196,24 @@ static Status follow_row_numbers(Op *op, NestedLoop *s)
     band_restart(s->band);
     s->is_sorted = false;
     s->work_max = HUGE_VAL;
-    return rows_new(op, r->types, r->n_columns, op->exec->env->work_mem_bytes, &s->kept);
+    TRY(rows_new(op, r->types, r->n_columns, op->exec->env->work_mem_bytes, &s->kept));
+    bool has_run = false;
+    if (s->results != NULL) {
+        TRY(lateral_results_find(s->results, s->left, row, s->kept, &has_run));
+    }
+    return has_run ? end_lateral_rows(op, s) : ST_OK;
 }
 
 /* Adds a chunk of the running right side to the kept rows. NULL says that it has ended. */
 static Status keep_lateral_rows(Op *op, NestedLoop *s, const Chunk *rows)
 {
-    if (rows != NULL) {
-        return rows_add(s->kept, rows);
+    if (rows == NULL) {
+        return end_lateral_rows(op, s);
     }
-    s->read = true;
-    s->work = 0;
-    s->work_max = op->node->u.join.band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
-    return rows_read_begin(s->kept, &s->reader);
+    if (s->results != NULL) {
+        TRY(lateral_results_add(s->results, rows));
+    }
+    return rows_add(s->kept, rows);
 }
 
 static void set_params(const Op *op, const NestedLoop *s, uint32_t left_row)
@@ -650,6 +669,7 @@ static Status loop_restart(Op *op)
 {
     NestedLoop *s = op->state;
     forget_right(s);
+    lateral_results_clear(s->results);
     if (s->merge != NULL) {
         merge_restart(s->merge);
     }
@@ -669,7 +689,7 @@ static bool loop_renew(Op *op)
     NestedLoop *s = op->state;
     s->work = s->lookups = 0;
     s->window = (ReadWindow){0};
-    const bool is_plain = s->fallback.join == NULL && s->band == NULL && op_renew_by_restart(op);
+    const bool is_plain = s->fallback.join == NULL && s->band == NULL && s->results == NULL && op_renew_by_restart(op);
     s->runs = 0;
     return is_plain;
 }
@@ -678,6 +698,7 @@ static void loop_end(Op *op)
 {
     NestedLoop *s = op->state;
     forget_right(s);
+    lateral_results_end(s->results);
     merge_end(s->merge);
     fallback_end(&s->fallback);
     band_end(s->band);

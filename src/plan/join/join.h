@@ -215,7 +215,7 @@ bool join_has_one_row_at_most(const Planner *p, const Physical *n);
 STATUS join_plan_row_numbers(Group *g, const JoinTree *t);
 /* Adds a row number to *io, which is the plan of `t`, if Group.numbered asks for one. */
 STATUS join_number_rows(Group *g, const JoinTree *t, Physical **io);
-/* Makes `loop` run its right side, which is `leaf`, once for each value of the leaf's row numbers. May sort its left side. */
+/* Makes `loop` run its right side, which is `leaf`, once for each value of the leaf's row numbers. */
 STATUS join_run_once_per_row(Planner *p, const Leaf *leaf, Physical *loop);
 
 /* ---- join_unique.c ---- */

@@ -7,16 +7,14 @@
  * Key idea: the join order stays as it is, so the function still runs only for rows that the earlier joins let through.
  * The rows of the relations that it names are numbered before anything repeats them. The loop runs its right side when
  * these numbers change, and otherwise reads the rows of the last run again (PhysicalJoin.row_numbers). If rows with
- * equal numbers might not be adjacent, they are sorted.
+ * equal numbers might not be adjacent, the loop keeps the rows of every run (exec/join/lateral_results.h).
  *
  * A relation that join conditions connect with the named ones does not count as repeating them. As in PostgreSQL, the
  * join order decides whether the function runs before or after such a join.
  */
-#include "base/testing/code_paths.h"
 #include "parse/ast.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
-#include "plan/order.h"
 #include "plan/walk.h"
 
 enum { OID_ROW_NUMBER = 3100 };
@@ -201,21 +199,6 @@ static bool is_grouped_by(const Physical *n, ColumnId number)
     }
 }
 
-static Status sort_by_numbers(Planner *p, const ColumnIds *numbers, Physical **io)
-{
-    const ValueType int8 = value_type_of(OID_INT8);
-    const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, numbers->n);
-    const PhysicalSortKey *ascending = ARENA_ARRAY(p->b.arena, PhysicalSortKey, numbers->n);
-    if (keys == NULL || ascending == NULL) {
-        return plan_nomem(p);
-    }
-    for (uint32_t i = 0; i < numbers->n; i++) {
-        TRY(expr_column(&p->b, numbers->v[i], &int8, -1, &keys[i]));
-    }
-    COUNT_PATH(plan_lateral_sorts_left_rows);
-    return order_complete(p, &(PlanOrder){.keys = keys, .order = ascending, .n = numbers->n, .limit = -1}, io);
-}
-
 Status join_run_once_per_row(Planner *p, const Leaf *leaf, Physical *loop)
 {
     const ColumnIds *numbers = &leaf->row_numbers;
@@ -225,8 +208,6 @@ Status join_run_once_per_row(Planner *p, const Leaf *leaf, Physical *loop)
     if (loop->u.join.row_numbers == NULL) {
         return plan_nomem(p);
     }
-    if (numbers->n == 1 && is_grouped_by(loop->left, numbers->v[0])) {
-        return ST_OK;
-    }
-    return sort_by_numbers(p, numbers, &loop->left);
+    loop->u.join.numbers_recur = numbers->n > 1 || !is_grouped_by(loop->left, numbers->v[0]);
+    return ST_OK;
 }
