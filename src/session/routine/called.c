@@ -112,16 +112,22 @@ Status first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan)
         has_row_security(p->logical)) {
         return ST_OK;
     }
-    if (code_privileges_are_authors(
-            s)) { /* A plan for another role lacks the precautions that a protected role needs. */
+    /* A plan for another role lacks the precautions that a protected role needs. */
+    if (code_privileges_are_authors(s)) {
         TRY(authors_is_protected(s, s->role, &is_protected));
     }
     if (!is_protected) {
         TRY(plan_lock_for_any_role(s, p, &is_good));
     }
-    if (is_good) {
-        TRY(plan_may_run(s, p));
-        *out_plan = plan_keep(p);
+    if (!is_good) {
+        return ST_OK;
     }
+    const Status st = plan_may_run(s, p);
+    if (st == ST_INSUFFICIENT_PRIVILEGE && p->path_serial != s->own->names.path_serial) {
+        err_clear(&s->error); /* The same names may mean the new role's own tables. */
+        return ST_OK;
+    }
+    TRY(st);
+    *out_plan = plan_keep(p);
     return ST_OK;
 }

@@ -34,7 +34,7 @@ void called_routines_forget(Session *s, Portal *query);
 
 /*
  * Sets *out_plan to first->plan, held and locked, if the role has changed since it was made and it may still run; otherwise to
- * NULL. Fails with 42501 if the present role lacks a privilege on its tables.
+ * NULL. Fails with 42501 if the present role lacks a privilege on its tables and has the same search path.
  */
 STATUS first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan);
 
