@@ -100,6 +100,19 @@ def the_statement_fails_also_in_a_block_and_from_a_cursor():
     root.query("commit")
 
 
+def no_plan_keeps_a_result_that_lacks_a_hidden_row():
+    root.query("""create function total() returns bigint immutable language plpgsql
+            as 'begin return (select count(*) from rate); end';
+        alter function total owner to shop;
+        create function own_total() returns bigint language plpgsql as 'begin return total(); end';
+        create table watched (n int);
+        create function skip() returns trigger language plpgsql as 'begin return null; end';
+        create trigger skip before insert on watched for each row when (new.n < total()) execute function skip()""")
+    root.query("prepare total as select total()")
+    for sql in "select own_total()", "execute total", "select total()", "insert into watched values (1)":
+        assert [outcome(root, sql) for _ in range(3)] == 3 * [REFUSED], sql
+
+
 def the_code_cannot_tell_which_probe_met_a_hidden_row():
     probes = """do $d$ begin for guess in 70..90 loop
         begin perform from rate where percent = guess; exception when others then exit; end;
@@ -141,5 +154,6 @@ with Server(sys.argv[1], "--set", "max_prepared_transactions=2") as server:
     root = server.connect()
     tap.run(rows_that_the_policy_allows_are_read, a_hidden_row_fails_the_statement,
             the_statement_fails_also_in_a_block_and_from_a_cursor, the_code_cannot_tell_which_probe_met_a_hidden_row,
+            no_plan_keeps_a_result_that_lacks_a_hidden_row,
             whoever_could_repeat_a_probe_is_refused_whatever_the_rows_are,
             the_refusal_does_not_depend_on_rows_of_other_groups)

@@ -97,13 +97,24 @@ Status hidden_rows_check(Session *s)
     return LIKELY(s->own->access.hiding_table[0] == '\0') ? ST_OK : report(s);
 }
 
+/* A plan or a compiled expression may hold the result of an immutable function that the policy has misled. */
+static void forget_plans(Session *s)
+{
+    s->own->names.path_serial++;
+    source_cache_clear(s);
+}
+
 Status hidden_rows_explain(Session *s, Status st)
 {
     ASSERT(st != ST_OK);
     char *table = s->own->access.hiding_table;
-    if (table[0] != '\0' && st != ST_QUERY_CANCELED && !session_ends_with(st)) {
+    if (table[0] == '\0') {
+        return st;
+    }
+    if (st != ST_QUERY_CANCELED && !session_ends_with(st)) {
         st = report(s);
     }
+    forget_plans(s);
     table[0] = '\0';
     return st;
 }
