@@ -15,6 +15,7 @@
 #include "session/access/restoring.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
+#include "session/trigger/event_trigger.h"
 
 typedef struct Job {
     Ddl *d;
@@ -253,7 +254,9 @@ static Status drop_steps(const Job *j)
 
 STATUS ddl_drop_concurrently(Ddl *d, Oid table, Oid index)
 {
-    TRY(ddl_check_droppable(d, (CatAddress){CLASS_RELATION, index, 0}));
+    const CatAddress dropped = {CLASS_RELATION, index, 0};
+    TRY(ddl_check_droppable(d, dropped));
+    TRY(event_triggers_note_dropped(d->s, dropped, true, false));
     return run(&(Job){.d = d, .table = table, .indexes = &index, .n = 1}, drop_steps);
 }
 
