@@ -7,6 +7,7 @@
 
 #include "catalog/rights/authorship.h"
 #include "session/core.h"
+#include "session/plan_cache/validation.h"
 
 /* ---- noting ---- */
 
@@ -100,7 +101,7 @@ Status hidden_rows_check(Session *s)
 /* A plan or a compiled expression may hold the result of an immutable function that the policy has misled. */
 static void forget_plans(Session *s)
 {
-    s->own->names.path_serial++;
+    plan_cache_invalidate(s);
     source_cache_clear(s);
 }
 

@@ -123,7 +123,7 @@ Status first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan)
         return ST_OK;
     }
     const Status st = plan_may_run(s, p);
-    if (st == ST_INSUFFICIENT_PRIVILEGE && p->path_serial != s->own->names.path_serial) {
+    if (st == ST_INSUFFICIENT_PRIVILEGE && p->key.names.path_hash != s->own->names.path_hash) {
         err_clear(&s->error); /* The same names may mean the new role's own tables. */
         return ST_OK;
     }
