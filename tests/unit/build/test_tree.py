@@ -121,6 +121,16 @@ def conditions_inside_try_do_not_spread() -> None:
     assert n <= 2506, f"{n} uses of TRY(c ? f() : ST_OK): write `if` in new code"
 
 
+def conditional_assignments_do_not_spread() -> None:
+    """New code writes `if (c) { x = y; }`. Lower the number when older code loses some."""
+    pattern = re.compile(r"^ *([\w.*>\[\]-]+) = [^;?]*\? (?:\1\s+:[^;]*|[^;]*: \1);", re.MULTILINE)
+    for planted in "    x = c ? y : x;", "    n->uses[i] = c ? n->uses[i] : y;", "    *out = a &&\n b ? y\n : *out;":
+        assert pattern.search(planted), planted
+    assert not pattern.search("    x = c ? y : x + 1;")
+    n = sum(len(pattern.findall(path.read_text(encoding="utf-8"))) for module in MODULES for path in sources(module))
+    assert n <= 1, f"{n} uses of x = c ? y : x: write `if` in new code"
+
+
 def foreign_uses_of_extensions(files: dict[str, str]) -> list[str]:
     """`files` has the code without comments, by its path below src."""
     owners: dict[str, str] = {}  # By what only one extension may write.
@@ -196,6 +206,7 @@ tap.run(
     extensions_stay_in_their_folders,
     costs_stand_in_the_cost_model,
     conditions_inside_try_do_not_spread,
+    conditional_assignments_do_not_spread,
     formats_stand_in_one_table,
     folders_are_modules,
     modules_include_only_below,
