@@ -9,6 +9,7 @@
  *
  * So what a pattern has learnt from other subjects changes only the speed, and never a result.
  */
+#include "base/minmax.h"
 #include "base/try.h"
 #include "types/earlier_results.h"
 #include "types/text/collator.h"
@@ -121,7 +122,11 @@ static bool usually_gives_up(RegexPattern *p)
 /* `checked` are the properties about which the engines must agree for all characters of the subject. */
 static Status choose_route(Ctx *cx, Regex *re, Str s, RegexProperties checked)
 {
-    enum { STEPS_MIN = 1 << 15, STEPS_PER_BYTE = 96, STEPS_PER_BRANCH = 16 };
+    /*
+     * PCRE2 tries each alternative at each byte. The DFA of PostgreSQL pays for them only until it has built its states,
+     * which is within the first few kilobytes of a subject. So PCRE2 gets no more steps for them beyond that.
+     */
+    enum { STEPS_MIN = 1 << 15, STEPS_PER_BYTE = 96, STEPS_PER_BRANCH = 4, BRANCH_BYTES_MAX = 4096 };
     RegexPattern *p = re->pattern;
     bool engines_agree = p->direct.code != NULL && !p->translation.is_doubtful;
     if (engines_agree && checked != 0) {
@@ -129,7 +134,8 @@ static Status choose_route(Ctx *cx, Regex *re, Str s, RegexProperties checked)
     }
     if (engines_agree) {
         re->route = usually_gives_up(p) ? ROUTE_SPENCER : ROUTE_QUICK_PCRE;
-        re->steps_left = STEPS_MIN + s.len * (STEPS_PER_BYTE + (size_t)STEPS_PER_BRANCH * p->translation.n_branches);
+        re->steps_left = STEPS_MIN + s.len * STEPS_PER_BYTE +
+                         MIN(s.len, (size_t)BRANCH_BYTES_MAX) * STEPS_PER_BRANCH * p->translation.n_branches;
     } else if (p->direct.code != NULL && !p->flags.has_postgres_regex) {
         re->route = ROUTE_PATIENT_PCRE;
     } else {
