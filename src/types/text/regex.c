@@ -9,7 +9,6 @@
  *
  * So what a pattern has learnt from other subjects changes only the speed, and never a result.
  */
-#include "base/minmax.h"
 #include "base/try.h"
 #include "types/earlier_results.h"
 #include "types/text/collator.h"
@@ -119,14 +118,24 @@ static bool usually_gives_up(RegexPattern *p)
     return p->n_given_up >= TRIALS_MIN && p->n_given_up * RETRY_EVERY > p->n_subjects;
 }
 
-/* `checked` are the properties about which the engines must agree for all characters of the subject. */
-static Status choose_route(Ctx *cx, Regex *re, Str s, RegexProperties checked)
+/*
+ * Returns how many steps PCRE2 may spend on each byte of a subject before PostgreSQL's engine takes over. PCRE2 tries each
+ * alternative at each byte. The other engine pays for alternatives only while it builds the states of its DFA, so it wins
+ * on a long subject. It is slow to start each further match, and slow with back references.
+ */
+static size_t steps_per_byte(const RegexPattern *p, size_t len, RegexQuestion question)
 {
-    /*
-     * PCRE2 tries each alternative at each byte. The DFA of PostgreSQL pays for them only until it has built its states,
-     * which is within the first few kilobytes of a subject. So PCRE2 gets no more steps for them beyond that.
-     */
-    enum { STEPS_MIN = 1 << 15, STEPS_PER_BYTE = 96, STEPS_PER_BRANCH = 4, BRANCH_BYTES_MAX = 4096 };
+    enum { LONG_SUBJECT = 4096, STEPS = 96, STEPS_PER_BRANCH = 16, STEPS_FOR_LONG_TEST = 24 };
+    if (len <= LONG_SUBJECT || p->has_back_references) {
+        return STEPS + (size_t)STEPS_PER_BRANCH * p->translation.n_branches;
+    }
+    return question == REGEX_WHETHER ? STEPS_FOR_LONG_TEST : STEPS;
+}
+
+/* `checked` are the properties about which the engines must agree for all characters of the subject. */
+static Status choose_route(Ctx *cx, Regex *re, Str s, RegexQuestion question, RegexProperties checked)
+{
+    enum { STEPS_MIN = 1 << 15 };
     RegexPattern *p = re->pattern;
     bool engines_agree = p->direct.code != NULL && !p->translation.is_doubtful;
     if (engines_agree && checked != 0) {
@@ -134,8 +143,7 @@ static Status choose_route(Ctx *cx, Regex *re, Str s, RegexProperties checked)
     }
     if (engines_agree) {
         re->route = usually_gives_up(p) ? ROUTE_SPENCER : ROUTE_QUICK_PCRE;
-        re->steps_left = STEPS_MIN + s.len * STEPS_PER_BYTE +
-                         MIN(s.len, (size_t)BRANCH_BYTES_MAX) * STEPS_PER_BRANCH * p->translation.n_branches;
+        re->steps_left = STEPS_MIN + s.len * steps_per_byte(p, s.len, question);
     } else if (p->direct.code != NULL && !p->flags.has_postgres_regex) {
         re->route = ROUTE_PATIENT_PCRE;
     } else {
@@ -189,7 +197,7 @@ Status regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out)
     begin_subject(re);
     if (may_only_match_more(p)) { /* Most subjects do not match, and need no check then. */
         bool is_certain = true;
-        TRY(choose_route(fx->cx, re, s, 0));
+        TRY(choose_route(fx->cx, re, s, REGEX_WHETHER, 0));
         TRY(search(fx->cx, re, s, 0, REGEX_WHETHER, out));
         if (*out && (re->route == ROUTE_QUICK_PCRE || re->route == ROUTE_PATIENT_PCRE)) {
             TRY(regex_engines_agree(fx->cx, &p->flags, REGEX_CASE, s, &is_certain));
@@ -198,7 +206,7 @@ Status regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out)
             return ST_OK;
         }
     }
-    TRY(choose_route(fx->cx, re, s, p->translation.used));
+    TRY(choose_route(fx->cx, re, s, REGEX_WHETHER, p->translation.used));
     return search(fx->cx, re, s, 0, REGEX_WHETHER, out);
 }
 
@@ -221,7 +229,7 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
     const RegexPattern *p = re->pattern;
     const bool needs_groups = !p->is_plain && (p->has_back_references || (!p->flags.whole && p->n_groups > 0));
     if (re->route == ROUTE_UNDECIDED) {
-        TRY(choose_route(fx->cx, re, s, p->translation.used));
+        TRY(choose_route(fx->cx, re, s, REGEX_WHERE, p->translation.used));
     }
     if (needs_groups && !p->flags.is_earlier) {
         return find_with_groups(fx->cx, re, s, start, out);
