@@ -1,21 +1,24 @@
 /*
- * catalog/database_copy.h: the contents of a new database.
+ * catalog/database_copy.h: fills the catalogs and the storage of a new database.
  */
 #ifndef RDB_CATALOG_DATABASE_COPY_H
 #define RDB_CATALOG_DATABASE_COPY_H
 
 #include "catalog/catalog.h"
 
-/* Does the database have tables or sequences of users? */
+/* Sets *out_has to whether the database has storage for any user table or sequence. */
 STATUS catalog_database_has_storage(Ctx *cx, CatView *v, Oid database, bool *out_has);
 
 /* ---- for this folder ---- */
 
-/* Gives a new database all that the template has, in the view's transaction. template_db 0: the built-in objects. */
+/*
+ * Copies the whole content of the template into the new database, in the view's transaction. With `template_db` 0 the
+ * new database gets only the built-in objects.
+ */
 STATUS database_copy(Ctx *cx, CatView *v, Oid template_db, Oid database);
 
 struct CatStorage;
-/* sequence.c: storage for a sequence whose next number is `value`, or the one after it if `called`. */
+/* Creates storage for a sequence whose next number is `value`, or the one after it if `called`. In sequence.c. */
 STATUS sequence_new_storage(Ctx *cx, CatView *v, int64_t value, bool called, struct CatStorage *out);
 
 #endif

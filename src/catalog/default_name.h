@@ -6,7 +6,10 @@
 
 #include "catalog/catalog.h"
 
-/* name1_name2_label: the longer one of the first two loses bytes, at character boundaries, until all fit. */
+/*
+ * Builds the name name1_name2_label in `out` and returns it, like PostgreSQL's makeObjectName. The longer of the two
+ * names is shortened, at character boundaries, until the result fits. `name2` and `label` may be NULL.
+ */
 Str default_name(const char *name1, const char *name2, const char *label, char out[CAT_NAME_MAX + 1]);
 
 #endif

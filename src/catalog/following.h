@@ -1,6 +1,7 @@
 /*
- * catalog/following.h: the catalog of a replica. A follower's catalog tables change by replay, which knows nothing of the cache. So the
- * leader logs the cache keys of each commit, and the follower blocks them around that commit as the leader did (K2 in cache.c).
+ * catalog/following.h: the catalog of a follower. Its catalog tables change by WAL replay, which knows nothing of the
+ * cache. So the leader logs the cache keys that each commit invalidates, and the follower blocks them around that
+ * commit as the leader did (K2 in cache.c).
  */
 #ifndef RDB_CATALOG_FOLLOWING_H
 #define RDB_CATALOG_FOLLOWING_H
@@ -8,11 +9,15 @@
 #include "catalog/catalog.h"
 
 /*
- * catalog_open for a follower, which writes nothing. A catalog that is older than the program stays so until a leader calls
- * catalog_upgrade; meanwhile a catalog table that it lacks answers 55000 (object_not_in_prerequisite_state).
+ * Opens the catalog as catalog_open does, but for a follower, and writes nothing. A catalog that is older than the
+ * program stays so until a leader calls catalog_upgrade. Meanwhile, using a catalog table that it lacks fails with
+ * 55000 (object_not_in_prerequisite_state).
  */
 STATUS catalog_open_following(Ctx *cx, Catalog *c, TxnSystem *ts);
-/* After txn_promote, while nobody else uses the catalog. */
+/*
+ * Turns a follower's catalog into a leader's, and reloads the active format and the locales of databases. Call it after
+ * txn_promote, while nobody else uses the catalog.
+ */
 STATUS catalog_lead(Ctx *cx, Catalog *c);
 
 /*
@@ -20,10 +25,12 @@ STATUS catalog_lead(Ctx *cx, Catalog *c);
  * transaction has the same bytes in PREPARED_CATALOG.
  */
 typedef Status CatCommitHook(void *arg, Ctx *cx, Txn *t, Str keys);
-void catalog_set_commit_hook(Catalog *c, CatCommitHook *hook, void *arg); /* before the first transaction */
+/* Installs the commit hook. Call it before the first transaction. */
+void catalog_set_commit_hook(Catalog *c, CatCommitHook *hook, void *arg);
 
-/* Nothing is found or kept under these keys from the first call to the second, which comes after the commit is published. */
+/* Blocks these cache keys: until catalog_unblock_keys, the cache neither finds nor keeps an entry under them. */
 void catalog_block_keys(Catalog *c, Str keys);
+/* Undoes catalog_block_keys for the same keys. Call it after the commit is published. */
 void catalog_unblock_keys(Catalog *c, Str keys);
 
 #endif

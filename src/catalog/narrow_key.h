@@ -21,13 +21,14 @@
 
 enum { KEY_NEXT_MAX = 2, KEY_ESCAPE = 0xff };
 
-/* cat_key_append for a column with narrow_bytes, and a value that is not NULL. */
+/* Appends the key of a value, as cat_key_append does, for a column with `narrow_bytes`. The value must not be NULL. */
 void narrow_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out);
-/* Its inverse, also for NULL. Returns how many of the bytes are that key; 0: it is malformed. */
+/* Decodes one such key, which may be that of NULL, into *out. Returns its length in bytes, or 0 if it is malformed. */
 size_t narrow_key_decode(const CatKeyColumn *c, const uint8_t *key, size_t len, HeapValue *out);
 /* Appends bytes that sort after a leading NULL, and before all values. */
 void narrow_key_append_start(StrBuf *out);
 
+/* Returns whether a key column of the index has been widened since its tree was built. */
 static inline bool index_has_narrow_keys(const CatIndex *x)
 {
     bool has = false;

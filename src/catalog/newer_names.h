@@ -1,12 +1,13 @@
 /*
- * catalog/newer_names.h: built-in functions and collations that PostgreSQL 15 lacks give way to a user's of the same
- * name, which was made for want of them.
+ * catalog/newer_names.h: a user's function or collation takes precedence over a built-in one of the same name that
+ * PostgreSQL 15 lacks, since the user probably created it as a substitute.
  */
 #ifndef RDB_CATALOG_NEWER_NAMES_H
 #define RDB_CATALOG_NEWER_NAMES_H
 
 #include "catalog/catalog.h"
 
+/* Returns whether the OID is that of a built-in object newer than PostgreSQL 15, which a user's object may shadow. */
 static inline bool builtin_gives_way(Oid oid)
 {
     return oid >= OID_FIRST_NEWER && oid < OID_FIRST_NORMAL;

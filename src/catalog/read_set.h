@@ -25,24 +25,30 @@ typedef struct CatReadSet {
     bool keeps_names;   /* a new relation or type that shadows a name leaves it valid */
 } CatReadSet;
 
-/* An empty set that is valid now. It allocates nothing yet. */
+/* Initializes an empty read set that is valid now. It allocates nothing yet. */
 void cat_reads_init(CatReadSet *set, Catalog *c, Budget *budget, uint32_t keys_max);
+/* Frees the set's memory. */
 void cat_reads_done(CatReadSet *set);
-/* Takes constant time unless something has changed since the last call. */
+/* Returns whether no key of the set has changed. It takes constant time if nothing has changed since the last call. */
 bool cat_reads_are_valid(CatReadSet *set, Catalog *c);
 
-/* The view's reads go to `set` from now on; NULL = nowhere. Returns the previous set, which the caller puts back. */
+/*
+ * Makes the view record its reads in `set` from now on, or nowhere if that is NULL. Returns the previous set, which the
+ * caller must restore.
+ */
 static inline CatReadSet *catalog_record_reads(CatView *v, CatReadSet *set)
 {
     CatReadSet *previous = v->reads;
     v->reads = set;
     return previous;
 }
-/* Add to the current set what was not looked up: a relation that is held already, and all rows of a catalog. */
+
+/* Adds a relation to the view's current read set, for a caller that holds it already and so does not look it up. */
 void catalog_note_relation_read(CatView *v, Oid relation);
+/* Adds all rows of a catalog table to the view's current read set. */
 void catalog_note_scan(CatView *v, CatTableNo table);
 
-/* Invalidates all read sets. Any thread. */
+/* Invalidates all read sets. Any thread may call it. */
 void catalog_invalidate_all(Catalog *c);
 
 #endif

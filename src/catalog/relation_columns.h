@@ -6,7 +6,10 @@
 
 #include "catalog/catalog.h"
 
-/* Reads pg_class and the columns past the cache, into cx->arena. The result is not to be released. In relation.c. */
+/*
+ * Reads only a relation's row of pg_class and its columns, bypassing the cache, into cx->arena. The result must not be
+ * released. In relation.c.
+ */
 STATUS relation_read_columns(Ctx *cx, CatView *v, Oid oid, CatRelation *out);
 
 #endif

@@ -17,14 +17,20 @@ enum {
     TOAST_USUAL_VALUE_MAX = 1024 * 1024              /* a longer one fits only if toast_keeps_huge_values says so */
 };
 
-/* Are the bytes of this type's values the same as in PostgreSQL? */
+/* Returns whether values of this type are stored with the same bytes as in PostgreSQL. */
 bool toast_has_same_bytes(Oid type);
-/* The lower bound for a value of such a type, or for a part of one. It may stop counting once it is above `enough`. */
+/*
+ * Returns a lower bound of the compressed length of a value of such a type, or of a part of one. It may stop counting
+ * once the bound is above `enough`.
+ */
 size_t toast_bytes_min(Str bytes, size_t enough);
-/* The same for a value of jsonb. */
+/* Returns a lower bound of the compressed length that a jsonb value has in PostgreSQL. It may stop above `enough`. */
 size_t toast_jsonb_bytes_min(Str value, size_t enough);
 
-/* Does the column ask for LZ4, and for rows above 2 kB by STORAGE MAIN or toast_tuple_target? */
+/*
+ * Sets *out_keeps to whether the column asks for LZ4, and also for rows above 2 kB by STORAGE MAIN or
+ * toast_tuple_target.
+ */
 STATUS toast_keeps_huge_values(Ctx *cx, CatView *v, Oid table, int16_t attnum, bool *out_keeps);
 
 #endif

@@ -6,7 +6,10 @@
 
 #include "catalog/catalog.h"
 
-/* As catalog_format_type, but typmod -1 is "no limit". That function's "character" and "bit" mean a length of 1. */
+/*
+ * Appends the type's name as catalog_format_type does, but so that typmod -1 is parsed again as "no limit". It writes
+ * bpchar and "bit" there, because plain character and bit mean a length of 1.
+ */
 STATUS catalog_format_exact_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf *sb);
 
 #endif

@@ -12,7 +12,7 @@
 /* Takes one row. The row and whatever the function allocates from cx->arena are freed when it returns. */
 typedef Status BuiltinRowFn(void *arg, const HeapValue *row);
 
-/* The rows of one table on their way to `fn`. */
+/* Says which table's built-in rows are wanted, and which callback receives them. */
 typedef struct BuiltinRows {
     Ctx *cx;
     const Catalog *catalog;
@@ -22,19 +22,19 @@ typedef struct BuiltinRows {
     void *arg;
 } BuiltinRows;
 
-/* Passes all built-in rows of the table. */
+/* Calls to->fn for each built-in row of the catalog table to->table: PostgreSQL's rows, then RustDB's own. */
 STATUS builtin_rows(const BuiltinRows *to);
 /*
- * Passes the rows of a text with a line for each: all fields, separated by |, with ~ for NULL, \e for the
- * empty string, and numbers for values of reg* types.
+ * Parses `text` and calls to->fn for each of its rows. The text has one line for each row, with all fields separated by
+ * |. It has ~ for NULL, \e for the empty string, and numbers for values of reg* types.
  */
 STATUS builtin_text_rows(const BuiltinRows *to, Str text);
-/* Passes the rows that describe RustDB's own functions and views. */
+/* Calls to->fn for the rows of to->table that RustDB adds: its own collations, roles, functions and views. */
 STATUS builtin_own_rows(const BuiltinRows *to);
 
-/* A hash of the definitions of all catalog tables and of all built-in rows. */
+/* Computes a hash of the definitions of all catalog tables and of all built-in rows. The result is cached. */
 STATUS builtin_digest(Ctx *cx, Catalog *c, uint64_t *out_digest);
-/* Extends a hash by some columns of a row: those whose bit is set in `columns`. */
+/* Returns `hash` extended by those columns of the row whose bit is set in `columns`. */
 uint64_t builtin_row_hash(uint64_t hash, const CatShape *shape, const HeapValue *row, uint64_t columns);
 
 #endif

@@ -14,9 +14,9 @@
 
 #include "catalog/catalog.h"
 
-/* The view may be of any database. */
+/* Sets *out_is to whether `database` is template1 with its catalogs not stored yet. The view may be of any database. */
 STATUS catalog_is_deferred(Ctx *cx, CatView *v, Oid database, bool *out_is);
-/* Stores template1 if it is deferred, in a transaction of its own. Needs no arena. */
+/* Stores the catalogs of template1 if it is deferred, in a transaction of its own. cx->arena is not needed. */
 STATUS catalog_store_template(Ctx *cx, Catalog *c);
 
 #endif

@@ -3,7 +3,7 @@
  *
  * Its tables and sequences are locked in ACCESS SHARE mode, so they keep the columns and the storage that the snapshot
  * sees. Other DDL goes on: the catalogs are read by the snapshot, and the tree of an index that is replaced meanwhile
- * stays as long as the snapshot does (F4 of txn). Temporary relations are not locked.
+ * stays as long as the snapshot does (txn, F4). Temporary relations are not locked.
  */
 #ifndef RDB_CATALOG_DEFINE_TEMPLATE_HOLD_H
 #define RDB_CATALOG_DEFINE_TEMPLATE_HOLD_H
@@ -24,10 +24,12 @@ typedef struct TemplateHold {
 } TemplateHold;
 
 /*
- * Between the two, the transaction reads rows, and the view reads catalog rows, by that snapshot. The locks last until
- * the transaction ends. Statuses: those of lock_acquire; ST_OBJECT_IN_USE if new tables keep changing.
+ * Locks the tables and sequences of the view's database, lists them in *out_hold, and takes a snapshot. Until
+ * template_release the transaction reads rows, and the view reads catalog rows, with that snapshot. The locks last
+ * until the transaction ends. Fails as lock_acquire does, or with ST_OBJECT_IN_USE if new tables keep changing.
  */
 STATUS template_hold(Ctx *cx, CatView *v, TemplateHold *out_hold);
+/* Ends the use of the snapshot that template_hold took, and frees the list. It releases no lock. */
 void template_release(CatView *v, TemplateHold *hold);
 
 #endif

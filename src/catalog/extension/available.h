@@ -20,7 +20,7 @@ typedef struct NameList {
     uint32_t n;
 } NameList;
 
-/* A text is NULL where the file does not set it. */
+/* The parameters of a control file. A text is NULL if the file does not set it. */
 typedef struct ExtensionControl {
     const char *name;
     const Extension *built_in; /* NULL: it is made of files */
@@ -32,23 +32,29 @@ typedef struct ExtensionControl {
 
 /* ---- control.c ---- */
 
-/* 22023 for what cannot be part of a file's name. `what` is "extension" or "extension version". */
+/* Fails with 22023 if `name` cannot be part of a file name. `what` is "extension" or "extension version". */
 STATUS extension_check_name(Error *err, const char *what, Str name);
-/* out->name is NULL if there is no such extension. 42601 or 22023, with file and line, for a wrong control file. */
+/*
+ * Reads the primary control file of an extension, or describes a built-in one. out->name is NULL if there is no such
+ * extension. An invalid control file fails with 42601 or 22023, naming the file and the line.
+ */
 STATUS extension_control(Ctx *cx, const char *directory, Str name, ExtensionControl *out);
-/* `primary`, changed by the secondary control file of the version if there is one. */
+/* Copies `primary` to *out, and applies the secondary control file of the version if there is one. */
 STATUS extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version,
                                     ExtensionControl *out);
-/* The names of all, the built-in ones first. */
+/* Lists the names of all available extensions, the built-in ones first. */
 STATUS extension_names(Ctx *cx, const char *directory, NameList *out);
-/* The names of a directory's files that begin with `prefix` and end with `suffix`, without these, sorted. */
+/*
+ * Lists, in sorted order, the files of a directory whose names begin with `prefix` and end with `suffix`. The names are
+ * returned without the prefix and the suffix.
+ */
 STATUS extension_list_files(Ctx *cx, const char *directory, const char *prefix, const char *suffix, NameList *out);
 
 typedef struct ExtensionScript {
     const char *file; /* its name, for messages */
     Str text;         /* in UTF-8; p NULL: a built-in extension without a script */
 } ExtensionScript;
-/* The script that updates to `version`, or with `from` NULL the one that installs it. */
+/* Reads the script that updates the extension from version `from` to `version`, or installs it if `from` is NULL. */
 STATUS extension_script(Ctx *cx, const ExtensionControl *control, const char *from, const char *version,
                         ExtensionScript *out);
 
@@ -69,9 +75,17 @@ typedef struct ExtensionVersions {
     uint32_t n;
 } ExtensionVersions;
 
+/* Lists the versions of an extension, and the updates between them, from the names of its script files. */
 STATUS extension_versions(Ctx *cx, const ExtensionControl *control, ExtensionVersions *out);
-/* Both give the shortest series of versions, with its first and last one; it is empty if there is none. */
+/*
+ * Finds the shortest chain of updates from version `from` to version `to`. *out lists its versions, including the first
+ * and the last, and is empty if there is no such chain.
+ */
 STATUS extension_update_path(Ctx *cx, ExtensionVersions *versions, const char *from, const char *to, NameList *out);
+/*
+ * Finds the shortest chain that begins with an installable version and updates it to `to`. *out lists its versions,
+ * including the first and the last, and is empty if there is no such chain.
+ */
 STATUS extension_install_path(Ctx *cx, ExtensionVersions *versions, const char *to, NameList *out);
 
 #endif

@@ -10,26 +10,40 @@
 
 #include "catalog/catalog.h"
 
-/* For table.c, after it has written the row. */
+/*
+ * Makes the object that `row` defines, if any, a member of the extension that is being created. table.c calls it after
+ * it has inserted the row.
+ */
 STATUS members_note_insert(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row);
+/*
+ * Records the new ACL as the initial privileges, if the update changed the ACL of a member of the extension that is
+ * being created. table.c calls it after it has updated the row.
+ */
 STATUS members_note_update(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *before, const HeapValue *row);
 
-/* *out_extension 0: the object is a member of none. */
+/* Finds the extension that the object is a member of. *out_extension is 0 if there is none. */
 STATUS catalog_extension_of(Ctx *cx, CatView *v, CatAddress object, Oid *out_extension);
-/* In cx->arena; "" if the extension is gone. */
+/* Returns the name of the extension, in cx->arena, or "" if the extension no longer exists. */
 STATUS catalog_extension_name(Ctx *cx, CatView *v, Oid extension, const char **out_name);
-/* Is the object a member of a built-in extension that only superusers may change (Extension.is_guarded)? */
+/*
+ * Sets *out_is to whether the object is a member of a built-in extension that only superusers may change
+ * (Extension.is_guarded).
+ */
 STATUS catalog_is_guarded(Ctx *cx, CatView *v, CatAddress object, bool *out_is);
 
-/* The present privileges of the object become its initial ones. 0A000 for an object that cannot be a member. */
+/*
+ * Makes the object a member of the extension, and records its present privileges as its initial ones. Fails with 0A000
+ * for an object that cannot be a member.
+ */
 STATUS catalog_add_member(Ctx *cx, CatView *v, CatAddress object, Oid extension);
+/* Ends the object's membership in the extension, and deletes its initial privileges. */
 STATUS catalog_remove_member(Ctx *cx, CatView *v, CatAddress object, Oid extension);
-/* For an object, or a column, that is being dropped. */
+/* Deletes the rows in pg_init_privs of an object or a column, for example because it is being dropped. */
 STATUS catalog_forget_initial_privileges(Ctx *cx, CatView *v, CatAddress object);
 
 /*
- * For OR REPLACE and IF NOT EXISTS, which have found the object. An extension's script must not adopt an object that it
- * did not create, so this fails with 55000 in a script unless the object is a member of its extension.
+ * Fails with 55000 if an extension's script is running and the object is not a member of that extension. OR REPLACE and
+ * IF NOT EXISTS call it when they find an existing object: a script must not adopt what it did not create.
  */
 STATUS catalog_script_may_reuse(Ctx *cx, CatView *v, CatAddress object, const char *kind, Str name);
 

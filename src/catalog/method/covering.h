@@ -1,5 +1,6 @@
 /*
- * catalog/method/covering.h: the values of a row that an entry of a B-tree holds.
+ * catalog/method/covering.h: covering B-tree indexes: stores the values of a row in its index entry, and reads them
+ * back.
  *
  * Leading keys that lose nothing are decoded (types/key_decode.h). An index with INCLUDE columns that was built under
  * FEATURE_INDEX_PAYLOADS `has_payloads`: its entries hold all its other columns as the table stores them. A payload has
@@ -21,11 +22,17 @@
 
 #include "catalog/catalog.h"
 
-/* As catalog_index_reads, with the columns of payloads. */
+/*
+ * Sets io_physical[c] for each physical column c that the index depends on: those of catalog_index_reads, and the
+ * INCLUDE columns if its entries have payloads.
+ */
 void index_holds_columns(const CatRelation *rel, const CatIndex *x, bool *io_physical);
-/* Appends the row's payload, if any, to its key. The entry points into `io_key`. */
+/*
+ * Builds the B-tree entry for a row whose key is in `io_key`. The row's payload, if the index has payloads, is appended
+ * to `io_key`. The entry points into that buffer.
+ */
 STATUS index_make_entry(Ctx *cx, const CatIndex *x, const HeapValue *row, Tid tid, StrBuf *io_key, BTreeEntry *out);
-/* Does the payload hold nothing but the row's values? */
+/* Returns whether every value that the payload stores equals the row's value of that column. */
 bool index_payload_agrees(const CatIndex *x, BTreeBytes payload, const HeapValue *row);
 
 /* Which columns of an index are to be read from its entries. */
@@ -37,12 +44,13 @@ typedef struct IndexReader {
     uint8_t forms[CAT_INDEX_COLUMNS_MAX]; /* their KeyForm */
 } IndexReader;
 
+/* Initializes a reader for the entries of an index. No column is wanted yet. */
 void index_reader_init(IndexReader *r, const CatIndex *x);
-/* Adds an attribute. Returns its column in the index, or -1 if the entries do not hold it. */
+/* Adds an attribute to the wanted columns. Returns its column in the index, or -1 if the entries do not hold it. */
 int index_reader_want(IndexReader *r, int16_t attnum);
 /*
- * Sets out_values[k] for each wanted column k. `bytes` are the entry's key and then its payload. They are changed, and
- * strings point into them. False: the entry does not tell all values.
+ * Decodes an entry, and sets out_values[k] for each wanted column k. `bytes` are the entry's key and then its payload.
+ * They are modified, and strings point into them. Returns false if the entry lacks a wanted value.
  */
 MUST_CHECK bool index_reader_read(const IndexReader *r, uint8_t *bytes, uint32_t key_len, uint32_t payload_len,
                                   HeapValue out_values[CAT_INDEX_COLUMNS_MAX]);

@@ -15,11 +15,13 @@
 
 enum { KEY_HEAD_BYTES = 4000 };
 
+/* Returns whether a stored key has the length that cut keys have. A whole key can have that length too. */
 static inline bool key_may_be_cut(size_t stored_len)
 {
     return stored_len == BTREE_ENTRY_MAX;
 }
 
+/* Returns whether the index is a btree index with a key column of variable length. */
 static inline bool index_may_have_long_keys(const CatIndex *x)
 {
     bool may = false;
@@ -29,11 +31,15 @@ static inline bool index_may_have_long_keys(const CatIndex *x)
     return may && x->sections == NULL;
 }
 
-/* The buffer holds a key from `at` to its end. Cuts that key if it is too long. Fails only as a StrBuf does. */
+/*
+ * Replaces the key in the buffer, from offset `at` to its end, by its cut form if it is too long for an entry. A
+ * failure sets io_bytes->failed.
+ */
 void long_key_cut(StrBuf *io_bytes, size_t at);
 /*
- * For a writer whose new key may be cut. Refuses a cut key with 54000 before FEATURE_LONG_KEYS. It also refuses strings
- * that PostgreSQL is sure to refuse, so that a database can move back. The arguments are those of catalog_index_key.
+ * Checks whether a row whose key may be cut can be indexed. Fails with 54000 for a cut key before FEATURE_LONG_KEYS is
+ * active. It also refuses strings that PostgreSQL is sure to refuse, so that a database can move back to PostgreSQL.
+ * The arguments are those of catalog_index_key.
  */
 STATUS long_key_check(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row);
 

@@ -48,7 +48,9 @@ typedef enum IndexSearches {
     SEARCHES_RADIUS      /* exact searches without LIMIT too */
 } IndexSearches;
 
-/* The code of one or more methods. Rows are as for catalog_index_key, and are in the table already. */
+/*
+ * The callbacks of one or more index access methods. Rows are as for catalog_index_key, and are in the table already.
+ */
 typedef struct IndexOps {
     Status (*check)(Ctx *cx, const CatIndex *x); /* refuses a definition; may be NULL */
     /* CatIndex.has_payloads of storage that is created now; NULL: false. */
@@ -73,7 +75,9 @@ typedef struct IndexOps {
     Status (*estimate)(Ctx *cx, const CatIndex *x, const void *query, double radius, double *out_share);
 } IndexOps;
 
-/* What PostgreSQL's method of the name can do, and so what a definition may ask for. */
+/*
+ * An index access method. It has the abilities of PostgreSQL's method of that name, which limit what DDL may ask for.
+ */
 struct IndexMethod {
     const char *name;
     Oid oid;
@@ -87,11 +91,16 @@ struct IndexMethod {
 
 enum { CLASS_OPERATOR_CLASS = 2616 }; /* pg_opclass */
 
-const IndexMethod *index_method(const Catalog *c, Oid oid); /* NULL: there is none */
+/* Returns the index access method with this OID, or NULL if there is none. */
+const IndexMethod *index_method(const Catalog *c, Oid oid);
+/* Returns, for each approximate method, the session's value of the setting that trades time for recall. */
 IndexEfforts index_efforts(const Catalog *c, const struct SessionSettings *settings);
-/* The index's integer storage parameter of this name. Not for btree. */
+/* Returns the index's integer storage parameter `name`, or `if_unset`. The index must not be a btree index. */
 uint32_t index_option(const CatIndex *x, const char *name, uint32_t if_unset);
-/* Such a table frees its empty pages only after IndexOps.vacuum, or dead entries would name its next rows. */
+/*
+ * Returns whether an index of the table has an IndexOps.vacuum. Such a table frees its empty pages only after that has
+ * run, since dead entries would otherwise point to the rows that reuse the pages.
+ */
 bool indexes_need_vacuum(const CatRelation *rel);
 
 /* ---- operator classes (classes.c) ---- */
@@ -104,23 +113,32 @@ typedef struct CatOpclass {
     char name[CAT_NAME_MAX + 1];
 } CatOpclass;
 
+/* Reads the operator class with this OID. out->oid is 0 if there is none. */
 STATUS catalog_opclass(Ctx *cx, CatView *v, Oid oid, CatOpclass *out);
-/* schema 0: along the search path. */
+/*
+ * Finds an operator class of the method by name, in `schema` or, if that is 0, along the search path. out->oid is 0 if
+ * there is none.
+ */
 STATUS catalog_opclass_named(Ctx *cx, CatView *v, Oid method, Oid schema, Str name, CatOpclass *out);
+/* Finds the method's default operator class that fits the type best. out->oid is 0 if there is none. */
 STATUS catalog_opclass_default(Ctx *cx, CatView *v, Oid method, Oid type, CatOpclass *out);
-/* Is the type the class's own, or one that the class serves as such? */
+/*
+ * Returns whether the class can index the type: it is the class's own type, or is served as that type without a
+ * conversion, as by an implicit binary cast.
+ */
 bool opclass_accepts(const CatOpclass *opclass, Oid type);
-/* The code behind a class of a method other than btree, for values of the type. NULL: there is none. */
+/* Returns the implementation of a class for values of the type, or NULL. The class's method must not be btree. */
 const IndexClass *opclass_code(const CatOpclass *opclass, Oid type);
-/* The class's row for a function with the indexed value as this argument. NULL: there is none. */
+/* Returns the class's search operator that calls `fn` with the indexed value as argument `column_arg`, or NULL. */
 const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg);
+/* Returns the class's ordering operator that calls `fn` with the indexed value as argument `column_arg`, or NULL. */
 const IndexOperator *index_class_distance(const IndexClass *class, const FnRow *fn, unsigned column_arg);
 
 /* ---- entries (entries.c) ---- */
 
 enum { KEY_MARK = 0, KEYLESS_MARK = 1, JOINT_SECTION = CAT_INDEX_COLUMNS_MAX, JOINT_LEADS_MAX = 8 };
 
-/* Of an index whose method is not btree. */
+/* The operator classes and options of an index whose method is not btree. */
 typedef struct CatSections {
     const IndexClass *classes[CAT_INDEX_COLUMNS_MAX];
     uint8_t n_leads; /* 0: there is no joint section */
@@ -129,7 +147,10 @@ typedef struct CatSections {
     char **options;        /* each is name=value; ends with NULL */
 } CatSections;
 
-/* Sets x->ops and x->sections, on `a`, once the types of the keys are known. `options` is pg_class.reloptions. */
+/*
+ * Sets x->ops and x->sections while an index is loaded, once the types of its keys are known. It allocates from `a`.
+ * `options` is pg_class.reloptions.
+ */
 STATUS index_load_method(Ctx *cx, CatView *v, Arena *a, const HeapValue *options, CatIndex *x);
 
 /* The keys of one row in one index. */
@@ -141,17 +162,27 @@ struct CatEntries {
     Arena scratch;
 };
 
+/* Initializes an empty set of keys. */
 void cat_entries_init(CatEntries *e, Budget *budget);
-void cat_entries_done(CatEntries *e); /* also of a zeroed one */
-/* As catalog_index_key, for an index of any method: e->sorted gets the keys, ascending and each once. */
+/* Frees the set's memory. A zeroed set is allowed. */
+void cat_entries_done(CatEntries *e);
+/*
+ * Computes the keys that a row has in an index of any method, and puts them in e->sorted, ascending and without
+ * duplicates. A method without IndexOps.row_keys gives none. The arguments are those of catalog_index_key.
+ */
 STATUS catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+/* Implements IndexOps.row_keys for btree: adds the row's one key to e->sorted, unless the index leaves the row out. */
 STATUS btree_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+/* Implements IndexOps.row_keys for inverted indexes: puts the row's keys in e->sorted, ascending and distinct. */
 STATUS inverted_row_keys(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
-/* The same with e->payload, for a row that has the columns of index_holds_columns. */
+/*
+ * Computes the keys as catalog_index_entries does, and e->payload too. The row must have the columns that
+ * index_holds_columns names.
+ */
 STATUS catalog_index_whole_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
-/* Fills only e->keys, in any order and with repetitions. Not for btree. */
+/* Computes a row's keys in an index that is not btree. It fills only e->keys, in any order and with duplicates. */
 STATUS catalog_index_collect(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
-/* Is the key among e->sorted? */
+/* Returns whether the key is in e->sorted. */
 bool cat_entries_have(const CatEntries *e, BTreeBytes key);
 
 #endif

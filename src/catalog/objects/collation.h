@@ -27,20 +27,24 @@
 enum { CLASS_COLLATION = 3456, COLLATION_ANY_ENCODING = -1, COLLATION_UTF8 = 6 };
 
 /*
- * The collator of a collation; NULL for 0 and for the locale C. COLLATION_DEFAULT is the locale of the view's database.
- * Fails with 42704 (undefined_object) if there is no such collation.
+ * Returns the collator of a collation, or NULL for OID 0 and for the locale C. COLLATION_DEFAULT is the locale of the
+ * view's database. Fails with 42704 (undefined_object) if there is no such collation.
  */
 STATUS catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out_collator);
-/* The collator of a definition, which need not be in the catalog. Statuses: collator_open. */
+/* Opens the collator for a definition, which need not be in the catalog. Fails as collator_open does. */
 STATUS catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, const Collator **out_collator);
-/* The definitions in rows of pg_collation and pg_database; they point into the rows. */
+/* Returns the collator definition in a row of pg_collation. Its strings point into the row. */
 CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row);
+/* Returns the collator definition in a row of pg_database. Its strings point into the row. */
 CollatorSpec catalog_database_spec(const HeapValue *row);
-bool catalog_sorts_as_glibc(const CatView *v);     /* of the view's database */
-bool catalog_has_postgres_regex(const CatView *v); /* likewise */
+/* Returns whether the libc locales of the view's database sort as glibc does, rather than by ICU. */
+bool catalog_sorts_as_glibc(const CatView *v);
+/* Returns whether regular expressions in the view's database have PostgreSQL's character classes and rules. */
+bool catalog_has_postgres_regex(const CatView *v);
 /*
- * The datcollversion of a database with this definition, in cx->arena; empty for NULL. `claimed` takes the place of its
- * collator's version, unless p is NULL. The text has the marks that the flags of `spec` ask for.
+ * Computes the datcollversion of a database with this definition, in cx->arena. An empty text stands for NULL.
+ * `claimed` replaces the collator's version, unless claimed.p is NULL. The text has the marks that the flags of `spec`
+ * ask for.
  */
 STATUS catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, Str claimed, const char **out_text);
 
@@ -51,9 +55,12 @@ STATUS catalog_database_version(Ctx *cx, Catalog *c, const CollatorSpec *spec, S
 STATUS catalog_collation_oid(Ctx *cx, CatView *v, Str schema, Str name, Oid *out_oid);
 /* Records 42704 (undefined_object) for a collation that was not found. */
 Status catalog_missing_collation(Ctx *cx, Str schema, Str name);
-/* Appends the name, quoted, and qualified if the search path does not find it. */
+/*
+ * Appends the collation's name, quoted, and qualified if the search path does not find it. *out_found is false if there
+ * is no such collation.
+ */
 STATUS catalog_collation_text(Ctx *cx, CatView *v, Oid collation, StrBuf *out, bool *out_found);
-/* The bare name, in cx->arena; empty if there is no such collation. */
+/* Returns the collation's unqualified name, in cx->arena, or "" if there is no such collation. */
 STATUS catalog_collation_name(Ctx *cx, CatView *v, Oid collation, const char **out_name);
 
 /* Records that the object needs the collation, unless that is built in. */

@@ -12,6 +12,7 @@
 
 enum { TYPMOD_OF_IDENTITY = INT32_MAX };
 
+/* Returns whether this call of nextval fills an identity column. Returns false for NULL. */
 static inline bool call_fills_identity(const FnCall *nextval)
 {
     return nextval != NULL && nextval->args[0].typmod == TYPMOD_OF_IDENTITY;

@@ -9,9 +9,12 @@
 #include "catalog/catalog.h"
 #include "types/array/reshape.h"
 
-/* In `arena`. NULL unless `t` is a composite type that still exists, or an array of one. */
+/*
+ * Reads the present layout of type `t` into `arena`. The result is NULL unless `t` is a composite type that still
+ * exists, or an array of one.
+ */
 STATUS catalog_layout(Ctx *cx, CatView *v, Arena *arena, const ValueType *t, const RecordLayout **out_layout);
-/* With the field that `change` has just removed, in cx->arena. */
+/* Reads the layout that `t` had before `change`, with the field that it has just removed, into cx->arena. */
 STATUS catalog_layout_before(Ctx *cx, CatView *v, const RecordReshape *change, const ValueType *t,
                              const RecordLayout **out_layout);
 

@@ -12,15 +12,18 @@
 /* The bits of rdb_storage.icu_version that hold the stamp, and CatIndex.stale_icu if it is another. */
 enum { LIBRARY_STAMP_BITS = 0x7EFF0000, STALE_BY_LIBRARY = -2 };
 
+/* Returns the stamp of the libraries that this server has. It is never 0. */
 int32_t libraries_stamp(void);
-/* Stamps a new index, if it needs that. */
+/* Stores the present stamp for a new index, if its expressions or its predicate call into a library. */
 STATUS libraries_note_index(Ctx *cx, CatView *v, const CatIndex *index);
-/* 55000, or why the libraries cannot be loaded. */
+/* Records the error for using an index with another stamp: 55000, or the reason why the libraries cannot be loaded. */
 Status libraries_refuse_index(Ctx *cx, const CatIndex *index);
 
-/* In storage_row.c. `row` is of rdb_storage. */
+/* Returns the stamp in a row of rdb_storage, or 0 if it has none. This and the next two are in storage_row.c. */
 int32_t storage_stamp(const HeapValue *row);
+/* Returns whether a row of rdb_storage has a stamp that differs from that of this server's libraries. */
 bool storage_has_other_stamp(const HeapValue *row);
+/* Adds the stamp to the relation's row of rdb_storage. Does nothing for stamp 0. */
 STATUS storage_set_stamp(Ctx *cx, CatView *v, Oid database, Oid relid, int32_t stamp);
 
 #endif

@@ -24,16 +24,20 @@ typedef struct NotNull {
     bool is_local, is_validated, no_inherit;
 } NotNull;
 
+/* Returns whether the constraint is a NOT NULL constraint in the checked form. */
 static inline bool cat_is_not_null_check(const CatConstraint *k)
 {
     return k->type == 'c' && k->match == MATCH_NOT_NULL;
 }
 
-/* The column's row of the named form (`type` 'n'), or its first of the checked form ('c'). NULL: it has none. */
+/* Returns the column's constraint in the named form (`type` 'n'), or its first in the checked form ('c'), or NULL. */
 const CatConstraint *cat_not_null_row(const CatRelation *rel, int16_t attnum, char type);
-/* The one constraint of a column. The checked form counts only while attnotnull is false. */
+/*
+ * Describes the NOT NULL constraint of a column, in whichever form it has. out->oid is 0 if there is none. The checked
+ * form counts only while attnotnull is false.
+ */
 STATUS catalog_not_null(Ctx *cx, CatView *v, const CatRelation *rel, const CatColumn *c, NotNull *out);
-/* The name of the column whose implied constraint has this OID, in cx->arena. NULL: there is none. */
+/* Finds the column whose implied NOT NULL constraint has this OID. Returns its name in cx->arena, or NULL. */
 STATUS catalog_implied_not_null(Ctx *cx, CatView *v, Oid constraint, const char **out_column);
 /* Turns the checked form into the named one, which keeps the OID. The caller sets attnotnull. */
 STATUS catalog_promote_not_null(Ctx *cx, CatView *v, Oid table, Oid constraint);

@@ -11,8 +11,8 @@
 #include "catalog/catalog.h"
 
 /*
- * The OID is never given again if the view's transaction commits. For databases and collations, which every engine of a
- * cluster remembers by their OIDs for as long as it runs. Once for each OID.
+ * Ensures that the OID is never assigned again, if the view's transaction commits. This is for databases and
+ * collations, which every engine of a cluster remembers by OID for as long as it runs. Call it once for each OID.
  */
 STATUS catalog_retire_oid(Ctx *cx, CatView *v, Oid oid);
 
@@ -25,8 +25,9 @@ typedef struct OidWindow {
     uint64_t used[WINDOW_OIDS / 64];
 } OidWindow;
 
-/* Fills `used` for the OIDs from `first` on. */
+/* Sets the bit in w->used of each OID from w->first on that is in use in any database. */
 STATUS oid_window_fill(Ctx *cx, CatView *v, OidWindow *w);
+/* Frees the catalog's window, if it has one. */
 void oid_window_free(Catalog *c);
 
 #endif

@@ -17,13 +17,18 @@ typedef struct CatProjection {
     Str error;         /* why it has stopped; p NULL: it has not. In cx->arena */
 } CatProjection;
 
+/* Reads the view's row of rdb_projection. out_projection->view is 0 if the relation is no projection. */
 STATUS catalog_projection(Ctx *cx, CatView *v, Oid view, CatProjection *out_projection);
-/* The same by the statement's snapshot, so that it belongs to the rows of the view that the statement sees. */
+/*
+ * Reads the view's row of rdb_projection with the statement's snapshot, so that it matches the rows of the view that
+ * the statement sees.
+ */
 STATUS catalog_projection_seen(Ctx *cx, CatView *v, Oid view, CatProjection *out_projection);
-/* The OIDs of all projections of the database, ascending, in cx->arena. */
+/* Lists the OIDs of all projections of the database, ascending, in cx->arena. */
 STATUS catalog_projections(Ctx *cx, CatView *v, const Oid **out_views, uint32_t *out_n);
+/* Inserts or replaces the projection's row of rdb_projection. */
 STATUS catalog_set_projection(Ctx *cx, CatView *v, const CatProjection *projection);
-/* With its state. Does nothing for a relation that is no projection. */
+/* Deletes the view's row of rdb_projection and its state. Does nothing for a relation that is no projection. */
 STATUS catalog_drop_projection(Ctx *cx, CatView *v, Oid view);
 
 /* ---- state: entries by section, key and place. Keys may have any length. What is read lies in cx->arena ---- */
@@ -34,16 +39,19 @@ typedef struct CatStateKey {
     Str key;
 } CatStateKey;
 
-/* An entry with the place 0. out_data->p NULL: there is none. */
+/* Reads the data of the key's entry with place 0. out_data->p is NULL if there is none. */
 STATUS catalog_state_get(Ctx *cx, CatView *v, const CatStateKey *key, Str *out_data);
-STATUS catalog_state_put(Ctx *cx, CatView *v, const CatStateKey *key, Str data); /* data.p NULL removes it */
+/* Inserts or replaces the key's entry with place 0. If data.p is NULL, it deletes the entry. */
+STATUS catalog_state_put(Ctx *cx, CatView *v, const CatStateKey *key, Str data);
+/* Calls `fn` with the data of each entry in one section of the view's state. */
 STATUS catalog_state_each(Ctx *cx, CatView *v, Oid view, uint8_t section, Status (*fn)(void *arg, Str data), void *arg);
 
-/* Entries without data, of which one key may have many. */
+/* Adds an entry that has a place and no data. One key may have many such entries. */
 STATUS catalog_state_add_place(Ctx *cx, CatView *v, const CatStateKey *key, uint64_t place);
-/* Removes n entries of the key and gives their places. ST_RETRY, with no error set: it has fewer. */
+/* Removes n entries of the key and returns their places. Returns ST_RETRY, with no error set, if it has fewer. */
 STATUS catalog_state_take_places(Ctx *cx, CatView *v, const CatStateKey *key, uint32_t n, uint64_t *out_places);
 
+/* Deletes all entries of the view's state. */
 STATUS catalog_state_clear(Ctx *cx, CatView *v, Oid view);
 
 #endif

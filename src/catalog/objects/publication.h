@@ -36,31 +36,31 @@ typedef struct CatPublishing {
     uint8_t lacks_identity, filter_beyond_identity, list_without_identity; /* sets of PUBLISH_... */
 } CatPublishing;
 
-/* Can a publication have it: is it a permanent table of a user? */
+/* Returns whether the relation can be in a publication, that is, whether it is a permanent user table. */
 static inline bool cat_is_publishable(const CatRelation *rel)
 {
     return rel->kind == 'r' && rel->persistence == 'p' && rel->oid >= OID_FIRST_NORMAL;
 }
 
-/* The index whose key is the table's replica identity; NULL under FULL and NOTHING, or if there is none. */
+/* Returns the index whose key is the table's replica identity, or NULL under FULL and NOTHING or if there is none. */
 const CatIndex *cat_identity_index(const CatRelation *rel);
-/* Is the column a part of the replica identity? Under FULL all are. */
+/* Returns whether the column is part of the table's replica identity. Under FULL all columns are. */
 bool cat_in_identity(const CatRelation *rel, int16_t attnum);
 
-/* Does a publication have a row filter for it? */
+/* Returns whether any publication has a row filter for the table. */
 bool cat_is_filtered(const CatRelation *rel);
 
-/* 55000 or 42P10 if the table's publications forbid the action, PUBLISH_UPDATE or PUBLISH_DELETE. */
+/* Fails with 55000 or 42P10 if the table's publications forbid `action`, which is PUBLISH_UPDATE or PUBLISH_DELETE. */
 STATUS catalog_may_publish(Ctx *cx, const CatRelation *rel, uint8_t action);
 
-/* The actions of a row of pg_publication. */
+/* Returns the set of PUBLISH_... actions that a row of pg_publication publishes. */
 uint8_t publication_actions(const HeapValue *row);
-/* pg_publication_rel.prattrs as an array in `arena`; none for NULL. */
+/* Converts a value of pg_publication_rel.prattrs to an array in `arena`. NULL gives an empty array. */
 STATUS publication_columns(Ctx *cx, Arena *arena, const HeapValue *value, const int16_t **out_columns, uint16_t *out_n);
-/* Before a change of any publication: all relations are loaded anew. */
+/* Invalidates all cached relations. Call it before any publication is changed. */
 STATUS catalog_touch_all_relations(Ctx *cx, CatView *v);
 
-/* For loading a relation, after its indexes and parents: sets rel->publishing, in `arena`. */
+/* Sets rel->publishing, in `arena`, while a relation is loaded. Its indexes and parents must be loaded already. */
 STATUS publishing_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel);
 
 #endif

@@ -13,7 +13,10 @@ typedef struct CatRangeNew {
     Oid collation, opclass, subtype_diff;
 } CatRangeNew;
 
-/* The range type, its multirange type, the types of their arrays, and the row of pg_range. 42710, 54000. */
+/*
+ * Creates the range type, its multirange type, the array types of both, and the row of pg_range. *out_oid is the range
+ * type's OID. It can fail with 42710 (duplicate_object) or 54000 (program_limit_exceeded).
+ */
 STATUS catalog_create_range(Ctx *cx, CatView *v, const CatRangeNew *range, Oid *out_oid);
 
 #endif

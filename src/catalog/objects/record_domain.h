@@ -9,9 +9,12 @@
 
 #include "catalog/catalog.h"
 
-/* The type below all domains, which is `type` itself if that is no domain. `v` may be NULL. */
+/* Finds the base type below all levels of user domains, which is `type` itself if that is no domain or `v` is NULL. */
 STATUS catalog_below_domains(Ctx *cx, CatView *v, Oid type, Oid *out_base);
-/* type_has_domain, also for these domains. */
+/*
+ * Sets *out_has to whether the type is a domain, as type_has_domain does, but also tells these domains apart from plain
+ * composite types.
+ */
 STATUS catalog_has_domain(Ctx *cx, CatView *v, const ValueType *t, bool *out_has);
 
 #endif

@@ -6,7 +6,10 @@
 
 #include "catalog/catalog.h"
 
-/* Fails with 42704 if the role is gone. DROP ROLE takes the lock alone, then looks for what depends on the role. */
+/*
+ * Takes a shared lock on the role, so that it cannot be dropped before the transaction ends. Fails with 42704 if the
+ * role no longer exists. DROP ROLE takes the lock exclusively, and then looks for what depends on the role.
+ */
 STATUS catalog_keep_role(Ctx *cx, CatView *v, Oid role);
 
 #endif

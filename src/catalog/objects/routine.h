@@ -22,41 +22,48 @@ typedef struct CatCandidates {
     uint32_t n;
 } CatCandidates;
 
-/* Those of all schemas. */
+/* Lists the user-defined functions of this name, in all schemas. */
 STATUS catalog_routines_named(Ctx *cx, CatView *v, Str name, CatCandidates *out);
+/* Lists the user-defined operators of this name, in all schemas. */
 STATUS catalog_operators_named(Ctx *cx, CatView *v, Str name, CatCandidates *out);
-/* Also built-in ones. The result is NULL if there is none. */
+/* Finds a function by OID, built-in or user-defined. The result is NULL if there is none. */
 STATUS catalog_routine(Ctx *cx, CatView *v, Oid oid, const FnRow **out_fn);
+/* Finds an operator by OID, built-in or user-defined. The result is NULL if there is none. */
 STATUS catalog_operator(Ctx *cx, CatView *v, Oid oid, const OperRow **out_oper);
-/* A row of pg_proc, which need not be in the catalog yet. */
+/* Builds the description of a function from a row of pg_proc, which need not be in the catalog yet. */
 STATUS catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const UserFn **out_fn);
 
-/* All casts of users, sorted by source and target, which are declared types. */
+/* Lists all user-defined casts, sorted by source and target, which are declared types. */
 STATUS catalog_casts(Ctx *cx, CatView *v, const CastRow **out_rows, uint32_t *out_n);
 
-/* catalog_value_type, but a pseudo-type without values, such as trigger, has P_NONE instead of failing. */
+/*
+ * Describes a type as catalog_value_type does, but gives P_NONE for a pseudo-type without values, such as trigger,
+ * instead of failing.
+ */
 STATUS catalog_parameter_type(Ctx *cx, CatView *v, Oid oid, ValueType *out);
-/* May v->role call the routine whose row of pg_proc this is? 42501 "permission denied for function f". */
+/* Fails with 42501 unless v->role has EXECUTE on the routine with this row of pg_proc. */
 STATUS catalog_may_execute(Ctx *cx, CatView *v, const HeapValue *row);
 /*
- * A built-in function that PUBLIC may call at first is checked by the binder, once GRANT or REVOKE has changed its
- * privileges. out_row->values is then its row of pg_proc, and otherwise NULL.
+ * Returns the row in pg_proc of a built-in function that PUBLIC may call by default, if GRANT or REVOKE has changed its
+ * privileges. The binder must then check them. Otherwise out_row->values is NULL.
  */
 STATUS catalog_altered_builtin(Ctx *cx, CatView *v, const FnRow *fn, CatRow *out_row);
 /*
- * Any other calls this when it runs. 42501 unless `role` is a superuser, has been granted EXECUTE, or has the
- * privileges of `entitled` (0 = none).
+ * Fails with 42501 unless `role` is a superuser, has been granted EXECUTE on `fn`, or has the privileges of role
+ * `entitled` (0 = none). A built-in function that PUBLIC may not call by default calls this when it runs.
  */
 STATUS catalog_may_call_restricted(Ctx *cx, CatView *v, const FnRow *fn, Oid role, Oid entitled);
 
-/* Values for rows of pg_proc, in cx->arena: an array with one dimension and this lower bound; `items` are physical. */
+/*
+ * Builds a one-dimensional array with lower bound `lower` from `n` physical values, in cx->arena, for a row of pg_proc.
+ */
 STATUS catalog_array_value(Ctx *cx, Oid element, int32_t lower, const void *items, uint32_t n, HeapValue *out);
-/* The elements of a text[] column, which may be NULL, with zero bytes behind them; in cx->arena. */
+/* Converts a text[] value to an array of C strings in cx->arena. NULL gives an empty array. */
 STATUS catalog_text_array(Ctx *cx, const HeapValue *value, const char ***out_texts, uint32_t *out_n);
 
 /* UserFn.language of a function of language C that is no kernel: the session runs it as it runs a body (src/contrib). */
 enum { OID_LANGUAGE_NATIVE = 15 };
-/* prolang of a row of pg_proc, or OID_LANGUAGE_NATIVE. */
+/* Returns the prolang of a row of pg_proc, or OID_LANGUAGE_NATIVE for a C function that the session runs itself. */
 Oid catalog_routine_language(const HeapValue *row);
 
 #endif

@@ -24,14 +24,18 @@ typedef struct CatRule {
     const char *actions;   /* separated by semicolons; NULL = NOTHING */
 } CatRule;
 
+/* Returns whether the rule's texts are in the bound form. That is also true of a rule without any text. */
 bool rule_is_bound(const CatRule *rule);
 
 /* Reads a row of pg_rewrite; the texts are in `arena`. */
 STATUS rule_of_row(Ctx *cx, Arena *arena, const HeapValue *row, CatRule *out_rule);
-/* Writes the row, over `replaced` unless that has no values, and sets io_rule->oid. Dependencies are the caller's. */
+/*
+ * Writes the rule's row of pg_rewrite, and sets io_rule->oid. If `replaced` has values, that row is overwritten and its
+ * OID and enabled state are kept. The caller records the dependencies.
+ */
 STATUS catalog_store_rule(Ctx *cx, CatView *v, Oid relation, const CatRow *replaced, CatRule *io_rule);
 
-/* For loading a relation: its rules, in `arena`. */
+/* Loads the relation's INSERT, UPDATE and DELETE rules into rel->rules, in `arena`. */
 STATUS rules_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel);
 
 #endif

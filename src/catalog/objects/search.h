@@ -10,30 +10,50 @@
 #include "catalog/catalog.h"
 #include "types/search/config.h"
 
-/* The result lasts until the end of the transaction in which a later call has given another. */
+/*
+ * Returns all text search objects of the database as one TsLookup. The result stays valid until the end of the
+ * transaction in which a later call returns a different one.
+ */
 STATUS catalog_search_objects(Ctx *cx, CatView *v, const TsLookup **out_lookup);
-/* Before a row of pg_ts_config, pg_ts_config_map or pg_ts_dict is written. */
+/* Invalidates the cached TsLookup. Call it before a row of pg_ts_config, pg_ts_config_map or pg_ts_dict is written. */
 STATUS catalog_search_changed(Ctx *cx, CatView *v);
-/* `table` is pg_ts_config, pg_ts_dict, pg_ts_parser or pg_ts_template. schema 0: along the path. *out_oid 0: none. */
+/*
+ * Finds a text search object by name, in `schema` or, if that is 0, along the search path. `table` is pg_ts_config,
+ * pg_ts_dict, pg_ts_parser or pg_ts_template. *out_oid is 0 if there is none.
+ */
 STATUS catalog_search_oid(Ctx *cx, CatView *v, CatTableNo table, Oid schema, Str name, Oid *out_oid);
-/* The configuration that a value of default_text_search_config names; *out_oid 0: none. In name_text.c. */
+/* Finds the configuration that a value of default_text_search_config names. *out_oid is 0 if none. In name_text.c. */
 STATUS catalog_search_config_named(Ctx *cx, CatView *v, Str text, Oid *out_oid);
-/* Its name with the schema, in cx->arena; out_name->p NULL: there is none. */
+/*
+ * Returns the schema-qualified name of the configuration that `text` names, in cx->arena. out_name->p is NULL if there
+ * is none.
+ */
 STATUS catalog_search_config_text(Ctx *cx, CatView *v, Str text, Str *out_name);
 
 typedef struct SearchOption {
     Str name, value;
 } SearchOption;
-/* Takes the next of "name = 'value', ...", as pg_ts_dict.dictinitoption has them. False at the end. */
+/*
+ * Removes the next option from a list "name = 'value', ..." as in pg_ts_dict.dictinitoption. Returns false at its end.
+ */
 bool search_next_option(Str *io_options, SearchOption *out_option);
-/* 22023 for a wrong or missing option, 0A000 for a template or an option that needs a file. */
+/*
+ * Builds a dictionary from its template and options. Fails with 22023 for a wrong or missing option, and with 0A000 for
+ * a template or an option that needs a file.
+ */
 STATUS search_read_dictionary(Oid template, Str options, Error *err, TsDictionary *out_dictionary);
 
-/* Can the keys of the index depend on this configuration or dictionary? With `object` 0: on one that it does not name? */
+/*
+ * Sets *out_uses to whether the index's keys can depend on the configuration or dictionary `object`. With `object` 0 it
+ * tells whether they can depend on one that the index does not name.
+ */
 STATUS search_index_uses(Ctx *cx, const CatIndex *index, Oid object, bool *out_uses);
 
-/* For the catalog itself. The first sets io_computed->search if the expressions need it. */
+/*
+ * Sets io_computed->search to a copy of the TsLookup in `arena`, if the index's expressions need it. For the catalog.
+ */
 STATUS search_load_for_index(Ctx *cx, CatView *v, Arena *arena, unsigned n_keys, CatComputed *io_computed);
+/* Releases the view's outdated TsLookups, and with `also_current` the current one too. For the catalog. */
 void search_release(CatView *v, bool also_current);
 /* As the `object` of search_index_uses: whatever may stem a word. */
 enum { SEARCH_STEMMERS = OID_TS_SNOWBALL_TEMPLATE };

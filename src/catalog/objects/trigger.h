@@ -43,15 +43,15 @@ typedef struct CatTrigger {
     const char *old_table, *new_table; /* names of its transition tables; NULL = none */
 } CatTrigger;
 
-/* `replica`: session_replication_role is replica. */
+/* Returns whether a trigger with this tgenabled fires. `replica` says that session_replication_role is replica. */
 static inline bool trigger_fires(char enabled, bool replica)
 {
     return enabled == TRIGGER_ALWAYS || enabled == (replica ? TRIGGER_ON_REPLICA : TRIGGER_ON_ORIGIN);
 }
 
 /*
- * Gives a foreign key its triggers, unless it has them. One that an earlier format had in a prepared transaction is
- * without them. Does nothing for other constraints.
+ * Creates the four internal triggers of a foreign key, unless it has them. A key that a prepared transaction created
+ * under an earlier format lacks them. Does nothing for other constraints.
  */
 STATUS catalog_add_triggers(Ctx *cx, CatView *v, Oid constraint);
 /* Sets tgenabled in a row of pg_trigger. The caller has locked the trigger's table. */

@@ -7,7 +7,7 @@
 #include "catalog/catalog.h"
 #include "types/array/array.h"
 
-/* NULL reads as an empty array. */
+/* Returns a view of an array value. NULL reads as an empty array. */
 static inline ArrayView cat_get_array(const HeapValue *value)
 {
     ArrayView a = {.n = 0};
@@ -17,7 +17,7 @@ static inline ArrayView cat_get_array(const HeapValue *value)
     return a;
 }
 
-/* Compares the bytes, not by the type's equality. */
+/* Returns whether two values have the same bytes, or are both NULL. It does not use the type's equality operator. */
 static inline bool cat_same_value(const ValueType *type, const HeapValue *a, const HeapValue *b)
 {
     if (a->state != HEAP_PRESENT || b->state != HEAP_PRESENT) {

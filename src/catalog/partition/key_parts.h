@@ -9,13 +9,13 @@
 
 #include "catalog/catalog.h"
 
-/* Is there a constraint at this place, and one that is no such part? */
+/* Returns whether rel->constraints[at] exists and is not the part of a foreign key for one referenced partition. */
 static inline bool cat_is_own_constraint(const CatRelation *rel, unsigned at)
 {
     return at < rel->n_constraints && !rel->constraints[at].for_referenced_partition;
 }
 
-/* NULL: the table has none with that OID. */
+/* Returns the table's constraint with this OID, or NULL. */
 const CatConstraint *cat_constraint_by_oid(const CatRelation *rel, Oid oid);
 
 #endif

@@ -66,7 +66,7 @@ typedef struct CatPartitioning {
     uint32_t n_listed;
 } CatPartitioning;
 
-/* What partition_find takes the values of. */
+/* Returns the key whose values partition_find expects: `hashed` if there is one, and otherwise the partition key. */
 static inline const CatIndex *partition_routing_key(const CatPartitioning *p)
 {
     return p->hashed.n_keys > 0 ? &p->hashed : &p->key;
@@ -74,33 +74,38 @@ static inline const CatIndex *partition_routing_key(const CatPartitioning *p)
 
 /* ---- bound.c ---- */
 
-/* Appends the form that pg_class.relpartbound holds. Only partition_bound_decode reads it. */
+/* Appends the bound in the form that pg_class.relpartbound holds. Only partition_bound_decode reads that form. */
 STATUS partition_bound_encode(Ctx *cx, const CatPartitioning *p, const PartitionBound *bound, StrBuf *out);
+/* Returns whether the text begins and ends as the output of partition_bound_encode does. */
 bool partition_bound_is_encoded(Str text);
-/* The values live in `a`. ST_CORRUPTED if the text is no bound for this key. */
+/* Parses a value of relpartbound, allocating from `a`. Fails with ST_CORRUPTED if it is no bound for this key. */
 STATUS partition_bound_decode(Ctx *cx, Arena *a, const CatPartitioning *p, Str text, PartitionBound *out);
 /* Appends FOR VALUES ... or DEFAULT, as pg_get_expr shows it. */
 STATUS partition_bound_text(FnCtx *fx, const CatPartitioning *p, const PartitionBound *bound, StrBuf *out);
-/* Appends the key of one value of key column `column`, with the byte before it. */
+/*
+ * Appends the comparable key of one value of key column `column`: its BoundKind byte, and then the value if it has one.
+ * The kind must not be BOUND_NULL.
+ */
 void partition_key_append(const CatPartitioning *p, unsigned column, const BoundValue *value, StrBuf *out);
-/* The key of n values, one for each of the first key columns, in `a`. */
+/* Builds, in `a`, the comparable key of `n` values, one for each of the first key columns. */
 STATUS partition_key_of(Ctx *cx, Arena *a, const CatPartitioning *p, const BoundValue *values, unsigned n, Str *out);
 
 /* ---- search.c: all by binary search ---- */
 
-/* The first range whose upper bound is above the key; n_bounded if there is none. */
+/* Returns the number of the first range partition whose upper bound is above the key, or n_bounded if none is. */
 uint32_t partition_range_above(const CatPartitioning *p, Str key);
-/* The first place in `listed` that is not below the key. */
+/* Returns the first position in p->listed whose key is not below `key`, or n_listed. */
 uint32_t partition_listed_from(const CatPartitioning *p, Str key);
+/* Returns the number of the hash partition that accepts this hash value, or PARTITION_NONE. */
 uint32_t partition_of_hash(const CatPartitioning *p, uint64_t hash);
 /*
- * The partition for a row with these key values (BOUND_VALUE or BOUND_NULL), or PARTITION_NONE. `scratch` is
- * overwritten.
+ * Finds the number of the partition for a row with these key values (BOUND_VALUE or BOUND_NULL), or PARTITION_NONE.
+ * `scratch` is overwritten.
  */
 STATUS partition_find(Ctx *cx, const CatPartitioning *p, const BoundValue *values, StrBuf *scratch, uint32_t *out);
-/* A partition that takes a row which `bound` would take too, or PARTITION_NONE. The default partition is none. */
+/* Finds a partition whose bound overlaps `bound`, or PARTITION_NONE. The default partition does not count. */
 STATUS partition_overlap(Ctx *cx, const CatPartitioning *p, const PartitionBound *bound, uint32_t *out);
-/* The place of a table among the partitions. For DDL: it looks at each. */
+/* Returns the position of a table among the partitions, or PARTITION_NONE. The search is linear, and meant for DDL. */
 uint32_t partition_number(const CatPartitioning *p, Oid table);
 
 /* ---- constraint.c ---- */
@@ -111,31 +116,45 @@ uint32_t partition_number(const CatPartitioning *p, Oid table);
  */
 STATUS partition_bound_condition(Ctx *cx, CatView *v, const CatRelation *parent, const PartitionBound *bound,
                                  StrBuf *out, bool *io_any);
-/* The same for the whole partition constraint of a table, which includes those of its ancestors. */
+/*
+ * Appends the whole partition constraint of a table as SQL, including those of its ancestors. Appends nothing for a
+ * table that is no partition. *io_any works as in partition_bound_condition.
+ */
 STATUS partition_condition(Ctx *cx, CatView *v, const CatRelation *table, StrBuf *out, bool *io_any);
 
 /* ---- change.c: primitives of DDL; locks and checks are the caller's ---- */
 
-/* Makes a new, empty table a partitioned one. Of `key` the columns with their operator classes, and the expressions count. */
+/* Makes a new, empty table a partitioned one. Only the columns, operator classes and expressions of `key` are used. */
 STATUS catalog_set_partitioning(Ctx *cx, CatView *v, Oid table, char strategy, const CatIndexNew *key);
 /* Replaces the text of the key's expressions, after a column was renamed. */
 STATUS catalog_reword_partitioning(Ctx *cx, CatView *v, Oid table, Str expressions);
+/* Makes `child` inherit from `parent`. Fails with 0A000 if either is a distributed or a reference table. */
 STATUS catalog_add_parent(Ctx *cx, CatView *v, Oid child, Oid parent);
+/* Makes table `child` a partition of `parent` with this bound. */
 STATUS catalog_attach_partition(Ctx *cx, CatView *v, const CatRelation *parent, Oid child, const PartitionBound *bound);
+/* Marks the partition as being detached (pg_inherits.inhdetachpending), for DETACH PARTITION CONCURRENTLY. */
 STATUS catalog_begin_detach(Ctx *cx, CatView *v, Oid child, Oid parent);
-/* Ends inheritance, or detaches a partition. Columns and constraints are the caller's. */
+/* Ends inheritance, or detaches a partition. The caller adjusts the columns and constraints. */
 STATUS catalog_remove_parent(Ctx *cx, CatView *v, Oid child, Oid parent);
-/* Makes an index of a partition a part of an index of the partitioned table; parent 0 takes that back. */
+/*
+ * Attaches an index of a partition to index `parent` of the partitioned table. With `parent` 0 it detaches the index.
+ */
 STATUS catalog_set_index_parent(Ctx *cx, CatView *v, Oid table, const CatIndex *index, Oid parent);
-/* The same for a key or foreign key. */
+/* Attaches a key or foreign key to constraint `parent` (conparentid). With `parent` 0 it detaches the constraint. */
 STATUS catalog_set_constraint_parent(Ctx *cx, CatView *v, Oid table, const CatConstraint *constraint, Oid parent);
-/* catalog_add_constraint without loading the table again, which gets such a key for each referenced partition. */
+/*
+ * Adds a foreign key as catalog_add_constraint does, but without loading the table again. A table gets one such key for
+ * each referenced partition.
+ */
 STATUS catalog_add_foreign_key(Ctx *cx, CatView *v, const CatRelation *table, const CatConstraintNew *key,
                                Oid *out_oid);
-/* The tables or indexes that pg_inherits names as children, in cx->arena. */
+/* Lists the tables or indexes that pg_inherits names as direct children of `parent`, in cx->arena. */
 STATUS catalog_children(Ctx *cx, CatView *v, Oid parent, Oid **out, uint32_t *out_n);
 
-/* Is the foreign key a partition's copy of its parent's? Then only the parent's acts on referencing rows. */
+/*
+ * Sets *out to whether a row of pg_constraint is a partition's copy of its parent's foreign key. Only the parent's key
+ * then acts on referencing rows.
+ */
 STATUS catalog_is_partitions_copy(Ctx *cx, CatView *v, const HeapValue *row, bool *out);
 
 #endif

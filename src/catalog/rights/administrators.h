@@ -8,11 +8,17 @@
 
 #include "catalog/catalog.h"
 
-/* While a cluster keeps a format without rdb_default, only the present members count. */
+/*
+ * Sets *out_had to whether pg_administrator has ever had a member. While a cluster keeps a format without rdb_default,
+ * only the present members count.
+ */
 STATUS catalog_had_administrators(Ctx *cx, CatView *v, bool *out_had);
-/* Before pg_administrator gets a member. It waits for another transaction that is adding the first one. */
+/*
+ * Records that pg_administrator has had a member. Call it before a member is added. It waits for another transaction
+ * that is adding the first one. *out_is_first says whether this member is the first.
+ */
 STATUS catalog_note_administrator(Ctx *cx, CatView *v, bool *out_is_first);
-/* In an upgrade: records the fact if there are members. */
+/* Records, during an upgrade, that pg_administrator has had a member, if it has one now. */
 STATUS note_present_administrators(Ctx *cx, CatView *v);
 
 #endif

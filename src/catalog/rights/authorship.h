@@ -1,5 +1,6 @@
 /*
- * catalog/rights/authorship.h: the author of an object that a protected role has got from a lower role.
+ * catalog/rights/authorship.h: the author of an object whose ownership has passed from a lower role to a protected role
+ * (role_rights.h).
  *
  * An object's owner is the author of its code (session/access/authors.h), unless a security label names another role. Labels
  * are rows of pg_seclabel, so a dump keeps them. They hold a role's name, and follow that role (ddl/role/stand_in.h).
@@ -18,28 +19,43 @@
 #define LABEL_AUTHOR "author"
 #define LABEL_FORMER_OWNER "former_owner"
 
+/* Returns whether the object can carry such a label: it is user-defined, or is the schema public. */
 static inline bool catalog_may_have_label(CatAddress object)
 {
     return object.oid >= OID_FIRST_NORMAL ||
            (object.oid == OID_PUBLIC && object.class_id == cat_table_defs[CAT_pg_namespace].oid);
 }
 
-/* The author of an object in `table`. A label counts only while `owner` is protected, since a lower owner could change the code. */
+/*
+ * Finds the author of an object of catalog `table`: the role in its "author" label, or else `owner`. The label counts
+ * only while `owner` is a protected role, since a lower owner could change the code.
+ */
 STATUS catalog_author(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid owner, Oid *out_author);
+/* Finds the author of a relation, by catalog_author. */
 static inline Status catalog_relation_author(Ctx *cx, CatView *v, const CatRelation *rel, Oid *out_author)
 {
     return catalog_author(cx, v, CAT_pg_class, rel->oid, rel->owner, out_author);
 }
-/* For an author that a cache has held: pg_former_owner if the role has been dropped since. */
+
+/* Replaces a cached author by pg_former_owner if that role has been dropped since. */
 STATUS catalog_current_author(Ctx *cx, CatView *v, Oid *io_author);
 
-/* Has the object, or the table of a column's sequence, a label that names the role? */
+/*
+ * Sets *out_was to whether the object has a label that names the role. For a column's sequence, a label of the table
+ * counts too.
+ */
 STATUS catalog_was_owner(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid role, bool *out_was);
-/* The same, but false unless a kept routine of the role is running (CatView.former_owner). */
+/*
+ * Sets *out_uses to whether a kept routine of the role is running (CatView.former_owner) and catalog_was_owner holds.
+ */
 STATUS catalog_uses_as_former_owner(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid role, bool *out_uses);
 
-/* `role` p NULL removes the label. The caller invalidates what caches the object. */
+/*
+ * Sets the object's label of this provider to the name of a role, or removes it if role.p is NULL. The caller
+ * invalidates the cache entries of the object.
+ */
 STATUS catalog_set_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, Str role);
+/* Deletes all security labels of the object. */
 STATUS catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object);
 
 /* Adds a hint that names code_privileges to an error which the rule on authors may have caused. Returns `st`. */
@@ -52,7 +68,7 @@ typedef struct BareName {
     Oid schema; /* 0 = nothing was found */
 } BareName;
 
-/* How the rule bears on the code that is running. */
+/* How the rule that code runs with its author's privileges (code_privileges) affects the running code. */
 typedef struct CodeContext {
     bool is_under_rule; /* also code without a label is (session/access/code_privileges.h) */
     Oid caller;         /* current_user as PostgreSQL would have it; 0 = it is the same (session/access/caller.h) */
@@ -73,15 +89,21 @@ typedef struct Lowering {
     CodeContext (*context)(const struct Session *s);
     Status (*check_name)(struct Session *s, const CatView *v, const BareName *bare);
 } Lowering;
-/* Before there are sessions. */
+/*
+ * Installs the callbacks by which the catalog asks a session about the running code. Call it before there are sessions.
+ */
 void catalog_set_lowering(Catalog *c, const Lowering *lowering);
-/* The author of the lower role's code that is running for a protected role; 0 = none is. */
+/*
+ * Returns the author of the code that is running with a lower role's privileges for a protected role, or 0 if none is.
+ */
 Oid catalog_lowered_for(const Ctx *cx, const CatView *v);
-/* May such code have named a temporary object of the session? */
+/* Returns whether a lower role's code, run for a protected role, may have named a temporary object of the session. */
 bool catalog_suspects_temporaries(const Ctx *cx, const CatView *v);
-/* Without a session, all code is under the rule. */
+/* Returns the CodeContext of the running code. Without a session, only `is_under_rule` is set. */
 CodeContext catalog_code_context(const Ctx *cx, const CatView *v);
-/* 42501 if the name would lead elsewhere without the rule. */
+/*
+ * Fails with 42501 if an unqualified name would resolve differently were the code not run with its author's privileges.
+ */
 STATUS catalog_check_bare_name(const Ctx *cx, const CatView *v, const BareName *bare);
 
 #endif

@@ -24,11 +24,14 @@ typedef struct CatAccount {
     int64_t valid_until_us;  /* INT64_MAX = for ever */
     uint64_t password_stamp; /* changes with rolpassword */
 } CatAccount;
+/* Returns the login attributes in a row of pg_authid. */
 CatAccount catalog_account_of(const HeapValue *pg_authid_row);
+/* Reads the login attributes of a role. They are all zero if there is no such role. */
 STATUS catalog_account(Ctx *cx, CatView *v, Oid role, CatAccount *out_account);
 
-/* The verifier that rolpassword does not show; empty = none. It lives in cx->arena. */
+/* Reads the role's Argon2id verifier, which rolpassword does not show, into cx->arena. It is empty if there is none. */
 STATUS catalog_argon2id(Ctx *cx, CatView *v, Oid role, Str *out_verifier);
+/* Stores the role's Argon2id verifier. An empty one deletes it. */
 STATUS catalog_set_argon2id(Ctx *cx, CatView *v, Oid role, Str verifier);
 
 /* ---- tokens ---- */
@@ -41,10 +44,11 @@ typedef struct CatToken {
     unsigned chain_length; /* with itself */
     int64_t until_us;      /* when it ends unless something changes; 0 = it is not valid (T1) */
 } CatToken;
-/* A token without a row is all zero. */
+/* Reads the token with this id, and works out until when it is valid. *out_token is all zero if it has no row. */
 STATUS catalog_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], CatToken *out_token);
+/* Reads the signing key with this id. *out_found is false if there is none. */
 STATUS catalog_token_key(Ctx *cx, CatView *v, uint64_t id, TokenKey *out_key, bool *out_found);
-/* Of the role's tokens that have neither expired nor been revoked. */
+/* Counts the role's tokens that have neither expired nor been revoked. */
 STATUS catalog_count_tokens(Ctx *cx, CatView *v, Oid role, uint32_t *out_count);
 /* Calls fn for each valid token, in no order. */
 STATUS catalog_each_token(Ctx *cx, CatView *v, Status (*fn)(void *arg, const CatToken *token), void *arg);
@@ -56,19 +60,23 @@ typedef struct CatTokenOrder {
     const SessionOrigin *origin; /* of the client that asks */
     bool is_renewable;           /* auth/renewable.h */
 } CatTokenOrder;
-/* Appends the token. Fails with 28000 if it would not be valid, and with 54000 beyond TOKEN_CHAIN_MAX. */
+/*
+ * Creates a token, stores its row, and appends its text to `out`. Fails with 28000 if it would not be valid, and with
+ * 54000 beyond TOKEN_CHAIN_MAX.
+ */
 STATUS catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, StrBuf *out, TokenClaims *out_claims);
 /*
- * Makes a valid renewable token last for `lifetime_s` from now, if less than half of that is left. One that a replaced key
- * has signed runs out.
+ * Extends a valid renewable token to `lifetime_s` from now, if less than half of that is left. A token whose signing
+ * key has been replaced is not extended.
  */
 STATUS catalog_renew_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s);
-/* These two do nothing about tokens that have no row, or have expired. */
+/* Revokes a token by deleting its row. Does nothing if the token has no row or has expired. */
 STATUS catalog_revoke_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES]);
+/* Revokes all tokens of the role that have not expired. */
 STATUS catalog_revoke_tokens_of(Ctx *cx, CatView *v, Oid role);
-/* Deletes all tokens and their keys. Nobody else may be at work. */
+/* Deletes all tokens and all signing keys. No other transaction may be running. */
 STATUS catalog_end_all_tokens(Ctx *cx, CatView *v);
-/* Adds the key that signs from now on. */
+/* Adds a new signing key, which signs all tokens from now on. */
 STATUS catalog_rotate_token_key(Ctx *cx, CatView *v);
 /* Deletes expired tokens, and replaced keys that no token names. It calls ctx_poll for each row. */
 STATUS catalog_sweep_tokens(Ctx *cx, CatView *v);

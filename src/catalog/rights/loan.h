@@ -1,5 +1,6 @@
 /*
- * catalog/rights/loan.h: what a lower role's code reads during a restore, before the dump has granted it.
+ * catalog/rights/loan.h: records what a lower role's code reads during a restore, before the dump has granted it the
+ * privilege.
  *
  * Terms
  *   loan    A role reads a relation or uses a schema without the privilege (session/access/restoring.h says when).
@@ -27,16 +28,26 @@ typedef struct Lender {
     bool (*runs_code)(Ctx *cx); /* false: the engine asks for a table's owner, as for a foreign key */
 } Lender;
 
-/* Asks the view's lender, if it has one. */
+/*
+ * Asks the view's lender whether the role may make this read without the privilege. *out_is_lent is false if the view
+ * has no lender or the object is built in.
+ */
 STATUS catalog_borrow(Ctx *cx, CatView *v, const Loan *loan, bool *out_is_lent);
-/* Is the loan recorded for the table? */
+/* Sets *out_has to whether rdb_loan has this loan for the table. */
 STATUS catalog_has_loan(Ctx *cx, CatView *v, Oid table, const Loan *loan, bool *out_has);
+/* Inserts a row into rdb_loan, saying that the table may store what the loan has read. */
 STATUS catalog_record_loan(Ctx *cx, CatView *v, Oid database, Oid table, const Loan *loan);
-/* 42501 if the table is closed and `role` is a lower role or 0. Code that may borrow takes over the open loans instead. */
+/*
+ * Fails with 42501 if the table is closed and `role` is a lower role or 0. Code that may borrow takes over the open
+ * loans instead.
+ */
 STATUS catalog_check_loans(Ctx *cx, CatView *v, Oid table, Oid role);
-/* Forgets the loans of this database that are not open, so that no later REVOKE closes a table. */
+/* Deletes the loans of this database that are not open, so that no later REVOKE closes a table. */
 STATUS catalog_settle_loans(Ctx *cx, CatView *v);
-/* Before a relation is dropped. 42501 if that would end an open loan of what the view's role neither owns nor may read. */
+/*
+ * Deletes the loans of a relation that is about to be dropped. Fails with 42501 if that would end an open loan of an
+ * object that the view's role neither owns nor may read.
+ */
 STATUS catalog_forget_loans(Ctx *cx, CatView *v, Oid table, Oid owner);
 
 #endif

@@ -11,19 +11,24 @@
 
 typedef enum MemberInherits { INHERITS_BY_ATTRIBUTE, INHERITS_ALWAYS, INHERITS_NEVER } MemberInherits;
 
-/* All zero: the usual ones. */
+/* The options of one membership. All zero means the defaults. */
 typedef struct MembershipOptions {
     MemberInherits inherits;
     bool no_set;
 } MembershipOptions;
 
+/* Reads the options of `member`'s membership in `role`. They are all zero if rdb_membership has no row for it. */
 STATUS catalog_membership_options(Ctx *cx, CatView *v, Oid role, Oid member, MembershipOptions *out);
-/* The usual options remove the row, so they are set when a membership ends. Others need format 4: 55000. */
+/*
+ * Stores the options of a membership. The default options delete the row, so set them when a membership ends. Other
+ * options fail with 55000 before format 4.
+ */
 STATUS catalog_set_membership_options(Ctx *cx, CatView *v, Oid role, Oid member, MembershipOptions options);
 
-/* 0A000 if a membership has options that the columns of PostgreSQL 15's pg_auth_members cannot tell a dump. */
+/* Fails with 0A000 if any membership has options that a dump cannot see in PostgreSQL 15's pg_auth_members. */
 STATUS catalog_check_plain_memberships(Ctx *cx, CatView *v);
 
+/* Returns whether the member inherits the role's privileges. `attribute` is the member's INHERIT attribute. */
 static inline bool membership_inherits(MembershipOptions options, bool attribute)
 {
     return options.inherits == INHERITS_BY_ATTRIBUTE ? attribute : options.inherits == INHERITS_ALWAYS;

@@ -23,17 +23,27 @@ typedef struct RoleStanding {
     Oid highest; /* of ROLE_READONLY to ROLE_ADMINISTRATOR; 0 = none */
     bool is_protected;
 } RoleStanding;
-/* By all its memberships, also those that need SET ROLE. */
+/*
+ * Finds the highest of the four roles that `role` belongs to, and whether it is protected. All its memberships count,
+ * also those that need SET ROLE.
+ */
 STATUS catalog_role_standing(Ctx *cx, CatView *v, Oid role, RoleStanding *out_standing);
 
-/* May `manager` administer `role`? A superuser may always, an administrator unless the role is protected. */
+/*
+ * Sets *out_may to whether `manager` may administer `role`. A superuser always may, and an administrator may unless the
+ * role is protected.
+ */
 STATUS catalog_manages_role(Ctx *cx, CatView *v, Oid manager, Oid role, bool *out_may);
 /*
- * May `role` make objects that belong to `other` and run with its rights? An administrator may for a role that is not
- * protected, and a developer for another developer. Membership in `other` is not looked at.
+ * Sets *out_may to whether `role` may create objects that belong to `other` and run with its privileges. An
+ * administrator may for a role that is not protected, and a developer for another developer. Membership in `other` is
+ * not considered.
  */
 STATUS catalog_acts_for(Ctx *cx, CatView *v, Oid role, Oid other, bool *out_may);
-/* Does `role` count as the owner of the relation, schema, database or type: by membership, or by one of the four? */
+/*
+ * Sets *out_is to whether `role` counts as the owner of a relation, schema, database or type, by membership in `owner`
+ * or through one of the four roles.
+ */
 STATUS catalog_acts_as_owner(Ctx *cx, CatView *v, Oid role, Oid object, Oid owner, bool *out_is);
 
 /* A relation, schema, database or type. */
@@ -42,19 +52,26 @@ typedef struct CatSecured {
     Oid oid, owner;
     const HeapValue *acl;
 } CatSecured;
-/* catalog_acl, together with what the four roles give. */
+/*
+ * Finds which of the privileges `want` the role has on the object, and which it may grant. It adds what the four roles
+ * give to the result of catalog_acl. `out_grantable` may be NULL.
+ */
 STATUS catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
                       AclMode *out_grantable);
 /*
- * Everybody may change their own rows of a guarded extension's table, so USAGE on its schema decides who can. The four roles
- * have that only for reading: 42501 if the view's role has it from them alone.
+ * Fails with 42501 if the table is a guarded extension's and the view's role has USAGE on its schema only through the
+ * four roles, which give that for reading alone. Everybody may change their own rows of such a table, so USAGE on the
+ * schema decides who can.
  */
 STATUS catalog_may_change_guarded(Ctx *cx, CatView *v, const CatRelation *rel);
-/* All privileges that an object of this kind has: acl_default_owner, which is as in PostgreSQL 15, and MAINTAIN. */
+/*
+ * Returns all privileges that exist on this kind of object: PostgreSQL 15's (acl_default_owner), and MAINTAIN on
+ * tables.
+ */
 AclMode acl_possible(char kind);
 /*
- * Has the role MAINTAIN on a user's relation, or on the table of an index? For a schema or a database only pg_maintain
- * counts. The four roles add nothing here.
+ * Sets *out_may to whether the role has MAINTAIN on a user's relation, or on the table of an index. For a schema or a
+ * database only pg_maintain counts. The four roles add nothing here.
  */
 STATUS catalog_may_maintain(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_may);
 

@@ -31,6 +31,7 @@ typedef struct CatSalvage {
     Oid highest_oid;       /* in use */
 } CatSalvage;
 
+/* Returns the key of a relation in the maps of CatSalvage. */
 static inline uint64_t relation_key(Oid database, Oid relid)
 {
     return (uint64_t)database << 32 | relid;
@@ -38,9 +39,12 @@ static inline uint64_t relation_key(Oid database, Oid relid)
 
 /* ---- salvage.c ---- */
 
-/* "database \"shop\"", or the like for one without a name and for the shared catalogs. Never NULL. */
+/*
+ * Returns how reports name a database: `database "shop"`, its OID if the name is unknown, or "the shared catalogs" for
+ * 0. Never returns NULL.
+ */
 const char *salvage_database_text(Ctx *cx, const CatSalvage *s, Oid database);
-/* Does the status say that a definition or a row is unusable, and not that the machine has failed? */
+/* Returns whether the status says that a definition or a row is unusable, rather than that the machine has failed. */
 bool salvage_can_pass(Status st);
 
 /* ---- rows.c: reading rows without the table's map or indexes ---- */
@@ -57,17 +61,26 @@ typedef struct RowReader {
     uint64_t deleted;    /* with a delete mark, */
     uint64_t unreadable; /* and found but not readable, such as for a lost page of a long value */
 } RowReader;
-/* All rows without a delete mark. No transaction may have uncommitted changes in the table. */
+/*
+ * Calls r->fn for each row of the table without a delete mark, and updates the counts in `r`. No transaction may have
+ * uncommitted changes in the table.
+ */
 STATUS salvage_read_rows(Ctx *cx, RowReader *r);
+/* Reads the rows of one page of the table, as salvage_read_rows does for all pages. */
 STATUS salvage_read_page(Ctx *cx, RowReader *r, PageId page);
 
 /* ---- placements.c ---- */
 
 /* Finds rdb_storage, with or without the root file, and loads what can be known of its rows. */
 STATUS placements_load(Ctx *cx, CatSalvage *s);
-Placement *placement_find(const CatSalvage *s, Oid database, Oid relid); /* NULL = none; valid until the next put */
-STATUS placement_put(Ctx *cx, CatSalvage *s, Placement p);               /* adds or replaces */
-/* The table that the entries of an index lead to; OBJ_NONE if it has none, or if a placement names that table. */
+/* Returns the relation's placement, or NULL. The pointer is valid until the next placement_put. */
+Placement *placement_find(const CatSalvage *s, Oid database, Oid relid);
+/* Adds a placement, or replaces the one of the same relation. */
+STATUS placement_put(Ctx *cx, CatSalvage *s, Placement p);
+/*
+ * Finds the table that the entries of an index point to. The result has OBJ_NONE if there is no such table, or if a
+ * placement names it already.
+ */
 STATUS placement_by_index(Ctx *cx, CatSalvage *s, const CatStorage *index, ObjectRef *out_table);
 
 /* ---- catalogs.c ---- */
@@ -77,7 +90,10 @@ STATUS catalogs_rewrite(Ctx *cx, CatSalvage *s);
 
 /* ---- definitions.c: the catalog is open ---- */
 
-/* Afterwards every relation can be loaded: what is missing of its definition is made up, or the rest is removed. */
+/*
+ * Repairs the definitions so that every relation can be loaded. Missing parts of a definition are invented, or else its
+ * remains are removed.
+ */
 STATUS definitions_mend(Ctx *cx, CatSalvage *s);
 
 /* ---- rebuild.c ---- */
@@ -91,8 +107,9 @@ typedef struct Rebuild {
     uint32_t unfilled; /* indexes that are left invalid, because their keys call a routine */
 } Rebuild;
 /*
- * Fills new storage in transactions of its own, and puts it in place in the view's. New indexes of rows that stay where
- * they are take effect only if no row was refused or unreadable.
+ * Rebuilds a table or its indexes, as `io` says. It fills new storage in transactions of its own, and switches to that
+ * storage in the view's transaction. If the rows are not copied, the new indexes take effect only if no row was refused
+ * or unreadable.
  */
 STATUS rebuild_relation(Ctx *cx, CatView *v, const CatRelation *rel, Rebuild *io);
 
@@ -100,10 +117,10 @@ STATUS rebuild_relation(Ctx *cx, CatView *v, const CatRelation *rel, Rebuild *io
 
 /* Rebuilds the users' tables, indexes and sequences that have damaged or newer pages. */
 STATUS tables_rebuild_damaged(Ctx *cx, CatSalvage *s);
-/* Rebuilds those in which the verifier finds a problem. Everything has been purged. */
+/* Rebuilds the tables and indexes in which the verifier finds a problem. Purge must have finished. */
 STATUS tables_rebuild_inconsistent(Ctx *cx, CatSalvage *s);
 
-/* The `report` of a check whose problems are only counted. */
+/* Does nothing. It is the `report` callback of a check whose problems are only counted. */
 void salvage_ignore_problem(void *arg, const char *text);
 
 #endif

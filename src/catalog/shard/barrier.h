@@ -9,8 +9,9 @@
 
 typedef Status CatBarrier(Ctx *cx, CatView *v, Oid table);
 
-/* Counted, from any thread. All callers give the same function, which may still be called shortly after its removal. */
+/* Installs `pass` as the barrier, and counts the call. Any thread may call it. All callers give the same function. */
 void catalog_add_barrier(Catalog *c, CatBarrier *pass);
+/* Undoes one catalog_add_barrier. The function may still be called shortly after the last removal. Any thread. */
 void catalog_remove_barrier(Catalog *c);
 
 #endif

@@ -23,8 +23,11 @@ typedef struct GroupList {
     GroupId v[GROUPS_MAX];
 } GroupList;
 
+/* Returns whether the list contains the group. */
 bool group_list_has(const GroupList *list, GroupId group);
+/* Inserts the group in order, unless the list has it. The list must have room. */
 void group_list_add(GroupList *list, GroupId group);
+/* Removes the group from the list, if it is there. */
 void group_list_remove(GroupList *list, GroupId group);
 
 /* The numbers are stored. */
@@ -36,18 +39,19 @@ typedef struct CatGroup {
     uint32_t founder; /* the node that has its first replica */
 } CatGroup;
 
-/* All rows, by id, in cx->arena. */
+/* Lists all rows of rdb_group, ordered by id, in cx->arena. The home group has no row. */
 STATUS catalog_groups(Ctx *cx, CatView *v, CatGroup **out_groups, uint32_t *out_n);
-/* Inserts or replaces a row. */
+/* Inserts or replaces the group's row of rdb_group. */
 STATUS catalog_put_group(Ctx *cx, CatView *v, const CatGroup *group);
-/* Home and the other members. Cached, so it may be asked for each statement. */
+/* Lists the home group and the other members. The answer is cached, so it may be asked for each statement. */
 STATUS catalog_member_groups(Ctx *cx, CatView *v, GroupList *out_members);
 
 /*
- * Until the transaction ends, keeps the members as they are. Definitions and writers of reference tables take it shared, in
- * home and before any other lock of theirs; whoever changes the members takes it exclusively.
+ * Locks the set of member groups until the transaction ends. DDL and writers of reference tables take the lock shared,
+ * in the home group and before any other lock. A change of the members takes it exclusively.
  */
 STATUS catalog_lock_members(Ctx *cx, CatView *v, bool is_exclusive);
-LockTag catalog_members_tag(void); /* of that lock: LOCK_SHARE, LOCK_EXCLUSIVE */
+/* Returns the tag of the lock that catalog_lock_members takes, in mode LOCK_SHARE or LOCK_EXCLUSIVE. */
+LockTag catalog_members_tag(void);
 
 #endif

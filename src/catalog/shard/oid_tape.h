@@ -1,9 +1,10 @@
 /*
- * catalog/shard/oid_tape.h: what home chooses during a definition, so that the other members choose the same.
+ * catalog/shard/oid_tape.h: records the choices that the home group makes during a DDL statement, so that the other
+ * member groups make the same.
  *
- * Key idea: a definition runs in home and then again in each member. Wherever it could come out otherwise (an OID, the number in
- * a name, a salt, a new colocation), home appends its choice to the tape, and the member takes it from there. A member that
- * asks for other choices than home has made fails the transaction.
+ * Key idea: a DDL statement runs in the home group and then again in each member. Wherever its result could differ (an
+ * OID, the number in a name, a salt, a new colocation), the home group appends its choice to the *tape*, and the member
+ * takes it from there. If a member asks for other choices than the home group has made, the transaction fails.
  */
 #ifndef RDB_CATALOG_SHARD_OID_TAPE_H
 #define RDB_CATALOG_SHARD_OID_TAPE_H
@@ -24,23 +25,33 @@ typedef struct OidTape {
     uint64_t digest;      /* of the OIDs and names of the permanent objects that it has created and dropped */
 } OidTape;
 
+/* Returns whether the view takes its choices from a tape that the home group has recorded. */
 static inline bool tape_replays(const CatView *v)
 {
     return v->oid_tape != NULL && v->oid_tape->replays;
 }
 
-/* In home records the bytes, in a member replaces them by home's. Without a tape it does nothing. */
+/*
+ * Records the bytes on the tape in the home group. In a member it overwrites them with the home group's next choice.
+ * Without a tape it does nothing.
+ */
 STATUS tape_agree(Ctx *cx, CatView *v, void *io_bytes, size_t len);
-/* The same for a text of any length; a member's copy is in cx->arena and ends with a zero byte. */
+/*
+ * Records or replays a text of any length, as tape_agree does. A member's copy is in cx->arena and ends with a zero
+ * byte.
+ */
 STATUS tape_agree_text(Ctx *cx, CatView *v, Str *io_text);
-/* Records 40001: the definition has taken another course in this member than in home. */
+/* Records error 40001, which says that the DDL statement took another course in this member than in the home group. */
 Status tape_diverged(Ctx *cx);
 
-/* catalog_new_oid for an object that all members have. */
+/*
+ * Assigns the OID of an object that all members have: a new one by catalog_new_oid, or in a member the one on the tape.
+ */
 STATUS catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid);
 
-/* For table.c: a row is about to be written. */
+/* For table.c: the kind of write that it reports to tape_note_row. */
 typedef enum TapeWrite { TAPE_INSERT, TAPE_UPDATE, TAPE_DELETE } TapeWrite;
+/* Updates the tape's `wrote_permanent`, `made_temporary` and `digest` for a catalog row that is about to be written. */
 STATUS tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how);
 
 #endif

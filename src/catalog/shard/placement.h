@@ -36,56 +36,74 @@ typedef struct CatPlacement {
     Ts converted_at; /* under an older snapshot its rows were elsewhere: 40001. 0 once this group has no such snapshot. */
 } CatPlacement;
 
+/* Returns whether the relation is a distributed table. */
 static inline bool cat_is_distributed(const CatRelation *rel)
 {
     return rel->placement != NULL && !rel->placement->is_reference;
 }
 
+/* Returns whether the relation is a reference table. */
 static inline bool cat_is_reference(const CatRelation *rel)
 {
     return rel->placement != NULL && rel->placement->is_reference;
 }
 
-/* Is it a home table? Catalogs, sequences, views and temporary tables are not. Materialized views are. */
+/*
+ * Returns whether the relation is a home table. Materialized views are. Catalogs, sequences, views and temporary tables
+ * are not.
+ */
 static inline bool cat_is_home_table(const CatRelation *rel)
 {
     return rel->placement == NULL && cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence != 't';
 }
 
 /*
- * The shard, from 0, of a key that lies as in a vector; `value` NULL is the key NULL, which is in shard 0. Values that "=" calls
- * equal have the same shard, in any representation, and across the integer types and the text types. The function is stored
- * with the data and never changes.
+ * Returns the shard, counted from 0, of a key value in the representation that vectors use. A null `value` is the key
+ * NULL, which is in shard 0. Values that "=" calls equal have the same shard, in any representation, and across the
+ * integer types and the text types. Stored data depend on this function, so it must never change.
  */
 uint32_t shard_of_key(const ValueType *type, const void *value, uint32_t n_shards);
-/* What stands for the type as CatColocation.key_type: int8 for integers, text for texts. 0: it cannot be a key. */
+/*
+ * Returns the type that stands for `type` in CatColocation.key_type: int8 for integers, and text for text types.
+ * Returns 0 if the type cannot be a distribution key.
+ */
 Oid shard_key_family(Oid type);
-/* Does shard_of_key agree for equal values of these two types? */
+/* Returns whether equal values of these two types get the same shard from shard_of_key. */
 bool shard_types_agree(Oid a, Oid b);
 
-/* The colocations of the database, by id, and the tables of one, by OID; in cx->arena. Colocation 0 has the reference tables. */
+/* Lists the colocations of the database, ordered by id, in cx->arena. */
 STATUS catalog_colocations(Ctx *cx, CatView *v, CatColocation **out_colocations, uint32_t *out_n);
+/* Lists the tables of a colocation, ordered by OID, in cx->arena. Colocation 0 has the reference tables. */
 STATUS catalog_colocated_tables(Ctx *cx, CatView *v, uint32_t colocation, Oid **out_tables, uint32_t *out_n);
-/* Inserts or replaces it in this group's catalog. The caller has locked its tables. */
+/* Inserts or replaces the colocation in this group's catalog. The caller has locked its tables. */
 STATUS catalog_put_colocation(Ctx *cx, CatView *v, const CatColocation *colocation);
 /* Makes a table distributed, or with colocation 0 a reference table, in this group's catalog. Moves no row. */
 STATUS catalog_place_table(Ctx *cx, CatView *v, Oid table, uint32_t colocation, int16_t key);
-/* Until the transaction ends: shared for a definition that concerns the colocation's tables, exclusive for a move. In home. */
+/*
+ * Locks a colocation until the transaction ends, in the home group. DDL on its tables takes the lock shared, and a move
+ * of shards takes it exclusively.
+ */
 STATUS catalog_lock_colocation(Ctx *cx, CatView *v, uint32_t colocation, bool is_exclusive);
-LockTag catalog_colocation_tag(const CatView *v, uint32_t colocation); /* of that lock: LOCK_SHARE, LOCK_EXCLUSIVE */
-/* The colocation for a new table, locked shared. If there is none, it is created and spread over the active groups. */
+/* Returns the tag of the lock that catalog_lock_colocation takes, in mode LOCK_SHARE or LOCK_EXCLUSIVE. */
+LockTag catalog_colocation_tag(const CatView *v, uint32_t colocation);
+/*
+ * Finds the colocation with this key type and shard count for a new table, and locks it shared. If there is none, it is
+ * created and spread over the active groups.
+ */
 STATUS catalog_join_colocation(Ctx *cx, CatView *v, Oid key_type, uint32_t n_shards, uint32_t *out_colocation);
-/* Makes it a home table in this group's catalog. Moves no row. A colocation goes with its last table. */
+/* Makes the table a home table in this group's catalog. Moves no row. A colocation is deleted with its last table. */
 STATUS catalog_unplace_table(Ctx *cx, CatView *v, const CatRelation *rel);
 
 /* In pg_class.reloptions, which the functions above keep true. */
 #define OPTION_DISTRIBUTED_BY "distributed_by"
 #define OPTION_SHARDS "shards"
 #define OPTION_REFERENCE "reference"
+/* Returns whether `name` is one of these three storage parameters. */
 bool placement_is_option(Str name);
 
-/* Records 0A000 with a hint. */
+/* Records error 0A000 with the formatted message and the hint, and returns its status. */
 Status placement_refuse(Ctx *cx, const char *hint, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* Returns what messages call the relation: "table", "reference table" or "distributed table". */
 static inline const char *placement_kind_name(const CatRelation *rel)
 {
     return rel->placement == NULL ? "table" : rel->placement->is_reference ? "reference table" : "distributed table";

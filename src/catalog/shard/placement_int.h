@@ -6,16 +6,16 @@
 
 #include "catalog/shard/placement.h"
 
-/* Sets rel->placement, in `arena`. */
+/* Sets rel->placement, in `arena`, if the relation that is being loaded is a distributed or a reference table. */
 STATUS placement_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel, const HeapValue *class_row);
-/* The table is dropped. */
+/* Deletes the table's row of rdb_placement, if it has one, and its colocation if no other table is in it. */
 STATUS placement_forget(Ctx *cx, CatView *v, const CatRelation *rel);
-/* A column is about to get another name. */
+/* Updates the table's option distributed_by if the column that is about to be renamed is the distribution key. */
 STATUS placement_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);
 
-/* 0A000 if the column is the table's key. `action` is a verb, such as "drop". */
+/* Fails with 0A000 if the column is the distribution key. `action` is a verb for the message, such as "drop". */
 STATUS placement_keep_key(Ctx *cx, CatView *v, Oid table, int16_t attnum, const char *action);
-/* 0A000 if the relation, which is to get a parent or a child, is distributed or a reference table. */
+/* Fails with 0A000 if the relation, which is to get a parent or a child, is a distributed or a reference table. */
 STATUS placement_refuse_inheritance(Ctx *cx, CatView *v, Oid relation);
 
 #endif

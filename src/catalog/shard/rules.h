@@ -1,5 +1,5 @@
 /*
- * catalog/shard/rules.h: what a distributed or reference table may be like.
+ * catalog/shard/rules.h: the restrictions on distributed and reference tables.
  *
  * Key idea: each constraint can be checked by one group alone. Rows that could conflict have equal keys, and a referenced row is
  * in the group of the referencing one. The rules hold on a single server too, so that its tables can spread later.
@@ -12,21 +12,31 @@
 
 #include "catalog/shard/placement.h"
 
-/* Can the column be a distribution key? */
+/* Checks that the column can be a distribution key, by its type and collation and by not being generated. */
 STATUS placement_check_key(Ctx *cx, CatView *v, const CatColumn *column);
-/* The table's kind, key, unique and exclusion constraints, triggers and publications. Any table may be asked about. */
+/*
+ * Checks that the table's kind, key, unique and exclusion constraints, triggers and publications suit its placement. A
+ * table without a placement always passes.
+ */
 STATUS placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel);
-/* A partition has the key and the shards of its parent, or neither is distributed. */
+/* Checks that a partition has the distribution key and the shards of its parent, or that neither is distributed. */
 STATUS placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRelation *partition);
-/* The foreign keys of any table, and those that reference it. */
+/* Checks that one group alone can enforce each foreign key of the table. The table may have any placement, or none. */
 STATUS placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel);
+/* Checks that one group alone can enforce each foreign key by which another table references this one. */
 STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);
 
 /* ---- for definitions ---- */
 
-/* In home, before and after it locks a relation: waits for a move of the relation's shards. 55006 if one was cut short. */
+/*
+ * Waits for a running move of the relation's shards. Fails with 55006 if a move was interrupted. DDL calls it in the
+ * home group, before and after it locks the relation.
+ */
 STATUS placement_await_move(Ctx *cx, CatView *v, Oid relation);
-/* A conversion moves the table's rows in this transaction. Its commit becomes CatPlacement.converted_at. */
+/*
+ * Records that this transaction moves the table's rows to convert it to another placement. The commit timestamp becomes
+ * CatPlacement.converted_at.
+ */
 STATUS catalog_note_rows_moved(Ctx *cx, CatView *v, Oid table);
 
 #endif

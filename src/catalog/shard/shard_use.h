@@ -15,6 +15,7 @@ typedef struct ShardUse {
     uint32_t numbers[SHARD_USE_MAX]; /* as SQL numbers them */
 } ShardUse;
 
+/* Returns whether the shard is among use->numbers. */
 static inline bool shard_use_has(const ShardUse *use, uint32_t number)
 {
     for (uint32_t i = 0; i < use->n; i++) {
@@ -25,7 +26,7 @@ static inline bool shard_use_has(const ShardUse *use, uint32_t number)
     return false;
 }
 
-/* With too many shards it is no longer keyed. */
+/* Adds a shard to the list. If the list is full, it clears `is_keyed` instead, so that any shard counts as used. */
 static inline void shard_use_add(ShardUse *use, uint32_t number)
 {
     if (shard_use_has(use, number)) {
@@ -38,12 +39,16 @@ static inline void shard_use_add(ShardUse *use, uint32_t number)
     }
 }
 
+/* Returns whether the shard with this SQL-level number belongs to the colocation. */
 static inline bool colocation_has_shard(const CatColocation *c, uint32_t number)
 {
     return number >= c->first_shard && number - c->first_shard < c->n_shards;
 }
 
-/* The group that owned the shard of this number under the snapshot by which v->txn reads now; 0: there was no such shard. */
+/*
+ * Finds the group that owned the shard under the snapshot that v->txn reads with now. It is 0 if there was no such
+ * shard.
+ */
 STATUS catalog_owner_at_snapshot(Ctx *cx, CatView *v, uint32_t colocation, uint32_t number, GroupId *out_group);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * catalog/shard/whole.h: guards for features that read only one Raft group's storage, and would mistake it for all of
+ * catalog/shard/whole.h: checks for features that read only one Raft group's storage, and would mistake it for all of
  * the data.
  *
  * They fail with 0A000 and a hint. `feature` is the subject of the message, such as "a live query".
@@ -9,9 +9,9 @@
 
 #include "catalog/shard/placement.h"
 
-/* Before it is opened: the catalog is that of another group than home. */
+/* Marks the catalog as that of a group other than the home group. Call it before the catalog is opened. */
 void catalog_leave_home(Catalog *c);
-/* For what only home stores: large objects, tokens and named keys. */
+/* Fails unless this is the home group, which alone stores large objects, tokens and named keys. */
 STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
 
 /*
@@ -19,16 +19,19 @@ STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
  * cluster has had a second member, because shards that moved back did not bring their events along.
  */
 STATUS whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const char *feature, const char *hint);
-/* The same for all tables of the database, while there are several members. Cheap while there is one. */
+/* Fails unless this is the home group and whole_database_is_spread is false. It is cheap while there is one member. */
 STATUS whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint);
-/* Does the database have distributed tables, and the cluster several members? */
+/* Sets *out_is_spread to whether the database has distributed tables and the cluster has several members. */
 STATUS whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread);
 
-/* The step of the upgrade to that format. */
+/*
+ * Records the present end of the WAL in rdb_horizon (HORIZON_UNGATHERED), if the cluster has had other members. It is a
+ * step of the upgrade to the format in which the home group gathers the changes of the other groups.
+ */
 STATUS whole_note_gathering(Ctx *cx, CatView *v);
 /*
- * Fails unless this group has all changes of the table, or with NULL of the database, for a history or a consumer that
- * began at `since`. That is LSN_MAX for one that begins now.
+ * Fails unless this group has all changes of the table, or of the database if `rel` is NULL, for a history or a
+ * consumer that began at `since`. Pass LSN_MAX for one that begins now.
  */
 STATUS whole_require_changes(Ctx *cx, CatView *v, const CatRelation *rel, Lsn since, const char *feature);
 

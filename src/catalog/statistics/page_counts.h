@@ -9,7 +9,10 @@
 
 #include "catalog/catalog.h"
 
-/* catalog_set_statistics with both counts. CatRelation.stat_pages becomes the lower one. */
+/*
+ * Stores the row count and both page counts in pg_class, like catalog_set_statistics. CatRelation.stat_pages becomes
+ * the lower page count.
+ */
 STATUS catalog_set_page_counts(Ctx *cx, CatView *v, Oid oid, uint32_t pages, uint32_t plain_pages, float rows);
 
 #endif

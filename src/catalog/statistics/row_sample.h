@@ -26,7 +26,10 @@ typedef struct RowSampling {
     void *arg;
 } RowSampling;
 
-/* Up to `max` of the newest rows, from as many pages at most, each with the same chance. The addresses are in cx->arena. */
+/*
+ * Chooses a random sample of up to `max` rows, in their newest versions, from at most `max` pages. Each row has the
+ * same chance. The TIDs are in cx->arena.
+ */
 STATUS row_sample_choose(const RowSampling *how, uint32_t max, RowSample *out_sample);
 
 #endif

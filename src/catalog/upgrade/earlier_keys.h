@@ -15,7 +15,7 @@
 #include "catalog/catalog.h"
 #include "expr/earlier_program.h"
 
-/* Of an index or a partition key. */
+/* Returns whether an index or a partition key is still computed with the results from before the corrections. */
 static inline bool index_has_earlier_keys(const CatIndex *x)
 {
     return x->computed != NULL && (expr_program_is_earlier(x->computed->key_program) ||
@@ -27,7 +27,11 @@ static inline bool index_has_earlier_keys(const CatIndex *x)
  * of a routine is judged by its words, and by all routines that have one of them as their name.
  */
 STATUS call_may_be_corrected(Ctx *cx, CatView *v, const Expr *node, bool *io_may);
-bool builtin_may_be_corrected(Ctx *cx, const Expr *node); /* the same without the routines of users */
+/*
+ * Returns whether the node calls a built-in function that may give another result than before. Unlike
+ * call_may_be_corrected, it does not consider user-defined routines.
+ */
+bool builtin_may_be_corrected(Ctx *cx, const Expr *node);
 
 typedef struct UncorrectedKeys {
     Oid table;
@@ -35,9 +39,9 @@ typedef struct UncorrectedKeys {
 } UncorrectedKeys;
 typedef VEC(UncorrectedKeys) UncorrectedKeysVec;
 
-/* Appends the computed keys of the view's database that are not recorded as corrected. */
+/* Appends the indexes and partition keys of the view's database that have expressions not recorded as corrected. */
 STATUS catalog_find_uncorrected_keys(Ctx *cx, CatView *v, UncorrectedKeysVec *io_found);
-/* Records them as corrected. The caller has locked the table. */
+/* Records that an index or a partition key has the corrected results. The caller has locked the table. */
 STATUS catalog_note_corrected_keys(Ctx *cx, CatView *v, UncorrectedKeys keys);
 
 #endif

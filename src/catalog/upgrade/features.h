@@ -13,12 +13,13 @@ typedef enum Feature {
 #undef FEATURE
 } Feature;
 
-/* The format that has introduced the feature. For code that knows a format, but has no catalog. */
+/* Returns the format that introduced the feature. It serves code that knows a format, but has no catalog. */
 int feature_format(Feature feature);
+/* Returns whether the catalog's active format is at least the one that introduced the feature. */
 bool feature_is_active(const Catalog *c, Feature feature);
 /* Fails with 55000 unless the feature is active. The message begins with the feature's noun and `name`. */
 STATUS feature_require(const Catalog *c, Feature feature, const char *name, Error *err);
-/* Has the directory ever had a format without the feature? Unlike the others, this reads the catalog. */
+/* Sets *out_was to whether the directory has ever had a format without the feature. It reads the catalog tables. */
 STATUS feature_was_inactive(Ctx *cx, CatView *v, Feature feature, bool *out_was);
 
 #endif

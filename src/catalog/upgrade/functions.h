@@ -7,7 +7,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "types/registry.h"
 
-/* The first format whose releases can all run the built-in function. */
+/* Returns the first format whose releases can all run the built-in function. */
 int catalog_format_of_function(const Registry *registry, const FnRow *fn);
 /*
  * Fails with 55000 if the function is built in, and it or its kernel is newer than the active format. `registry` is NULL

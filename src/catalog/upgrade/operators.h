@@ -10,8 +10,15 @@
 
 #include "catalog/objects/routine.h"
 
-/* For each new row of pg_operator, and for a shell that gets its function. */
+/*
+ * Marks a new operator, where that is needed, so that stored text does not find it by name. Call it for each new row of
+ * pg_operator, and for a shell operator that gets its function.
+ */
 STATUS operator_note_new(Ctx *cx, CatView *v, const HeapValue *row);
+/*
+ * Sets *out_may to whether stored text may mean the operator without naming it: it is = or <> on an extension's type,
+ * and operator_note_new has not marked it.
+ */
 STATUS operator_may_be_unnamed(Ctx *cx, CatView *v, const OperRow *oper, bool *out_may);
 
 #endif

@@ -9,7 +9,7 @@
 
 /* ---- the root file: root.c ---- */
 
-/* The format that a bootstrap writes. */
+/* Returns the format that a bootstrap writes. */
 static inline int catalog_new_format(const Catalog *c)
 {
     return c->kept_format != 0 ? c->kept_format : CATALOG_FORMAT;
@@ -17,16 +17,22 @@ static inline int catalog_new_format(const Catalog *c)
 
 /* Replaces the root file durably. It then says that the catalog is exactly as this program would have it. */
 STATUS root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage);
-/* A root file after which the catalog is upgraded from `format`, and so gets the built-in rows of the program that does it. */
+/*
+ * Writes a root file that names `format` and no digest of the built-in rows. The program that opens it next upgrades
+ * the catalog from `format`, and so gives it its own built-in rows.
+ */
 STATUS root_write_unreconciled(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int format);
-/* What the root file says. ST_FILE_NOT_FOUND, ST_CORRUPTED, 0A000 for a later format. */
+/*
+ * Reads the location of rdb_storage and the format from the root file. Fails with ST_FILE_NOT_FOUND, ST_CORRUPTED, or
+ * 0A000 for a later format.
+ */
 STATUS root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_format);
 
 /* ---- steps and their history: upgrade.c ---- */
 
 #define HISTORY_CREATED "created"
 
-/* A row of rdb_upgrade with the time of now. `description` must outlive the row. */
+/* Fills in a row of rdb_upgrade, with the present time. `description` must outlive the row. */
 void history_row(int format, const char *description, HeapValue out_row[CAT_COLUMNS_MAX]);
 
 /*
@@ -36,17 +42,22 @@ void history_row(int format, const char *description, HeapValue out_row[CAT_COLU
  */
 STATUS upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete);
 
-/* The newest format in rdb_upgrade; 0 if the table is empty. */
+/* Reads the newest format in rdb_upgrade, in a transaction of its own. It is 0 if the table is empty. */
 STATUS history_newest(Ctx *cx, Catalog *c, int *out_format);
 
 /* ---- active.c ---- */
 
+/* Sets the catalog's active format, and calls storage_format_allow for it. */
 void active_format_set(Catalog *c, int format);
-/* Lets the layers below write the pages and records of this format. active_format_set does so too. */
+/* Lets the layers below the catalog write the pages and WAL records of this format. */
 void storage_format_allow(TxnSystem *ts, int format);
 
 /* ---- the step to format 4: collations.c ---- */
 
+/*
+ * Removes the collation from each column, index key and partition key whose type is not collatable. Format 2 stored
+ * such collations.
+ */
 STATUS drop_needless_collations(Ctx *cx, CatView *v);
 
 /* ---- built-in rows: reconcile.c ---- */

@@ -1,5 +1,5 @@
 /*
- * catalog/shard/seed/seed.h: making the catalog of a group that is forming equal to home's.
+ * catalog/shard/seed/seed.h: *seeding*, which makes the catalog of a new Raft group equal to that of the home group.
  *
  * Key idea: the group lists a hash of each of its rows, home answers with the rows that it lacks and the hashes of those that it
  * should not have, and the group applies that in one transaction. So few built-in rows travel, and the steps can be repeated
@@ -14,27 +14,33 @@
 
 /* ---- in home, under catalog_lock_members ---- */
 
-/* In cx->arena. */
+/* Lists the OIDs of all databases, in cx->arena. */
 STATUS catalog_database_oids(Ctx *cx, CatView *v, Oid **out_databases, uint32_t *out_n);
+/* Sets *out_has to whether the database has a reference table. */
 STATUS catalog_has_reference_tables(Ctx *cx, CatView *v, Oid database, bool *out_has);
-/* Appends what the group with this listing must change. 55006 while a permanent object depends on a temporary one. */
+/*
+ * Compares a group's `listing` with the home group's catalog rows, and appends the changes that the group must apply.
+ * Fails with 55006 while a permanent object depends on a temporary one.
+ */
 STATUS catalog_seed_changes(Ctx *cx, CatView *v, Oid database, Str listing, StrBuf *out);
 
 /* ---- in the group ---- */
 
 /*
- * Comes first in each transaction of a seeding, and keeps all others out until it ends. An attempt that `begins` replaces the
- * one before. Fails with 55000 if the group is a member already, or if another attempt has begun since this one: so a request
- * that arrives late changes nothing.
+ * Admits a transaction of seeding attempt `attempt`, and locks out all others until it ends. It must be the first call
+ * in each such transaction. An attempt that `begins` replaces the previous one. Fails with 55000 if the group is a
+ * member already, or if a later attempt has begun, so a request that arrives late changes nothing.
  */
 STATUS catalog_seed_admit(Ctx *cx, CatView *v, GroupId here, uint64_t attempt, bool begins);
+/* Appends the hashes of this group's catalog rows in the database, as input for catalog_seed_changes. */
 STATUS catalog_seed_listing(Ctx *cx, CatView *v, Oid database, StrBuf *out);
 /*
- * All tables and indexes of users in the database are empty afterwards. For database 0 it creates and drops databases. Fails with
- * 40001 if a row has changed since the listing.
+ * Applies the output of catalog_seed_changes to this group's catalog. All user tables and indexes in the database are
+ * empty afterwards. For database 0 it creates and drops databases. Fails with 40001 if a row has changed since the
+ * listing.
  */
 STATUS catalog_seed_apply(Ctx *cx, CatView *v, Oid database, Str changes);
-/* The databases that are open take the locales of their rows in pg_database, which a seeding may have replaced. */
+/* Reloads the locales of the open databases from their rows in pg_database, which a seeding may have replaced. */
 STATUS catalog_reload_locales(Ctx *cx, Catalog *c);
 
 #endif
