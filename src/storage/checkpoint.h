@@ -6,7 +6,10 @@
 
 #include "storage/storage.h"
 
-/* store_checkpoint with a monotonic deadline. ST_WOULD_BLOCK, with no error: it has passed, and the checkpoint goes on. */
+/*
+ * Runs a checkpoint as store_checkpoint does, but waits only until a deadline on the monotonic clock. Returns
+ * ST_WOULD_BLOCK, with no error, if the deadline passes. The checkpoint then continues.
+ */
 STATUS store_checkpoint_until(Ctx *cx, Store *s, int64_t deadline_us);
 
 #endif

@@ -6,7 +6,10 @@
 
 #include "storage/storage_int.h"
 
-/* The newer valid slot. ST_CORRUPTED; 0A000 for another format. */
+/*
+ * Reads the newer valid one of the two copies in the control file. Fails with ST_CORRUPTED if neither is valid, and
+ * with 0A000 for an unsupported format.
+ */
 STATUS control_load(Ctx *cx, File *file, Control *out_control);
 
 #endif

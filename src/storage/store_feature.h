@@ -19,8 +19,9 @@ typedef enum StoreFeature {
     STORE_FEATURE_COUNT
 } StoreFeature;
 
-/* Call it once no earlier release can read the store or its log. It lasts until the store is closed. */
+/* Lets the store write this form until it is closed. Call it once no earlier release can read the store or its WAL. */
 void store_allow(Store *s, StoreFeature feature);
+/* Returns whether store_allow has been called for the feature. */
 bool store_allows(const Store *s, StoreFeature feature);
 
 #endif

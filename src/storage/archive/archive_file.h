@@ -21,16 +21,19 @@
 typedef enum ArchiveKind { ARCHIVE_LOG, ARCHIVE_MARK, ARCHIVE_LINEAGE, ARCHIVE_KEYRING } ArchiveKind;
 
 #define STREAM_SEGMENT UINT64_C(0xffffffff)
+/* Returns the place that stands for an LSN in the name of a stream file. */
 static inline WalPlace stream_place(Lsn lsn)
 {
     return (WalPlace){STREAM_SEGMENT, lsn.v};
 }
+
+/* Returns whether the place is that of a stream file, so that its offset is an LSN. */
 static inline bool place_is_stream(WalPlace place)
 {
     return place.segment == STREAM_SEGMENT;
 }
 
-/* What a name says. */
+/* The parts of the name of an archive file. */
 typedef struct ArchiveEntry {
     ArchiveKind kind;
     HistoryId history;
@@ -43,24 +46,31 @@ typedef struct ArchiveName {
     char text[SIDE_FILE_NAME_BYTES];
 } ArchiveName;
 
+/* Returns the name of the archive file that the entry describes. */
 ArchiveName archive_name(const ArchiveEntry *entry);
+/* Parses the name of an archive file. Returns false unless archive_name would give exactly this name. */
 MUST_CHECK bool archive_name_parse(const char *name, ArchiveEntry *out_entry);
 
+/* Returns the place at which a WAL file ends. For any other kind of file it returns the entry's own place. */
 static inline WalPlace archive_entry_end(const ArchiveEntry *entry)
 {
     return (WalPlace){entry->place.segment, entry->kind == ARCHIVE_LOG ? entry->last : entry->place.offset};
 }
 
-int archive_entry_order(const void *a, const void *b); /* by place, for qsort */
+/* Compares two ArchiveEntry by place, and then by `last`, for qsort. */
+int archive_entry_order(const void *a, const void *b);
 
 typedef VEC(ArchiveEntry) ArchiveEntries;
-/* The entries of all histories, in the order of their places. Other files are passed over. */
+/* Lists the archive's files of all histories, in the order of their places. Files with other names are skipped. */
 STATUS archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries);
 
-/* Appends those of one kind and history. */
+/* Appends the entries of `all` that have this kind and history to *io_entries. */
 STATUS archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history,
                       ArchiveEntries *io_entries);
-/* Among the log files of one history, finds the last readable one that starts at `lsn` or before, by bisection; else 0. */
+/*
+ * Finds, by binary search among the WAL files of one history, the last readable one that starts at or before `lsn`.
+ * *out_index is 0 if there is none.
+ */
 STATUS archive_seek(Ctx *cx, Vfs *archive, const ArchiveEntries *log, Lsn lsn, size_t *out_index);
 
 enum { ARCHIVE_FORMAT = 1, ARCHIVE_BLOCKS_BYTES_MAX = 4 << 20 };
@@ -82,17 +92,22 @@ typedef struct ArchiveHeader {
 } ArchiveHeader;
 STATIC_ASSERT(sizeof(ArchiveHeader) == 120, "on-disk format");
 
-/* Fills in magic, format, sizes and checksums of the header, and makes `out` the content of the file. */
+/*
+ * Replaces `out` with the content of an archive file that holds these WAL blocks. It fills in the magic number, format,
+ * sizes and checksums of the header.
+ */
 STATUS archive_file_encode(Ctx *cx, ArchiveHeader *io_header, Str blocks, StrBuf *out);
 /*
- * Verifies the content of the file with this name, and makes `out_blocks` its blocks: each is valid, chains to the one
- * before, and lies where the header says. Fails with XX001 naming the file, or with 0A000 for a later format.
+ * Verifies the content of the archive file `entry`, and returns its header and its WAL blocks. Each block must be
+ * valid, chain to the one before, and lie where the header says. Fails with XX001 naming the file, or with 0A000 for a
+ * later format.
  */
 STATUS archive_file_decode(Ctx *cx, const ArchiveEntry *entry, Str content, ArchiveHeader *out_header,
                            StrBuf *out_blocks);
+/* Reads a WAL file of the archive, and verifies and decodes it by archive_file_decode. */
 STATUS archive_file_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, ArchiveHeader *out_header,
                          StrBuf *out_blocks);
-/* Reads and verifies the header alone. */
+/* Reads and verifies only the header of a WAL file of the archive. */
 STATUS archive_header_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, ArchiveHeader *out_header);
 
 #endif

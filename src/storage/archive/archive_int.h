@@ -25,20 +25,25 @@ typedef struct Lineage {
     VEC(HistoryEntry) entries;
 } Lineage;
 
-/* `name` is the file's, for errors. The lineage is empty and has a budget. ST_CORRUPTED. */
+/*
+ * Parses a history file into *io_lineage, which must be empty and have a budget. `name` is the file's name, for errors.
+ * Fails with ST_CORRUPTED.
+ */
 STATUS lineage_parse(Ctx *cx, Str bytes, const char *name, Lineage *io_lineage);
+/* Writes the content of a history file, with its checksum, to `out`, which must be empty. */
 void lineage_write(const Lineage *lineage, StrBuf *out);
-/* The index of the entry, or entries.n. */
+/* Returns the index of the history in the lineage, or entries.n if it is not there. */
 size_t lineage_find(const Lineage *lineage, HistoryId id);
 
-/* Begins a new history at the end of the log, whose next block goes to `place`. */
+/* Begins a new history at `fork`, the end of the WAL, and saves the lineage. The next WAL block goes to `place`. */
 STATUS history_fork(Ctx *cx, Store *s, Lsn fork, WalPlace place);
 
-/* Reads the lineage of a history from an archive. ST_FILE_NOT_FOUND, ST_CORRUPTED. */
+/* Reads the lineage of a history from an archive. Fails with ST_FILE_NOT_FOUND or ST_CORRUPTED. */
 STATUS lineage_read_archived(Ctx *cx, Vfs *archive, HistoryId id, Lineage *io_lineage);
 
 /* ---- archive_state.c ---- */
 
+/* How far the WAL has been archived. It is the content of ARCHIVE_STATE_FILE. */
 typedef struct ArchiveState {
     HistoryId history;
     WalPlace next;  /* of the first block that is not archived; offset 0 = the segment's first; segment 0 = no state */
@@ -49,42 +54,56 @@ typedef struct ArchiveState {
 } ArchiveState;
 STATIC_ASSERT(sizeof(ArchiveState) == 56, "on-disk format");
 
-/* Between analysis and wal_start_append, which would remove the segments that wait for the archive. */
+/*
+ * Loads the archiver's saved state, if there is one. Call it between the analysis pass of recovery and
+ * wal_start_append, which would otherwise remove the segments that wait for the archive.
+ */
 STATUS archive_state_load(Ctx *cx, Store *s);
-/* Holds all the log that there is. These three are called by one thread at a time. */
+/*
+ * Saves a first state, which retains all WAL that still exists for the archive. This and the next two functions are
+ * called by one thread at a time.
+ */
 STATUS archive_state_begin(Ctx *cx, Store *s);
+/* Makes `state` the store's archive state. It is saved in ARCHIVE_STATE_FILE, or in a cluster in the WAL. */
 STATUS archive_state_save(Ctx *cx, Store *s, ArchiveState state);
+/* Discards the archive state, so that WAL is no longer retained for the archive. */
 STATUS archive_state_remove(Ctx *cx, Store *s);
-/* The state in a directory's file; zero if it is missing or damaged. */
+/* Reads the archive state from a directory's file. It is all zero if the file is missing or damaged. */
 STATUS archive_state_read(Ctx *cx, Vfs *directory, ArchiveState *out_state);
-/* For an error of a full disk: says so if the log cannot be recycled because archiving fails. */
+/* Adds a hint to a disk-full error, if the WAL cannot be recycled because archiving fails. */
 void archive_hint_if_stuck(Store *s, Error *err);
 
 /* ---- logged_state.c: the same in a cluster, where `next` is a stream_place ---- */
 
-/* Logs the state, after making it *changed unless that is NULL. Does not wait for the record. */
-STATUS archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed);
-STATUS archive_state_replay(void *store, Ctx *cx, const WalRecord *rec); /* a ReplayFn */
 /*
- * Are the records of archive_state_log all that is not archived, up to `until`? Archiving them would log another such
- * record, without end.
+ * Writes the archive state to the WAL, after replacing it by *changed unless that is NULL. Does not wait for the flush.
+ */
+STATUS archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed);
+/* Replays a record of archive_state_log, by adopting its state. Does nothing outside a cluster. It is a ReplayFn. */
+STATUS archive_state_replay(void *store, Ctx *cx, const WalRecord *rec);
+/*
+ * Returns whether the unarchived WAL up to `until` has only records of archive_state_log. Archiving those would log
+ * another such record, without end.
  */
 bool archive_state_is_idle(Store *s, Lsn until);
-/* Holds the log that no checkpoint has given up, and returns its beginning. */
+/* Retains for the archive all WAL that no checkpoint has released, and returns the stream_place where it begins. */
 WalPlace archive_state_hold_all(Store *s);
 
 /* ---- restore.c ---- */
 
 /*
- * If the directory is a backup: completes its log, cuts it at the target, and grows the data file. *out_end is the
- * target, beyond which recovery ignores records; LSN_MAX for any other directory.
+ * Prepares a backup for recovery: completes its WAL, truncates it at the recovery target, and grows the data file.
+ * *out_end is the target, beyond which recovery ignores records. For a directory that is no backup it is LSN_MAX.
  */
 STATUS restore_prepare(Ctx *cx, Store *s, Lsn *out_end);
-/* After redo, before anything else is logged: gives a backup, or a node that was dissolved, a history of its own. */
+/*
+ * Begins a new history if the directory is a backup or a dissolved node. Call it after redo, before anything is logged.
+ */
 STATUS restore_finish(Ctx *cx, Store *s);
 
 /* ---- the store's state ---- */
 
+/* The store's holds on the WAL, its archive state and its lineage. */
 struct Retention {
     Mutex mutex; /* RANK_ENGINE: down to `kept` */
     WalHold *holds;
@@ -101,18 +120,28 @@ struct Retention {
     bool is_backup, was_node; /* from restore_prepare to restore_finish */
 };
 
-/* After the control file is read or made, before recovery. */
+/*
+ * Allocates s->retention and loads the store's lineage. Call it once the control file is read or made, before recovery.
+ */
 STATUS retention_open(Ctx *cx, Store *s);
+/* Frees s->retention, if it exists, and detaches the holds that remain. */
 void retention_close(Store *s);
+/*
+ * Loads the store's lineage from HISTORY_FILE. Without that file the store has one history, whose id comes from its
+ * UUID. A salvage begins a new history without ancestors instead.
+ */
 STATUS history_load(Ctx *cx, Store *s);
 
 /* ---- hold.c, for checkpoints ---- */
 
-/* `redo`, or the earlier position that a hold wants replayed. */
+/* Returns the redo position for a checkpoint: `redo`, or the earlier position of a WAL_HOLD_REPLAYED hold. */
 Lsn holds_lower_redo(Store *s, Lsn redo);
-/* The control file names `redo` now. Returns the position from which the log is kept, and ends holds above the limit. */
+/*
+ * Returns the position from which the WAL must be kept, once the control file names `redo`. It marks the holds that
+ * exceed the limit as lost.
+ */
 Lsn holds_keep_from(Store *s, Lsn redo);
-/* Holds the oldest segment that no checkpoint has given up, and returns its number. */
+/* Retains for the archive the oldest segment that no checkpoint has released, and returns its number. */
 uint64_t holds_keep_for_archive(Store *s);
 
 #endif

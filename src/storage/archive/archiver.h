@@ -10,7 +10,7 @@
 
 typedef struct Archiver Archiver;
 
-/* The texts are copied. */
+/* The archiver's settings. It copies the texts. */
 typedef struct ArchiverConfig {
     const char *directory; /* absolute, or an s3:// address; "" = nothing is archived */
     const char *command;   /* for sh, run in that directory; "" = none, as for a bucket */
@@ -24,26 +24,31 @@ typedef struct ArchiverConfig {
     bool is_folder; /* of a larger archive, which is made too if there is a command */
 } ArchiverConfig;
 
-/* Starts no thread until there is a directory. */
+/* Creates the store's archiver. Its thread starts only once a directory is configured. */
 STATUS archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **out_archiver);
-Archiver *store_archiver(Store *s); /* NULL if it has none */
-/* One caller at a time. */
+/* Returns the store's archiver, or NULL if it has none. */
+Archiver *store_archiver(Store *s);
+/* Gives the archiver a new configuration. One thread at a time may call it. */
 STATUS archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config);
 /*
- * Says whether the log is one of several that are restored to one time. Then the command also gets the mark of each idle round,
- * without which an idle log would keep the others from being restored beyond its last file. Takes NULL.
+ * Tells the archiver whether its WAL is one of several that are restored to one point in time. If so, the command is
+ * also run for the mark file of each idle round. Otherwise an idle WAL would keep the others from being restored beyond
+ * its last file. `a` may be NULL.
  */
 void archiver_set_is_one_of_several(Archiver *a, bool is_one_of_several);
-/* With `last_round` archives what is left first; a command that takes more than a few seconds is killed. Takes NULL. */
+/*
+ * Stops the archiver's thread and frees it. With `last_round` it first archives what is left, and kills a command that
+ * takes more than a few seconds. `a` may be NULL.
+ */
 void archiver_free(Archiver *a, bool last_round);
 
 /*
- * Has all commits so far archived, and waits for that. *out_done is false if the attempt has failed or takes long; the
- * archiver goes on trying. It is true without a directory. Fails only when it is interrupted.
+ * Asks the archiver to archive all commits so far, and waits for that. *out_done is false if the attempt has failed or
+ * takes long; the archiver then keeps trying. It is true if no directory is set. Fails only when interrupted.
  */
 STATUS archiver_flush(Ctx *cx, Archiver *a, bool *out_done);
 
-/* Since the store was opened. Times are microseconds since 1970, 0 = never. */
+/* The archiver's counters since the store was opened. Times are microseconds since 1970, and 0 is never. */
 typedef struct ArchiverStats {
     uint64_t archived, failed;
     uint64_t losses; /* how often the archive was found emptied, or replaced by another */
@@ -53,7 +58,7 @@ typedef struct ArchiverStats {
     int64_t complete_us; /* of the last round that has succeeded, or since there is a directory; 0 = there is none */
     uint64_t held_bytes; /* of full segments that wait for the archive */
 } ArchiverStats;
-/* Takes NULL. */
+/* Copies the archiver's statistics to *out_stats. They are all zero if `a` is NULL. */
 void archiver_stats(Archiver *a, ArchiverStats *out_stats);
 
 #endif

@@ -22,11 +22,13 @@ typedef struct BackupLabel {
     int64_t stop_us;  /* taken just before `stop` */
 } BackupLabel;
 
-/* Appends the content of the file. `name` is what the client calls the backup; it is kept to one line. */
+/*
+ * Appends the content of a backup_label file. `name` is the client's label for the backup, which is kept to one line.
+ */
 void backup_label_write(const BackupLabel *label, Str name, StrBuf *out);
-/* Fails with XX001 (data_corrupted), naming the line that is missing or wrong. */
+/* Parses the content of a backup_label file. Fails with XX001 (data_corrupted), naming the missing or wrong line. */
 STATUS backup_label_parse(Str text, Error *err, BackupLabel *out_label);
-/* Reads the file of a directory. ST_FILE_NOT_FOUND if it has none. */
+/* Reads and parses the backup_label file of a directory. Fails with ST_FILE_NOT_FOUND if it has none. */
 STATUS backup_label_read(Ctx *cx, Vfs *directory, BackupLabel *out_label);
 
 #endif

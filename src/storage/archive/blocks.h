@@ -1,11 +1,13 @@
 /*
- * storage/archive/blocks.h: the blocks of the log as they are stored, sealed or not. Nothing here needs a key.
+ * storage/archive/blocks.h: reads and truncates WAL blocks as they are stored, encrypted or not. Nothing here needs a
+ * key.
  */
 #ifndef RDB_STORAGE_ARCHIVE_BLOCKS_H
 #define RDB_STORAGE_ARCHIVE_BLOCKS_H
 
 #include "storage/storage_int.h"
 
+/* Returns whether `a` comes before `b`, by segment and then by offset. */
 static inline bool place_before(WalPlace a, WalPlace b)
 {
     return a.segment != b.segment ? a.segment < b.segment : a.offset < b.offset;
@@ -20,7 +22,10 @@ typedef struct Block {
     bool sealed;
 } Block;
 
-/* The block with a correct checksum at the beginning of `bytes`, which are changed and restored meanwhile. */
+/*
+ * Parses the WAL block at the start of `bytes`. Block.bytes is NULL unless there is one with a correct checksum. The
+ * bytes are modified during the call, and restored.
+ */
 Block block_parse(uint8_t *bytes, size_t len);
 
 /* Reads segments past the page cache, which would slow the log's own writes down. */
@@ -32,12 +37,16 @@ typedef struct BlockReader {
     uint64_t window_at, window_len;
 } BlockReader;
 
-/* block_reader_done is needed after a failure too. */
+/* Initializes a reader, and allocates its buffer. Call block_reader_done even if this fails. */
 STATUS block_reader_init(Ctx *cx, Store *s, BlockReader *r);
+/* Closes the reader's file and frees its buffer. */
 void block_reader_done(BlockReader *r);
-/* Switches to a segment. *out_started is false if it is missing or has no valid header. */
+/* Switches the reader to a WAL segment. *out_started is false if the segment is missing or has no valid header. */
 STATUS block_reader_open(Ctx *cx, BlockReader *r, uint64_t segment, bool *out_started);
-/* The block at `offset`, valid until the next call. Nothing from `limit` on is read. */
+/*
+ * Reads the block at `offset` of the open segment, without reading from offset `limit` on. The block is valid until the
+ * next call. Its `bytes` are NULL if there is none.
+ */
 STATUS block_reader_get(Ctx *cx, BlockReader *r, uint64_t offset, uint64_t limit, Block *out_block);
 
 /* The end of a log: where its next block goes, and what that block chains to. */

@@ -1,5 +1,5 @@
 /*
- * storage/archive/fetch.h: continuing the log of a backup with the blocks of an archive.
+ * storage/archive/fetch.h: appends the WAL blocks of an archive to the WAL of a backup that is being restored.
  */
 #ifndef RDB_STORAGE_ARCHIVE_FETCH_H
 #define RDB_STORAGE_ARCHIVE_FETCH_H
@@ -32,25 +32,39 @@ typedef struct Fetch {
 } Fetch;
 
 /*
- * Makes the lineage of `history` the store's. The backup, whose log ends at `tail`, must be part of it. fetch_done is
- * needed after a failure too.
+ * Starts fetching archived WAL for a backup whose WAL ends at `tail`, and makes the lineage of `history` the store's.
+ * The backup must be part of that lineage. Call fetch_done even if this fails.
  */
 STATUS fetch_begin(Ctx *cx, Store *s, Vfs *archive, const BackupLabel *label, HistoryId history, LogTail tail,
                    Fetch *f);
 /*
- * Appends the blocks of the next few files. ST_END if there are no more. A gap and a damaged file fail with XX001,
- * naming the file. Whatever the status, the log holds what came before.
+ * Appends the blocks of the next few archive files to the store's WAL. Returns ST_END if there are no more. A gap or a
+ * damaged file fails with XX001, naming the file. Whatever the status, the WAL holds what came before.
  */
 STATUS fetch_more(Ctx *cx, Fetch *f);
-/* The log's records count up to here: the last block of a parent history goes on beyond the fork. */
+/*
+ * Returns the LSN up to which the fetched records are valid. The last block of a parent history can go beyond the fork.
+ */
 Lsn fetch_valid_until(const Fetch *f);
+/* Closes the open segment and frees the buffers. A zeroed Fetch is allowed. */
 void fetch_done(Fetch *f);
 
-/* For stream_fetch.c. */
+/*
+ * Writes and syncs the current WAL segment, and starts the next one, which is to begin with block `first`. This and the
+ * next function are for stream_fetch.c.
+ */
 STATUS fetch_start_segment(Ctx *cx, Fetch *f, const Block *first);
+/* Appends a block, with its padding, to the write buffer, and advances f->tail. A full buffer is written out first. */
 STATUS fetch_append(Ctx *cx, Fetch *f, const Block *block);
-/* Has a cluster written the backup, or files of a history from this one in the lineage on? */
+/*
+ * Returns whether blocks must be fetched by LSN rather than by place. That is so if a cluster wrote the backup, or
+ * files of a history at index `first_history` of the lineage or later.
+ */
 bool fetch_needs_lsns(const Fetch *f, size_t first_history);
-STATUS fetch_by_lsn(Ctx *cx, Fetch *f); /* as fetch_more, before the blocks are written out */
+/*
+ * Appends the blocks of the next few archive files as fetch_more does, but matches them by LSN, and does not write out
+ * the buffer at the end.
+ */
+STATUS fetch_by_lsn(Ctx *cx, Fetch *f);
 
 #endif

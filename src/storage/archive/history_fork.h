@@ -6,7 +6,10 @@
 
 #include "storage/storage.h"
 
-/* False for the first history of a directory, and for one that a repair has begun. */
+/*
+ * Returns whether the store's history has a parent. A directory's first history has none, nor has one that a repair
+ * began.
+ */
 bool store_history_is_fork(const Store *s);
 
 #endif

@@ -42,11 +42,14 @@ Lsn wal_hold_take(Store *s, WalHold *hold, const char *name, WalHoldKind kind);
  */
 void wal_hold_move(WalHold *hold, Lsn from);
 /*
- * Fails with 53400 (configuration_limit_exceeded) if the hold is lost. What was read from the log's files is valid if
- * this succeeds after the read.
+ * Checks that the hold still retains its WAL. Fails with 53400 (configuration_limit_exceeded) if the hold is lost. What
+ * was read from the WAL files is valid if this succeeds after the read.
  */
 STATUS wal_hold_check(const WalHold *hold, Error *err);
-/* Does nothing for a zeroed hold or one that is released already. All holds are released before store_close. */
+/*
+ * Ends the hold, so that its WAL can be recycled. Does nothing for a hold that is zeroed or already released. All holds
+ * must be released before store_close.
+ */
 void wal_hold_release(WalHold *hold);
 
 /* Sets max_slot_wal_keep_size, in bytes of whole segments. UINT64_MAX, as at the start, is no limit. */

@@ -1,5 +1,6 @@
 /*
- * storage/archive/log_check.h: finds how far the archived log of one history is whole. It needs no key, and writes nothing.
+ * storage/archive/log_check.h: finds how far the archived WAL of one history is intact and without gaps. It needs no
+ * key, and writes nothing.
  *
  * A *run* is a sequence of intact files of which each continues the one before. A check remembers what it has read, so the next one
  * reads the new files, and a bounded share of the others in turn. It notices a missing file at once.
@@ -26,7 +27,7 @@ typedef struct CheckedFile {
 } CheckedFile;
 typedef VEC(CheckedFile) CheckedFiles;
 
-/* The run that has a given position. */
+/* The run that contains a given position. */
 typedef struct LogRun {
     Lsn start;           /* LSN_MAX: there is none */
     int64_t complete_us; /* 0 = not known */
@@ -42,10 +43,16 @@ typedef struct LogCheck {
     LogRun run;           /* result, for `position` */
 } LogCheck;
 
-/* Damage is no failure: `io_damage` gets the first, unless it has an error already. */
+/*
+ * Checks the archived WAL of io_check->history, and sets io_check->run. Damage does not fail the call: the first damage
+ * found is stored in `io_damage`, unless that has an error already.
+ */
 STATUS log_check_run(Ctx *cx, Vfs *archive, CheckPass pass, LogCheck *io_check, Error *io_damage);
 
-/* Moves the error to `io_damage` likewise, if `st` means a damaged or missing file. Returns any other status. */
+/*
+ * Returns ST_OK if `st` means a damaged or missing file, after moving the error to `io_damage` unless that has one
+ * already. Returns any other status unchanged.
+ */
 STATUS check_note_damage(Ctx *cx, Status st, Error *io_damage);
 
 #endif

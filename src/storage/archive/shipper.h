@@ -35,11 +35,12 @@ typedef struct Shipper {
     ArchiveState pending;
 } Shipper;
 
-/* Has a segment been filled since the last round, or the keyring changed? */
+/* Returns whether a WAL segment has been filled since the last round, or the keyring has changed. */
 bool shipper_has_work(const Shipper *sh);
 /*
- * Afterwards the archive has all commits that were made before the call, and says so. `directory` tells archives apart,
- * and is not 0. The store has a state (archive_state_begin).
+ * Copies the durable WAL that is not archived yet into the archive. Afterwards the archive has all commits made before
+ * the call, and records that it has. `directory` identifies the archive, and is not 0. The store must have an archive
+ * state (archive_state_begin).
  */
 STATUS shipper_round(Ctx *cx, Shipper *sh, Vfs *archive, uint64_t directory);
 

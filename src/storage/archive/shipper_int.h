@@ -17,12 +17,13 @@ typedef struct Round {
     StrBuf blocks, content;
 } Round;
 
-/* The file `current` is durable: runs `finished` for it, and makes `after` the state. */
+/* Calls Shipper.finished for the file Shipper.current, which is durable, and then makes `after` the archive state. */
 STATUS round_finish_file(Ctx *cx, Round *r, ArchiveState after);
 
 /* stream_ship.c */
-STATUS stream_ship(Ctx *cx, Round *r); /* the log up to the limit */
-/* Writes the file `current`, unless another leader has. */
+/* Archives a cluster's WAL up to r->limit, as stream files. */
+STATUS stream_ship(Ctx *cx, Round *r);
+/* Writes `content` to the archive as the file Shipper.current, unless another leader has written it. */
 STATUS stream_put(Ctx *cx, Round *r, Str content);
 
 #endif

@@ -12,16 +12,17 @@ typedef struct ShortText {
     char text[48];
 } ShortText;
 
-/* As type pg_lsn: "1/4A0". */
+/* Formats an LSN as type pg_lsn does, such as "1/4A0". */
 ShortText position_text(Lsn lsn);
+/* Parses an LSN in the form of type pg_lsn. Returns false if the text is malformed. */
 MUST_CHECK bool position_parse(Str text, Lsn *out_lsn);
 
-/* Microseconds since 1970 as "2027-01-05 10:00:00.000000+00". */
+/* Formats microseconds since 1970 as a UTC time, such as "2027-01-05 10:00:00.000000+00". */
 ShortText moment_text(int64_t us);
-/* Reads that form alone. */
+/* Parses exactly the form that moment_text writes. Returns false for any other text. */
 MUST_CHECK bool moment_parse(Str text, int64_t *out_us);
 
-/* One to sixteen hexadecimal digits. */
+/* Parses one to sixteen hexadecimal digits. Returns false for any other text. */
 MUST_CHECK bool hex_parse(Str text, uint64_t *out_value);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * storage/archive/upkeep.h: what commands do with an archive while they have no store. A server may be writing to it.
+ * storage/archive/upkeep.h: inspects, verifies and prunes an archive without opening a store. A server may be writing
+ * to the archive meanwhile.
  */
 #ifndef RDB_STORAGE_ARCHIVE_UPKEEP_H
 #define RDB_STORAGE_ARCHIVE_UPKEEP_H
@@ -17,9 +18,9 @@ typedef struct ArchivedHistory {
 } ArchivedHistory;
 typedef VEC(ArchivedHistory) ArchivedHistories;
 
-/* Appends the histories, the oldest first. It reads the headers of two files of each. */
+/* Appends a description of each history in the archive, the oldest first. It reads the headers of two files of each. */
 STATUS archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories);
-/* One of them. Fails if the archive lacks it. */
+/* Describes one history of the archive. Fails if the archive lacks it. */
 STATUS archive_describe_history(Ctx *cx, Vfs *archive, HistoryId id, ArchivedHistory *out_history);
 
 /*
@@ -30,14 +31,18 @@ STATUS archive_verify(Ctx *cx, Vfs *archive, HistoryId id, void (*progress)(void
                       void *arg);
 
 /*
- * Removes the log that ends before the backup starts, of its history and its ancestors, the oldest first. Other histories
- * stay, and so does an ancestor's log beyond the fork. With `dry_run` it only counts.
+ * Removes the archived WAL that ends before backup `oldest` starts, in its history and that history's ancestors, the
+ * oldest first. Other histories stay, and so does an ancestor's WAL beyond the fork. *out_files counts the files. With
+ * `dry_run` it only counts.
  */
 STATUS archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_run, uint64_t *out_files);
-/* The same, but the log of the ancestors stays too. */
+/* Removes the archived WAL that ends before backup `oldest` starts, in the backup's own history only. */
 STATUS archive_prune_own(Ctx *cx, Vfs *archive, const BackupLabel *oldest);
 
-/* Gives the copy of a backup the archive's keyring of a history, unless its own has more keys. Before the store opens. */
+/*
+ * Copies the archive's keyring of history `id` into the copy of a backup, unless the copy's own keyring has more keys.
+ * Call it before the store opens.
+ */
 STATUS archive_take_keyring(Ctx *cx, Vfs *archive, HistoryId id, const BackupLabel *label, Vfs *copy);
 
 #endif

@@ -10,11 +10,15 @@
 typedef struct StoreFormats {
     uint32_t oldest, newest;
 } StoreFormats;
-StoreFormats store_formats(void); /* that this program opens; it writes the newest */
+/* Returns the range of store formats that this program opens. It writes the newest. */
+StoreFormats store_formats(void);
 
-/* As store_copy_control and store_copy_start. It replaces the content of `control`. ST_CORRUPTED. */
+/*
+ * Reads the control file of a store that is not open, and gives what store_copy_control and store_copy_start give for a
+ * running one. It replaces the content of `control`. Fails with ST_CORRUPTED.
+ */
 STATUS store_control_at_rest(Ctx *cx, Vfs *vfs, StrBuf *control, Lsn *out_redo);
-/* Term and vote of a node whose log is not open. ST_LOG_LOST. */
+/* Reads the Raft term and vote of a node whose log is not open. Fails with ST_LOG_LOST if they are damaged. */
 STATUS entry_log_stored_vote(Ctx *cx, Vfs *vfs, EntryVote *out_vote);
 
 #endif

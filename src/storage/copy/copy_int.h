@@ -54,12 +54,17 @@ struct StoreCopy {
     uint64_t valid_bytes, segment_at; /* of the segment that `reader` has open */
 };
 
-/* A read beyond the end of the file is an I/O error. */
+/* Reads `len` bytes of a file at `offset`. A read beyond the end of the file fails with ST_IO_ERROR. */
 STATUS store_copy_read(Ctx *cx, File *file, void *out_bytes, size_t len, uint64_t offset);
 
-uint32_t store_copy_extents_now(Store *s); /* how many extents the extent maps describe */
+/* Returns how many extents the store's extent maps describe now. */
+uint32_t store_copy_extents_now(Store *s);
 
-void zero_pages_note(StoreCopy *copy, const uint8_t *page, PageId id); /* each page, as it is given out */
-STATUS zero_pages_check(Ctx *cx, StoreCopy *copy);                     /* after the last; XX001 */
+/* Notes for zero_pages_check whether a page is all zeros or an object header. Call it for each page that is copied. */
+void zero_pages_note(StoreCopy *copy, const uint8_t *page, PageId id);
+/*
+ * Fails with XX001 if a page that was copied as zeros is in use and should have content. Call it after the last page.
+ */
+STATUS zero_pages_check(Ctx *cx, StoreCopy *copy);
 
 #endif

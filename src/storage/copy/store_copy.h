@@ -21,39 +21,50 @@
 
 typedef struct StoreCopy StoreCopy;
 
-/* Holds the log. Without `verifies`, damaged pages are copied as they are; torn reads are still repeated. */
+/*
+ * Begins a copy: takes a hold on the WAL and reads the control file. Without `verifies`, damaged pages are copied as
+ * they are, but torn reads are still repeated.
+ */
 STATUS store_copy_open(Ctx *cx, Store *s, bool verifies, StoreCopy **out_copy);
-void store_copy_close(StoreCopy *copy); /* NULL is allowed */
-/* 53400 if the copy has held more log than max_slot_wal_keep_size, and has lost it. */
+/* Releases the hold on the WAL, and frees the copy. NULL is allowed. */
+void store_copy_close(StoreCopy *copy);
+/* Fails with 53400 if the copy has lost its hold on the WAL by exceeding max_slot_wal_keep_size. */
 STATUS store_copy_check(const StoreCopy *copy, Error *err);
 
-Str store_copy_control(const StoreCopy *copy); /* the content of the file "control" */
-Lsn store_copy_start(const StoreCopy *copy);   /* its redo position */
+/* Returns the content of the copy's file "control". */
+Str store_copy_control(const StoreCopy *copy);
+/* Returns the redo position in the copy's control file. */
+Lsn store_copy_start(const StoreCopy *copy);
+/* Returns the size of the copy's file "data". */
 uint64_t store_copy_data_bytes(const StoreCopy *copy);
 
 /*
- * The next piece of the file "data"; empty at its end. ST_WOULD_BLOCK, without an error: a page is being written, ask again in
- * a moment. XX001 for a damaged page that is in use; for one that is all zeros, in place of the last piece.
+ * Reads the next piece of the file "data", which is empty at the end. Returns ST_WOULD_BLOCK, without an error, if a
+ * page is being written: call again in a moment. Fails with XX001 for a damaged page that is in use. If that page is
+ * all zeros, the error comes in place of the last piece.
  */
 STATUS store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece);
 
-/* About what store_copy_data_bytes would be for a copy that is opened now. */
+/* Returns the present size of the data file, which is about what a copy opened now would have. */
 STATUS store_copy_measure(Ctx *cx, Store *s, uint64_t *out_bytes);
 
-/* After the last page: fixes the end of the log in the copy, and waits until it is durable. */
+/* Fixes the end of the WAL that belongs to the copy, and waits until it is durable. Call it after the last page. */
 STATUS store_copy_stop(Ctx *cx, StoreCopy *copy, Lsn *out_stop);
-/* Of the segments that are yet to be opened; an estimate before store_copy_stop. */
+/* Returns the size of the WAL segments that are yet to be opened. It is an estimate before store_copy_stop. */
 uint64_t store_copy_log_bytes(const StoreCopy *copy);
-/* Of the segments that the log has begun since the copy was opened. */
+/* Returns the size of the WAL segments that the store has begun since the copy was opened. */
 uint64_t store_copy_log_growth(const StoreCopy *copy);
 
 typedef struct CopiedSegment {
     char path[32];
     uint64_t bytes;
 } CopiedSegment;
-/* Opens the next segment and verifies its blocks (XX001). ST_END, without an error, after the last. */
+/*
+ * Opens the next WAL segment and verifies its blocks. Fails with XX001 if they are damaged. Returns ST_END, without an
+ * error, after the last segment.
+ */
 STATUS store_copy_segment(Ctx *cx, StoreCopy *copy, CopiedSegment *out_segment);
-/* The next piece of that segment; empty at its end. What follows its last block is given as zeros. */
+/* Reads the next piece of the open WAL segment, which is empty at its end. Bytes after its last block are zeros. */
 STATUS store_copy_log(Ctx *cx, StoreCopy *copy, Str *out_piece);
 
 #endif

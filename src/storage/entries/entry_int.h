@@ -13,6 +13,7 @@ enum { ENTRY_HEAD_BYTES = 8, ENTRY_RECORD_BYTES_MIN = 24 };
 
 /* ---- state_file.c ---- */
 
+/* The content of one slot of ENTRY_STATE_FILE: Raft's persistent state, and where the log begins. */
 typedef struct EntryState {
     uint64_t checksum; /* of all that follows, up to the last member */
     uint64_t magic;
@@ -36,19 +37,28 @@ typedef struct StateFile {
     _Atomic bool mark_unsynced; /* it has changed since the file was synced */
 } StateFile;
 
-/* Writes a new file under another name, and renames it. */
+/* Creates ENTRY_STATE_FILE with this state, by writing it under another name and renaming it. */
 STATUS state_file_create(Ctx *cx, Vfs *vfs, EntryState *io_state);
-/* *out_mark is an index that had been synced, or 0. ST_LOG_LOST. state_file_close is needed after a failure too. */
+/*
+ * Opens ENTRY_STATE_FILE and reads the state. *out_mark is the index of an entry that had been synced, or 0. Fails with
+ * ST_LOG_LOST if the file is damaged. Call state_file_close even if this fails.
+ */
 STATUS state_file_open(Ctx *cx, Vfs *vfs, StateFile *f, EntryState *out_state, uint64_t *out_mark);
+/* Unmaps and closes the file. */
 void state_file_close(StateFile *f);
+/* Writes the state to both slots of the file, syncing after each, so that one slot is always valid. */
 STATUS state_file_write(Ctx *cx, StateFile *f, EntryState *io_state);
-/* Not synced. */
+/* Records in the file that the entries up to `index` are synced. The record itself is not synced. */
 STATUS state_file_mark(StateFile *f, uint64_t index, Error *err);
-void state_file_mark_readable(StateFile *f,
-                              uint64_t index); /* likewise; the next start takes it for the commit index */
+/*
+ * Records in the file that the entries up to `index` are readable, which the next start takes for the commit index. The
+ * record is not synced, and a failure is ignored.
+ */
+void state_file_mark_readable(StateFile *f, uint64_t index);
 
 /* ---- index.c: where each entry is. All under log->mutex. ---- */
 
+/* Where one entry is stored, and the LSN at which it ends. */
 typedef struct EntrySlot {
     Lsn end;
     uint64_t segment : 43; /* of its first block */
@@ -56,6 +66,7 @@ typedef struct EntrySlot {
     uint64_t is_members : 1;
 } EntrySlot;
 
+/* The first of a run of entries that have the same term. */
 typedef struct TermRun {
     uint64_t first_index, term;
 } TermRun;
@@ -66,37 +77,49 @@ typedef struct EntryIndex {
     VEC(TermRun) terms;   /* ascending; those before the first run have the base's term */
 } EntryIndex;
 
+/* Returns the index of the last entry, or of the base if there are no entries. */
 static inline uint64_t index_last(const EntryIndex *x)
 {
     return x->base.index + x->slots.n;
 }
-/* The index lies after the base, and not beyond the last entry. */
+
+/* Returns the slot of an entry. The index must lie after the base, and not beyond the last entry. */
 static inline const EntrySlot *index_slot(const EntryIndex *x, uint64_t index)
 {
     ASSERT(index > x->base.index && index <= index_last(x));
     return &x->slots.v[index - x->base.index - 1];
 }
-/* For these two it may be the base. */
+
+/* Returns the LSN at which an entry ends. The entry may be the base. */
 static inline Lsn index_end(const EntryIndex *x, uint64_t index)
 {
     return index == x->base.index ? x->base.end : index_slot(x, index)->end;
 }
+
+/* Returns the index, term and end LSN of an entry. The entry may be the base. */
 EntryPosition index_position(const EntryIndex *x, uint64_t index);
+/* Returns the segment and offset of the entry's first block. */
 static inline WalPlace slot_place(const EntrySlot *slot)
 {
     return (WalPlace){slot->segment, (uint64_t)slot->block * WAL_BLOCK_ALIGN};
 }
+
+/* Builds the slot of an entry whose first block is at `place`, and which ends at LSN `end`. */
 EntrySlot slot_make(WalPlace place, Lsn end, bool is_members);
-/* The last entry that ends at or before `lsn`, which is not below the base's end. */
+/* Returns the index of the last entry that ends at or before `lsn`, which must not be below the end of the base. */
 uint64_t index_ending_by(const EntryIndex *x, Lsn lsn);
-/* The last entry that begins in a segment before `segment`, or the base. */
+/* Returns the index of the last entry that begins in a segment before `segment`, or that of the base. */
 uint64_t index_before_segment(const EntryIndex *x, uint64_t segment);
+/* Makes room for `n_entries` more entries. Returns false if memory is exhausted. */
 MUST_CHECK bool index_reserve(EntryIndex *x, size_t n_entries);
-void index_push(EntryIndex *x, uint64_t term, EntrySlot slot); /* after index_reserve */
+/* Appends an entry of this term, for which index_reserve has made room. */
+void index_push(EntryIndex *x, uint64_t term, EntrySlot slot);
+/* Removes the entries after index `last`. */
 void index_drop_after(EntryIndex *x, uint64_t last);
+/* Removes the entries up to and including `new_base`, which becomes the base. */
 void index_drop_through(EntryIndex *x, uint64_t new_base);
 
-/* Where the blocks end that hold the readable log up to `lsn`. Takes the mutex. */
+/* Returns the place after the blocks that hold the readable log up to `lsn`. It takes log->mutex itself. */
 WalPlace entry_log_place_after(EntryLog *log, Lsn lsn);
 
 /* ---- the log ---- */
@@ -161,33 +184,37 @@ struct EntryLog {
     int64_t mark_synced_us; /* the recycler's own */
 };
 
+/* Returns the readable index, the lesser of the committed and the synced one. The caller holds log->mutex. */
 static inline uint64_t readable_locked(const EntryLog *log)
 {
     return log->commit < log->synced ? log->commit : log->synced;
 }
 
 /* open.c */
-/* Takes the lock and reads the control file. The log has no keyring and no entries yet. */
+/* Allocates a log, locks the directory and reads the control file. The log has no keyring and no entries yet. */
 STATUS entry_log_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const EntryLogConfig *config, Control *out_control,
                      EntryLog **out_log);
+/* Opens the keyring of a log from entry_log_new, and checks that it belongs to this directory. */
 STATUS entry_log_open_keyring(Ctx *cx, EntryLog *log, const MasterKeys *masters);
-/* Reads state and entries into such a log. */
+/* Reads the Raft state and the entries into a log from entry_log_new. */
 STATUS entry_log_load(Ctx *cx, EntryLog *log);
-Status entry_log_lost(Ctx *cx, WalPlace at, const char *proof); /* sets the error */
+/* Records an ST_LOG_LOST error for damage at a place in the log, with `proof` as its detail. */
+Status entry_log_lost(Ctx *cx, WalPlace at, const char *proof);
 
 /* scan.c */
-/* Fills the index, and makes the files ready for appending. `mark` is from state_file_open. */
+/* Scans the segments to fill the index, and makes the files ready for appending. `mark` is from state_file_open. */
 STATUS entry_log_scan(Ctx *cx, EntryLog *log, uint64_t mark);
 
 /* found.c */
+/* Completes entry_log_convert: rewrites the single server's WAL records after the base as committed entries. */
 STATUS entry_log_finish_conversion(Ctx *cx, EntryLog *log);
 
 /* vote.c */
-/* Stores log->state, with the present commit index. The caller holds state_mutex. */
+/* Writes log->state, with the present commit index, to the state file. The caller holds state_mutex. */
 STATUS entry_log_save_locked(Ctx *cx, EntryLog *log);
-/* Makes a failure final. entry_log_fail follows, when the caller holds no lock of the log. */
+/* Marks the log as permanently failed. The caller must call entry_log_fail once it holds no lock of the log. */
 void entry_log_note_failure(EntryLog *log, const Error *err);
-/* Makes the failure in cx->err final, and stops the store. */
+/* Marks the log as permanently failed with the error in cx->err, stops the store, and returns the log's error. */
 Status entry_log_fail(Ctx *cx, EntryLog *log);
 
 /* cut.c */
@@ -197,38 +224,71 @@ STATUS entry_log_erase(Ctx *cx, EntryLog *log, WalPlace from, WalPlace to);
 STATUS entry_log_cut_locked(Ctx *cx, EntryLog *log, uint64_t last, WalPlace place);
 
 /* append.c */
-STATUS entry_log_switch_segment(Ctx *cx, EntryLog *log); /* wal_switch_segment for a borrowed log */
+/* Continues the log in the next segment. It implements wal_switch_segment for a store on a borrowed log. */
+STATUS entry_log_switch_segment(Ctx *cx, EntryLog *log);
 
 /* read.c */
-/* As entry_log_read, into the caller's buffer. */
+/* Reads an entry as entry_log_read does, but through the caller's window and into the caller's buffer. */
 STATUS entry_log_fetch(Ctx *cx, EntryLog *log, EntryWindow *window, uint64_t index, StrBuf *out_data, Entry *out_entry);
+/* Closes the window's file and frees its buffer. */
 void entry_window_done(EntryLog *log, EntryWindow *window);
 
 /* reader.c */
-/* wal_scan for a borrowed log: it ends at the store's durable LSN, and not before the end of recovery. */
+/*
+ * Calls `fn` for each WAL record from `from` on, up to the store's durable LSN or the end of recovery, whichever is
+ * later. It implements wal_scan for a store on a borrowed log.
+ */
 STATUS entry_log_scan_records(Ctx *cx, EntryLog *log, Lsn from, WalScanFn fn, void *arg, Lsn *out_end);
 
-/* The next bytes of the record stream, at least one and at most `most`. They need not be whole records. Statuses as of entry_reader_next. */
+/*
+ * Returns the next bytes of the record stream, at least one and at most `most`. They need not be whole records. The
+ * statuses are those of entry_reader_next.
+ */
 STATUS entry_reader_bytes(Ctx *cx, EntryReader *r, size_t most, Str *out_bytes);
 
 /* recycler.c */
-void entry_log_keep_for_archive(EntryLog *log, Lsn from); /* entry_log_locate heeds it */
+/* Tells the log that it is not archived from `from` on. entry_log_locate takes that into account. */
+void entry_log_keep_for_archive(EntryLog *log, Lsn from);
+/* Starts the thread that prepares and recycles segments. */
 STATUS entry_log_start_recycler(Ctx *cx, EntryLog *log);
+/* Stops that thread and waits for it. Does nothing if it is not running. */
 void entry_log_stop_recycler(EntryLog *log);
-/* wal_recycle for a borrowed log: the store needs nothing before `keep`. */
+/*
+ * Notes that the store needs no WAL before `keep`, and recycles the segments that nobody needs. It implements
+ * wal_recycle for a store on a borrowed log.
+ */
 STATUS entry_log_release(Ctx *cx, EntryLog *log, Lsn keep);
 
-/* lend.c: the borrowing store */
+/*
+ * Lends the log's Wal to a store, with `owner` as its callbacks. No other store may have it. Fails if the log has
+ * failed.
+ */
 STATUS entry_log_lend(Ctx *cx, EntryLog *log, WalOwner owner, Wal **out_wal);
-/* The store has read its control file and opened its data file, and is about to recover. */
+/*
+ * Determines where the store's recovery ends, and checks that the log is readable up to there. The store has read its
+ * control file and opened its data file, and is about to recover.
+ */
 STATUS entry_log_begin_recovery(Ctx *cx, Store *s);
-STATUS entry_log_verify_recovery_end(Ctx *cx, Store *s, Lsn end); /* wal_verify_end for a borrowed log */
-void entry_log_take_back(EntryLog *log);                          /* waits for threads of the log to leave the store */
-uint64_t entry_log_term_of_store(EntryLog *log);                  /* in which it leads; 0 = it does not */
-/* Wakes readers, and raises a leader's durable LSN. It unlocks log->mutex. */
+/*
+ * Fails with ST_CORRUPTED if the data file or the checkpoint is ahead of `end`, where the committed log ends. It
+ * implements wal_verify_end for a store on a borrowed log.
+ */
+STATUS entry_log_verify_recovery_end(Ctx *cx, Store *s, Lsn end);
+/*
+ * Ends the loan of the log to its store, and any term in which that leads. Waits for the log's threads to leave the
+ * store.
+ */
+void entry_log_take_back(EntryLog *log);
+/* Returns the term in which the borrowing store leads, or 0 if it does not lead. */
+uint64_t entry_log_term_of_store(EntryLog *log);
+/* Wakes the readers, raises a leader's durable LSN to the end of the readable entries, and unlocks log->mutex. */
 void entry_log_publish_and_unlock(EntryLog *log);
+/* Stops the borrowing store, if there is one, by wal_fail with this cause. */
 void entry_log_stop_store(EntryLog *log, const char *doing, const Error *why);
-/* For a store without a borrowed log: refuse_node_directory, which also knows a node by its control file. */
+/*
+ * Fails if the directory is a cluster node's, for a store that opens without a borrowed log. Unlike
+ * refuse_node_directory, it also recognizes a node by its control file.
+ */
 STATUS entry_log_refuse_node(Ctx *cx, Vfs *vfs, const Control *control);
 
 #endif

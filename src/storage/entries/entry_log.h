@@ -66,9 +66,10 @@ typedef struct EntryLogConfig {
     bool background;               /* a thread prepares and recycles segments; false: tests call entry_log_tick */
     const MasterKeys *master_keys; /* NULL, or those that open the keyring. Not kept. */
 } EntryLogConfig;
+/* Fills in the default configuration. */
 void entry_log_config_default(EntryLogConfig *c);
 
-/* Does the directory have ENTRY_STATE_FILE? */
+/* Sets *out_exists to whether the directory has ENTRY_STATE_FILE, and so is a cluster node's. */
 STATUS entry_log_exists(Vfs *vfs, Error *err, bool *out_exists);
 
 /*
@@ -102,24 +103,31 @@ STATUS entry_log_create(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, EntryPositi
  * and those of keyring_open and of files.
  */
 STATUS entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const EntryLogConfig *config, EntryLog **out_log);
-/* No store and no reader may be open. It writes nothing. NULL is allowed. */
+/*
+ * Closes the log, unlocks the directory and frees the log. No store and no reader may be open. It writes nothing. NULL
+ * is allowed.
+ */
 void entry_log_close(EntryLog *log);
 
 /*
- * For `rustdb cluster force`: makes a stopped node's directory a single server's, with all entries of its log, committed or
- * not. The next store_open recovers it as after a crash, and begins a new history. Open and close it as a single server, and
- * call entry_log_convert to get a lone node. It also accepts a log that is lost, whose damage store_open then names for
- * `rustdb repair`. It may be repeated, and does nothing to a single server's directory.
+ * Turns a stopped node's directory into a single server's, with all entries of its log, committed or not, for `rustdb
+ * cluster force`. The next store_open recovers it as after a crash, and begins a new history. Open and close it as a
+ * single server, and call entry_log_convert to get a lone node. It also accepts a log that is lost, whose damage
+ * store_open then names for `rustdb repair`. It may be repeated, and does nothing to a single server's directory.
  */
 STATUS entry_log_dissolve(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const EntryLogConfig *config);
 
-Keyring *entry_log_keyring(EntryLog *log); /* never NULL */
+/* Returns the log's keyring, which is never NULL. */
+Keyring *entry_log_keyring(EntryLog *log);
 /*
- * ST_OK, or the error of a write or sync that failed. That is final: the outcome is unknown, so every call that writes fails
- * from then on, and a borrowing store is stopped. The log can be closed and opened again.
+ * Returns ST_OK, or the error of a write or sync that failed. Such a failure is final: its outcome is unknown, so every
+ * call that writes fails from then on, and a borrowing store is stopped. The log can be closed and opened again.
  */
 STATUS entry_log_state(EntryLog *log, Error *err);
-STATUS entry_log_tick(Ctx *cx, EntryLog *log); /* what the background thread would do now */
+/*
+ * Does one round of the background thread's work: recycles old segments, syncs the mark if due, and prepares segments.
+ */
+STATUS entry_log_tick(Ctx *cx, EntryLog *log);
 
 /* ---- Raft's view ---- */
 
@@ -144,15 +152,20 @@ typedef struct EntryBounds {
     EntryPosition readable; /* L2 */
     uint64_t commit;        /* from base.index to last.index */
 } EntryBounds;
-/* The base rises whenever log is recycled, on another thread. So each call below can find its entry gone. */
+/*
+ * Returns the present bounds of the log. Another thread raises the base whenever it recycles segments, so each call
+ * below can find its entry gone.
+ */
 EntryBounds entry_log_bounds(EntryLog *log);
 
-/* Term and end of an entry from the base to the last; false for any other index. No I/O. */
+/*
+ * Looks up the term and end LSN of an entry, without I/O. Returns false unless the index is from the base to the last.
+ */
 MUST_CHECK bool entry_log_position(EntryLog *log, uint64_t index, EntryPosition *out_position);
 /*
- * The last readable entry that ends at or before `lsn`, which may be the base. For a checkpoint's redo position that is the
- * base of a copy. It is an earlier one while the log there is not archived, since the copy may become the leader that has to
- * archive it. False if the log no longer reaches back so far. No I/O.
+ * Finds the last readable entry that ends at or before `lsn`, which may be the base, without I/O. For a checkpoint's
+ * redo position that is the base of a copy. It finds an earlier entry while the log there is not archived, since the
+ * copy may become the leader that has to archive it. Returns false if the log no longer reaches back so far.
  */
 MUST_CHECK bool entry_log_locate(EntryLog *log, Lsn lsn, EntryPosition *out_position);
 
@@ -179,28 +192,37 @@ STATUS entry_log_sync(Ctx *cx, EntryLog *log);
  */
 void entry_log_commit(EntryLog *log, uint64_t commit);
 
+/* Returns the stored term and vote. */
 EntryVote entry_log_vote(EntryLog *log);
+/* Copies the stored membership to *out_members. */
 void entry_log_members(EntryLog *log, EntryMembers *out_members);
 /*
- * [Raft] Each stores its argument durably, together with the commit index as far as it is synced, and is free if nothing
- * changes. They need no disk space. A failure is final. A higher term ends the store's term, as entry_log_end_term does.
+ * [Raft] Stores the term and vote durably, together with the commit index as far as it is synced. It does no I/O if
+ * nothing changes, and needs no disk space. A failure is final. A higher term ends the store's term, as
+ * entry_log_end_term does.
  */
 STATUS entry_log_set_vote(Ctx *cx, EntryLog *log, EntryVote vote);
+/*
+ * [Raft] Stores the membership durably, together with the commit index as far as it is synced. It does no I/O if
+ * nothing changes, and needs no disk space. A failure is final.
+ */
 STATUS entry_log_set_members(Ctx *cx, EntryLog *log, const EntryMembers *members);
 
 /*
- * Other replicas may still need the entries from `index` on: the log keeps them although its store does not need them, up to
- * the retention, and unless the disk is full. UINT64_MAX: none are needed. After opening it is 0, which keeps all. A follower
- * should be told too, since it may be the next leader; and a base copy under way counts as a replica.
+ * Tells the log that other replicas may still need the entries from `index` on. The log keeps them although its store
+ * does not need them, up to the retention limit, and unless the disk is full. UINT64_MAX means that none are needed.
+ * After opening the index is 0, which keeps all. A follower should be told too, since it may be the next leader. A base
+ * copy under way counts as a replica.
  */
 void entry_log_keep_from(EntryLog *log, uint64_t index);
+/* Sets how many bytes of log are kept at most for other replicas (cluster_log_retention). */
 void entry_log_set_retention(EntryLog *log, uint64_t bytes);
 
 /* ---- the leader's side ---- */
 
 /*
- * `wake` is called when entry_log_peek may have something new. It is called by any thread, under a lock of RANK_WAL_WAIT, and
- * must only signal. NULL takes it back, and waits for a call under way.
+ * Registers `wake`, which is called when entry_log_peek may have something new. Any thread calls it, under a lock of
+ * RANK_WAL_WAIT, so it must only signal. NULL removes it, and waits for a call under way.
  */
 void entry_log_on_records(EntryLog *log, void (*wake)(void *arg), void *arg);
 
@@ -213,27 +235,29 @@ void entry_log_on_records(EntryLog *log, void (*wake)(void *arg), void *arg);
 STATUS entry_log_lead(EntryLog *log, uint64_t term, Error *err);
 
 /*
- * [Raft] The data of the next entry to propose: whole records from the ring, if somebody waits for them. Empty if there are
- * none, or if no store leads in `term`. They are valid until the next entry_log_peek. After Raft has accepted the proposal,
- * entry_log_taken moves on; without it the next call begins with the same records. Call it until it is empty.
+ * [Raft] Returns the data of the next entry to propose: whole records from the WAL ring, if somebody waits for them.
+ * The result is empty if there are none, or if no store leads in `term`. It is valid until the next entry_log_peek.
+ * Without entry_log_taken the next call begins with the same records. Call it until the result is empty.
  */
 Str entry_log_peek(EntryLog *log, uint64_t term);
+/* [Raft] Moves past the records of the last entry_log_peek, after Raft has accepted the proposal. */
 void entry_log_taken(EntryLog *log);
 
 /*
- * [Raft] This node no longer leads in `term`. To be called before anything of the Ready that says so is appended or committed.
- * No store can lead in this or an earlier term afterwards. One that does is stopped as by store_stop: its waiters learn that
- * their position is not durable, which here means that the outcome is unknown, and StoreHooks.failed is called on this thread.
- * A store that follows is not affected. Another thread may call it earlier; it waits for no I/O.
+ * [Raft] Tells the log that this node no longer leads in `term`. Call it before anything of the Ready that says so is
+ * appended or committed. No store can lead in this or an earlier term afterwards. One that does is stopped as by
+ * store_stop: its waiters learn that their position is not durable, which here means that the outcome is unknown, and
+ * StoreHooks.failed is called on this thread. A store that follows is not affected. Another thread may call it earlier.
+ * It waits for no I/O.
  */
 void entry_log_end_term(EntryLog *log, uint64_t term);
 
 /* ---- the follower's side ---- */
 
 /*
- * A store on a borrowed log opens with its log position (wal_end, wal_durable) at StoreConfig.recovery_end. Replay moves it to
- * the end of a record that a reader has given, before it changes that record's pages. A lower position is ignored, and so is
- * any once the store leads. A few stores to memory.
+ * Advances the WAL position (wal_end, wal_durable) of a following store, which starts at StoreConfig.recovery_end.
+ * Replay passes the end of a record that a reader has returned, before it changes that record's pages. A lower position
+ * is ignored, and so is any once the store leads. It costs a few stores to memory.
  */
 void entry_log_follow(EntryLog *log, Lsn position);
 
@@ -241,19 +265,23 @@ void entry_log_follow(EntryLog *log, Lsn position);
 typedef struct EntryReader EntryReader;
 
 /*
- * `from` is the start of a record, or the readable end. The caller sees to it that the log from there on is kept, as it is from
- * the store's redo position on. Fails with ST_LOG_LOST if the log does not have that position.
+ * Opens a reader at `from`, which is the start of a record or the readable end. The caller ensures that the log is kept
+ * from there on, as it is from the store's redo position on. Fails with ST_LOG_LOST if the log does not have that
+ * position.
  */
 STATUS entry_reader_open(Ctx *cx, EntryLog *log, Lsn from, EntryReader **out_reader);
-void entry_reader_close(EntryReader *r); /* NULL is allowed */
+/* Frees the reader. NULL is allowed. */
+void entry_reader_close(EntryReader *r);
 /*
- * The next record, valid until the next call. ST_WOULD_BLOCK, without an error: there is none yet. ST_LOG_LOST: its blocks are
- * damaged. After ST_OUT_OF_MEMORY the call may be repeated.
+ * Reads the next record, which is valid until the next call. Returns ST_WOULD_BLOCK, without an error, if there is none
+ * yet. Fails with ST_LOG_LOST if its blocks are damaged. After ST_OUT_OF_MEMORY the call may be repeated.
  */
 STATUS entry_reader_next(Ctx *cx, EntryReader *r, WalRecord *out_record);
-Lsn entry_reader_position(const EntryReader *r); /* where the next record starts */
-/* Returns when a record can be read, after entry_reader_wake, or after `timeout_us` (negative = never). */
+/* Returns the LSN at which the next record starts. */
+Lsn entry_reader_position(const EntryReader *r);
+/* Waits until a record can be read, entry_reader_wake is called, or `timeout_us` has passed (negative = no timeout). */
 void entry_reader_wait(EntryReader *r, int64_t timeout_us);
-void entry_reader_wake(EntryReader *r); /* from any thread; ends the present wait, or else the next */
+/* Ends the present entry_reader_wait, or else the next one. Any thread may call it. */
+void entry_reader_wake(EntryReader *r);
 
 #endif

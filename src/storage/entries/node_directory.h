@@ -1,5 +1,5 @@
 /*
- * storage/entries/node_directory.h: what programs that are no node need to know of a node's directory.
+ * storage/entries/node_directory.h: lets programs that are not cluster nodes recognize a node's data directory.
  */
 #ifndef RDB_STORAGE_ENTRIES_NODE_DIRECTORY_H
 #define RDB_STORAGE_ENTRIES_NODE_DIRECTORY_H

@@ -16,14 +16,21 @@
 
 #include "storage/storage.h"
 
-/* The borrowed log; NULL for a single server. */
+/* Returns the Raft log that the store has borrowed, or NULL for a single server. */
 struct EntryLog *store_entry_log(const Store *s);
-/* While it is true op_begin fails with 25006 (read_only_sql_transaction), and checkpoints are restartpoints. */
+/*
+ * Returns whether the store is a follower. If so, op_begin fails with 25006 (read_only_sql_transaction), and
+ * checkpoints are restartpoints.
+ */
 bool store_is_follower(const Store *s);
-Status store_follower_error(Error *err); /* sets that error */
-/* Every record of the log has been replayed, and entry_log_lead has succeeded: operations are admitted from now on. */
+/* Records error 25006, "cannot write on a follower", and returns its status. */
+Status store_follower_error(Error *err);
+/*
+ * Promotes the store, so that operations are admitted from now on. Every record of the log must have been replayed, and
+ * entry_log_lead must have succeeded.
+ */
 void store_end_following(Store *s);
-/* While it is on, each operation of a leader that is no part of a rollback is delayed. */
+/* Turns the throttle on or off. While it is on, each operation of a leader that is no part of a rollback is delayed. */
 void store_set_throttle(Store *s, bool on);
 
 /* What store_replay_settle has to know of a page, as it was when the record was applied. Private to storage. */
@@ -42,26 +49,41 @@ typedef struct StoreReplay {
     ReplayedPage pages[WAL_PAGES_MAX];
 } StoreReplay;
 
+/*
+ * Prepares for replaying a record: allocates the file space that it needs, and notes what storage's own records say.
+ * Fails if the store has failed or is read-only, and with 0A000 for an unknown kind of redo.
+ */
 STATUS store_replay_prepare(Ctx *cx, Store *s, const WalRecord *record);
 /*
- * Latches exclusively. A page that the record initialises is not read, so it must not be looked at before store_replay_apply.
- * ST_CORRUPTED: a page is damaged here. No latch is held after a failure.
+ * Latches all pages of the record exclusively. A page that the record initialises is not read, so it must not be looked
+ * at before store_replay_apply. Fails with ST_CORRUPTED if this replica's copy of a page is damaged. No latch is held
+ * after a failure.
  */
 STATUS store_replay_latch(Ctx *cx, Store *s, const WalRecord *record, StoreReplay *out_replay);
-/* Moves wal_end and wal_durable past the record. ST_CORRUPTED: a change does not fit its page; the store is stopped then. */
+/*
+ * Applies the record's changes to the latched pages, and moves wal_end and wal_durable past the record. If a change
+ * does not fit its page, it stops the store and fails with ST_CORRUPTED.
+ */
 STATUS store_replay_apply(Ctx *cx, StoreReplay *replay);
+/* Releases the latches that store_replay_latch took. */
 void store_replay_unlatch(StoreReplay *replay);
-/* `freeing` is called for each page that the record frees, and must take its version table away. No latch is held. */
+/* Called for each page that the record frees. It must remove the page's version table. No latch is held. */
 typedef Status ReplayFreeing(void *arg, Ctx *cx, PageId page);
+/*
+ * Brings object handles, free extents and the buffer pool up to date with a record that has been applied and unlatched.
+ */
 STATUS store_replay_settle(Ctx *cx, const StoreReplay *replay, ReplayFreeing *freeing, void *arg);
 /* Moves wal_end and wal_durable past a record without pages. */
 void store_replay_pass(Store *s, Lsn end);
-/* No more records follow: frees what the steps have kept. It must precede store_close. */
+/* Frees what replay has kept, once no more records follow. It must precede store_close. */
 void store_replay_done(Store *s);
 
-/* Do the two records of a checkpoint begin or end here? */
+/* Returns whether the record is the one that begins a checkpoint. */
 bool record_begins_checkpoint(const WalRecord *record);
-/* *out_begin: the position from which the checkpoint has logged again what the layers above need. */
+/*
+ * Returns whether the record is the one that ends a checkpoint. If so, *out_begin is the position from which the
+ * checkpoint has logged again what the layers above need.
+ */
 bool record_ends_checkpoint(const WalRecord *record, Lsn *out_begin);
 
 #endif

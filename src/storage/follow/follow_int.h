@@ -8,42 +8,56 @@
 #include "storage/storage_int.h"
 
 /* role.c */
-/* For op_begin on a borrowed log: refuses a follower's operation, and delays a throttled leader's. */
+/* Refuses a follower's operation, and delays a throttled leader's. op_begin calls it for a store on a borrowed log. */
 STATUS following_admit(Ctx *cx, Store *s, const OpNeed *need);
-/* For recovery on a borrowed log, before the record's pages are redone. */
+/*
+ * Extends the data file over the extents that the record changes, and offers a checkpoint's end as a restartpoint.
+ * Recovery on a borrowed log calls it before the record's pages are redone.
+ */
 STATUS following_recover(Ctx *cx, Store *s, const WalRecord *record);
 
-/* handles.c: applies a REDO_OBJECT_MAP change to the handle of the page's object, if that is open. May be repeated. */
+/* handles.c */
+/* Applies a REDO_OBJECT_MAP change to the handle of the page's object, if that is open. It may be repeated. */
 STATUS handle_follow(Ctx *cx, Store *s, const ReplayedPage *page, const WalPage *change);
-/* The same for a REDO_OBJECT_HEADER change: an object that was only a slot may be open. */
+/*
+ * Applies a REDO_OBJECT_HEADER change to the object's handle, if that is open: an object that was only a slot may be.
+ */
 void handle_follow_header(Store *s, const WalPage *change);
 
-/* look_ahead.c: if a page of the record is not resident, reads it together with those of the next records. No latch is held. */
+/* look_ahead.c */
+/* Prefetches the pages of this and the next records, if a page of this one is not in the pool. No latch may be held. */
 void look_ahead_if_missing(Store *s, const WalRecord *record);
 
 /* object.c */
-StoreObject *object_if_open(Store *s, ObjId id); /* with a reference, for object_close; NULL: it has no handle */
-uint32_t object_unit_first(uint32_t unit);       /* the first ordinal that the header (0) or a map page describes */
+/* Returns the object's handle with a new reference, for object_close, or NULL if the object is not open. */
+StoreObject *object_if_open(Store *s, ObjId id);
+/* Returns the first ordinal that the object's header page (unit 0) or its map page number `unit` describes. */
+uint32_t object_unit_first(uint32_t unit);
 
 /* space_redo.c */
-uint16_t map_op_bytes(const uint8_t *op); /* of an entry that redo has accepted */
+/* Returns the length of one entry of a REDO_OBJECT_MAP change. Redo must have accepted the entry. */
+uint16_t map_op_bytes(const uint8_t *op);
 
 /* buf.c */
 /*
- * Latches exclusively, and ends with buf_unfix_versions. With `init` a page that is not resident is not read, and its frame is
- * bare. ST_WOULD_BLOCK: it is latched, and `waits` is false.
+ * Latches a page exclusively for replay. buf_unfix_versions releases it. With `init` a page that is not resident is not
+ * read, and its frame has no content. Returns ST_WOULD_BLOCK if the page is latched and `waits` is false.
  */
 STATUS buf_fix_replay(Ctx *cx, Store *s, PageId id, bool init, bool waits, BufFrame **out_frame);
 
 /* space.c */
-/* Before space_load: makes the file long enough to hold the extent. */
+/* Makes the data file long enough to hold the extent. It is for use before space_load. */
 STATUS space_cover_extent(Ctx *cx, Store *s, uint32_t extent);
-/* After it: the same, and the extent has blocks. */
+/* Makes the data file long enough to hold the extent, and allocates its disk blocks. It is for use after space_load. */
 STATUS space_provide_extent(Ctx *cx, Store *s, uint32_t extent);
-/* Makes the bitmaps say what the extent map says now. The blocks of a freed extent go back; its frames were discarded. */
+/*
+ * Updates the in-memory bitmaps to the extent's new state in the extent map. A freed extent's disk blocks are released.
+ * Its frames must have been discarded.
+ */
 void space_follow_extent(Store *s, uint32_t extent, ExtentState state, uint64_t used);
 
-/* checkpoint.c: the checkpointer is to make this checkpoint of the leader the store's own. */
+/* checkpoint.c */
+/* Hands the end record of a checkpoint of the leader to the checkpointer, which is to make it a restartpoint. */
 void restartpoint_offer(Store *s, const WalRecord *checkpoint_end);
 
 /* One entry of the data of a REDO_EXTENT_MAP change. */
@@ -53,11 +67,13 @@ typedef struct ExtentChange {
     uint64_t used;
 } ExtentChange;
 
+/* Returns the number of entries in a REDO_EXTENT_MAP change, or 0 for a change of another kind. */
 static inline uint32_t extent_change_count(const WalPage *change)
 {
     return change->redo == REDO_EXTENT_MAP ? change->len / EXTENT_CHANGE_BYTES : 0;
 }
 
+/* Decodes entry `i` of a REDO_EXTENT_MAP change. */
 static inline ExtentChange extent_change_at(const WalPage *change, uint32_t i)
 {
     const uint8_t *at = change->data + (size_t)i * EXTENT_CHANGE_BYTES;

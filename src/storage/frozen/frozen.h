@@ -18,7 +18,7 @@ enum {
     GROUP_BYTES_MAX = 63 * PAGE_BODY_BYTES
 };
 
-/* The first ordinal of the extent that holds `ordinal`, which is at least GROUP_FIRST_ORDINAL. */
+/* Returns the first ordinal of the extent that holds `ordinal`, which must be at least GROUP_FIRST_ORDINAL. */
 static inline uint32_t group_start(uint32_t ordinal)
 {
     return ordinal - (ordinal - GROUP_FIRST_ORDINAL) % GROUP_PAGES;
@@ -26,14 +26,22 @@ static inline uint32_t group_start(uint32_t ordinal)
 
 /* ---- pages ---- */
 
+/* Returns whether the page in the frame is frozen. */
 bool buf_is_frozen(const BufFrame *f);
-bool page_is_frozen(Store *s, PageId id); /* a hint, unless the page is latched */
-/* Gives a frozen page its place on disk back, and logs it whole. No latch is held. Does nothing to other pages. As op_begin. */
+/* Returns whether the page is frozen. The answer is only a hint unless the page is latched. */
+bool page_is_frozen(Store *s, PageId id);
+/*
+ * Thaws a frozen page: gives it disk space again, and logs a full-page image. Does nothing to other pages. No latch may
+ * be held. Fails as op_begin does.
+ */
 STATUS page_thaw(Ctx *cx, StoreObject *o, PageId id);
-/* For who has a frozen page latched and found no versions: scans may take its rows from the row group (N5). */
+/*
+ * Marks a latched frozen page, on which the caller has found no row versions, as scannable unless it has a patch. Scans
+ * may then take its rows from the row group (N5 in README.md).
+ */
 void buf_note_unversioned(const BufFrame *f);
 
-/* Rises whenever a page is frozen, and is never 0. */
+/* Returns a counter that rises whenever a page is frozen, and is never 0. */
 uint64_t store_freeze_clock(Store *s);
 
 typedef enum RowSource {
@@ -41,19 +49,31 @@ typedef enum RowSource {
     ROW_FROM_GROUP, /* a hint: rebuilding the page would cost more, and take the frame of another */
     ROW_UNCHANGED,  /* the page is scannable, and has been frozen ever since the clock showed `since` */
 } RowSource;
-/* Where one row of the page is best read. `since` is 0 if its values are wanted. */
+/*
+ * Returns where one row of the page is best read. `since` is an earlier value of store_freeze_clock, or 0 if the row's
+ * values are wanted.
+ */
 RowSource page_row_source(Store *s, PageId id, uint64_t since);
 
 typedef struct FrozenCounts {
     uint32_t frozen_pages; /* they take no room on disk */
     uint32_t group_pages;  /* they hold row groups */
 } FrozenCounts;
-FrozenCounts object_frozen_counts(StoreObject *o); /* takes time in proportion to the object's size */
-/* The highest object_page_count so far, without row groups: freezing and shrinking leave it. Mostly takes constant time. */
+/* Counts the object's frozen pages and row group pages. It takes time in proportion to the object's size. */
+FrozenCounts object_frozen_counts(StoreObject *o);
+/*
+ * Returns the object's size in pages without row groups, at its highest so far: freezing and shrinking do not lower it.
+ * It mostly takes constant time.
+ */
 uint32_t object_plain_pages(StoreObject *o);
-/* The share of its plain size that is beyond the pool, if it has the pool to itself: 0 to 1. As cheap. */
+/*
+ * Returns the fraction of object_plain_pages, from 0 to 1, that would not fit if the object had the whole buffer pool.
+ */
 double object_cold_share(StoreObject *o);
-double object_frozen_share(StoreObject *o); /* of object_plain_pages: 0 to 1. As cheap. */
+/*
+ * Returns the fraction of object_plain_pages, from 0 to 1, that is frozen. Both fractions are as cheap as that count.
+ */
+double object_frozen_share(StoreObject *o);
 
 /* ---- reading a row group ---- */
 
@@ -63,6 +83,7 @@ typedef struct ExtentView {
     uint64_t scannable; /* frozen pages whose rows every snapshot sees as the row group has them; group_open decides */
     uint64_t rowless;   /* pages that are free, or are known to hold row groups or long values */
 } ExtentView;
+/* Returns which pages are scannable, and which hold no rows, in the extent that begins at ordinal `start`. */
 ExtentView object_extent_view(StoreObject *o, uint32_t start);
 
 /* Holds the first page of a row group latched, which keeps the row group from being freed. */
@@ -82,31 +103,47 @@ typedef struct GroupIdentity {
 } GroupIdentity;
 
 /*
- * Opens the row group of the extent that begins at ordinal `start`, and gives the pages that are scannable now. No latch is held.
- * ST_NOT_FOUND: there is none, or another than *io_identity, unless that is all zero.
+ * Opens the row group of the extent that begins at ordinal `start`, and returns the pages that are scannable now. No
+ * latch may be held. Returns ST_NOT_FOUND if there is no row group, or if *io_identity is not all zero and names
+ * another one.
  */
 STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
                   uint64_t *out_scannable);
-/* The same for the row group that has this page. ST_NOT_FOUND: the page is not scannable. */
+/*
+ * Opens the row group that holds a frozen page, as group_open does. Returns ST_NOT_FOUND if the page is not scannable.
+ */
 STATUS group_open_for_page(Ctx *cx, StoreObject *o, PageId id, GroupReader *out_reader);
-/* Before a scan opens them one after the other: fetches the heads of the next row groups into the processor's cache. */
+/* Prefetches the first pages of the next row groups into the processor's cache, for a scan that opens them in turn. */
 void groups_prefetch(StoreObject *o, uint32_t start);
-void group_read_head_ahead(PageStream *stream, StoreObject *o, uint32_t start); /* if that extent has a row group */
-STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
-                  void *out_bytes); /* ST_CORRUPTED beyond its end */
-/* Adds the pages of the bytes from .. to - 1, and returns whether any is missing. The range may be empty, or beyond the end. */
+/* Adds the first page of the extent's row group to the read-ahead stream, if the extent may have scannable pages. */
+void group_read_head_ahead(PageStream *stream, StoreObject *o, uint32_t start);
+/* Copies `len` bytes at `offset` of the row group. Fails with ST_CORRUPTED if they reach beyond its end. */
+STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, void *out_bytes);
+/*
+ * Adds the pages that hold the row group's bytes from .. to - 1 to the read-ahead stream, and returns whether any is
+ * not in the buffer pool. The range may be empty, or beyond the end.
+ */
 bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to);
-/* The pages that those bytes lie in, a bit for each from the first page on. An empty range counts as one byte. */
+/*
+ * Returns the set of a row group's pages that hold the bytes from .. to - 1. Bit 0 is its first page. An empty range
+ * counts as one byte.
+ */
 uint64_t group_pages_of(uint32_t from, uint32_t to);
-void group_read_pages_ahead(PageStream *stream, const GroupReader *r, uint64_t pages); /* those that it has */
-/* The first bytes in place, as many as the first page has. Valid until group_close. */
+/* Adds a set of pages from group_pages_of to the read-ahead stream, as far as the row group has them. */
+void group_read_pages_ahead(PageStream *stream, const GroupReader *r, uint64_t pages);
+/* Returns the bytes of the row group that lie in its first page, without copying. They are valid until group_close. */
 Str group_first_bytes(const GroupReader *r);
+/* Releases the latch on the row group's first page. */
 void group_close(GroupReader *r);
-Status group_damaged(Ctx *cx, const GroupReader *r, const char *what); /* sets ST_CORRUPTED, naming page and table */
+/* Records an ST_CORRUPTED error that names the row group's first page and its table, and returns the status. */
+Status group_damaged(Ctx *cx, const GroupReader *r, const char *what);
 
 /* ---- freezing ---- */
 
-/* Says that the object is a table, whose pages may be frozen. With `at_once` it grows by whole extents from its first page on. */
+/*
+ * Marks the object as a table, whose pages may be frozen. With `at_once` it grows by whole extents from its first page
+ * on.
+ */
 void object_allow_freezing(StoreObject *o, bool at_once);
 /* Calls `fn` for the open objects that allow it and have at least `extents`. `fn` may wait. Stops at a status other than ST_OK. */
 STATUS store_each_freezable(Ctx *cx, Store *s, uint32_t extents, Status (*fn)(void *arg, Ctx *cx, StoreObject *o),
@@ -121,11 +158,17 @@ typedef struct ExtentAge {
     uint64_t frozen;
     uint64_t patched; /* of these */
 } ExtentAge;
+/* Returns what is known in memory about the changes of the extent that begins at ordinal `start`. */
 ExtentAge object_extent_age(StoreObject *o, uint32_t start);
+/* Raises the extent's ExtentAge.changed to at least `changed`, and sets its `is_mixed`. */
 void object_note_age(StoreObject *o, uint32_t start, Lsn changed, bool is_mixed);
 
-/* The functions below are called between these two, which keep the object from being freed. False: it has been dropped. */
+/*
+ * Takes the object's freeze mutex, which keeps it from being freed. Returns false, without the mutex, if the object has
+ * been dropped. The functions below must be called between this and object_freezing_end.
+ */
 MUST_CHECK bool object_freezing_begin(StoreObject *o);
+/* Releases the object's freeze mutex. */
 void object_freezing_end(StoreObject *o);
 
 /*

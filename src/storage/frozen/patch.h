@@ -11,7 +11,7 @@
 
 enum { PATCH_BYTES_MAX = 512, PATCH_CHANGE_BYTES = 4 /* in the log, before the bytes that change */ };
 
-/* What patch_log adds to a record if so many adjacent bytes change. */
+/* Returns how many bytes patch_log adds to a WAL record if `changed` adjacent bytes of the patch change. */
 static inline uint32_t patch_wal_bytes(uint32_t changed)
 {
     return wal_record_bytes(1, PATCH_CHANGE_BYTES + changed) - wal_record_bytes(0, 0);
@@ -19,15 +19,19 @@ static inline uint32_t patch_wal_bytes(uint32_t changed)
 
 /* Tells how long each patch of a row group is to be: 1 to PATCH_BYTES_MAX. */
 typedef Status PatchSizeFn(Ctx *cx, const GroupReader *group, uint32_t *out_bytes);
-/* Gives patches to the row group of a frozen page, or thaws the page if that cannot be. Otherwise as page_thaw. */
+/*
+ * Adds patches to the row group of a frozen page, or thaws the page if that is not possible. No latch may be held.
+ * Fails as page_thaw does.
+ */
 STATUS page_provide_patch(Ctx *cx, StoreObject *o, PageId id, PatchSizeFn *size);
-bool page_may_be_patched(Store *s, PageId id); /* a hint */
+/* Returns whether the page has a changed patch, or one that has not been read yet. The answer is only a hint. */
+bool page_may_be_patched(Store *s, PageId id);
 
 typedef struct Patch {
     uint32_t len; /* 0: the row group has none */
     uint8_t bytes[PATCH_BYTES_MAX];
 } Patch;
-/* `index`: of the page in its extent. */
+/* Reads the patch of page number `index` of the extent. out_patch->len is 0 if the row group has no patches. */
 STATUS group_read_patch(Ctx *cx, const GroupReader *r, unsigned index, Patch *out_patch);
 
 /* Holds up to two pages of the row group latched. */
@@ -37,11 +41,15 @@ typedef struct PatchEdit {
     Patch patch;     /* for the caller to change */
 } PatchEdit;
 
-/* The frozen page is latched exclusively. ST_NOT_FOUND: its row group has no patches. */
+/*
+ * Latches the row group's pages that hold the patch of a frozen page, and copies the patch to *out_edit. The frozen
+ * page must be latched exclusively. Returns ST_NOT_FOUND if its row group has no patches.
+ */
 STATUS patch_begin(Ctx *cx, const BufFrame *frozen, PatchEdit *out_edit);
-/* As store_log for a change of that page, to which the caller has adapted the patch. */
+/* Logs `change` of the frozen page as store_log does, in one record with the caller's change of edit->patch. */
 Lsn patch_log(StoreOp *op, const PatchEdit *edit, uint8_t type, uint8_t flags, TxnId txn, const LogPage *change,
               Str body);
+/* Releases the latches that patch_begin took. */
 void patch_end(const PatchEdit *edit);
 
 #endif

@@ -6,9 +6,14 @@
 
 #include "storage/storage.h"
 
-/* Allocates every page that may be written without being allocated first (E2 of space.c). For an opening store. */
+/*
+ * Allocates disk blocks for every page that may be written without being allocated first (E2 of space.c). It is for a
+ * store that is opening.
+ */
 STATUS blocks_allocate(Ctx *cx, Store *s);
-/* The same if the file has fewer blocks than those pages need. A lack of room is only logged. */
+/*
+ * Calls blocks_allocate if the data file has fewer blocks than those pages need. A lack of disk space is only logged.
+ */
 STATUS blocks_allocate_missing(Ctx *cx, Store *s);
 
 #endif

@@ -11,8 +11,11 @@ typedef struct ObjectCache {
     void (*free)(struct ObjectCache *cache);
 } ObjectCache;
 
-ObjectCache *object_cache(StoreObject *o); /* NULL: none was set */
-/* Returns the object's cache. If another thread has set one first, `cache` is freed. */
+/* Returns the object's cache, or NULL if none was set. */
+ObjectCache *object_cache(StoreObject *o);
+/*
+ * Installs `cache` as the object's cache, and returns it. If one was set before, it frees `cache` and returns that one.
+ */
 ObjectCache *object_set_cache(StoreObject *o, ObjectCache *cache);
 
 #endif

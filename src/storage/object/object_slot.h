@@ -13,12 +13,13 @@
 /* An address is a page id, and above it the slot's number plus one. */
 enum { ADDRESS_PAGE_BITS = 40, ADDRESS_BITS = 48 };
 
+/* Returns whether the object was created as a slot, so that ref.header is a slot's address. */
 static inline bool object_has_slot(ObjectRef ref)
 {
     return ref.header.v >> ADDRESS_PAGE_BITS != 0;
 }
 
-/* The page of the slot, or else the header page. */
+/* Returns the page that holds the object's slot, or its header page if it has no slot. */
 static inline PageId object_home(ObjectRef ref)
 {
     return (PageId){ref.header.v & ((UINT64_C(1) << ADDRESS_PAGE_BITS) - 1)};

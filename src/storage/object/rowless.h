@@ -10,13 +10,16 @@
 
 #include "storage/storage.h"
 
-/* Notes a latched page of the object, if it is an overflow page. */
+/* Sets the hint for a latched page of the object, if it is an overflow page. */
 void object_note_overflow_page(StoreObject *o, const BufFrame *f);
-/* The same for a page in which a scan has just met no row. No latch may be held. It reads nothing, and never fails. */
+/*
+ * Sets the hint for the page at `ordinal`, in which a scan has just found no row, if it is an overflow page in the
+ * buffer pool. No latch may be held. It reads nothing from disk, and never fails.
+ */
 void object_learn_rowless(Ctx *cx, StoreObject *o, uint32_t ordinal);
-/* object_page_at, but false also for a page that is known to hold no rows. */
+/* Looks up the page at `ordinal` as object_page_at does, but also returns false for a page known to hold no rows. */
 bool object_row_page_at(StoreObject *o, uint32_t ordinal, PageId *out_id);
-/* object_read_ahead without those pages. */
+/* Reads ahead as object_read_ahead does, but skips the pages that are known to hold no rows. */
 void object_read_rows_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal);
 
 #endif

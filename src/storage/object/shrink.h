@@ -18,17 +18,32 @@ enum { SPACE_CLASS_EMPTY = SPACE_CLASS_MAX }; /* only pages of this class are lo
 
 /* ---- for the users of an object ---- */
 
-/* Makes the object due, since an earlier run may have left work. Unless `frees_pages`, store_shrink only releases. */
+/*
+ * Enables shrinking of the object, and makes it due for a visit, since an earlier run may have left work. Without
+ * `frees_pages`, store_shrink frees none of its pages and only releases extents.
+ */
 void object_allow_shrinking(StoreObject *o, bool frees_pages);
-/* For a reader that has latched a table page without rows. Costs nothing unless a visit should have freed it by now. */
+/*
+ * Notes that a latched table page has no rows, so that a later visit frees it. It does nothing unless a visit should
+ * have freed the page by now. Readers call it.
+ */
 void object_note_empty(Ctx *cx, StoreObject *o, const BufFrame *f);
-/* object_page_count without the gaps. */
+/* Returns the number of pages that the object owns: object_page_count without the gaps. */
 uint32_t object_owned_pages(StoreObject *o);
-/* Either count, without the free pages at the end of the last extent. */
+/*
+ * Returns the object's size in pages, without the free pages at the end of its last extent. Gaps count if
+ * `counts_gaps`.
+ */
 uint32_t object_length(StoreObject *o, bool counts_gaps);
-/* As object_page_at, but false for the last pages of a mostly empty table, which are to become empty too. */
+/*
+ * Looks up the page at `ordinal` for an insert, as object_page_at does. It also returns false for the last pages of a
+ * mostly empty table, so that they become empty too.
+ */
 bool object_page_to_fill(StoreObject *o, uint32_t ordinal, PageId *out_id);
-/* As buf_fix, for an id of any age. ST_NOT_FOUND, without an error: the page is not one that the object uses. */
+/*
+ * Latches a page as buf_fix does, but the id may be outdated. Returns ST_NOT_FOUND, without an error, if the object
+ * does not use the page.
+ */
 STATUS object_fix_page(Ctx *cx, StoreObject *o, PageId id, LatchMode mode, BufFrame **out_frame);
 
 /* ---- shrinking ---- */
@@ -40,11 +55,15 @@ typedef struct ShrinkRule {
 } ShrinkRule;
 
 /*
- * Both do nothing unless the store allows STORE_FREED_PAGES. No latch is held. They heed interrupts, and wait for the
- * log. Damage is only logged. Statuses: those of op_begin.
+ * Frees the object's empty pages and releases its free extents, as far as `rule` allows. It does nothing unless the
+ * store allows STORE_FREED_PAGES. No latch may be held. It can be interrupted, and waits for the WAL. Damage is only
+ * logged. Fails as op_begin does.
  */
 STATUS object_shrink(Ctx *cx, StoreObject *o, const ShrinkRule *rule);
-/* Visits the objects that are *due*: a page of theirs has become empty or free, or the last visit has left work. */
+/*
+ * Shrinks each object that is *due*, under the conditions of object_shrink. An object is due if one of its pages has
+ * become empty or free, or if the last visit has left work.
+ */
 STATUS store_shrink(Ctx *cx, Store *s, const ShrinkRule *rule);
 
 #endif

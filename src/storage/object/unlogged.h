@@ -13,16 +13,19 @@
 /* Its creator adds this to what object_new_id gives. So each page and each undo record tells the kind of its object. */
 #define OBJECT_UNLOGGED (UINT64_C(1) << 62)
 
+/* Returns whether the id is that of an unlogged object. */
 static inline bool object_is_unlogged(ObjId id)
 {
     return (id.v & OBJECT_UNLOGGED) != 0;
 }
 
+/* Returns the id without its OBJECT_UNLOGGED bit. */
 static inline uint64_t object_number(ObjId id)
 {
     return id.v & ~OBJECT_UNLOGGED;
 }
 
+/* Returns whether the object is unlogged and was not created by this open store, so that its content is gone. */
 bool object_is_abandoned(Store *s, ObjId id);
 
 #endif

@@ -1,15 +1,18 @@
 /*
- * storage/pool/damage.h: living with damaged pages.
+ * storage/pool/damage.h: reports damaged pages, and keeps them from stopping other work.
  *
- * A damaged page is an error for whoever reads it, and for nobody else. Work that must finish, such as a rollback, sets
- * the page aside and goes on.
+ * A damaged page is an error only for those who read it. Work that must finish, such as a rollback, marks the page as
+ * lost (page_set_aside) and continues.
  */
 #ifndef RDB_STORAGE_POOL_DAMAGE_H
 #define RDB_STORAGE_POOL_DAMAGE_H
 
 #include "storage/storage.h"
 
-/* Does the status say that stored data are wrong, as opposed to a failure of the machine or a lack of resources? */
+/*
+ * Returns whether the status says that stored data are corrupted, rather than that the machine failed or lacks
+ * resources.
+ */
 static inline bool status_is_damage(Status st)
 {
     return st == ST_CORRUPTED || st == ST_INDEX_CORRUPTED;
@@ -18,10 +21,10 @@ static inline bool status_is_damage(Status st)
 /* Adds the hint that points to a backup and to `rustdb repair`. */
 void damage_hint(Error *err);
 
-/* Is this the copy of a damaged store that a repair works on (salvage.h)? */
+/* Returns whether the store was opened for salvage, as the copy that a repair works on (salvage.h). */
 bool store_is_salvaged(const Store *s);
 
-/* Says what errors call the object while it is open: `kind` is "table" or "index". The name is copied. */
+/* Sets the name by which errors call the object while it is open. `kind` is "table" or "index". The name is copied. */
 void object_set_name(StoreObject *o, const char *kind, const char *name);
 
 /*

@@ -1,5 +1,5 @@
 /*
- * storage/pool/health.h: signs that this copy of a store should give way to another replica.
+ * storage/pool/health.h: signs that this replica's storage is failing, so that another replica should take over.
  */
 #ifndef RDB_STORAGE_POOL_HEALTH_H
 #define RDB_STORAGE_POOL_HEALTH_H
@@ -14,8 +14,12 @@ typedef struct StoreHealth {
     uint64_t damaged_reads;     /* of pages that fail their checksum or authentication; zeroed ones only in a copy */
 } StoreHealth;
 
-StoreHealth store_health(Store *s); /* any thread; takes no lock */
-/* Do operations wait for the disk: for clean frames, for a checkpoint, or for a file to grow? Any thread; does not wait. */
+/* Returns the store's health indicators. Any thread may call it, and it takes no lock. */
+StoreHealth store_health(Store *s);
+/*
+ * Returns whether operations are waiting for the disk: for clean frames, for a checkpoint, or for a file to grow. Any
+ * thread may call it, and it does not wait.
+ */
 bool store_awaits_writes(Store *s);
 
 #endif

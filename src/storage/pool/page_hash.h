@@ -7,8 +7,9 @@
 #include <stdint.h>
 
 /*
- * Its low bits are the bucket, and the lowest of those the stripe: a page stays in its stripe when the table grows.
- * Only the highest bits of a Fibonacci hash spread consecutive ids evenly, so they are reversed to become the lowest.
+ * Returns the hash of a page id. Its low bits select the bucket, and the lowest of those the stripe, so a page stays in
+ * its stripe when the table grows. Only the highest bits of a Fibonacci hash spread consecutive ids evenly, so they are
+ * reversed to become the lowest.
  */
 static inline uint32_t page_hash(uint64_t id)
 {

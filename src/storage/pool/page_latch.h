@@ -6,9 +6,12 @@
 
 #include "storage/storage.h"
 
-/* False, without the latch: the page has left the frame. After true the caller still has to look which page is there. */
+/*
+ * Waits for the latch of a frame that is expected to hold page `id`. Returns false, without the latch, if the page has
+ * left the frame. After true the caller must still check which page the frame holds.
+ */
 MUST_CHECK bool frame_latch_page(BufFrame *f, PageId id, LatchMode mode);
-/* The frame, which is latched exclusively, has lost its page. Wakes the threads that wait for that. */
+/* Wakes the threads that wait for a page which has left the frame. The frame is latched exclusively. */
 void frame_dismiss_waiters(BufFrame *f);
 
 #endif

@@ -22,7 +22,7 @@ typedef enum BufUse {
 
 enum { STREAM_BATCH_PAGES = 64 };
 
-/* It owns nothing, and lives on the stack. */
+/* A set of pages to read ahead. It owns no resources, and lives on the stack. */
 typedef struct PageStream {
     Ctx *cx;
     Store *store;
@@ -33,17 +33,24 @@ typedef struct PageStream {
     PageId pages[STREAM_BATCH_PAGES]; /* not yet started, ascending */
 } PageStream;
 
+/* Initializes an empty stream, which accepts up to page_stream_limit missing pages. */
 void page_stream_init(PageStream *ps, Ctx *cx, Store *s, BufUse use);
-/* In any order, and with repetitions. For a frozen page it reads the first page of the row group. */
+/*
+ * Adds a page to be read, unless it is in the pool or the stream is full. Pages may come in any order, and repeatedly.
+ * For a frozen page the first page of its row group is read.
+ */
 void page_stream_add(PageStream *ps, PageId id);
 /* Starts the remaining reads, for a caller that has other work first. */
 void page_stream_start(PageStream *ps);
 /* Does the remaining reads on the calling thread, for a caller that would wait for them anyway. */
 void page_stream_finish(PageStream *ps);
 
-/* The most pages that one stream reads. It is a small part of the pool, so that they are not evicted before their use. */
+/*
+ * Returns the most pages that one stream reads. It is a small part of the pool, so that they are not evicted before
+ * use.
+ */
 uint32_t page_stream_limit(Store *s);
-/* The use for a scan of `pages` pages that has read `pages_read` of them from disk so far. */
+/* Chooses BUF_AHEAD or BUF_ONCE for a scan of `pages` pages that has read `pages_read` of them from disk so far. */
 BufUse page_stream_scan_use(Store *s, uint64_t pages, uint64_t pages_read);
 
 /* A context for finding the next pages: it waits as `cx` does, but keeps errors and counts of pages to itself. */
@@ -51,6 +58,7 @@ typedef struct QuietCtx {
     Ctx cx;
     Error err;
 } QuietCtx;
+/* Initializes `q` from `cx`, and returns the context in it. */
 Ctx *quiet_ctx(QuietCtx *q, const Ctx *cx);
 
 /*
@@ -64,7 +72,10 @@ typedef struct ReadWindow {
 } ReadWindow;
 enum { READ_WINDOW_MAX = 512 };
 
-/* Called before item `at` of `n`. Returns the number of items from `at` on whose pages are to be read now; mostly 0. */
+/*
+ * Returns for how many items, from item `at` of `n` on, the loop should read pages ahead now. That is mostly 0. Call it
+ * before each item.
+ */
 uint32_t read_window_next(const Ctx *cx, Store *s, ReadWindow *w, uint64_t at, uint64_t n);
 
 #endif

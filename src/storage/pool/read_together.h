@@ -1,5 +1,5 @@
 /*
- * storage/pool/read_together.h: the table pages that an index leads to, read from disk side by side.
+ * storage/pool/read_together.h: reads the table pages that an index scan needs from disk concurrently.
  */
 #ifndef RDB_STORAGE_POOL_READ_TOGETHER_H
 #define RDB_STORAGE_POOL_READ_TOGETHER_H
@@ -8,7 +8,7 @@
 
 enum { TOGETHER_MAX = 64 };
 
-/* Of one scan; zero at the start. */
+/* The read-ahead state of one scan. It is all zero at the start. */
 typedef struct ReadTogether {
     uint64_t calm_at;   /* 1 + the pool's misses when nothing was missing last */
     uint32_t stride;    /* pages that were read ahead last time */
@@ -18,9 +18,10 @@ typedef struct ReadTogether {
 } ReadTogether;
 
 /*
- * The scan is about to fix these pages of the object, at most TOGETHER_MAX, in any order and with repetitions. Reads those that are
- * missing at one time. While the scan follows the order of the file, the pages behind them are read too. As object_read_ahead it never
- * fails, and waits for nothing but the disk. No latch is held.
+ * Reads, concurrently, those of these pages of the object that are not in the pool. A scan passes the pages that it is
+ * about to latch, at most TOGETHER_MAX, in any order and with repetitions. While the scan follows the order of the
+ * file, the pages after them are read too. Like object_read_ahead it never fails, and waits only for the disk. No latch
+ * may be held.
  */
 void object_read_together(Ctx *cx, StoreObject *o, ReadTogether *io_state, const PageId *ids, unsigned n);
 

@@ -16,18 +16,26 @@ typedef struct ReadBatch {
     BufFrame *frames[STREAM_BATCH_PAGES]; /* by ascending page; claimed, and after frame_hand_to_read */
 } ReadBatch;
 
+/* Allocates s->readers. It starts no thread. */
 STATUS readers_open(Ctx *cx, Store *s);
-void readers_allow_threads(Store *s); /* they start at the first need */
-void readers_stop(Store *s);          /* waits for their batches; from now on callers read their own */
+/* Allows reader threads to run. Each starts when it is first needed. */
+void readers_allow_threads(Store *s);
+/* Waits for the reader threads to finish their batches, and stops them. Callers read their own batches from then on. */
+void readers_stop(Store *s);
+/* Frees s->readers and its I/O queues, if it exists. The threads must be stopped. */
 void readers_close(Store *s);
 
-/* Returns how many of the wanted frames a batch may take. read_batch releases those of the batch. */
+/*
+ * Reserves up to `wanted` frames of the pool's read-ahead quota, and returns how many. read_batch releases those of its
+ * batch.
+ */
 uint32_t readers_admit(Store *s, uint32_t wanted);
+/* Gives `n` reserved frames back to the read-ahead quota. */
 void readers_release(Store *s, uint32_t n);
 
-/* Gives a copy of the batch to a thread. False: none is free. */
+/* Hands a copy of the batch to a reader thread. Returns false if none is free. */
 MUST_CHECK bool readers_take(Store *s, const ReadBatch *batch);
-/* Reads all its pages at one time, and unlatches each as it arrives. */
+/* Reads all pages of the batch concurrently, and unlatches each as it arrives. */
 void read_batch(Store *s, const ReadBatch *batch);
 
 #endif

@@ -6,8 +6,12 @@
 
 #include "storage/storage.h"
 
-bool buf_resident(Store *s, PageId id); /* as far as can be seen without a lock */
-/* It is resident, and has been used again well after it came in. Only the clock knows that; otherwise any page has. */
+/* Returns whether the page is in the buffer pool, as far as can be seen without a lock. */
+bool buf_resident(Store *s, PageId id);
+/*
+ * Returns whether the page is in the pool and has been used again well after it was read. Only clock eviction tracks
+ * that. Under another policy every resident page counts as reused.
+ */
 bool buf_is_reused(Store *s, PageId id);
 
 #endif

@@ -15,6 +15,7 @@
  * store stops. Called at most once. A failure is logged, and leaves the pool cold.
  */
 void store_keep_warm(Store *s);
-void warmer_stop(Store *s); /* for store_stop_threads */
+/* Stops the thread of store_keep_warm, if there is one, and waits for it. store_stop_threads calls it. */
+void warmer_stop(Store *s);
 
 #endif

@@ -31,11 +31,15 @@ struct Salvage {
     void *arg;
     bool *has_changed_rows; /* salvage_report sets it at a FINDING_LOSS */
 };
+/* Formats a finding and passes it to salvage->found. A FINDING_LOSS also sets *has_changed_rows. */
 void salvage_report(const Salvage *salvage, Finding finding, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* Returns whether a FINDING_LOSS has been reported. */
 static inline bool salvage_has_changed_rows(const Salvage *salvage)
 {
     return *salvage->has_changed_rows;
 }
+
+/* Returns the Salvage that the store was opened with, or NULL if it was opened normally. */
 const Salvage *store_salvage(const Store *s);
 
 typedef enum SalvagedLog {
@@ -43,11 +47,17 @@ typedef enum SalvagedLog {
     SALVAGED_LOG_REPLACED, /* it was damaged, but nothing had been committed since the last checkpoint */
     SALVAGED_LOG_CUT,      /* commits may be lost */
 } SalvagedLog;
+/* Returns whether the salvage found the WAL whole, replaced it, or truncated it. */
 SalvagedLog salvage_log_state(const Store *s);
 
-/* A newer page may name an object that has left no page of its own. No new object gets this id, or a lower one. */
+/*
+ * Ensures that no new object gets this id or a lower one. A newer page may name an object that has left no page of its
+ * own.
+ */
 void salvage_retire_id(Store *s, ObjId object);
+/* Makes the newer pages readable from now on (V2). */
 void salvage_admit_newer(Store *s);
+/* Returns whether the survey found a newer page (V2) of the object. */
 bool salvage_has_newer(const Store *s, ObjId object);
 
 typedef struct ObjectDamage {
@@ -56,8 +66,12 @@ typedef struct ObjectDamage {
     uint64_t newer; /* V2 */
     bool is_mixed;  /* intact pages contradict its map or another object's, so some are of another time */
 } ObjectDamage;
-/* Reads all pages of the object. Of two objects that claim the same space, the one that is judged later is mixed. */
+/*
+ * Reads all pages of the object, and describes its damage. Of two objects that claim the same space, the one that is
+ * judged later is marked as mixed.
+ */
 STATUS salvage_judge(Ctx *cx, Store *s, ObjectRef ref, ObjectDamage *out_damage);
+/* Returns whether salvage_judge found any kind of damage. */
 static inline bool object_is_damaged(const ObjectDamage *d)
 {
     return d->map || d->lost > 0 || d->newer > 0 || d->is_mixed;
@@ -65,11 +79,14 @@ static inline bool object_is_damaged(const ObjectDamage *d)
 
 /* What the survey has found, whatever the maps say. */
 typedef Status SalvagePageFn(void *arg, Ctx *cx, PageId page);
-/* The valid pages of type PAGE_TABLE that name the object as their owner; the newer ones first. */
+/* Calls `fn` for each valid page of type PAGE_TABLE that names the object as its owner, the newer pages first. */
 STATUS salvage_table_pages(Ctx *cx, Store *s, ObjId object, SalvagePageFn *fn, void *arg);
-/* The page with ordinal 0 of each object that has one of type PAGE_TABLE: object id -> page id. */
+/*
+ * Returns a map from object id to the id of its page with ordinal 0, for each object where that page is a PAGE_TABLE.
+ */
 const U64Map *salvage_first_pages(const Store *s);
-PageId salvage_header_of(const Store *s, ObjId object); /* its ObjectRef.header; PAGE_NONE: not found */
+/* Returns the ObjectRef.header that the survey found for the object, or PAGE_NONE. */
+PageId salvage_header_of(const Store *s, ObjId object);
 
 /*
  * Rewrites the extent maps so that they hold exactly the given objects (id -> ObjectRef.header), all undamaged. Afterwards

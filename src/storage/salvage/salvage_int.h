@@ -14,6 +14,7 @@ typedef struct TableRun {
     uint32_t extent;
 } TableRun;
 
+/* What the scan of all pages of a damaged store has found. */
 typedef struct Survey {
     SalvagedLog log;
     uint32_t n_extents;     /* of the file when it was surveyed */
@@ -31,26 +32,41 @@ typedef struct Survey {
     uint64_t highest_object;
 } Survey;
 
-/* salvage.c. The steps of store_open, in their order. */
+/* ---- salvage.c: the steps of store_open, in their order ---- */
+
+/* Allocates the store's empty Survey. */
 STATUS salvage_begin(Ctx *cx, Store *s);
-/* The log is damaged as the error in cx says, which is cleared. `end` is where its last whole record ends. */
-void salvage_cut_log(Ctx *cx, Store *s, Lsn end);
-/* After redo: surveys the pages, and starts a new log beyond their LSNs if the old one does not reach them. */
-STATUS salvage_after_redo(Ctx *cx, Store *s);
-void salvage_end(Store *s); /* also if there is none */
 /*
- * Of an object with a slot. PAGE_NONE: the survey has found none, or this is no salvage. Also if the slot cannot be
- * given back to the object, because another one has it or the file ends before it: then the object is rebuilt.
+ * Reports that the WAL is damaged as cx->err says, and clears that error. It notes whether commits may be lost. `end`
+ * is where the last whole record ends.
+ */
+void salvage_cut_log(Ctx *cx, Store *s, Lsn end);
+/* Surveys all pages after redo, and starts a new WAL beyond their LSNs if the old one does not reach them. */
+STATUS salvage_after_redo(Ctx *cx, Store *s);
+/* Frees the store's Survey, if it has one. */
+void salvage_end(Store *s);
+/*
+ * Returns the header page that the survey found for an object with a slot, or PAGE_NONE if it found none or this is no
+ * salvage. It also returns PAGE_NONE if the slot cannot be given back to the object, because another object has it or
+ * the file ends before it. The object is then rebuilt.
  */
 PageId salvage_header_page(const Store *s, ObjectRef ref);
+/* Returns whether the survey found that the page has changes from beyond the end of the WAL. False without a survey. */
 bool salvage_page_is_newer(const Store *s, PageId id);
+/* Returns how many table pages of the object the survey found. */
 uint64_t salvage_count_table_pages(const Survey *v, ObjId object);
+/* Writes all dirty pages of the buffer pool to the data file. */
 STATUS salvage_write_all_pages(Ctx *cx, Store *s);
 
-/* salvage_files.c: makes the control file readable, and mends the sizes of files and the headers of segments. */
+/*
+ * Makes the control file readable, and repairs the sizes of files and the headers of WAL segments. In salvage_files.c.
+ */
 STATUS salvage_files(Ctx *cx, Store *s);
 
-/* salvage_space.c: in place of space_load (V1). */
+/*
+ * Clears the extent maps and treats all existing extents as in use, so that new pages come only from growing the file
+ * (V1 of salvage.h). It takes the place of space_load. In salvage_space.c.
+ */
 STATUS salvage_clear_space(Ctx *cx, Store *s);
 
 #endif

@@ -9,21 +9,30 @@
 
 #include "storage/seal/keyring.h"
 
-/* Returns when the new key is durable and current; no rollback undoes that. Fails with 55000 without a master key. */
+/*
+ * Makes a new current data key, which turns encryption on or rotates the key. Existing data are rewritten in the
+ * background. It returns when the key is durable, and no rollback undoes it. Fails with 55000 without a master key.
+ */
 STATUS store_encrypt(Ctx *cx, Store *s, SealCipher cipher, uint32_t *out_key_id);
 
-/*
- * Before the first key makes the directory depend on its master key, `fn` reads the master keys again. If that key is no
- * longer among them, the first key is refused with 55000. `fn` leaves *out_keys alone if it cannot tell. To be called before
- * other threads use the keyring.
- */
+/* Reads the master keys again. It leaves *out_keys alone if it cannot tell what they are. */
 typedef Status MasterSource(void *arg, Ctx *cx, MasterKeys **out_keys);
+/*
+ * Registers `fn`, which is called before the first key makes the directory depend on its master key. If that master key
+ * is no longer among those that `fn` reads, the first key is refused with 55000. Call this before other threads use the
+ * keyring.
+ */
 void keyring_set_source(Keyring *ring, MasterSource *fn, void *arg);
 
-/* The page writer makes a new data key when the state is "on" and the current key is this old. 0: never. */
+/*
+ * Sets the age of the current data key at which the page writer makes a new one, while the state is "on". 0 is never.
+ */
 void store_set_key_rotation(Store *s, int64_t interval_us);
-/* It then calls `fn`, holding no lock of storage. NULL takes the function back, and waits for a call under way. */
+/* Called with the id of the new key, while no lock of storage is held. */
 typedef void KeyRotated(void *arg, uint32_t key_id);
+/*
+ * Registers `fn`, which the page writer calls after such a rotation. NULL removes it, and waits for a call under way.
+ */
 void store_on_key_rotation(Store *s, KeyRotated *fn, void *arg);
 
 typedef struct EncryptionStatus {
@@ -32,16 +41,21 @@ typedef struct EncryptionStatus {
     uint64_t pages_left;      /* that the conversion has yet to look at; 0 while it deals with the log */
     uint64_t pages_rewritten; /* since the store was opened */
 } EncryptionStatus;
+/* Returns the state of the store's encryption, and the progress of a conversion. */
 EncryptionStatus store_encryption(Store *s);
-const char *encryption_state_name(EncryptionState state); /* "off", "converting" or "on" */
+/* Returns "off", "converting" or "on". */
+const char *encryption_state_name(EncryptionState state);
 
 /* ---- side files: small files of the directory that are written and read whole ---- */
 
-/* Seals the content with the current data key; leaves it as it is if there is none. Check io_content->failed afterwards. */
+/*
+ * Encrypts the content in place with the current data key, and appends a trailer. Without such a key it changes
+ * nothing. Check io_content->failed afterwards.
+ */
 void side_seal(Keyring *ring, StrBuf *io_content);
-/* The key that a content is sealed with; 0 if it is clear. */
+/* Returns the id of the key that the content is encrypted with, or 0 if it is not encrypted. */
 uint32_t side_seal_key(Str content);
-/* Undoes side_seal. After a failure the content is arbitrary. */
+/* Decrypts in place what side_seal produced, and removes the trailer. After a failure the content is arbitrary. */
 MUST_CHECK Unsealed side_unseal(Keyring *ring, StrBuf *io_content);
 
 #endif

@@ -9,7 +9,9 @@
 #include "storage/seal/page_seal.h"
 #include "storage/storage_int.h"
 
-/* In the order in which they are done. convert.c has the table. */
+/*
+ * The phases of a conversion, which rewrites all data under the current key, in their order. convert.c has the table.
+ */
 typedef enum ConversionPhase {
     CONVERT_TEMP_FILES,
     CONVERT_PAGES,
@@ -47,38 +49,60 @@ typedef struct Conversion {
     void *on_rotation_arg;
 } Conversion;
 
-/* encryption.c: steps of store_open and store_close */
+/* ---- encryption.c: steps of store_open and store_close ---- */
 /* Opens the keyring, before any file of an existing store is changed. A new store discards the one that it finds. */
 STATUS encryption_open(Ctx *cx, Store *s, bool is_new);
-STATUS encryption_create(Ctx *cx, Store *s); /* a new store has its uuid, and has written nothing yet */
-/* The store is recovered. Changes the master key if the one that opened the keyring is not the first. */
+/*
+ * Binds the keyring to a new store, and makes its first data key if master keys are configured. The store has its UUID,
+ * and has written nothing yet.
+ */
+STATUS encryption_create(Ctx *cx, Store *s);
+/* Changes the master key if the one that opened the keyring is not the first one configured. Call it after recovery. */
 STATUS encryption_start(Ctx *cx, Store *s);
-void encryption_close(Store *s); /* also if it was never opened */
-/* The page writer's turn: a step of a conversion, or a rotation that is due. *out_more: another step can follow at once. */
+/* Frees the conversion state, and the keyring unless it is borrowed. It may be called without encryption_open. */
+void encryption_close(Store *s);
+/*
+ * Does one step of a conversion, or a key rotation that is due, for the page writer. *out_more says that another step
+ * can follow at once.
+ */
 STATUS encryption_work(Ctx *cx, Store *s, bool *out_more);
 
 /* logged_keys.c */
-STATUS encryption_log_key(void *store, Ctx *cx, KeyUse use, SealCipher cipher, uint32_t *out_key_id); /* a KeyMaker */
-STATUS encryption_replay_key(void *store, Ctx *cx, const WalRecord *rec);                             /* a ReplayFn */
+/* Makes a new key in a cluster: writes it to the WAL, and then adds it to the keyring. It is a KeyMaker. */
+STATUS encryption_log_key(void *store, Ctx *cx, KeyUse use, SealCipher cipher, uint32_t *out_key_id);
+/* Adds the key in a WAL record to the keyring. Does nothing during a salvage. It is a ReplayFn. */
+STATUS encryption_replay_key(void *store, Ctx *cx, const WalRecord *rec);
 
 /* convert.c */
+/*
+ * Does one step of the current phase of a conversion, unless pacing asks for a pause. *out_more says that another step
+ * can follow at once.
+ */
 STATUS conversion_step(Ctx *cx, Store *s, const KeyringStatus *keys, bool *out_more);
 
-/* sample_slots.c: converts the next slot that has a file. ST_END: none is left. */
+/* Re-encrypts the next sample slot that has a file. Returns ST_END if none is left. In sample_slots.c. */
 STATUS convert_sample_slots_locked(Ctx *cx, Store *s);
 
 /* convert_pages.c */
+/* Begins a pass over the data file that re-encrypts its pages, from extent `first_extent` on. */
 STATUS convert_pages_begin(Ctx *cx, Store *s, uint32_t first_extent);
+/* Rewrites the pages of one extent that are not yet encrypted with the current data key. */
 STATUS convert_extent(Ctx *cx, Store *s, uint32_t extent);
+/* Encrypts the saved copies of damaged pages with the current data key. */
 STATUS convert_saved_pages(Ctx *cx, Store *s);
 /*
- * A conversion rewrites pages that are not in the pool, so a read can meet a write. The reader takes a mark before it
- * reads. If the page then is not valid and rewrite_overlapped says so, it reads again. That function may sleep briefly.
+ * Returns a mark of the conversion's progress. A conversion rewrites pages that are not in the pool, so a read can
+ * overlap a write. A reader takes this mark before it reads, for rewrite_overlapped.
  */
 static inline uint64_t rewrite_mark(const Store *s)
 {
     return atomic_load_explicit(&s->conversion->rewriting, memory_order_seq_cst);
 }
+
+/*
+ * Returns whether the conversion may have been writing the page since `mark` was taken. If so, a reader that found the
+ * page invalid reads it again. It may sleep briefly.
+ */
 bool rewrite_overlapped(const Store *s, uint64_t mark, PageId id);
 
 #endif

@@ -10,10 +10,16 @@
 
 /* Gets a new key, sealed with the master key, on the thread that wants it. After a failure the key is not made. */
 typedef Status KeyWitness(void *arg, Ctx *cx, Str sealed);
-/* NULL: nobody is asked. To be called while no key is being made. */
+/*
+ * Registers the function that is asked before a new key is logged, or none for NULL. No key may be being made
+ * meanwhile.
+ */
 void keyring_set_witness(Keyring *ring, KeyWitness *fn, void *arg);
 
-/* Could this keyring take such a key from the log? F0000 if no master key of this node opens it. Changes nothing. */
+/*
+ * Checks that this keyring could take such a key from the WAL, and changes nothing. Fails with F0000 if no master key
+ * of this node decrypts it.
+ */
 STATUS keyring_try_logged(Ctx *cx, Keyring *ring, Str sealed);
 
 #endif

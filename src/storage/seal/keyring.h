@@ -26,16 +26,21 @@ enum { KEYRING_KEYS_MAX = 100000 };
 typedef struct Keyring Keyring;
 typedef struct Store Store;
 
-Keyring *store_keyring(Store *s); /* never NULL */
+/* Returns the store's keyring, which is never NULL. */
+Keyring *store_keyring(Store *s);
 
 /*
  * Reads the file "keyring" of `vfs`, if there is one, and writes nothing. `masters` may be NULL and is not kept.
  * Fails with F0000 if there is a file and no master key opens it, or if the file is damaged.
  */
 STATUS keyring_open(Ctx *cx, Vfs *vfs, Budget *budget, const MasterKeys *masters, Keyring **out_ring);
-/* The same for the bytes of a file. Such a keyring has no directory, and cannot be changed. */
+/*
+ * Opens a keyring from the bytes of a file, as keyring_open does. Such a keyring has no directory, and cannot be
+ * changed.
+ */
 STATUS keyring_open_bytes(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *masters, Keyring **out_ring);
-void keyring_free(Keyring *ring); /* wipes the keys */
+/* Wipes the keys and frees the keyring. NULL is allowed. */
+void keyring_free(Keyring *ring);
 
 /*
  * Takes the master keys anew, after a reload. If the first one is not the key that seals the file, the file is sealed
@@ -60,15 +65,16 @@ typedef struct KeyringStatus {
     uint32_t extents_converted; /* of the data file, as far as the file knows */
     uint64_t generation;
 } KeyringStatus;
+/* Returns the state of encryption, with a description of the current data key. */
 KeyringStatus keyring_status(Keyring *ring);
 
 /* ---- copies for backups and archives ---- */
 
 /*
- * 0 while there is no file. It rises with each new key and each new master key. To keep a copy sufficient (K1), first
- * fix what is to be copied (the durable end of the log, or all pages of a backup), then compare the generation with that
- * of the last keyring_export, and make a new export durable before the copy. Compare it when there is nothing to copy
- * too, because a change of the master key logs nothing.
+ * Returns the keyring's generation, which is 0 while there is no file, and rises with each new key and each new master
+ * key. To give a copy all keys that it needs (K1), first fix what is to be copied (the durable end of the WAL, or all
+ * pages of a backup). Then compare the generation with that of the last keyring_export, and make a new export durable
+ * before the copy. Compare it when there is nothing to copy too, because a change of the master key logs nothing.
  */
 uint64_t keyring_generation(Keyring *ring);
 /*
@@ -83,7 +89,10 @@ typedef struct KeyringLabel {
     uint8_t uuid[16]; /* of the store */
     uint64_t generation;
 } KeyringLabel;
-/* Fails with F0000 if the bytes are not a whole keyring, and with 0A000 if they have a later format. */
+/*
+ * Reads the label from the bytes of a keyring file, without a key. Fails with F0000 if the bytes are not a whole
+ * keyring, and with 0A000 if they have a later format.
+ */
 STATUS keyring_peek(Str bytes, Error *err, KeyringLabel *out_label);
 
 /* ---- keys that are stored elsewhere ---- */
@@ -101,13 +110,20 @@ STATIC_ASSERT(sizeof(WrappedKey) == 64, "on-disk format");
  * Fails with 55000 if no master key is configured.
  */
 STATUS keyring_wrap(Ctx *cx, Keyring *ring, Str context, const uint8_t key[SEAL_KEY_BYTES], WrappedKey *out_wrapped);
-/* Fails with XX001 if the key was changed, or wrapped by another keyring or for another context. */
+/*
+ * Decrypts a key from keyring_wrap. Fails with XX001 if it was altered, or wrapped by another keyring or for another
+ * context.
+ */
 STATUS keyring_unwrap(Ctx *cx, Keyring *ring, Str context, const WrappedKey *wrapped, uint8_t out_key[SEAL_KEY_BYTES]);
 
 /* ---- data keys ---- */
 
-uint32_t keyring_current(Keyring *ring); /* the id of the current data key; 0 when off */
-/* Seals with the data key io_seal->key_id, which must exist, and io_seal->random, which must be fresh. Sets the tag. */
+/* Returns the id of the current data key, or 0 if encryption is off. */
+uint32_t keyring_current(Keyring *ring);
+/*
+ * Encrypts text.data in place, and sets io_seal->tag. The key io_seal->key_id must exist, and io_seal->random must be
+ * fresh.
+ */
 void keyring_seal(Keyring *ring, SealPurpose purpose, uint64_t position, SealText text, Seal *io_seal);
 
 typedef enum Unsealed {
@@ -116,7 +132,10 @@ typedef enum Unsealed {
     UNSEALED_NO_KEY,  /* the keyring has no such data key */
     UNSEALED_BAD_TAG, /* it was changed; the data are now arbitrary */
 } Unsealed;
-/* Opens what keyring_seal has sealed. With key id 0 it only checks that clear data are allowed. `ring` may be NULL. */
+/*
+ * Verifies and decrypts in place what keyring_seal has encrypted. With key id 0 it only checks that unencrypted data
+ * are allowed. `ring` may be NULL.
+ */
 MUST_CHECK Unsealed keyring_unseal(Keyring *ring, SealPurpose purpose, uint64_t position, SealText text,
                                    const Seal *seal);
 /* Sets the error for UNSEALED_NO_KEY: 55000, because the data are not damaged. */

@@ -13,12 +13,18 @@ enum { MASTER_KEYS_MAX = 16, MASTER_KEYS_TEXT_BYTES_MAX = 16384, MASTER_SALT_BYT
 
 typedef struct MasterKeys MasterKeys;
 
-/* `source` names the origin of the text in errors, which never quote a key. Fails with F0000 if there is no key. */
+/*
+ * Parses the text of master keys. `source` names its origin in errors, which never quote a key. Fails with F0000 if
+ * there is no key.
+ */
 STATUS master_keys_parse(Budget *budget, Str text, const char *source, Error *err, MasterKeys **out_keys);
-/* The same for the content of a file, which may be a pipe. */
+/* Reads a file, which may be a pipe, and parses it as master_keys_parse does. Fails with F0000 if it cannot be read. */
 STATUS master_keys_read_file(Budget *budget, const char *path, Error *err, MasterKeys **out_keys);
-void master_keys_free(MasterKeys *keys); /* wipes them */
+/* Wipes and frees the keys. NULL is allowed. */
+void master_keys_free(MasterKeys *keys);
+/* Returns the number of keys. */
 unsigned master_keys_count(const MasterKeys *keys);
+/* Returns the description of where the keys came from, for messages. */
 const char *master_keys_source(const MasterKeys *keys);
 
 /* How a line becomes a key. It is stored in the keyring's header. */
@@ -29,12 +35,19 @@ typedef struct MasterRecipe {
 } MasterRecipe;
 STATIC_ASSERT(sizeof(MasterRecipe) == 24, "on-disk format");
 
-MasterRecipe master_recipe_new(const MasterKeys *keys, unsigned index); /* with a fresh salt */
-/* Is the cost within what a file may ask of this program? */
+/*
+ * Returns new derivation parameters for key number `index`: Argon2id with a fresh salt for a passphrase, or all zero
+ * for a hexadecimal key.
+ */
+MasterRecipe master_recipe_new(const MasterKeys *keys, unsigned index);
+/* Returns whether the recipe's Argon2id cost is within the limits that this program accepts from a file. */
 bool master_recipe_is_valid(const MasterRecipe *recipe);
-/* Is the line of the kind that the recipe is for? */
+/* Returns whether key number `index` is of the kind that the recipe is for: a passphrase, or a hexadecimal key. */
 bool master_recipe_fits(const MasterRecipe *recipe, const MasterKeys *keys, unsigned index);
-/* The recipe must fit. A passphrase takes about 0.1 s and 64 MB, which libsodium allocates outside all budgets. */
+/*
+ * Derives the master key from line number `index` by the recipe, which must be valid and fit. A passphrase takes about
+ * 0.1 s and 64 MB, which libsodium allocates outside all budgets.
+ */
 STATUS master_key_derive(const MasterKeys *keys, unsigned index, const MasterRecipe *recipe, Error *err,
                          SealKey *out_key);
 

@@ -12,12 +12,16 @@ typedef struct MasterSeal {
     SealKey key;
 } MasterSeal;
 
+/* Returns whether it holds a key. */
 static inline bool master_seal_is_set(const MasterSeal *seal)
 {
     return seal->key.cipher != 0;
 }
 
-/* The key that seals the keyring's file; none while there is no such file. It changes only when the generation rises. */
+/*
+ * Copies out the derived master key that encrypts the keyring's file, or all zeros while there is no such file. The key
+ * changes only when the generation rises.
+ */
 void keyring_master_seal(Keyring *ring, MasterSeal *out_seal);
 
 #endif

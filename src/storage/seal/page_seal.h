@@ -1,5 +1,5 @@
 /*
- * storage/seal/page_seal.h: sealing pages on their way to the disk, and opening them on their way back.
+ * storage/seal/page_seal.h: encrypts (*seals*) pages on their way to the disk, and decrypts them on their way back.
  *
  * The body is encrypted, the header is authenticated, and the trailer is the Seal. The checksum is taken afterwards, so
  * torn pages are found, mended and copied without a key. In the buffer pool a page is clear and its trailer is zero.
@@ -14,10 +14,13 @@ enum { PAGES_SEAL_MAX = 256 };
 
 /* Seals `n` adjacent clear pages with the current data key, if there is one, and sets their checksums. */
 void pages_seal(Keyring *ring, uint8_t *pages, uint32_t n);
-/* Opens a page with a valid checksum, in place. After a failure only its header and trailer mean anything. */
+/*
+ * Verifies and decrypts a page with a valid checksum, in place. After a failure only its header and trailer are
+ * meaningful.
+ */
 MUST_CHECK Unsealed page_unseal(Keyring *ring, uint8_t *page);
 
-/* The key that a page from the disk is sealed with; 0 if it is clear. */
+/* Returns the id of the key that a page from the disk is encrypted with, or 0 if it is not encrypted. */
 static inline uint32_t page_key_id(const uint8_t *page)
 {
     return load_u32(page + PAGE_BODY_END + offsetof(Seal, key_id));

@@ -12,11 +12,14 @@
 #define SAMPLE_DIRECTORY "samples"
 enum { SAMPLE_SLOTS = 7 * 24 + 1, SAMPLE_SLOT_BYTES_MAX = 512 * 1024 };
 
-/* Replaces *out with the clear content, and takes no lock. ST_END: the slot is empty. ST_CORRUPTED: it cannot be unsealed. */
+/*
+ * Replaces *out with the decrypted content of a slot's file, and takes no lock. Returns ST_END if the slot is empty.
+ * Fails with ST_CORRUPTED if it cannot be decrypted.
+ */
 STATUS sample_slot_read(Ctx *cx, Store *s, uint32_t slot, StrBuf *out);
-/* Seals the content in place, and replaces the file atomically and durably. */
+/* Encrypts the content in place, and replaces the slot's file with it atomically and durably. */
 STATUS sample_slot_write(Ctx *cx, Store *s, uint32_t slot, StrBuf *io_content);
-/* Does nothing if the file cannot be removed. */
+/* Removes the slot's file. A failure is ignored. */
 void sample_slot_remove(Store *s, uint32_t slot);
 
 #endif

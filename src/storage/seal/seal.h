@@ -1,5 +1,5 @@
 /*
- * storage/seal/seal.h: authenticated encryption with 24-byte nonces.
+ * storage/seal/seal.h: authenticated encryption with 24-byte nonces. To *seal* is to encrypt and authenticate.
  *
  * The ciphers are XAES-256-GCM (c2sp.org/XAES-256-GCM) and XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha). Each derives a
  * subkey from the head of the nonce and runs OpenSSL's AES-256-GCM or ChaCha20-Poly1305 with the rest.
@@ -18,8 +18,9 @@ enum { SEAL_KEY_BYTES = 32, SEAL_NONCE_BYTES = 24, SEAL_RANDOM_BYTES = 12, SEAL_
 
 /* The numbers are stored. */
 typedef enum SealCipher { SEAL_AES_256_GCM = 1, SEAL_CHACHA20_POLY1305 = 2 } SealCipher;
-const char *seal_cipher_name(SealCipher cipher); /* "aes-256-gcm" or "chacha20-poly1305" */
-/* Fails with 22023, naming the choices, if `name` is neither. */
+/* Returns "aes-256-gcm" or "chacha20-poly1305". */
+const char *seal_cipher_name(SealCipher cipher);
+/* Parses the name of a cipher, ignoring case. Fails with 22023, naming the choices, if it is unknown. */
 STATUS seal_cipher_parse(Str name, Error *err, SealCipher *out_cipher);
 
 /* Keeps the nonces of different kinds of data apart. The numbers are part of the formats. */
@@ -48,6 +49,7 @@ STATIC_ASSERT(sizeof(Seal) == 32, "on-disk format");
 typedef struct SealNonce {
     uint8_t bytes[SEAL_NONCE_BYTES];
 } SealNonce;
+/* Builds a nonce from its three parts. */
 SealNonce seal_nonce(SealPurpose purpose, uint64_t position, const uint8_t random[SEAL_RANDOM_BYTES]);
 
 /* `data` is encrypted or decrypted in place; `clear` is only authenticated. Both are shorter than 2 GB. */
@@ -59,11 +61,16 @@ typedef struct SealText {
 
 /* OpenSSL's contexts for both ciphers, made once so that sealing allocates nothing. One thread uses it at a time. */
 typedef struct Sealer Sealer;
+/* Creates a Sealer. Fails if memory is exhausted or OpenSSL lacks one of the ciphers. */
 STATUS sealer_new(Budget *budget, Error *err, Sealer **out_sealer);
-void sealer_free(Sealer *s); /* wipes it */
+/* Wipes and frees a Sealer. NULL is allowed. */
+void sealer_free(Sealer *s);
 
+/* Encrypts text.data in place, and computes the tag that authenticates it together with text.clear. */
 void sealer_seal(Sealer *s, const SealKey *key, const SealNonce *nonce, SealText text, uint8_t out_tag[SEAL_TAG_BYTES]);
-/* Returns false if the tag is wrong. The data must then not be used. */
+/*
+ * Decrypts text.data in place, and verifies the tag. Returns false if the tag is wrong. The data must then not be used.
+ */
 MUST_CHECK bool sealer_open(Sealer *s, const SealKey *key, const SealNonce *nonce, SealText text,
                             const uint8_t tag[SEAL_TAG_BYTES]);
 

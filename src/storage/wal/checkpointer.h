@@ -15,26 +15,41 @@
 
 #include "storage/storage_int.h"
 
+/* Starts the checkpointer thread. */
 STATUS checkpointer_start(Ctx *cx, Store *s);
-void checkpointer_join(Store *s); /* after Store.stop was set; also if it has not started */
-/* Wakes the thread if a checkpoint is due; it has no timer of its own. _locked: under job_mutex. */
+/* Waits for the thread to end, after Store.stop was set. Does nothing if it has not started. */
+void checkpointer_join(Store *s);
+/* Wakes the thread if a checkpoint is due. The thread has no timer of its own. */
 void checkpointer_wake(Store *s);
+/* Wakes the thread if a checkpoint is due, for a caller that holds job_mutex. */
 void checkpointer_wake_locked(Store *s);
 
+/* Returns the log's length as defined above, including the records that are not written yet. */
 uint64_t wal_length_bytes(Store *s);
-/* How many segments behind the current one fit into the bound. */
+/* Returns how many more segments after the current one fit into the bound. */
 uint64_t wal_segments_left(Store *s);
 
-/* The running checkpoint has written `done` of at most `total` pages. The log's length was `first_bytes` before them. */
+/*
+ * Sets the length that the log may reach from the progress of the running checkpoint, which has written `done` of at
+ * most `total` pages. The log's length was `first_bytes` before them.
+ */
 void throttle_advance(Store *s, uint64_t first_bytes, uint64_t done, uint64_t total);
+/* Lifts the limit that throttle_advance has set. */
 void throttle_end(Store *s);
-/* Relaxed: an operation that misses the change is one more that was admitted before it. */
+/*
+ * Returns whether a checkpoint limits the log's length. The load is relaxed: an operation that misses a change counts
+ * as admitted before it.
+ */
 static inline bool throttle_is_on(const Store *s)
 {
     return atomic_load_explicit(&s->checkpointer.allowed_bytes, memory_order_relaxed) != 0;
 }
-bool throttle_holds(Store *s); /* would throttle_wait wait? */
-/* Returns when the log may grow. Heeds interrupts. */
+
+/*
+ * Returns whether the log has reached the length that the running checkpoint allows, so that throttle_wait would wait.
+ */
+bool throttle_holds(Store *s);
+/* Waits until the running checkpoint lets the log grow. It can be interrupted. */
 STATUS throttle_wait(Ctx *cx, Store *s);
 
 #endif

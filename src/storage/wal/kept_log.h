@@ -13,11 +13,15 @@
 
 #include "storage/storage.h"
 
-/* For StoreHooks.checkpoint: keeps the WAL from `from` on, without making a start replay it. */
+/*
+ * Makes the running checkpoint keep the WAL from `from` on, without making a start replay it. For
+ * StoreHooks.checkpoint.
+ */
 void checkpoint_keep_log(Store *s, Lsn from);
 
-/* These two may be called from the hooks of recovery on. */
-bool store_has_skipped_log(const Store *s); /* did recovery begin after the redo position? */
+/* Returns whether recovery began after the redo position. It may be called from the hooks of recovery on. */
+bool store_has_skipped_log(const Store *s);
+/* Returns the redo position that the store had when it was opened. It may be called from the hooks of recovery on. */
 Lsn store_redo_at_open(const Store *s);
 
 /*
@@ -27,8 +31,8 @@ Lsn store_redo_at_open(const Store *s);
 STATUS store_scan_recovered(Ctx *cx, Store *s, ReplayFn fn, void *arg);
 
 /*
- * For recovery, which has listed the segments that it replays. Puts older ones in front, as far as they exist: back to
- * segment `oldest`, or to the one that holds `from` if that is met first.
+ * Puts older segments in front of those that recovery has listed for replay, as far as they exist: back to segment
+ * `oldest`, or to the one that holds `from` if that is met first.
  */
 STATUS wal_list_older_segments(Ctx *cx, Store *s, uint64_t oldest, Lsn from);
 

@@ -23,7 +23,7 @@ typedef struct Leases {
     } of_thread[LEASES];
 } Leases;
 
-/* Takes all of `n` from the calling thread's lease, or nothing. */
+/* Takes `n` from the calling thread's lease. Returns false, and takes nothing, if the lease has less. */
 static inline bool lease_take(Leases *leases, uint64_t n)
 {
     if (n == 0) {
@@ -36,7 +36,10 @@ static inline bool lease_take(Leases *leases, uint64_t n)
     return have >= n;
 }
 
-/* Adds `n` to the calling thread's lease. Beyond twice `usual` it falls to `usual`; returns what the counter gets back. */
+/*
+ * Adds `n` to the calling thread's lease. If the lease then exceeds twice `usual`, it is cut to `usual`. Returns the
+ * surplus, which the caller gives back to the shared counter.
+ */
 static inline uint64_t lease_give(Leases *leases, uint64_t n, uint64_t usual)
 {
     if (n == 0) {
@@ -50,7 +53,7 @@ static inline uint64_t lease_give(Leases *leases, uint64_t n, uint64_t usual)
     return have + n - kept;
 }
 
-/* Empties all leases, and returns what the counter gets back. */
+/* Empties all leases. Returns their sum, which the caller gives back to the shared counter. */
 static inline uint64_t leases_recall(Leases *leases)
 {
     uint64_t sum = 0;

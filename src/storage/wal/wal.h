@@ -28,6 +28,7 @@ typedef struct WalPlace {
     uint64_t segment, offset;
 } WalPlace;
 
+/* A segment in use, and the LSN at which it begins. */
 typedef struct WalLive {
     uint64_t number;
     Lsn first_lsn;
@@ -134,118 +135,201 @@ typedef struct Wal {
 } Wal;
 
 /* wal_life.c */
-/* Touches no file. */
+/* Allocates a Wal. It touches no file. */
 STATUS wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal);
-STATUS wal_open(Ctx *cx, Wal *w, size_t ring_bytes); /* makes the buffers for writing, and the directory */
-size_t wal_write_bytes_max(const Wal *w);            /* of blocks that Wal.block takes, to be written together */
+/* Allocates the ring and the write buffers, and creates the directory "wal". `ring_bytes` is a power of two. */
+STATUS wal_open(Ctx *cx, Wal *w, size_t ring_bytes);
+/* Returns the most bytes of blocks that the buffer Wal.block holds, to be written together. */
+size_t wal_write_bytes_max(const Wal *w);
+/*
+ * Sets all positions of the log (reserved, admitted, written, durable and requested) to `at`, and recalls the leases.
+ */
 void wal_set_position(Wal *w, Lsn at);
+/* Starts the flusher thread. */
 STATUS wal_start_flusher(Ctx *cx, Wal *w);
-void wal_stop_flusher(Wal *w); /* also if there is none */
-/* Tells those who still wait that their position will never be durable. */
+/* Stops the flusher thread and waits for it. Does nothing if there is none. */
+void wal_stop_flusher(Wal *w);
+/* Tells the remaining waiters that their position will never be durable. The flusher must be stopped. */
 void wal_end_waits(Wal *w);
+/* Closes the current segment and frees the Wal, which must have no flusher and no waiters. NULL is allowed. */
 void wal_free(Wal *w);
 /*
- * Stops the log for good: nothing more becomes durable. `err` says why, and is rewritten for the caller; `doing` goes into
- * the server's log with it. Returns ST_CRASH_SHUTDOWN. After the _locked form the caller unlocks flush_mutex and calls wal_tell.
+ * Marks the log as permanently failed, so that nothing more becomes durable. `err` says why, and is rewritten for the
+ * caller. `doing` goes into the server log with it. Returns ST_CRASH_SHUTDOWN.
  */
 Status wal_fail(Wal *w, const char *doing, Error *err);
+/* Marks the log as failed as wal_fail does, under flush_mutex. The caller then unlocks it and calls wal_tell. */
 Status wal_fail_locked(Wal *w, const char *doing, Error *err);
-void wal_tell(Wal *w); /* reports a failure to the owner, and runs the waiters; hold no lock */
+/* Reports a failure of the log to its owner, once, and calls wal_run_waiters. The caller must hold no lock. */
+void wal_tell(Wal *w);
+/* Returns whether the log has failed permanently. */
 static inline bool wal_has_failed(const Wal *w)
 {
     return atomic_load_explicit(&w->failed, memory_order_acquire);
 }
-STATUS wal_state(Wal *w, Error *err); /* ST_OK, or ST_CRASH_SHUTDOWN */
+
+/* Returns ST_OK, or records and returns ST_CRASH_SHUTDOWN if the log has failed. */
+STATUS wal_state(Wal *w, Error *err);
 #define WAL_WRITE_FAILED "writing the log; the engine stops, restart recovers"
 
-/* wal.c: appending and waiting */
-/* `bytes` must have been admitted (W1). wal_done follows when they are copied in. */
+/* ---- wal.c: appending and waiting ---- */
+/*
+ * Reserves the next `bytes` of the log for a record, and returns their range. They must have been admitted (W1 of
+ * wal.c). Call wal_done once the record is copied in.
+ */
 WalSpace wal_claim(Wal *w, uint32_t bytes);
+/* Takes back all threads' leases of ring space and of undo space, so that `admitted` and `undo_reserved` are exact. */
 void wal_recall_leases(Wal *w);
+/* Copies bytes into the ring at LSN `at`, wrapping around its end. */
 void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
+/* Copies bytes out of the ring from LSN `at`, wrapping around its end. */
 void wal_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len);
+/*
+ * Declares a claimed range as copied in, so that it can be flushed. It requests a flush if half the ring is unwritten.
+ */
 void wal_done(Wal *w, const WalSpace *space);
-Lsn wal_complete(Wal *w); /* everything below is copied in */
+/* Returns the LSN below which all records are completely copied into the ring. */
+Lsn wal_complete(Wal *w);
+/* Returns the LSN up to which the log is durable. */
 static inline Lsn wal_durable_lsn(const Wal *w)
 {
     return (Lsn){atomic_load_explicit(&w->durable, memory_order_acquire)};
 }
+
+/* Returns the end of the space that has been reserved for records, which is where the next record starts. */
 static inline Lsn wal_reserved_lsn(const Wal *w)
 {
     return (Lsn){atomic_load_explicit(&w->reserved, memory_order_seq_cst)};
 }
-/* What wal_request, wal_request_soon, wal_wait and wal_on_durable do for a store. */
+
+/* Requests a flush up to `lsn`, without waiting. It implements wal_request. */
 void wal_ask(Wal *w, Lsn lsn);
+/* Requests a flush up to `lsn` that may start as late as Wal.soon_us from now. It implements wal_request_soon. */
 void wal_ask_soon(Wal *w, Lsn lsn);
+/*
+ * Waits until the log is durable up to `lsn`, or has failed. Without a flusher it flushes itself. It implements
+ * wal_wait.
+ */
 STATUS wal_await(Ctx *cx, Wal *w, Lsn lsn);
+/*
+ * Requests a flush up to `lsn`, and has `fn` called once that is durable or the log has failed. If either is so
+ * already, it calls `fn` at once. It implements wal_on_durable.
+ */
 void wal_add_waiter(Wal *w, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable));
+/*
+ * Calls the waiters whose position is durable, or all of them if the log has failed or is closing. Wakes waiting
+ * threads.
+ */
 void wal_run_waiters(Wal *w);
+/* Wakes the flusher, or calls Wal.on_request instead if that is set. */
 void wal_kick(Wal *w);
+/* Runs the flusher thread: flushes the log as requested, until wal_stop_flusher. */
 void wal_flusher_main(void *wal);
 
-/* wal_file.c: writing */
-STATUS wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at); /* an empty log that starts there */
-/* By the calling thread. ST_DISK_FULL, ST_OUT_OF_MEMORY: not now, nothing is lost; ST_CRASH_SHUTDOWN: never. */
+/* ---- wal_file.c: writing ---- */
+
+/* Creates an empty log that starts in segment number `segment`, at LSN `at`. */
+STATUS wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at);
+/*
+ * Writes and syncs the log towards `target` on the calling thread. After ST_DISK_FULL or ST_OUT_OF_MEMORY nothing is
+ * lost, and the call may be repeated. ST_CRASH_SHUTDOWN means that the log has failed permanently.
+ */
 STATUS wal_flush(Ctx *cx, Wal *w, Lsn target);
+/* Creates spare segment files until `ahead` of them follow the current segment. */
 STATUS wal_prepare_segments(Ctx *cx, Wal *w, unsigned ahead);
+/* Recycles or removes the segments that hold only log before `keep`. */
 STATUS wal_recycle(Ctx *cx, Wal *w, Lsn keep);
-STATUS wal_recycle_below(Ctx *cx, Wal *w, uint64_t segment); /* the segments in use with a lower number */
-/* Syncs the current segment and starts the next. ST_RETRY: not now, and the error says why. Under flush_mutex. */
+/* Recycles or removes the segments in use whose number is below `segment`. */
+STATUS wal_recycle_below(Ctx *cx, Wal *w, uint64_t segment);
+/*
+ * Syncs the current segment and starts the next, under flush_mutex. Returns ST_RETRY if disk space or memory is lacking
+ * for now; the error says which.
+ */
 STATUS wal_next_segment_locked(Ctx *cx, Wal *w, uint64_t first_lsn);
+/* Returns the size of the buffer Wal.zeros. */
 size_t wal_zeros_bytes(const Wal *w);
-/* Fills the spare segment `number` with zeros, durably; does nothing if it is no spare. ST_WOULD_BLOCK: try again later. */
+/*
+ * Fills the spare segment `number` with zeros, durably. Does nothing if it is no spare. Returns ST_WOULD_BLOCK if the
+ * caller should try again later.
+ */
 STATUS wal_wipe_spare(Ctx *cx, Wal *w, uint64_t number);
-/* Goes on in the next segment, although the current one has room. Statuses as of wal_flush. */
+/* Continues the log in the next segment, although the current one has room. The statuses are those of wal_flush. */
 STATUS wal_switch_segment(Ctx *cx, Wal *w);
-/* Where the next block goes. The caller holds flush_mutex, or is alone. */
+/* Returns the segment and offset where the next block goes. The caller holds flush_mutex, or is the only thread. */
 static inline WalPlace wal_place(const Wal *w)
 {
     return (WalPlace){atomic_load_explicit(&w->segment, memory_order_relaxed), w->file_pos};
 }
 
 /* wal_grow.c */
+/* Returns whether the segment is allocated in steps. Only the first one of a log that `starts_small` can be. */
 bool wal_segment_grows(const Wal *w, uint64_t number);
-/* For an opening log: if the current segment grows, nothing behind file_pos counts as allocated. */
+/* Treats the part of the current segment after file_pos as not allocated, if that segment grows. For an opening log. */
 void wal_assume_hole(Wal *w);
+/* Returns whether the end of the current segment is not allocated yet. */
 static inline bool wal_has_hole(const Wal *w)
 {
     return atomic_load(&w->hole_bytes) > 0;
 }
+
+/* Returns the offset up to which the current segment is allocated. */
 static inline uint64_t wal_allocated_end(const Wal *w)
 {
     return w->files.segment_bytes - atomic_load(&w->hole_bytes);
 }
-/* Allocates the current segment up to the offset `end`, or all of it. _locked: under prepare_mutex. */
+
+/* Allocates the current segment up to offset `end`, or all of it if `end` lies beyond it. */
 STATUS wal_grow(Ctx *cx, Wal *w, uint64_t end);
+/* Allocates the current segment as wal_grow does, for a caller that holds prepare_mutex. */
 STATUS wal_grow_locked(Ctx *cx, Wal *w, uint64_t end);
-/* Keeps space ahead of need: for an eighth of a segment, and two spare segments from two thirds of the first on. */
+/*
+ * Allocates log space ahead of need: an eighth of a segment, and two spare segments once two thirds of the first are
+ * used.
+ */
 STATUS wal_prepare_ahead(Ctx *cx, Wal *w);
 
 /* wal_read.c */
-/*
- * Calls fn for each record from `from` on, in order, opening sealed blocks with w->keyring. With find_end also notes the
- * segments and sets the place in the file where the log goes on. *out_end below `from`: the log ends before it.
- */
+/* Receives one record of a scan. */
 typedef Status (*WalScanFn)(void *arg, Ctx *cx, const WalRecord *rec);
+/*
+ * Calls `fn` for each record from `from` on, in order, decrypting blocks with w->keyring. With `find_end` it also notes
+ * the segments in use, and sets the place where appending continues. *out_end is the end of the log, which is below
+ * `from` if the log ends before it.
+ */
 STATUS wal_scan(Ctx *cx, Wal *w, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end);
-/* Takes apart the record at the start of `len` bytes, which must hold all of it. ST_CORRUPTED. */
+/*
+ * Decodes the record at the start of `len` bytes, which must hold all of it. Fails with ST_CORRUPTED if it is
+ * malformed.
+ */
 STATUS wal_record_parse(Ctx *cx, const uint8_t *bytes, size_t len, Lsn lsn, WalRecord *out_record);
-Str wal_record_text(const WalRecord *rec); /* all bytes of a record that was parsed */
+/* Returns all bytes of a record that was parsed, including its header. */
+Str wal_record_text(const WalRecord *rec);
+/*
+ * Opens the current segment for appending, after wal_scan has found the end of the log, and makes that end durable. It
+ * removes the segments that are not needed. Does nothing for a borrowed log.
+ */
 STATUS wal_start_append(Ctx *cx, Wal *w);
+/* Removes all segment files, and creates the directory "wal" if it is missing. */
 STATUS wal_remove_all(Ctx *cx, const WalFiles *files);
 
 /* wal_trim.c */
-/* The free disk space that the log needs for `bytes` of records. */
+/* Returns the free disk space that the log needs for `bytes` of records. */
 uint64_t wal_disk_needed(const Wal *w, uint64_t bytes);
-/* Is there a spare segment fewer than the next checkpoint cycle and the reserve for rollbacks can use? */
+/*
+ * Returns whether the log has fewer spare segments than the next checkpoint cycle and the reserve for rollbacks can
+ * use.
+ */
 bool wal_wants_spare(Wal *w);
 /* Removes surplus spare segments. The caller holds no lock of the log. */
 STATUS wal_trim(Ctx *cx, Wal *w);
-/* The same for a log that will not grow before the next start. What was promised to prepared transactions stays. */
+/*
+ * Removes the spare segments of a log that will not grow before the next start. The space that was promised to prepared
+ * transactions stays.
+ */
 STATUS wal_trim_for_stop(Ctx *cx, Wal *w);
 /*
- * On a full disk: removes a spare segment, and tries to allocate a range of `file` in its place. The caller learns the
- * outcome by allocating again. False: no segment can be spared. Clears cx->err.
+ * Removes a spare segment on a full disk, and tries to allocate a range of `file` in its place. The caller learns the
+ * outcome by allocating again. Returns false if no segment can be spared. Clears cx->err.
  */
 bool wal_trade_spare(Ctx *cx, Wal *w, File *file, uint64_t offset, uint64_t bytes);
 /* Begins another period if the present one has lasted period_us. */

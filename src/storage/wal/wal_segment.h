@@ -29,22 +29,28 @@ typedef struct SegmentReader {
     uint64_t window_at, window_len;
 } SegmentReader;
 
-/* segment_reader_done is needed after a failure too. */
+/* Initializes a reader, and allocates its buffer. Call segment_reader_done even if this fails. */
 STATUS segment_reader_init(Ctx *cx, const WalFiles *files, SegmentReader *r);
+/* Closes the reader's file and frees its buffer. */
 void segment_reader_done(SegmentReader *r);
 /* Switches to a segment and sets `state`. A file that is missing or not started is no error. */
 STATUS segment_open(Ctx *cx, SegmentReader *r, uint64_t number);
 /*
- * The block at `offset`, valid until the next call; NULL if no block with a correct checksum starts there. Whether it
- * belongs to the log is for the caller to decide.
+ * Reads the block at `offset` of the open segment. It is valid until the next call, and NULL if no block with a correct
+ * checksum starts there. The caller decides whether it belongs to the log.
  */
 STATUS segment_block(Ctx *cx, SegmentReader *r, uint64_t offset, const WalBlockHeader **out_block);
-/* The first such block at or after *io_offset, which is moved to it. */
+/*
+ * Finds the first block with a correct checksum at or after *io_offset, and moves the offset to it. It is NULL if none.
+ */
 STATUS segment_find_block(Ctx *cx, SegmentReader *r, uint64_t *io_offset, const WalBlockHeader **out_block);
 
-/* Fills the WAL_SEGMENT_HEADER_BYTES at `block`. */
+/* Writes the header of segment `number`, with its checksum, into the WAL_SEGMENT_HEADER_BYTES at `block`. */
 void wal_segment_header(const WalFiles *files, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block);
-/* Sets the error for damage at a place in the log. `proof` is a sentence that says why it is not the end. */
+/*
+ * Records the error for damage at a place in the log. `proof` is a sentence that says why the log does not just end
+ * there.
+ */
 Status wal_damaged(Ctx *cx, const WalFiles *files, WalPlace at, const char *proof);
 
 #endif
