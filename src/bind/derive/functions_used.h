@@ -7,15 +7,20 @@
 #include "bind/logical.h"
 
 /*
- * Does `accepts` hold for every function and aggregate, also of operators, casts and subqueries? False as well for a statement that is
- * volatile, or too large to be searched.
+ * Returns whether `accepts` holds for every function and aggregate of the statement, including those of operators,
+ * casts and subqueries. Returns false for a statement that is volatile or too large to search.
  */
 bool logical_calls_only(const LogicalStatement *s, bool (*accepts)(const FnRow *fn));
-/* The properties of its stable calls, united; all bits if it is volatile or too large to search. */
-uint32_t logical_properties(const LogicalStatement *s);
+
 /*
- * A hash of its relations, functions and constants. It tells whether two bindings of one text have read its names and literals alike.
- * 0: the statement is volatile, or too large to be searched.
+ * Returns the union of the property bits of the statement's stable calls, or all bits if it is volatile or too large to
+ * search.
+ */
+uint32_t logical_properties(const LogicalStatement *s);
+
+/*
+ * Returns a hash of the statement's relations, functions and constants, which tells whether two bindings of one text
+ * resolved its names and literals alike. Returns 0 if the statement is volatile or too large to search.
  */
 uint64_t logical_meaning(const LogicalStatement *s);
 

@@ -20,12 +20,14 @@
 
 enum { REWRITE_DEPTH_MAX = 32 };
 
+/* One step of a path: an action of a rule. */
 typedef struct RewriteStep {
     Oid rule;
     uint32_t action;
     bool is_instead;
 } RewriteStep;
 
+/* Names the product to bind, and receives what the binder finds out about it. */
 typedef struct BindRewrite {
     RewriteStep path[REWRITE_DEPTH_MAX];
     uint32_t depth;

@@ -7,7 +7,10 @@
 
 #include "bind/bind_int.h"
 
-/* Binds an UPDATE that is a whole statement, of that view or of any other relation. */
+/*
+ * Binds a top-level UPDATE. One that sets pg_settings.setting becomes a query of set_config; any other goes to
+ * bind_modify.
+ */
 STATUS bind_update_statement(Binder *b, AstUpdateStmt *q, Rows *out);
 
 #endif

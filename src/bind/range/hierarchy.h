@@ -2,8 +2,8 @@
  * bind/range/hierarchy.h: a table that a statement names, with its partitions or children and the tables above it.
  *
  * Key idea: the logical tree knows only the named table. Its columns keep their ColumnIds whichever descendant a row
- * comes from, and the planner and executor translate attribute numbers. A row's address names its page, and the page its
- * table (hierarchy_member_at), so no column has to say where a row came from.
+ * comes from, and the planner and executor translate attribute numbers. A row's address names its page, and the page
+ * its table (hierarchy_member_at), so no column has to say where a row came from.
  *
  * All tables are among the statement's relations. Descendants have the lock mode of the named table and need no
  * privilege; ancestors are not locked (H3 of catalog/partition/partition.h).
@@ -22,6 +22,7 @@
 
 #define MEMBER_NONE UINT32_MAX
 
+/* A table of a hierarchy: the named table, or one of its descendants or ancestors. */
 typedef struct Member {
     const CatRelation *rel;
     const int16_t *attributes;  /* [named table's n_columns] the same column's number here; 0 for a dropped one */
@@ -34,6 +35,7 @@ typedef struct Ancestor {
     uint32_t partition; /* the one through which the named table descends from it */
 } Ancestor;
 
+/* Maps a storage object to the member whose rows it holds. */
 typedef struct MemberStorage {
     ObjId object;
     uint32_t member;
@@ -60,22 +62,35 @@ typedef struct Hierarchy {
     const MemberRules *rules; /* [n_members], if the statement changes the table */
 } Hierarchy;
 
-/* The one of the statement that has the descendants of this table; NULL = none. */
+/* Returns the statement's hierarchy that holds the descendants of `rel`, or NULL if there is none. */
 const Hierarchy *hierarchy_of(const LogicalStatement *s, const CatRelation *rel);
-/* The member that has a row which the transaction has read or locked; MEMBER_NONE: the row is another table's. */
+
+/*
+ * Finds the member that stores the row `tid`, which the transaction has read or locked. *out is MEMBER_NONE if the row
+ * belongs to a table outside the hierarchy.
+ */
 STATUS hierarchy_member_at(Ctx *cx, Txn *t, const Hierarchy *h, Tid tid, uint32_t *out);
-/* The named table's number for a column of a member; 0: the named table lacks it. */
+
+/* Translates a member's attribute number to that of the named table. Returns 0 if the named table lacks the column. */
 int16_t hierarchy_named_attribute(const Hierarchy *h, const Member *m, int16_t attnum);
 
+/* Returns whether the statement locks the descendants in `h` only when they are used, and not while it is bound. */
 bool hierarchy_locks_late(const LogicalStatement *s, const Hierarchy *h);
-/* A member without partitions and parent, for a descendant of `named`. Allocates in cx->arena. */
-STATUS hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation *rel, Member *out);
+
 /*
- * The rules of a partition that has changed since `s` was bound, with the privileges that `s` was bound with. `row_ids`
- * are LogicalModify.row_columns. Allocates in cx->arena.
+ * Builds the Member for `rel`, a descendant of `named`, in cx->arena. Its partitions and parent are not filled in.
+ * Fails if the columns do not match, as in the middle of ALTER TABLE.
+ */
+STATUS hierarchy_new_member(Ctx *cx, const CatRelation *named, const CatRelation *rel, Member *out);
+
+/*
+ * Binds the checks and generated columns of a partition that has changed since `s` was bound, with the privileges that
+ * `s` was bound with. `row_ids` are LogicalModify.row_columns. Allocates in cx->arena.
  */
 STATUS bind_member_rules(Ctx *cx, CatView *view, const LogicalStatement *s, const CatRelation *named,
                          const ColumnId *row_ids, const Member *member, MemberRules *out);
+
+/* Returns whether `parent` is a direct parent of `rel`. */
 bool hierarchy_has_parent(const CatRelation *rel, Oid parent);
 
 #endif

@@ -7,9 +7,13 @@
 
 #include "bind/bind_int.h"
 
-/* `item` is the sampled relation, whose rows are *io_rows. */
+/* Binds a TABLESAMPLE clause on the relation `item`, and restricts its rows, *io_rows, to the sample. */
 STATUS bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem *item, Logical **io_rows);
-/* The function that names an extension's method, or 0; and its schema, whose OID is 0 if the database lacks it. */
+
+/*
+ * Looks up the handler function of an extension's sampling method. *out_function is 0 if there is no such method.
+ * *out_schema is the handler's schema, whose OID is 0 if the handler is not installed in the database.
+ */
 STATUS sample_method_handler(Binder *b, Str method, Oid *out_function, CatObject *out_schema);
 
 #endif

@@ -8,7 +8,7 @@
 #include "parse/ast.h"
 #include "types/table_source.h"
 
-/* Of a LOGICAL_SOURCE, whose columns are all those of the table. */
+/* The data of a LOGICAL_SOURCE operator, whose columns are all those of the table. */
 typedef struct LogicalSource {
     const SourceTable *table; /* NULL in a query that only becomes text, if the columns are declared */
     const Expr *call;
@@ -19,10 +19,13 @@ struct Binder;
 struct Rows;
 struct Scope;
 
+/* Returns whether `call` is a call of a function that names a TableSource. */
 bool bind_is_source(const struct Binder *b, const Expr *call);
+
 /*
- * Describes the source, and gives its rows. A column definition list selects columns by their names and converts them.
- * 42501 unless the current role may read the server's files, 0A000 for an argument that is not constant.
+ * Binds such a call in FROM: finds the source's columns, and builds the operator that reads its rows. A column
+ * definition list selects columns by name and converts them. Fails with 42501 unless the current role may read the
+ * server's files, and with 0A000 for an argument that is not constant.
  */
 STATUS bind_source(struct Binder *b, struct Scope *s, const Expr *call, const AstList *definitions, const char *alias,
                    struct Rows *out);

@@ -6,9 +6,10 @@
 
 #include "bind/bind_int.h"
 
-/* NULL: the name means no transition table. */
+/* Returns the transition table that `rv` names, or NULL if it names none. */
 const BindGiven *bind_find_transition(const Binder *b, const AstRangeVar *rv);
-/* For a name that bind_find_transition has found. */
+
+/* Builds the range item and the input operator for a transition table that bind_find_transition has found. */
 STATUS bind_transition(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem **out_item, Logical **out);
 
 #endif

@@ -19,28 +19,43 @@ typedef enum Writers {
     WRITTEN_BY_ADMINISTRATORS /* the expressions of a table, a column or a domain */
 } Writers;
 
-/* Begins the body or the defaults of a routine. The caller puts b->author back when the text ends. */
+/*
+ * Sets b->author for binding the body or the defaults of a routine. As with all author_enter functions, the caller
+ * restores b->author when the text ends.
+ */
 STATUS author_enter_routine(Binder *b, const UserFn *routine);
-/* The same for a relation, which may have kept its author (catalog/rights/authorship.h). NULL is allowed. */
+
+/*
+ * Sets b->author for binding the stored text of a relation, which may have kept an earlier author
+ * (catalog/rights/authorship.h). `rel` may be NULL.
+ */
 STATUS author_enter_relation(Binder *b, const CatRelation *rel, Writers writers);
-/* The same for the checks of a domain or of arrays of one, with those of the domains that it is over. */
+
+/* Sets b->author for binding the checks of a domain, or of an array of one, and of its base domains. */
 STATUS author_enter_domain(Binder *b, Oid type);
+
+/* Sets b->author for binding the function call that implements a user's operator. */
 STATUS author_enter_operator(Binder *b, Oid oper);
-/* The same for the call of `fn` by a cast, which the owner of either type can have made. */
+
+/* Sets b->author for binding the call of `fn` by a cast, which the owner of either type may have created. */
 STATUS author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn);
-/* Begins a statement, which may be stored text itself (BindEnv.author). */
+
+/* Sets b->author at the start of a statement, which may be stored text itself (BindEnv.author). */
 STATUS author_enter_statement(Binder *b);
 
-/* Would the routine's body run with other rights than the statement? */
+/* Sets *out_lowers to whether the routine's body would run with a lower role's privileges than the statement. */
 STATUS author_lowers(Binder *b, const UserFn *routine, bool *out_lowers);
 /* Sets io->author for a call of a user's function or operator. */
 void author_mark(Binder *b, UserFn *io);
 /* Replaces a built-in function by a marked copy, if it uses the rights of its caller. `args` may be NULL. */
 STATUS author_mark_built_in(Binder *b, const Expr *const *args, const FnRow **io_fn);
 
-/* Notes that the text names the relation that was held last. */
+/* Records that the text being bound names the most recently opened relation, for author_check_relations. */
 STATUS author_names_relation(Binder *b);
-/* 42501 unless the authors may do to those relations what the statement does. */
+
+/*
+ * Fails with 42501 unless each author has the privileges that the statement needs on the relations that its text names.
+ */
 STATUS author_check_relations(Binder *b);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "types/registry.h"
 
+/* Returns whether the result or effect of a function without a body may depend on the role that calls it. */
 bool fn_uses_caller_rights(const Registry *registry, const FnRow *fn);
 
 #endif

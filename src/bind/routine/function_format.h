@@ -6,7 +6,10 @@
 
 #include "bind/bind_int.h"
 
-/* 55000 if the function is newer than the active format. Stored text has passed this check, or is a system view's. */
+/*
+ * Fails with 55000 if the function is newer than the active format. Stored text is not checked, since it has passed the
+ * check before or belongs to a system view.
+ */
 STATUS bind_require_function_format(Binder *b, const FnRow *fn);
 
 #endif

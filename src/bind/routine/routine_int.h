@@ -8,65 +8,105 @@
 #include "bind/routine/routine.h"
 
 /* lookup.c */
-/* The functions of users that the name of a call may mean. */
+
+/* Collects the user-defined functions that the name of a call may refer to. */
 STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
 /* Fills b->casts, once. The binder must have a view of the catalog. */
 STATUS routine_load_casts(Binder *b);
-/* A user's cast of any context and age; NULL if there is none. */
+
+/* Finds the user-defined cast between two types, of any context and age. *out_cast is NULL if there is none. */
 STATUS routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast);
 
-/* The OID that the name of a call in stored text stands for; 0 if it is a plain name. */
+/* Returns the function OID that the name of a call in stored text encodes, or 0 if it is a plain name. */
 Oid routine_stored_function(const AstNames *name);
 
 /* call.c */
-/* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
+
+/* Makes a copy of `declared` whose polymorphic types are resolved for `args`, which has one value for each argument. */
 STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);
-/* The arguments in the order of the parameters, with defaults, converted. o->fn and o->result become the call's own. */
+
+/*
+ * Puts the arguments of a call in parameter order, fills in defaults and coerces them. Replaces o->fn and o->result by
+ * those of this call's instance.
+ */
 STATUS routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Expr **out_args, uint32_t *out_n);
-/* The call of o->fn after routine_arguments; `s` may be NULL. */
+
+/*
+ * Builds the call of `u` with the arguments from routine_arguments, or inlines its body if possible. `s` may be NULL.
+ */
 STATUS routine_call(Binder *b, const Scope *s, const UserFn *u, ExprForm form, const Expr *const *args,
                     int32_t location, const Expr **out);
-/* A call of any function with one value for each parameter, none of them variadic. */
+
+/* Builds a call of any function from exactly one value for each parameter, and coerces them. None is variadic. */
 STATUS routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, uint32_t n, int32_t location,
                           const Expr **out);
-/* scalar op ANY (array) with an operator of a user's: a call whose row says so (UserFn.quantified). */
+
+/*
+ * Builds scalar op ANY (array), or ALL, for a user-defined operator. The result is a call with UserFn.quantified set.
+ */
 STATUS routine_any_all(Binder *b, const OperRow *oper, bool all, const Expr *scalar, const Expr *array,
                        int32_t location, const Expr **out);
-/* The columns of a value of type record that a routine has returned; NULL if they are not known. */
+
+/* Returns the columns of a value of type record that a routine has returned, or NULL if they are unknown. */
 const RecordFields *routine_columns_of(const Binder *b, const Expr *e);
-/* Such a value as an EXPR_ROW of its fields, whose names are known. */
+
+/* Replaces *io, a record with these columns, by an EXPR_ROW of its named fields. */
 STATUS routine_open_columns(Binder *b, const RecordFields *columns, const Expr **io);
 /* Gives the call of a routine that returns record the columns of a definition list. */
 STATUS routine_define_columns(Binder *b, const AstList *definitions, const Expr **io_call);
-/* CALL: one row with the arguments of the procedure. */
+
+/* Binds CALL as a query of one row, which holds the input arguments of the procedure. */
 STATUS routine_bind_call_statement(Binder *b, const AstCallStmt *stmt, Rows *out);
 
 /* expand.c */
-/* A scope in which the names of the routine's input parameters stand for `args`. */
+
+/* Creates a scope in which the names of the routine's input parameters stand for `args`. */
 STATUS routine_argument_scope(Binder *b, const UserFn *u, const Expr *const *args, Scope **out);
-/* The body of a function in SQL in place of its call. *out stays NULL where PostgreSQL would not inline it. */
+
+/* Inlines a SQL function: *out is its body over `args`. *out stays NULL where PostgreSQL would not inline it. */
 STATUS routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out);
+
 /*
- * PostgreSQL asks whether an index or a generated column is immutable after inlining. So there, and in queries that are to
- * match such an index, a call becomes immutable if the body that could take its place is.
+ * Replaces *io by a copy marked immutable if the function's inlined body would be immutable. PostgreSQL checks an index
+ * or a generated column for immutability after inlining, so this applies there, and in queries that are to match such
+ * an index.
  */
 STATUS routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io);
-/* The same for a set-returning function in FROM: its query, with the columns of its result. out->root may stay NULL. */
+
+/*
+ * Inlines a set-returning SQL function in FROM: *out is its query, with the columns of its result. out->root stays NULL
+ * if it cannot be inlined.
+ */
 STATUS routine_inline_set(Binder *b, const Expr *call, Rows *out);
 
 /* result.c */
-/* The result from the `n` values of a row of the last statement: one value, or one for each column of a record. */
+
+/*
+ * Coerces the `n` values of a row of the last statement to the routine's result, in place. *out_whole tells whether the
+ * first value is the whole result; otherwise there is one value for each column of a record.
+ */
 STATUS routine_result_values(Binder *b, const BindReturn *result, const Expr **io_values, uint32_t n, bool *out_whole);
+
+/* Builds the routine's result as one expression from the `n` values of a row of its last statement. */
 STATUS routine_result(Binder *b, const BindReturn *result, const Expr **values, uint32_t n, const Expr **out);
+
+/* Describes the result of `u`: its type, and its columns if it is a composite type or a record of known shape. */
 STATUS routine_result_of(Binder *b, const UserFn *u, BindReturn *out);
 
 /* aggregate.c */
-/* Sets io->aggregate for a call with the argument types that `io` has. */
+
+/*
+ * Reads a user-defined aggregate from pg_aggregate, resolves it for the argument types of `io`, and sets io->aggregate.
+ */
 STATUS routine_aggregate(Binder *b, UserFn *io);
 
-/* call.c: EXECUTE on a row of pg_proc for BindEnv.user, since the engine's own statements are bound as a superuser. */
+/*
+ * Checks the EXECUTE privilege on a row of pg_proc for BindEnv.user, and for the text's author if that is a lower role.
+ * The binding role will not do, since the engine's own statements are bound as a superuser. It is in call.c.
+ */
 STATUS routine_user_may_execute(Binder *b, const HeapValue *row);
-/* 42501 for a built-in function that REVOKE has taken from the statement's user. */
+
+/* Fails with 42501 if EXECUTE on the built-in function has been revoked from the statement's user. */
 STATUS routine_may_execute_builtin(Binder *b, const FnRow *fn);
 
 #endif

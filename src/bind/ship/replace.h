@@ -1,6 +1,4 @@
-/*
- * bind/ship/replace.h: putting a statement with some of its parts replaced.
- */
+/* bind/ship/replace.h: serializing a statement with some of its parts replaced. */
 #ifndef RDB_BIND_SHIP_REPLACE_H
 #define RDB_BIND_SHIP_REPLACE_H
 
@@ -13,7 +11,9 @@ typedef struct ShipReplacements {
     const void *arg;
 } ShipReplacements;
 
-/* As ship_put_statement. */
+/*
+ * Serializes a statement as ship_put_statement does, with the given replacements for parameters and input conditions.
+ */
 STATUS ship_put_replacing(Ctx *cx, const LogicalStatement *l, const ShipReplacements *replacements, StrBuf *out);
 
 #endif

@@ -13,14 +13,19 @@
 #include "bind/bind.h"
 #include "catalog/objects/rule.h"
 
-/* As bind_view, for a statement that may change rows. out->columns stays empty. */
+/*
+ * Binds a statement that may change rows, and gives its stored text and dependencies, as bind_view does. `is_bound`
+ * chooses bound text over named text. out->columns stays empty.
+ */
 STATUS bind_change(Ctx *cx, const BindEnv *env, AstNode *statement, bool is_bound, BindView *out);
 
-/* As bind_view, for the tree of a stored view or condition. */
+/* Binds the parse tree of a stored view or condition again, and gives its text and dependencies as bind_view does. */
 STATUS bind_query_again(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
-/* Does the bound text have a keyed list (function_columns.h)? */
+
+/* Returns whether the bound text contains a keyed list (function_columns.h). */
 bool bind_has_keyed_list(const char *text);
 
+/* Returns the command that fires the rule: INSERT, UPDATE or DELETE. */
 static inline AstCommand bind_rule_command(const CatRule *rule)
 {
     return rule->event == RULE_INSERT ? AST_CMD_INSERT : rule->event == RULE_UPDATE ? AST_CMD_UPDATE : AST_CMD_DELETE;
@@ -32,16 +37,22 @@ typedef struct RulePart {
     bool was_named;  /* the tree is of named text, not a client's */
     bool was_bound;  /* or of bound text */
 } RulePart;
-/* The same for a part of a rule. */
+
+/* Binds the condition or one action of a rule, and gives its stored text and dependencies as bind_change does. */
 STATUS bind_rule_part(Ctx *cx, const BindEnv *env, const RulePart *part, bool is_bound, BindView *out);
 /* Appends what pg_get_ruledef shows of a rule behind the name of its relation. */
 STATUS bind_rule_shown(Ctx *cx, const BindEnv *env, Oid relation, const CatRule *rule, bool pretty, StrBuf *out);
 
-/* Is this statement of a stored body in named text? */
+/* Returns whether this statement of a stored body is in named text. */
 bool bind_is_named_change(const AstNode *statement);
-/* All named text of an object, in cx->arena with a zero byte. It is empty unless that is a routine or a rule with some. */
+
+/*
+ * Returns all named text of an object as a C string in cx->arena. It is empty unless the object is a routine or a rule
+ * that has some.
+ */
 STATUS bind_named_text_of(Ctx *cx, CatView *view, CatAddress object, const char **out_text);
-/* Appends named text as a client could send it. */
+
+/* Appends named text as a client could send it, with function names in place of OIDs. */
 STATUS bind_named_shown(Ctx *cx, CatView *view, Str text, StrBuf *out);
 
 #endif

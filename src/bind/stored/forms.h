@@ -12,7 +12,7 @@
  */
 #define QUOTED_EXPR_TYPE "#"
 
-/* How many calls a member of ROWS FROM stands for: unnest(a, b) is unnest(a), unnest(b). */
+/* Returns how many calls a member of ROWS FROM stands for: unnest(a, b) is unnest(a), unnest(b). */
 uint32_t bind_count_calls(const AstNodeList *pair);
 
 #endif

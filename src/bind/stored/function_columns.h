@@ -1,6 +1,6 @@
 /*
- * bind/stored/function_columns.h: the columns of functions in FROM, whose composite result types gain and lose attributes
- * while a query stays stored. Private.
+ * bind/stored/function_columns.h: the columns of functions in FROM, whose composite result types gain and lose
+ * attributes while a query stays stored. Private.
  *
  * Terms
  *   keyed list       the alias t("#", "#", "1.1", a, "1.3", b) names attributes 1 and 3 of the first call. No other stored
@@ -33,9 +33,10 @@ STATUS function_columns_end_call(Binder *b, FunctionColumns *f, Oid type);
 STATUS function_columns_name(Binder *b, const AstRangeFunction *r, FunctionColumns *f, RangeItem *item,
                              uint32_t *out_n_later);
 
-/* Is the item to be stored with a keyed list? */
+/* Returns whether the item must be stored with a keyed list. */
 bool function_columns_need_keys(const Binder *b, const RangeItem *item);
-/* Appends that list, with these names for the item's columns. */
+
+/* Appends the item's keyed list, with these names for its columns. */
 void function_columns_put_keyed(const RangeItem *item, const char *const *names, StrBuf *out);
 
 #endif

@@ -8,8 +8,9 @@
 #include "bind/bind_int.h"
 
 /*
- * out->oid is 0 for a built-in object, for a number that names nothing, and for a type that names no objects. Relations
- * and types count as such here, because a definition lists them apart.
+ * Finds the catalog address of the object that a constant of `reg_type` names. out->oid is 0 for a built-in object, for
+ * a number that names nothing, and for a type that names no objects. It is also 0 for relations and types, which a
+ * definition lists separately.
  */
 STATUS named_value_address(Binder *b, Oid reg_type, Oid object, CatAddress *out);
 

@@ -6,9 +6,10 @@
 
 #include "bind/bind.h"
 
-/* As bind_index_part. */
+/* Binds an expression of PARTITION BY over `rel`, as bind_index_part does. It must be immutable. */
 STATUS bind_partition_key(Ctx *cx, const BindEnv *env, const CatRelation *rel, AstNode *node, BindDefinition *out);
-/* As a value that is assigned to the key, which has this name and type. */
+
+/* Binds a value of FOR VALUES, and coerces it by assignment to the key column with this name and type. */
 STATUS bind_partition_value(Ctx *cx, const BindEnv *env, const char *name, const ValueType *type, AstNode *node,
                             const Expr **out_value);
 
