@@ -6,7 +6,10 @@
 
 #include "ddl/ddl_int.h"
 
-/* DdlOps.write_catalog. 42501 for a change that stands for no definition, and for all but superusers. */
+/*
+ * Carries out the change of a catalog row as the DDL that it stands for (DdlOps.write_catalog). `old` is NULL for an
+ * INSERT, and `now` for a DELETE. Fails with 42501 if there is no such DDL, or the role is no superuser.
+ */
 STATUS ddl_write_catalog(Session *s, CatTableNo table, const HeapValue *old, const HeapValue *now);
 
 #endif

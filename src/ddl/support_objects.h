@@ -1,8 +1,9 @@
 /*
- * ddl/support_objects.h: the classes of objects that stand for code of the server: access methods, operator classes, parsers and the like.
- * Private to ddl.
+ * ddl/support_objects.h: the classes of objects that stand for code of the server: access methods, operator classes,
+ * parsers and the like. Private to ddl.
  *
- * Users make only operator classes and families (index/operator_class.h). Statements can still name the others, so DROP ... IF EXISTS works.
+ * Users make only operator classes and families (index/operator_class.h). Statements can still name the others, so DROP
+ * ... IF EXISTS works.
  */
 #ifndef RDB_DDL_SUPPORT_OBJECTS_H
 #define RDB_DDL_SUPPORT_OBJECTS_H
@@ -13,7 +14,10 @@ extern const ObjectClass OPCLASS_CLASS, OPFAMILY_CLASS, FAMILY_OPERATOR_CLASS, F
     ACCESS_METHOD_CLASS, SEARCH_PARSER_CLASS, SEARCH_TEMPLATE_CLASS, CONVERSION_CLASS, WRAPPER_CLASS,
     FOREIGN_SERVER_CLASS;
 
-/* `method` is the access method of an operator class or family, and otherwise has p NULL. Fails as ObjectClass.lookup. */
+/*
+ * Finds an object of one of these classes by name, and fails as ObjectClass.lookup does. `method` is the access method
+ * of an operator class or family; otherwise method.p is NULL.
+ */
 STATUS support_find(Ddl *d, AstObjectKind kind, Str method, const AstNames *name, bool missing_ok, Oid *out_oid);
 
 #endif

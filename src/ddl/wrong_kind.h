@@ -8,7 +8,11 @@
 
 /* Fails with 42809: `message`, the relation's name, and a detail that names its kind. */
 STATUS ddl_refuse_kind(Ddl *d, const CatRelation *rel, const char *message);
-/* The same for an action of ALTER TABLE. */
+
+/*
+ * Fails with 42809 because this ALTER TABLE action does not apply to the relation's kind, or with 0A000 for an action
+ * that has no name in messages.
+ */
 STATUS ddl_refuse_action(Ddl *d, const CatRelation *rel, AstAlterKind action);
 
 #endif

@@ -24,7 +24,8 @@ typedef struct ExtensionRow {
  * and prerequisites. The other groups do the same, and get the configuration tables as they are here.
  */
 STATUS extension_write_row(Ddl *d, ExtensionRow *io);
-/* The other groups' side of that. */
+
+/* Replays extension_write_row in another group. */
 STATUS step_extension_row(Ddl *d);
 
 /* ---- script.c ---- */
@@ -32,19 +33,24 @@ STATUS step_extension_row(Ddl *d);
 /* Runs the script for `version` (see extension_script) as `role`, with the row's schema and prerequisites. */
 STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
                             const char *from);
-/* CREATE SCHEMA, for the schema that a control file asks for. */
+
+/* Creates the schema that a control file asks for, as the current role. */
 STATUS extension_create_schema(Ddl *d, const char *name);
 
 /* ---- install.c ---- */
 
-/* 0A000 unless it is built in or has a control file. */
+/* Finds the control data of an extension. Fails with 0A000 unless it is built in or has a control file. */
 STATUS extension_find_control(Ddl *d, Str name, ExtensionControl *out);
 
 /* ---- ../ddl_extension.c ---- */
 
-/* out_row->values is NULL if no extension of the name is installed. */
+/* Looks up an installed extension's row of pg_extension. out_row->values is NULL if there is none. */
 STATUS extension_find_row(Ddl *d, Str name, CatRow *out_row);
-/* The row of an extension that the current role owns, locked; 42704, 42501. */
+
+/*
+ * Locks an extension and returns its row. Fails with 42704 if it is not installed, and with 42501 unless the current
+ * role owns it.
+ */
 STATUS extension_open(Ddl *d, Str name, LockMode mode, CatRow *out_row);
 
 #endif

@@ -12,22 +12,24 @@ typedef struct LocaleOptions {
     Str locale, collate, ctype, provider, icu_locale, builtin_locale, icu_rules, version;
 } LocaleOptions;
 
-/* Where an option of this name goes; NULL if it is none of them. */
+/* Returns the field of `options` for the option with this name, or NULL if it is not a locale option. */
 Str *locale_option(LocaleOptions *options, Str name);
 
 /* The columns of pg_database that say the locale. */
 enum { LOCALE_COLUMNS = 5 };
+
 /*
- * Decides them from the options and the template. `is_empty`: nothing but built-in objects is copied. Fails with 42809
- * for an unknown locale, and with 22023 if the template has tables and another locale.
+ * Computes the locale columns of a new database from the options and the template. `is_empty` says that only built-in
+ * objects are copied. Fails with 42809 for an unknown locale, and with 22023 if the template has tables and another
+ * locale.
  */
 STATUS database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
                               CatSet out_columns[LOCALE_COLUMNS]);
 
-/* catalog_database_version as the value of a column. */
+/* Returns the collation version from catalog_database_version as a column value, which is NULL if there is none. */
 STATUS database_version(Ddl *d, const CollatorSpec *spec, Str claimed, HeapValue *out_version);
 
-/* ALTER DATABASE ... REFRESH COLLATION VERSION (database.c) */
+/* Executes ALTER DATABASE ... REFRESH COLLATION VERSION. It is in database.c. */
 STATUS database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q);
 
 #endif

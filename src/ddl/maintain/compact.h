@@ -10,14 +10,18 @@
 enum { DOES_VACUUM = 1, DOES_ANALYZE = 2, SKIPS_LOCKED = 4, DOES_FREEZE = 8, DOES_COMPACT = 16 };
 
 /*
- * Copies each table that the statement means, and that the role owns, into new storage, in a transaction of its own.
- * The caller warns of the tables that are skipped. The caller goes on in a new transaction.
+ * Rewrites each table of a VACUUM FULL that the role owns into new storage, in a transaction of its own. The caller
+ * warns of skipped tables, and continues in a new transaction.
  */
 STATUS compact_tables(Ddl *d, const AstVacuumStmt *q, bool skips_locked);
-/* This group's rows of one table, in the caller's transaction. */
+
+/* Rewrites this group's rows of one table into new storage, in the caller's transaction. */
 STATUS compact_here(Ddl *d, Oid table, bool skips_locked);
 
-/* One pass of purge, without the caller's snapshot (maintain.c). `to_the_end`: also of the commits that are not durable yet. */
+/*
+ * Runs one pass of purge, without the caller's snapshot. With `to_the_end` it first waits for the WAL to be durable, so
+ * that the pass covers all commits so far. It is in maintain.c.
+ */
 STATUS maintain_purge(Ddl *d, bool to_the_end);
 
 #endif

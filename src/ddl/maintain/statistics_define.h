@@ -8,11 +8,19 @@
 
 extern const ObjectClass STATISTICS_CLASS;
 
+/* Executes CREATE STATISTICS. */
 STATUS ddl_create_statistics(Ddl *d, const AstCreateStatsStmt *q);
+
+/* Executes ALTER STATISTICS ... SET STATISTICS. */
 STATUS ddl_alter_statistics(Ddl *d, const AstAlterStatsStmt *q);
-/* Binds the expressions of the table's objects again, after a column has changed. `edit`, or NULL, gets their syntax trees first. */
+
+/*
+ * Binds and stores the expressions of the table's statistics objects again, after a column has changed. `edit`, unless
+ * it is NULL, may first change their syntax trees.
+ */
 STATUS ddl_reword_statistics(Ddl *d, Oid table, Status (*edit)(void *arg, AstNode *node), void *arg);
-/* For LIKE ... INCLUDING STATISTICS. */
+
+/* Copies the source table's statistics objects to the new table, for LIKE ... INCLUDING STATISTICS. */
 STATUS ddl_copy_statistics(Ddl *d, const DdlLike *like);
 
 #endif

@@ -8,8 +8,14 @@
 #include "logical/subscriber/subscriber.h"
 
 extern const ObjectClass SUBSCRIPTION_CLASS;
+
+/* Executes CREATE SUBSCRIPTION. It needs a superuser. */
 STATUS ddl_create_subscription(Ddl *d, const AstCreateSubscriptionStmt *q);
+
+/* Executes ALTER SUBSCRIPTION, except for RENAME and OWNER TO. */
 STATUS ddl_alter_subscription(Ddl *d, const AstAlterSubscriptionStmt *q);
+
+/* Executes DROP SUBSCRIPTION, and drops its slot at the publisher if it has one. */
 STATUS ddl_drop_subscription(Ddl *d, const AstDropSubscriptionStmt *q);
 
 /* ---- subscription_options.c ---- */
@@ -30,10 +36,17 @@ typedef struct SubscriptionOptions {
     bool connect, create_slot, copy_data, refresh; /* true unless they are given */
 } SubscriptionOptions;
 
-/* Options that a subscription keeps go into *io_sub. */
+/*
+ * Parses a list of options, of which those in the mask `allowed` may appear. Options that a subscription stores go into
+ * *io_sub, and the others into *out.
+ */
 STATUS subscription_read_options(Ddl *d, const AstList *list, unsigned allowed, CatSubscription *io_sub,
                                  SubscriptionOptions *out);
-/* 42602 for a name that no slot can have. */
+
+/*
+ * Checks the name of a replication slot. Fails with 42602 if it is empty or has an invalid character, and with 42622 if
+ * it is too long.
+ */
 STATUS subscription_check_slot_name(Ddl *d, const char *name);
 
 #endif

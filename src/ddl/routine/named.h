@@ -9,15 +9,28 @@
 
 #include "ddl/ddl_int.h"
 
-/* Before an object is renamed or moved, or a column, attribute or label of it. `name` is the one that goes. */
+/*
+ * Fails if named text that depends on the object uses `name`. Call it before the object, or a column, attribute or
+ * label of it, loses that name by a rename or a move.
+ */
 STATUS bodies_release_name(Ddl *d, CatAddress object, Str name);
-/* Before the relation gets a column of this name, which might hide a parameter, or join a NATURAL join or a `*`. */
+
+/*
+ * Fails if named text would see a new column of this name in the relation. The column might hide a parameter, or become
+ * part of a NATURAL join or a `*`.
+ */
 STATUS bodies_admit_column(Ddl *d, const CatRelation *rel, Str name);
-/* When a composite or row type gains or loses a field: named text has the fields of a value by their places. */
+
+/*
+ * Fails if any named text depends on a composite or row type that is to gain or lose a field, because such text lists
+ * the fields of a value by position.
+ */
 STATUS bodies_release_fields(Ddl *d, Oid type);
 
-/* The two halves of ddl_bind_named, in sql_body.c and trigger/rule.c. */
+/* Converts the named text in a row of pg_proc to bound text, for ddl_bind_named. It is in sql_body.c. */
 STATUS routine_bind_named(Ddl *d, const CatRow *row);
+
+/* Converts the named text in a row of pg_rewrite to bound text, for ddl_bind_named. It is in trigger/rule.c. */
 STATUS rule_bind_named(Ddl *d, const CatRow *row);
 
 #endif

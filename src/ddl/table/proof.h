@@ -7,9 +7,9 @@
 #include "ddl/ddl_int.h"
 
 /*
- * Is the condition true for one of the table's own rows? The rows are read only if NOT NULL and the valid CHECK constraints
- * leave that open. `condition` is SQL whose names are found in pg_catalog; NULL = 53200 has been recorded. It runs as in
- * ddl_any_row_by.
+ * Sets *out_any to whether the condition is true for one of the table's own rows. The rows are read, as in
+ * ddl_any_row_by, only if NOT NULL and the valid CHECK constraints leave that open. `condition` is SQL whose names are
+ * found in pg_catalog; NULL means that 53200 has been recorded.
  */
 STATUS ddl_any_row_where(Ddl *d, Oid author, const CatRelation *table, const char *condition, bool *out_any);
 

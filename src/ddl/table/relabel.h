@@ -15,7 +15,10 @@ typedef enum Relabeling {
     RELABEL_NONE,    /* the rows must be rewritten */
 } Relabeling;
 
-/* `value` computes the column `now` from a row with the column `was`. Collations are not looked at. */
+/*
+ * Returns how much work ALTER COLUMN TYPE needs to turn the column `was` into `now`. `value` computes the new value
+ * from an old row. Collations are not considered.
+ */
 Relabeling ddl_relabeling(const Ddl *d, const CatColumn *was, const CatColumn *now, const Expr *value, bool has_using);
 
 #endif

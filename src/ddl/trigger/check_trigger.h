@@ -6,13 +6,15 @@
 
 #include "ddl/trigger/table_part.h"
 
-/* 42809 unless a relation of this kind can have a trigger of this type (tgtype). */
+/* Fails with 42809 unless a relation of this kind can have a trigger of this type (tgtype). */
 STATUS trigger_check_relation(Ddl *d, const CatRelation *rel, uint8_t type);
 /* Refuses what an INSTEAD OF or TRUNCATE trigger cannot have. */
 STATUS trigger_check_form(Ddl *d, const AstCreateTriggerStmt *q, uint8_t type);
-/* REFERENCING, into io->old_table and io->new_table. */
+
+/* Checks the REFERENCING clause, and stores its names in io->old_table and io->new_table. */
 STATUS trigger_read_transitions(Ddl *d, const AstCreateTriggerStmt *q, const CatRelation *rel, CatTrigger *io);
-/* Refuses rows and columns that WHEN cannot name. */
+
+/* Fails if the WHEN condition refers to a row (OLD, NEW) or a column that a trigger of this type cannot use. */
 STATUS trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when);
 
 #endif

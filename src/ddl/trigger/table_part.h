@@ -1,5 +1,6 @@
 /*
- * ddl/trigger/table_part.h: triggers, policies and rules, the objects that have a name within one table. Private to ddl.
+ * ddl/trigger/table_part.h: triggers, policies and rules, the objects that have a name within one table. Private to
+ * ddl.
  *
  * Their table's owner owns them, and its lock protects them.
  */
@@ -18,53 +19,92 @@ typedef struct TablePart {
     uint8_t table;      /* column */
 } TablePart;
 
-/* out_row->values is NULL if the table has none of this name. */
+/*
+ * Finds the catalog row of the table's trigger, policy or rule with this name. out_row->values is NULL if there is
+ * none.
+ */
 STATUS table_part_find(Ddl *d, const TablePart *kind, Oid table, Str name, CatRow *out_row);
-/* What ObjectClass asks for. */
+
+/* Resolves a name of the form [schema.]table.name to the object's OID. It implements ObjectClass.lookup. */
 STATUS table_part_lookup(Ddl *d, const TablePart *kind, const AstNode *name, bool missing_ok, Oid *out_oid);
+
+/* Locks the object's table in `mode`, unless the object is gone. It implements ObjectClass.lock. */
 STATUS table_part_lock(Ddl *d, const TablePart *kind, Oid oid, LockMode mode);
+
+/* Fails with 42501 unless the current role owns the object's table. It implements ObjectClass.must_own. */
 STATUS table_part_must_own(Ddl *d, const TablePart *kind, const HeapValue *row);
+
+/* Invalidates the cached definition of the object's table. It implements ObjectClass.invalidate. */
 STATUS table_part_invalidate(Ddl *d, const TablePart *kind, const HeapValue *row);
-/* The name of a relation that is open, with its schema. */
+
+/* Builds the schema-qualified name of an open relation as a range variable. */
 STATUS table_part_range(Ddl *d, const CatRelation *rel, AstRangeVar *out);
 
 /* ---- create_trigger.c ---- */
 
-/* The function of this name without arguments. The current role must be allowed to execute it. */
+/*
+ * Finds a trigger function by name. It must take no arguments and return `result_type`, and the current role must be
+ * allowed to execute it.
+ */
 STATUS trigger_find_function(Ddl *d, const AstNames *names, Oid result_type, Oid *out_oid);
+
+/* Executes CREATE TRIGGER, with OR REPLACE or CONSTRAINT. */
 STATUS ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q);
-/* For a new or attached partition, which is locked: gives it and its own partitions the row triggers of `parent`. */
+
+/* Copies the row triggers of `parent` to a new or attached partition, which is locked, and to its own partitions. */
 STATUS ddl_clone_triggers(Ddl *d, Oid parent, Oid partition);
 
 /* ---- trigger_class.c ---- */
 
 extern const ObjectClass TRIGGER_CLASS;
 extern const TablePart TRIGGER_PART;
-/* For a partition that is detached. */
+
+/* Drops the triggers that a partition has from its parent, when it is detached. */
 STATUS ddl_drop_cloned_triggers(Ddl *d, Oid partition);
 
 /* ---- event_trigger.c ---- */
 
 extern const ObjectClass EVENT_TRIGGER_CLASS;
+
+/* Executes CREATE EVENT TRIGGER. It needs a superuser. */
 STATUS ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q);
+
+/* Executes ALTER EVENT TRIGGER ... ENABLE or DISABLE. */
 STATUS ddl_alter_event_trigger(Ddl *d, const AstAlterEventTriggerStmt *q);
 
 /* ---- rule.c ---- */
 
 extern const ObjectClass RULE_CLASS;
+
+/* Executes CREATE [OR REPLACE] RULE. */
 STATUS ddl_create_rule(Ddl *d, const AstRuleStmt *q);
-STATUS ddl_enable_rule(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd); /* or disables it */
+
+/* Executes ALTER TABLE ... ENABLE [ALWAYS | REPLICA] RULE or DISABLE RULE. */
+STATUS ddl_enable_rule(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd);
 
 /* ---- policy.c ---- */
 
 extern const ObjectClass POLICY_CLASS;
+
+/* Executes CREATE POLICY. */
 STATUS ddl_create_policy(Ddl *d, const AstCreatePolicyStmt *q);
+
+/* Executes an ALTER POLICY that changes the roles or the conditions. */
 STATUS ddl_alter_policy(Ddl *d, const AstAlterPolicyStmt *q);
-/* ENABLE, DISABLE, FORCE and NO FORCE ROW LEVEL SECURITY. */
+
+/* Executes ALTER TABLE ... ENABLE, DISABLE, FORCE or NO FORCE ROW LEVEL SECURITY. */
 STATUS ddl_set_row_security(Ddl *d, const CatRelation *rel, AstAlterKind kind);
-/* For DROP ROLE: counts the policies in d->v that name the role, and lists them in `text` unless that is NULL. */
+
+/*
+ * Adds to *io_n the number of policies in d->v that name the role, for DROP ROLE. It lists them in `text` unless that
+ * is NULL.
+ */
 STATUS policies_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n);
-/* For DROP OWNED: puts `heir` in the role's place in all policies. If that is 0, drops those that named the role alone. */
+
+/*
+ * Replaces the role by `heir` in all policies, for DROP OWNED. If `heir` is 0 it removes the role, and drops the
+ * policies that named no other.
+ */
 STATUS policies_forget_role(Ddl *d, Oid role, Oid heir);
 
 #endif

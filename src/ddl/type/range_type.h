@@ -6,6 +6,7 @@
 
 #include "ddl/ddl_int.h"
 
+/* Executes CREATE TYPE ... AS RANGE, which also creates the multirange type. CANONICAL fails with 0A000. */
 STATUS ddl_create_range(Ddl *d, const AstCreateRangeStmt *q);
 
 #endif
