@@ -1,8 +1,8 @@
 /*
  * plpgsql/program.h: a compiled body: its variables, with their types, and its tree of statements. Private to plpgsql.
  *
- * SQL stays text in a program. It is bound when it first runs, in an instance of the program (run.h), because a body may
- * create the tables that it names.
+ * SQL stays text in a program. It is bound when it first runs, in an instance of the program (run.h), because a body
+ * may create the tables that it names.
  *
  * Invariants
  *  P1  A program is immutable once pl_compile has returned.
@@ -56,11 +56,13 @@ typedef struct PlVar {
     const struct PlVar *older; /* in the program */
 } PlVar;
 
+/* Returns whether the variable is a record or a row variable. */
 static inline bool pl_is_record(const PlVar *v)
 {
     return v->type.oid == OID_RECORD;
 }
 
+/* Returns whether the body's SQL may name this field of the record (PlVar.uses). */
 bool pl_names_field(const PlVar *var, const char *field);
 
 /* The names in scope, innermost first. An entry without a variable begins a level, and its name is the label or "". */
@@ -70,7 +72,9 @@ typedef struct PlName {
     const struct PlName *outer;
 } PlName;
 
-/* Finds the variable that one or two leading names denote; NULL if none. Only a record may be followed by more names. */
+/*
+ * Finds the variable that one or two leading names denote; NULL if none. Only a record may be followed by more names.
+ */
 const PlVar *pl_find_variable(const PlName *scope, const Str *names, uint32_t n, uint32_t *out_used);
 
 /* An expression or a statement of SQL. */
@@ -268,21 +272,32 @@ typedef struct PlProgram {
 
 /*
  * Compiles the body of `routine`, or with NULL a DO block, into cx->arena. It resolves the types of variables. For a DO
- * block and for validation it also checks the syntax of the SQL. `table` is that of a trigger, or NULL. Fails with 42601 and
- * the errors of type names.
+ * block and for validation it also checks the syntax of the SQL. `table` is that of a trigger, or NULL. Fails with
+ * 42601 and the errors of type names.
  */
 STATUS pl_compile(Session *s, const Routine *routine, Str source, const CatRelation *table, PlProgram **out_program);
 
-/* A boolean setting of the language, which the session knows only as a text. */
+/*
+ * Returns the value of a boolean setting of the language, which the session knows only as text, or `by_default` if it
+ * is not set.
+ */
 bool pl_setting_is_on(Session *s, const char *name, bool by_default);
 
-/* The shape of a composite type, in `arena`. */
+/* Reads the fields of a composite type, or of a domain over one, into `arena`. */
 STATUS pl_composite_shape(Session *s, Arena *arena, Oid type, PlShape *out_shape);
 
 /* conditions.c */
-/* Writes the SQLSTATE number `skip` (from 0) of a condition name; false if it has no more. */
+
+/*
+ * Writes the SQLSTATE of a condition name. A name may have several, of which `skip` are skipped. Returns false if there
+ * is no more.
+ */
 bool pl_condition_sqlstate(Str name, unsigned skip, char out_sqlstate[6]);
+
+/* Returns whether the text has the form of a SQLSTATE: five digits or capital letters. */
 bool pl_is_sqlstate(Str text);
+
+/* Returns whether one of a handler's conditions catches an error with this SQLSTATE. */
 bool pl_condition_matches(const PlCondition *conditions, const char *sqlstate);
 
 #endif
