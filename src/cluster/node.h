@@ -1,9 +1,9 @@
 /*
  * cluster/node.h: one node of a cluster, from its start to its stop.
  *
- * Key idea: the log, the connections to the peers and Raft last as long as the node, but an engine writes in at most one
- * term. A node therefore goes through a series of engines. Each opens as a follower and may be promoted once. When the
- * node loses the lead, it stops that engine, closes it without a checkpoint and opens the next.
+ * Key idea: the log, the connections to the peers and Raft last as long as the node, but an engine writes in at most
+ * one term. A node therefore goes through a series of engines. Each opens as a follower and may be promoted once. When
+ * the node loses the lead, it stops that engine, closes it without a checkpoint and opens the next.
  *
  *     JOINING --> COPYING --> WAITING --> RECOVERING --> FOLLOWING --> PROMOTING --> LEADING
  *        ^           ^         |   ^                         |                          |
@@ -11,8 +11,8 @@
  *        |      log left behind        the engine closes: lead lost, engine failed, or log left behind
  *        +-- from any phase: the log, the vote or a data file is damaged; the node returns under a new id
  *
- * One thread of the node makes all these steps, and calls the hooks of its user (`rustdb serve`, the simulator). The node
- * starts and stops the manager and the router. It knows no net Server, and runs under the deterministic scheduler.
+ * One thread of the node makes all these steps, and calls the hooks of its user (`rustdb serve`, the simulator). The
+ * node starts and stops the manager and the router. It knows no net Server, and runs under the deterministic scheduler.
  */
 #ifndef RDB_CLUSTER_NODE_H
 #define RDB_CLUSTER_NODE_H
@@ -64,8 +64,8 @@ enum {
 };
 
 /*
- * Each node publishes its report every NODE_REPORT_EVERY_US, and when its phase changes. Reports can be lost or late, so
- * correctness rests on none of the fields but `format`, which only rises. The load is measured once a second.
+ * Each node publishes its report every NODE_REPORT_EVERY_US, and when its phase changes. Reports can be lost or late,
+ * so correctness rests on none of the fields but `format`, which only rises. The load is measured once a second.
  */
 typedef struct NodeReport {
     NodePhase phase;
@@ -114,11 +114,13 @@ typedef struct NodeOptions {
     const char *join_token; /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
     struct SimHost *host;   /* on a simulated network (peer/simnet.h); NULL = sockets */
     NodeHooks hooks;
-    /* What clients speak in the further groups that this node leads (ServerOptions.protocols); NULL = those take none. */
+    /*
+     * What clients speak in the further groups that this node leads (ServerOptions.protocols); NULL = those take none.
+     */
     const struct Protocol *const *group_protocols;
     /*
-     * Makes it the replica of a further group within another node (groups/groups.h). It then has no port, no manager and no token.
-     * On an empty directory it founds the group, or else waits until the group's leader has added it.
+     * Makes it the replica of a further group within another node (groups/groups.h). It then has no port, no manager
+     * and no token. On an empty directory it founds the group, or else waits until the group's leader has added it.
      */
     struct ReplicaEntry *entry;
     bool founds;
@@ -133,84 +135,130 @@ typedef struct NodeOptions {
  *   a single server's, no token    it is recovered and upgraded, and founds a cluster of one node
  *   a single server's, with token  55000 (object_not_in_prerequisite_state): joining would discard its data
  *
- * Founding and joining can be cut off anywhere, and the same call goes on with them. Founding also fails as engine_open and
- * peers_open do, and with 55000 if the nodes of a cluster call its address (node/founder.c).
- * What fails later, on the node's thread, ends the node: a refused token, a port in use, a wrong master key.
- * *out_node is set before any hook is called.
+ * Founding and joining can be cut off anywhere, and the same call goes on with them. Founding also fails as engine_open
+ * and peers_open do, and with 55000 if the nodes of a cluster call its address (node/founder.c). What fails later, on
+ * the node's thread, ends the node: a refused token, a port in use, a wrong master key. *out_node is set before any
+ * hook is called.
  */
 STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node);
 
 /*
- * Stops the node and frees it. With `orderly`, a leader first hands over to the follower that is furthest, and an engine
- * that still works closes cleanly. Without it, the node writes nothing more, as in a crash. Returns ST_OK, or why the node
- * had ended by itself: ST_ADMIN_SHUTDOWN if it was removed from the cluster. Not to be called from a hook.
+ * Stops the node and frees it. With `orderly`, a leader first hands over to the follower that is furthest, and an
+ * engine that still works closes cleanly. Without it, the node writes nothing more, as in a crash. Returns ST_OK, or
+ * why the node had ended by itself: ST_ADMIN_SHUTDOWN if it was removed from the cluster. Not to be called from a hook.
  */
 STATUS cluster_node_stop(ClusterNode *node, bool orderly, Error *err);
 
 /*
- * For an orderly stop that must be over in `timeout_us`: sends the node's clients to other nodes, and waits for them for
- * two thirds of that time at most. Returns at once if no other node serves. cluster_node_stop must follow.
+ * Begins an orderly stop that must be over in `timeout_us`: sends the node's clients to other nodes, and waits for them
+ * for at most two thirds of that time. Returns at once if no other node serves. cluster_node_stop must follow.
  */
 void cluster_node_depart(ClusterNode *node, int64_t timeout_us);
 
-/* Lets the stop begin, so that several nodes stop side by side. cluster_node_stop must follow. */
+/*
+ * Tells the node to stop without waiting for it, so that several nodes can stop in parallel. cluster_node_stop must
+ * follow.
+ */
 void cluster_node_begin_stop(ClusterNode *node, bool orderly);
 
-/* Has the node and its engine read the configuration files again. Returns at once. */
+/* Makes the node and its engine read the configuration files again. Returns at once. */
 void cluster_node_reload(ClusterNode *node);
 /* Tells the node that engine_state has failed, which it would otherwise notice within a report's time. Any thread. */
 void cluster_node_engine_failed(ClusterNode *node);
 
 /*
- * After the loss of a majority: makes the stopped node in `options->dir` or `vfs` the only member of a new cluster, with
- * all entries of its log, committed or not. Commits that never reached it are lost. The former members cannot connect to it.
- * The same goes for its replicas of further groups. If it has none of a group that owns shards, the call does all the rest, and fails
- * with 55000; it may be repeated.
+ * Makes the stopped node in `options->dir` or `vfs` the only member of a new cluster, after the loss of a majority. It
+ * keeps all entries of its log, committed or not. Commits that never reached it are lost, and the former members cannot
+ * connect to it. Its replicas of further groups are treated likewise. If it has no replica of a group that owns shards,
+ * the call does all the rest and fails with 55000; it may be repeated.
  */
 STATUS cluster_force(const EngineOptions *options, Error *err);
 
 /*
- * Verifies the log of a stopped node, and then its pages and space maps as store_check does. Indexes are not compared with their
- * tables: that needs a purge, which only a leader may log. It covers the replicas of further groups too.
+ * Verifies the log of a stopped node, and then its pages and space maps as store_check does. Indexes are not compared
+ * with their tables: that needs a purge, which only a leader may log. It covers the replicas of further groups too.
  */
 STATUS cluster_check(const EngineOptions *options, StoreCheck *check, Error *err);
 
 /* ---- for the manager, the router and tests: any thread, no waiting unless stated ---- */
 
+/* Returns the node's current phase. */
 NodePhase cluster_node_phase(ClusterNode *node);
-/* Raft's id of this node; 0 before it has joined. It changes only while the node has no engine. */
-uint64_t cluster_node_id(ClusterNode *node);
-bool cluster_node_is_removed(ClusterNode *node);
-struct Groups *cluster_node_groups(ClusterNode *node);  /* NULL on a simulated disk, and for a further group */
-bool cluster_node_is_vacating(const ClusterNode *node); /* replica_entry_is_vacating; false without a replica entry */
-struct Departure *cluster_node_departure(ClusterNode *node);
-Log *cluster_node_log(const ClusterNode *node);
-Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */
-/* Read from the same files and options as an engine's, and valid as long as the node. For the settings `cluster_*`. */
-struct ServerSettings *cluster_node_settings(ClusterNode *node);
 
-/* These are valid from before an engine opens until it has closed. Between engines the node may replace them. */
-struct RaftGroup *cluster_node_group(ClusterNode *node);
-struct Peers *cluster_node_peers(ClusterNode *node);
-struct EntryLog *cluster_node_entry_log(ClusterNode *node);
-struct Router *cluster_node_router(ClusterNode *node); /* of the present engine: from the hook `ready` to `closing` */
+/* Returns the node's Raft id, which is 0 before it has joined. It changes only while the node has no engine. */
+uint64_t cluster_node_id(ClusterNode *node);
+
+/* Returns whether the node has learned that it was removed from the cluster. */
+bool cluster_node_is_removed(ClusterNode *node);
+
+/* Returns the node's Groups. It is NULL on a simulated disk, and for a replica of a further group. */
+struct Groups *cluster_node_groups(ClusterNode *node);
+
+/* Returns whether the replica refuses new clients (replica_entry_is_vacating). It is false without a replica entry. */
+bool cluster_node_is_vacating(const ClusterNode *node);
 
 /*
- * The last report of the member `id`, which may be this node, and its age. False: none has come since this node started.
- * Valid as long as cluster_node_group.
+ * Returns the state of sending clients away before a stop or drain. A further group shares that of its node's home
+ * replica.
+ */
+struct Departure *cluster_node_departure(ClusterNode *node);
+
+/* Returns the node's server log. */
+Log *cluster_node_log(const ClusterNode *node);
+
+/* Returns the node's memory budget, which outlives its engines. */
+Budget *cluster_node_budget(ClusterNode *node);
+
+/*
+ * Returns the node's own settings, for the `cluster_*` ones. They are read from the same files and options as an
+ * engine's, and are valid as long as the node.
+ */
+struct ServerSettings *cluster_node_settings(ClusterNode *node);
+
+/*
+ * Returns the node's Raft group. It is valid from before an engine opens until that has closed. Between engines the
+ * node may replace it.
+ */
+struct RaftGroup *cluster_node_group(ClusterNode *node);
+
+/* Returns the node's connections to its peers, which are valid as long as cluster_node_group. */
+struct Peers *cluster_node_peers(ClusterNode *node);
+
+/* Returns the node's Raft log, which is valid as long as cluster_node_group. */
+struct EntryLog *cluster_node_entry_log(ClusterNode *node);
+
+/* Returns the router of the current engine. It is valid from the hook `ready` to the hook `closing`. */
+struct Router *cluster_node_router(ClusterNode *node);
+
+/*
+ * Gets the last report of the member `id`, which may be this node, and its age. Returns false if none has come since
+ * this node started. It may be called as long as cluster_node_group is valid.
  */
 bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report, int64_t *out_age_us);
 
-/* Judges all members (health/health.h), as of now or of `status`. Valid as long as cluster_node_group. */
+/* These are defined in health/health.h and in the Raft module. */
 struct GroupHealth;
 struct RaftStatus;
+
+/* Computes the health of all members now (health/health.h). It may be called as long as cluster_node_group is valid. */
 void cluster_node_health(ClusterNode *node, struct GroupHealth *out_group);
+
+/* Computes the health of all members from a Raft status that the caller has taken, as cluster_node_health does. */
 void cluster_node_judge(ClusterNode *node, const struct RaftStatus *status, struct GroupHealth *out_group);
-/* Has it been without a leader for so long that a client should try another node, and not wait? Takes no lock. */
+
+/*
+ * Returns whether the node has been without a leader for so long that a client should try another node instead of
+ * waiting. It takes no lock.
+ */
 bool cluster_node_is_stranded(ClusterNode *node);
-/* Does its disk hang, or is it slow? Closing an engine and opening the next may then take any time. */
+
+/* Returns whether the node's disk hangs or is slow. Closing an engine and opening the next may then take any time. */
 bool cluster_node_awaits_disk(ClusterNode *node);
-/* For a node between two engines: is the next one worth a client's wait? Any thread may ask. */
+
+/*
+ * Returns whether a node that is between two engines will probably open the next one soon, so that a client should
+ * wait. Any thread may call it.
+ */
 bool cluster_node_reopens_soon(ClusterNode *node);
 
 /* What becomes of the transactions that are running. */
@@ -221,17 +269,22 @@ typedef enum SwitchoverKind {
 } SwitchoverKind;
 
 /*
- * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for long transactions, a checkpoint and the
- * target's replay, then holds back new transactions, lets running ones end, and transfers. Returns ST_OK once this node has lost the lead, and its
- * engine then closes with all its sessions; also at once if `target` is this node. Fails with 55000 if this node does not
- * lead or the target cannot, 55006 (object_in_use) during another switchover, and 57014 if the target did not take over in
- * time; the node then leads on. It heeds the interrupts of `cx`. For the manager's thread: a session that called it would be
- * closed before its reply.
+ * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for long transactions, a checkpoint and
+ * the target's replay, then holds back new transactions, lets running ones end, and transfers. Returns ST_OK once this
+ * node has lost the lead, and its engine then closes with all its sessions; also at once if `target` is this node.
+ * Fails with 55000 if this node does not lead or the target cannot, 55006 (object_in_use) during another switchover,
+ * and 57014 if the target did not take over in time; the node then leads on. It heeds the interrupts of `cx`. For the
+ * manager's thread: a session that called it would be closed before its reply.
  */
 STATUS cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target, SwitchoverKind kind);
 
-/* Calls `work` while the leading engine and the group stay open. Fails like a switchover, with which it takes turns. */
+/* The callback of cluster_node_as_leader. */
 typedef Status LeaderWork(void *arg, Ctx *cx, Engine *engine);
+
+/*
+ * Calls `work` while the leading engine and the Raft group are kept open. Fails with 55000 if this node does not lead,
+ * and with 55006 during a switchover or another such call.
+ */
 STATUS cluster_node_as_leader(Ctx *cx, ClusterNode *node, LeaderWork *work, void *arg);
 
 #endif

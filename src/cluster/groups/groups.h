@@ -3,8 +3,8 @@
  *
  * Key idea: *home* is the first Raft group, and all others are *further groups*. A replica of a further group is a
  * ClusterNode of its own, in groups/ID, without a manager and without a port. The node that the operator has started
- * has home's replica and owns the Groups. Each replica has an entry there, its ReplicaEntry, through which it reports its state
- * and gets its ShardLinks.
+ * has home's replica and owns the Groups. Each replica has an entry there, its ReplicaEntry, through which it reports
+ * its state and gets its ShardLinks.
  *
  *     groups_new --> the node's directory is ready --> groups_start ... groups_begin_stop --> home has stopped --> groups_free
  */
@@ -20,81 +20,135 @@ typedef struct ReplicaEntry ReplicaEntry;
 
 /* ---- for home's replica ---- */
 
-/* `options` and `vfs` are those of `home`, and outlive the Groups. */
+/* Creates the Groups of a node, without starting a replica. `options` and `vfs` are those of `home`, and outlive it. */
 STATUS groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error *err, Groups **out_groups);
 /* Starts the replicas that the directory has, without waiting for them. */
 STATUS groups_start(Groups *g, Error *err);
+
 /*
- * From now on the node avoids leading any group. Without `orderly` its replicas stop at once. This function and the
- * next two take NULL.
+ * Begins the shutdown: from now on the node avoids leading any group. Without `orderly` its replicas stop at once. `g`
+ * may be NULL.
  */
 void groups_begin_stop(Groups *g, bool orderly);
-void groups_free(Groups *g); /* stops the replicas; home's has stopped */
+
+/* Stops the replicas of further groups and frees `g`, which may be NULL. Home's replica must have stopped. */
+void groups_free(Groups *g);
+
+/* Asks the supervisor thread to have the replicas reload their configuration. `g` may be NULL. */
 void groups_reload(Groups *g);
+
+/* Returns the entry of home's replica. */
 ReplicaEntry *groups_home_entry(Groups *g);
 /* Records the node's id and the other members of home, both from `identity`. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
-void groups_note_format(Groups *g, int format);        /* the format that is active in home */
-void groups_note_history(Groups *g, uint64_t history); /* home's HistoryId */
+/* Records the format that is active in home. The recorded format never decreases. */
+void groups_note_format(Groups *g, int format);
 
-/* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
+/* Records home's HistoryId. */
+void groups_note_history(Groups *g, uint64_t history);
+
+/*
+ * Chooses an ACTIVE further group that this node leads and that accepts clients, or returns 0. It reads rdb_group in
+ * `home`, the node's engine of home.
+ */
 GroupId groups_choose_server(Groups *g, Engine *home);
-/* The id in home of the node that is up, leads the further group and takes clients for it; 0 = none is known. */
+
+/*
+ * Returns the id in home of the node that is up, leads the further group and accepts its clients, or 0 if none is
+ * known.
+ */
 uint64_t groups_leading_node(Groups *g, GroupId group);
-/* Would groups_choose_server find a group on that node, as far as this one knows? */
+
+/* Returns whether groups_choose_server would find a group on `node`, as far as this node knows. */
 bool groups_node_takes_clients(Groups *g, Engine *home, uint64_t node);
 struct Server;
 struct HandedClient;
-void groups_attach_home_server(Groups *g, struct Server *s); /* NULL: it closes */
-/* server_take_back by that server. False also if there is none. */
+
+/* Registers the server of home's replica, or unregisters it if `s` is NULL. */
+void groups_attach_home_server(Groups *g, struct Server *s);
+
+/*
+ * Passes a client back to home's server by server_take_back. Returns false if that refuses, or there is no such server.
+ */
 bool groups_hand_back(Groups *g, const struct HandedClient *client);
-/* No server closes while `fn` runs. */
+
+/* Calls `fn` for the open server of each further group. No server closes while `fn` runs. */
 void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, struct Server *s), void *arg);
 
 /* ---- for any replica, on its thread ---- */
 
+/* Returns the replica's group. */
 GroupId replica_entry_group(const ReplicaEntry *entry);
+
+/* Returns the node's PeerHub, which all its replicas share. */
 PeerHub *replica_entry_hub(const ReplicaEntry *entry);
-uint32_t replica_entry_tenant(const ReplicaEntry *entry); /* PeersConfig.tenant */
+
+/* Returns the replica's PeersConfig.tenant: 0 for home, and otherwise its group. */
+uint32_t replica_entry_tenant(const ReplicaEntry *entry);
+
+/* Returns the ShardLinks through which the replica's engine reaches other groups. */
 const ShardLinks *replica_entry_links(const ReplicaEntry *entry);
+
+/* Fills in the fields of an engine's EngineCluster that concern groups. */
 void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table);
+
+/* Publishes the replica's status, which becomes part of the status that this node sends to the others. */
 void replica_entry_tell(ReplicaEntry *entry, const ReplicaStatus *status);
-/* The term in which the engine writes, from just before its promotion; 0 once it has closed. */
-void replica_entry_set_term(ReplicaEntry *entry, uint64_t term);
+
 /*
- * replica_entry_open_channels starts to accept channels for a promoted engine. replica_entry_close_channels breaks the channels and waits
- * for their threads; it is allowed without replica_entry_open_channels.
+ * Records the term in which the engine writes. It is set just before the promotion, and to 0 once the engine has
+ * closed.
  */
+void replica_entry_set_term(ReplicaEntry *entry, uint64_t term);
+
+/* Starts to accept channels from other groups for a promoted engine. */
 void replica_entry_open_channels(ReplicaEntry *entry, Peers *peers, Engine *engine);
+
+/*
+ * Stops accepting channels, breaks the open ones and waits for their threads. It is allowed even if none were accepted.
+ */
 void replica_entry_close_channels(Peers *peers);
 
 /* ---- for a replica of a further group ---- */
 
+/* Opens the replica's directory, groups/ID, as a Vfs of its own. */
 STATUS replica_entry_open_directory(const ReplicaEntry *entry, Budget *budget, Error *err, Vfs **out_vfs);
-ClusterNode *replica_entry_home(const ReplicaEntry *entry); /* its node's replica of home, which outlives it */
-/* Is the node drained, being removed, or stopping? */
+
+/* Returns this node's replica of home, which outlives the entry. */
+ClusterNode *replica_entry_home(const ReplicaEntry *entry);
+
+/* Returns whether the replica should avoid leadership, because its node is drained, being removed, or stopping. */
 bool replica_entry_shuns_lead(const ReplicaEntry *entry);
-/* Does it refuse new clients, because its lead is to move or its group to retire? Any thread may ask, also about home's replica entry. */
-bool replica_entry_is_vacating(const ReplicaEntry *entry);
-/* The format that is active in home, or an earlier one while this node does not know. */
-int replica_entry_active_format(const ReplicaEntry *entry);
-/* An id that no member of the group has ever had. */
-uint64_t replica_entry_draw_id(const ReplicaEntry *entry);
+
 /*
- * Has the group's leader added `id` as a member? If so, this sets the contacts of *io_identity to the other members,
- * and returns the Raft index of the list of members.
+ * Returns whether the replica refuses new clients, because its leadership is to move or its group is to retire. Any
+ * thread may call it, also for home's entry.
+ */
+bool replica_entry_is_vacating(const ReplicaEntry *entry);
+
+/* Returns the format that is active in home, or an earlier one while this node does not know it. */
+int replica_entry_active_format(const ReplicaEntry *entry);
+
+/* Generates a random Raft id, so that it is one that no member of the group has ever had. */
+uint64_t replica_entry_draw_id(const ReplicaEntry *entry);
+
+/*
+ * Returns whether the group's leader has added `id` as a member. If so, sets the contacts of *io_identity to the other
+ * members, and *out_members_index to the Raft index of the list of members.
  */
 bool replica_entry_is_admitted(ReplicaEntry *entry, uint64_t id, PeerIdentity *io_identity,
                                uint64_t *out_members_index);
-/* Of EngineOptions.settings, those with which a directory is initialised without keys. */
+
+/* Returns how many of EngineOptions.settings are used to initialize a directory without encryption keys. */
 uint32_t replica_entry_settings_without_keys(const ReplicaEntry *entry);
 
 /* ---- for the manager at home's leader ---- */
 
-/* Calls `wake`, which must not wait, when a pass is due. NULL takes it back. */
+/* Registers `wake`, which is called when a pass of the manager is due and must not block. NULL unregisters it. */
 void groups_wake_manager(Groups *g, void (*wake)(void *arg), void *arg);
-/* The roster has changed: what the last pass has found is out of date. Takes NULL. */
+
+/* Notes that the roster has changed, so that the last pass is out of date, and wakes the manager. `g` may be NULL. */
 void groups_note_change(Groups *g);
 /* Begins a pass of the manager: reads rdb_group. The rows may be relied on once the log is durable up to *out_gate. */
 STATUS groups_load(Ctx *cx, Groups *g, Engine *e, Lsn *out_gate);
@@ -106,8 +160,13 @@ const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSur
 
 /* ---- for tools, on a node that does not run ---- */
 
-/* Calls `fn` with the options for each replica of a further group in the directory, in the order of their groups. */
+/* The callback of groups_each_replica. */
 typedef Status ReplicaTool(void *arg, const NodeOptions *options, Error *err);
+
+/*
+ * Calls `fn` with the options of each replica of a further group in the directory, in group order, until one call
+ * fails.
+ */
 STATUS groups_each_replica(Groups *g, ReplicaTool *fn, void *arg, Error *err);
 
 #endif

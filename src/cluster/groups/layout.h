@@ -1,6 +1,6 @@
 /*
- * cluster/groups/layout.h: where replicas and leaders should be, as a function of the roster, rdb_group and the status. It reads no
- * clock, waits for nothing and remembers nothing. README.md has the invariants.
+ * cluster/groups/layout.h: where replicas and leaders should be, as a function of the roster, rdb_group and the status.
+ * It reads no clock, waits for nothing and remembers nothing. README.md has the invariants.
  */
 #ifndef RDB_CLUSTER_GROUPS_LAYOUT_H
 #define RDB_CLUSTER_GROUPS_LAYOUT_H
@@ -9,6 +9,7 @@
 #include "distributed/roster/roster.h"
 #include "session/cluster/links.h"
 
+/* Whether a node stays in the cluster, is being drained, or is being removed. */
 typedef enum NodeStance { STANCE_STAYS, STANCE_DRAINS, STANCE_LEAVES } NodeStance;
 
 /* A node that has joined. Each address appears once. */
@@ -26,6 +27,7 @@ typedef struct LayoutNode {
     bool votes_in_home;
 } LayoutNode;
 
+/* The input of layout_plan. */
 typedef struct Layout {
     uint32_t voters_wanted;
     uint32_t vacancies; /* of the roster */
@@ -37,7 +39,7 @@ typedef struct Layout {
     const CatGroup *groups; /* rdb_group, by id */
 } Layout;
 
-/* Why the job that drains or removes a node must not end. */
+/* The reason why the job that drains or removes a node cannot finish yet. */
 typedef struct NodeHold {
     uint32_t node;
     const char *why;
@@ -49,6 +51,7 @@ typedef struct NodeHolds {
     NodeHold at[ROSTER_NODES_MAX];
 } NodeHolds;
 
+/* Returns the hold on `node`, or NULL if there is none. `holds` may be NULL. */
 static inline const NodeHold *node_hold(const NodeHolds *holds, uint32_t node)
 {
     for (uint32_t i = 0; holds != NULL && i < holds->count; i++) {
@@ -61,6 +64,7 @@ static inline const NodeHold *node_hold(const NodeHolds *holds, uint32_t node)
 
 enum { LAYOUT_ORDERS_MAX = 2 * GROUPS_MAX };
 
+/* The result of layout_plan. */
 typedef struct LayoutPlan {
     ShardNodes nodes;
     uint32_t vacancies;   /* those that no node has filled */
@@ -71,6 +75,11 @@ typedef struct LayoutPlan {
     GroupOrder orders[LAYOUT_ORDERS_MAX];
 } LayoutPlan;
 
+/*
+ * Computes the orders that bring replicas and leaders closer to the wanted layout: it deletes retired groups,
+ * bootstraps new ones and repairs memberships, and balances once all is settled. It also finds the holds on departing
+ * nodes.
+ */
 void layout_plan(const Layout *layout, LayoutPlan *out_plan);
 
 #endif

@@ -1,8 +1,10 @@
 /*
- * cluster/groups/node_status.h: what nodes tell each other about their replicas, and what home's leader tells them to do.
+ * cluster/groups/node_status.h: what nodes tell each other about their replicas, and what home's leader tells them to
+ * do.
  *
- * Both travel as messages that may be lost, late or repeated. The status is sent again and again. An order names the state that it was
- * meant for, and is given again as long as that state lasts. The fields travel in their order here, as in peer/wire.h.
+ * Both travel as messages that may be lost, late or repeated. The status is sent again and again. An order names the
+ * state that it was meant for, and is given again as long as that state lasts. The fields travel in their order here,
+ * as in peer/wire.h.
  */
 #ifndef RDB_CLUSTER_GROUPS_NODE_STATUS_H
 #define RDB_CLUSTER_GROUPS_NODE_STATUS_H
@@ -13,6 +15,8 @@
 
 /* Names a node by its address, which it keeps when it returns under a new id. Neither 0 nor UINT64_MAX. */
 typedef uint64_t NodeKey;
+
+/* Returns the key of the node with this address, which is a hash of the address. */
 NodeKey node_key(const char *address);
 
 typedef struct StatusMember {
@@ -26,9 +30,9 @@ typedef struct ReplicaStatus {
     uint64_t id; /* among the members of its group; 0 = not known yet, or with NODE_ENDED lost to damage */
     NodePhase phase;
     uint32_t flags; /* as in NodeReport */
-    bool leads;     /* and takes channels */
+    bool leads;     /* it is the leader, and accepts channels */
     bool is_new;    /* Raft has never run under this id */
-    bool hangs;     /* its disk does; not sent */
+    bool hangs;     /* its disk hangs; this field is not sent */
     uint64_t term;
     Lsn flushed, replayed;
     uint32_t key_id, cipher; /* of its current data key; 0 = it is not encrypted */
@@ -48,15 +52,19 @@ typedef struct NodeStatus {
     char client_address[RAFT_ADDRESS_BYTES]; /* HOST:PORT, from FEATURE_LOCALITY; not sent if it is empty */
 } NodeStatus;
 
-/* NULL = none. `status` may be NULL. */
+/* Returns the status of the node's replica of `group`, or NULL if it has none. `status` may be NULL. */
 const ReplicaStatus *node_status_replica(const NodeStatus *status, GroupId group);
+
+/* Returns the member with this id in the replica's list of members, or NULL. */
 const StatusMember *node_status_member(const ReplicaStatus *replica, uint64_t id);
 
+/* Appends the status in its wire format. */
 void node_status_write(const NodeStatus *status, StrBuf *out);
-/* False if the bytes are malformed; *out_status is then arbitrary. */
+
+/* Decodes a status. Returns false if the bytes are malformed; *out_status is then arbitrary. */
 MUST_CHECK bool node_status_read(Str bytes, NodeStatus *out_status);
 
-/* The numbers are sent. */
+/* The kinds of orders. Their numbers are part of the wire format. */
 typedef enum GroupOrderKind {
     /* To any node. */
     ORDER_FOUND = 1,
@@ -70,8 +78,8 @@ typedef enum GroupOrderKind {
     /* To the group's leader in the term `as_of`. */
     ORDER_HAND_OVER = 8,
     /*
-     * Take no new clients while this order is repeated, and hand over to `replica` when the last one has left. If `replica` is
-     * the leader itself, the lead stays. From FEATURE_VACATING.
+     * Take no new clients while this order is repeated, and hand over to `replica` when the last one has left. If
+     * `replica` is the leader itself, the lead stays. From FEATURE_VACATING.
      */
     ORDER_VACATE = 9,
 } GroupOrderKind;
@@ -84,8 +92,10 @@ typedef struct GroupOrder {
     char address[RAFT_ADDRESS_BYTES]; /* with ORDER_ADD */
 } GroupOrder;
 
+/* Appends the order in its wire format. */
 void group_order_write(const GroupOrder *order, StrBuf *out);
-/* False also for a kind that only a later version knows. */
+
+/* Decodes an order. Returns false if the bytes are malformed, or if only a later version knows its kind. */
 MUST_CHECK bool group_order_read(Str bytes, GroupOrder *out_order);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * cluster/health/disk.h: whether a node's disk hangs or is slow, from a series of measurements. It reads no clock.
  *
- * A *delay* is the duration of one call, as the number of bits of its milliseconds: 0 is below 1 ms or unknown, 7 is 64 to
- * 127 ms. Nodes tell each other their delays, because a disk is slow only in comparison with others.
+ * A *delay* is the duration of one call, as the number of bits of its milliseconds: 0 is below 1 ms or unknown, 7 is 64
+ * to 127 ms. Nodes tell each other their delays, because a disk is slow only in comparison with others.
  */
 #ifndef RDB_CLUSTER_HEALTH_DISK_H
 #define RDB_CLUSTER_HEALTH_DISK_H
@@ -24,7 +24,7 @@ typedef struct DiskSample {
     int64_t elapsed_us;     /* since the last sample */
     int64_t limit_us;       /* health_limit_us */
     bool awaits_writes;     /* transactions or replay wait for writes that normally run in the background */
-    bool has_majority;      /* the other voters that answer are one */
+    bool has_majority;      /* the other voters that answer form a majority */
     DiskDelays of_majority; /* the delays with which they would work */
 } DiskSample;
 
@@ -37,7 +37,7 @@ typedef struct DiskTrend {
     bool is_slow;      /* from when slow_us reaches the limit until it is 0 again */
 } DiskTrend;
 
-/* All zero at first, but for `io`. */
+/* The state that disk_judge keeps between samples. It is all zero at first, except for `io`. */
 typedef struct DiskState {
     IoReading io; /* of the last sample */
     DiskTrend trends[IO_CLASSES];
@@ -45,7 +45,10 @@ typedef struct DiskState {
     bool hangs, is_slow;
 } DiskState;
 
+/* Adds a sample to *io_state, and updates its delays and its verdicts `hangs` and `is_slow`. */
 void disk_judge(DiskState *io_state, const DiskSample *sample);
+
+/* Returns the greatest delay of any I/O class. */
 uint8_t disk_worst_delay(DiskDelays delays);
 
 #endif

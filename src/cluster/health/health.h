@@ -23,7 +23,7 @@ typedef enum Health {
     HEALTH_DAMAGED,
     HEALTH_DISK_HANGS,
     HEALTH_WAL_HANGS,
-    HEALTH_DOWN, /* silent for two */
+    HEALTH_DOWN, /* silent for two election timeouts */
     HEALTH_COUNT
 } Health;
 
@@ -35,13 +35,24 @@ typedef struct HealthTraits {
     bool has_fault;    /* of its disk or its files */
 } HealthTraits;
 
+/* Returns the name of a state of health, and what a member in that state may do. */
 const HealthTraits *health_traits(Health health);
+
+/* Converts a state of health to the form that a ClusterSurvey holds. */
 SurveyHealth health_for_survey(Health health);
-/* How long replay may lag, and a disk may hang or be slow. */
+
+/*
+ * Returns how long replay may lag, and a disk may hang or be slow: the election timeout, but at least a fixed minimum.
+ */
 int64_t health_limit_us(int64_t election_timeout_us);
-/* As far as the member's own words tell. */
+
+/* Returns a member's health as far as the phase and flags of its own report show it. */
 Health health_of_report(NodePhase phase, uint32_t flags);
-/* For a node outside the member's group, which also knows RaftPeerStatus.caught_up from the group's leader. */
+
+/*
+ * Returns a replica's health as a node outside its group judges it: from its report, and from RaftPeerStatus.caught_up
+ * as the group's leader tells it.
+ */
 Health health_of_replica(NodePhase phase, uint32_t flags, bool is_caught_up);
 
 /* ---- a group, as one of its members sees it ---- */
@@ -50,7 +61,7 @@ Health health_of_replica(NodePhase phase, uint32_t flags, bool is_caught_up);
 typedef struct HealthBasis {
     uint64_t self;
     int64_t election_timeout_us;
-    Lsn overdue;       /* was committed health_limit_us ago */
+    Lsn overdue;       /* the commit position of health_limit_us ago */
     uint32_t flags;    /* of its own disk and contact, also while the active format keeps them out of its report */
     DiskDelays delays; /* likewise */
     bool is_left_out;  /* in a further group: health_is_left_out holds for its node's replica of home */
@@ -74,33 +85,68 @@ typedef struct GroupHealth {
     MemberHealth at[RAFT_MEMBERS_MAX]; /* in the order of RaftStatus.at */
 } GroupHealth;
 
+/* Computes the health of every member of a group, as the member basis->self sees it. */
 void health_judge(const RaftStatus *status, const HealthBasis *basis, GroupHealth *out_group);
-const MemberHealth *health_member(const GroupHealth *g, uint64_t id); /* NULL = no member */
 
-/* ---- the lead ---- */
+/* Returns the member with this id, or NULL if there is none. */
+const MemberHealth *health_member(const GroupHealth *g, uint64_t id);
 
-/* Does this member lead, and could it commit now? */
+/* ---- leadership ---- */
+
+/* Returns whether this member is the leader and could commit now. */
 bool health_leads(const GroupHealth *g);
+
+/*
+ * Returns whether `m` could become the next leader: it is another voter that follows, is not stopping and is healthy
+ * enough.
+ */
 bool health_may_succeed(const GroupHealth *g, const MemberHealth *m);
-/* The healthiest of those that may succeed, and then the one that has replayed the most; NULL = none. */
+
+/*
+ * Returns the healthiest member for which health_may_succeed holds, or NULL. Of equals, the one that has replayed the
+ * most wins.
+ */
 const MemberHealth *health_best_successor(const GroupHealth *g);
-/* For raft_set_eligible. */
+
+/*
+ * Returns whether this member should stand for election, for raft_set_eligible. It should not if it is stopping, has a
+ * fault or is left out, or if a healthier successor exists.
+ */
 bool health_should_campaign(const GroupHealth *g);
-/* Would the group do better if this member gave up the lead? */
+
+/* Returns whether this member leads, and the group would do better if it handed the leadership to a successor. */
 bool health_should_yield(const GroupHealth *g);
-/* The delays of the fastest majority without this member. False: the others that answer are no majority. */
+
+/*
+ * Computes the disk delays of the fastest majority without this member. Returns false if the other voters that answer
+ * are no majority.
+ */
 bool health_majority_delays(const GroupHealth *g, DiskDelays *out_delays);
 
 /* ---- clients ---- */
 
+/* Returns whether `m` should get read-only clients: it is a healthy follower that is not stopping. */
 bool health_takes_readers(const GroupHealth *g, const MemberHealth *m);
-/* Is a statement that runs there worth waiting for? */
+
+/*
+ * Returns whether a statement that runs on `m` is worth waiting for: the member is up, and its disk is neither faulty
+ * nor slow.
+ */
 bool health_computes(const MemberHealth *m);
-/* Do other voters follow a leader that this member has not heard for `leaderless_us`, all in one term? */
+
+/*
+ * Returns whether other voters follow a leader while this member has heard none for several election timeouts.
+ * `leaderless_us` is how long it has heard none, all in one term.
+ */
 bool health_is_left_out(const GroupHealth *g, int64_t leaderless_us);
-/* Has it been without a leader for long, while the voters that it does not hear could have elected one? */
+
+/*
+ * Returns whether this member has long been without a leader, while the voters that it cannot hear could have elected
+ * one.
+ */
 bool health_is_isolated(const GroupHealth *g, int64_t leaderless_us);
-/* Could another member take the clients of this one? An election does not change the answer. */
+
+/* Returns whether another member could take the clients of this one. An election does not change the answer. */
 bool health_has_other_host(const GroupHealth *g);
 
 #endif

@@ -20,11 +20,17 @@ typedef struct Contacts {
     unsigned count;
     PeerContact at[PEER_CONTACTS_MAX];
 } Contacts;
-/* This node, and then the others that it knows. */
+
+/* Lists this node, and then the other nodes that it knows. */
 void contacts_of(Peers *peers, Contacts *out_contacts);
-/* Does nothing if the address is there already, or there is no room. */
+
+/* Adds a contact, unless its address is listed already or the list is full. */
 void contacts_add(Contacts *contacts, const PeerContact *contact);
+
+/* Appends the contacts in their wire format. */
 void contacts_write(const Contacts *contacts, StrBuf *out);
+
+/* Reads what contacts_write has written. Sets r->failed if the list is empty, too long or invalid. */
 void contacts_read(WireReader *r, Contacts *out_contacts);
 
 typedef struct Token {
@@ -32,13 +38,18 @@ typedef struct Token {
     PeerPublicKey authority;
     Contacts contacts;
 } Token;
+
+/* Decodes the text of a join token and verifies its checksum. Fails with 22023 if it is not a complete token. */
 STATUS token_parse(Str text, Error *err, Token *out_token);
 
 /* ---- service.c ---- */
 
 typedef enum JoinWay { JOIN_BY_TOKEN = 1, JOIN_AGAIN } JoinWay;
 
-/* A PeerHandler for MEMBERS_SERVICE, whose argument is the Peers. */
+/*
+ * Answers a request with the addresses of the members, if it names this cluster's authority. It is the PeerHandler of
+ * MEMBERS_SERVICE, and its argument is the Peers.
+ */
 Status join_tell_members(void *peers, Ctx *cx, PeerStream *stream);
 
 /* ---- base copy ---- */
@@ -56,11 +67,17 @@ typedef struct CopyPlan {
 STATIC_ASSERT(sizeof(CopyPlan) == 13496, "on-disk format");
 
 /* install.c */
-/* The place of `name` in the list of the store's files; -1 if it is none of them. */
+
+/* Returns the index of `name` in the list of the store's files, or -1 if it is none of them. */
 int copy_store_file(const char *name);
-/* Creates the file that will become `name`. */
+
+/* Creates the staging file that will become `name` when the copy is installed. */
 STATUS copy_stage_file(Vfs *vfs, const char *name, Error *err, File **out_file);
-/* Makes the staged files, each of them synced, a complete copy (J3). 08P01 if one is missing that every copy has. */
+
+/*
+ * Durably marks the staged files, each of them synced, as a complete copy (J3). Fails with 08P01 if the data file or
+ * the control file is missing.
+ */
 STATUS copy_stage_complete(Vfs *vfs, CopyPlan *plan, Error *err);
 /* Removes a copy, complete or not. */
 STATUS copy_stage_clear(Vfs *vfs, Error *err);

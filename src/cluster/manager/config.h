@@ -30,22 +30,39 @@ typedef struct ManagerConfig {
 
 extern const ClusterConfigOps manager_config_ops;
 
-/* In each pass of the thread: takes the cluster's changes, and tells the cluster of this node's. Logs its failures. */
+/*
+ * Applies the cluster's configuration changes, and reports this node's to the cluster. The manager's thread calls it in
+ * each pass. Failures are logged, and retried later.
+ */
 void manager_config_tend(Manager *m);
-/* Takes the changes that the engine has replayed, and reloads if they ask for it. */
+
+/* Applies the configuration changes that the engine has replayed, and reloads if they ask for it. */
 STATUS manager_config_catch_up(Ctx *cx, Manager *m);
-/* At the leader; otherwise 57P03. The cluster has committed the change on return, at *out_gate. */
+
+/*
+ * Commits a configuration change. On return the cluster has committed it, at *out_gate. Fails with 57P03 unless this
+ * node leads.
+ */
 STATUS manager_config_commit(Ctx *cx, Manager *m, const ConfigRow *change, Lsn *out_gate);
-/* At the leader, before a new node copies the data: commits the templates. */
+
+/* Commits the configuration templates for a new node. The leader calls it before that node copies the data. */
 STATUS manager_config_admit(Ctx *cx, Manager *m, uint32_t node);
 
 /* ---- config_service.c ---- */
 
+/* Starts to serve other nodes' requests to commit or apply configuration changes. */
 void config_service_start(Manager *m);
+
+/* Stops serving those requests. */
 void config_service_stop(Manager *m);
-/* manager_config_commit at whichever node leads. It waits up to `patience_us` for there to be one. */
+
+/* Runs manager_config_commit on whichever node leads. It waits up to `patience_us` for there to be a leader. */
 STATUS config_service_commit(Ctx *cx, Manager *m, const ConfigRow *change, int64_t patience_us, Lsn *out_gate);
-/* Has all nodes that are up catch up to `gate`. Fails only if this one cannot: the others do it later by themselves. */
+
+/*
+ * Makes all nodes that are up apply the configuration up to `gate`. Fails only if this node cannot, or on a cancel: the
+ * others catch up later by themselves.
+ */
 STATUS config_service_spread(Ctx *cx, Manager *m, Lsn gate);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * cluster/manager/manager_int.h: a manager from inside. Private to this folder.
+ * cluster/manager/manager_int.h: the internals of the cluster manager. Private to this folder.
  */
 #ifndef RDB_CLUSTER_MANAGER_MANAGER_INT_H
 #define RDB_CLUSTER_MANAGER_MANAGER_INT_H
@@ -62,43 +62,66 @@ struct Manager {
 
 /* ---- survey.c ---- */
 
-void manager_survey(Manager *m, ClusterSurvey *out_survey);
-/* Notes how far the log is committed now, which turns a member's lag into a time. Once a tick. */
-void manager_mark_commits(Manager *m);
 /*
- * A node that receives a base copy runs no Raft, so Raft never hears from it. The manager's thread therefore tries the
- * port of each member that could soon be given up as dead, and manager_apply_probes counts an answer as having heard
- * from that member.
+ * Takes a snapshot of the cluster as this node sees it: the leader, the term, counters, and each member's state and
+ * health.
+ */
+void manager_survey(Manager *m, ClusterSurvey *out_survey);
+
+/* Records how far the log is committed now, so that a member's lag can be given as a time. It is called once a tick. */
+void manager_mark_commits(Manager *m);
+
+/*
+ * Tries the port of each silent member that could soon be given up as dead, and records whether it answers. A node that
+ * receives a base copy runs no Raft, so Raft never hears from it.
  */
 void manager_probe(Ctx *cx, Manager *m);
+
+/*
+ * Corrects each member's silent_us by the probes. An answer counts as having heard from the member, and only the time
+ * up to the last probe counts as silence.
+ */
 void manager_apply_probes(const Manager *m, ClusterSurvey *io_survey);
 
 /* ---- requests.c ---- */
 
-/* A lock whose wait heeds interrupts. */
+/* Acquires a simple lock. The wait can be interrupted through `cx`. */
 STATUS manager_lock(Ctx *cx, _Atomic uint32_t *is_locked);
+
+/* Releases a lock that manager_lock has acquired. */
 void manager_unlock(_Atomic uint32_t *is_locked);
 
-/*
- * Calls `decide` with the leader's situation, and commits what it changes in the roster. On return the cluster has committed all
- * that it has seen and changed. Fails with 25006 on a follower. `decide` may change the survey's copy.
- */
+/* The callback of manager_decide. It may change the roster, and its copy of the survey. */
 typedef Status ManagerDecision(void *arg, const Situation *s, ClusterSurvey *survey, Error *err);
+
+/*
+ * Calls `decide` with the leader's situation, and commits what it changes in the roster. On return the cluster has
+ * committed all that `decide` has seen and changed. Fails with 25006 on a follower.
+ */
 STATUS manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg);
 
 extern const ClusterManagerOps manager_ops;
+
+/* Decides on a join request, as JoinRedeem describes (cluster/join.h). Its argument is the Manager. */
 JoinRedeem manager_redeem;
 
 /* ---- keys.c ---- */
 
+/* Makes the keyring consult all other nodes as its witness, and starts to answer their requests about keys. */
 void manager_keys_start(Manager *m);
-void manager_keys_stop(Manager *m); /* before the engine closes, whose settings name the master keys */
-void manager_keys_done(Manager *m); /* after it has closed */
+
+/* Stops answering requests about keys. Call it before the engine closes, whose settings name the master keys. */
+void manager_keys_stop(Manager *m);
+
+/* Removes the keyring's witness. Call it after the engine has closed. */
+void manager_keys_done(Manager *m);
 
 /* ---- manager.c ---- */
 
+/* Wakes the manager's thread. */
 void manager_wake(Manager *m);
-/* Is the engine promoted, and does Raft lead? */
+
+/* Returns whether the engine is promoted and this node is the Raft leader. */
 bool manager_leads(Manager *m);
 
 #endif

@@ -30,14 +30,27 @@ typedef struct NodeMonitor {
 
 /* ---- monitor.c ---- */
 
+/* Returns the I/O meter, which all replicas of the node share. */
 IoMeter *monitor_meter(ClusterNode *node);
+
+/* Starts the monitor thread, and the service that tells other nodes this one's term. */
 STATUS monitor_start(ClusterNode *node, Error *err);
-void monitor_stop(ClusterNode *node); /* also if it has not started */
-void monitor_wake(ClusterNode *node); /* any thread */
-/* Publishes the report with the monitor's findings, now and whenever those change. `awaits_writes`: as in DiskSample. */
+
+/* Stops the monitor thread and waits for it. It is allowed if the monitor has not started. */
+void monitor_stop(ClusterNode *node);
+
+/* Wakes the monitor thread. Any thread may call it. */
+void monitor_wake(ClusterNode *node);
+/*
+ * Publishes the report with the monitor's findings, now and whenever those change. `awaits_writes`: as in DiskSample.
+ */
 void monitor_publish(ClusterNode *node, const NodeReport *report, bool awaits_writes, bool is_urgent);
+
+/* Returns the flags of the report as it is published, including the monitor's findings. */
 uint32_t monitor_published_flags(ClusterNode *node);
-uint32_t monitor_findings(ClusterNode *node); /* HealthBasis.flags */
+
+/* Returns what the monitor has found about the node's own disk and contact (HealthBasis.flags). */
+uint32_t monitor_findings(ClusterNode *node);
 
 /* ---- probes.c ---- */
 
@@ -47,11 +60,22 @@ typedef enum TermAnswer {
     TERM_UNKNOWN, /* the voters that have not answered could have elected another leader */
 } TermAnswer;
 
+/* Starts to answer other nodes' requests for this node's Raft term. */
 void probe_serve_terms(ClusterNode *node);
+
+/* Stops answering those requests. */
 void probe_withdraw_terms(ClusterNode *node);
-/* Asks the other voters, without the Raft thread. It waits up to a second for each. */
+
+/*
+ * Asks the other voters for their terms, without the Raft thread, and returns whether this node's term has ended. It
+ * waits up to a second for each.
+ */
 TermAnswer probe_term(Ctx *cx, ClusterNode *node, const GroupHealth *g);
-/* On a follower's own thread: reads from the disk once a second, while its reads or those of the leader are slow. */
+
+/*
+ * Reads from the disk once a second while this node's reads or the leader's are slow, so that the delay stays measured.
+ * A follower calls it on the node's thread.
+ */
 void probe_reads(ClusterNode *node);
 
 #endif

@@ -10,8 +10,8 @@
  *         28     4  processors               56    16  version
  *                                          72        zone, and a zero; absent if it is empty
  *
- * The flags have 16 bits, and each of the three delays that follow has 4.
- * A program of format 3 sends zero for both formats. A later version of the program may append fields, which this one ignores.
+ * The flags have 16 bits, and each of the three delays that follow has 4. A program of format 3 sends zero for both
+ * formats. A later version of the program may append fields, which this one ignores.
  */
 #ifndef RDB_CLUSTER_NODE_REPORT_FORMAT_H
 #define RDB_CLUSTER_NODE_REPORT_FORMAT_H
@@ -20,9 +20,13 @@
 
 enum { NODE_REPORT_BYTES_MIN = 72, NODE_REPORT_BYTES = NODE_REPORT_BYTES_MIN + NODE_ZONE_BYTES };
 
-/* Returns how many of the bytes are to be sent. */
+/* Encodes the report into `out_bytes`, and returns how many of them are to be sent. */
 size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES]);
-/* False if the bytes are too few or name no phase. A text is cut at its first byte that is not printable ASCII. */
+
+/*
+ * Decodes a report. Returns false if the bytes are too few or name no phase. A text is cut at its first byte that is
+ * not printable ASCII.
+ */
 MUST_CHECK bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * cluster/route/route_int.h: a router from inside. Private.
+ * cluster/route/route_int.h: the internals of the router. Private.
  *
- * Files: route.c (its life, reads, and connections between servers), balance.c (which node), query.c (offloaded statements).
+ * Files: route.c (its life, reads, and connections between servers), balance.c (which node), query.c (offloaded
+ * statements).
  */
 #ifndef RDB_CLUSTER_ROUTE_ROUTE_INT_H
 #define RDB_CLUSTER_ROUTE_ROUTE_INT_H
@@ -37,19 +38,32 @@ struct Router {
 
 /* ---- balance.c ---- */
 
-/* Does this node lead, with an engine that takes writes? */
+/* Returns whether this node leads, with an engine that takes writes. */
 bool balance_leads(Router *r);
-/* The least loaded follower that is fit for reads, which may be this node; 0 = there is none. */
+
+/*
+ * Returns the least loaded follower that is fit for reads, which may be this node, or 0 if there is none. With
+ * `is_sticky` it ignores the load, and prefers this node and then the lowest id.
+ */
 uint64_t balance_follower(Router *r, bool is_sticky);
-/* The members of ServerCluster of the same names. */
+
+/* Chooses the node and the group that are to serve a new client. It implements ServerCluster.choose. */
 bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
+
+/* Returns the other member whose range of process ids contains `pid`, or 0. It implements ServerCluster.node_of_pid. */
 uint64_t balance_node_of_pid(void *router, int32_t pid);
+
+/* Describes this node's role and health, the leader and the live members. It implements ServerCluster.view. */
 void balance_view(void *router, ClusterView *out_view);
 
 /* ---- query.c ---- */
 
 extern const struct ClusterRouteOps ROUTE_OPS;
+
+/* Starts to run the statements that other nodes offload to this one. */
 void queries_serve(Router *r);
-void queries_withdraw(Router *r); /* waits for those that run */
+
+/* Stops accepting offloaded statements, and waits for those that run. */
+void queries_withdraw(Router *r);
 
 #endif
