@@ -8,12 +8,16 @@
 #include "session/session.h"
 
 /*
- * To be called after each session_execute. `last` is the executed portal if it runs to its end and session_end_of_batch
- * follows; otherwise NULL. A statement that changes only one other Raft group may then commit in the same request that
- * runs it.
+ * Tells the session which portal is the last of its batch, so that a statement that changes only one other Raft group
+ * may commit in the request that runs it. Call it after each session_execute. `last` is the executed portal if it runs
+ * to its end and session_end_of_batch follows; otherwise NULL.
  */
 void session_foresee_batch(Session *s, const Portal *last);
-/* Before each session_bind: are that portal's execution and session_end_of_batch known to be all that follows? */
+
+/*
+ * Tells the session, before each session_bind, whether only that portal's execution and session_end_of_batch will
+ * follow.
+ */
 void session_foresee_bind(Session *s, bool ends_batch);
 
 #endif

@@ -44,8 +44,8 @@ typedef enum CallKind {
 } CallKind;
 
 /*
- * Runs in the participant, within its guard, and appends the answer. A failure has the effect of a failed statement. Request and
- * answer may be longer than a piece of a channel.
+ * Runs in the participant, within its guard, and appends the answer. A failure has the effect of a failed statement.
+ * Request and answer may be longer than a piece of a channel.
  */
 typedef Status CallHandler(Session *s, Str request, StrBuf *answer);
 
@@ -62,14 +62,22 @@ enum {
 };
 
 /*
- * Sends the request to all groups of the list but the session's own, and then waits for all answers. Returns the first failure;
- * 08006 or 08001 names a group that is gone. `take` may be NULL.
+ * Sends the request to all groups of the list but the session's own, and then waits for all answers. Returns the first
+ * failure; 08006 or 08001 names a group that is gone. `take` may be NULL.
  */
 STATUS remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned flags, Str request, CallAnswer *take,
                    void *arg);
-/* The same without waiting. The next use of each channel takes the answer, and drops it. A failure only closes the channel. */
+
+/*
+ * Sends a request with CALL_OUTSIDE to those of the groups to which the session has a channel, without waiting. The
+ * next use of each channel reads the answer and drops it. A failure only closes the channel.
+ */
 void remote_tell(Session *s, const GroupList *groups, CallKind kind, Str request);
-/* frame_query in a group, which may be the own one, over the rows that are there, strays included. */
+
+/*
+ * Runs a SQL query as frame_query does, in one group, which may be the session's own. It sees the rows stored there,
+ * strays included.
+ */
 STATUS remote_query(Session *s, GroupId group, unsigned flags, const char *sql, FrameRow *row, void *arg);
 
 /* The other groups that the transaction has used. */
@@ -78,17 +86,30 @@ typedef struct RemoteUse {
     GroupList writers; /* where it has changed or locked rows, or made a call with CALL_WRITES */
     GroupList readers; /* where txn_has_reads was true at the last answer */
 } RemoteUse;
+
+/* Lists the other groups that the session's transaction has used, written in and read in. */
 void remote_use(const Session *s, RemoteUse *out_use);
-/* After the steps of a commit: these groups have ended their part. When the transaction ends, all others are rolled back. */
+
+/*
+ * Records that these groups have ended their part of the transaction in a commit. When the transaction ends, all others
+ * are rolled back.
+ */
 void remote_ended(Session *s, const GroupList *groups);
 
-/* Names a transaction's coordinator in all groups: in a participant, the session that it serves; otherwise the session itself. */
+/*
+ * Names a transaction's coordinator in all groups: in a participant, the session that it serves; otherwise the session
+ * itself.
+ */
 typedef struct Origin {
     GroupId group;
     int32_t pid;
     int64_t transaction_us;
 } Origin;
-Origin session_origin(const Session *s); /* also from other threads, within sessions_each */
+
+/*
+ * Returns the identity of the coordinator of the session's transaction. Other threads may call it within sessions_each.
+ */
+Origin session_origin(const Session *s);
 
 /* Ends the participants in a database that have no transaction. Their coordinators dial again. */
 void participants_leave(Engine *e, Oid database);
@@ -96,15 +117,19 @@ void participants_leave(Engine *e, Oid database);
 /* ---- calls of the engine ---- */
 
 /*
- * One call with CALL_OUTSIDE, by a superuser's session in a database (0: any), on a channel that the engine keeps for such calls.
- * Any thread. `timeout_us` bounds the wait for a leader.
+ * Makes one call with CALL_OUTSIDE, which a superuser's session in `database` (0 means any) serves. It uses a channel
+ * that the engine keeps for such calls, and needs no session. Any thread may call it. `timeout_us` bounds the wait for
+ * a leader.
  */
 STATUS remote_ask(Ctx *cx, Engine *e, GroupId group, Oid database, CallKind kind, Str request, int64_t timeout_us,
                   StrBuf *answer);
 
 /* ---- the session's hooks into commit/ ---- */
 
-/* Distribution.commit. */
+/*
+ * Commits the session's transaction: locally if no other group takes part, by one call if just one other does and this
+ * one does not, and otherwise by two-phase commit. It implements Distribution.commit.
+ */
 STATUS shard_commit(Session *s, Lsn *out_gate);
 
 #endif

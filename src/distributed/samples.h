@@ -1,8 +1,8 @@
 /*
  * distributed/samples.h: what ANALYZE of a distributed table asks of the other groups.
  *
- * Key idea: each group gives the share of the sample that it has of the rows, a few columns at a time. It keeps nothing between
- * two requests, not even a lock, so nobody waits there for an automatic ANALYZE.
+ * Key idea: each group gives the share of the sample that it has of the rows, a few columns at a time. It keeps nothing
+ * between two requests, not even a lock, so nobody waits there for an automatic ANALYZE.
  */
 #ifndef RDB_DISTRIBUTED_SAMPLES_H
 #define RDB_DISTRIBUTED_SAMPLES_H
@@ -12,7 +12,7 @@
 #include "catalog/statistics/statistics.h"
 #include "distributed/remote.h"
 
-/* Does the table have rows in other groups, and does the cluster's format let them be sampled? */
+/* Returns whether the table has rows in other groups, and the cluster's format lets them be sampled. */
 bool samples_are_gathered(const Session *s, const CatRelation *rel);
 
 typedef struct OtherRows {
@@ -20,7 +20,8 @@ typedef struct OtherRows {
     double rows[GROUPS_MAX];
     double total;
 } OtherRows;
-/* Each group estimates its rows from `n_pages` pages. */
+
+/* Asks each other group that owns shards of the table to estimate its number of rows from `n_pages` pages. */
 STATUS samples_count(Session *s, const CatRelation *rel, uint32_t n_pages, OtherRows *out_others);
 
 typedef struct SampledColumns {
@@ -37,12 +38,16 @@ typedef struct SampledColumns {
 STATUS samples_fetch(Session *s, const CatRelation *rel, const SampledColumns *columns, GroupId group, uint32_t n_rows,
                      Status (*take)(void *arg), void *arg);
 
-/* These two collect statistics in a buffer, which samples_share then stores in the other groups that own shards. */
+/* Appends the statistics of a column to a buffer for samples_share. */
 void samples_put_statistics(StrBuf *out, int16_t attnum, const CatStatistics *statistics);
+
+/* Appends the data of an extended statistics object to a buffer for samples_share. */
 void samples_put_joint(StrBuf *out, Oid object, const CatJointData *data);
+
+/* Stores the statistics in the buffer in the other groups that own shards of the table. */
 STATUS samples_share(Session *s, const CatRelation *rel, const StrBuf *statistics);
 
-/* The handler of CALL_SAMPLE. */
+/* Serves another group's request to count or sample rows, or to store statistics. It handles CALL_SAMPLE. */
 CallHandler samples_serve;
 
 #endif

@@ -9,7 +9,7 @@
 
 extern const SysGroups shard_sys_groups;
 
-/* The handler of CALL_STATISTICS. */
+/* Answers another group's question about the sizes of tables or databases here. It handles CALL_STATISTICS. */
 CallHandler sizes_serve;
 
 #endif

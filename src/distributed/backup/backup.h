@@ -33,14 +33,25 @@ typedef struct GroupFile {
     uint64_t bytes;
 } GroupFile;
 
-/* group_backup_end is needed after a failure too. Fails with 0A000 unless the session can back up the whole cluster. */
+/*
+ * Begins the backup of the further groups, and checks that all are up. Fails with 0A000 unless the session can back up
+ * the whole cluster. Call group_backup_end after a failure too.
+ */
 STATUS group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBackup *out_backup);
-/* Releases the log that the groups hold. It keeps the session's error. A zeroed one is allowed. */
+
+/*
+ * Ends the backup, and releases the WAL that the groups hold for it. It keeps the session's error. A zeroed GroupBackup
+ * is allowed.
+ */
 void group_backup_end(GroupBackup *b);
 
-/* Begins the next file. ST_END, without an error: there is no other before the cut, or after it none at all. */
+/*
+ * Begins the next file. Returns ST_END, without an error, if no data file is left before the cut, or no file at all
+ * after it.
+ */
 STATUS group_backup_next(GroupBackup *b, GroupFile *out_file);
-/* The next piece of that file, valid until the next call; empty at its end. */
+
+/* Reads the next piece of the current file. It is valid until the next call, and empty at the file's end. */
 STATUS group_backup_read(GroupBackup *b, Str *out_piece);
 
 /*
@@ -51,40 +62,50 @@ STATUS group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop);
 
 /* ---- in a further group ---- */
 
-CallHandler backup_serve; /* CALL_BACKUP */
+/* Carries out one BackupOp for home. It handles CALL_BACKUP. */
+CallHandler backup_serve;
+
+/* Frees the backup state of a session that ends, and releases the commits that it holds back. */
 void backup_session_ends(Session *s);
 
 /* ---- the archives of the other groups; these do nothing unless the own group has one ---- */
 
 /* Warns of each group whose log is not being archived. */
 STATUS group_archives_check(Session *s);
-/* SysGroups.flush_archives: the same warnings, after each group has archived all its commits. */
+
+/*
+ * Makes each other group archive all its commits, and then warns as group_archives_check does. It implements
+ * SysGroups.flush_archives.
+ */
 STATUS group_archives_flush(void *session);
 /* Logs that the new member needs a new backup. */
 void group_archives_note_member(Engine *e, GroupId group);
+
 /*
- * The greatest archive lag among the groups that answer: the time since a group's archive was last complete. For a
- * group without an archive, this engine's uptime counts as the lag.
+ * Returns the greatest archive lag among the groups that answer: the time since a group's archive was last complete.
+ * For a group without an archive, this engine's uptime counts as the lag.
  */
 int64_t group_archives_lag_us(Ctx *cx, Engine *e);
 
 /* ---- in a restore ---- */
 
 /*
- * To be called once home has reached its recovery target. Prepares the restore of a further group's copy in `directory`
- * to the same moment, and gives that copy the archive's keyring. The caller frees out_restore->archive.
+ * Prepares the restore of a further group's copy in `directory` to the same moment as home, and gives that copy the
+ * archive's keyring. Call it once home has reached its recovery target. The caller frees out_restore->archive.
  */
 STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const char *directory, Restore *out_restore);
-/* 0A000: the group is a member at the target, and the backup lacks it. */
+
+/* Reports 0A000 for a group that is a member at the recovery target, but is not in the backup. */
 Status restore_refuse_new_group(Error *err, GroupId group);
 
 /*
- * For an engine that was opened with EngineOptions.restore: waits until the partition manager has moved all shards into home and
- * retired the other groups. *out_is_whole is false if that has stopped making progress; a server then goes on with it. Fails with
- * 0A000 if a member is missing from the directory.
+ * Waits until the partition manager has moved all shards into home and retired the other groups, in an engine that was
+ * opened with EngineOptions.restore. *out_is_whole is false if that has stopped making progress; a server then goes on
+ * with it. Fails with 0A000 if a member is missing from the directory.
  */
 STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
-/* For a home that was restored alone: the further groups that are members at the target. */
+
+/* Lists the further groups that are members at the recovery target, for a home that was restored alone. */
 STATUS restore_further_members(Ctx *cx, Engine *e, GroupList *out_members);
 
 #endif

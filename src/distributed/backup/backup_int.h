@@ -21,10 +21,15 @@ typedef enum BackupOp {
 } BackupOp;
 enum { BACKUP_REQUEST_BYTES = 3 };
 
+/*
+ * Appends the state of this group's archive to the answer of OP_ARCHIVE. With `flushes` it first flushes the archive.
+ */
 STATUS archive_serve(Session *s, bool flushes, StrBuf *answer);
-/* In a transaction of its own. */
+
+/* Reads the list of member groups, in a transaction of its own. */
 STATUS backup_read_members(Ctx *cx, Engine *e, GroupList *out_members);
 
+/* Reports 08P01 for an invalid message about a backup. */
 static inline Status backup_malformed(Ctx *cx)
 {
     return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid message about a backup from another group");

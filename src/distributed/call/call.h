@@ -8,17 +8,35 @@
 #include "distributed/link/hooks.h"
 #include "exec/shard/remote.h"
 
-/* Distribution.invoke. */
+/*
+ * Runs a routine call (Distribution.invoke). It ships the call if earlier ones have shown which argument chooses the
+ * group; otherwise it runs the call here, and may observe it.
+ */
 STATUS call_invoke(Session *s, const struct Invocation *call);
-/* In any session, before each planned statement. Fails as call_need_client. */
+
+/*
+ * Records a planned statement for the routine call that is being observed or was shipped here. Any session calls it
+ * before each such statement. Fails as call_need_client does if the statement needs the client's session.
+ */
 STATUS call_note_statement(Session *s, const Plan *p, const RemoteReach *reach);
 
 /* ---- in a participant; outside a shipped call these do nothing ---- */
 
+/* Runs a routine call that a coordinator has shipped. It handles CALL_ROUTINE. */
 CallHandler call_serve;
-/* Gives the call back to the coordinator, with 0A000. */
+
+/* Aborts the shipped call with 0A000 and hands it back to the coordinator, which then runs it itself. */
 STATUS call_need_client(Session *s);
-STATUS call_note_callback(Session *s, const Portal *portal); /* `portal` may be NULL */
-void call_note_undo(Session *s);                             /* an exception block meets s->error */
+
+/*
+ * Counts a callback to the coordinator. Hands the call back, as call_need_client does, if the callback cannot be made
+ * from within it. `portal` may be NULL.
+ */
+STATUS call_note_callback(Session *s, const Portal *portal);
+
+/*
+ * Hands the call back if s->error, which an exception block has caught, may be due only to its running in this group.
+ */
+void call_note_undo(Session *s);
 
 #endif

@@ -19,14 +19,18 @@ typedef struct ShippedCall {
 } ShippedCall;
 
 typedef enum Shipping {
-    SHIPPING_PAID,
+    SHIPPING_PAID,       /* shipping was worthwhile */
     SHIPPING_WASTED,     /* most of its statements needed other groups */
     SHIPPING_GIVEN_BACK, /* it has had no effect, and the caller must run it */
 } Shipping;
 
-/* Fails with the routine's errors. */
+/*
+ * Runs the call in the link's group, under a savepoint, and tells in *out_shipping how that went. Fails with the
+ * routine's errors.
+ */
 STATUS call_ship(Link *link, const Invocation *call, Shipping *out_shipping);
 
+/* Copies the types of the routine's input parameters to `out_types`, in order. */
 static inline void call_input_types(const Routine *r, ValueType out_types[FN_ARGS_MAX])
 {
     ASSERT(r->n_inputs <= FN_ARGS_MAX);

@@ -32,19 +32,31 @@ typedef struct ConfigFiles {
     _Atomic uint64_t written_version; /* as state.version; changes under Engine.reload_mutex */
 } ConfigFiles;
 
-/* Writes what the rows have and the files lack. It puts nothing in force. *out_rules_changed: the host rules were written. */
+/*
+ * Writes to the node's files the changes that the rows have and the files lack, without putting them in force.
+ * *out_rules_changed tells whether the host rules were written.
+ */
 STATUS config_files_update(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, bool *out_rules_changed);
 
 /*
- * Reads the node's host rules. out_edit->value.p is set if they have been edited here and should become the cluster's; the
- * caller then commits that row, and calls config_files_note_rules.
+ * Reads the node's host rules. out_edit->value.p is set if they have been edited here and should become the cluster's;
+ * the caller then commits that row, and calls config_files_note_rules.
  */
 STATUS config_files_find_edit(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, ConfigRow *out_edit);
+
+/*
+ * Records that the cluster has this node's edited host rules, so that they no longer count as an edit. Does nothing if
+ * other rules have arrived meanwhile.
+ */
 STATUS config_files_note_rules(Ctx *cx, ConfigFiles *f, Str rules);
-/* Ignores comments and the amount of white space. 0 = no rules. */
+
+/* Returns a hash of host rules that ignores comments and the amount of white space. It is 0 if there are no rules. */
 uint64_t config_rules_digest(Str rules);
 
-/* The rows that give this node's files to the new node `joining`. The files must be up to date. */
+/*
+ * Builds the template rows that give this node's configuration files to the new node `joining`. The files must be up to
+ * date.
+ */
 STATUS config_files_make_templates(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, uint32_t joining,
                                    ConfigRow out_rows[CONFIG_TEMPLATES]);
 

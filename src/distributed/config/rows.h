@@ -1,8 +1,9 @@
 /*
- * distributed/config/rows.h: the configuration of a cluster in the private table rdb_config. README.md has the invariants.
+ * distributed/config/rows.h: the configuration of a cluster in the private table rdb_config. README.md has the
+ * invariants.
  *
- * A row is found by its kind and name. Its version is that of the change which wrote it last. There is at most a row for
- * each parameter and each member, and a few more.
+ * A row is found by its kind and name. Its version is that of the change which wrote it last. There is at most a row
+ * for each parameter and each member, and a few more.
  */
 #ifndef RDB_DISTRIBUTED_CONFIG_ROWS_H
 #define RDB_DISTRIBUTED_CONFIG_ROWS_H
@@ -46,18 +47,29 @@ typedef struct ConfigRows {
 typedef struct ConfigNodeName {
     char text[sizeof "4294967295"];
 } ConfigNodeName;
-ConfigNodeName config_node_name(uint32_t node); /* of its CONFIG_REPORT */
 
-/* Does the active format have the table? The functions below require that. */
+/* Returns the name of the node's CONFIG_REPORT row, which is its id in decimal. */
+ConfigNodeName config_node_name(uint32_t node);
+
+/* Returns whether the active format has the table rdb_config. The functions below require that. */
 bool config_is_shared(const Engine *e);
-/* Each reads in a transaction of its own, and ignores the rows of another cluster. The rows are put into cx->arena. */
-STATUS config_version(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], uint64_t *out_version);
-STATUS config_load(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], ConfigRows *out_rows);
-const ConfigRow *config_find(const ConfigRows *rows, ConfigKind kind, const char *name); /* NULL = none */
 
 /*
- * At the leader, one caller at a time: writes the rows under the next version, in one transaction that is durable at
- * *out_gate. The `version` of a CONFIG_IN_USE is the one that its writer has in force; that of other kinds is ignored.
+ * Reads the newest version of the cluster's configuration, in a transaction of its own. The rows of another cluster are
+ * ignored.
+ */
+STATUS config_version(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], uint64_t *out_version);
+
+/* Reads all rows into cx->arena, in a transaction of its own. The rows of another cluster are ignored. */
+STATUS config_load(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], ConfigRows *out_rows);
+
+/* Returns the loaded row with this kind and name, or NULL. */
+const ConfigRow *config_find(const ConfigRows *rows, ConfigKind kind, const char *name);
+
+/*
+ * Writes the rows under the next version, in one transaction that is durable at *out_gate. Only the leader may call it,
+ * one caller at a time. The `version` of a CONFIG_IN_USE is the one that its writer has in force; that of other kinds
+ * is ignored.
  */
 STATUS config_store(Ctx *cx, Engine *e, const ClusterSurvey *survey, const ConfigRow *changes, uint32_t count,
                     Lsn *out_gate);

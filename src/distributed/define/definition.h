@@ -1,9 +1,10 @@
 /*
  * distributed/define/definition.h: runs a definition (DDL) in all Raft groups that are members.
  *
- * Key idea: home runs the statement and records its choices (catalog/shard/oid_tape.h). If it has changed a permanent object, the
- * other members then run the same text with that tape, in the same distributed transaction. A statement that commits by itself, or
- * whose text would mean something else there, sends *steps* instead: operations on OIDs (ddl/shard/steps.h).
+ * Key idea: home runs the statement and records its choices (catalog/shard/oid_tape.h). If it has changed a permanent
+ * object, the other members then run the same text with that tape, in the same distributed transaction. A statement
+ * that commits by itself, or whose text would mean something else there, sends *steps* instead: operations on OIDs
+ * (ddl/shard/steps.h).
  *
  * On a server without links none of this does anything. ddl/shard/README.md has the invariants.
  */
@@ -31,27 +32,38 @@ typedef struct Definition {
 /* ---- in home ---- */
 
 /*
- * These enclose a statement, or with `tree` NULL a function that sends steps. `name` goes into the error 0A000 that a
- * session outside home gets. definition_end must be called even if definition_begin fails. It sends the statement's
- * text to the other members unless something has been sent already, and returns `st` or its own failure.
+ * Begins to record a DDL statement for the other groups, or with `tree` NULL a function that sends steps. A session
+ * outside home fails with 0A000, whose message has `name`. Call definition_end even if this fails.
  */
 STATUS definition_begin(Session *s, const char *name, const AstNode *tree, Str text, Definition *out_definition);
+
+/*
+ * Ends a definition. If `st` is ST_OK, it sends the statement's text to the other groups unless something has been sent
+ * already. Returns `st` or its own failure.
+ */
 STATUS definition_end(Definition *definition, Status st);
 
-/* The members that the running definition has to reach; NULL if there are none, and in a member. */
-const GroupList *definition_others(const Session *s);
 /*
- * These send what has been recorded since the last time, and wait for all members. A text, which is the statement's own if
- * text.p is NULL, is sent only if a permanent object has been changed.
+ * Returns the other groups that the running definition has to reach. Returns NULL if there are none, and outside home.
+ */
+const GroupList *definition_others(const Session *s);
+
+/*
+ * Makes the other groups run `text` with the choices recorded since the last send, and waits for them. If text.p is
+ * NULL it is the statement's own. Nothing is sent unless a permanent object has been changed.
  */
 STATUS definition_send_text(Session *s, Str text);
+
+/* Makes the other groups run a step with the choices recorded since the last send, and waits for them. */
 STATUS definition_send_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
+
 /*
- * For a reference table whose new values only home can compute. The other members, of which there must be one, lose its rows now.
- * They run the text on the empty table, and then get home's rows.
+ * Arranges for the other groups to get home's rows of a reference table whose new values only home can compute. They
+ * lose its rows now, run the text on the empty table, and then get the copy. There must be another group.
  */
 STATUS definition_copy_rows(Session *s, const CatRelation *rel);
-/* For a definition that cannot be sent. There must be no other member. */
+
+/* Completes a definition that cannot be sent, without sending it. There must be no other group. */
 STATUS definition_keep_in_home(Session *s);
 
 /* ---- outside of definitions ---- */
@@ -59,16 +71,21 @@ STATUS definition_keep_in_home(Session *s);
 /* Runs a step that makes no choice in those other groups that have rows of the table. */
 STATUS definition_send_to_rows(Session *s, const CatRelation *rel, uint32_t step, const uint32_t *args,
                                uint32_t n_args);
-/* LOCK TABLE has locked the table here. Locks it in the other members too, if it has rows there and the mode keeps writers out. */
+
+/*
+ * Extends a LOCK TABLE, which has locked the table here, to the other groups, if it has rows there and the mode
+ * excludes writers.
+ */
 STATUS definition_lock_table(Session *s, const CatRelation *rel, LockMode mode, LockWait wait);
 
 /* ---- in a member ---- */
 
+/* Runs a statement, a step or a lock request that home has sent. It handles CALL_DEFINE. */
 CallHandler definition_serve;
 
 /* ---- for this folder ---- */
 
-/* functions.c: rustdb_distribute, rustdb_replicate_table, rustdb_undistribute. */
+/* Registers rustdb_distribute, rustdb_replicate_table and rustdb_undistribute. It is in functions.c. */
 STATUS definition_functions_register(Registry *registry, Error *err);
 
 #endif

@@ -39,7 +39,11 @@ typedef struct HomeService {
 } HomeService;
 
 /* notifications.c */
+
+/* Decodes the notifications of a HOME_NOTIFY request, and holds them in the participant until its transaction ends. */
 STATUS notifications_hold(Session *s, WireReader *r);
+
+/* Frees the notifications of all prepared parts, when the engine closes. */
 void notifications_drop_all(Engine *e);
 
 /* ---- in the other groups ---- */
@@ -67,8 +71,14 @@ typedef struct HomeClients {
 } HomeClients;
 
 /* watcher.c */
+
+/* Registers the client's channel to home with the watcher, which ends the session if that channel breaks. */
 STATUS watcher_add(HomeClient *c, Channel *channel);
+
+/* Unregisters the client from the watcher, if it is registered. */
 void watcher_remove(HomeClient *c);
+
+/* Terminates a session whose advisory locks or LISTEN channels in home were lost, and logs that. */
 void watcher_end_session(Engine *e, int32_t pid);
 
 #endif

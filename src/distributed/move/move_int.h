@@ -2,8 +2,8 @@
  * distributed/move/move_int.h: what a Raft group does for CALL_MOVE. Private. *Strays* are rows that a group stores for
  * a shard that it does not own.
  *
- * A request is the number of an operation and its arguments. Each operation has a row in serve.c. "a -> b" below names the
- * arguments and the answer.
+ * A request is the number of an operation and its arguments. Each operation has a row in serve.c. "a -> b" below names
+ * the arguments and the answer.
  */
 #ifndef RDB_DISTRIBUTED_MOVE_MOVE_INT_H
 #define RDB_DISTRIBUTED_MOVE_MOVE_INT_H
@@ -41,13 +41,35 @@ typedef enum MoveOp {
     MOVE_OPS
 } MoveOp;
 
-/* cx->arena ends with the call. */
+/* Serves one MoveOp. cx->arena ends with the call. */
 typedef Status MoveHandler(Session *s, MoveMessage *request, StrBuf *answer);
-MoveHandler move_op_read, move_op_delete, move_op_sweep;                   /* scan.c */
-MoveHandler move_op_insert, move_op_apply;                                 /* apply.c */
-MoveHandler move_op_open, move_op_copy, move_op_changes, move_op_close;    /* source.c */
+
+/*
+ * move_op_read answers the next batch of a RowSet, and move_op_delete deletes a RowSet. move_op_sweep deletes the next
+ * part of a table's strays.
+ */
+MoveHandler move_op_read, move_op_delete, move_op_sweep; /* scan.c */
+
+/*
+ * move_op_insert inserts a batch in the session's transaction. move_op_apply applies a batch of changes to strays, in a
+ * transaction of its own.
+ */
+MoveHandler move_op_insert, move_op_apply; /* apply.c */
+
+/*
+ * In the source of a move, move_op_open takes a snapshot and starts a feed consumer. move_op_copy answers the next
+ * batch of the snapshot's rows, and move_op_changes the next batch of later changes. move_op_close frees all that.
+ */
+MoveHandler move_op_open, move_op_copy, move_op_changes, move_op_close; /* source.c */
+
+/*
+ * move_op_outwait waits for the present users of the shards without blocking anybody. move_op_drain does so behind a
+ * closed barrier, at which new users wait. move_op_lock locks the shards. move_op_release undoes these steps.
+ */
 MoveHandler move_op_outwait, move_op_drain, move_op_lock, move_op_release; /* hold.c */
-MoveHandler move_op_fence;                                                 /* strays.c */
+
+/* Takes the colocation's fence lock, which a session needs to change strays. */
+MoveHandler move_op_fence; /* strays.c */
 
 /* ---- calls (serve.c) ---- */
 
@@ -57,15 +79,28 @@ typedef struct MoveCall {
     StrBuf request, answer;
 } MoveCall;
 
+/* Initializes the buffers for a series of calls. */
 void move_call_init(MoveCall *call, Session *s);
+
+/* Frees the buffers. */
 void move_call_done(MoveCall *call);
-/* Begins the next request. The last answer stays until it is sent. */
+
+/*
+ * Begins the next request with `op`, and returns the buffer for its arguments. The last answer stays until the request
+ * is sent.
+ */
 StrBuf *move_call_begin(MoveCall *call, MoveOp op);
-/* The group may be the session's own. */
+
+/* Sends the request to one group, which may be the session's own, and stores its answer in call->answer. */
 STATUS move_call_group(MoveCall *call, GroupId group, unsigned flags);
-/* The own group first, if it is in the list, and then all others at once. Their answers stand end to end. */
+
+/*
+ * Sends the request to the own group first, if it is in the list, and then to all others at once. Their answers are
+ * concatenated in call->answer.
+ */
 STATUS move_call_groups(MoveCall *call, const GroupList *groups, unsigned flags);
-/* Takes the last n numbers off the answer. */
+
+/* Removes the last n numbers from the answer, and returns them. Fails with 08P01 if it is too short. */
 STATUS move_call_numbers(MoveCall *call, unsigned n, uint64_t *out_numbers);
 
 /* ---- what a session keeps between calls (serve.c) ---- */
@@ -78,16 +113,27 @@ typedef struct Mover {
     bool has_barrier, has_shard_barriers;
 } Mover;
 
+/* Returns the session's Mover, which is created at its first use. */
 STATUS mover_of(Session *s, Mover **out_mover);
-void move_source_free(Session *s, MoveSource *source); /* NULL is allowed */
+
+/* Frees the source side of a move, with its snapshot and its feed consumer. `source` may be NULL. */
+void move_source_free(Session *s, MoveSource *source);
+
+/* Lifts the barriers that this session has closed for a move, if there are any. */
 void barrier_remove(Session *s);
-/* Has OP_LOCK locked shards of the colocation, and not its tables? */
+
+/* Returns whether OP_LOCK has locked shards of the colocation in this transaction, as opposed to its tables. */
 bool holds_shards(const Session *s, uint32_t colocation);
 
 /* ---- tables (scan.c) ---- */
 
-/* 08P01 unless it is a table of users. */
+/*
+ * Locks and opens a table by its OID. Fails with 42P01 if it does not exist, and with 08P01 unless it is a user's
+ * table.
+ */
 STATUS move_open_table(Session *s, Oid table, LockMode mode, CatRelation **out_rel);
+
+/* Returns the shard, among `n_shards`, of a physical row by its column number `key`. */
 uint32_t shard_of_row(const CatRelation *rel, int16_t key, uint32_t n_shards, const HeapValue *row);
 
 /* Reads a table by the snapshot of `txn`, a page at a time. */
@@ -108,15 +154,26 @@ typedef struct ScanPlace {
     uint32_t row; /* among those of the page that the scan wants */
 } ScanPlace;
 
+/* Prepares a scan of the rows in `shards`, or of all rows if `key` is 0. It lives in cx->arena. */
 STATUS shard_scan_open(Ctx *cx, Txn *txn, const CatRelation *rel, int16_t key, const ShardSet *shards,
                        ShardScan *out_scan);
-/* Finds the page's rows that are in the shards. *out_exists false: the table ends before it. */
+
+/*
+ * Puts the TIDs of the page's visible rows that are in the shards into scan->tids. *out_exists is false if the table
+ * ends before the page.
+ */
 STATUS shard_scan_page(ShardScan *scan, uint32_t page, bool *out_exists);
-/* The whole row with its long values, in cx->arena. */
+
+/* Reads a whole row into scan->row, with its long values in cx->arena. */
 STATUS shard_scan_fetch(ShardScan *scan, Tid tid, bool *out_found);
-/* Deletes a row that nobody else changes. */
+
+/* Deletes a row that nobody else should be changing. Fails with 40001 if it has been changed. */
 STATUS shard_scan_delete(ShardScan *scan, Tid tid);
-/* Appends a batch of the rows from *io_place on. It may be empty though there are more. */
+
+/*
+ * Appends a batch of the rows from *io_place on, and advances *io_place. The batch may be empty though *out_more is
+ * true.
+ */
 STATUS shard_scan_batch(ShardScan *scan, ScanPlace *io_place, StrBuf *out, uint64_t *out_rows, bool *out_more);
 
 /* ---- strays (strays.c) ---- */
@@ -126,11 +183,14 @@ STATUS shard_scan_batch(ShardScan *scan, ScanPlace *io_place, StrBuf *out, uint6
  * strays. The caller has locked the table.
  */
 STATUS strays_check(Session *s, const CatRelation *rel);
-/*
- * Begin and end a transaction that is separate from the session's. strays_end commits it if `st` is ST_OK, and releases
- * the table locks taken since `locks`.
- */
+
+/* Begins a transaction for work on strays, which is separate from the session's. */
 STATUS strays_begin(Session *s, Txn **out_txn);
+
+/*
+ * Ends the transaction of strays_begin: commits it if `st` is ST_OK, and otherwise rolls it back. Releases the table
+ * locks taken since `locks`. Returns `st` or the commit's failure.
+ */
 STATUS strays_end(Session *s, LockMark locks, Status st);
 
 /* ---- rows by their images (match.c) ---- */
@@ -146,9 +206,16 @@ typedef struct ImageSet {
     uint32_t *slots, mask; /* open addressing: subscripts of `v`, plus 1 */
 } ImageSet;
 
+/* Creates an empty multiset for at most `n_max` different images, in cx->arena. */
 STATUS images_init(Ctx *cx, uint32_t n_max, ImageSet *out_set);
+
+/* Adds `count`, which may be negative, to the count of an image. The image is not copied. */
 STATUS images_add(Ctx *cx, ImageSet *set, Str image, int64_t count);
-/* Deletes the rows whose counts are below 0, which become 0. ST_INTERNAL if the table lacks one. */
+
+/*
+ * Deletes from the table as many rows of each image as its count is below 0; those counts become 0. Fails with
+ * ST_INTERNAL if the table lacks one.
+ */
 STATUS images_delete(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set);
 
 #endif

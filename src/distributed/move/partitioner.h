@@ -1,5 +1,6 @@
 /*
- * distributed/move/partitioner.h: the partition manager, a thread at the leader of home. It makes and retires groups, and moves shards.
+ * distributed/move/partitioner.h: the partition manager, a thread at the leader of home. It makes and retires groups,
+ * and moves shards.
  *
  * All functions may be called for any engine, from any thread but for start and stop.
  */
@@ -8,19 +9,26 @@
 
 #include "distributed/move/rows.h"
 
-/* Before the first session. Does nothing unless the engine is of home, and has links and threads. */
+/*
+ * Creates the partition manager, without its thread, before the first session. Does nothing unless the engine is
+ * home's, and has links and threads.
+ */
 STATUS partitioner_new(Engine *e, Error *err);
-/* When the engine takes writes. */
+
+/* Starts the partition manager's thread. Call it when the engine begins to take writes. */
 STATUS partitioner_start(Engine *e, Error *err);
 /* Interrupts a move, and waits for the thread. A second call does nothing. */
 void partitioner_stop(Engine *e);
+
+/* Frees the partition manager, if the engine has one. Its thread must have stopped. */
 void partitioner_free(Engine *e);
 
-/* Something may be due. */
+/* Wakes the partition manager, because work may be due. */
 void partitioner_wake(Engine *e);
 /* Ends the partition manager's session if it is in this database, to which a statement needs exclusive access. */
 void partitioner_leave(Engine *e, Oid database);
-/* Did any database have a distributed table when the partition manager last looked? */
+
+/* Returns whether any database had a distributed table when the partition manager last looked. */
 bool partitioner_has_shards(Engine *e);
 
 /* The move that is under way. */
@@ -30,18 +38,32 @@ typedef struct ShardMove {
     ShardSet shards;
     GroupId to;
 } ShardMove;
+
+/* Returns the move that is under way. Its `database` is 0 if there is none. */
 ShardMove partitioner_move(Engine *e);
 
 /*
- * The two orders. Each is a transaction of its own at the leader of home, and is durable on return. A rebalancing that runs already is
- * not started again. 53400 if too many moves wait.
+ * Starts a rebalancing job, unless one runs already, and returns the job's id. This is a transaction of its own at the
+ * leader of home, and is durable on return.
  */
 STATUS partitioner_order_rebalance(Ctx *cx, Engine *e, int64_t *out_job);
+
+/*
+ * Starts a job that moves a shard to `group`, and returns its id. This is a transaction of its own at the leader of
+ * home, and is durable on return. Fails with 53400 if too many moves wait.
+ */
 STATUS partitioner_order_move(Ctx *cx, Engine *e, Oid database, uint32_t shard, GroupId group, int64_t *out_job);
-/* Is work due that may have no job yet? It asks the catalogs, so also on a follower. Uses cx->arena. */
+
+/* Defined in distributed/roster/roster.h. */
 struct Roster;
+
+/*
+ * Sets *out_is_due to whether work is due that may have no job yet: a change of the groups, or strays to delete. It
+ * reads the catalogs, so it works on a follower too. Uses cx->arena.
+ */
 STATUS partitioner_is_due(Ctx *cx, Engine *e, const struct Roster *roster, bool *out_is_due);
 
+/* Appends the partition manager's metrics, if the engine has one. */
 void partitioner_write_metrics(Engine *e, StrBuf *out);
 
 #endif

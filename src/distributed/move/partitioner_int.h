@@ -1,5 +1,5 @@
 /*
- * distributed/move/partitioner_int.h: the partition manager from inside. Private.
+ * distributed/move/partitioner_int.h: the internals of the partition manager. Private.
  */
 #ifndef RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
 #define RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
@@ -12,7 +12,7 @@ typedef struct PartitionCounts {
     uint32_t groups, shards_left; /* now */
     uint64_t shards, rows, failures;
     int64_t held_us, longest_hold_us; /* for which transactions had to wait at the tables */
-    int64_t stalled_since_us;         /* monotonic; 0 = it gets on, or has nothing to do */
+    int64_t stalled_since_us;         /* monotonic; 0 = it makes progress, or has nothing to do */
 } PartitionCounts;
 
 /* `mutex` (RANK_LEAF) guards the fields from `pid` to `counts`. Those behind them are the thread's. */
@@ -43,28 +43,46 @@ typedef struct Partitioner {
 
 /* ---- partitioner.c ---- */
 
-/* Runs `work` in a new superuser's session in the database (0: any), and copies its error to p->error. */
+/* The callback of partitioner_in_session. */
 typedef Status PartitionWork(Partitioner *p, Session *s, const PartitionTask *task);
+
+/* Runs `work` in a new superuser's session in the database (0 means any), and copies its error to p->error. */
 STATUS partitioner_in_session(Partitioner *p, Oid database, PartitionWork *work, const PartitionTask *task);
 /* Writes what has been done into the server's log and the audit log. */
 void partitioner_record(Partitioner *p, const char *object, const char *fmt, ...) PRINTF_LIKE(3, 4);
+
+/* Records whether the partition manager is stalled, for the metric of how long it has had to wait. */
 void partitioner_set_stalled(Partitioner *p, bool is_stalled);
-/* Sleeps, and heeds cx. */
+
+/* Sleeps for `pause_us`. Fails if `cx` is interrupted. */
 STATUS partitioner_pause(Ctx *cx, int64_t pause_us);
 
 /* ---- move.c, members.c ---- */
 
-PartitionWork partitioner_move_shards; /* TASK_MOVE and TASK_TIDY */
+/* Carries out a TASK_MOVE, which moves shards to another group, or a TASK_TIDY, which deletes strays. */
+PartitionWork partitioner_move_shards;
+
+/* Carries out a TASK_PUT, TASK_SEED or TASK_RETIRE. *out_waits is true if the group cannot be seeded yet. */
 STATUS partitioner_change_group(Partitioner *p, const PartitionTask *task, const Roster *roster, bool *out_waits);
 
 /* ---- jobs.c ---- */
 
-/* The roster as it is, in p->arena. */
+/* Reads the current roster into p->arena. */
 STATUS jobs_read(Partitioner *p, Roster **out_roster);
+
+/* Returns whether the roster has a running rebalancing or move, or a node's job that waits for shards. */
 bool jobs_need_partitioner(const Roster *roster);
-/* Starts the rebalancing that is due, and ends the jobs that have reached their goal or cannot. *io_roster was read before the layout, and is brought up to date. */
+
+/*
+ * Starts the rebalancing that is due, and ends the jobs that have reached their goal or cannot reach it. *io_roster
+ * must have been read before the layout, and is brought up to date.
+ */
 STATUS jobs_settle(Partitioner *p, const ShardLayout *layout, const ShardNodes *nodes, Roster **io_roster);
-/* Says in the running jobs what the manager does or waits for, and adds the progress since the last report. */
+
+/*
+ * Writes into the running jobs what the manager does or waits for, and adds the progress since the last report.
+ * Failures are ignored.
+ */
 void jobs_report(Partitioner *p, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 #endif

@@ -8,14 +8,17 @@
 #include "distributed/remote.h"
 
 /*
- * Replaces a colocation in the own group and in `groups`. Each takes ACCESS EXCLUSIVE on its tables, and waits for that.
- * The caller holds catalog_lock_colocation.
+ * Replaces a colocation in the own group and in `groups`. Each takes ACCESS EXCLUSIVE on its tables, and waits for
+ * that. The caller holds catalog_lock_colocation.
  */
 STATUS place_colocation(Session *s, const GroupList *groups, const CatColocation *colocation);
-/* Inserts or replaces a row of rdb_group in the own group and in `groups`. The caller holds catalog_lock_members exclusively. */
+/*
+ * Inserts or replaces a row of rdb_group in the own group and in `groups`. The caller holds catalog_lock_members
+ * exclusively.
+ */
 STATUS place_group(Session *s, const GroupList *groups, const CatGroup *group);
 
-/* The handler of CALL_PLACE. */
+/* Applies a change of a colocation or a group that another group has sent. It handles CALL_PLACE. */
 CallHandler place_serve;
 
 #endif

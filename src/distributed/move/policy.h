@@ -1,6 +1,6 @@
 /*
- * distributed/move/policy.h: the partition manager's next task, as a function of what the catalogs say. It reads no clock and waits
- * for nothing.
+ * distributed/move/policy.h: the partition manager's next task, as a function of what the catalogs say. It reads no
+ * clock and waits for nothing.
  */
 #ifndef RDB_DISTRIBUTED_MOVE_POLICY_H
 #define RDB_DISTRIBUTED_MOVE_POLICY_H
@@ -45,21 +45,31 @@ typedef struct PartitionTask {
     GroupId from, to;
 } PartitionTask;
 
-/* Do the Raft groups differ from those that `n_nodes` nodes need? Then a rebalancing is due. */
+/* Returns whether the Raft groups differ from those that `n_nodes` nodes need, so that a rebalancing is due. */
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes);
-/* TASK_TIDY for the first map in which a group has strays; otherwise TASK_NONE. */
+
+/* Returns a TASK_TIDY for the first map in which a group has strays, or else TASK_NONE. */
 PartitionTask policy_tidy(const ShardLayout *layout);
-/* The next task of a rebalancing; TASK_NONE at its end. A move has at most `shards_max` shards. */
+
+/* Returns the next task of a rebalancing, or TASK_NONE at its end. A move has at most `shards_max` shards. */
 PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *nodes, uint32_t shards_max);
-/* How many shards a rebalancing has yet to move. */
+
+/* Returns how many shards a rebalancing for `n_nodes` nodes has yet to move. */
 uint32_t policy_shards_left(const ShardLayout *layout, uint32_t n_nodes);
-/* The move for the oldest running JOB_MOVE whose shard is not in its place, and for all others that go the same way. */
+
+/*
+ * Returns the move for the oldest running JOB_MOVE whose shard is not in its target group, combined with the other jobs
+ * that go the same way. Returns TASK_NONE if there is none.
+ */
 PartitionTask policy_ordered_move(const ShardLayout *layout, const Roster *roster, uint32_t shards_max);
 
-/* The map with the shard of this number; NULL = none. */
+/* Returns the database's map that contains the shard with this number, or NULL. */
 const LayoutMap *layout_map_of(const ShardLayout *layout, Oid database, uint32_t shard);
+
+/* Returns whether the group is ACTIVE. */
 bool layout_is_active(const ShardLayout *layout, GroupId group);
-/* Does the group own a shard, or have strays? */
+
+/* Returns whether the group owns a shard or has strays, in any map. */
 bool layout_uses(const ShardLayout *layout, GroupId group);
 
 #endif

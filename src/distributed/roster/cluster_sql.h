@@ -10,25 +10,41 @@
 #include "session/engine/engine.h"
 #include "sysinfo/sysinfo.h"
 
-/* False on a single server. */
+/* Gets the manager's current view of the cluster. Returns false on a single server. */
 bool cluster_survey(Engine *e, ClusterSurvey *out_survey);
 
-/* The functions and, through cluster_views_register, the rows of the views. */
+/* Registers the SQL functions that manage the cluster, and those behind its views. */
 STATUS cluster_sql_register(Registry *registry, Error *err);
+
+/* Registers the functions behind the views of nodes, zones, jobs and replicas. */
 void cluster_views_register(Registry *registry);
-STATUS cluster_shards_register(Registry *registry, Error *err); /* rustdb_shards, rustdb_shard_of, rustdb_node_of */
-void cluster_locality_register(Registry *registry);             /* rustdb_locality */
-/* ClusterGroupOps.leader_address as a value in `heap`. None is known on a single server. */
+
+/* Registers rustdb_shards, rustdb_shard_of and rustdb_node_of, and calls cluster_locality_register. */
+STATUS cluster_shards_register(Registry *registry, Error *err);
+
+/* Registers the function behind the view rustdb_locality. */
+void cluster_locality_register(Registry *registry);
+
+/*
+ * Gets the address of a group's leader (ClusterGroupOps.leader_address) as a value in `heap`. None is known on a single
+ * server.
+ */
 STATUS cluster_leader_address(Ctx *cx, const Engine *e, uint32_t group, Arena *heap, StrView *out_address,
                               bool *out_is_known);
 
 /*
- * At the leader, each other member that is up has a row in pg_stat_activity and one in pg_stat_get_wal_senders, which
- * pg_stat_replication joins. Their pid is the negated id of the node.
+ * At the leader, calls `fn` with a WAL sender's row of pg_stat_activity for each other member that is up. Its pid is
+ * the negated id of the node.
  */
 STATUS cluster_each_sender(Engine *e, Status (*fn)(void *arg, const SysActivity *a), void *arg);
+
+/*
+ * At the leader, adds a row of pg_stat_get_wal_senders for each other member that is up. pg_stat_replication joins
+ * these to the rows of cluster_each_sender.
+ */
 STATUS cluster_sender_rows(FnCtx *fx, SrfState *state, Engine *e, bool with_details);
 
+/* Appends the metrics of leadership, majority, lag, traffic, groups and jobs. Does nothing on a single server. */
 STATUS cluster_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * distributed/roster/manager_ops.h: what SQL and the metrics ask of the cluster manager, through EngineCluster.manager.
  *
- * The caller has checked the privileges. An order is a transaction of its own, and is committed by the cluster on return. On a
- * follower it fails with 25006 (read_only_sql_transaction). All waits heed `cx`.
+ * The caller has checked the privileges. An order is a transaction of its own, and is committed by the cluster on
+ * return. On a follower it fails with 25006 (read_only_sql_transaction). All waits heed `cx`.
  */
 #ifndef RDB_DISTRIBUTED_ROSTER_MANAGER_OPS_H
 #define RDB_DISTRIBUTED_ROSTER_MANAGER_OPS_H
@@ -26,7 +26,10 @@ typedef struct ClusterRequest {
     int64_t begun_us;
 } ClusterRequest;
 
-ClusterRequest cluster_request_of(const Ctx *cx); /* that its session works on */
+/* Returns the identity of the request that the session of `cx` is working on, or zeros if there is no session. */
+ClusterRequest cluster_request_of(const Ctx *cx);
+
+/* Returns whether that session is still working on the request. */
 bool cluster_request_is_running(Engine *e, ClusterRequest request);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * distributed/roster/roster.h: the cluster's metadata: its nodes, their join tokens, and its jobs.
  *
- * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token, rdb_zone, rdb_vacancy and rdb_cluster_job, which all
- * databases share and no dump contains. They are small, so they are read and changed as a whole, as a Roster.
+ * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token, rdb_zone, rdb_vacancy and rdb_cluster_job,
+ * which all databases share and no dump contains. They are small, so they are read and changed as a whole, as a Roster.
  *
  * R1  The roster is changed at the leader, in one transaction at a time (roster_transact): by the cluster manager, and
  *     for the jobs of shards by the partition manager. Asserted in `load_edit_save`.
@@ -56,7 +56,10 @@ typedef enum JobKind {
 
 typedef enum JobState { JOB_RUNNING = 1, JOB_DONE = 2, JOB_FAILED = 3, JOB_CANCELLED = 4 } JobState;
 
-const char *job_kind_name(JobKind kind); /* "add", ... */
+/* Returns the name of a kind of job, such as "add", or "unknown". */
+const char *job_kind_name(JobKind kind);
+
+/* Returns the name of a job's state, such as "running", or "unknown". */
 const char *job_state_name(JobState state);
 
 typedef struct RosterDigest {
@@ -107,50 +110,77 @@ typedef struct Roster {
 
 /* ---- in memory (roster.c) ---- */
 
-RosterNode *roster_node(Roster *r, uint32_t id); /* NULL = none */
-/* NULL if the roster is full. Pointers to nodes are invalid after this and after roster_delete_node. */
+/* Returns the node with this id, or NULL. */
+RosterNode *roster_node(Roster *r, uint32_t id);
+
+/*
+ * Adds a node with an id that the roster lacks, and returns it, or NULL if the roster is full. Earlier pointers to
+ * nodes become invalid.
+ */
 RosterNode *roster_insert_node(Roster *r, uint32_t id, const char *address, RosterState state);
+
+/* Removes a node, which must exist and have no running job. Pointers to nodes become invalid. */
 void roster_delete_node(Roster *r, uint32_t id);
 
-/* The node's running job other than a switchover; NULL = none. */
+/* Returns the node's running job other than a switchover, or NULL. */
 RosterJob *roster_job_of(Roster *r, uint32_t node);
-RosterJob *roster_switchover(Roster *r);  /* the one that runs, or NULL */
-RosterJob *roster_rebalancing(Roster *r); /* likewise */
+
+/* Returns the running switchover job, or NULL. */
+RosterJob *roster_switchover(Roster *r);
+
+/* Returns the running rebalancing job, or NULL. */
+RosterJob *roster_rebalancing(Roster *r);
 /* Starts a job, and cancels the one that it takes the place of. Pointers to jobs are invalid afterwards. */
 RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us);
-/* The same for JOB_REBALANCE and JOB_MOVE. It cancels no job; the caller enforces the limits on how many may run. */
+
+/*
+ * Starts a JOB_REBALANCE or a JOB_MOVE, and returns it. It cancels no job; the caller enforces the limits on how many
+ * may run. Earlier pointers to jobs become invalid.
+ */
 RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us);
-/* These two take NULL. */
+
+/* Sets the job's detail text. `job` may be NULL. */
 void roster_note(RosterJob *job, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Ends a running job with this state and detail text. `job` may be NULL. */
 void roster_end_job(RosterJob *job, JobState state, int64_t now_us, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
 /* Makes the node LEAVING. One that served and is down leaves a vacancy. */
 void roster_give_up(Roster *r, RosterNode *node, const ClusterSurvey *survey, int64_t now_us);
+
 /*
- * How many groups there should be, if `present` are active or forming. `places` counts the serving nodes and the vacancies, and
- * `up` those of the nodes that are up. So a dead node keeps its group, and a new node gets that one and founds none.
+ * Returns how many groups there should be, if `present` are active or forming. `places` counts the serving nodes and
+ * the vacancies, and `up` those of the nodes that are up. So a dead node keeps its group, and a new node gets that one
+ * and founds none.
  */
 uint32_t roster_groups_wanted(uint32_t present, uint32_t up, uint32_t places);
 
 /*
- * Empties another cluster's roster (R2), adds the members that the roster lacks, such as the first node, and takes over the
- * zones that they report.
+ * Empties another cluster's roster (R2), adds the members that the roster lacks, such as the first node, and takes over
+ * the zones that they report.
  */
 void roster_adopt(Roster *r, const ClusterSurvey *survey);
 
 /* ---- in the tables (roster_tables.c) ---- */
 
 struct CatView;
-/* Reads the newest committed rows into cx->arena. Nodes and jobs may be of different moments while the roster changes. */
+/*
+ * Reads the newest committed rows into cx->arena. Nodes and jobs may be of different moments while the roster changes.
+ */
 STATUS roster_load(Ctx *cx, struct CatView *v, Roster **out_roster);
 
-/*
- * Loads the roster in a transaction of its own, calls `edit`, and commits what that has changed, unless it fails. On a follower it
- * must change nothing. What `edit` has seen and written is durable when the log is up to *out_gate.
- */
+/* The callback of roster_transact. On a follower it must change nothing. */
 typedef Status RosterEdit(void *arg, Ctx *cx, Roster *roster);
+
+/*
+ * Loads the roster in a transaction of its own, calls `edit`, and commits its changes unless it fails. What `edit` has
+ * seen and written is durable when the log is durable up to *out_gate.
+ */
 STATUS roster_transact(Ctx *cx, Engine *e, RosterEdit *edit, void *arg, Lsn *out_gate);
-/* The state of one node in the roster of `cluster`, in a transaction of its own; 0 = it has no row. */
+
+/*
+ * Reads the state of one node in the roster of `cluster`, in a transaction of its own. It is 0 if the node has no row.
+ */
 STATUS roster_state_of(Ctx *cx, Engine *e, const uint8_t cluster[SURVEY_CLUSTER_BYTES], uint32_t node,
                        RosterState *out_state);
 

@@ -9,9 +9,13 @@
 
 #include "session/session.h"
 
-/* In the coordinator. The checks that the rows leave in their groups are settled with the running statement's. */
+/*
+ * Sends each relocated row to the group that owns its new shard. The coordinator calls it. The checks that the rows
+ * leave in their groups are run with those of the running statement.
+ */
 STATUS relocated_route(Session *s, Str rows);
-/* In the group that owns all of them. */
+
+/* Locks the shards of the relocated rows and inserts the rows, in the group that owns all of them. */
 STATUS relocated_store(Session *s, Str rows);
 
 #endif
