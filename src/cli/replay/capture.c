@@ -232,6 +232,7 @@ static void take_from_server(WireCapture *c, ClientMessage m)
 
 void wire_capture_take(WireCapture *c, Sender sender, Str bytes)
 {
+    ASSERT(sender < SENDERS);
     if (c == NULL || recorder_failure(c->proxy->recorder) != NULL) {
         return;
     }

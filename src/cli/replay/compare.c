@@ -41,7 +41,9 @@ static bool take_result(Arena *arena, Str *io, Result *out)
     *out = (Result){.description = STR_LIT("")};
     while (out->end.type == 0 && messages_next(io, &m)) {
         out->n += is_type_in(m.type, "DdV");
-        out->description = m.type == 'T' ? m.body : out->description;
+        if (m.type == 'T') {
+            out->description = m.body;
+        }
         if (is_type_in(m.type, "CsIEV")) {
             out->end = (ClientMessage){m.type, m.type == 'V' ? STR_LIT("") : m.body};
         }
@@ -79,7 +81,9 @@ static void read_columns(Comparison *c)
     } else {
         from = to = strbuf_str(kept);
     }
-    to = to.len > 0 ? to : from;
+    if (to.len == 0) {
+        to = from;
+    }
     const uint32_t n = message_u16(&from);
     c->columns_differ = n != message_u16(&to);
     for (c->columns.n = 0; c->columns.n < n && c->columns.n < REPLAY_COLUMNS_MAX; c->columns.n++) {
@@ -121,7 +125,9 @@ static ReplayVerdict compare_row(const Comparison *c, ClientMessage from, Client
     for (uint32_t i = 0; i < n && worst != ANSWER_DIFFERENT && (i > 0 || !str_eq(from.body, to.body)); i++) {
         const ReplayVerdict verdict =
             replay_compare_value(c->r, c->s, c->traits, column_at(c, i), next_value(&from), next_value(&to));
-        *out_column = verdict > worst ? i : *out_column;
+        if (verdict > worst) {
+            *out_column = i;
+        }
         worst = verdict_max(worst, verdict);
     }
     return worst;
@@ -174,7 +180,10 @@ static uint64_t hash_of_fixed_parts(const Comparison *c, ClientMessage row)
     return hash;
 }
 
-/* Takes out the pairs of rows that have the same hash and do not differ. Returns their verdict. */
+/*
+ * Removes from both results the pairs of rows that have the same `hash` and do not differ, and returns the worst
+ * verdict of those pairs. The remaining rows keep their order.
+ */
 static ReplayVerdict remove_matches(const Comparison *c, Result rest[SIDES],
                                     uint64_t (*hash)(const Comparison *, ClientMessage))
 {
@@ -415,7 +424,9 @@ static ReplayVerdict compare_result(Comparison *c)
     if (!c->columns_differ) {
         verdict = c->s->sides[SIDE_FROM].reply.is_long || c->s->sides[SIDE_TO].reply.is_long ? compare_long(c)
                                                                                              : compare_rows(c);
-        verdict = tags_differ(c) ? ANSWER_DIFFERENT : verdict;
+        if (tags_differ(c)) {
+            verdict = ANSWER_DIFFERENT;
+        }
     }
     if (verdict > ANSWER_TIME && (c->traits & TRAIT_CATALOG) != 0) {
         return catalog_verdict(c);

@@ -66,6 +66,7 @@ Status replay_open_server(Replay *r, ReplayServer *server, const char *address)
 
 bool replay_waits_for_lock(ReplayServer *server, const ReplayExchange *x)
 {
+    ASSERT(server->monitor != NULL && x->client != NULL);
     char sql[64], blockers[4];
     Error ignored; /* Then the request counts as running, up to its timeout. */
     err_clear(&ignored);
@@ -229,6 +230,7 @@ bool replay_exchange(const Replay *r, ReplayExchange *x, unsigned flags, bool is
 
 void replay_wait(const ReplayExchange *x, int wait_ms)
 {
+    ASSERT(x->client != NULL);
     const bool is_sending = x->sent_bytes < x->request.len; /* The server may wait for us to read meanwhile. */
     const Status unwanted = net_wait(x->client->stream.fd, is_sending, is_sending ? 1 : wait_ms, NULL);
     (void)unwanted;

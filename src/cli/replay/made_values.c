@@ -176,7 +176,10 @@ static void put_uuid_like(Str old, const char uuid[UUID_RAW_BYTES], StrBuf *out)
     }
 }
 
-/* Appends the side's value in the spelling of the old one. False if it has none. */
+/*
+ * Appends this server's counterpart of the recorded value `old`, in the same spelling. Returns false, and appends
+ * nothing, if there is none.
+ */
 static bool put_replacement(const Replacer *p, Str old, bool is_id)
 {
     const uint64_t key = key_of_value(old);
@@ -252,6 +255,7 @@ static bool id_walk_next(IdWalk *i)
 
 void made_values_put_sql(Replay *r, ReplaySession *s, unsigned side, Str sql, StrBuf *out)
 {
+    ASSERT(side < SIDES);
     const Replacer p = {&r->made, s, side, out};
     const char *copied = sql.p;
     for (IdWalk i = {.w = sql_walk(sql)}; (r->made.has_integers || r->made.has_others) && id_walk_next(&i);) {
@@ -267,6 +271,7 @@ void made_values_put_sql(Replay *r, ReplaySession *s, unsigned side, Str sql, St
 
 void made_values_put_bound(Replay *r, ReplaySession *s, unsigned side, Str sql, Str bound, StrBuf *out)
 {
+    ASSERT(side < SIDES);
     const Replacer p = {&r->made, s, side, out};
     bool is_id[ID_PARAMS_MAX] = {false};
     uint64_t number;

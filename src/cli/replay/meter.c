@@ -89,6 +89,7 @@ static void book(ReplayServer *server, bool counts_next, ReplayShape *next, unsi
 
 void replay_meter_charge(Replay *r, unsigned side, ReplayShape *shape)
 {
+    ASSERT(side < SIDES);
     ReplayServer *server = &r->servers[side];
     if (r->n_clients > 0 || server->processes.pid == 0) {
         return;

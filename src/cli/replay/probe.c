@@ -10,6 +10,10 @@
 #define PROBE_NAME "rustdb_replay"
 enum { WAIT_MS = 20 };
 
+/*
+ * Appends the messages that run `sql` once under PROBE_NAME, up to a Sync. `types` and `values` are the ends of a Parse
+ * and a Bind, and may be empty. `as_text` asks for results in text format.
+ */
 static void put_statement(Str sql, Str types, Str values, bool as_text, StrBuf *out)
 {
     messages_put_close(out, 'P', STR_LIT(PROBE_NAME));
@@ -17,11 +21,15 @@ static void put_statement(Str sql, Str types, Str values, bool as_text, StrBuf *
     size_t begin = messages_begin(out, 'P');
     messages_put_string(out, STR_LIT(PROBE_NAME));
     messages_put_string(out, sql);
-    types = types.len > 0 ? types : STR_LIT("\0\0");
+    if (types.len == 0) {
+        types = STR_LIT("\0\0");
+    }
     strbuf_append(out, types.p, types.len);
     messages_end(out, begin);
 
-    values = values.len > 0 ? values : STR_LIT("\0\0\0\0\0\0");
+    if (values.len == 0) {
+        values = STR_LIT("\0\0\0\0\0\0");
+    }
     Str formats = values;
     (void)message_bytes(&formats, 2 * (size_t)message_u16(&formats));
     for (uint32_t n = message_u16(&formats); n > 0; n--) {
@@ -30,7 +38,9 @@ static void put_statement(Str sql, Str types, Str values, bool as_text, StrBuf *
     begin = messages_begin(out, 'B');
     messages_put_string(out, STR_LIT(PROBE_NAME "\0" PROBE_NAME));
     strbuf_append(out, values.p, values.len - formats.len);
-    formats = as_text ? STR_LIT("\0\0") : formats;
+    if (as_text) {
+        formats = STR_LIT("\0\0");
+    }
     strbuf_append(out, formats.p, formats.len);
     messages_end(out, begin);
 

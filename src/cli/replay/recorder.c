@@ -26,6 +26,7 @@ struct Recorder {
 
 void recorder_stop(Recorder *r, const char *static_reason)
 {
+    ASSERT(static_reason != NULL);
     const char *none = NULL;
     (void)atomic_compare_exchange_strong(&r->failure, &none, static_reason);
 }

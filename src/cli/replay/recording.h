@@ -1,5 +1,6 @@
 /*
- * cli/replay/recording.h: traffic as a series of entries: writing it, and reading it from a recording or a server's log.
+ * cli/replay/recording.h: writes recorded traffic as a series of entries, and reads such entries from a recording or
+ * from a server's log.
  *
  * A *request* is what a client sends for one ReadyForQuery: a Query, a FunctionCall or the messages up to a Sync, with
  * the data of its COPY. README.md has the file format.
@@ -17,19 +18,21 @@ typedef enum TrafficKind { TRAFFIC_OPEN = 1, TRAFFIC_REQUEST, TRAFFIC_CLOSE, TRA
 
 enum {
     TRAFFIC_CONTINUES = 1 << 0, /* the session's next entry has more of this request's COPY data */
-    TRAFFIC_CANCELLED = 1 << 1, /* by the client, a timeout or a deadlock */
+    TRAFFIC_CANCELLED = 1 << 1, /* the request was cancelled by the client, a timeout or a deadlock */
     TRAFFIC_ALL_KEYS = 1 << 2,  /* `keys` covers the whole reply */
     TRAFFIC_FROM_LOG = 1 << 3,  /* its session has no TRAFFIC_OPEN, and each Bind comes with a Parse */
 };
 
+/* One entry of a recording, in memory. */
 typedef struct Traffic {
     TrafficKind kind;
     unsigned flags;
     uint64_t session; /* below 2^63 */
     Str data;         /* OPEN: names and values of the start-up packet; REQUEST: whole messages */
-    Str keys;         /* key_of_value of the reply's first values (ReplyValues), 8 bytes each */
+    Str keys;         /* hashes (key_of_value) of the reply's first values (ReplyValues), 8 bytes each */
 } Traffic;
 
+/* The stored header of an entry. */
 typedef struct TrafficHead {
     uint64_t session;
     uint32_t data_bytes;
@@ -39,26 +42,45 @@ typedef struct TrafficHead {
 } TrafficHead;
 STATIC_ASSERT(sizeof(TrafficHead) == 24, "it is stored");
 
+/* Returns the header with which the entry is stored, including both checksums. */
 TrafficHead traffic_head(const Traffic *t);
-/* A value of the start-up packet; empty if it has none. */
+
+/* Returns the value of parameter `name` among the names and values of a start-up packet, or an empty string. */
 Str startup_value(Str pairs, const char *name);
 
 /* ---- recorder.c; any thread may call ---- */
 
 typedef struct Recorder Recorder;
 
-/* Creates the file with mode 0600, or opens a pipe or device. The recorder lives as long as the process. */
+/*
+ * Creates the recording file with mode 0600, or opens a pipe or device, and starts the thread that writes to it. The
+ * recorder lives as long as the process.
+ */
 STATUS recorder_open(const char *path, Budget *budget, Error *err, Recorder **out_recorder);
-/* Never waits for the disk: if that fails or is too slow, the recording stops. */
+
+/*
+ * Queues a copy of the entry for writing. It never waits for the disk: if a write fails or the disk is too slow, the
+ * recording stops.
+ */
 void recorder_add(Recorder *r, const Traffic *t);
+
+/* Stops the recording because of a failure, so that further entries are dropped. The first reason is kept. */
 void recorder_stop(Recorder *r, const char *static_reason);
-const char *recorder_failure(Recorder *r); /* NULL while it records */
-/* Ends the file, and waits some seconds for the disk. Returns the number of requests. */
+
+/* Returns the reason why the recording has stopped, or NULL while it goes on. */
+const char *recorder_failure(Recorder *r);
+
+/*
+ * Appends the end-of-file entry, and waits a few seconds for all entries to be written. Returns the number of recorded
+ * requests.
+ */
 uint64_t recorder_finish(Recorder *r);
 
 /* ---- secrets.c ---- */
 
-/* Appends SQL without its passwords. True if the values of its parameters may be passwords. */
+/*
+ * Appends `sql` to `out` with its passwords removed. Returns true if the statement's parameter values may be passwords.
+ */
 bool put_without_passwords(Str sql, StrBuf *out);
 
 /* ---- reader.c ---- */
@@ -75,15 +97,30 @@ typedef struct TrafficReader {
     struct ImportRecords *log; /* NULL for a recording */
 } TrafficReader;
 
-/* The caller sets the first three fields, and calls traffic_close also after a failure. */
+/*
+ * Opens the reader's source, as a recording if it begins like one and otherwise as a server log. The caller sets the
+ * first three fields beforehand, and calls traffic_close even after a failure.
+ */
 STATUS traffic_open(TrafficReader *r);
+
+/* Frees the reader's buffers. */
 void traffic_close(TrafficReader *r);
-/* The entry is valid until the next call. ST_END at the end or the cut, ST_CORRUPTED at damage. */
+
+/*
+ * Reads the next entry, which is valid until the next call. Returns ST_END at the end of the file, even a truncated
+ * one, and ST_CORRUPTED for a damaged entry.
+ */
 STATUS traffic_next(TrafficReader *r, Traffic *out_traffic);
 
 /* ---- server_log.c ---- */
 
+/* Opens the reader's source as a server log in the format csvlog or jsonlog. */
 STATUS traffic_open_log(TrafficReader *r);
+
+/*
+ * Reads log records up to the next statement or disconnection, and converts that into an entry. Returns ST_END at the
+ * end of the log.
+ */
 STATUS traffic_next_in_log(TrafficReader *r, Traffic *out_traffic);
 
 #endif

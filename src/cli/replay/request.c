@@ -260,6 +260,10 @@ static void send_both(Builder *b, char type, Str start, const Str rest[SIDES])
     }
 }
 
+/*
+ * Splits a Query message into statements, adds a step for each that is not omitted, and builds each server's Query from
+ * those.
+ */
 static void take_query(Builder *b, Str body)
 {
     ReplaySession *s = b->s;
@@ -460,6 +464,7 @@ static void keep_closes(Builder *b, StrBuf *request)
 
 Status replay_build_request(Replay *r, ReplaySession *s, const Traffic *t)
 {
+    ASSERT(t->kind == TRAFFIC_REQUEST);
     Builder b = {r, s, .defers = replay_defers_parse(r, t->flags)};
     ClientMessage m;
     strbuf_reset(&r->scratch);

@@ -87,6 +87,10 @@ static bool is_password(ScanToken t, Str first, const Str last[2])
            behind(last[1], "password").p != NULL;
 }
 
+/*
+ * Appends `sql` without its comments and passwords, also within the bodies of routines. With `empties_strings` every
+ * string literal becomes ''.
+ */
 static void put_scrubbed(Str sql, bool empties_strings, unsigned depth, StrBuf *out)
 {
     Scanner s = scan_begin(sql.p, sql.len);
@@ -121,7 +125,9 @@ static void put_scrubbed(Str sql, bool empties_strings, unsigned depth, StrBuf *
         }
         defines_role = is_word_in(last[0], "create alter") ? is_word_in(text, "role user group")
                                                            : defines_role && !is_word_in(text, "; ( set");
-        first = first.len == 0 || is_word_in(last[0], ";") ? text : first;
+        if (first.len == 0 || is_word_in(last[0], ";")) {
+            first = text;
+        }
         last[1] = last[0];
         last[0] = text;
     }

@@ -79,7 +79,9 @@ void replay_set_example(const Replay *r, const ReplayStep *step, ShapeExample *e
         strbuf_printf(&example->parameters, "%s$%u = ", i > 1 ? ", " : "", i);
         const Str value = messages_value(&bound);
         const uint32_t type = message_u32(&types);
-        is_binary = formats.len > 0 ? message_u16(&formats) != 0 : is_binary;
+        if (formats.len > 0) {
+            is_binary = message_u16(&formats) != 0;
+        }
         if (!is_binary || !replay_put_binary_integer(type, value, &example->parameters)) {
             replay_put_value(value, &example->parameters);
         }
@@ -101,6 +103,10 @@ static void skip_repeats(SqlWalk *w)
     }
 }
 
+/*
+ * Appends a normalized statement in the form that identifies its shape: repeated items of IN, ARRAY and VALUES become
+ * "...", and the names of savepoints, cursors and prepared statements become "name".
+ */
 static void put_folded(Str normalized, StrBuf *out)
 {
     SqlWalk w = sql_walk(normalized);

@@ -81,6 +81,7 @@ static bool add(NameTraits *names, NameUse use, Str name, unsigned traits)
     return !names->failed;
 }
 
+/* Adds the traits of PostgreSQL's built-in functions and keywords to `names`. */
 static void add_built_in(NameTraits *names)
 {
     static const struct {

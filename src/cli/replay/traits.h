@@ -1,8 +1,9 @@
 /*
- * cli/replay/traits.h: what the tokens of a statement tell about its effects and about how far its answer is fixed.
+ * cli/replay/traits.h: classifies a statement by its tokens. A *trait* is a flag that describes an effect of the
+ * statement, or a reason why its result may differ between two correct servers.
  *
- * Tokens serve in place of a tree, because the statements may be of a newer PostgreSQL than our grammar. Names count
- * without their schemas, so a statement rather has a trait too many.
+ * It uses tokens instead of a syntax tree, because the statements may be written for a newer PostgreSQL than our
+ * grammar. Names are matched without their schemas, so a statement may get a trait that it does not have.
  */
 #ifndef RDB_CLI_REPLAY_TRAITS_H
 #define RDB_CLI_REPLAY_TRAITS_H
@@ -19,15 +20,15 @@ typedef enum Trait {
     TRAIT_SET_LOCAL = 1 << 4,
     TRAIT_DEALLOCATES = 1 << 5,
     /* By clauses. */
-    TRAIT_WRITES = 1 << 6, /* or locks rows */
+    TRAIT_WRITES = 1 << 6, /* it changes or locks rows */
     TRAIT_INSERTS = 1 << 7,
     TRAIT_JOINS = 1 << 8,
-    TRAIT_LIMIT = 1 << 9, /* these two at the top level */
+    TRAIT_LIMIT = 1 << 9, /* this and TRAIT_OFFSET count only at the top level */
     TRAIT_OFFSET = 1 << 10,
-    TRAIT_SHOWS_CLOCK = 1 << 11, /* outside of conditions */
+    TRAIT_SHOWS_CLOCK = 1 << 11, /* it reads the clock outside of conditions */
     /* Also by the functions, views and tables that it names. */
     TRAIT_PICKS_ROWS = 1 << 12, /* ties or the order of a scan can decide which rows it takes */
-    TRAIT_COLLECTS = 1 << 13,   /* string_agg and the like */
+    TRAIT_COLLECTS = 1 << 13,   /* it has an aggregate that depends on the order of rows, such as string_agg */
     TRAIT_CLOCK = 1 << 14,
     TRAIT_CATALOG = 1 << 15,
     TRAIT_VOLATILE = 1 << 16,
@@ -36,49 +37,73 @@ typedef enum Trait {
     TRAIT_DURATION = 1 << 19,       /* it turns times into numbers or other texts */
     TRAIT_DIVERGED = 1 << 20,       /* the replay may have written other rows on each server */
     TRAIT_INNER_LIMIT = 1 << 21,    /* LIMIT or OFFSET in a subquery of its own text */
-    TRAIT_RANDOM_DEFAULT = 1 << 22, /* a table has one */
-    TRAIT_RANDOM_ROWS = 1 << 23,    /* and the replay has inserted into it */
-    TRAIT_USER_TABLE = 1 << 24,     /* of a NAME_OF_OID */
+    TRAIT_RANDOM_DEFAULT = 1 << 22, /* a table has a column with a random default */
+    TRAIT_RANDOM_ROWS = 1 << 23,    /* the replay has inserted random values into a table */
+    TRAIT_USER_TABLE = 1 << 24,     /* only for a NAME_OF_OID: it is a user's table */
 } Trait;
 
-/* What a name stands for. Columns have TRAIT_RANDOM or TRAIT_SEQUENCE if a server makes their values. */
+/*
+ * The kind of object that a name stands for. A column has TRAIT_RANDOM or TRAIT_SEQUENCE if the server generates its
+ * values.
+ */
 typedef enum NameUse { NAME_OF_FUNCTION, NAME_OF_RELATION, NAME_OF_COLUMN, NAME_OF_OID } NameUse;
 
+/* The traits of functions, relations and columns, by name. */
 typedef struct NameTraits {
     U64Map map;
     bool failed; /* for lack of memory */
 } NameTraits;
 
-/* Adds the built-in names, and those in a server's catalogs. */
+/* Adds the traits of built-in names to `names`, and those of the objects in the catalogs of the server `c`. */
 STATUS traits_load(NameTraits *names, Client *c, bool is_source, Error *err);
-/* Is it the OID of a table of users on the source? */
+
+/* Returns whether `oid` belongs to a user's table on the source server. */
 bool traits_is_user_table(const NameTraits *names, uint32_t oid);
+
+/* Returns the Trait bits of a function, relation or column, or 0 if the name is unknown. */
 unsigned traits_of_name(const NameTraits *names, NameUse use, Str name);
+
+/* Returns the Trait bits of a statement, from its keywords and from the names that it uses. */
 unsigned traits_of(const NameTraits *names, Str sql);
-/* Gives the tables that the statement writes TRAIT_DIVERGED. */
+
+/* Marks the tables that the statement writes with TRAIT_DIVERGED. */
 void traits_note_diverged(NameTraits *names, Str sql);
-/* Notes the columns and routines to which a statement that has run gives traits. */
+
+/*
+ * Updates `names` after a statement has run: adds the traits of the routines, views and tables that it defines, and
+ * marks where it has stored random values.
+ */
 void traits_note_effects(NameTraits *names, Str sql, unsigned traits);
 
-/* A pass over tokens. */
+/* An iterator over the tokens of a statement. */
 typedef struct SqlWalk {
     Scanner scanner;
     ScanKind kind;
-    Str text, last;
-    int depth; /* a bracket itself counts as outside */
+    Str text, last; /* the current token, and the one before it */
+    int depth;      /* of nested brackets; a bracket itself counts as outside */
 } SqlWalk;
 
+/* Returns an iterator that stands before the first token of `sql`. */
 SqlWalk sql_walk(Str sql);
-bool sql_walk_next(SqlWalk *w);
-Str sql_walk_peek(const SqlWalk *w);
-Str sql_walk_name(const SqlWalk *w); /* without quotes; empty if the token is no name */
 
+/* Advances to the next token. Returns false at the end of the text. */
+bool sql_walk_next(SqlWalk *w);
+
+/* Returns the text of the next token without advancing. */
+Str sql_walk_peek(const SqlWalk *w);
+
+/* Returns the current identifier without its quotes, or an empty string if the token is no identifier. */
+Str sql_walk_name(const SqlWalk *w);
+
+/* Returns whether the current token is one of the space-separated lower-case `words`, ignoring case. */
 static inline bool sql_walk_is(const SqlWalk *w, const char *words)
 {
     return is_word_in(w->text, words);
 }
 
-/* The clause of a query, and not the statement that reads a cursor. */
+/*
+ * Returns whether the current token begins a query's FETCH FIRST or FETCH NEXT clause, as opposed to a FETCH statement.
+ */
 static inline bool sql_walk_is_fetch_first(const SqlWalk *w)
 {
     return sql_walk_is(w, "fetch") && w->last.len > 0 && is_word_in(sql_walk_peek(w), "first next");

@@ -31,6 +31,7 @@ size_t messages_begin(StrBuf *out, char type)
 
 void messages_end(StrBuf *out, size_t begin)
 {
+    ASSERT(out->failed || begin + MESSAGE_HEAD_BYTES <= out->len);
     if (!out->failed) {
         store_be32(out->p + begin + 1, (uint32_t)(out->len - begin - 1));
     }
