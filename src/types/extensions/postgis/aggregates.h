@@ -1,5 +1,5 @@
 /*
- * types/extensions/postgis/aggregates.h: the aggregates of the folders.
+ * types/extensions/postgis/aggregates.h: the aggregate and window functions that the subfolders define.
  */
 #ifndef RDB_TYPES_POSTGIS_AGGREGATES_H
 #define RDB_TYPES_POSTGIS_AGGREGATES_H
@@ -7,11 +7,13 @@
 #include "types/agg/agg_int.h"
 #include "types/extensions/postgis/geometry.h"
 
-/* NULL: the folder has none of this name. */
+/* Returns the definition of st_extent, st_3dextent, st_collect, st_makeline or st_union, or NULL for another name. */
 const AggDef *shapes_aggregate(const char *name);
+
+/* Returns the definition of st_asmvt, or NULL for another name. */
 const AggDef *tiles_aggregate(const char *name);
 
-/* Gives the union of n > 0 geometries with one SRID. */
+/* Computes the union of n > 0 geometries with one SRID, and makes it the call's result. */
 STATUS geos_give_union(RowCall *r, const Geom *all, uint32_t n);
 
 extern const AggDef CLUSTER_DBSCAN;

@@ -138,7 +138,9 @@ static Vertex onto_globe(const void *arg, Vertex v)
 Status geom_to_geography(RowCall *r, Geom *io)
 {
     const GeomBox box = geom_box(io);
-    io->srid = io->srid == SRID_UNKNOWN ? SRID_WGS84 : io->srid;
+    if (io->srid == SRID_UNKNOWN) {
+        io->srid = SRID_WGS84;
+    }
     if (box.low[0] >= -180 && box.high[0] <= 180 && box.low[1] >= -90 && box.high[1] <= 90) {
         return ST_OK;
     }

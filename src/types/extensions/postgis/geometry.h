@@ -47,9 +47,10 @@ extern const char *const geom_kind_names[GEOM_KINDS]; /* "Geometry", "Point", "L
 enum { GEOM_M = 1, GEOM_Z = 2 }; /* dims */
 enum { GEOM_DEPTH_MAX = 64, SRID_UNKNOWN = 0, SRID_WGS84 = 4326, SRID_MAX = 999999 };
 
-/* Values lie at any address in a page. */
+/* One coordinate. It is unaligned, because values lie at any address in a page. */
 typedef double Ordinate __attribute__((aligned(1), may_alias));
 
+/* A geometry, or one node of it, in memory. */
 typedef struct Geom {
     uint8_t kind, dims;
     int32_t srid;
@@ -63,7 +64,10 @@ typedef struct Vertex {
     double x, y, z, m;
 } Vertex;
 
-/* x, y and z. It is also the stored form of box2d and box3d, without the padding. Around no vertex, low > high. */
+/*
+ * A bounding box in x, y and z. Without its padding it is the stored form of box2d and box3d. The box of an empty
+ * geometry has low > high.
+ */
 typedef struct GeomBox {
     double low[3], high[3];
     int32_t srid;
@@ -83,21 +87,25 @@ typedef struct Spheroid {
 
 /* ---- in memory ---- */
 
+/* Returns the number of ordinates in a vertex with these dims, from 2 to 4. */
 static inline unsigned geom_stride(unsigned dims)
 {
     return 2 + (dims & GEOM_M) + (dims >> 1);
 }
 
+/* Returns whether the node has parts (a polygon or a collection) rather than vertices. */
 static inline bool geom_has_parts(const Geom *g)
 {
     return g->kind >= GEOM_POLYGON;
 }
 
+/* Returns the kind that the parts of a polygon or collection of this kind must have, or GEOM_ANY. */
 static inline GeomKind geom_part_kind(unsigned kind)
 {
     return kind == GEOM_POLYGON ? GEOM_LINE : kind == GEOM_COLLECTION ? GEOM_ANY : (GeomKind)(kind - GEOM_POLYGON);
 }
 
+/* Returns vertex i of a point or line, counted from 0. */
 static inline Vertex geom_vertex(const Geom *g, uint32_t i)
 {
     const size_t stride = geom_stride(g->dims);
@@ -105,47 +113,64 @@ static inline Vertex geom_vertex(const Geom *g, uint32_t i)
     return (Vertex){p[0], p[1], g->dims & GEOM_Z ? p[2] : 0, g->dims & GEOM_M ? p[stride - 1] : 0};
 }
 
-/* An empty value with the dims and the SRID of `like`. */
+/* Returns an empty geometry of this kind, with the dims and the SRID of `like`. */
 static inline Geom geom_like(const Geom *like, unsigned kind)
 {
     return (Geom){.kind = (uint8_t)kind, .dims = like->dims, .srid = like->srid};
 }
 
-/* Gives *io new room for n vertices or parts in r->arena, and keeps those that it has. */
+/*
+ * Allocates room for n vertices or parts of *io in r->arena, and copies the existing ones there. n must be at least
+ * io->n.
+ */
 STATUS geom_reserve(RowCall *r, Geom *io, size_t n);
-/* Into reserved room. A part is added as io->parts[io->n++]. */
+
+/*
+ * Appends a vertex to a point or line, into room from geom_reserve. A part is appended as io->parts[io->n++] instead.
+ */
 void geom_add_vertex(Geom *io, Vertex v);
-size_t geom_vertex_count(const Geom *g); /* 0: it is empty */
-GeomBox geom_box(const Geom *g);         /* NaN does not count */
-/* Replaces each vertex by what `change` (which may be NULL) makes of it, with these dims. It changes io->parts in place. */
+
+/* Returns the number of vertices in the geometry and all its parts. It is 0 for an empty geometry. */
+size_t geom_vertex_count(const Geom *g);
+
+/* Returns the geometry's bounding box. NaN coordinates are ignored. */
+GeomBox geom_box(const Geom *g);
+
+/*
+ * Replaces each vertex by the result of `change`, and gives the geometry these dims. If `change` is NULL, only the dims
+ * change. It modifies io->parts in place.
+ */
 STATUS geom_map(RowCall *r, Geom *io, unsigned dims, Vertex (*change)(const void *arg, Vertex v), const void *arg);
 
 /* ---- stored ---- */
 
 enum { GEOM_HEAD_BYTES = 4, GEOM_HEAD_EMPTY = 1 << 5 };
 
+/* Returns the kind of a stored value. */
 static inline GeomKind stored_kind(Str value)
 {
     return (GeomKind)(value.p[0] & 7);
 }
 
+/* Returns whether a stored value has no vertices. */
 static inline bool stored_is_empty(Str value)
 {
     return (value.p[0] & GEOM_HEAD_EMPTY) != 0;
 }
 
+/* Returns the SRID of a stored value. */
 static inline int32_t stored_srid(Str value)
 {
     return (int32_t)(load_u32(value.p) >> 8);
 }
 
-/* NULL: it is no point, or an empty one. */
+/* Returns the ordinates of a stored point, or NULL if the value is empty or no point. */
 static inline const Ordinate *stored_point(Str value)
 {
     return (value.p[0] & (7 | GEOM_HEAD_EMPTY)) == GEOM_POINT ? (const Ordinate *)(value.p + GEOM_HEAD_BYTES) : NULL;
 }
 
-/* The greatest float that is not above v. */
+/* Returns the greatest float that is not above v. */
 static inline float float_below(double v)
 {
     union {
@@ -156,7 +181,7 @@ static inline float float_below(double v)
     return f.number;
 }
 
-/* Of a value that is not empty. */
+/* Returns the bounding box of a stored value, which must not be empty. */
 static inline FloatBox stored_box(Str value)
 {
     const Ordinate *p = stored_point(value);
@@ -168,23 +193,33 @@ static inline FloatBox stored_box(Str value)
     return box;
 }
 
-/* The nodes are in r->arena, and the ordinates stay in `value`. Outside a kernel, a RowCall needs only cx and arena. */
+/*
+ * Decodes a stored value. The nodes are allocated in r->arena, and their ordinates point into `value`. Outside a
+ * kernel, `r` needs only cx and arena.
+ */
 STATUS geom_read(RowCall *r, Str value, Geom *out);
-/* Appends the stored form, with the SRID of the root. 54000: too deep or too large; 22023: mixed dims. */
+
+/*
+ * Appends the stored form of the geometry, with the SRID of its root. Fails with 54000 if it is too deep or too large,
+ * and with 22023 for mixed dims.
+ */
 STATUS geom_write(Ctx *cx, const Geom *g, StrBuf *out);
 
 /* ---- in kernels ---- */
 
+/* Decodes argument i of the call, a geometry or geography. */
 static inline Status geom_arg(RowCall *r, unsigned i, Geom *out)
 {
     return geom_read(r, row_str(r, i), out);
 }
 
+/* Makes the geometry the call's result. */
 static inline Status geom_give(RowCall *r, const Geom *g)
 {
     return geom_write(r->cx, g, &r->text);
 }
 
+/* Returns argument i of the call, a box2d or box3d. */
 static inline GeomBox box_arg(const RowCall *r, unsigned i)
 {
     GeomBox box;
@@ -192,19 +227,31 @@ static inline GeomBox box_arg(const RowCall *r, unsigned i)
     return box;
 }
 
+/* Makes the box the call's result. */
 static inline Status box_give(RowCall *r, const GeomBox *box)
 {
     return row_give(r, (Str){(const char *)box, GEOM_BOX_BYTES});
 }
 
-/* A point, a line or a polygon in two dimensions, by the sides that the box has. */
+/* Converts a box to a two-dimensional polygon, or to a line or point if its width or height is zero. */
 STATUS geom_of_box(RowCall *r, const GeomBox *box, Geom *out);
-/* Makes *io a geography: WGS 84 in place of no SRID, and longitudes and latitudes within their ranges. */
+
+/*
+ * Converts *io to a geography: an unknown SRID becomes WGS 84, and longitudes and latitudes are wrapped into their
+ * ranges.
+ */
 STATUS geom_to_geography(RowCall *r, Geom *io);
-/* A negative SRID is the unknown one. 22023 above SRID_MAX. */
+
+/* Sets the geometry's SRID. A negative one becomes SRID_UNKNOWN. Fails with 22023 above SRID_MAX. */
 STATUS geom_set_srid(Ctx *cx, Geom *io, int64_t srid);
-STATUS geom_same_srid(Ctx *cx, int32_t a, int32_t b); /* 22023 */
-STATUS geom_check_depth(Ctx *cx, unsigned depth);     /* 54000; the root has the depth 1 */
+
+/* Fails with 22023 if the two SRIDs differ. */
+STATUS geom_same_srid(Ctx *cx, int32_t a, int32_t b);
+
+/* Fails with 54000 if a nesting depth exceeds GEOM_DEPTH_MAX. The root has depth 1. */
+STATUS geom_check_depth(Ctx *cx, unsigned depth);
+
+/* Sets error 22023 (invalid_parameter_value) with a formatted message, and returns its status. */
 #define GEOM_INVALID(cx, ...) err_set((cx)->err, ST_INVALID_PARAMETER_VALUE, __VA_ARGS__)
 
 #endif

@@ -160,7 +160,9 @@ ROW_FN(to_native)
     if (g.kind != kind) {
         return GEOM_INVALID(r->cx, "this cast takes a %s, not a %s", geom_kind_names[kind], geom_kind_names[g.kind]);
     }
-    g = kind == GEOM_POLYGON && g.n > 0 ? g.parts[0] : g;
+    if (kind == GEOM_POLYGON && g.n > 0) {
+        g = g.parts[0];
+    }
     if (g.n == 0) {
         return row_give_null(r);
     }

@@ -25,7 +25,9 @@ static Status find_member(const JsonReader *j, Str object, Str name, Str *out)
     if (json_first(object) == '{') {
         TRY(json_member(j->r->cx, object, &name, 0, out));
     }
-    *out = out->p != NULL ? *out : STR_LIT("");
+    if (out->p == NULL) {
+        *out = STR_LIT("");
+    }
     return ST_OK;
 }
 

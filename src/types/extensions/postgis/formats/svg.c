@@ -18,7 +18,9 @@ static Status put_path(RowCall *r, const Geom *g, bool is_ring, bool is_relative
         }
         strbuf_puts(&r->text, i == 0 ? "M " : i > 1 ? " " : is_relative ? " l " : " L ");
         put_ordinates((double[]){v.x - from.x, from.y - v.y}, 2, ' ', decimals, &r->text);
-        from = is_relative ? v : from;
+        if (is_relative) {
+            from = v;
+        }
     }
     return row_give(r, str_from(!is_ring ? "" : is_relative ? " z" : " Z"));
 }

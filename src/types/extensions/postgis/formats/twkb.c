@@ -46,7 +46,10 @@ static void insert_varint(uint64_t v, size_t at, StrBuf *io)
     }
 }
 
-/* A vertex that repeats after rounding is left out, as long as `least` remain. */
+/*
+ * Appends the vertices of a point or line as scaled differences. A vertex that repeats after rounding is left out, as
+ * long as `least` remain.
+ */
 static Status put_vertices(const Twkb *t, const Geom *g, uint32_t least, Body *io)
 {
     const size_t start = io->bytes.len;

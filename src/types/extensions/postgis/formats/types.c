@@ -66,7 +66,9 @@ static Status fit(Ctx *cx, int32_t typmod, Geom *io)
     if (typmod < 0) {
         return ST_OK;
     }
-    io->srid = io->srid == SRID_UNKNOWN ? column.srid : io->srid;
+    if (io->srid == SRID_UNKNOWN) {
+        io->srid = column.srid;
+    }
     if (column.srid != SRID_UNKNOWN && io->srid != column.srid) {
         return GEOM_INVALID(cx, "the column takes the SRID %d, but the geometry has %d", column.srid, io->srid);
     }

@@ -8,7 +8,9 @@
 
 extern const IndexClass INDEX_CLASS_GEOMETRY, INDEX_CLASS_GEOGRAPHY;
 
-/* False: the value has no box, because it is empty or one of its dimensions is all NaN. */
+/*
+ * Gets the bounding box of a stored value. Returns false if it has none, because it is empty or all its x or y are NaN.
+ */
 static inline bool float_box_of(Str value, FloatBox *out)
 {
     if (stored_is_empty(value)) {
@@ -18,11 +20,13 @@ static inline bool float_box_of(Str value, FloatBox *out)
     return out->low[0] <= out->high[0] && out->low[1] <= out->high[1];
 }
 
+/* Returns whether two boxes overlap or touch. */
 static inline bool float_boxes_meet(const FloatBox *a, const FloatBox *b)
 {
     return a->low[0] <= b->high[0] && b->low[0] <= a->high[0] && a->low[1] <= b->high[1] && b->low[1] <= a->high[1];
 }
 
+/* Returns whether box `a` contains box `b`. Their edges may coincide. */
 static inline bool float_box_holds(const FloatBox *a, const FloatBox *b)
 {
     return a->low[0] <= b->low[0] && b->high[0] <= a->high[0] && a->low[1] <= b->low[1] && b->high[1] <= a->high[1];

@@ -115,7 +115,9 @@ static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edge
                 return PLACE_BOUNDARY;
             }
         }
-        is_inside = winding != 0 ? ring == shell : is_inside;
+        if (winding != 0) {
+            is_inside = ring == shell;
+        }
     }
     return is_inside ? PLACE_INSIDE : PLACE_OUTSIDE;
 }
@@ -218,6 +220,7 @@ static Status take_area(RowCall *r, Locator *l, Str area)
 
 Status locator_place(RowCall *r, Locator *l, Str area, double x, double y, PointPlace *out)
 {
+    ASSERT_SLOW(!stored_is_empty(area));
     size_t edges = 0;
     if (area.p != l->area.p) {
         TRY(take_area(r, l, area));

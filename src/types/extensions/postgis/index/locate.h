@@ -1,5 +1,5 @@
 /*
- * types/extensions/postgis/index/locate.h: where points lie in a polygon or multipolygon, an *area*.
+ * types/extensions/postgis/index/locate.h: the point-in-polygon test. An *area* is a polygon or multipolygon.
  */
 #ifndef RDB_TYPES_POSTGIS_LOCATE_H
 #define RDB_TYPES_POSTGIS_LOCATE_H
@@ -17,7 +17,7 @@ typedef struct EdgeRun {
 
 enum { GRID_SIDE = 24 };
 
-/* What a call site knows of its last area. */
+/* A call site's cache of its last area, with an index if the area repeats. */
 typedef struct Locator {
     Str area; /* The owner clears it before the bytes at this address may change. */
     unsigned stride;
@@ -31,9 +31,14 @@ typedef struct Locator {
         cells[GRID_SIDE * GRID_SIDE]; /* of a prepared area's box: the place of all points of each, if it is known */
 } Locator;
 
+/* Initialize an empty locator, and free its memory. */
 void locator_init(Locator *l, Budget *budget);
 void locator_done(Locator *l);
-/* `area` is a stored value that is not empty. The answer is exact unless products of coordinates leave double's range. */
+
+/*
+ * Finds whether the point (x, y) is inside, outside or on the boundary of `area`, a stored value that must not be
+ * empty. The answer is exact unless products of coordinates leave the range of double.
+ */
 STATUS locator_place(RowCall *r, Locator *l, Str area, double x, double y, PointPlace *out);
 
 #endif

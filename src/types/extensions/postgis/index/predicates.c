@@ -56,6 +56,10 @@ static Status holds_a_vertex(RowCall *r, PredicateSite *site, Str area, Str othe
     return ST_OK;
 }
 
+/*
+ * Tests a spatial relation of two stored values: first by their boxes, then by a point-in-polygon test where that
+ * suffices, and last by GEOS.
+ */
 static Status relates(RowCall *r, PredicateSite *site, GeomRelation relation, Str a, Str b, bool *out)
 {
     FloatBox p, q;
@@ -97,6 +101,7 @@ static void site_done(void *self)
     geos_cache_free(site->geos);
 }
 
+/* Tests the relation for each selected row of `a` and `b`, and stores in `out` whether the answer equals `wanted`. */
 static Status relate_rows(FnCtx *fx, GeomRelation relation, bool wanted, const Vector *a, const Vector *b,
                           const uint16_t *sel, uint32_t n, Vector *out)
 {

@@ -19,7 +19,9 @@ Status geos_number(Ctx *cx, const char *what, double *io)
     if (fabs(*io) > most) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "%s must be between %g and %g", what, -most, most);
     }
-    *io = fabs(*io) < 1 / most ? copysign(0, *io) : *io;
+    if (fabs(*io) < 1 / most) {
+        *io = copysign(0, *io);
+    }
     return ST_OK;
 }
 
@@ -216,13 +218,15 @@ static Status read_vertices(Geos *g, const GEOSGeometry *from, Geom *io)
     return GEOS(g, CoordSeq_copyToBuffer, vertices, ordinates, io->dims != 0, false) ? ST_OK : geos_failure(g);
 }
 
-/* *io has the dims and the SRID. */
+/* Converts a GEOS geometry and its parts into *io, whose dims and SRID are already set. */
 static Status read_node(Geos *g, const GEOSGeometry *from, Geom *io)
 {
     const int type = GEOS(g, GeomTypeId, from);
     io->kind = GEOM_LINE; /* also for a ring */
     for (unsigned kind = GEOM_POINT; kind < GEOM_KINDS; kind++) {
-        io->kind = GEOS_TYPES[kind] == type ? (uint8_t)kind : io->kind;
+        if (GEOS_TYPES[kind] == type) {
+            io->kind = (uint8_t)kind;
+        }
     }
     if (GEOS(g, isEmpty, from)) {
         return ST_OK;

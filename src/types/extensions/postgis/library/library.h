@@ -27,28 +27,54 @@ typedef enum GeomRelation {
 
 /* The prepared form of an argument that repeats. It belongs to one call site, and begins as NULL. */
 typedef struct GeosCache GeosCache;
+
+/* Frees the prepared geometries of a call site. `cache` may be NULL. */
 void geos_cache_free(GeosCache *cache);
-/* a and b are stored values with one SRID, and neither is empty. io_cache may be NULL. */
+
+/*
+ * Tests with GEOS whether `a` has this relation to `b`. Both are stored values with one SRID, and neither may be empty.
+ * *io_cache keeps a prepared geometry between calls; io_cache may be NULL.
+ */
 STATUS geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out);
-/* Repairs a polygon, or a multipolygon of valid polygons. The coordinates are integers, before and after. */
+
+/* Makes a polygon, or a multipolygon of valid polygons, valid. The coordinates are integers, before and after. */
 STATUS geos_repair_on_grid(RowCall *r, const Geom *g, Geom *out);
 
 /* ---- reference systems. WGS 84 needs neither the table nor the plug-in. ---- */
 
-/* 22023: the SRID is not known, or has no longitudes and latitudes. */
+/*
+ * Finds the spheroid of a reference system. Fails with 22023 if the SRID is unknown, or has no longitudes and
+ * latitudes.
+ */
 STATUS srid_spheroid(RowCall *r, int32_t srid, Spheroid *out);
-/* Likewise, but a system without longitudes and latitudes gives the radius 0. */
+
+/*
+ * Finds the spheroid of a reference system, whose radius is 0 if the system has no longitudes and latitudes. Fails with
+ * 22023 if the SRID is unknown.
+ */
 STATUS srid_find_spheroid(RowCall *r, int32_t srid, Spheroid *out);
-/* 22023 if it is one of PROJ's projected systems. Users' systems pass, because a dump has them after its tables. */
+
+/*
+ * Fails with 22023 if the SRID is one of PROJ's projected systems. User-defined systems pass, because a dump restores
+ * them after its tables.
+ */
 STATUS srid_refuse_projected(Error *err, int32_t srid);
-/* auth_name and auth_srid; the name is empty if the SRID is not known. */
+
+/* Looks up auth_name and auth_srid of a reference system. The name is empty if the SRID is unknown. */
 STATUS srid_authority(RowCall *r, int32_t srid, Str *out_name, int32_t *out_code);
+
+/* Transforms the coordinates of *io to the reference system `srid`, as ST_Transform does. */
 STATUS geom_transform(RowCall *r, Geom *io, int32_t srid);
 
 /* ---- geodesics, in degrees and metres ---- */
 
+/* Computes the length of the geodesic from `a` to `b` on the spheroid, and its azimuth at `a`. */
 STATUS geodesic_between(RowCall *r, Spheroid s, Vertex a, Vertex b, double *out_metres, double *out_azimuth);
+
+/* Computes the point that lies `metres` away from `from` along the geodesic with this azimuth. */
 STATUS geodesic_project(RowCall *r, Spheroid s, Vertex from, double azimuth, double metres, Vertex *out);
-STATUS geodesic_area(RowCall *r, Spheroid s, const Geom *ring, double *out); /* not negative */
+
+/* Computes the area inside a ring on the spheroid, in square metres. It is never negative. */
+STATUS geodesic_area(RowCall *r, Spheroid s, const Geom *ring, double *out);
 
 #endif

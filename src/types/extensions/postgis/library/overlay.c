@@ -99,7 +99,9 @@ static GeomBox lower_half(const Geom *g)
     for (uint32_t k = 0; g->kind == GEOM_POLYGON && k < g->n; k++) {
         for (size_t i = 0; i < g->parts[k].n; i++) {
             const double v = g->parts[k].ordinates[i * geom_stride(g->dims) + d];
-            cut = v > box.low[d] && v < box.high[d] && fabs(v - middle) < fabs(cut - middle) ? v : cut;
+            if (v > box.low[d] && v < box.high[d] && fabs(v - middle) < fabs(cut - middle)) {
+                cut = v;
+            }
         }
     }
     box.low[0] -= side;
@@ -181,7 +183,9 @@ Status geos_give_union(RowCall *r, const Geom *all, uint32_t n)
     }
     Geom empty = {.dims = all->dims & GEOM_Z, .srid = all->srid};
     for (uint32_t i = 0; i < n; i++) {
-        empty.kind = all[i].kind > empty.kind ? all[i].kind : empty.kind;
+        if (all[i].kind > empty.kind) {
+            empty.kind = all[i].kind;
+        }
     }
     return geom_give(r, &empty);
 }

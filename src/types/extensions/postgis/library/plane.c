@@ -52,6 +52,7 @@ static const char *choose_plane(Arena *arena, Extent e)
 
 Status plane_enter(RowCall *r, Geom *io_all, unsigned n, const char **out_plane)
 {
+    ASSERT(n > 0);
     Extent extent = {NAN, NAN, NAN, NAN, NAN};
     const char *globe = NULL;
     widen(&(Geom){.kind = GEOM_COLLECTION, .n = n, .parts = io_all}, &extent);

@@ -90,6 +90,10 @@ typedef struct Question {
     bool answer;
 } Question;
 
+/*
+ * Has GEOS test the relation of `a` to `b`, and sets q->answer. It uses the prepared form of `a` if that repeats and
+ * the inputs are small enough, or if the test has no other form.
+ */
 static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
 {
     const SpatialPlugin *p = g->plugin;
@@ -113,7 +117,9 @@ static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
         return geos_answer(g, test.plain(g->context, a->geometry, b->geometry), &q->answer);
     }
     g->is_prepared = true;
-    a->prepared = a->prepared != NULL ? a->prepared : GEOS(g, Prepare, a->geometry);
+    if (a->prepared == NULL) {
+        a->prepared = GEOS(g, Prepare, a->geometry);
+    }
     if (a->prepared == NULL) {
         return geos_failure(g);
     }
@@ -148,6 +154,7 @@ static Status answer_question(Geos *g, void *question)
 
 Status geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out)
 {
+    ASSERT(!stored_is_empty(a) && !stored_is_empty(b) && stored_srid(a) == stored_srid(b));
     Question q = {io_cache != NULL ? *io_cache : NULL, relation, a, b, false};
     if (q.cache == NULL) {
         TRY(cache_new(r->cx, &q.cache));

@@ -86,6 +86,10 @@ static int compare_angles(const void *a, const void *b, void *arg)
     return (*(const Ordinate *)a > *(const Ordinate *)b) - (*(const Ordinate *)a < *(const Ordinate *)b);
 }
 
+/*
+ * Cuts an edge where it meets the edges of `other`, and checks the middle of each piece for a point that is not
+ * covered.
+ */
 static Status check_pieces(Cover *c, const Edge *edge, EdgeTree *other)
 {
     const double touching = 0;

@@ -168,7 +168,9 @@ Status edges_split(EdgeTree *t, EdgeNode *node)
         return ctx_nomem(t->cx, 2 * sizeof *node);
     }
     uint32_t lower = node->depth < SPATIAL_DEPTH_MAX ? partition(node->edges, node->n) : 0;
-    lower = lower == 0 || lower == node->n ? node->n / 2 : lower;
+    if (lower == 0 || lower == node->n) {
+        lower = node->n / 2;
+    }
     for (int i = 0; i < 2; i++) {
         Edge *edges = i == 0 ? node->edges : node->edges + lower;
         const uint32_t n = i == 0 ? lower : node->n - lower;
@@ -356,6 +358,7 @@ Status edges_enclose(EdgeTree *t, Vec3 place, bool *out)
 
 Status face_encloses(EdgeTree *t, const Face *face, Vec3 normal, Vec3 place, bool *out)
 {
+    ASSERT_SLOW(t->space == IN_SPACE);
     const int unseen = longest_axis(normal);
     return cast(t, (Ray){.from = place, .along = (unseen + 1) % 3, .across = (unseen + 2) % 3, .only = face}, out);
 }

@@ -1,8 +1,9 @@
 /*
- * types/extensions/postgis/measures/edges.h: a geometry as a tree of its edges, and the searches in it.
+ * types/extensions/postgis/measures/edges.h: a bounding-box tree over the edges of a geometry, and the searches in it.
+ * A *place* is a point as a Vec3.
  *
- * Key idea: the plane, space and the sphere all lie in three dimensions, so one tree of boxes serves them. On the sphere
- * a distance is the chord, which grows with the arc. A node is split when a search first enters it.
+ * Key idea: the plane, space and the sphere all lie in three dimensions, so one tree of boxes serves them. On the
+ * sphere a distance is the chord, which grows with the arc. A node is split when a search first enters it.
  */
 #ifndef RDB_TYPES_POSTGIS_EDGES_H
 #define RDB_TYPES_POSTGIS_EDGES_H
@@ -49,28 +50,47 @@ typedef struct EdgeTree {
     uint64_t rays;
 } EdgeTree;
 
-/* In r->arena. It does not refer to g. */
+/* Builds the edge tree of a geometry in r->arena. The tree does not refer to `g` afterwards. */
 STATUS edges_build(RowCall *r, const Geom *g, Space space, EdgeTree *out);
-/* The trees of the first two arguments, for a KERNEL_SITE kernel, which keeps them while an argument repeats. */
-STATUS edges_of_args(RowCall *r, Space space, EdgeTree *out[2]);
-STATUS edges_split(EdgeTree *t, EdgeNode *node); /* afterwards only a leaf has no halves */
 
+/*
+ * Gets the edge trees of the call's first two arguments. A KERNEL_SITE kernel reuses a tree while its argument repeats.
+ */
+STATUS edges_of_args(RowCall *r, Space space, EdgeTree *out[2]);
+
+/* Splits a node into two children, unless it has them already or is small enough to be a leaf. */
+STATUS edges_split(EdgeTree *t, EdgeNode *node);
+
+/* Returns the bounding box of n vertices. */
 Bounds bounds_of(const Vec3 *vertices, size_t n);
+
+/* Returns the bounding box of an edge, which on the sphere is an arc. */
 Bounds edge_bounds(Space space, const Edge *edge);
+
+/* Returns the shortest distance between two boxes, which is 0 if they overlap. */
 double bounds_gap(const Bounds *a, const Bounds *b);
 
-/* Visits at least the edges within *reach of the bounds. A visit may lower *reach, and ends the search with -1. */
+/* The arguments of edges_search. `visit` may lower *reach, and ends the search by setting it to -1. */
 typedef struct EdgeSearch {
     Bounds bounds;
     const double *reach;
     Status (*visit)(void *arg, const Edge *edge);
     void *arg;
 } EdgeSearch;
+
+/* Calls search->visit for at least all edges that are within *search->reach of search->bounds. */
 STATUS edges_search(EdgeTree *t, const EdgeSearch *search);
 
-/* Is the place inside a polygon? The answer on a ring is arbitrary. Not IN_SPACE. */
+/*
+ * Sets *out to whether the point is inside a polygon of the tree, which must not be IN_SPACE. The answer for a point on
+ * a ring is arbitrary.
+ */
 STATUS edges_enclose(EdgeTree *t, Vec3 place, bool *out);
-/* The same IN_SPACE, for a place in the plane of one face. */
+
+/*
+ * Sets *out to whether a point in the plane of one face, which has this normal, is inside that face. It is for a tree
+ * IN_SPACE.
+ */
 STATUS face_encloses(EdgeTree *t, const Face *face, Vec3 normal, Vec3 place, bool *out);
 
 /* ---- nearest.c ---- */
@@ -81,14 +101,17 @@ typedef struct Nearest {
 } Nearest;
 
 /*
- * The nearest places of two geometries. It may miss a pair beyond `limit`, and stops at the first within `enough`.
- * If `enough` is negative, it finds the first of equally near pairs.
+ * Finds the closest pair of points of two geometries in the same space. It may miss a pair beyond `limit`, and stops at
+ * the first within `enough`. If `enough` is negative, it finds the first of equally near pairs.
  */
 STATUS edges_nearest(EdgeTree *const trees[2], double enough, double limit, Nearest *out);
+
+/* Returns the point of the straight segment from `a` to `b` that is nearest to `place`. */
 Vec3 segment_nearest(Vec3 a, Vec3 b, Vec3 place);
 
 /* ---- covers.c ---- */
 
+/* Sets *out to whether no point of `inner` lies outside `outer`. Both trees must be ON_SPHERE. */
 STATUS sphere_covers(RowCall *r, EdgeTree *outer, EdgeTree *inner, bool *out);
 
 #endif

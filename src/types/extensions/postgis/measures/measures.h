@@ -7,8 +7,9 @@
 #include "types/extensions/postgis/geometry.h"
 
 /*
- * Longitudes and latitudes that hold all points of a geography that is not empty, also those of its edges and its inside.
- * low[0] is within [-180, 180], and high[0] is above 180 across the antimeridian. Around a pole it has all longitudes.
+ * Returns a box of longitudes and latitudes around a geography, which must not be empty. The box also covers its edges
+ * and its inside. low[0] is within [-180, 180], and high[0] is above 180 across the antimeridian. Around a pole it has
+ * all longitudes.
  */
 GeomBox sphere_box(const Geom *g);
 

@@ -90,7 +90,9 @@ static Status bring_onto_globe(RowCall *r, unsigned i)
     }
     TRY(geom_arg(r, i, &g));
     TRY(geom_to_geography(r, &g));
-    g.srid = needs_srid ? g.srid : stored_srid(value);
+    if (!needs_srid) {
+        g.srid = stored_srid(value);
+    }
     TRY(geom_give(r, &g));
     StrView *room = row_alloc(r, 1, sizeof *room);
     r->args[i] = room;

@@ -111,7 +111,9 @@ static void include_path(const Geom *path, GeomBox *io)
     for (uint32_t i = 0; i < path->n; i++) {
         const Vertex v = geom_vertex(path, i);
         const Vec3 b = path->n > 1 ? sphere_place(v) : a;
-        longitude = isfinite(v.x) ? v.x + 360 * rint((longitude - v.x) / 360) : longitude;
+        if (isfinite(v.x)) {
+            longitude = v.x + 360 * rint((longitude - v.x) / 360);
+        }
         include(io, 0, longitude);
         include(io, 1, v.y);
         if (i > 0) {
@@ -133,13 +135,18 @@ static void include_all(const Geom *g, GeomBox *io)
         if (g->kind != GEOM_POLYGON || (io->high[0] - io->low[0] < 180 && !reaches_pole(io))) {
             continue;
         }
-        io->high[1] = sphere_ring_holds(&g->parts[i], NORTH) ? 90 : io->high[1];
-        io->low[1] = sphere_ring_holds(&g->parts[i], SOUTH) ? -90 : io->low[1];
+        if (sphere_ring_holds(&g->parts[i], NORTH)) {
+            io->high[1] = 90;
+        }
+        if (sphere_ring_holds(&g->parts[i], SOUTH)) {
+            io->low[1] = -90;
+        }
     }
 }
 
 GeomBox sphere_box(const Geom *g)
 {
+    ASSERT_SLOW(geom_vertex_count(g) > 0);
     const double margin = g->kind == GEOM_POINT ? 0 : MARGIN_DEGREES;
     GeomBox box = {{HUGE_VAL, HUGE_VAL}, {-HUGE_VAL, -HUGE_VAL}, g->srid};
     include_all(g, &box);

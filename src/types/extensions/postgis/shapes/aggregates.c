@@ -19,8 +19,12 @@ static void widen(Extent *io, const GeomBox *by)
         return;
     }
     for (int d = 0; d < 3; d++) {
-        io->box.low[d] = !io->any || by->low[d] < io->box.low[d] ? by->low[d] + 0.0 : io->box.low[d];
-        io->box.high[d] = !io->any || by->high[d] > io->box.high[d] ? by->high[d] + 0.0 : io->box.high[d];
+        if (!io->any || by->low[d] < io->box.low[d]) {
+            io->box.low[d] = by->low[d] + 0.0;
+        }
+        if (!io->any || by->high[d] > io->box.high[d]) {
+            io->box.high[d] = by->high[d] + 0.0;
+        }
     }
     io->box.srid = !io->any || io->box.srid == by->srid ? by->srid : SRID_UNKNOWN;
     io->any = true;

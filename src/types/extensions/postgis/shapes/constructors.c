@@ -38,7 +38,9 @@ Status shape_give_collection(RowCall *r, const Geom *all, uint32_t n)
 {
     Geom g = geom_like(all, shape_multi_kind(all->kind));
     for (uint32_t i = 1; i < n; i++) {
-        g.kind = all[i].kind == all->kind ? g.kind : GEOM_COLLECTION;
+        if (all[i].kind != all->kind) {
+            g.kind = GEOM_COLLECTION;
+        }
     }
     g.parts = (Geom *)(uintptr_t)all;
     g.n = n;

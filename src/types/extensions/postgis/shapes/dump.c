@@ -55,7 +55,10 @@ Status gis_dump_rings_start(FnCtx *fx, SrfState *state, const void *const *value
     return start(fx, state, value, DUMP_RINGS);
 }
 
-/* False at the end. Otherwise the path of *out is d->path[0] to d->path[d->depth]. */
+/*
+ * Moves to the next member, ring or point, and returns it in *out. Its path is d->path[0] to d->path[d->depth]. Returns
+ * false at the end.
+ */
 static bool advance(Dump *d, Geom *out)
 {
     while (d->depth >= 0) {

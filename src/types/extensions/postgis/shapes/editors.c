@@ -26,7 +26,9 @@ static Vertex fill(const void *arg, Vertex v)
 
 static void clear_if_empty(Geom *io)
 {
-    io->n = geom_vertex_count(io) > 0 ? io->n : 0;
+    if (geom_vertex_count(io) == 0) {
+        io->n = 0;
+    }
     for (uint32_t i = 0; io->kind == GEOM_COLLECTION && i < io->n; i++) {
         clear_if_empty(&io->parts[i]);
     }

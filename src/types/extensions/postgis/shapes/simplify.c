@@ -47,7 +47,9 @@ static Status snap_path(RowCall *r, Geom *path, PathRole role, void *grid)
         }
         last = to;
     }
-    path->n = path->n < path_vertices_min(role) ? 0 : path->n;
+    if (path->n < path_vertices_min(role)) {
+        path->n = 0;
+    }
     return ST_OK;
 }
 
@@ -102,6 +104,10 @@ static uint32_t farthest(const Geom *path, uint32_t first, uint32_t last, double
     return found;
 }
 
+/*
+ * Simplifies one path with the Douglas-Peucker algorithm, for ST_Simplify. A path that keeps too few vertices becomes
+ * empty.
+ */
 static Status simplify_path(RowCall *r, Geom *path, PathRole role, void *arg)
 {
     (void)arg;
@@ -128,7 +134,9 @@ static Status simplify_path(RowCall *r, Geom *path, PathRole role, void *arg)
         }
     }
     const bool is_dot = path->n == 2 && vertex_distance(geom_vertex(path, 0), geom_vertex(path, 1)) == 0;
-    path->n = path->n < path_vertices_min(role) || (is_dot && needed == 0) ? 0 : path->n;
+    if (path->n < path_vertices_min(role) || (is_dot && needed == 0)) {
+        path->n = 0;
+    }
     return ST_OK;
 }
 

@@ -149,7 +149,9 @@ static Status clip_line(RowCall *r, const Geom *line, const GeomBox *box, Geom *
             TRY(add_part(r, io_pieces, &piece));
             piece.ordinates += 2 * (size_t)piece.n;
         }
-        piece.n = goes_on ? piece.n : 0;
+        if (!goes_on) {
+            piece.n = 0;
+        }
     }
     return ST_OK;
 }
@@ -320,7 +322,9 @@ ROW_FN(as_mvt_geom)
         return row_give_null(r);
     }
     TRY(clip(r, &parts, &(GeomBox){.low = {-buffer, -buffer}, .high = {extent + buffer, extent + buffer}}, &g));
-    g = g.n == 1 ? g.parts[0] : g;
+    if (g.n == 1) {
+        g = g.parts[0];
+    }
     g.srid = parts.srid;
     return g.n == 0 ? row_give_null(r) : geom_give(r, &g);
 }

@@ -232,6 +232,10 @@ static void draw(Layer *l, const Geom *g, bool is_ring)
     }
 }
 
+/*
+ * Encodes one input row as a feature of the layer, with its id, properties and geometry. A row with an empty geometry
+ * adds no feature.
+ */
 static Status add_feature(Layer *l, const ValueType *type, Str record)
 {
     const StrView view = strview_make(record.p, (uint32_t)record.len);
@@ -274,7 +278,10 @@ static Status add_feature(Layer *l, const ValueType *type, Str record)
     return ctx_work(l->r.cx, record.len);
 }
 
-/* Leaves the tile in l->feature. One without features has no bytes. */
+/*
+ * Encodes the rows that ST_AsMVT has collected as a tile with one layer, in l->feature. A tile without features has no
+ * bytes.
+ */
 static Status encode(Layer *l, const AggCall *c, const AggBytes *rows)
 {
     size_t without_features = 0;

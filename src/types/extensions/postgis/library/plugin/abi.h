@@ -1,5 +1,6 @@
 /*
- * types/extensions/postgis/library/plugin/abi.h: what rustdb-spatial.so offers. Both C and C++ compile this file.
+ * types/extensions/postgis/library/plugin/abi.h: the interface between the engine and the plug-in rustdb-spatial.so.
+ * Both C and C++ compile this file.
  */
 #ifndef RDB_TYPES_POSTGIS_PLUGIN_ABI_H
 #define RDB_TYPES_POSTGIS_PLUGIN_ABI_H
@@ -32,7 +33,7 @@ enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
     F(isSimple) F(isValidDetail) F(isValidReason) F(Buffer)
 /* clang-format on */
 
-/* Follows one thread's work in GEOS. */
+/* Accounts for the memory of one thread's work in GEOS, and lets the engine stop that work. */
 typedef struct GeosMeter {
     /*
      * Called at each of GEOS's checks for interrupts, before an allocation that passes `allowed_bytes`, and before some
@@ -49,12 +50,15 @@ typedef struct StockSystem {
     const char *authority, *wkt, *proj4;
 } StockSystem;
 
-/* Between two reference systems. It belongs to one thread until that releases it. */
+/* A coordinate transformation between two reference systems. It belongs to one thread until that releases it. */
 typedef struct Transformation Transformation;
 
 typedef struct SpatialPlugin {
     uint32_t abi_version;
-    /* Before all else, from any number of threads. `proj_folder` NULL: the system's. Returns NULL, or what is wrong. */
+    /*
+     * Initializes both libraries. It must be called first, and any number of threads may do so. A NULL `proj_folder`
+     * means the system's. Returns NULL, or an error message.
+     */
     const char *(*start)(const char *proj_folder);
     const char *(*geos_version)(void);
     const char *(*proj_version)(void);
@@ -71,14 +75,18 @@ typedef struct SpatialPlugin {
     const uint32_t *n_systems;
 
     /*
-     * `from` and `to` list definitions of one system each, of which the first that PROJ understands counts. Form feeds
-     * separate them. If `to` is empty, the result serves only for `ellipsoid`. `find` looks among those released.
+     * Takes a released transformation from the idle pool, or returns NULL. `from` and `to` each list definitions of one
+     * system, separated by form feeds; the first that PROJ understands counts. If `to` is empty, the result serves only
+     * for `ellipsoid`.
      */
     Transformation *(*find)(const char *from, const char *to);
+    /* Creates a transformation, with arguments as for `find`. On failure it returns NULL, and writes a message. */
     Transformation *(*create)(const char *from, const char *to, char *out_message);
+    /* Puts a transformation into the idle pool. */
     void (*release)(Transformation *t);
+    /* Transforms one point in place. On failure it returns false, and writes a message. */
     bool (*transform)(Transformation *t, double *io_xyz, char *out_message);
-    /* The radius is 0 if the system has no longitudes and latitudes. */
+    /* Gets the ellipsoid of the source system. The radius is 0 if the system has no longitudes and latitudes. */
     void (*ellipsoid)(const Transformation *t, double *out_radius, double *out_flattening);
 
     __typeof__(geod_init) *geodesic_init;
