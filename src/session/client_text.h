@@ -1,5 +1,5 @@
 /*
- * session/client_text.h: texts between a client's encoding and the session's, which is UTF-8.
+ * session/client_text.h: converts texts between the client's encoding and the session's, which is UTF-8.
  *
  * The session's calls take and return UTF-8. A caller that sets SessionOptions.converts_text converts with these
  * functions what it passes in and what it tells its client. The session itself converts only what the caller cannot
@@ -12,7 +12,7 @@
 #include "types/text/encoding.h"
 
 /*
- * The converter for client_encoding as it is set now; NULL if the client needs none. Ask for it before converting a
+ * Returns the converter for the current client_encoding, or NULL if none is needed. Call it before converting a
  * request and before reporting settings.
  *
  * Answers use session_facts()->client_converter instead, which a rollback does not change until the next of these
@@ -20,10 +20,20 @@
  */
 Converter *session_converter(Session *s);
 
-/* These replace *io_text by a zero-terminated conversion in cx->arena. They fail with 22021 or 22P05. */
+/*
+ * Converts *io_text from the client's encoding to a zero-terminated UTF-8 text in cx->arena. Fails with 22021 or 22P05.
+ */
 STATUS client_text_in(Converter *c, Ctx *cx, Str *io_text);
+
+/*
+ * Converts *io_text from UTF-8 to a zero-terminated text in the client's encoding, in cx->arena. Fails with 22021 or
+ * 22P05.
+ */
 STATUS client_text_out(Converter *c, Ctx *cx, Str *io_text);
-/* The same as client_text_in for SQL text. Also fails with 22P06 if backslash_quote forbids a \' in it. */
+
+/*
+ * Converts SQL text to UTF-8, as client_text_in does. It also fails with 22P06 if backslash_quote forbids a \' in it.
+ */
 STATUS client_statement_in(Session *s, Converter *c, Ctx *cx, Str *io_text);
 
 /* Copies an error or notice into the client's encoding. Characters that the encoding lacks become '?'. */

@@ -19,11 +19,14 @@ typedef struct CommandDef {
     uint16_t tag;     /* AstTag */
     const char *name; /* in messages, and the command tag unless `run` writes another */
     unsigned flags;
-    /* NULL for statements that portals run themselves (planned ones, COPY, EXECUTE) and for those that answer 0A000. */
+    /*
+     * Executes the statement. It is NULL for statements that portals run themselves (planned ones, COPY, EXECUTE), and
+     * for those that fail with 0A000.
+     */
     Status (*run)(Session *s, Portal *p, AstNode *tree);
-    /* For a name that depends on the statement's clauses; may be NULL. */
+    /* Returns the command's name, if that depends on the statement's clauses. It may be NULL. */
     const char *(*name_of)(const AstNode *tree);
-    /* For a command that returns rows: their columns, allocated in `arena`. */
+    /* Describes the result columns of a command that returns rows, allocated in `arena`. */
     Status (*columns)(Session *s, const AstNode *tree, Arena *arena, const LogicalColumns **out);
 } CommandDef;
 
@@ -35,24 +38,32 @@ typedef struct CommandTable {
 /* COPY, which exchanges data with the client while it runs. */
 typedef struct Copy Copy;
 typedef struct CopyOps {
+    /* Begins a COPY statement. */
     Status (*open)(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy);
+    /* Returns whether it is COPY FROM. */
     bool (*is_from)(const Copy *c);
-    bool (*uses_client)(const Copy *c); /* STDIN, STDOUT; otherwise `run` does it all */
+    /* Returns whether it uses STDIN or STDOUT. Otherwise `run` does all the work. */
+    bool (*uses_client)(const Copy *c);
     bool (*is_binary)(const Copy *c);
     uint32_t (*columns)(const Copy *c);
     Status (*run)(Copy *c);
-    /* FROM STDIN: bytes in any portions, then the end. */
+    /* Takes the next bytes of COPY FROM STDIN, in portions of any size. `finish` follows the last. */
     Status (*write)(Copy *c, const char *data, size_t len);
-    Status (*catch_up)(Copy *c); /* inserts the rows that have arrived, without waiting for a full chunk */
+    /* Inserts the rows that have arrived, without waiting for a full chunk. */
+    Status (*catch_up)(Copy *c);
     Status (*finish)(Copy *c);
-    /* TO STDOUT: the next row with its line end (clients rely on one row a message), valid until the next call; len 0 = the end. */
+    /*
+     * Returns the next row of COPY TO STDOUT with its line end, since clients rely on one row for each message. It is
+     * valid until the next call, and empty at the end.
+     */
     Status (*read)(Copy *c, Str *out_data);
     uint64_t (*rows)(const Copy *c);
     const Plan *(*plan)(const Copy *c);
-    void (*free)(Copy *c); /* at any point */
+    /* Frees the COPY, at any point of its work. */
+    void (*free)(Copy *c);
 } CopyOps;
 
-/* What rustdb_distribute and its kin are asked to do. */
+/* Where rustdb_distribute and the related functions are asked to put a table's rows. */
 typedef enum TablePlace { PLACE_IN_HOME, PLACE_IN_SHARDS, PLACE_EVERYWHERE } TablePlace;
 typedef struct TableConversion {
     Oid table;
@@ -61,7 +72,7 @@ typedef struct TableConversion {
     int32_t n_shards;
 } TableConversion;
 
-/* Definitions that the session needs for its own work. `text` is what the locations in `stmt` point into. */
+/* The DDL that the session needs for its own work. `text` is what the locations in `stmt` point into. */
 typedef struct DdlOps {
     Status (*create_table)(Session *s, const AstCreateStmt *stmt, Str text);
     Status (*create_matview)(Session *s, const AstCreateTableAsStmt *stmt, Str text, char out_tag[TAG_BYTES]);
@@ -69,7 +80,7 @@ typedef struct DdlOps {
     Status (*drop_quietly)(Session *s, CatAddress object);
     /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
     Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
-    /* These two run as definitions (distributed/define/definition.h). */
+    /* Changes where a table's rows are stored. This and run_step run as DDL (distributed/define/definition.h). */
     Status (*convert_table)(Session *s, const TableConversion *conversion);
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
     /* Carries out the change of a row of a catalog as a definition. `old` is NULL for INSERT, and `now` for DELETE. */
@@ -86,11 +97,13 @@ typedef struct SessionModules {
     const struct Distribution *distribution; /* cluster/distribution.h */
 } SessionModules;
 
-/* engine_open, with the modules named by the caller. They must outlive the engine. */
+/* Opens an engine, as engine_open does, with the modules that the caller names. They must outlive the engine. */
 STATUS engine_open_with(const EngineOptions *o, const SessionModules *modules, Error *err, Engine **out_engine);
 
-/* For CommandDef.run: the text that the locations in its tree point into, and the command tag, which it may overwrite. */
+/* Returns the SQL text that the locations in the portal's syntax tree point into. */
 Str portal_source_text(const Portal *p);
-char *portal_tag_buffer(Portal *p); /* TAG_BYTES */
+
+/* Returns the portal's buffer for the command tag, of TAG_BYTES bytes. CommandDef.run may overwrite it. */
+char *portal_tag_buffer(Portal *p);
 
 #endif

@@ -7,15 +7,18 @@
 #include "base/map.h"
 #include "session/services.h"
 
-/* A definition opens the relation. Fails with 55006 in a function that was called by a definition which has it open. */
-STATUS in_use_open(Session *s, const CatRelation *rel);
-/* Ends the last in_use_open. */
-void in_use_close(Session *s);
 /*
- * Lets the functions that the running definition calls change the rows of the relations that it has open, or ends
- * that.
+ * Marks the relation as in use by the running DDL statement. Fails with 55006 in a function that was called by another
+ * DDL statement which has it open.
  */
+STATUS in_use_open(Session *s, const CatRelation *rel);
+
+/* Removes the mark of the last in_use_open. */
+void in_use_close(Session *s);
+
+/* Sets whether functions that the running DDL statement calls may change rows of the relations that it has open. */
 void in_use_allow_changes(Session *s, bool allows);
+
 /*
  * A table whose indexes are being filled, which no plan may use meanwhile. With `rows` the table itself is being
  * filled, and no function may read it.
@@ -24,14 +27,20 @@ typedef struct InUseFilling {
     Oid table; /* 0 = none */
     bool rows;
 } InUseFilling;
-/* Returns the previous value, which the caller restores afterwards. */
+
+/* Sets which table is being filled or indexed. Returns the previous value, which the caller restores afterwards. */
 InUseFilling in_use_set_filling(Session *s, InUseFilling filling);
+
 /*
  * Fails with 55006 for a statement that changes rows of an open relation, or that reads a table whose rows are not
  * all there.
  */
 STATUS in_use_admit(Session *s, const LogicalStatement *l);
-/* session_reads, of the statements that change rows. */
+
+/*
+ * Returns whether an open cursor or an enclosing statement that changes rows uses the relation. It is session_reads,
+ * restricted to such statements.
+ */
 bool in_use_by_writer(const Session *s, Oid relation);
 
 typedef struct InUseRelation {
@@ -42,6 +51,8 @@ typedef struct InUse {
     VEC(InUseRelation) defined; /* the relations that running definitions have open */
     InUseFilling filling;
 } InUse;
-void in_use_reset(Session *s); /* nothing is in use, and no memory is held; also of a new session */
+
+/* Marks all relations as not in use, and frees the list. It also initializes a new session. */
+void in_use_reset(Session *s);
 
 #endif

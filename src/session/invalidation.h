@@ -1,9 +1,10 @@
 /*
- * session/invalidation.h: which of a session's caches a definition invalidates.
+ * session/invalidation.h: decides which of a session's caches are invalidated by DDL, which identifiers call
+ * *definitions*.
  *
- * Each plan has its own read set (catalog/read_set.h). All else that the session looks up goes to one set of the session:
- * its role and search path, compiled routines and their expressions. That set has a *generation*, and what was made in an
- * earlier one is invalid. Only definitions themselves read without a record, and they cache nothing.
+ * Each plan has its own read set (catalog/read_set.h). All else that the session looks up goes to one set of the
+ * session: its role and search path, compiled routines and their expressions. That set has a *generation*, and what was
+ * made in an earlier one is invalid. Only definitions themselves read without a record, and they cache nothing.
  */
 #ifndef RDB_SESSION_INVALIDATION_H
 #define RDB_SESSION_INVALIDATION_H
@@ -18,19 +19,34 @@ typedef struct SessionReads {
     uint64_t own_definitions; /* rises with source_cache_clear and session_own_definitions_changed */
 } SessionReads;
 
-/* Begins a generation with an empty set. */
+/* Empties the session's read set and begins a new generation, which invalidates all that was cached in the old one. */
 void session_reads_reset(Session *s);
+
+/* Returns the current generation. It first begins a new one if DDL has changed anything in the session's read set. */
 uint64_t session_generation(Session *s);
-/* catalog_record_reads with the session's set. For whatever fills a cache of the session. */
+
+/*
+ * Directs catalog lookups to be recorded in the session's read set, and returns the previous set for
+ * catalog_record_reads to restore. Call it before filling a cache of the session.
+ */
 CatReadSet *session_record_reads(Session *s);
-/* The same before a routine runs. A plan that is being made may keep the result, so it then depends on all routines. */
+
+/*
+ * Acts as session_record_reads before a routine runs. A plan that is being made may keep the routine's result, so that
+ * plan is made to depend on all routines.
+ */
 CatReadSet *session_record_routine_reads(Session *s);
 
-/* After the session has run a definition, or has rolled one back. */
+/* Makes the session revalidate its caches, after it has run DDL or has rolled DDL back. */
 void session_own_definitions_changed(Session *s);
-/* The DID_ bits (two_phase.h) that the commit of the session's transaction announces. */
+
+/* Returns the DID_ bits (two_phase.h) that the commit of the session's transaction must announce to other sessions. */
 unsigned session_announcement(const Session *s);
-/* Tells all sessions of the definitions in `did`, after their commit is published. DID_DEFINE alone invalidates everything. */
+
+/*
+ * Makes all sessions revalidate their caches, after the commit of the DDL in `did` is visible. DID_DEFINE without
+ * DID_TRACK invalidates everything.
+ */
 void engine_announce_definitions(Engine *e, unsigned did);
 
 #endif

@@ -11,15 +11,24 @@ typedef struct AppliedOrigin {
     uint64_t remote_lsn; /* is stored for that origin by each commit that has written; 0 = nothing is */
 } AppliedOrigin;
 
-/* 55006 if a session has set the origin up. */
+/* Fails with 55006 if any session has set up this replication origin. */
 STATUS origin_refuse_if_active(Session *s, Oid id);
-/* Sets the origin up for this session, which has none; 55006 if another has it. */
+
+/*
+ * Makes this the session's replication origin. The session must have none. Fails with 55006 if another session has it.
+ */
 STATUS origin_set_up(Session *s, Oid id);
-/* Is the session the worker of a subscription? */
+
+/* Returns whether the session is the apply worker of a subscription. */
 bool origin_is_of_subscription(const Session *s);
-/* Stores a position in the running transaction. */
+
+/* Stores `remote_lsn` as the origin's replication progress, in the running transaction. */
 STATUS origin_store(Session *s, Oid id, uint64_t remote_lsn);
-/* For a session with own->origin.remote_lsn: stores that if the transaction has written, and it is an advance. */
+
+/*
+ * Stores own->origin.remote_lsn as the progress of the session's origin, if the transaction has written and that LSN is
+ * an advance. The session must have an origin.
+ */
 STATUS origin_before_commit(Session *s);
 
 #endif

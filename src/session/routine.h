@@ -47,8 +47,9 @@ typedef struct Routine {
     /* The actual type of the value, or of each member of the set. void for a procedure without output parameters. */
     ValueType result;
     /*
-     * The columns of `result`, if it is a record of a known shape: the attributes of a composite type, two or more output
-     * parameters (of a procedure, one or more), or the column definition list of the call. Otherwise there are none.
+     * The columns of `result`, if it is a record of a known shape: the attributes of a composite type, two or more
+     * output parameters (of a procedure, one or more), or the column definition list of the call. Otherwise there are
+     * none.
      */
     const ValueType *column_types;
     const char *const *column_names;
@@ -73,7 +74,9 @@ static inline void routine_collate(const Routine *r, ValueType *io_type)
     }
 }
 
-/* One call. The language reads the first fields and answers through the routine_return functions. */
+/*
+ * One call of a routine. The language reads the first fields, and returns results through the routine_return functions.
+ */
 typedef struct RoutineCall {
     const Routine *routine;
     const ExprParam *args;       /* [n_inputs], valid during the call */
@@ -88,34 +91,42 @@ typedef struct RoutineCall {
  * Each of these gives the call its result, or adds to its set. They copy what they are given. A set goes to a temporary
  * file beyond work_mem.
  */
-/* `value` is of type routine->result. */
+/*
+ * Sets the call's result to a copy of `value`, or adds that to its result set. `value` is of type routine->result. A
+ * set spills to a temporary file beyond work_mem.
+ */
 STATUS routine_return_value(Session *s, RoutineCall *call, const ExprParam *value);
-/* `values` are of routine->column_types; n_columns is not 0. */
+
+/*
+ * Builds a record from `values`, and returns it as routine_return_value does. The values are of routine->column_types,
+ * and n_columns must not be 0.
+ */
 STATUS routine_return_row(Session *s, RoutineCall *call, const ExprParam *values);
 
 /* boot lists the languages in SessionModules.languages. SQL is the session's own. */
 typedef struct Language {
     const char *name; /* pg_language.lanname */
     /*
-     * Sets routine->compiled. It runs in a transaction, under the routine's SET clauses, with cx->arena = routine->arena.
-     * After a failure, `free` is called all the same.
+     * Sets routine->compiled. It runs in a transaction, under the routine's SET clauses, with cx->arena =
+     * routine->arena. After a failure, `free` is called all the same.
      */
     Status (*compile)(Session *s, Routine *routine);
     /*
-     * Runs the body, in frames that the language pushes itself, and adds its lines to the CONTEXT of an error. The caller
-     * may be in the middle of any statement, whose view of the data must be the same afterwards.
+     * Runs the body, in frames that the language pushes itself, and adds its lines to the CONTEXT of an error. The
+     * caller may be in the middle of any statement, whose view of the data must be the same afterwards.
      */
     Status (*call)(Session *s, RoutineCall *call);
     /* Releases what `compiled` holds outside routine->arena; `compiled` may be NULL. There may be no transaction. */
     void (*free)(Session *s, Routine *routine);
 } Language;
 
-/* For CREATE FUNCTION: compiles the routine to find its errors. Their positions are in its source. */
+/* Compiles a routine only to find its errors, for CREATE FUNCTION. Error positions refer to its source. */
 STATUS routine_validate(Session *s, Oid oid);
 
 /*
- * Calls a function that RETURNS trigger, compiled for `table`; NULL for an event trigger. EXECUTE is not asked for: CREATE TRIGGER has done that.
- * Fails with the function's errors, and with 54001 when the stack is nearly used up.
+ * Calls a trigger function, compiled for `table`, which is NULL for an event trigger. It does not check EXECUTE,
+ * because CREATE TRIGGER has done so. Fails with the function's errors, and with 54001 when the stack is nearly used
+ * up.
  */
 STATUS routine_call_trigger(Session *s, Oid function, const CatRelation *table, struct TriggerCall *trigger);
 

@@ -9,15 +9,24 @@
 
 #include "session/session.h"
 
-/* Each may be NULL. */
+/* The texts of an error. Each may be NULL. */
 typedef struct ErrorTexts {
     const char *message, *detail, *hint;
 } ErrorTexts;
 
-/* `io_error` has just been made of these texts. Without memory it stays as it is. */
+/*
+ * Saves the full texts in the session if `io_error`, which has just been made of them, has truncated any, and sets its
+ * whole_id. Without memory the error stays as it is.
+ */
 void whole_error_keep(Session *s, const ErrorTexts *texts, Error *io_error);
-/* The whole texts if they are still kept, and otherwise the error's own. Valid until the session runs a statement. */
+
+/*
+ * Returns the error's full texts if they are still saved, and otherwise its own. They are valid until the session runs
+ * a statement.
+ */
 ErrorTexts whole_error_texts(const Session *s, const Error *error);
+
+/* Frees all error texts that the session has saved. */
 void whole_errors_done(Session *s);
 
 #endif

@@ -24,6 +24,10 @@ static const char *const COMMON[][2] = {
     {"cluster_single_group", "off"},
 };
 
+/*
+ * Opens a worker's session in o.database, or if that is NULL in the database with this OID. Fails with 55006 if that
+ * one is renamed or dropped meanwhile.
+ */
 static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session **out_session)
 {
     if (o.database != NULL) {
@@ -33,7 +37,9 @@ static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session
     EngineNames names;
     Session *s = NULL;
     TRY(engine_names(cx, e, database, &names));
-    o.user = o.user != NULL ? o.user : names.admin;
+    if (o.user == NULL) {
+        o.user = names.admin;
+    }
     o.database = names.database;
     if (names.database[0] == '\0') {
         return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database %u is gone or takes no connections", database);
@@ -74,7 +80,9 @@ Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, E
     SessionOptions o = *own;
     o.settings = settings;
     o.n_settings += (uint32_t)ARRAY_LEN(COMMON);
-    o.pid = o.pid != 0 ? o.pid : engine_new_pid(e);
+    if (o.pid == 0) {
+        o.pid = engine_new_pid(e);
+    }
     o.internal = true;
     Arena arena;
     Ctx cx;

@@ -1,5 +1,5 @@
 /*
- * session/worker.h: sessions for the engine's own work.
+ * session/worker.h: opens sessions for the engine's background workers.
  *
  * ALTER SYSTEM, ALTER DATABASE and ALTER ROLE must not stop a worker, so its session overrides timeouts, the defaults
  * of transactions and the role. It keeps the settings that give users' code its meaning, such as search_path and
@@ -16,6 +16,7 @@
  * one. Fails with 3D000 if the database is gone or takes no connections, and with 55006 if it loses its name meanwhile.
  */
 STATUS session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session);
+
 /* Lets the database's stored settings outrank those of the worker's role. Needs a transaction, and the same `own`. */
 STATUS session_worker_prefer_database(Session *s, const SessionOptions *own);
 
@@ -23,7 +24,10 @@ STATUS session_worker_prefer_database(Session *s, const SessionOptions *own);
 #define WORKER_SETTINGS(...)                                                                                           \
     .settings = (const char *const[]){__VA_ARGS__},                                                                    \
     .n_settings = sizeof((const char *[]){__VA_ARGS__}) / (2 * sizeof(char *))
-/* Unlike wal_wait it heeds interrupts, so that a node without a majority can stop. */
+/*
+ * Waits until the WAL is durable up to `gate`. Unlike wal_wait it can be interrupted, so that a node without a majority
+ * can stop.
+ */
 STATUS engine_await_log(Ctx *cx, Engine *e, Lsn gate);
 
 #endif

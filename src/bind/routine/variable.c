@@ -26,7 +26,7 @@ static Status parameter(Binder *b, uint32_t number, const ValueType *type, int32
     return expr_param(&b->c.b, EXPR_PARAM_EXTERN, number, type, location, out);
 }
 
-/* v->n_fields: it has none of that name. */
+/* Returns the index of the field called `name`, or v->n_fields if there is none. It tries the index `likely` first. */
 static uint32_t field_named(const BindVariable *v, const char *name, uint32_t likely)
 {
     uint32_t at = likely < v->n_fields && strcmp(v->field_names[likely], name) == 0 ? likely : 0;

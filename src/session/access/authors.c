@@ -274,6 +274,10 @@ static Status explain(Session *s, Status st)
                : st;
 }
 
+/*
+ * Calls `work` as the author if `becomes_author`, and otherwise restricted to what the author may also do. Afterwards
+ * it restores the role, the confined settings and the search path.
+ */
 static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*work)(void *arg), void *arg)
 {
     SessionPrivate *own = s->own;
@@ -294,10 +298,14 @@ static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*
                            .settings_mark = settings_mark(s->settings)};
     f->user = becomes_author ? author : s->role;
     f->author = becomes_author ? 0 : author;
-    f->starter = f->starter != 0 ? f->starter : s->role;
+    if (f->starter == 0) {
+        f->starter = s->role;
+    }
     f->is_lowered = true;
     if (becomes_author) {
-        f->caller = f->caller != 0 ? f->caller : s->view.role;
+        if (f->caller == 0) {
+            f->caller = s->view.role;
+        }
         s->view.role =
             s->view.role == s->role ? author : s->view.role; /* else the lower owner of a foreign key's table */
         s->role = s->sys.role = author;
@@ -354,7 +362,9 @@ Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
     if (is_protected && code->built_in == NULL) {
         return work(arg);
     }
-    author = is_protected ? ROLE_ADMINISTRATOR : author;
+    if (is_protected) {
+        author = ROLE_ADMINISTRATOR;
+    }
     bool lender_is_protected = false;
     TRY(lender != s->role ? authors_is_protected(s, lender, &lender_is_protected) : ST_OK);
     s->view.role = lender_is_protected ? s->role : lender;
@@ -363,6 +373,8 @@ Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
     f->caller = lender_is_protected ? lender : caller;
     const Status st = run_for_lower(s, code, author, work, arg);
     f->caller = caller;
-    s->view.role = lender_is_protected ? lender : s->view.role;
+    if (lender_is_protected) {
+        s->view.role = lender;
+    }
     return lender_is_protected ? explain(s, st) : st;
 }

@@ -46,7 +46,9 @@ Status caller_note_path(Session *s, SettingHow how)
     Str path = {0};
     if (s->own->frame->is_lowered && feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES)) {
         path = setting_str(s->settings, SETTING_search_path);
-        path = path.len > 0 ? path : STR_LIT("\"\"");
+        if (path.len == 0) {
+            path = STR_LIT("\"\"");
+        }
     } else if (!setting_touched_since(s->settings, SETTING_requested_search_path, 0)) {
         return ST_OK;
     }
@@ -112,7 +114,9 @@ static Status find_for_caller(Session *s, const BareName *bare, CatObject *out_s
             TRY(facts_may_search(s, out_schema->oid, &is_found));
         }
     }
-    out_schema->oid = is_found ? out_schema->oid : 0;
+    if (!is_found) {
+        out_schema->oid = 0;
+    }
     return ST_OK;
 }
 

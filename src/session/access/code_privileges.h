@@ -1,9 +1,11 @@
 /*
- * session/access/code_privileges.h: the setting code_privileges, which says whether the rule on authors applies (authors.h).
+ * session/access/code_privileges.h: the setting code_privileges, which says whether the rule on authors applies
+ * (authors.h).
  *
  * Invariants
  *  P1  Only a superuser changes the setting (setting_rights.c). No privilege on it can be granted.
- *  P2  `auto` reads as `author` for whoever can see that pg_administrator has had a member. Otherwise it acts as `caller`.
+ *  P2  `auto` reads as `author` for whoever can see that pg_administrator has had a member. Otherwise it acts as
+ *      `caller`.
  *  P3  Workers, maintenance and statements that the engine runs as a superuser have `author`, whatever the setting is.
  *  P4  Nothing that was bound under one value starts under the other (code_privileges_follow_settings).
  *  P5  Code with an author's label is under the rule with any value (catalog/rights/authorship.h).
@@ -13,24 +15,52 @@
 
 #include "session/services.h"
 
-/* Is code without a label under the rule now? It always is when restricted code starts it. */
+/*
+ * Returns whether the rule on authors now applies to code without an author's label. It always does inside restricted
+ * code.
+ */
 bool code_privileges_are_authors(const Session *s);
-/* The same for what a definition stores or refuses, on which all groups must agree. */
+
+/*
+ * Returns whether the rule on authors applies to what DDL stores or refuses. It ignores the running code, because all
+ * groups of a cluster must get the same answer.
+ */
 bool code_privileges_bind_definitions(const Session *s);
-/* Does code keep its author when a protected role acquires it (ddl/role/handover.h)? */
+
+/* Sets *out_keep to whether code keeps its author when a protected role becomes its owner (ddl/role/handover.h). */
 STATUS code_privileges_keep_authors(Session *s, bool *out_keep);
-/* For FrameOptions.author: the author of an object that `owner` owns, or 0 if its code runs as the caller. */
+
+/*
+ * Returns the value of FrameOptions.author for the code of an object with this author and owner: `author`, or 0 if the
+ * code runs as its caller.
+ */
 Oid code_privileges_binding_author(const Session *s, Oid author, Oid owner);
 
-/* P3, as SET or SET LOCAL would do it. The caller undoes the latter. */
+/*
+ * Sets code_privileges to `author` for the engine's own work (P3), as SET or SET LOCAL would. The caller undoes a local
+ * setting.
+ */
 STATUS code_privileges_impose(Session *s, SettingHow how);
-/* For a new participant, which has `author` until its coordinator sends a value. Earlier releases send none. */
+
+/*
+ * Sets code_privileges to `author` in a new participant session, until its coordinator sends a value. Earlier releases
+ * send none.
+ */
 STATUS code_privileges_await_coordinator(Session *s);
-/* P2, by the session's view of the catalog. */
+
+/*
+ * Decides what `auto` means: `author` if the session's view of the catalog shows that pg_administrator has had a member
+ * (P2).
+ */
 STATUS code_privileges_resolve_auto(Session *s);
-/* Before pg_administrator gets a member. It tells the client what the first one changes. */
+
+/*
+ * Records in the catalog that pg_administrator is about to get a member. It sends a notice if that changes the meaning
+ * of `auto`, and a warning under `caller`.
+ */
 STATUS code_privileges_note_administrator(Session *s);
-/* After the settings have changed. */
+
+/* Updates the session's cached flags for code_privileges and requested_search_path, after settings have changed. */
 void code_privileges_follow_settings(Session *s);
 
 #endif

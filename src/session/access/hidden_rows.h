@@ -17,10 +17,15 @@
 
 #include "session/services.h"
 
-/* Returns CodeContext.row_watch for the code that is running. */
+/*
+ * Returns the function call with which a plan reports a hidden row (CodeContext.row_watch). Returns NULL if the running
+ * code cannot be watched, as in internal sessions and across groups.
+ */
 const FnCall *hidden_rows_watch(const Session *s);
-/* Fails with 42501 if a row has been hidden (H3). */
+
+/* Fails with 42501 if a policy has hidden a row during the client's statement (H3). */
 STATUS hidden_rows_check(Session *s);
+
 /*
  * Ends a client's request that has failed with `st`, and forgets the hidden row. The row's absence may have caused the
  * error, so 42501 replaces it. Returns the status to report.

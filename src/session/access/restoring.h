@@ -1,10 +1,11 @@
 /*
- * session/access/restoring.h: when a superuser's restore lets a lower role's code read by a loan (catalog/rights/loan.h).
+ * session/access/restoring.h: decides when, during a superuser's restore, an unprivileged role's code may read objects
+ * before the dump has granted it the privileges. Such a read is a *loan* (catalog/rights/loan.h).
  *
- * A dump grants privileges last, so checks, generated columns, indexes and partition keys run before their authors have any.
- * A *load* is a statement as dumps have them that runs such code, and no other: COPY or INSERT of constants into all columns
- * of a table without triggers and rules, CREATE INDEX, ADD CONSTRAINT and ATTACH PARTITION. The setting restoring_table names
- * its table, and so reaches the other groups of a cluster.
+ * A dump grants privileges last, so checks, generated columns, indexes and partition keys run before their authors have
+ * any. A *load* is a statement of the kind that dumps contain, which runs such code and no other: COPY or INSERT of
+ * constants into all columns of a table without triggers and rules, CREATE INDEX, ADD CONSTRAINT and ATTACH PARTITION.
+ * The setting restoring_table names its table, and so reaches the other groups of a cluster.
  *
  * Invariants
  *  L1  Only a load borrows, and only user objects that pg_readonly reads and that have no grants yet.
@@ -19,21 +20,52 @@
 
 #include "session/services.h"
 
-/* Is the client's statement part of a superuser's restore? */
+/*
+ * Returns whether the client's statement is part of a restore: a superuser's session has itself turned
+ * check_function_bodies off, as dumps do.
+ */
 bool restoring_is_on(const Session *s);
-/* Before a statement of the client runs. With `tree` NULL before it is planned, which ends the last load. */
+
+/*
+ * Ends the previous load, and begins a new one if the client's statement `tree` is a load. Call it with NULL before a
+ * statement is planned, and with its tree before it runs.
+ */
 STATUS restoring_note_statement(Session *s, const AstNode *tree);
-/* After the settings have changed. */
+
+/*
+ * Begins or ends a load in a participant session when its coordinator has changed restoring_table, and keeps the
+ * restrictions of L2 in force. Call it after settings have changed.
+ */
 void restoring_follow_settings(Session *s);
-/* 42501 if L2 forbids the running code to do `what`. */
+
+/*
+ * Fails with 42501 if the running code holds a loan, and so must have no side effects (L2). `what` names the action in
+ * the message.
+ */
 STATUS restoring_refuse(Session *s, const char *what);
-/* The same before a plan starts during a load. */
+
+/*
+ * Checks a plan that is about to start during a load. Fails with 42501 if its changes of rows would remain although a
+ * loan is held (L2).
+ */
 STATUS restoring_admit_plan(Session *s, const LogicalStatement *l);
-/* L5, before the engine changes, checks, indexes or analyzes the table's rows: 42501, or in a load L2 begins. */
+
+/*
+ * Checks a table with generated columns before the engine changes, checks, indexes or analyzes its rows. If the table
+ * is closed by a loan, it fails with 42501; during a load it imposes the restrictions of L2 instead (L5).
+ */
 STATUS restoring_admit_table(Session *s, const CatRelation *table);
-/* Runs a volatile routine during a load, and rolls its changes of rows back if L2 has begun by its end. */
+
+/*
+ * Calls `work`, which runs a volatile routine during a load. It rolls back the routine's changes of rows if a loan is
+ * held when the routine ends (L2).
+ */
 STATUS restoring_call(Session *s, Status (*work)(void *arg), void *arg);
-/* Before a SECURITY DEFINER routine runs during a load. The dump may yet revoke a protected role's, so L2 begins. */
+
+/*
+ * Imposes the restrictions of L2 before a protected role's SECURITY DEFINER routine runs during a load, because the
+ * dump may yet revoke the privilege to call it.
+ */
 STATUS restoring_enter_definer(Session *s, Oid owner);
 
 #endif

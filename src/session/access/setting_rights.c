@@ -23,7 +23,10 @@ static bool is_limit_of_role(SettingId id)
            id == SETTING_temp_file_limit;
 }
 
-/* Any privileged string may name a path or a program, so one is reserved unless it is listed here. */
+/*
+ * Returns whether the setting is withheld from pg_administrator. Any privileged string may name a path or a program, so
+ * it is withheld unless it is listed here.
+ */
 static bool is_reserved(SettingId id)
 {
     if (id == SETTING_COUNT) {
@@ -111,7 +114,9 @@ Status session_may_set(Session *s, Str name, SettingTarget target)
         TRY(catalog_parameter_rights(&s->cx, &s->view, name, s->role, &granted, NULL));
         may = (granted & ACL_ALTER_SYSTEM) != 0;
     }
-    name = id != SETTING_COUNT ? str_from(setting_defs[id].name) : name;
+    if (id != SETTING_COUNT) {
+        name = str_from(setting_defs[id].name);
+    }
     return may ? ST_OK
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set parameter \"%.*s\"",
                          (int)name.len, name.p);

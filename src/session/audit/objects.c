@@ -85,6 +85,7 @@ static void put_children(StrBuf *out, AstNode *tree, Status (*put)(void *arg, As
     ASSERT(st == ST_OK);
 }
 
+/* Appends the names of the objects that a statement's syntax tree mentions. */
 static void put_objects(StrBuf *out, AstNode *tree)
 {
     switch (tree->tag) {

@@ -99,9 +99,13 @@ static Status append_in_transaction(Session *s, const AuditRecord *record)
     TRY(append(s, record, &seq));
     if (seq != 0 && (cls & AUDIT_CHANGES) != 0) {
         a->changed |= cls;
-        a->first_seq = a->last_seq == 0 ? seq : a->first_seq;
+        if (a->last_seq == 0) {
+            a->first_seq = seq;
+        }
         a->last_seq = seq;
-        a->unsynced_seq = (cls & AUDIT_DURABLE) != 0 ? seq : a->unsynced_seq;
+        if ((cls & AUDIT_DURABLE) != 0) {
+            a->unsynced_seq = seq;
+        }
     }
     return ST_OK;
 }
@@ -291,6 +295,10 @@ Status audit_server_file(Session *s, Str path, Status st)
 
 /* ---- events ---- */
 
+/*
+ * Writes an audit record of the running statement in class `cls`. With `is_change` it is part of the transaction;
+ * otherwise it is durable on return.
+ */
 static Status record_event(Session *s, AuditClass cls, Str object, bool is_change)
 {
     Portal *p = s->own->portals.running;
@@ -311,7 +319,9 @@ static Status record_event(Session *s, AuditClass cls, Str object, bool is_chang
     AuditRecord record = record_in_transaction(s, AUDIT_BIT(cls), succeeded);
     record.object = object;
     record.statement = strbuf_str(&text);
-    record.xid = is_change ? record.xid : 0; /* so that no ROLLBACK seems to undo it */
+    if (!is_change) {
+        record.xid = 0; /* so that no ROLLBACK seems to undo it */
+    }
     const Status st = text.failed ? ctx_nomem(&s->cx, text.len)
                       : is_change ? append_in_transaction(s, &record)
                                   : append(s, &record, &seq);
@@ -397,7 +407,11 @@ void audit_rolled_back(Session *s, uint64_t mark, const char *statement)
     record.statement = str_from(statement);
     /* What follows may commit, and a power cut must not leave the undone records looking like part of that. */
     const uint64_t seq = record.xid != 0 ? append_or_log(s, &record) : 0;
-    a->unsynced_seq = a->unsynced_seq != 0 && seq != 0 ? seq : a->unsynced_seq;
+    if (a->unsynced_seq != 0 && seq != 0) {
+        a->unsynced_seq = seq;
+    }
     a->last_seq = mark;
-    a->changed = mark != 0 ? a->changed : 0;
+    if (mark == 0) {
+        a->changed = 0;
+    }
 }

@@ -17,12 +17,17 @@ typedef struct EngineCredentials {
     _Atomic uint32_t token_sessions;
 } EngineCredentials;
 
+/* Initialize the engine's ban table and its limiter of password hashing, and free them. */
 void credentials_init(Engine *e);
 void credentials_done(Engine *e);
 
+/* Stops the threads of engine_watch_tokens and waits for them, if they were started. */
 void token_watch_stop(Engine *e);
-/* A session that came in by a token has been listed, or is no longer. */
+
+/* Counts a new session that has logged in with a token, and wakes the watching thread for the first one. */
 void token_watch_add(Engine *e);
+
+/* Takes an ended session out of the count of sessions that have logged in with a token. */
 void token_watch_remove(Engine *e);
 
 #endif

@@ -288,7 +288,9 @@ static Status take_statement(Session *s, OffloadReader *r, const char *name, Sou
     }
     Statement *st = &(*out_source)->statements[0];
     TRY(check(r, !from_sql || (st->tree != NULL && st->tree->tag == AST_PREPARE_STMT), &s->error));
-    st->tree = from_sql ? ((AstPrepareStmt *)st->tree)->query : st->tree;
+    if (from_sql) {
+        st->tree = ((AstPrepareStmt *)st->tree)->query;
+    }
     st->from_sql = from_sql;
     TRY(take_analysis(s, r, st));
     if (name[0] != '\0') {

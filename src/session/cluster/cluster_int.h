@@ -1,6 +1,6 @@
 /*
- * session/cluster/cluster_int.h: what a session keeps about its cluster. It starts as zeros, and the module `distributed`
- * makes and frees what the pointers lead to.
+ * session/cluster/cluster_int.h: a session's state in a cluster. It starts as zeros, and the module `distributed`
+ * allocates and frees what the pointers lead to.
  */
 #ifndef RDB_SESSION_CLUSTER_CLUSTER_INT_H
 #define RDB_SESSION_CLUSTER_CLUSTER_INT_H

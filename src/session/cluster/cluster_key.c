@@ -63,7 +63,9 @@ static Status look_up(void *key_name, Ctx *cx, CatView *v)
         return err_set(cx->err, st, "relation \"%.*s.%.*s\" does not exist", (int)name->schema.len, name->schema.p,
                        (int)name->table.len, name->table.p);
     }
-    st = st == ST_OK ? find_owner(cx, rel, name->value, &name->owner) : st;
+    if (st == ST_OK) {
+        st = find_owner(cx, rel, name->value, &name->owner);
+    }
     catalog_release(rel);
     return st;
 }

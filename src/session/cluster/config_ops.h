@@ -1,6 +1,6 @@
 /*
- * session/cluster/config_ops.h: what an engine of the home group asks of the configuration that its cluster shares
- * (distributed/config/README.md), through EngineCluster.config.
+ * session/cluster/config_ops.h: the callbacks (EngineCluster.config) through which an engine of the home group changes
+ * the configuration that its cluster shares. See distributed/config/README.md.
  */
 #ifndef RDB_SESSION_CLUSTER_CONFIG_OPS_H
 #define RDB_SESSION_CLUSTER_CONFIG_OPS_H
@@ -10,19 +10,23 @@
 
 typedef struct ClusterConfigOps {
     /*
-     * These two commit a change in the cluster, on any node, and give the nodes that are up a moment to take it. They need
-     * FEATURE_SHARED_CONFIG. After a failure the change may have been committed. `value` p NULL resets the parameter, and
-     * `id` SETTING_COUNT all shared ones.
+     * Commits a new value of a parameter in the cluster, from any node, and gives the running nodes a moment to apply
+     * it. A `value` whose p is NULL resets the parameter, and SETTING_COUNT as `id` resets all shared ones. It needs
+     * FEATURE_SHARED_CONFIG. After a failure the change may have been committed.
      */
     Status (*alter)(void *arg, Ctx *cx, SettingId id, Str value);
+    /* Commits a request that all nodes reload their configuration, under the same conditions as `alter`. */
     Status (*reload)(void *arg, Ctx *cx);
-    /* The engine has read its files, and still holds Engine.reload_mutex. Does not wait. */
+    /* Reports that the engine has read its files. The engine still holds Engine.reload_mutex. It does not wait. */
     void (*reloaded)(void *arg);
-    /* The engine has replayed all of its predecessors' log, and has not started its archiver yet. */
+    /* Reports that the engine has replayed all of its predecessors' WAL, and has not started its archiver yet. */
     void (*promoting)(void *arg);
 } ClusterConfigOps;
 
-/* pg_reload_conf(), in session/settings/alter_system.c. */
+/*
+ * Implements pg_reload_conf(): reloads the configuration, in a cluster on all nodes if that is possible
+ * (session/settings/alter_system.c).
+ */
 STATUS session_reload_configuration(Session *s);
 
 #endif

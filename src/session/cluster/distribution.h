@@ -1,8 +1,9 @@
 /*
- * session/cluster/distribution.h: where transactions and statements meet the other Raft groups of a cluster. The module
- * `distributed` fills the table. Private to session and to that module.
+ * session/cluster/distribution.h: the hooks through which transactions and statements reach the other Raft groups of a
+ * cluster. The module `distributed` fills the table. Private to session and to that module.
  *
- * The callers test what the comments name, so that a session which uses no other group pays a comparison.
+ * Each section names a condition that callers test first, so a session that uses no other group pays only for a
+ * comparison.
  */
 #ifndef RDB_SESSION_CLUSTER_DISTRIBUTION_H
 #define RDB_SESSION_CLUSTER_DISTRIBUTION_H
@@ -17,116 +18,161 @@ struct Invocation;
 typedef struct Distribution {
     /* ---- transactions of sessions with own->cluster.coordinator ---- */
 
-    void (*before_statement)(Session *s);  /* before it takes its command number */
-    bool (*has_written)(const Session *s); /* has the transaction written in another group? */
-    /* Before ON COMMIT drops tables, which the participants' deferred triggers must still know of. */
+    /* Raises the command number past those used in other groups, before a new statement takes its own. */
+    void (*before_statement)(Session *s);
+    /* Returns whether the transaction has written in another group. */
+    bool (*has_written)(const Session *s);
+    /*
+     * Notes the temporary tables before ON COMMIT drops any, because the participants' deferred triggers must still
+     * know of them.
+     */
     Status (*note_temporaries)(Session *s);
-    /* No statement may run afterwards. *out_is_shared: `commit` is to commit the transaction. */
+    /*
+     * Prepares the other groups for the commit, and sets *out_is_shared if `commit` must commit the transaction. No
+     * statement may run afterwards.
+     */
     Status (*before_commit)(Session *s, bool *out_is_shared);
     /*
-     * In place of catalog_commit: commits the transaction everywhere, or nowhere. On failure the caller rolls back. 08007 if
-     * the outcome is not known; if s->txn is NULL then, the caller ends it as one that has committed.
+     * Commits the transaction in all groups or in none, in place of catalog_commit. On failure the caller rolls back.
+     * Fails with 08007 if the outcome is not known; if s->txn is NULL then, the caller ends it as one that has
+     * committed.
      */
     Status (*commit)(Session *s, Lsn *out_gate);
-    Status (*refuse_prepare)(Session *s); /* 0A000 if the transaction has used other groups */
-    /* These two keep the session's error, and cannot be interrupted. */
+    /* Fails with 0A000 if the transaction has used other groups. */
+    Status (*refuse_prepare)(Session *s);
+    /* Rolls the participants back to a savepoint. It preserves the session's error, and cannot be interrupted. */
     void (*roll_back_to)(Session *s, uint32_t savepoint);
+    /* Ends the transaction in the participants. It preserves the session's error, and cannot be interrupted. */
     void (*transaction_ended)(Session *s, bool committed);
-    Status (*export_snapshot)(Session *s); /* at the end of a statement, which may have exported the snapshot */
+    /*
+     * Extends an exported snapshot to the other groups. It is called at the end of a statement that may have exported
+     * one.
+     */
+    Status (*export_snapshot)(Session *s);
+    /* Releases what view_begin has set up for `owner`. */
     void (*view_end)(Session *s, const void *owner);
-    void (*rest)(Session *s); /* session_rest */
+    /* Releases what the coordinator of an idle session does not need (session_rest). */
+    void (*rest)(Session *s);
 
     /* ---- sessions with own->cluster.participant ---- */
 
-    void (*close_runs)(Session *s);                    /* before their transaction ends */
-    void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
+    /* Closes the participant's running executions, before its transaction ends. */
+    void (*close_runs)(Session *s);
+    /* Notes that the participant rolls back to the savepoint of this number. */
+    void (*note_undo)(Session *s, uint32_t savepoint);
+    /* Implements session_need_client. */
     Status (*need_client)(Session *s);
-    bool (*keeps_event_order)(const Session *s); /* references_keep_order of the coordinator */
-    /* Whenever their search path is made: so many of its schemas come before the temporary one. */
+    /* Returns the coordinator's value of references_keep_order. */
+    bool (*keeps_event_order)(const Session *s);
+    /* Notes that `place` schemas come before the temporary one. It is called whenever the search path is computed. */
     void (*place_temporaries)(Session *s, uint32_t place);
 
     /* ---- sessions with own->cluster.shard_writes, which have changed a reference table or another group ---- */
 
-    /* Before a nested statement or a savepoint: sends the changed rows of reference tables that wait. */
+    /* Sends the pending changes of reference tables to the other groups, before a nested statement or a savepoint. */
     Status (*writes_send)(Session *s);
-    /* At the end of a statement: sends them too, and has the groups settle one generation of the events that it has left there. */
+    /*
+     * Sends the pending changes at the end of a statement, and has the groups process one generation of the events that
+     * it has queued there.
+     */
     Status (*writes_settle)(Session *s, bool *out_has_more);
-    Status (*writes_modes_set)(Session *s, bool checks); /* after SET CONSTRAINTS; `checks`: some are immediate now */
-    void (*writes_back)(Session *s, bool ends);          /* after a rollback to a savepoint, or the transaction's end */
+    /* Passes SET CONSTRAINTS on to the other groups. `checks` says that some constraints have become immediate. */
+    Status (*writes_modes_set)(Session *s, bool checks);
+    /* Discards pending changes after a rollback to a savepoint, or at the end of the transaction (`ends`). */
+    void (*writes_back)(Session *s, bool ends);
+    /* Frees the session's shard_writes. */
     void (*writes_done)(Session *s);
 
     /* ---- engines with links ---- */
 
-    /* A transaction above READ COMMITTED has taken its snapshot, or has imported it. */
-    Status (*first_snapshot)(Session *s, const Portal *running); /* `running` may be NULL */
+    /* Reports that a transaction above READ COMMITTED has taken its snapshot. `running` may be NULL. */
+    Status (*first_snapshot)(Session *s, const Portal *running);
+    /* Reports that a transaction above READ COMMITTED has imported its snapshot. */
     Status (*import_snapshot)(Session *s);
+    /* Implements remote_plan_begins. */
     Status (*view_begin)(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);
     /*
-     * These two keep all shards of the tables in their groups until the transaction ends. *out_is_current false: shards
-     * have moved since the statement was bound.
+     * Keeps all shards of the statement's tables in their groups until the transaction ends. *out_is_current is false
+     * if shards have moved since the statement was bound.
      */
     Status (*lock_shards)(Session *s, const LogicalStatement *l, bool *out_is_current);
+    /* Keeps all shards of one table in their groups until the transaction ends. */
     Status (*lock_shards_of)(Session *s, const CatRelation *rel);
-    Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
-    /* Outside home: catalog_prepare for a user's transaction, which then keeps the group from retiring. */
+    /* Fails unless a client's session may run in this group, which is not the home group. */
+    Status (*admit_client)(Session *s);
+    /*
+     * Prepares a user's transaction outside the home group, as catalog_prepare does. It then keeps the group from
+     * retiring.
+     */
     Status (*prepare_here)(Session *s, Str gid, StrBuf *sections);
     /*
-     * COMMIT PREPARED or ROLLBACK PREPARED of the parts of a distributed transaction, or of a user's transaction in a
-     * draining group. *out_is_found false: neither has that name.
+     * Runs COMMIT PREPARED or ROLLBACK PREPARED of the parts of a distributed transaction, or of a user's transaction
+     * in a draining group. *out_is_found is false if neither has that name.
      */
     Status (*end_elsewhere)(Session *s, Str name, bool commits, bool *out_is_found);
     /*
-     * two_phase_end_claimed for a transaction with changes that home must record. The session is in a transaction at READ
-     * COMMITTED that has done nothing, and the caller rolls back what is left of that.
+     * Ends a prepared transaction whose changes the home group must record, as two_phase_end_claimed does. The session
+     * is in a transaction at READ COMMITTED that has done nothing, and the caller rolls back what is left of that.
      */
     Status (*end_prepared)(Session *s, Txn **io_txn, bool commits);
     /*
-     * Sets *io_role to the login role of the session that has this pid in another group, or to 0 if there is none. With `bits` it
-     * interrupts that session, but only if *io_role has named its role already.
+     * Sets *io_role to the login role of the session that has this pid in another group, or to 0 if there is none. With
+     * `bits` it interrupts that session, but only if *io_role has named its role already.
      */
     Status (*signal_elsewhere)(Session *s, int32_t pid, uint32_t bits, Oid *io_role);
-    /* routine_invoke, by the client's own statement. It may run the routine in another group. */
+    /* Runs a routine that the client's own statement calls (routine_invoke), possibly in another group. */
     Status (*invoke)(Session *s, const struct Invocation *call);
     const SysGroups *sys_groups;
 
     /* ---- clients' sessions outside home, whose notifications pass through home ---- */
 
-    Status (*admit_notify)(Session *s, const char *command); /* before LISTEN and NOTIFY */
+    /* Checks that LISTEN or NOTIFY can be used in this session. */
+    Status (*admit_notify)(Session *s, const char *command);
+    /* Starts listening on the channel in the home group. */
     Status (*subscribe)(Session *s, const char *channel);
+    /* Stops listening on the channel in the home group. */
     void (*unsubscribe)(Session *s, const char *channel);
-    /* As session_next_notification. It may give one of a channel that the session has left. */
+    /*
+     * Takes the next notification, as session_next_notification does. It may be of a channel that the session has left.
+     */
     bool (*next_notification)(Session *s, SessionNotification *out);
 
     /* ---- all engines ---- */
 
-    /* Calls `run` for a statement that defines something, and repeats the definition in the other groups. `name` is for errors. */
+    /*
+     * Calls `run` for a statement that defines something, and repeats the definition in the other groups. `name` is for
+     * errors.
+     */
     Status (*define)(Session *s, const char *name, const AstNode *tree, Str text, Status (*run)(Session *s, void *arg),
                      void *arg);
-    /* LOCK TABLE has locked the table here. Locks it in the other groups too, if it has rows there and the mode keeps writers out. */
+    /* Extends a LOCK TABLE to the other groups, if the table has rows there and the mode excludes writers. */
     Status (*lock_table)(Session *s, const CatRelation *rel, LockMode mode, LockWait wait);
     const ExecShardWrites *write_hooks;
-    /* The rows that the other nodes have in the leader's pg_stat_activity. */
+    /* Calls `fn` for each row that the other nodes have in the leader's pg_stat_activity. */
     Status (*each_sender)(Engine *e, Status (*fn)(void *arg, const SysActivity *a), void *arg);
-    int64_t (*archives_lag_us)(Ctx *cx, Engine *e); /* the longest lag of the archive of another group */
+    /* Returns the longest lag of the archive of another group. */
+    int64_t (*archives_lag_us)(Ctx *cx, Engine *e);
 } Distribution;
 
+/* Returns the engine's table of hooks. */
 static inline const Distribution *distribution(const Session *s)
 {
     return s->engine->modules->distribution;
 }
 
-/* Has the transaction written in another group? Any session may ask. */
+/* Returns whether the transaction has written in another group. It may be called for any session. */
 static inline bool session_wrote_remotely(const Session *s)
 {
     return UNLIKELY(s->own->cluster.coordinator != NULL) && distribution(s)->has_written(s);
 }
 
 /*
- * The statement has taken its snapshot and is about to start its plan with `env`, whose parameters are set. Agrees on the snapshot
- * with the groups that it reads, and sets env->remote. That lasts until remote_plan_ends for the same owner, a portal or a frame.
- * It locks the shards that the parameters name. If they have moved since the plan was made, it fails with 40001; but for a portal
- * of PORTAL_PLANNED it gives ST_RETRY, with no error recorded. In a participant it may give ST_END for such a portal: the
- * coordinator has run the statement, and the portal has its rows.
+ * Prepares a plan's execution in other groups: agrees on the snapshot with the groups that it reads, locks the shards
+ * that its parameters name, and sets env->remote. The statement has taken its snapshot, and the parameters in `env` are
+ * set. The effect lasts until remote_plan_ends for the same `owner`, a portal or a frame. If shards have moved since
+ * planning, it fails with 40001; for a PORTAL_PLANNED portal it returns ST_RETRY instead, with no error recorded. In a
+ * participant it may return ST_END for such a portal, which means that the coordinator has run the statement and the
+ * portal has its rows.
  */
 static inline Status remote_plan_begins(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {
@@ -135,8 +181,8 @@ static inline Status remote_plan_begins(Session *s, const Plan *p, const void *o
 }
 
 /*
- * Locks the shards early, for a caller that cannot replace the plan once it is about to run. *out_is_current false: the
- * caller must make or check the plan again now.
+ * Locks the plan's shards early, for a caller that cannot replace the plan once it is about to run. If *out_is_current
+ * is false, shards have moved, and the caller must make or check the plan again.
  */
 static inline Status plan_lock_shards(Session *s, const Plan *p, bool *out_is_current)
 {
@@ -144,6 +190,7 @@ static inline Status plan_lock_shards(Session *s, const Plan *p, bool *out_is_cu
     return LIKELY(s->engine->links == NULL) ? ST_OK : distribution(s)->lock_shards(s, p->logical, out_is_current);
 }
 
+/* Releases what remote_plan_begins has set up for `owner`. */
 static inline void remote_plan_ends(Session *s, const void *owner)
 {
     if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
@@ -151,41 +198,54 @@ static inline void remote_plan_ends(Session *s, const void *owner)
     }
 }
 
-/* As env->remote of a portal: it is to execute Plan.uncut. */
+/* A marker in env->remote of a portal, which tells it to execute Plan.uncut. */
 extern const struct ExecRemote REMOTE_UNNEEDED;
 
 /*
- * Makes p->uncut, the statement's plan over the rows that this group owns, unless it is there. That has the output of
- * `p`, and lives as long. *out_has false: there is none for this execution.
+ * Builds p->uncut unless it exists: a local plan of the whole statement over the rows that this group owns. It has the
+ * same output as `p`, and lives as long. *out_has is false if no such plan suits this execution.
  */
 STATUS plan_uncut(Session *s, Plan *p, bool *out_has);
 
-/* Before what only the client's own session can do. In a shipped call it fails, and the coordinator runs the call. */
+/*
+ * Checks that this is the client's own session, before an action that needs it. In a call that was shipped to a
+ * participant it fails, and the coordinator then runs the call itself.
+ */
 static inline Status session_need_client(Session *s)
 {
     return UNLIKELY(s->own->cluster.participant != NULL) ? distribution(s)->need_client(s) : ST_OK;
 }
 
-/* 0A000 in a participant: "cannot <action> ...". */
+/* Fails with 0A000, "cannot <action> ...", if the session is a participant. */
 STATUS participant_refuse(Session *s, const char *action);
 
 /* ---- what `distributed` needs of the session beyond core.h ---- */
 
-/* notice.c: queues a notice that a participant has sent. `severity` is static. */
+/* Queues a participant's notice for the client (notice.c). `severity` must be a static string. */
 void notice_pass_on(Session *s, const char *severity, const Error *notice);
-/* notify.c: gives the notifications of the transaction to `fn`, and forgets them. */
+
+/* Calls `fn` for each notification that the transaction has sent, and then discards them (notify.c). */
 STATUS notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str payload), void *arg);
-/* LISTEN or UNLISTEN at once, whatever becomes of the transaction. */
+
+/* Starts or stops listening on a channel at once, whatever becomes of the transaction. It is only for participants. */
 STATUS notify_set_listening(Session *s, Str channel, bool listens);
-/* command.c: runs `run` in the frame of a definition, and has the session forget what it knew of names. */
+
+/* Calls `run` in a frame for DDL, and then invalidates what the session has cached about names (command.c). */
 STATUS command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg);
-/* For a changed row in a copy of a reference table: the checks and actions of the distributed tables that reference it. */
-Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+
 /*
- * deferred_put_modes appends the modes that SET CONSTRAINTS has set in this transaction. deferred_take_modes applies
- * them in a participant, and fails with 08P01 if they are malformed.
+ * Runs or queues the foreign-key checks and actions of the distributed tables that reference a changed row, in this
+ * group's copy of a reference table. `arg` is the session.
  */
+Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+
+/* Appends, in serialized form, the modes that SET CONSTRAINTS has set in this transaction. */
 void deferred_put_modes(const Session *s, StrBuf *out);
+
+/*
+ * Applies the output of deferred_put_modes in a participant, and runs the checks that have become immediate. Fails with
+ * 08P01 if it is malformed.
+ */
 STATUS deferred_take_modes(Session *s, Str modes);
 
 #endif

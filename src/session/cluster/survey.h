@@ -20,7 +20,7 @@ enum {
     SURVEY_ZONE_BYTES = 64,
 };
 
-/* The judgement of cluster/health, for the layers below it. */
+/* A member's health as cluster/health has judged it, in a form that lower layers can read. */
 typedef struct SurveyHealth {
     const char *name; /* static */
     bool is_ok, may_lead;
@@ -66,7 +66,7 @@ typedef struct ClusterSurvey {
     SurveyMember at[SURVEY_MEMBERS_MAX]; /* in the order of their ids */
 } ClusterSurvey;
 
-/* NULL = no member. */
+/* Returns the member with this node id, or NULL if there is none. */
 static inline const SurveyMember *survey_member(const ClusterSurvey *survey, uint32_t id)
 {
     for (uint32_t i = 0; i < survey->count; i++) {

@@ -139,7 +139,9 @@ static Status make_source(const RefWork *w, RefQuery q, const char *schema, Sour
     StrBuf sql;
     strbuf_init(&sql, &s->budget);
     Status st = put_query(w, q, schema, &sql);
-    st = st == ST_OK ? source_own(s, strbuf_str(&sql), out) : st;
+    if (st == ST_OK) {
+        st = source_own(s, strbuf_str(&sql), out);
+    }
     strbuf_done(&sql);
     TRY(st);
     bool of_child = q == REF_PARENT_OF_CHILD || q == REF_CHILD_OWN;
@@ -159,6 +161,10 @@ static Status make_source(const RefWork *w, RefQuery q, const char *schema, Sour
     return ST_OK;
 }
 
+/*
+ * Finds the parsed statement `q` of the event's foreign key in the session's cache. It builds the statement if it is
+ * missing, or if a table or a schema's name has changed.
+ */
 static Status source_of(const RefWork *w, RefQuery q, const CatObject *schema, Source **out)
 {
     Session *s = w->s;
@@ -213,8 +219,12 @@ Status references_param(Session *s, const ValueType *from, const HeapValue *v, c
     HeapValue copy = *v;
     strbuf_init(&text, &s->budget);
     Status st = type_out(&fx, from, copy.bytes, &text);
-    st = st == ST_OK && text.failed ? ctx_nomem(&s->cx, text.len) : st;
-    st = st == ST_OK ? type_in(&fx, to, strbuf_str(&text), s->cx.arena, &out->value) : st;
+    if (st == ST_OK && text.failed) {
+        st = ctx_nomem(&s->cx, text.len);
+    }
+    if (st == ST_OK) {
+        st = type_in(&fx, to, strbuf_str(&text), s->cx.arena, &out->value);
+    }
     strbuf_done(&text);
     return st;
 }

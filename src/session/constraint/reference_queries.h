@@ -8,10 +8,10 @@
 #include "session/core.h"
 
 typedef enum RefQuery {
-    REF_PARENT_OF_CHILD, /* is there a row with the child's key? */
-    REF_PARENT_AGAIN,    /* or with the key that the parent had? */
-    REF_CHILD,           /* does any row reference it? */
-    REF_CHILD_OWN,
+    REF_PARENT_OF_CHILD, /* finds a referenced row with the referencing row's key */
+    REF_PARENT_AGAIN,    /* finds a referenced row with the key that the changed one had */
+    REF_CHILD,           /* finds a row that references that key */
+    REF_CHILD_OWN,       /* finds a referencing row that still has the event's key */
     REF_DELETE,
     REF_UPDATE,
     REF_SET_NULL,
@@ -28,11 +28,12 @@ typedef struct RefWork {
 } RefWork;
 
 /*
- * Runs the statement for the event's key. *out_any: it has found a row. No privileges are checked, and what the
- * statement calls runs as the table's owner.
+ * Runs the statement `q` for the event's key, and sets *out_any to whether it has found a row. No privileges are
+ * checked, and the functions that it calls run as the table's owner.
  */
 STATUS references_query(const RefWork *w, RefQuery q, bool *out_any);
-/* A bit for each column. Only a key that MATCH FULL refuses becomes an event with any. */
+
+/* Returns a bit mask of the NULL columns in the event's key. Only a key that violates MATCH FULL is queued with any. */
 uint32_t references_null_columns(const RefEvent *e);
 
 #endif

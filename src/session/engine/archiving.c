@@ -108,6 +108,7 @@ static Str name_archive(const Engine *e, Str named, StrBuf *out)
     return node;
 }
 
+/* Creates the archiver from the current settings, or passes them to the existing one. */
 static Status configure(Ctx *cx, Engine *e)
 {
     const Str named = server_setting(e->settings, SETTING_archive_directory).s;

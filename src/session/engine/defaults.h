@@ -10,11 +10,15 @@
 #include "session/session.h"
 #include "settings/settings.h"
 
-/* In a transaction, at the login and whenever the session's generation has changed (session/invalidation.h). */
-STATUS session_read_defaults(Session *s);
 /*
- * For code without a session. Replaces *io_value by the directory's default of a Boolean, an enum, or an integer in
- * bytes or microseconds.
+ * Reads the directory's stored defaults into the session's settings. Call it in a transaction, at login and whenever
+ * the session's generation has changed (session/invalidation.h).
+ */
+STATUS session_read_defaults(Session *s);
+
+/*
+ * Replaces *io_value by the directory's stored default of the setting, if there is one. It is for code without a
+ * session. The setting must be a Boolean, an enum, or an integer, which is given in bytes or microseconds.
  */
 STATUS engine_read_default(Ctx *cx, Engine *e, SettingId id, int64_t *io_value);
 

@@ -215,7 +215,9 @@ void engine_encryption_reload(Engine *e)
     }
     Status st = read_master_keys(&cx, e, &keys);
     const bool has_keys = st == ST_OK;
-    st = has_keys ? keyring_set_masters(&cx, store_keyring(engine_store(e)), keys, &rotated) : st;
+    if (has_keys) {
+        st = keyring_set_masters(&cx, store_keyring(engine_store(e)), keys, &rotated);
+    }
     atomic_store_explicit(&e->encryption.keys_fail, st != ST_OK, memory_order_relaxed); /* relaxed: it is only shown */
     if (st != ST_OK && has_keys && st != ST_CONFIG_FILE_ERROR) {
         log_error(

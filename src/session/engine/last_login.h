@@ -13,11 +13,14 @@ typedef struct LastLogins {
     U64Map unsaved; /* role -> timestamp that rdb_login does not have yet */
 } LastLogins;
 
+/* Initialize an empty table of unsaved login times, and free it. */
 void last_logins_init(LastLogins *l, Budget *budget);
 void last_logins_done(LastLogins *l);
-/* Writes the noted times to rdb_login, and logs a failure. One thread at a time. */
+
+/* Writes the unsaved login times to rdb_login, and logs a failure. Only one thread may call it at a time. */
 void last_logins_save(Engine *e);
-/* *out_time is a timestamp, or NULL if the role has never logged in. */
+
+/* Sets *out_time to the timestamp of the role's last login, saved or not, or to NULL if it has never logged in. */
 STATUS last_login_of(Ctx *cx, Engine *e, CatView *v, Oid role, HeapValue *out_time);
 
 #endif

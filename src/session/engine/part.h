@@ -1,8 +1,9 @@
 /*
  * session/engine/part.h: the life cycle of a module that lies above the session and keeps state in an engine.
  *
- * `boot` lists the parts. What starts something runs in the order of that list, and what ends something in the reverse order.
- * Every function may be NULL. Those that end something also meet a part that is half opened, or was never reached.
+ * Such a module is a *part*, and `boot` lists the parts. Callbacks that start something run in the order of that list,
+ * and those that end something in the reverse order. Every callback may be NULL. Those that end something must cope
+ * with a part that was opened only partly, or not at all.
  */
 #ifndef RDB_SESSION_ENGINE_PART_H
 #define RDB_SESSION_ENGINE_PART_H
@@ -57,21 +58,46 @@ typedef struct EnginePart {
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
 } EnginePart;
 
-struct Registry *parts_registry(Engine *e); /* for STEP_REGISTER */
+/* Returns the engine's registry of functions, to which parts add theirs in STEP_REGISTER. */
+struct Registry *parts_registry(Engine *e);
 
-/* Each calls the function of its name in all parts. Those with a status stop at the first failure. */
+/* Calls `prepare` of every part, after the settings are read and before all steps. It stops at the first failure. */
 STATUS parts_prepare(Engine *e, const EngineOptions *o, Error *err);
+
+/* Calls every part's callback for this step of opening or promotion. It stops at the first failure. */
 STATUS parts_step(Ctx *cx, Engine *e, EngineStep step);
+
+/* Calls `interrupt` of every part in reverse order, to end the threads that wait for the replica. */
 void parts_interrupt(Engine *e);
+
+/* Calls `stop` of every part in reverse order, to end the threads that write. */
 void parts_stop(Engine *e);
+
+/* Calls `close` of every part in reverse order, when no session is left. */
 void parts_close(Engine *e, bool checkpoint);
+
+/* Calls `release` of every part in reverse order, to free its state. */
 void parts_release(Engine *e);
+
+/* Lets every part append its metrics to `out`. It stops at the first failure. */
 STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
+
+/* Tells every part that a transaction with DDL has committed. */
 void parts_definitions_changed(Engine *e);
+
+/* Tells every part that the configuration has been reloaded. */
 void parts_settings_changed(Engine *e);
+
+/* Tells every part that a client's request has arrived after a quiet period. */
 void parts_clients_resume(Engine *e);
+
+/* Tells every part of a NameChange, within the transaction of the DDL. It stops at the first failure. */
 STATUS parts_name_changed(Session *s, const NameChange *change);
+
+/* Tells every part, in reverse order, that the session is ending. */
 void parts_session_ends(Session *s);
+
+/* Returns whether any part keeps state in the session that prevents its reuse for another client. */
 bool parts_hold_session(const Session *s);
 
 #endif

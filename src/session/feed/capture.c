@@ -25,8 +25,12 @@ static Oid client_role(void *arg)
     }
     Oid role = s->role;
     for (const Frame *f = s->own->frame; f != NULL; f = f->parent) {
-        role = f->starter != 0 ? f->starter : role;
-        role = f->options.becomes_user ? f->outer.user : role;
+        if (f->starter != 0) {
+            role = f->starter;
+        }
+        if (f->options.becomes_user) {
+            role = f->outer.user;
+        }
     }
     return role;
 }

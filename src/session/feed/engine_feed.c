@@ -45,7 +45,9 @@ Status engine_feed_mend(void *arg, Ctx *cx)
         return ST_OK;
     }
     Status st = feed_open(cx, &config, &f);
-    st = st == ST_OK ? feed_start_over(cx, f, &had_events) : st;
+    if (st == ST_OK) {
+        st = feed_start_over(cx, f, &had_events);
+    }
     feed_free(f);
     if (had_events) {
         salvage_report(store_salvage(engine_store(e)), FINDING_LOSS,

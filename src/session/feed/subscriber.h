@@ -11,22 +11,34 @@
 
 /* ---- between transactions; a failure leaves session_error ---- */
 
-/* Call it after each call of the session: cancel requests count from now on, although the session is idle. */
+/*
+ * Marks the idle session as still serving a request, so that cancel requests take effect. Call it after each call of
+ * the session.
+ */
 void subscriber_await(Session *s);
-/* Fails with 57014 after a cancel request, and with 57P01 if the session was terminated. */
+
+/* Checks for interrupts. Fails with 57014 after a cancel request, and with 57P01 if the session was terminated. */
 STATUS subscriber_poll(Session *s);
-/* Fails with 28000 if the login role was dropped or has NOLOGIN, and with 42501 if it has lost CONNECT. */
+
+/*
+ * Checks that the login is still allowed. Fails with 28000 if its role was dropped or has NOLOGIN, and with 42501 if it
+ * has lost CONNECT.
+ */
 STATUS subscriber_check_login(Session *s);
 
 /* ---- a feed of tables; between session_feed_begin and session_feed_end ---- */
 
 /*
- * The feed counts as a call of rustdb_changes: pg_stat_activity shows that, and the statement firewall must allow it.
+ * Shows the feed in pg_stat_activity as a call of rustdb_changes, and checks that call against the statement firewall.
  * `tables` are the names that the client gave, joined by commas.
  */
 STATUS subscriber_admit_feed(Session *s, Str tables);
-/* A round of the feed counts as a statement: statement_timeout runs, and it may wait for role_max_statements. */
+
+/*
+ * Begins one round of the feed as a statement: starts statement_timeout, and waits if role_max_statements is reached.
+ */
 STATUS subscriber_begin_round(Session *s);
+
 /* Records the outcome `st` of opening the feed in the audit log. Returns `st`, or 58030. */
 STATUS subscriber_audit_feed(Session *s, Str tables, Status st);
 

@@ -91,6 +91,7 @@ static Status put_plan(Session *s, const Portal *p, ExplainOptions *show, StrBuf
     return plan_explain(&s->cx, p->plan->physical, show, out);
 }
 
+/* Builds the log message with the duration and the plan of an execution. `arg` is the Message. */
 static Status write_message(Session *s, void *arg)
 {
     Message *m = arg;

@@ -8,7 +8,7 @@
 
 #include "session/session.h"
 
-/* Of one execution. */
+/* The state of auto_explain for one execution. */
 typedef struct AutoExplain {
     bool is_on;
     bool analyzes, times, counts_pages; /* what the execution measures */
@@ -16,11 +16,22 @@ typedef struct AutoExplain {
     int64_t resumed_us;                 /* 0 = it does not run now */
 } AutoExplain;
 
-/* plan_start for a portal of a session with StatementLog.explains. */
+/*
+ * Starts the portal's executor, with the instrumentation that the auto_explain settings ask for. It replaces plan_start
+ * in a session with StatementLog.explains.
+ */
 STATUS auto_explain_start(Session *s, Portal *p);
+
+/* Starts or continues timing the execution, if auto_explain is on for it. */
 void auto_explain_resume(AutoExplain *a);
+
+/* Stops timing the execution, and adds the elapsed time to a->run_us. */
 void auto_explain_pause(AutoExplain *a);
-/* The portal's execution is about to end. Logs its plan unless it has failed or was fast. */
+
+/*
+ * Logs the plan of an execution that is about to end, unless it has failed or was faster than
+ * auto_explain.log_min_duration.
+ */
 void auto_explain_end(Session *s, Portal *p);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * session/log/statement_log.h: what a session writes to the server log about its statements.
  *
- * While nothing is asked for, a statement only tests the fields of StatementLog. The other settings are read when a line
- * is written. Logging never fails a statement.
+ * While nothing is asked for, a statement only tests the fields of StatementLog. The other settings are read when a
+ * line is written. Logging never fails a statement.
  */
 #ifndef RDB_SESSION_LOG_STATEMENT_LOG_H
 #define RDB_SESSION_LOG_STATEMENT_LOG_H
@@ -24,20 +24,34 @@ typedef struct StatementLog {
     bool names_statement;
 } StatementLog;
 
-void statement_log_init(Session *s); /* when the session has its pid and options */
-void statement_log_read_settings(Session *s);
-Log *session_log(Session *s); /* NULL if the engine has none */
+/* Sets up the session's view of the server log. The session must have its pid and options. */
+void statement_log_init(Session *s);
 
-/* log_statement, when a statement begins. `p` is NULL for one that runs without a portal. */
+/* Caches the logging settings in the session's StatementLog. */
+void statement_log_read_settings(Session *s);
+
+/* Returns the server log, with this session's identity and log_min_messages, or NULL if the engine has no log. */
+Log *session_log(Session *s);
+
+/* Logs a statement that begins, if log_statement covers it. `p` is NULL for one that runs without a portal. */
 void session_log_statement(Session *s, const AstNode *tree, const Portal *p);
-/* log_duration, log_min_duration_statement and the samples, when the portal has ended. */
+
+/*
+ * Logs the duration of a portal that has ended, as log_duration, log_min_duration_statement and the sampling settings
+ * ask.
+ */
 void session_log_duration(Session *s, const Portal *p);
-/* A message whose text a user has chosen. */
+
+/* Logs a message whose text a user has chosen, with passwords hidden. */
 void session_log_message(Session *s, LogLevel level, const char *message);
-/* log_parameter_max_length_on_error: adds a line to the context of the error with which the portal has failed. */
+
+/* Adds the failed portal's parameter values to the CONTEXT of the error, as log_parameter_max_length_on_error asks. */
 void portal_add_error_parameters(Session *s, const Portal *p);
 
-/* Is the client's running statement in a sample of this fraction? All its nested statements get the same answer. */
+/*
+ * Returns whether the client's running statement falls into a random sample of the fraction `rate`. All its nested
+ * statements get the same answer.
+ */
 bool statement_is_sampled(const Session *s, double rate);
 
 #endif

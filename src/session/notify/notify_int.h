@@ -7,22 +7,49 @@
 #include "session/session.h"
 
 typedef struct SessionNotify SessionNotify;
-/* All three take effect when the transaction commits. */
+
+/* Executes LISTEN, which takes effect when the transaction commits. */
 STATUS notify_listen(Session *s, Str channel);
-STATUS notify_unlisten(Session *s, Str channel);          /* p NULL: all */
-STATUS notify_send(Session *s, Str channel, Str payload); /* 22023 */
+
+/*
+ * Executes UNLISTEN, which takes effect when the transaction commits. A `channel` whose p is NULL means all channels.
+ */
+STATUS notify_unlisten(Session *s, Str channel);
+
+/*
+ * Executes NOTIFY: queues a notification, which is sent when the transaction commits. Fails with 22023 for an invalid
+ * channel name or too long a payload.
+ */
+STATUS notify_send(Session *s, Str channel, Str payload);
+
 /* Calls fn for the channels that the session listens on, oldest first, until it fails. */
 STATUS notify_each_channel(Session *s, Status (*fn)(void *arg, Str channel), void *arg);
-/* Has the transaction run any of the three? */
+
+/* Returns whether the transaction has run LISTEN, UNLISTEN or NOTIFY. */
 bool notify_is_pending(const Session *s);
 typedef struct NotifyMark {
     size_t n_actions, n_sent;
 } NotifyMark;
+
+/* Returns the numbers of the transaction's pending actions and notifications, for a savepoint. */
 NotifyMark notify_mark(const Session *s);
+
+/* Discards the LISTEN, UNLISTEN and NOTIFY commands since `mark`. */
 void notify_back_to(Session *s, NotifyMark mark);
-/* These two are for sessions that have own->notify. No statement may run between them. 54000: the queue is full. */
+
+/*
+ * Subscribes to the transaction's new channels, and reserves room for its notifications. Fails with 54000 if the queue
+ * is full. The session must have own->notify, and no statement may run until notify_end.
+ */
 STATUS notify_before_commit(Session *s);
+
+/*
+ * Publishes the transaction's notifications and applies its LISTEN and UNLISTEN if it has committed; otherwise it
+ * discards them. The session must have own->notify.
+ */
 void notify_end(Session *s, bool committed);
-void notify_done(Session *s); /* with the session */
+
+/* Ends all subscriptions of a session that closes, and frees its state. */
+void notify_done(Session *s);
 
 #endif

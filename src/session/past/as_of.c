@@ -61,7 +61,9 @@ static Status write_time(Session *s, int64_t time_us, Str *out_value, char buf[C
     StrBuf text;
     strbuf_init(&text, &s->budget);
     Status st = type_out(&fx, &t, &time_us, &text);
-    st = st == ST_OK && text.failed ? ctx_nomem(&s->cx, CANONICAL_BYTES) : st;
+    if (st == ST_OK && text.failed) {
+        st = ctx_nomem(&s->cx, CANONICAL_BYTES);
+    }
     if (st == ST_OK) {
         (void)snprintf(buf, CANONICAL_BYTES, "%s", text.p);
         *out_value = str_from(buf);
@@ -87,7 +89,9 @@ static Status rewrite(Session *s, bool pins, Str *io_value, char buf[CANONICAL_B
         return refuse(s, *io_value, "It names no moment.");
     }
     if (a.moment.kind != MOMENT_TIME) {
-        *io_value = a.is_set ? *io_value : STR_LIT("");
+        if (!a.is_set) {
+            *io_value = STR_LIT("");
+        }
         return ST_OK;
     }
     const int64_t time_us = a.is_relative ? now_us + a.moment.value : a.moment.value;

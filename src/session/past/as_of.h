@@ -1,9 +1,10 @@
 /*
- * session/past/as_of.h: the setting as_of, which makes a session read tables as they were (docs/changes/TIME_TRAVEL.md).
+ * session/past/as_of.h: the setting as_of, which makes a session read tables as they were
+ * (docs/changes/TIME_TRAVEL.md).
  *
  * While it is set the session is read-only, and its plans scan the past of every permanent table of users. Code that
- * decides on behalf of another role does not follow its caller there, or the caller could choose a moment that suits it:
- * policies, triggers, SECURITY DEFINER functions and the checks of constraints read the present.
+ * decides on behalf of another role does not follow its caller there, or the caller could choose a moment that suits
+ * it: policies, triggers, SECURITY DEFINER functions and the checks of constraints read the present.
  */
 #ifndef RDB_SESSION_PAST_AS_OF_H
 #define RDB_SESSION_PAST_AS_OF_H
@@ -18,28 +19,44 @@ typedef struct AsOf {
     ExecMoment ignored; /* what the caller of the running routine has set, if the routine must not see it */
 } AsOf;
 
-/* Checks a value of the setting and rewrites a time so that it does not depend on the zone. 22023. */
+/*
+ * Validates a value of as_of, and rewrites a timestamp into `buf` so that it does not depend on the time zone. Fails
+ * with 22023.
+ */
 STATUS as_of_canonical(Session *s, Str *io_value, char buf[CANONICAL_BYTES]);
-/* The same for SET, which also turns an interval into the time that it means now. */
+
+/*
+ * Validates and rewrites a value for SET as_of, as as_of_canonical does. It also turns an interval into the timestamp
+ * that it means now.
+ */
 STATUS as_of_pin(Session *s, Str *io_value, char buf[CANONICAL_BYTES]);
+
+/* Parses the setting into the session's AsOf, and makes the session read-only while it is set. */
 void as_of_from_settings(Session *s);
 
-/* Does a statement that is planned now read the past? */
+/* Returns whether a statement that is planned now reads the past. */
 bool as_of_applies(const Session *s);
-/* The moment of an execution that starts now. */
+
+/* Returns the point in time that an execution which starts now reads. */
 ExecMoment as_of_moment(const Session *s);
-/* Fails with 25006. */
+
+/* Fails with 25006, saying that `command` cannot run because the session reads the past. */
 Status as_of_refuse_write(Session *s, const char *command);
+
 /*
- * To be called before a routine runs; the caller passes the result to as_of_heed afterwards. If `ignores`, the
- * routine's statements read the present, unless the routine sets as_of itself.
+ * Makes the routine that is about to run read the present if `ignores` is true, unless it sets as_of itself. Returns
+ * the previous state, which the caller passes to as_of_heed afterwards.
  */
 ExecMoment as_of_ignore(Session *s, bool ignores);
+
 /*
- * as_of_ignore for a function in a query. It reads the moment that the query reads, whatever has been set since that
- * began, or the present if it has `reads_present`. Fails with 55000 if the query reads a past that is no longer set.
+ * Makes a function that a query calls read the same point in time as that query, whatever has been set since it began,
+ * or the present if `reads_present`. The caller passes *out_outer to as_of_heed afterwards. Fails with 55000 if the
+ * query reads a past that is no longer set.
  */
 STATUS as_of_follow_query(Session *s, const char *function, bool reads_present, ExecMoment *out_outer);
+
+/* Restores the state from before as_of_ignore or as_of_follow_query, after the routine has run. */
 void as_of_heed(Session *s, ExecMoment outer);
 
 extern const struct ExecPast as_of_past; /* differences.c */

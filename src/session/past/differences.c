@@ -43,6 +43,10 @@ static Status position_at(Comparison *c, int64_t time_us, const FeedHistory *his
     return feed_position_at(&s->cx, c->feed, &s->view, time_us, &c->moment);
 }
 
+/*
+ * Sets c->moment to the WAL position of `moment`. Fails if the table's history cannot be read here, or does not reach
+ * back that far.
+ */
 static Status find_moment(Comparison *c, ExecMoment moment)
 {
     Session *s = c->s;

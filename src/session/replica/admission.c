@@ -29,7 +29,9 @@ static Status wait_while(Session *s, _Atomic uint32_t *word, uint32_t value)
     while (st == ST_OK && atomic_load(word) == value) {
         os_park(word, value, POLL_US);
         st = ctx_interrupted(&s->cx);
-        st = st == ST_OK ? engine_state(s->engine, &s->error) : st;
+        if (st == ST_OK) {
+            st = engine_state(s->engine, &s->error);
+        }
     }
     ctx_wait_end(&s->cx);
     return st;
@@ -103,6 +105,7 @@ Status replica_await_settled(Session *s)
 
 void engine_hold_transactions(Engine *e)
 {
+    ASSERT(e->replica != NULL);
     replica_set_admission(e->replica, ADMISSION_HELD);
 }
 
@@ -152,6 +155,7 @@ void engine_end_series(Engine *e)
 
 Status session_await_admission(Session *s)
 {
+    ASSERT(s->engine->replica != NULL);
     return wait_while(s, &s->engine->replica->admission, ADMISSION_HELD);
 }
 

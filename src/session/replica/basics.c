@@ -32,7 +32,9 @@ static Status load_files(Vfs *vfs, Budget *budget, ServerSettings *settings, Err
     strbuf_init(&conf, budget);
     strbuf_init(&altered, budget);
     Status st = read_conf_if_there(vfs, &conf, err);
-    st = st == ST_OK ? directory_read_auto_conf(vfs, &altered, err) : st;
+    if (st == ST_OK) {
+        st = directory_read_auto_conf(vfs, &altered, err);
+    }
     if (st == ST_OK) {
         st = server_settings_load(settings, strbuf_str(&conf), strbuf_str(&altered), false, skip_silently, NULL, err);
     }

@@ -82,7 +82,9 @@ Status replica_name_conflict(Session *s, Status st)
 static void note_own_pid(void *arg, int32_t pid)
 {
     int32_t *wanted = arg;
-    *wanted = pid == *wanted ? 0 : *wanted;
+    if (pid == *wanted) {
+        *wanted = 0;
+    }
 }
 
 static bool blocks_replay(Session *s)
@@ -152,7 +154,9 @@ static void clear_the_way(void *arg)
     do {
         pause_longer(&pause_us);
         const int64_t now_us = os_monotonic_us();
-        w->late_since_us = w->late_since_us == 0 && now_us >= txn_replay_deadline_us(ts) ? now_us : w->late_since_us;
+        if (w->late_since_us == 0 && now_us >= txn_replay_deadline_us(ts)) {
+            w->late_since_us = now_us;
+        }
         w->is_blocked = false;
         if (lock_blockers(w->cx, txn_locks(ts), REPLAY_PID, meet_blocker, w) != ST_OK) {
             err_clear(w->cx->err);

@@ -1,9 +1,10 @@
 /*
  * session/replica/engine_cluster.h: what an engine may ask of the cluster that it belongs to.
  *
- * The module `cluster` lies above `session`, so sessions reach it through this table alone. The node fills it and passes it in
- * EngineOptions.cluster; it must outlive the engine, and does not change while the engine is open. Each service has an argument of its
- * own, because different parts of the node provide them. A member that is NULL is a service that this node lacks.
+ * The module `cluster` lies above `session`, so sessions reach it through this table alone. The node fills it and
+ * passes it in EngineOptions.cluster; it must outlive the engine, and does not change while the engine is open. Each
+ * service has an argument of its own, because different parts of the node provide them. A member that is NULL is a
+ * service that this node lacks.
  */
 #ifndef RDB_SESSION_REPLICA_ENGINE_CLUSTER_H
 #define RDB_SESSION_REPLICA_ENGINE_CLUSTER_H
@@ -37,11 +38,12 @@ typedef struct EngineCluster {
     const _Atomic uint32_t *engine_count; /* so many share the memory that automatic sizes give */
     /* Of an engine in another group than home, also while its directory is initialised; otherwise 0 and NULL. */
     uint32_t further_group;
-    int kept_format; /* while it is older than the program's, home's active format: a new group must not be ahead of it */
-    Vfs *node_vfs;   /* the node's own directory, which has the settings and at which their paths begin */
+    /* While it is older than the program's, home's active format: a new group must not be ahead of it. */
+    int kept_format;
+    Vfs *node_vfs; /* the node's own directory, which has the settings and at which their paths begin */
 } EngineCluster;
 
-/* The table of EngineOptions.cluster; NULL on a single server. */
+/* Returns the table that was passed in EngineOptions.cluster, or NULL on a single server. */
 const EngineCluster *engine_cluster(const Engine *e);
 
 #endif

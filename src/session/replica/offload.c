@@ -113,6 +113,10 @@ static void put_settings(const Session *s, Asking *a)
     }
 }
 
+/*
+ * Encodes the portal's statement, parameters and settings into a->request (offload_format.h). Returns ST_WOULD_BLOCK if
+ * the request is too large or memory runs out.
+ */
 static Status make_request(Session *s, Asking *a)
 {
     const Portal *p = a->portal;

@@ -1,12 +1,13 @@
 /*
- * session/replica/offload.h: a costly query of the leader's client, computed by a follower.
+ * session/replica/offload.h: lets a follower compute a costly query for a client of the leader.
  *
- * Key idea: only the computation moves. The leader binds the statement, checks privileges, holds its locks, audits it and keeps the
- * rows in its portal, so every protocol sees an ordinary result. It hands out no row before it has them all. If anything fails, it
- * drops them and runs the statement itself, which also produces the error that the client should see.
+ * Key idea: only the computation moves. The leader binds the statement, checks privileges, holds its locks, audits it
+ * and keeps the rows in its portal, so every protocol sees an ordinary result. It hands out no row before it has them
+ * all. If anything fails, it drops them and runs the statement itself, which also produces the error that the client
+ * should see.
  *
- * A request has the text, the parameters, the session's settings and clock, and the LSN that the follower must have replayed. Values
- * travel in their binary form.
+ * A request has the text, the parameters, the session's settings and clock, and the LSN that the follower must have
+ * replayed. Values travel in their binary form.
  */
 #ifndef RDB_SESSION_REPLICA_OFFLOAD_H
 #define RDB_SESSION_REPLICA_OFFLOAD_H
@@ -15,20 +16,22 @@
 
 /* ---- at the leader ---- */
 
+/* Receives a batch of encoded rows from the follower. */
 typedef Status OffloadSink(void *arg, Str rows);
 
-/* EngineCluster.route */
+/* The callbacks of EngineCluster.route. */
 typedef struct ClusterRouteOps {
     /*
-     * Has the least loaded follower run the request, and gives `sink` what offload_next gives there. ST_WOULD_BLOCK: no follower is fit
-     * for it.
+     * Runs the request on the least loaded follower, and passes each result of offload_next there to `sink`. Returns
+     * ST_WOULD_BLOCK if no follower is suitable.
      */
     Status (*route_query)(void *arg, Ctx *cx, Str request, OffloadSink *sink, void *sink_arg);
 } ClusterRouteOps;
 
 /*
- * For a portal whose execution has begun and has given no row. *out_is_done: a follower has computed its rows, and the portal keeps
- * them. It fails only with an interrupt.
+ * Tries to have a follower compute the rows of a portal whose execution has begun and has returned no row. If
+ * *out_is_done is true, the portal holds all rows; otherwise the caller executes it locally. It fails only for an
+ * interrupt.
  */
 STATUS offload_try(Session *s, Portal *p, bool *out_is_done);
 
@@ -38,11 +41,19 @@ enum { OFFLOAD_BYTES_MAX = 4 << 20 }; /* of a request, and of a piece of rows */
 
 typedef struct Offload Offload;
 
-/* Waits for replay, and opens a session for the request, which need not outlive the call. 08P01 if it is malformed. */
+/*
+ * Starts an offloaded query on a follower: waits for WAL replay, and opens a session for it. `request` is copied. Fails
+ * with 08P01 if it is malformed.
+ */
 STATUS offload_open(Ctx *cx, Engine *e, Str request, Offload **out_offload);
-/* Whole rows, valid until the next call. Empty: the end. */
+
+/* Computes the next batch of whole, encoded rows, which is valid until the next call. It is empty at the end. */
 STATUS offload_next(Offload *o, Error *err, Str *out_rows);
-void offload_interrupt(Offload *o); /* any thread */
-void offload_close(Offload *o);     /* NULL is allowed */
+
+/* Terminates the query's session. Any thread may call it. */
+void offload_interrupt(Offload *o);
+
+/* Closes the query's session, and frees `o`, which may be NULL. */
+void offload_close(Offload *o);
 
 #endif

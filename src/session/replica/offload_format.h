@@ -1,7 +1,8 @@
 /*
- * session/replica/offload_format.h: the bytes of an offloaded statement. Private to session.
+ * session/replica/offload_format.h: encodes and decodes an offloaded statement and its rows. Private to session.
  *
- * Numbers have eight bytes, little-endian. A field is its length in four bytes, its bytes and a zero; a length of all ones is NULL.
+ * Numbers have eight bytes, little-endian. A field is its length in four bytes, its bytes and a zero; a length of all
+ * ones is NULL.
  *
  *     request   version, LSN, transaction's time, statement's time, role's OID; fields: role, database, text;
  *               count, and for each setting two fields; count, and for each parameter its type and a field;
@@ -16,11 +17,13 @@
 
 enum { OFFLOAD_VERSION = 1 };
 
+/* Appends a number as eight bytes. */
 static inline void offload_put_number(StrBuf *out, uint64_t n)
 {
     strbuf_append(out, &n, sizeof n);
 }
 
+/* Appends a field: its length, its bytes and a zero. A field whose p is NULL is encoded as NULL. */
 static inline void offload_put_field(StrBuf *out, Str field)
 {
     const uint32_t len = field.p != NULL ? (uint32_t)field.len : UINT32_MAX;
@@ -31,7 +34,10 @@ static inline void offload_put_field(StrBuf *out, Str field)
     }
 }
 
-/* `value` NULL: a null. `scratch` is overwritten. */
+/*
+ * Appends a value in its type's binary send format, as a field. `value` is NULL for SQL's NULL. `scratch` is
+ * overwritten.
+ */
 static inline Status offload_put_value(FnCtx *fx, const ValueType *type, const void *value, StrBuf *scratch,
                                        StrBuf *out)
 {
@@ -41,12 +47,16 @@ static inline Status offload_put_value(FnCtx *fx, const ValueType *type, const v
     return scratch->failed || out->failed ? ctx_nomem(fx->cx, scratch->len) : ST_OK;
 }
 
-/* After a read beyond its end it is broken, and gives zeros and empty fields. */
+/* A cursor over encoded bytes. After a read beyond its end it is broken, and returns zeros and empty fields. */
 typedef struct OffloadReader {
     Str left;
     bool is_broken;
 } OffloadReader;
 
+/*
+ * Consumes so many bytes, and returns their address. If too few are left, it marks the reader as broken and returns
+ * NULL.
+ */
 static inline const char *offload_take(OffloadReader *r, size_t bytes)
 {
     const char *p = r->left.p;
@@ -55,12 +65,14 @@ static inline const char *offload_take(OffloadReader *r, size_t bytes)
     return r->is_broken ? NULL : p;
 }
 
+/* Consumes an eight-byte number and returns it, or 0 if the reader is broken. */
 static inline uint64_t offload_take_number(OffloadReader *r)
 {
     const char *p = offload_take(r, sizeof(uint64_t));
     return p != NULL ? load_u64(p) : 0;
 }
 
+/* Consumes a field and returns it. Its p is NULL for NULL, and it is empty if the reader is broken. */
 static inline Str offload_take_field(OffloadReader *r)
 {
     const char *head = offload_take(r, sizeof(uint32_t));

@@ -51,6 +51,10 @@ static uint32_t take_count(OffloadReader *r)
 
 /* ---- opening ---- */
 
+/*
+ * Decodes the first part of the request, waits until its LSN is replayed, and opens a session with its role and
+ * settings.
+ */
 static Status open_session(Ctx *cx, Engine *e, Offload *o)
 {
     OffloadReader *r = &o->request;
@@ -73,7 +77,9 @@ static Status open_session(Ctx *cx, Engine *e, Offload *o)
     }
     TRY(r->is_broken ? refuse(cx->err) : ST_OK);
     Status st = engine_is_follower(e) ? engine_wait_replayed(cx, e, lsn, REPLAY_WAIT_US) : ST_WOULD_BLOCK;
-    st = st == ST_OK ? txn_wait_parts(cx, e->txns, lsn, 0, PARTS_WAIT_US) : st;
+    if (st == ST_OK) {
+        st = txn_wait_parts(cx, e->txns, lsn, 0, PARTS_WAIT_US);
+    }
     TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not follow the leader closely")
                              : st);
     options.settings = settings;
@@ -143,6 +149,10 @@ static Status check_statement(Offload *o, const Portal *p)
                    : err_set(&o->session->error, ST_FEATURE_NOT_SUPPORTED, "the statement means another query here");
 }
 
+/*
+ * Decodes the request's parameters, prepares its statement, and opens o->portal after checking it against the leader's
+ * description.
+ */
 static Status open_statement(Offload *o)
 {
     Session *s = o->session;

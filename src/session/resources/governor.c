@@ -200,7 +200,9 @@ static void step_loan(Governor *g, const Use *use, size_t wanted_bytes, bool pre
     const size_t loan =
         sizing_loan_step(g->loan, loan_most(g), g->memory.reach_bytes, use->memory_bytes + wanted_bytes);
     g->frames_to_lend = 0;
-    g->loan_needed_us = loan >= g->loan ? now_us : g->loan_needed_us;
+    if (loan >= g->loan) {
+        g->loan_needed_us = now_us;
+    }
     if (loan > g->loan) {
         const size_t pool = MIN(g->pool_wanted, use->pool_bytes);
         const LoanParts parts = sizing_loan_parts(&g->state, pool_ceiling(g), use->pool_bytes, g->loan, loan - g->loan);
@@ -265,7 +267,9 @@ static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
     set_budget(g);
     log_step(g, SETTING_buffer_pool_size, from, g->pool_covered, reason);
     if (st != ST_OK) {
-        g->pool_wanted = g->pool_wanted == to ? g->pool_covered : g->pool_wanted; /* until the next reload */
+        if (g->pool_wanted == to) {
+            g->pool_wanted = g->pool_covered; /* until the next reload */
+        }
         g->no_growth_until_us = os_monotonic_us() + AFTER_FAILURE_US;
     }
     mutex_unlock(&g->mutex);
@@ -274,7 +278,10 @@ static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
     }
 }
 
-/* Charges wait for `wanted_bytes`. Returns how long nothing needs another look. */
+/*
+ * Runs one round of the governor: reads the machine's state if that is due, and adjusts the memory limit, the pool and
+ * the loan. `wanted_bytes` is what waiting charges need. Returns the microseconds until the next round.
+ */
 static int64_t look(Governor *g, size_t wanted_bytes)
 {
     mutex_lock(&g->mutex);

@@ -1,7 +1,10 @@
 /*
- * session/resources/shortage.h: charges that the engine's budget would refuse wait here while the governor makes room.
+ * session/resources/shortage.h: lets an allocation that would exceed the engine's memory budget wait while the governor
+ * makes room. A *charge* is such a request to the budget, and a *round* is one attempt to make room. Only the
+ * governor's thread calls these functions.
  *
- * W1  A wait is bounded and takes no lock. A thread may hold a latch that the shrinking pool needs, so it gets credit meanwhile.
+ * W1  A wait is bounded and takes no lock. A thread may hold a latch that the shrinking pool needs, so it gets credit
+ *     meanwhile.
  * W2  The governor's own charges do not wait.
  * W3  After a round that gained nothing, and after a wait that timed out, charges fail at once for a while.
  */
@@ -20,14 +23,24 @@ typedef struct Shortage {
     _Atomic int64_t refuses_until_us; /* W3 */
 } Shortage;
 
-/* The governor's thread calls the rest. Charges wait between these two, and `s` must live as long as the budget. */
+/*
+ * Makes charges that the budget would refuse wait for the calling thread's rounds. `s` must live as long as the budget.
+ */
 void shortage_serve(Shortage *s, Budget *budget);
+
+/* Makes further charges fail at once instead of waiting. */
 void shortage_stop(Shortage *s);
 
-/* A round is one attempt to make room. Returns the bytes that are wanted. */
+/* Begins a round, and returns the total bytes that waiting threads want. */
 size_t shortage_begin_round(Shortage *s);
-/* Would the budget still refuse those who wait? */
+
+/* Returns whether the waiting threads want more bytes than the budget has free. */
 bool shortage_lasts(const Shortage *s, const Budget *budget);
+
+/*
+ * Ends a round, and wakes the waiting threads. If it `was_in_vain`, charges fail at once for a while (W3). From now on
+ * a charge of more than `most_bytes` does not wait.
+ */
 void shortage_end_round(Shortage *s, bool was_in_vain, size_t most_bytes);
 
 #endif

@@ -209,7 +209,10 @@ static Status compile(Session *s, const CachedRoutine *r, void *routine)
     return st;
 }
 
-/* cx->arena is the routine's. */
+/*
+ * Fills the routine from its row of pg_proc and the call's actual types, and compiles it. cx->arena is the routine's
+ * arena.
+ */
 static Status load(Session *s, const UserFn *call, CachedRoutine *r)
 {
     Routine *to = &r->routine;
@@ -284,7 +287,9 @@ static Oid collation_of(const UserFn *call)
         if (own != 0 && collation != 0 && own != collation) {
             return 0;
         }
-        collation = own != 0 ? own : collation;
+        if (own != 0) {
+            collation = own;
+        }
     }
     return collation;
 }
@@ -363,9 +368,13 @@ Status routine_may_execute(Session *s, CachedRoutine *r)
     const ArenaMark mark = arena_mark(s->cx.arena);
     CatReadSet *outer = session_record_reads(s);
     Status st = find_row(s, r->routine.oid, &row);
-    st = st == ST_OK ? catalog_may_execute(&s->cx, &s->view, row.values) : st;
+    if (st == ST_OK) {
+        st = catalog_may_execute(&s->cx, &s->view, row.values);
+    }
     catalog_record_reads(&s->view, outer);
     arena_rewind(s->cx.arena, mark);
-    r->allowed_role = st == ST_OK ? s->view.role : r->allowed_role;
+    if (st == ST_OK) {
+        r->allowed_role = s->view.role;
+    }
     return st;
 }

@@ -1,5 +1,5 @@
 /*
- * session/routine/cache_int.h: what a session keeps of the routines that it has run.
+ * session/routine/cache_int.h: a session's cache of compiled routines.
  */
 #ifndef RDB_SESSION_ROUTINE_CACHE_INT_H
 #define RDB_SESSION_ROUTINE_CACHE_INT_H
@@ -15,7 +15,14 @@ typedef struct RoutineCache {
     bool is_stale;            /* it is to be emptied whatever the generation */
     uint64_t immutable_calls; /* counts the calls of immutable ones */
 } RoutineCache;
+
+/* Initialize the session's empty routine cache, and free it. */
 void routines_init(Session *s);
+
+/*
+ * Empties the cache of routines, and the cached authors and protected roles. A running routine is freed when its call
+ * ends.
+ */
 void routines_forget(Session *s);
 void routines_done(Session *s);
 

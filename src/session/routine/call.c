@@ -41,7 +41,9 @@ static Status compute_arguments(Session *s, Portal *p, ExprParam *out)
         ASSERT(answer != EXEC_DONE);
         st = exec_next(exec, &row, &answer);
     }
-    st = st == ST_OK ? copy_arguments(s, row, p->plan->physical->output.n, &p->arena, out) : st;
+    if (st == ST_OK) {
+        st = copy_arguments(s, row, p->plan->physical->output.n, &p->arena, out);
+    }
     plan_end(s, p->plan, exec, st != ST_OK);
     return st;
 }
@@ -64,7 +66,9 @@ static Status keep_outputs(Session *s, Portal *p, const UserFn *u, const ExprPar
         }
     }
     row.count = 1;
-    st = st == ST_OK ? portal_keep(p, columns->types, &row, 0, 1) : st;
+    if (st == ST_OK) {
+        st = portal_keep(p, columns->types, &row, 0, 1);
+    }
     chunk_done(&row);
     return st;
 }

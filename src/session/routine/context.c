@@ -52,6 +52,10 @@ typedef struct InContext {
     void *arg;
 } InContext;
 
+/*
+ * Runs the work of an InContext under the routine's SECURITY DEFINER and SET clauses, in a frame of its own if it has
+ * any.
+ */
 static Status as_declared(void *arg)
 {
     const InContext *c = arg;
@@ -73,8 +77,12 @@ static Status as_declared(void *arg)
     Frame *frame = NULL;
     TRY(frame_push(s, &options, &frame));
     Status st = apply_settings(s, r);
-    st = st == ST_OK ? session_prepare(s) : st;
-    st = st == ST_OK ? c->work(s, r, c->arg) : st;
+    if (st == ST_OK) {
+        st = session_prepare(s);
+    }
+    if (st == ST_OK) {
+        st = c->work(s, r, c->arg);
+    }
     restore_settings(s, r, mark);
     TRY(frame_pop(frame, st));
     return routine_restore_names(s, &before, had_own_path);

@@ -20,13 +20,25 @@ typedef struct CachedRoutine {
     struct CallProfile *profile; /* distributed/call, in `arena`; NULL = none */
 } CachedRoutine;
 
-/* The routine for a call's actual types, or with `call` NULL the trigger function for `table`. The caller releases it. */
+/*
+ * Finds the compiled routine for a call's actual types in the session's cache, or compiles it. If `call` is NULL, it is
+ * the trigger function for `table`. The caller releases it with routine_release.
+ */
 STATUS routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRoutine **out);
-void routine_release(Session *s, CachedRoutine *r); /* NULL is allowed */
 
-/* 42501 without the privilege EXECUTE. */
+/* Drops a reference to the routine, and frees it with the last one. `r` may be NULL. */
+void routine_release(Session *s, CachedRoutine *r);
+
+/*
+ * Fails with 42501 unless the current role has EXECUTE on the routine. In restricted code (access/authors.h) the author
+ * needs it too.
+ */
 STATUS routine_may_call(Session *s, CachedRoutine *r);
-/* Runs a routine that returns no set; `arena` gets the bytes of the value. */
+
+/*
+ * Calls a routine that returns no set, and allocates the bytes of its result in `arena`. In a cluster, a call by the
+ * client's own statement may run in another group.
+ */
 STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
                       ExprParam *out_value);
 
@@ -39,6 +51,7 @@ typedef struct Invocation {
     ExprParam *out_value;
 } Invocation;
 
-STATUS routine_invoke_here(Session *s, const Invocation *call); /* in the session's own group */
+/* Calls a routine that returns no set, always in the session's own group. */
+STATUS routine_invoke_here(Session *s, const Invocation *call);
 
 #endif

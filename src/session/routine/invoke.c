@@ -152,7 +152,9 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
     const Status st = routine_in_context(s, r, run_body, call);
     as_of_heed(s, outer);
     strbuf_done(&call->results->record);
-    s->view.role = lender != 0 ? lender : s->view.role;
+    if (lender != 0) {
+        s->view.role = lender;
+    }
     return st;
 }
 
@@ -299,7 +301,11 @@ static bool computes_keys_as_caller(const Session *s, const UserFn *u)
     return plan != NULL ? plan->logical->changes : s->own->cluster.participant != NULL;
 }
 
-/* Otherwise any member of a table's owner runs the functions of its indexes as the owner, and confined. */
+/*
+ * Calls a user-defined function for each selected row; it is the kernel of all such functions. Unless
+ * computes_keys_as_caller holds, a member of a table's owner runs the functions of its indexes as that owner, in a
+ * confined frame.
+ */
 static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     const UserFn *u = user_fn(fx->call->fn);
@@ -397,7 +403,9 @@ static Status call_for_set(void *arg)
     Session *s = c->fx->cx->session;
     CachedRoutine *r = NULL;
     Status st = routine_of_call(c->fx, &r);
-    st = st == ST_OK ? collect_set(s, r, user_fn(c->fx->call->fn), c->values, c->state) : st;
+    if (st == ST_OK) {
+        st = collect_set(s, r, user_fn(c->fx->call->fn), c->values, c->state);
+    }
     routine_release(s, r);
     return st;
 }

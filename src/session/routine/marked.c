@@ -17,7 +17,9 @@ static Status may_execute(Session *s, const UserFn *u)
     }
     const ArenaMark mark = arena_mark(s->cx.arena);
     Status st = cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row);
-    st = st == ST_OK && row.values != NULL ? catalog_may_execute(&s->cx, &s->view, row.values) : st;
+    if (st == ST_OK && row.values != NULL) {
+        st = catalog_may_execute(&s->cx, &s->view, row.values);
+    }
     arena_rewind(s->cx.arena, mark);
     return st;
 }

@@ -62,7 +62,10 @@ static FrameVariables variables_of(const Routine *r, FrameArguments *arguments, 
     return variables;
 }
 
-/* Binds a statement, and with `is_last` checks what it returns. */
+/*
+ * Binds one statement of an SQL function to find its errors. With `is_last` it also checks that its columns fit the
+ * function's result.
+ */
 static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool is_last)
 {
     SqlBody *body = r->compiled;
@@ -231,8 +234,12 @@ static Status take_rows(void *arg, const LogicalColumns *columns, const Chunk *c
     Arena arena;
     arena_init(&arena, &s->budget, 4096);
     Status st = expr_state_new(&s->cx, run->conversion->program, &env, sel_bound(chunk->sel, n), &arena, &state);
-    st = st == ST_OK ? expr_eval(state, chunk, chunk->sel, n, &values) : st;
-    st = st == ST_OK ? return_values(run, values, chunk->sel, n) : st;
+    if (st == ST_OK) {
+        st = expr_eval(state, chunk, chunk->sel, n, &values);
+    }
+    if (st == ST_OK) {
+        st = return_values(run, values, chunk->sel, n);
+    }
     expr_state_free(state);
     arena_done(&arena);
     return st;
@@ -240,6 +247,10 @@ static Status take_rows(void *arg, const LogicalColumns *columns, const Chunk *c
 
 /* ---- running ---- */
 
+/*
+ * Runs statement `number` of an SQL function, counted from 0. The rows of the last one become the result. On failure it
+ * adds the function to the error's CONTEXT.
+ */
 static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t number)
 {
     const Routine *r = call->routine;

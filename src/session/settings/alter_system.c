@@ -51,7 +51,10 @@ static Status check_value(Session *s, SettingId id, Str text)
                : st;
 }
 
-/* `id` SETTING_COUNT removes all parameters, even from a file that cannot be read. */
+/*
+ * Rewrites rustdb.auto.conf with the parameter's new value, or with `only_checks` tests that it could. SETTING_COUNT as
+ * `id` removes all parameters, even from a file that cannot be read.
+ */
 static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks)
 {
     Engine *e = s->engine;
@@ -70,7 +73,9 @@ static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks
         st = after.failed ? ctx_nomem(&s->cx, after.len) : ST_OK;
     } else {
         st = directory_read_auto_conf(e->vfs, &before, &s->error);
-        st = st == ST_OK ? auto_conf_change(strbuf_str(&before), id, value, &after, &s->error) : st;
+        if (st == ST_OK) {
+            st = auto_conf_change(strbuf_str(&before), id, value, &after, &s->error);
+        }
     }
     if (st == ST_OK && after.len > DIRECTORY_FILE_BYTES_MAX) { /* the next start could not read it */
         st = err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" would be too large", AUTO_CONF_NAME);
@@ -208,7 +213,9 @@ Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
     }
     strbuf_init(&value, &s->budget);
     Status st = set_arguments(s, stmt, &value);
-    st = st == ST_OK ? set_parameter(s, id, strbuf_str(&value)) : st;
+    if (st == ST_OK) {
+        st = set_parameter(s, id, strbuf_str(&value));
+    }
     strbuf_done(&value);
     return st;
 }

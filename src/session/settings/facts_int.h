@@ -1,5 +1,6 @@
 /*
- * session/settings/facts_int.h: what a session's settings mean, and the roles and schemas that they name (facts.c).
+ * session/settings/facts_int.h: caches a session's settings in parsed form, called *facts*, and resolves the roles and
+ * schemas that they name (facts.c).
  */
 #ifndef RDB_SESSION_SETTINGS_FACTS_INT_H
 #define RDB_SESSION_SETTINGS_FACTS_INT_H
@@ -50,27 +51,45 @@ typedef struct SessionNames {
     NameTable known_roles; /* which role a name in `role` and `session_authorization` was when it was set */
 } SessionNames;
 
+/* Initialize the session's facts with their defaults, and free them. */
 void facts_init(Session *s);
 void facts_done(Session *s);
-/* From now on the settings mean this role by its name, even if the name becomes another's. */
+
+/*
+ * Binds the role's name to its OID for the settings `role` and `session_authorization`, even if another role later
+ * takes the name.
+ */
 STATUS facts_know_role(Session *s, const CatObject *role);
-/* The role that had this name when facts_know_role was told; 0 = none. */
+
+/* Returns the OID that facts_know_role has bound to this name, or 0 if there is none. */
 Oid facts_known_role(const Session *s, Str name);
-/* What needs no catalog: formats, time zone, timeouts, defaults of transactions. */
+
+/* Recomputes the facts that need no catalog: formats, time zone, timeouts and the defaults of transactions. */
 void facts_from_settings(Session *s);
-/* Role and search path; a transaction is there. */
-STATUS facts_find_path(Session *s); /* the search path alone */
+
+/* Resolves search_path to the OIDs of schemas. It needs a transaction. */
+STATUS facts_find_path(Session *s);
+
+/* Looks up the current role and the search path in the catalog. It needs a transaction. */
 STATUS facts_from_catalog(Session *s);
 
 enum { PATH_NAME_BYTES = 256 };
 
-/* Takes the next identifier off a list, folded unless it is quoted. Returns false at the end. */
+/*
+ * Removes the next identifier from a comma-separated list, and copies it to `out`, in lower case unless it is quoted.
+ * Returns false at the end.
+ */
 bool facts_next_name(Str *io, char out[PATH_NAME_BYTES]);
-/* A search path passes over the schemas that the view's role may not use. */
+
+/* Sets *out to whether the view's role has USAGE on the schema. A search path skips the schemas without it. */
 STATUS facts_may_search(Session *s, Oid schema, bool *out);
 
-/* client_text.c: brings facts.client_converter up to date; 0A000 for an encoding that the session's caller cannot use. */
+/* Updates facts.client_converter to match the setting client_encoding (client_text.c). */
 void client_encoding_from_settings(Session *s);
+
+/*
+ * Fails with 0A000 if the encoding needs a conversion and the session's caller, such as the library, does not convert.
+ */
 STATUS client_encoding_may_set(Session *s, Str name);
 
 #endif

@@ -47,6 +47,7 @@ static bool runs_function(const FrameOptions *o)
     return o->snapshot > FRAME_AS_CLIENT;
 }
 
+/* Switches the session to the role and the search path that the new frame's options ask for. */
 static Status assume_identity(Session *s, Frame *f)
 {
     FrameOptions *o = &f->options;
@@ -204,6 +205,7 @@ const Plan *frames_plan(const Frame *f)
     return portal->copy != NULL ? portal_copy_ops(portal)->plan(portal->copy) : portal->plan;
 }
 
+/* Initializes the fields that a new frame takes over from its parent, as far as its options allow. */
 static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
@@ -404,6 +406,10 @@ static Status drain(Exec *exec, const PhysicalPlan *plan, const ChunkSink *sink,
     return ST_OK;
 }
 
+/*
+ * Runs a plan to its end under the frame's snapshot, and then its constraint events unless the frame leaves them to its
+ * parent. With `keeps_operators` the executor is cached for the next run.
+ */
 static Status execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
                       bool keeps_operators, FrameCounts *out_counts)
 {
@@ -418,7 +424,9 @@ static Status execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_par
     }
     const TxnFresh saved = txn_fresh_begin_with(s->txn, newer_rows[f->options.snapshot]);
     ExecEnv env = session_exec_env(s);
-    env.triggers = f->options.without_triggers ? NULL : env.triggers;
+    if (f->options.without_triggers) {
+        env.triggers = NULL;
+    }
     env.params = params;
     env.n_params = n_params;
     plan_env(p, &env);

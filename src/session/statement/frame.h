@@ -1,9 +1,9 @@
 /*
- * session/statement/frame.h: statements that run inside another statement.
+ * session/statement/frame.h: runs statements inside another statement, much as PostgreSQL's SPI does.
  *
  * Key idea: whoever runs SQL on behalf of a statement (a foreign key's action, a DO block, REFRESH, a check of existing
- * rows) pushes a frame. The frame says once whose privileges count, what names mean, what the statements see and whether
- * they can be undone alone. Popping it restores all of that, whatever happened in between.
+ * rows) pushes a frame. The frame says once whose privileges count, what names mean, what the statements see and
+ * whether they can be undone alone. Popping it restores all of that, whatever happened in between.
  *
  * Invariants
  *  R1  Frames are popped in the reverse order of their pushes (frame_pop).
@@ -11,8 +11,8 @@
  *  R3  A frame settles only the constraint events that were queued since its push (references_settle).
  *  R4  A frame inside a restricted one is restricted, and one inside a definition is part of the definition.
  *      A function's frame is not restricted.
- *  R5  A FRAME_VOLATILE or FRAME_READ_ONLY frame may be pushed in the middle of any statement, even by a kernel. After its
- *      pop that statement reads by the snapshot and command number that it had.
+ *  R5  A FRAME_VOLATILE or FRAME_READ_ONLY frame may be pushed in the middle of any statement, even by a kernel. After
+ *      its pop that statement reads by the snapshot and command number that it had.
  */
 #ifndef RDB_SESSION_STATEMENT_FRAME_H
 #define RDB_SESSION_STATEMENT_FRAME_H
@@ -74,36 +74,53 @@ typedef struct FrameCounts {
     uint64_t changed; /* that it inserted, updated or deleted */
 } FrameCounts;
 
-/* Fails with 54001 beyond FRAME_DEPTH_MAX frames or when the stack is nearly used up. */
-STATUS frame_push(Session *s, const FrameOptions *options, Frame **out_frame);
 /*
- * Ends the frame; `st` is the status of what ran in it. A savepoint is released, after a rollback to it if `st` is a
- * failure. Returns `st`, or the failure to release.
+ * Pushes a frame with these options, in which nested statements then run. Fails with 54001 beyond FRAME_DEPTH_MAX
+ * frames, or when the stack is nearly used up.
+ */
+STATUS frame_push(Session *s, const FrameOptions *options, Frame **out_frame);
+
+/*
+ * Pops and frees the top frame `f`, and restores the role, search path and snapshot. `st` is the status of what ran in
+ * it. Its savepoint is released, after a rollback to it if `st` is a failure. Returns `st`, or the failure to release.
  */
 STATUS frame_pop(Frame *f, Status st);
+
 /*
- * For a caller that catches the error in s->error: rolls back to the frame's savepoint and clears the error. The caller
+ * Rolls back to the savepoint of the top frame `f` and clears s->error, for a caller that catches the error. The caller
  * then pops the frame with the status that this returns.
  */
 STATUS frame_undo(Frame *f);
 
-/* For the first three kinds of frames: a plan of the statement that may be run. The caller releases it with plan_drop. */
+/*
+ * Returns a valid plan of the statement that may be executed in the frame. The frame is FRAME_SEES_NEWEST,
+ * FRAME_SEES_SNAPSHOT or FRAME_REFUSES_NEWER. The caller releases the plan with plan_drop.
+ */
 STATUS frame_plan(Frame *f, Statement *st, Plan **out_plan);
-/* Runs a plan to its end. `sink` may be NULL. */
+
+/* Executes a plan to its end in the frame, and passes its rows to `sink`, which may be NULL. */
 STATUS frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
                      FrameCounts *out_counts);
-/* The same for a plan that runs many times in frames with the same options: it keeps its operators between the runs. */
+
+/*
+ * Executes a plan to its end without a sink, and caches its executor for the next run. It is for a plan that runs many
+ * times in frames with the same options.
+ */
 STATUS frame_execute_often(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, FrameCounts *out_counts);
 
-/* Takes the values of a row as texts; p NULL is NULL. */
+/* Receives the values of one row as texts. A value whose p is NULL is SQL's NULL. */
 typedef Status FrameRow(void *arg, const Str *values, uint32_t n);
+
 /*
  * Runs one statement that the engine wrote, in an internal frame of its own. `options`, `row` and `out_counts` may be
  * NULL.
  */
 STATUS frame_query(Session *s, const FrameOptions *options, const char *sql, FrameRow *row, void *arg,
                    FrameCounts *out_counts);
-/* frame_query for texts that are parsed again: times and floats are written so that they keep their values. */
+
+/*
+ * Runs a statement as frame_query does, but formats times and floats so that parsing the texts gives the same values.
+ */
 STATUS frame_query_exactly(Session *s, const char *sql, FrameRow *row, void *arg);
 
 #endif

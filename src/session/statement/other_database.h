@@ -7,8 +7,9 @@
 #include "session/session.h"
 
 /*
- * Runs a statement that the engine wrote as a part of a definition, and gives the number of rows that it has changed,
- * or of a query found. Its two parameters are texts. No trigger fires. The caller keeps the database from being dropped.
+ * Runs an internal SQL statement in `database`, as a part of DDL. *out_rows is the number of rows that it has changed,
+ * or that a query has found. Its two parameters are texts. No trigger fires. The caller keeps the database from being
+ * dropped.
  *
  * A session's counters and events belong to its own database. So in another one the statement is neither counted nor
  * recorded for change feeds, and the routines of its checks and indexes can only read.

@@ -29,7 +29,9 @@ static void locate_error(Session *s, const Script *script, size_t statement_at)
     const Str text = script->text;
     size_t at = statement_at + strspn(text.p + statement_at, " \t\r\n");
     unsigned line = 1;
-    at = s->error.position > 0 ? utf8_prefix_bytes(text.p, text.len, (size_t)s->error.position - 1) : at;
+    if (s->error.position > 0) {
+        at = utf8_prefix_bytes(text.p, text.len, (size_t)s->error.position - 1);
+    }
     for (size_t i = 0; i < at; i++) {
         line += text.p[i] == '\n';
     }

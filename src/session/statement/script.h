@@ -20,7 +20,7 @@ typedef struct Script {
  */
 STATUS script_run(Session *s, const Script *script);
 
-/* The setting extension_directory as a path in cx->arena; *out_path NULL: it is empty. */
+/* Resolves the setting extension_directory to a path in cx->arena. *out_path is NULL if the setting is empty. */
 STATUS script_directory(Session *s, Ctx *cx, const char **out_path);
 
 #endif

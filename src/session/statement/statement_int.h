@@ -6,7 +6,8 @@
  *   Statement  one of them; a prepared statement is a Source of one, with a name
  *   Plan       a bound and planned statement: immutable, good as long as plan_lock says so
  *   Portal     one execution
- * Sources and plans are counted, by one session alone: no atomics. Who uses one holds it.
+ * Sources and plans are reference-counted. They belong to one session, so the counts are not atomic. Every user holds a
+ * reference.
  */
 #ifndef RDB_SESSION_STATEMENT_STATEMENT_INT_H
 #define RDB_SESSION_STATEMENT_STATEMENT_INT_H
@@ -39,11 +40,11 @@ struct Frame {
     Frame *parent; /* NULL: the root frame, in which the client's statements run */
     uint32_t depth;
     FrameOptions options;
-    bool restricted; /* functions must not change who we are and what names mean */
+    bool restricted; /* functions must not change the role or the search path */
     bool defines;
     bool confined;        /* see frame_confine */
     size_t settings_mark; /* of the frame that confines */
-    size_t n_defined;     /* its statements keep off the first so many of SessionPrivate.in_use.defined */
+    size_t n_defined;     /* its statements must not use the first so many of SessionPrivate.in_use.defined */
     const Plan *plan;     /* that frame_execute runs */
     bool has_savepoint;
     Oid user; /* current_user, whatever the settings say; 0 = they decide */
@@ -76,21 +77,32 @@ struct Frame {
     Arena *outer_arena;
     Identity outer;
 };
+
+/* Sets up the session's root frame, in which the client's statements run. */
 void frames_init(Session *s);
+
 /*
- * The top frame runs an owner's code for another role. So nothing in it may leave behind what would later run with that
- * role's rights: settings end with the frame, and deferred triggers, held cursors, prepared statements and temporary
- * objects are refused.
+ * Makes the top frame `f` a security-restricted operation, because it runs an owner's code for another role. Nothing in
+ * it may leave state that would later run with that role's privileges: settings end with the frame, and deferred
+ * triggers, held cursors, prepared statements and temporary objects are refused.
  */
 void frame_confine(Frame *f);
-/* 42501 in a confined frame: "cannot <action> within security-restricted operation". */
+
+/* Fails with 42501, "cannot <action> within security-restricted operation", if the top frame is confined. */
 STATUS frame_refuse_if_confined(Session *s, const char *action);
+
 /* Frees the frames that an internal error has left on the stack. */
 void frames_abandon(Session *s);
-/* The portal of the innermost statement that is running; NULL = none. */
+
+/* Returns the portal of the innermost running statement, or NULL if there is none. */
 const Portal *frames_portal(const Session *s);
-/* The plan of that statement, or of the cursor that it fetches from; NULL = it has none. */
+
+/*
+ * Returns the plan of the innermost statement that runs in `f` or below it, or of the cursor that it fetches from.
+ * Returns NULL if it has none.
+ */
 const Plan *frames_plan(const Frame *f);
+
 /* Sets p->params from the variables of the top frame. */
 STATUS frame_read_variables(Session *s, Portal *p);
 
@@ -100,16 +112,25 @@ typedef struct Named {
     struct Named *next; /* of the same hash */
     const char *name;
 } Named;
-/* By name; the objects live elsewhere. */
+
+/* A hash table of objects by name. It does not own them. */
 typedef struct NameTable {
     U64Map map;
 } NameTable;
+
+/* Returns the entry with this name, or NULL if there is none. */
 Named *names_find(const NameTable *t, const char *name);
-MUST_CHECK bool names_add(NameTable *t, Named *n); /* there is none of this name; false: no memory */
+
+/* Adds an entry, whose name must not be in the table yet. Returns false without memory. */
+MUST_CHECK bool names_add(NameTable *t, Named *n);
+
+/* Removes an entry, which must be in the table. It does not free it. */
 void names_remove(NameTable *t, Named *n);
-/* Calls fn for all, in no order, until it fails. */
+
+/* Calls `fn` for each entry, in no particular order, until it fails. */
 STATUS names_each(const NameTable *t, Status (*fn)(void *arg, const Named *n), void *arg);
-/* Any of them, NULL when there are none: for dropping all. */
+
+/* Returns an arbitrary entry, or NULL if the table is empty. It serves to drop all entries. */
 Named *names_any(const NameTable *t);
 
 /* ---- texts, statements, plans (statement.c) ---- */
@@ -158,7 +179,7 @@ struct Plan {
 };
 
 typedef struct SessionPlans {
-    Plan *spare;    /* the next one is made of it */
+    Plan *spare;    /* a freed plan, whose memory the next one reuses */
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
 } SessionPlans;
 
@@ -204,60 +225,119 @@ struct Source {
 typedef struct SessionStatements {
     NameTable named;
     Statement *unnamed;
-    Source *spare; /* the next one is made of it */
+    Source *spare; /* a freed source, whose memory the next one reuses */
 } SessionStatements;
-/* These three also cover the session's plans and portals. */
-void statements_init(Session *s);
-void statements_free_spares(Session *s);
-void statements_done(Session *s); /* nothing holds a statement or a portal any more */
 
-/* source_new for a client's text, which is read by standard_conforming_strings. The first says whether that matters. */
-bool source_has_old_strings(const Session *s, Str text);
-STATUS source_of_client(Session *s, Str text, Source **out);
-/* source_new for a text that was written here, perhaps with stored expressions in it. */
-STATUS source_own(Session *s, Str text, Source **out);
-/* For a part of a text that is parsed already (PREPARE): a source of its own with a copy of the tree. */
-STATUS source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out);
-Source *source_hold(Source *source);
+/* Initializes the session's tables of prepared statements and portals, and its lists of cached plans. */
+void statements_init(Session *s);
+
+/* Frees the spare portal, plan and source that the session keeps for reuse. */
+void statements_free_spares(Session *s);
+
 /*
- * normalize_fingerprint of st->text, computed once. A statement from the text cache has the text with which it was
- * first parsed: that differs from the submitted one only in literals and comments, so both normalize alike.
+ * Frees the spares and the tables of prepared statements and portals. Nothing may hold a statement or a portal any
+ * more.
+ */
+void statements_done(Session *s);
+
+/*
+ * Returns whether standard_conforming_strings is off and `text` contains a backslash, so that its literals need
+ * converting.
+ */
+bool source_has_old_strings(const Session *s, Str text);
+
+/* Parses a client's text as source_new does, but reads its literals according to standard_conforming_strings. */
+STATUS source_of_client(Session *s, Str text, Source **out);
+
+/* Parses a text that the engine has written, which may contain stored expressions, into a new source. */
+STATUS source_own(Session *s, Str text, Source **out);
+
+/*
+ * Makes a new source of one statement from a copy of `tree`, which is a part of the parsed text `from`. PREPARE uses
+ * it.
+ */
+STATUS source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out);
+
+/* Adds a reference to the source, and returns it. */
+Source *source_hold(Source *source);
+
+/*
+ * Returns the fingerprint of the statement's normalized text (normalize_fingerprint), which is computed once. A
+ * statement from the text cache has the text with which it was first parsed: that differs from the submitted one only
+ * in literals and comments, so both normalize alike.
  */
 uint64_t statement_fingerprint(Statement *st);
 
-/* Is this failure of opening a statement of the source followed by source_plain and another try? */
+/*
+ * Returns whether a statement that has failed to open with `err` will be tried again with its original literals
+ * (source_plain), because the cache had replaced them by parameters.
+ */
 bool source_is_tried_plain(const Source *source, const Error *err);
 
-/* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; a SELECT INTO as it is; NULL for all others. */
+/*
+ * Returns the plannable statement inside DECLARE, EXPLAIN or CREATE TABLE AS, which shares their parameters. Returns a
+ * SELECT INTO itself, and NULL for all other commands.
+ */
 AstNode *tree_query(AstNode *tree);
-/* May it run in a read-only transaction? Planned ones are asked by their plan. */
+
+/* Returns whether the command may run in a read-only transaction. For planned statements their plan decides instead. */
 bool tree_is_harmless(const Session *s, const AstNode *tree);
 
 /*
- * Plans the statement, and makes the result its plan. Fails with 0A000 if a prepared statement would return other columns.
- * It checks no privileges, because PREPARE and Parse need none.
+ * Plans the statement, and makes the result its plan. Fails with 0A000 if a prepared statement would return other
+ * columns. It checks no privileges, because PREPARE and Parse need none.
  */
 STATUS statement_plan_again(Session *s, Statement *st);
+
 /* Plans the statement that `bind` makes, over the given rows of distributed tables. The caller releases *out_plan. */
 STATUS plan_new_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **out_plan);
+
+/* Adds a reference to the plan, and returns it. plan_drop releases it. */
 Plan *plan_keep(Plan *p);
-const LogicalColumns *plan_columns(const Plan *p); /* that its statement returns */
-/* Begins an execution of the plan: the one that rests, or a new one. */
+
+/* Returns the result columns of the plan's statement. */
+const LogicalColumns *plan_columns(const Plan *p);
+
+/* Begins an execution of the plan. It reuses the plan's cached executor if it can, and otherwise builds a new one. */
 STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
-void plan_clear(Plan *p); /* lets go of all but its arena; it has no execution and no uncut plan */
-/* Another plan in place of *io_plan, for one execution with these parameters (PhysicalPlan.wants_params). */
+
+/* Releases everything that the plan holds except its arena. It must have no executor and no uncut plan. */
+void plan_clear(Plan *p);
+
+/* Replaces *io_plan by a custom plan for one execution with these parameter values (PhysicalPlan.wants_params). */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
-/* plan_new with relations that are known by names of their own; NULL = none. */
+
+/*
+ * Binds and plans a statement as plan_new does, with additional relations that it knows by names of their own. `over`
+ * may be NULL.
+ */
 STATUS plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                      const GivenRelations *over, Plan **out_plan);
-/* Fills st->params and st->columns: for Parse and Describe. */
+
+/*
+ * Determines the statement's parameter types and result columns, for Parse and Describe, unless they are known already.
+ */
 STATUS statement_analyse(Session *s, Statement *st);
-/* A text of one statement, or none, parsed and analysed. *out is the caller's to release, also after a failure unless it is NULL. */
+
+/*
+ * Parses and analyzes a text of at most one statement, for preparing it. The caller releases *out unless it is NULL,
+ * even after a failure.
+ */
 STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
-STATUS statement_add(Session *s, const char *name, Statement *st);    /* 42P05 */
-Statement *statement_named(Session *s, const char *name);             /* NULL = none */
-STATUS statement_find(Session *s, const char *name, Statement **out); /* 26000 */
+
+/* Registers `st` as a prepared statement of this name, and holds its source. Fails with 42P05 if the name is taken. */
+STATUS statement_add(Session *s, const char *name, Statement *st);
+
+/* Returns the prepared statement of this name, or NULL. An empty name means the unnamed statement. */
+Statement *statement_named(Session *s, const char *name);
+
+/* Finds the prepared statement of this name, and fails with 26000 if there is none. */
+STATUS statement_find(Session *s, const char *name, Statement **out);
+
+/* Drops all named prepared statements, as DEALLOCATE ALL does. */
 void statements_drop_all(Session *s);
+
+/* Copies a description of result columns, with their names, into the arena `a`. */
 STATUS columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out);
 
 /* ---- portals (portal.c) ---- */
@@ -276,7 +356,7 @@ struct Portal {
     PortalKind kind;
     bool begun;
     bool done;
-    bool told;        /* ... and the caller knows */
+    bool told;        /* the caller has been told that it is done */
     bool broken;      /* it failed */
     bool active;      /* it is running inside another statement */
     bool pinned;      /* a loop reads it, and will close it */
@@ -314,8 +394,8 @@ struct Portal {
     /* Cursors (cursor.c): */
     bool scrolls;                  /* all rows are in `kept`, to be read in any order */
     bool binary;                   /* who fetches without naming formats gets the binary ones */
-    bool holds;                    /* WITH HOLD: when its transaction commits, what is left is kept, */
-    bool held;                     /* which has happened: it outlives transactions */
+    bool holds;                    /* WITH HOLD: its remaining rows are stored when its transaction commits */
+    bool held;                     /* that has happened, so it outlives transactions */
     uint64_t held_by;              /* Block.n_ended when the commit began that held it */
     uint64_t position;             /* rows before the next one */
     bool keeps_passed;             /* it does not scroll, but may still be asked to go back (cursor.c) */
@@ -340,89 +420,161 @@ typedef struct SessionPortals {
     Portal *all, *unnamed;
     Portal *running;          /* that a call is in now */
     Portal *live;             /* whose execution reads by the view that the transaction has now */
-    Portal *spare;            /* the next one is made of it */
+    Portal *spare;            /* a closed portal, whose memory the next one reuses */
     uint64_t unnamed_cursors; /* numbers the names that routines make up */
 } SessionPortals;
 
-/* exec_next of a portal with a `feed`: never answers EXEC_BLOCKED. */
+/*
+ * Gets the next chunk from a portal that has a `feed`, as exec_next does, and supplies parameter rows whenever the
+ * executor needs them. It never answers EXEC_BLOCKED.
+ */
 STATUS param_rows_next(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer);
-/* session_run within the session's guard. `feed` is NULL unless the statement takes rows. */
+
+/*
+ * Does the work of session_run inside the session's guard: opens a portal for the statement, and sets *holder to it.
+ * `feed` is NULL unless the statement takes rows of parameters.
+ */
 STATUS direct_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, struct ParamFeed *feed,
                   Portal **holder);
 
-/* Statements that it has caused must not close it. */
+/* Returns whether the portal is running or pinned, so that nested statements must not close it. */
 bool portal_is_in_use(const Portal *p);
 
+/* Returns the engine's implementation of COPY. */
 static inline const CopyOps *portal_copy_ops(const Portal *p)
 {
     return p->session->engine->copy;
 }
 
-/* Before a client gets anything of the statement. */
+/* Writes the portal's audit record if one is pending. Call it before the client gets anything of the statement. */
 static inline Status portal_audit(Session *s, Portal *p)
 {
     return UNLIKELY(p->audit.due != 0) ? audit_portal_record(s, p) : ST_OK;
 }
 
-/* A portal for a statement, with its columns known; params are copied. `name` NULL: it has none, and the caller keeps it. */
+/*
+ * Creates a portal for the statement, with copies of the parameter values, and determines its result columns. If `name`
+ * is NULL, the portal is not registered by name, and the caller keeps it.
+ */
 STATUS portal_open(Session *s, const char *name, Statement *st, const SessionValue *values, uint32_t n_values,
                    Portal **out);
+
 /*
- * The statement's plan and parameters into the portal; a plan for just these values where that may be a better one. 08P01, and what input
- * functions say.
+ * Gives the portal the statement's plan and converts its parameter values. It makes a custom plan for these values
+ * where that may be better. Fails with 08P01, or with the errors of input functions.
  */
 STATUS portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n);
-/* For a command: a plan of its query, or of what it has made of that, and p->params for it. `over` as for plan_new_over. */
+
+/*
+ * Plans the query inside a command, or one derived from it, and sets p->plan and p->params. `over` is as for
+ * plan_new_over.
+ */
 STATUS portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over);
-/* The same for a query with the text and the parameters of another statement, `of`. */
+
+/*
+ * Plans a query into the portal as portal_plan_query does, but with the text and parameters of another statement, `of`.
+ */
 STATUS portal_plan_query_of(Session *s, Portal *p, const Statement *of, const SessionValue *values, AstNode *query,
                             const GivenRelations *over);
+
+/* Ends the portal's execution, releases its rows, plan and source, and frees it. */
 void portal_close(Session *s, Portal *p);
-/* Takes its snapshot now rather than when the first row is asked for. */
+
+/* Starts the portal's execution, so that it takes its snapshot now rather than when the first row is asked for. */
 STATUS portal_start(Session *s, Portal *p);
-/* Runs what is left of it to its end, and keeps the rows. */
+
+/* Runs the portal's execution to its end, and stores the remaining rows in the portal. */
 STATUS portal_collect(Portal *p);
-/* Moves the next n rows (0 = all) to the end of `to`; NULL: drops them. *out_n: how many there were. */
+
+/*
+ * Moves the next n rows of `p`, or all if n is 0, to the end of the portal `to`. If `to` is NULL, they are discarded.
+ * *out_n is their number.
+ */
 STATUS portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_n);
-/* The next rows, at most n (0 = any number), valid until it runs again; NULL at the end. */
+
+/*
+ * Fetches the portal's next chunk, of at most n rows unless n is 0. It is valid until the portal runs again, and NULL
+ * at the end.
+ */
 STATUS portal_pull(Session *s, Portal *p, uint64_t n, const Chunk **out_chunk);
-/* Keeps the rows that it has left, so that it can outlive its transaction. */
+
+/* Stores the portal's remaining rows, so that it can outlive its transaction. */
 STATUS portal_hold(Portal *p);
-/* Copies rows of a chunk, from `skip` on, to the end of a portal's rows. */
+
+/* Appends copies of n rows of a chunk, from row `skip` on, to the portal's stored rows. */
 STATUS portal_keep(Portal *p, const ValueType *types, const Chunk *from, uint32_t skip, uint32_t n);
-/* At commit: collects what cursors WITH HOLD have left. */
+
+/* Stores the remaining rows of all cursors WITH HOLD, before a commit. */
 STATUS portals_hold(Session *s);
-void portals_unhold(Session *s); /* the commit has failed after all */
-/* Also those that are held. */
+
+/* Takes back the effect of portals_hold after the commit has failed, so that these cursors end with the transaction. */
+void portals_unhold(Session *s);
+
+/*
+ * Closes all portals, including held cursors, except `keep` and those that are running or pinned. Lowered code
+ * (access/authors.h) closes only those that its author has opened.
+ */
 void portals_close_all(Session *s, const Portal *keep);
-/* Drops those made since the savepoint number `level` (from 1; 0: all). `keep` stays: the one that ends the transaction. */
+
+/*
+ * Closes the portals that were created since savepoint number `level`, or all if it is 0. It spares held, running and
+ * pinned ones, and `keep`, which is the one that ends the transaction.
+ */
 void portals_drop(Session *s, uint32_t level, const Portal *keep);
-/* Another statement is about to take the transaction's view: who reads by it keeps it for himself. */
+
+/*
+ * Makes the portal that reads by the transaction's current snapshot save it, unless that portal is `running`. Call it
+ * before another statement takes a new snapshot.
+ */
 void portals_give_way(Session *s, const Portal *running);
-STATUS portal_find(Session *s, const char *name, Portal **out); /* 34000 */
-/* A row of texts for PORTAL_ROWS (p NULL = NULL), as many as the portal has columns. */
+
+/*
+ * Finds the portal of this name; an empty name means the unnamed one. Fails with 34000 if there is none, or with 25P02
+ * in a failed block.
+ */
+STATUS portal_find(Session *s, const char *name, Portal **out);
+
+/* Appends a row of texts, one for each column, to a PORTAL_ROWS portal. A value whose p is NULL is SQL's NULL. */
 STATUS portal_add_row(Portal *p, const Str *values);
 
-/* statement.c: a new plan for any values, estimated for these. ST_NOT_FOUND: the statement has come to mean something else. */
+/*
+ * Makes another generic plan of the statement, with estimates for the `typical` parameter values (statement.c). Returns
+ * ST_NOT_FOUND if the statement no longer means what it does in `first`.
+ */
 STATUS plan_new_variant(Session *s, const Statement *st, const Plan *first, const ExprParam *typical, Plan **out_plan);
 
 /* ---- cursor_layout.c ---- */
 
-/* When the cursor is opened. */
+/* Remembers the attributes of the composite types in the cursor's columns, when it is opened. */
 STATUS cursor_layout_note(Session *s, Portal *cursor);
-/* Converts a row that was fetched from it, into cx->arena. */
+
+/*
+ * Converts a fetched row to the present attributes of its composite types, if DDL has changed them since the cursor was
+ * opened. The result is in cx->arena.
+ */
 STATUS cursor_layout_update_row(Session *s, Portal *cursor, FrameCursorRow *io_row);
-/* Converts the rows that a FETCH statement has kept. */
+
+/* Converts the rows that the FETCH portal `fetch` has stored to the present attributes of their composite types. */
 STATUS cursor_layout_update_kept(Session *s, Portal *cursor, Portal *fetch);
 
 /* ---- rewritten.c ---- */
 
-/* Runs all of the portal's statement, which has begun, and keeps the rows that it returns. */
+/*
+ * Runs the statements that rules, or a write to a system catalog, turn the portal's statement into, and stores the rows
+ * that they return. The portal has begun.
+ */
 STATUS rewritten_run(Session *s, Portal *p);
-/* 0A000 for a plan that is rewritten: for those who would run or show it without a portal of its own. */
+
+/*
+ * Fails with 0A000 if the plan is rewritten by rules or writes a catalog. EXPLAIN, COPY and other commands that would
+ * use it without a portal of its own call this.
+ */
 STATUS rewritten_refuse(Session *s, const Plan *plan);
 
-/* statement.c */
+/*
+ * Plans one of the statements that rules rewrite the portal's statement into. `io_product` selects it, and receives
+ * what the binder has found (statement.c).
+ */
 STATUS plan_product(Session *s, const Portal *portal, BindRewrite *io_product, Plan **out_plan);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * session/statement/work.h: work for a client that no SQL describes, run as a statement.
+ * session/statement/work.h: runs a client's work that is not SQL as if it were a statement.
  */
 #ifndef RDB_SESSION_STATEMENT_WORK_H
 #define RDB_SESSION_STATEMENT_WORK_H
@@ -14,8 +14,8 @@ typedef struct SessionWork {
 } SessionWork;
 
 /*
- * Runs a batch of its own in an idle session, under the role's limits, timeouts and interrupts. It takes no snapshot.
- * After a failure see session_error, and call session_end_of_batch.
+ * Calls work->run as a batch of its own in an idle session, under the role's limits, timeouts and interrupts. It takes
+ * no snapshot. After a failure, read session_error and call session_end_of_batch.
  */
 STATUS session_run_work(Session *s, const SessionWork *work);
 

@@ -127,7 +127,9 @@ void counts_load(Engine *e)
         log_line(e->log, LOG_WARNING, "ignoring invalid data in file \"%s\"", COUNTS_FILE);
     }
     strbuf_done(&bytes);
-    st = st == ST_OK ? vfs_unlink(e->vfs, COUNTS_FILE, &err) : st;
+    if (st == ST_OK) {
+        st = vfs_unlink(e->vfs, COUNTS_FILE, &err);
+    }
     if (st != ST_OK && st != ST_FILE_NOT_FOUND) {
         log_error(e->log, LOG_WARNING, &err, "reading the statistics of tables");
     }

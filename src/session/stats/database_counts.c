@@ -64,7 +64,9 @@ static DatabaseCounts *kept_locked(Engine *e, Oid database)
 
 void session_note_end(Session *s, SessionEnd how)
 {
-    s->own->stats.end = s->own->stats.end == SESSION_END_UNTOLD ? how : s->own->stats.end;
+    if (s->own->stats.end == SESSION_END_UNTOLD) {
+        s->own->stats.end = how;
+    }
 }
 
 static void count_end(DatabaseCounts *to, SessionEnd end)
@@ -219,7 +221,9 @@ static SharedCounts last_reset(void *arg, SharedView view)
     mutex_lock(&e->tables_mutex);
     SharedCounts counts = e->stats.resets[view];
     mutex_unlock(&e->tables_mutex);
-    counts.since_us = counts.since_us != 0 ? counts.since_us : e->start_us;
+    if (counts.since_us == 0) {
+        counts.since_us = e->start_us;
+    }
     return counts;
 }
 

@@ -129,6 +129,7 @@ void engine_count_login(Engine *e, ClientProtocol protocol, LoginOutcome outcome
 
 const char *stats_error_class(unsigned index)
 {
+    ASSERT(index < ERROR_CLASSES);
     return ERROR_CLASS_NAMES[index];
 }
 

@@ -8,10 +8,10 @@
 #include "base/observe/metrics.h"
 #include "session/engine/engine.h"
 
-/* What is registered here is exported by /metrics. It lives until engine_close. */
+/* Returns the registry of the metrics that /metrics exports. It lives until engine_close. */
 Metrics *engine_metrics(Engine *e);
 
-/* Has the role of this name the privileges of pg_monitor? */
+/* Sets *out_may to whether the role of this name has the privileges of pg_monitor. */
 STATUS engine_may_monitor(Ctx *cx, Engine *e, Str role, bool *out_may);
 
 typedef enum LoginOutcome {

@@ -36,11 +36,25 @@ typedef struct EngineStats {
     _Atomic uint32_t sampler_state;
 } EngineStats;
 
-void stats_init(Engine *e);               /* allocates nothing */
-STATUS stats_open(Engine *e, Error *err); /* after the settings were read */
+/* Initializes the engine's metrics registry and statement table. It allocates nothing. */
+void stats_init(Engine *e);
+
+/*
+ * Registers the engine's own metrics, and loads the statistics of the last clean stop. The settings must have been
+ * read.
+ */
+STATUS stats_open(Engine *e, Error *err);
+
+/* Frees the engine's statistics. It saves them first at a clean stop, or after engine_keep_statistics. */
 void stats_done(Engine *e, bool is_clean_stop);
+
+/* Counts an error under the class of its SQLSTATE. */
 void stats_count_error(Engine *e, const Error *err);
-/* The first two characters of a SQLSTATE. The last class is "other". */
+
+/*
+ * Returns the name of the error class with this index: the first two characters of a SQLSTATE, or "other" for the last
+ * one.
+ */
 const char *stats_error_class(unsigned index);
 
 /* ---- of a session (measure.c) ---- */
@@ -48,7 +62,7 @@ const char *stats_error_class(unsigned index);
 /* In the order of the words of pg_stat_statements.track. */
 typedef enum StatsTrack { TRACK_NONE, TRACK_TOP, TRACK_ALL } StatsTrack;
 
-/* Where the session's clock and counters stood. */
+/* A reading of the session's clock and usage counters. */
 typedef struct StatsMark {
     int64_t us;
     uint64_t counts[USAGE_COUNTS];
@@ -73,33 +87,53 @@ typedef struct SessionStats {
     KnownText known_texts[KNOWN_TEXTS];
 } SessionStats;
 
+/* Initializes the session's buffer of statement statistics. */
 void stats_session_init(Session *s);
+
+/* Caches compute_query_id and the settings of pg_stat_statements in the session. */
 void stats_read_settings(Session *s);
-/* Passes what the session has counted to the engine, and frees the memory for it. */
+
+/* Flushes the session's buffered statement statistics to the engine, and frees the buffer's memory. */
 void stats_session_rest(Session *s);
-/* What the session has used until now belongs to no statement. */
+
+/* Marks the end of the login, so that what the session has used until now is charged to no statement. */
 void stats_logged_in(Session *s);
 
+/* Starts timing a client's request, and clears the query id that pg_stat_activity shows. */
 static inline void stats_request_begins(SessionStats *stats)
 {
     stats->is_due = true;
     stats->mark.us = os_monotonic_us();
     atomic_store_explicit(&stats->query_id, 0, memory_order_relaxed); /* relaxed: shown, no more */
 }
-/* The client has a portal run for the first time. */
+
+/* Marks a portal that the client runs for the first time as to be counted, and publishes its query id. */
 void stats_portal_begins(Session *s, Portal *p);
-/* A run of it has reached its limit of rows: the time until the next one does not count. */
+
+/* Saves the usage of a portal that has reached its row limit. The time until its next run does not count. */
 void stats_portal_suspended(Session *s, Portal *p);
-/* It has ended well, or is closed before its end. */
+
+/*
+ * Counts a portal that has succeeded, or is closed before its end, in the histogram of durations and in
+ * pg_stat_statements.
+ */
 void stats_portal_ended(Session *s, Portal *p);
-/* A call of the session has failed. */
+
+/* Counts the error of a failed call of the session, and the duration of its request. */
 void stats_failed(Session *s);
 
 extern const SysStatementStats STATEMENT_STATS; /* SysSession.statement_stats */
 
-/* Around a statement that another one runs, if `track` is TRACK_ALL, and around planning, if `tracks_planning`. */
+/* Returns the current reading of the session's clock and counters, for stats_nested_ended or stats_planned. */
 StatsMark stats_mark(const Session *s);
+
+/* Counts a nested statement in pg_stat_statements, with its usage since `begin`. Call it if `track` is TRACK_ALL. */
 void stats_nested_ended(Session *s, Portal *p, const StatsMark *begin, uint64_t rows);
+
+/*
+ * Counts the time since `begin` as planning of the statement in pg_stat_statements. Call it if `tracks_planning` is
+ * set.
+ */
 void stats_planned(Session *s, Statement *st, const StatsMark *begin);
 
 #endif

@@ -10,13 +10,27 @@
 
 #include "session/engine/engine.h"
 
-bool engine_moves_statistics(const Engine *e); /* by the active format */
-/* Appends the statistics, with those of open sessions. Fails with 53200 (out_of_memory). */
+/* Returns whether the cluster's active format allows statistics to be passed on. */
+bool engine_moves_statistics(const Engine *e);
+
+/*
+ * Appends the engine's statistics in serialized form, including those of open sessions. Fails with 53200
+ * (out_of_memory).
+ */
 STATUS engine_export_statistics(Engine *e, Error *err, StrBuf *out);
-/* For a follower that is about to be promoted. False: the bytes are malformed, and only a part may have been added. */
+
+/*
+ * Adds exported statistics to those of a follower that is about to be promoted. Returns false if the bytes are
+ * malformed; a part may have been added then.
+ */
 MUST_CHECK bool engine_import_statistics(Engine *e, Str bytes);
-/* No successor has got them. engine_close then saves them as at a clean stop, also without a checkpoint. */
+
+/*
+ * Makes engine_close save the statistics as at a clean stop, even without a checkpoint. Call it if no successor has
+ * received them.
+ */
 void engine_keep_statistics(Engine *e);
+
 /* Commits the times of the last logins, which a deposed engine would lose. A failure is logged. */
 void engine_save_last_logins(Engine *e);
 

@@ -7,8 +7,8 @@
  *    |  `-- COMMIT, ROLLBACK                    |
  *    `--------------- COMMIT, ROLLBACK ---------'
  *
- * IMPLICIT is NONE within a simple text of several statements: BEGIN makes it OPEN with what ran before; after COMMIT or ROLLBACK the next
- * statement is in a new implicit transaction.
+ * IMPLICIT is NONE within a simple text of several statements: BEGIN makes it OPEN with what ran before; after COMMIT
+ * or ROLLBACK the next statement is in a new implicit transaction.
  */
 #ifndef RDB_SESSION_TRANSACTION_BLOCK_INT_H
 #define RDB_SESSION_TRANSACTION_BLOCK_INT_H
@@ -31,7 +31,10 @@ typedef enum Isolation {
 } Isolation;
 
 typedef struct Savepoint {
-    /* From 1, never given twice in a transaction. Portals and settings note the last number, so RELEASE has nothing to hand over. */
+    /*
+     * From 1, never given twice in a transaction. Portals and settings note the last number, so RELEASE has nothing to
+     * hand over.
+     */
     uint32_t number;
     char *name;
     TxnSavepoint txn;
@@ -42,9 +45,13 @@ typedef struct Savepoint {
     uint64_t audit_seq; /* SessionAudit.last_seq */
 } Savepoint;
 
+/* The state of a session's transaction block. */
 typedef struct Block {
     BlockState state;
-    /* A transaction has begun as SQL sees it (now() is fixed); Session.txn comes with the first statement that needs it. */
+    /*
+     * A transaction has begun as SQL sees it (now() is fixed); Session.txn comes with the first statement that needs
+     * it.
+     */
     bool begun;
     Isolation isolation;
     bool read_only, deferrable;
@@ -61,50 +68,100 @@ typedef struct Block {
     uint64_t serial;         /* rises with each transaction, rollback to a savepoint and definition (S6) */
     bool has_defined;        /* some transaction of the session has run definitions */
     Txn *last_txn;           /* one that has ended, of which the next is made */
-    Lsn gate;                /* session_gate, apart from the running transaction */
+    Lsn gate; /* the LSN that must be durable before a reply (session_gate), apart from the running transaction */
 } Block;
 
+/* Raises the LSN that must be durable before the client is answered to at least `gate`. */
 static inline void block_raise_gate(Block *b, Lsn gate)
 {
     b->gate = lsn_max(b->gate, gate);
 }
 
+/* Initializes the session's list of savepoints. */
 void block_init(Session *s);
-void block_done(Session *s); /* after its last transaction; releases the session's advisory locks */
-/* A transaction, for reading catalogs at least. */
+
+/* Frees the block's state after the session's last transaction, and releases the session's advisory locks. */
+void block_done(Session *s);
+
+/* Begins a transaction unless the session has one, so that catalogs can be read. It takes no statement snapshot. */
 STATUS block_need(Session *s);
-/* ... and in it a new statement of `running` (NULL = none): snapshot and command. Other portals give way. */
+
+/*
+ * Begins a new statement, and a transaction if there is none: takes its snapshot and command number. Portals other than
+ * `running`, which may be NULL, save their snapshots first.
+ */
 STATUS block_statement(Session *s, const Portal *running);
-/* Commits or rolls back whatever is open; portals but `keep` go. On failure it is rolled back, and the error says why. */
+
+/*
+ * Runs the deferred checks and commits the open transaction. It closes the portals except `keep` and held cursors. On
+ * failure the transaction is rolled back, and the error says why.
+ */
 STATUS block_commit(Session *s, const Portal *keep);
+
+/* Rolls back the open transaction and leaves the block. It closes the portals except `keep` and held cursors. */
 void block_abort(Session *s, const Portal *keep);
-/* After a failed call: a block becomes FAILED and is rolled back to its last savepoint, anything else ends. */
+
+/*
+ * Cleans up after a failed call. A transaction block becomes FAILED and is rolled back to its last savepoint; any other
+ * transaction is rolled back and ends.
+ */
 void block_failed(Session *s);
-/* The same without regard to savepoints: the whole transaction is rolled back. */
+
+/* Rolls back the whole transaction after a failure, whatever savepoints it has. A transaction block becomes FAILED. */
 void block_failed_whole(Session *s);
-/* 25P02 unless the block is sound or the statement ends it. */
+
+/*
+ * Fails with 25P02 if the block has failed, unless the statement is COMMIT, ROLLBACK, ROLLBACK TO or PREPARE
+ * TRANSACTION.
+ */
 STATUS block_admits(Session *s, const AstNode *tree);
+
+/*
+ * Executes a transaction control statement, such as BEGIN, COMMIT or SAVEPOINT, and writes its command tag. `p` is its
+ * portal.
+ */
 STATUS block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, char tag[TAG_BYTES]);
-/* A part of a statement that can be undone alone: a savepoint without a name. `fails`: back to where it began. `p`: the statement's own. */
+
+/* Sets an unnamed savepoint, so that a part of a statement can be undone alone. */
 STATUS block_inner_begin(Session *s);
+
+/*
+ * Releases the savepoint of block_inner_begin, after a rollback to it if `fails`. `p` is the statement's own portal,
+ * which stays open.
+ */
 STATUS block_inner_end(Session *s, bool fails, const Portal *p);
-/* transaction_isolation, transaction_read_only, transaction_deferrable of the transaction that has begun; value.p NULL: RESET. */
+
+/*
+ * Sets transaction_isolation, transaction_read_only or transaction_deferrable for the current transaction. A `value`
+ * whose p is NULL means RESET.
+ */
 STATUS block_set_mode(Session *s, Str name, Str value);
-/* SET TRANSACTION and SESSION CHARACTERISTICS. */
+
+/* Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `is_session`. */
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
-/* SET TRANSACTION SNAPSHOT. */
+
+/* Executes SET TRANSACTION SNAPSHOT with the exported snapshot of this name. */
 STATUS block_import_snapshot(Session *s, Str name);
-/* 25006 in a read-only transaction. */
+
+/* Fails with 25006 if the transaction is read-only or as_of is set. `command` is named in the message. */
 STATUS block_may_write(Session *s, const char *command);
-/* The settings note what changes from now on at the block's level. */
+
+/*
+ * Tells the settings the current savepoint level, so that a rollback undoes the changes that follow. Call it before
+ * changing a setting.
+ */
 void block_note_settings(Session *s);
+
 /* Runs LOCK TABLE (lock_table.c). */
 STATUS lock_tables(Session *s, const AstLockStmt *stmt);
+
+/* Returns the name of the isolation level, as SHOW gives it. */
 const char *isolation_name(Isolation i);
 
 /*
- * Around the commit of definitions, up to the rise of Engine.definitions. A reader of events waits for that: the commit
- * may be durable sooner, and must not be judged by the privileges that it has taken away.
+ * Counts the session as committing DDL, if `defines`, until definer_leave. A reader of events waits for that, because
+ * the commit may be durable before Engine.definitions rises, and must not be judged by the privileges that it has
+ * revoked.
  */
 static inline void definer_enter(Engine *e, bool defines)
 {
@@ -114,6 +171,7 @@ static inline void definer_enter(Engine *e, bool defines)
     }
 }
 
+/* Ends what definer_enter has begun, after Engine.definitions has risen. */
 static inline void definer_leave(Engine *e, bool defines)
 {
     if (UNLIKELY(defines)) {

@@ -247,6 +247,7 @@ static Status fire(Session *s, const CatRelation *rel, const EventHead *head, BT
 /* The transaction has held a lock on the table since it changed the row. */
 Status triggers_fire_event(Session *s, const RefEvent *e)
 {
+    ASSERT_SLOW(e->action == REF_TRIGGER);
     BTreeBytes rest = e->entry;
     const uint8_t *first = take(&rest, sizeof(EventHead));
     EventHead head;

@@ -160,7 +160,10 @@ static void clear_generated(const CatRelation *rel, ExprParam *io_row)
     }
 }
 
-/* Each trigger gets as NEW what the one before it has returned. */
+/*
+ * Fires the BEFORE or INSTEAD OF row triggers for one change. Each gets as NEW what the one before it has returned, and
+ * the final row goes to io_new_row. *out_skip is set if one returns NULL.
+ */
 static Status fire_row(Session *s, const RowChange *change, HeapValue *io_new_row, bool *out_skip)
 {
     const CatRelation *rel = change->rel;

@@ -73,7 +73,9 @@ EventTagKind event_tag_kind(const char *tag)
     static const char *const verbs[] = {"CREATE ", "ALTER ", "DROP "};
     const char *object = "";
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
-        object = strncmp(tag, verbs[i], strlen(verbs[i])) == 0 ? tag + strlen(verbs[i]) : object;
+        if (strncmp(tag, verbs[i], strlen(verbs[i])) == 0) {
+            object = tag + strlen(verbs[i]);
+        }
     }
     if (is_among(object, LOCAL_OBJECTS) || is_among(tag, FIRING_COMMANDS)) {
         return EVENT_TAG_FIRES;

@@ -31,7 +31,10 @@ struct EventRun {
 
 /* ---- what the statement writes ---- */
 
-/* The object that a catalog's row is, or is a part of; oid 0: none that counts. */
+/*
+ * Returns the object that a catalog row describes or is a part of. Its oid is 0 if event triggers report no such
+ * object.
+ */
 static CatAddress object_of(CatTableNo table, const HeapValue *row)
 {
     const Oid relation = cat_table_defs[CAT_pg_class].oid, type = cat_table_defs[CAT_pg_type].oid;
@@ -248,7 +251,9 @@ static Status add_grant(EventRun *run)
         return ctx_nomem(&run->session->cx, TAG_BYTES);
     }
     for (char *c = type; *c != '\0'; c++) {
-        *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
+        if (*c >= 'a' && *c <= 'z') {
+            *c = (char)(*c - 'a' + 'A');
+        }
     }
     return add_command(run, &(DdlObject){.is.type = type, .tag = run->tag});
 }
@@ -383,7 +388,9 @@ Status event_triggers_end(EventRun *run, Status st)
 {
     Session *s = run->session;
     s->view.observer = run->outer;
-    st = st == ST_OK ? finish(run) : st;
+    if (st == ST_OK) {
+        st = finish(run);
+    }
     VEC_DONE(&run->written);
     VEC_DONE(&run->commands);
     VEC_DONE(&run->dropped);

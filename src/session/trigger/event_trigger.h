@@ -1,8 +1,8 @@
 /*
- * session/trigger/event_trigger.h: event triggers, which fire around definitions.
+ * session/trigger/event_trigger.h: fires event triggers around DDL statements and at login.
  *
- * Key idea: no statement reports what it has done. While one runs that an event trigger watches, the catalog tells which
- * objects' rows it writes (CatView.observer), and the command's tag picks those that count.
+ * Key idea: no statement reports what it has done. While one runs that an event trigger watches, the catalog tells
+ * which objects' rows it writes (CatView.observer), and the command's tag picks those that count.
  */
 #ifndef RDB_SESSION_EVENT_TRIGGER_H
 #define RDB_SESSION_EVENT_TRIGGER_H
@@ -19,22 +19,33 @@ typedef enum EventTagKind {
     EVENT_TAG_SILENT, /* a command that fires no event trigger */
     EVENT_TAG_FIRES
 } EventTagKind;
-/* `tag` is in upper case. */
+
+/* Returns whether a command tag, in upper case, fires event triggers, fires none, or is unknown. */
 EventTagKind event_tag_kind(const char *tag);
 
 typedef struct EventRun EventRun;
 
 /*
- * Before a definition: fires ddl_command_start. *out_run is NULL if no event trigger watches it. Otherwise, also after a
- * failure, event_triggers_end must follow.
+ * Fires the ddl_command_start triggers before a DDL statement, and starts collecting what it does. *out_run is NULL if
+ * no event trigger watches it. Otherwise event_triggers_end must follow, even after a failure.
  */
 STATUS event_triggers_begin(Session *s, const AstNode *tree, const char *tag, EventRun **out_run);
-/* If `st`, the definition's status, is no failure, fires sql_drop and ddl_command_end. Frees the run. */
+
+/*
+ * Fires the sql_drop and ddl_command_end triggers if `st`, the DDL statement's status, is ST_OK, and frees the run.
+ * Returns `st`, or a trigger's failure.
+ */
 STATUS event_triggers_end(EventRun *run, Status st);
-/* Before an object is dropped; `original` and `normal` as in DdlObject. */
+
+/*
+ * Adds an object that is about to be dropped to pg_event_trigger_dropped_objects(). `original` and `normal` are as in
+ * DdlObject.
+ */
 STATUS event_triggers_note_dropped(Session *s, CatAddress object, bool original, bool normal);
-/* For a statement that works on many objects: pg_event_trigger_ddl_commands() gets a row for this one. */
+
+/* Adds a row for this object to pg_event_trigger_ddl_commands(), for a statement that works on many objects. */
 STATUS event_triggers_note_command(Session *s, CatAddress object);
+
 /* Fires the triggers on login in the transaction of the login, and commits it if there are any. */
 STATUS event_triggers_login(Session *s);
 

@@ -44,14 +44,16 @@ typedef struct TriggerCall {
      * them is good for every call of the same trigger: it reads the rows of the call that is under way.
      */
     const GivenRelations *tables;
-    /* TG_EVENT and TG_TAG of an event trigger, for which nothing else is set but `trigger` and `arena`. Otherwise NULL. */
+    /*
+     * TG_EVENT and TG_TAG of an event trigger, for which nothing else is set but `trigger` and `arena`. Otherwise NULL.
+     */
     const char *event, *tag;
 
     /*
      * Set by the function: the row that it returns, NULL for NULL. It is old_row, new_row, or an array that lives, with
-     * its strings, in `arena`; its values satisfy the columns' type modifiers and domains. A row of another shape is the
-     * function's error 42804. Only BEFORE and INSTEAD OF row triggers use the values: the others may return any pointer
-     * for a row.
+     * its strings, in `arena`; its values satisfy the columns' type modifiers and domains. A row of another shape is
+     * the function's error 42804. Only BEFORE and INSTEAD OF row triggers use the values: the others may return any
+     * pointer for a row.
      */
     const ExprParam *result;
     Arena *arena;
@@ -59,7 +61,11 @@ typedef struct TriggerCall {
 
 /* Computes the system columns of a row of `rel`, in the order of SYSTEM_COLUMNS. */
 void trigger_system_columns(const CatRelation *rel, RowVersion version, ExprParam out[SYSTEM_COLUMN_COUNT]);
-/* If the value is a reference, replaces it by its bytes, which go to `arena`. */
+
+/*
+ * Replaces a reference to a long value by the value's bytes, which are read into `arena`. Other values stay as they
+ * are.
+ */
 STATUS trigger_read_value(Session *s, const ValueType *type, Arena *arena, ExprParam *io_value);
 
 #endif

@@ -63,8 +63,12 @@ static Status bind_source(Session *s, const ExprSource *from, const Expr **out)
     StrBuf sql;
     strbuf_init(&sql, &s->budget);
     Status st = from->sql(s, from->call, &sql);
-    st = st == ST_OK && sql.failed ? ctx_nomem(&s->cx, sql.len) : st;
-    st = st == ST_OK ? bind_trigger_value(&s->cx, &env, from->rel, sql.p, out) : st;
+    if (st == ST_OK && sql.failed) {
+        st = ctx_nomem(&s->cx, sql.len);
+    }
+    if (st == ST_OK) {
+        st = bind_trigger_value(&s->cx, &env, from->rel, sql.p, out);
+    }
     strbuf_done(&sql);
     return st;
 }
@@ -93,7 +97,10 @@ static uint64_t key_of(const ExprSource *from)
     return (uint64_t)from->trigger << 1 | (from->when != NULL);
 }
 
-/* *out is the caller's, also after a failure. */
+/*
+ * Takes the compiled expression out of the session's cache, or compiles it if it is missing or out of date. The caller
+ * owns *out, even after a failure.
+ */
 static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
 {
     const SessionPrivate *own = s->own;
@@ -200,7 +207,9 @@ static Status evaluate(Session *s, const ExprSource *from, const TriggerRows *ro
 {
     TriggerExpr *x = NULL;
     Status st = take(s, from, &x);
-    st = st == ST_OK ? run(s, x, from->rel, rows, arena, out) : st;
+    if (st == ST_OK) {
+        st = run(s, x, from->rel, rows, arena, out);
+    }
     if (st == ST_OK) {
         put_back(s, from, x);
     } else {
