@@ -148,7 +148,10 @@ static Status run_set_constraints(Session *s, Portal *p, AstNode *tree)
     return set_constraints(s, (const AstConstraintsSetStmt *)tree);
 }
 
-/* The libraries that may be preloaded are built in, so loading one changes nothing and takes no privilege. */
+/*
+ * Executes LOAD. The libraries that may be preloaded are built in, so loading one changes nothing and takes no
+ * privilege.
+ */
 static Status run_load(Session *s, Portal *p, AstNode *tree)
 {
     const Str given = ((const AstLoadStmt *)tree)->library;

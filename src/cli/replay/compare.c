@@ -34,6 +34,7 @@ typedef struct Comparison {
     ReplayColumns columns;
 } Comparison;
 
+/* Removes the messages of one statement's result from *io, and collects them in *out. Returns false without memory. */
 static bool take_result(Arena *arena, Str *io, Result *out)
 {
     Str rows = *io;
@@ -252,7 +253,10 @@ static ReplayVerdict compare_keys(const Comparison *c, const ReplaySortKeys *key
     return ANSWER_EQUAL;
 }
 
-/* Whatever the ties, both sides must have the same series of sort keys. */
+/*
+ * Judges two results of equal size whose rows differ in order. Whatever the ties, both must have the same sequence of
+ * sort keys.
+ */
 static ReplayVerdict judge_order(Comparison *c, const ReplaySortKeys *keys)
 {
     ASSERT(c->of[SIDE_FROM].n == c->of[SIDE_TO].n);
@@ -267,7 +271,7 @@ static ReplayVerdict judge_order(Comparison *c, const ReplaySortKeys *keys)
     return !keys->is_ordered || keys->is_whole ? ANSWER_ORDER : ANSWER_UNDECIDED;
 }
 
-/* Can no choice among ties explain the two rows that are shown? */
+/* Returns whether the two rows in c->shown differ in a way that no choice among ties can explain. */
 static bool is_changed_row(const Comparison *c, const ReplaySortKeys *keys)
 {
     const Result *from = &c->of[SIDE_FROM];
@@ -293,6 +297,10 @@ static bool is_part_of(const Comparison *c, Result part, Result whole)
     return rest[0].n == 0;
 }
 
+/*
+ * Runs the query again without its LIMIT, and compares the complete results as sets. Returns ANSWER_UNDECIDED if they
+ * cannot be fetched, or if the target's first result is not a part of its complete one.
+ */
 static ReplayVerdict compare_without_limit(Comparison *c)
 {
     const ClientMessage shown[SIDES] = {c->shown[SIDE_FROM], c->shown[SIDE_TO]};
@@ -327,6 +335,10 @@ static ReplayVerdict catalog_verdict(const Comparison *c)
     return ANSWER_CATALOG;
 }
 
+/*
+ * Compares the rows of two results: first in order, then as sets, and last without LIMIT if ties may explain a
+ * difference.
+ */
 static ReplayVerdict compare_rows(Comparison *c)
 {
     const ReplayVerdict in_order = compare_in_order(c, c->of);
@@ -379,7 +391,7 @@ static ReplayVerdict compare_errors(const Comparison *c)
                : verdict;
 }
 
-/* Only hashes are left of the last rows. */
+/* Compares two replies that were too long to keep, by the hashes of their rows. */
 static ReplayVerdict compare_long(const Comparison *c)
 {
     const ReplayReply *from = &c->s->sides[SIDE_FROM].reply, *to = &c->s->sides[SIDE_TO].reply;
@@ -399,7 +411,7 @@ static bool tags_differ(const Comparison *c)
            !str_eq(c->of[SIDE_FROM].end.body, c->of[SIDE_TO].end.body);
 }
 
-/* Could two equal servers have given these different results? */
+/* Returns whether two identical servers could have given these different results. */
 static bool is_open(Comparison *c)
 {
     if (c->s->has_guess || c->s->was_blocked ||
@@ -436,7 +448,7 @@ static ReplayVerdict compare_result(Comparison *c)
 
 /* ---- the example ---- */
 
-/* A long value is shown from shortly before the place where it differs. */
+/* Appends a value for the report. A long value is shown from shortly before the place where it differs. */
 static void put_differing(Str value, Str other, StrBuf *out)
 {
     size_t same = 0;

@@ -41,6 +41,7 @@ static bool is_internal_id(uint32_t type)
     return type == OID_OID || type == OID_XID || type == OID_XID8 || type == OID_TID || type == OID_PG_LSN;
 }
 
+/* Parses a number in text form, or a binary float or integer of this type. Returns false for other values. */
 static bool as_number(Str value, uint32_t type, double *out)
 {
     char text[NUMBER_BYTES_MAX] = "", *end;
@@ -81,7 +82,10 @@ static bool is_recent(const Place *p, double us)
     return us >= (double)(p->r->started_wall_us - ZONE_SLACK_US) && us <= (double)(os_wall_us() + ZONE_SLACK_US);
 }
 
-/* Two readings of a clock do not differ by whole seconds, unless they were rounded. */
+/*
+ * Returns whether the clock explains a difference of two timestamps (ANSWER_TIME), may explain it, or does not. Two
+ * readings of a clock do not differ by whole seconds, unless they were rounded.
+ */
 static ReplayVerdict compare_moments(const Place *p, Str from, double from_us, double to_us)
 {
     if (from_us == to_us || !are_close(p, from_us, to_us)) {
@@ -187,7 +191,10 @@ static ReplayVerdict compare_by_form(const Place *p, Str from, Str to)
                                                                       : compare_texts(p, from, to);
 }
 
-/* A hash of the bytes in any order, without timestamps and UUIDs. */
+/*
+ * Returns a hash of the bytes that does not depend on their order. It skips timestamps and UUIDs, and digits unless
+ * `counts_digits`.
+ */
 static uint64_t sum_of_bytes(Str text, bool counts_digits)
 {
     uint64_t sum = 0;
@@ -200,7 +207,10 @@ static uint64_t sum_of_bytes(Str text, bool counts_digits)
     return sum;
 }
 
-/* For values whose form does not explain the difference. */
+/*
+ * Judges two values whose form does not explain their difference, by what the statement and the column may have
+ * generated.
+ */
 static ReplayVerdict compare_by_origin(const Place *p, Str from, Str to)
 {
     const bool is_fraction = is_float(p->type) || p->type == OID_NUMERIC || is_duration(p->type);

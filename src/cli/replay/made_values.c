@@ -56,7 +56,10 @@ bool made_values_are_pair(const MadeValues *m, Str from, Str to)
     return find(m, key_of_value(from), key_of_value(to)) != NULL;
 }
 
-/* Without memory the value is not learnt. */
+/*
+ * Stores both servers' counterparts of the recorded value with the hash `recorded`, valid in `scope`. Without memory it
+ * stores nothing.
+ */
 static void add(MadeValues *m, uint64_t scope, uint64_t recorded, Made made)
 {
     if (m->arenas[m->newer].total_bytes > GENERATION_BYTES) {
@@ -99,6 +102,9 @@ static bool is_plain_text(Str value)
     return true;
 }
 
+/*
+ * Decides whether a value that differs between the recording and the servers is server-generated, and stores it if so.
+ */
 static void learn(Replay *r, const ReplaySession *s, uint64_t recorded, Made made, bool is_first_column)
 {
     const Str from = made.of_side[SIDE_FROM], to = made.of_side[SIDE_TO];
@@ -208,7 +214,10 @@ static bool put_replacement(const Replacer *p, Str old, bool is_id)
     return true;
 }
 
-/* UUIDs are also found within arrays, as text or binary, and within JSON. */
+/*
+ * Appends a value, or this server's counterpart if it is server-generated. UUIDs are also replaced within arrays, as
+ * text or binary, and within JSON.
+ */
 static void put_value(const Replacer *p, Str value, bool is_id)
 {
     size_t copied = 0;

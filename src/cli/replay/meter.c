@@ -43,7 +43,10 @@ static uint32_t server_process(const Client *c)
                                                                                                           : pid;
 }
 
-/* The work of other clients would be charged to our statements. */
+/*
+ * Returns whether both servers use almost no CPU time during a short trial. Otherwise the work of other clients would
+ * be charged to our statements.
+ */
 static bool are_idle(Replay *r)
 {
     OsFamily *from = &r->servers[SIDE_FROM].processes, *to = &r->servers[SIDE_TO].processes;

@@ -115,7 +115,10 @@ void replay_explain(Replay *r, ReplaySession *s, const ReplayStep *step, StrBuf 
     }
 }
 
-/* The old counts stay in the text, since they may be parameters. FETCH FIRST becomes LIMIT, which takes any expression. */
+/*
+ * Appends the query with each OFFSET multiplied by 0 and each LIMIT raised by PROBE_ROWS. The old counts stay in the
+ * text, since they may be parameters. FETCH FIRST becomes LIMIT, which takes any expression.
+ */
 static void put_without_limit(Str sql, StrBuf *out)
 {
     const char *copied = sql.p;

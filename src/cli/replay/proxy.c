@@ -149,7 +149,10 @@ static Status pass_answer(Relay *r, uint32_t code)
     return stream_send(&r->server.stream, packet.p, packet.len, &r->err);
 }
 
-/* ST_END: the server has refused, and the client knows. */
+/*
+ * Relays the authentication exchange until the server accepts the client. Returns ST_END if the server has refused it,
+ * and the client has been told.
+ */
 static Status pass_login(Relay *r)
 {
     for (;;) {
@@ -207,7 +210,10 @@ static void refuse(Relay *r)
 
 /* ---- the session ---- */
 
-/* One step in one direction. ST_WOULD_BLOCK: nothing has moved. */
+/*
+ * Relays what can be read and sent in one direction without waiting, and records it. Returns ST_WOULD_BLOCK if nothing
+ * has moved.
+ */
 static Status move_bytes(Relay *r, End *from, End *to)
 {
     size_t n = 0;

@@ -34,7 +34,7 @@ Str startup_value(Str pairs, const char *name)
     return STR_LIT("");
 }
 
-/* The next bytes go to r->buffer.p. */
+/* Reads the next bytes of the file into r->buffer.p. If too few are left, it sets r->is_cut and returns ST_END. */
 static Status take(TrafficReader *r, size_t bytes)
 {
     r->is_cut = bytes > r->source->bytes - r->offset;

@@ -98,7 +98,10 @@ static void accept_until_signal(const Proxy *proxy, const NetListener *listener)
     }
 }
 
-/* It tries the server before the proxy listens, which also refuses a proxy that points at itself. */
+/*
+ * Parses the server's address into proxy->server, and tests a connection. That happens before the proxy listens, so a
+ * proxy that points at itself is refused.
+ */
 static Status find_server(Proxy *proxy, ConnInfo *info, Error *err)
 {
     Stream trial;

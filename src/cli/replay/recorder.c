@@ -69,7 +69,10 @@ static void write_queue(void *arg)
     atomic_store(&r->is_written, true);
 }
 
-/* A pipe without a reader is an error, since waiting for one could not be interrupted. */
+/*
+ * Creates a new file, or opens an existing pipe or device, and returns its descriptor or -1. A pipe without a reader is
+ * an error, since waiting for one could not be interrupted.
+ */
 static int create_file(const char *path)
 {
     struct stat s;

@@ -117,7 +117,7 @@ static Status open_page(Files *f, Error *err)
     return fd >= 0 && (f->page = fdopen(fd, "w")) != NULL ? ST_OK : file_error(err, "create", given.html);
 }
 
-/* An advisory lock shows whether two addresses lead to one database, where each write would run twice. */
+/* Fails if both addresses lead to one database, where each write would run twice. An advisory lock shows that. */
 static Status check_distinct(Replay *r, Arena *arena)
 {
     ClientRows rows = {0};

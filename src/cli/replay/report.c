@@ -159,7 +159,7 @@ void replay_report_text(const Replay *r, StrBuf *out)
 
 /* ---- JSON ---- */
 
-/* `before` ends with the key. An empty text is null. */
+/* Appends `before`, which ends with a key, and then the text as a JSON string. An empty text becomes null. */
 static void json_text(const char *before, Str text, StrBuf *out)
 {
     StrBuf visible;
@@ -193,6 +193,7 @@ static void json_example(const ShapeExample *e, const char *from, const char *to
     strbuf_putc(out, '}');
 }
 
+/* Appends the JSON object of one shape: its totals, its first difference and its slowest call. */
 static void json_shape(const Replay *r, const ReplayShape *shape, StrBuf *out)
 {
     strbuf_printf(out, "{\"id\":\"%016" PRIx64 "\"", shape->id);

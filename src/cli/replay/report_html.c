@@ -71,6 +71,7 @@ static void put_axes(int n_decades, StrBuf *out)
                   PLOT_SIZE / 2);
 }
 
+/* Appends an SVG plot of each shape's time on the source against its time on the target, on logarithmic axes. */
 static void put_plot(const Replay *r, StrBuf *text, StrBuf *out)
 {
     double span = 1;

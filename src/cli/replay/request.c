@@ -137,7 +137,10 @@ static void close_all_statements(ReplaySession *s)
     replay_forget_prepared(&s->statements);
 }
 
-/* DEALLOCATE is left out without --allow-writes, so a Close must free the statement on the servers. */
+/*
+ * Forgets the prepared statements that the step deallocates. Without --allow-writes DEALLOCATE is omitted, so a Close
+ * must free them on the servers.
+ */
 static void follow_deallocation(Builder *b, const ReplayStep *step)
 {
     ReplaySession *s = b->s;
@@ -208,6 +211,7 @@ static bool is_one_statement(Str sql)
     return (open == SCAN_OPEN_NOTHING || open == SCAN_OPEN_STATEMENT) && str_trim(str_after(sql, end)).len == 0;
 }
 
+/* Returns whether the step must not be replayed, and counts the reason if so. */
 static bool is_omitted(Builder *b, const ReplayStep *step)
 {
     const Str sql = step->sql[SIDE_FROM];
@@ -328,6 +332,7 @@ static Str portable_types(Builder *b, Str types)
     return take_scratch(b);
 }
 
+/* Remembers the statement of a Parse message under its name, and sends the Parse unless that is deferred. */
 static void take_parse(Builder *b, Str body)
 {
     const Str name = message_string(&body), sql = message_string(&body);
@@ -446,7 +451,7 @@ static void take_message(Builder *b, ClientMessage m)
     }
 }
 
-/* Of a request that executes nothing, only its Close messages are sent. */
+/* Reduces a request that executes nothing to its Close messages and a Sync. */
 static void keep_closes(Builder *b, StrBuf *request)
 {
     Str rest = copy(b, &b->s->arena, strbuf_str(request));

@@ -49,6 +49,7 @@ static size_t queued_size(const Traffic *t)
     return sizeof(QueuedTraffic) + t->data.len + t->keys.len;
 }
 
+/* Appends a copy of the entry to the session's queue, and makes the session active. */
 static Status push(Schedule *q, ReplaySession *s, const Traffic *t)
 {
     QueuedTraffic *e = VEC_RESERVE(&q->active, 1) ? mem_alloc(&q->r->budget, queued_size(t)) : NULL;
@@ -180,7 +181,7 @@ static int64_t lock_check_us(const ReplaySession *s)
 
 /* ---- in order ---- */
 
-/* ST_WOULD_BLOCK: the request waits for a lock. */
+/* Runs the session's request on one server until it is answered. Returns ST_WOULD_BLOCK if it waits for a lock. */
 static Status run_side(Replay *r, ReplaySession *s, unsigned side)
 {
     ReplayExchange *x = &s->sides[side];
@@ -203,7 +204,10 @@ static Status run_side(Replay *r, ReplaySession *s, unsigned side)
     return ST_OK;
 }
 
-/* The target gets a request only when the source has answered it. Otherwise each might grant a lock to another waiter. */
+/*
+ * Runs the request on the source and then on the target, and finishes it unless it waits for a lock. If both got it at
+ * once, each might grant a lock to another waiter.
+ */
 static Status run_on_both(Schedule *q, ReplaySession *s)
 {
     s->is_blocked = false;
@@ -236,7 +240,7 @@ static Status resume_blocked(Schedule *q)
     return ST_OK;
 }
 
-/* The session with the oldest request that can start. */
+/* Returns the session with the oldest request that can start, or NULL. */
 static ReplaySession *oldest_ready(const Schedule *q, bool only_in_transaction)
 {
     ReplaySession *oldest = NULL;

@@ -39,7 +39,7 @@ static void put_unquoted(Str quoted, StrBuf *out)
     }
 }
 
-/* From "parameters: $1 = 'a', $2 = NULL". */
+/* Appends the parameter values of a Bind message, taken from a log detail such as "parameters: $1 = 'a', $2 = NULL". */
 static void put_values(Str detail, StrBuf *out)
 {
     const bool has_values = skip_prefix(&detail, "parameters: ") || skip_prefix(&detail, "Parameters: ");
@@ -61,6 +61,7 @@ static void put_values(Str detail, StrBuf *out)
     }
 }
 
+/* Converts a logged "execute" line into Parse, Bind, Describe, Execute and Sync messages. */
 static void put_execute(Str message, Str detail, StrBuf *out)
 {
     Str names = take_until(&message, ": "), name = take_until(&names, "/");

@@ -181,7 +181,10 @@ static void count_times(Replay *r, ReplaySession *s)
     }
 }
 
-/* Concurrent sessions conflict by chance. Only a statement that a server does not understand counts as a new error. */
+/*
+ * Counts the target's error as a new one, in a replay with concurrent clients. They conflict by chance, so only
+ * SQLSTATE classes 42, 0A, XX and 08 count.
+ */
 static void note_refusal(Replay *r, const ReplaySession *s)
 {
     Str rest = strbuf_str(&s->sides[SIDE_TO].reply.messages);
@@ -220,7 +223,10 @@ static void count(Replay *r, ReplaySession *s)
     count_times(r, s);
 }
 
-/* The rollback also undoes each SET that came with the query, so those run again. */
+/*
+ * Rolls back the read-only transaction around a query. That also undoes each SET that came with the query, so those run
+ * again.
+ */
 static Status end_read_only(Replay *r, ReplaySession *s, unsigned side)
 {
     Client *c = s->sides[side].client;

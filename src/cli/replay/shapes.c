@@ -90,7 +90,10 @@ void replay_set_example(const Replay *r, const ReplayStep *step, ShapeExample *e
 
 /* ---- finding a shape ---- */
 
-/* From the first item of a list of values, or the end of the first row of VALUES, moves to the end of the last one. */
+/*
+ * Advances from the first item of a list of values, or from the end of the first row of VALUES, to the end of the last
+ * one.
+ */
 static void skip_repeats(SqlWalk *w)
 {
     const int depth = w->depth;

@@ -5,7 +5,7 @@
 
 static const char ITEM_ENDS[] = ", ; limit offset fetch for";
 
-/* columns->n if none or several have the name. */
+/* Returns the index of the result column with this name, or columns->n if none or several have it. */
 static uint32_t column_named(const ReplayColumns *columns, Str name)
 {
     uint32_t found = columns->n, n = 0;
@@ -18,7 +18,10 @@ static uint32_t column_named(const ReplayColumns *columns, Str name)
     return n == 1 ? found : columns->n;
 }
 
-/* The item of the select list that is written as `item`, with or without an alias; columns->n if there is none. */
+/*
+ * Returns the index of the select-list item that is written as `item`, with or without an alias, or columns->n if there
+ * is none.
+ */
 static uint32_t column_written_as(Str sql, Str item, const ReplayColumns *columns)
 {
     uint32_t place = 0;

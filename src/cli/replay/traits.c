@@ -188,6 +188,7 @@ static unsigned traits_of_set(SqlWalk w)
     return traits;
 }
 
+/* Returns the traits that follow from a statement's first words. */
 static unsigned traits_of_start(SqlWalk w)
 {
     static const struct {

@@ -111,7 +111,10 @@ uint64_t key_of_bytes(Str bytes)
 
 /* ---- values ---- */
 
-/* In the pattern, 9 is a digit, x a hexadecimal digit, T also a space, and + also a minus. */
+/*
+ * Returns whether the text begins with `pattern`. In the pattern, 9 is a digit, x a hexadecimal digit, T also a space,
+ * and + also a minus.
+ */
 static bool starts_like(Str text, const char *pattern)
 {
     size_t i = 0;

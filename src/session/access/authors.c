@@ -38,7 +38,7 @@ Status authors_is_protected(Session *s, Oid role, bool *out_is)
     return u64map_put(known, role, standing.is_protected) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
 }
 
-/* Of `table`, or without one of the role *io_author. */
+/* Finds the author of `table`, or if that is NULL what has become of the author *io_author. The answer is cached. */
 static Status find_author(Session *s, const CatRelation *table, Oid *io_author)
 {
     U64Map *known = &s->own->routines.authors;
@@ -175,7 +175,10 @@ static ExprVisit note_telling(void *arg, const Expr *e)
     return EXPR_DESCEND;
 }
 
-/* The query has its opener's rights built in: 42501, perhaps without a message, if it needs any that the author lacks. */
+/*
+ * Checks that `author` could have run a query that was bound with its opener's privileges. Returns 42501, perhaps
+ * without a message, if it needs any that the author lacks.
+ */
 static Status could_run(Session *s, const LogicalStatement *l, Oid author)
 {
     Telling telling = {&s->engine->registry, author, l->reads_source || l->changes || l->secured != NULL, 0};
@@ -253,7 +256,10 @@ static void end_settings(Session *s, const Before *before)
     facts_from_settings(s);
 }
 
-/* Most built-in functions run no statement, and then role and path have not been looked up for the author. */
+/*
+ * Restores the role and search path of the catalog view after lowered code, and returns `st` or its own failure. Most
+ * built-in functions run no statement, and then role and path have not been looked up for the author.
+ */
 static Status restore_names(Session *s, const Before *before, uint64_t settings, Status st)
 {
     SessionPrivate *own = s->own;

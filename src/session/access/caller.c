@@ -97,7 +97,10 @@ static Status has_name(Session *s, Oid schema, const BareName *bare, bool *out_h
     return ST_OK;
 }
 
-/* The first schema on the caller's path that has the name; its OID is 0 if none has. The view has the caller's role. */
+/*
+ * Finds the first schema on the caller's search path that has the name. Its OID is 0 if none has. The view must have
+ * the caller's role.
+ */
 static Status find_for_caller(Session *s, const BareName *bare, CatObject *out_schema)
 {
     char name[PATH_NAME_BYTES];

@@ -113,7 +113,10 @@ static Status add_locked(void *arg, Ctx *cx, CatView *v)
     return e->is_allowed ? insert_row(cx, v, e) : ST_OK;
 }
 
-/* The session gives up its run token first: holding the mutex, it must not wait for a token that a waiter has. */
+/*
+ * Adds the statement to the role's allowlist durably, or warns that it cannot. The session gives up its run token
+ * first, because it must not hold the mutex while it waits for a token that a waiter has.
+ */
 static Status learn(Session *s, Entry *e)
 {
     Ctx cx;
@@ -170,7 +173,10 @@ static Status find_or_learn(Session *s, Entry *e, FirewallMode mode, uint64_t de
     return !e->is_allowed || u64map_put(&cache->allowed, head, tail) ? ST_OK : ctx_nomem(&s->cx, sizeof tail);
 }
 
-/* These only steer what allowed statements have begun, and drivers give them names that change from run to run. */
+/*
+ * Returns whether the statement passes the firewall without being learnt. Such statements only control what allowed
+ * ones have begun, and drivers give them names that change from run to run.
+ */
 static bool is_always_allowed(const Session *s, const AstNode *tree)
 {
     switch (tree->tag) {
@@ -231,7 +237,7 @@ static bool is_command(Str text)
     return false;
 }
 
-/* A role that is older than the feature could not learn commands. It may send all, until it has learnt one. */
+/* Allows a command if its role was created before commands could be learnt, and has not learnt one since. */
 static Status allow_older_role(void *arg, Ctx *cx, CatView *v)
 {
     Entry *e = arg;

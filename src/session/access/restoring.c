@@ -141,7 +141,10 @@ typedef struct Family {
     bool stores_results;
 } Family;
 
-/* An immutable expression reads nothing if it names only columns and built-in objects, on which nothing depends. */
+/*
+ * Notes in f->stores_results whether a generated column may store what user code has read. An immutable expression
+ * reads nothing if it names only columns and built-in objects, on which nothing depends.
+ */
 static Status note_generated(Family *f, Oid expression)
 {
     Session *s = f->session;
@@ -223,7 +226,10 @@ static Status record_all(void *arg, Ctx *cx, CatView *v)
     return ST_OK;
 }
 
-/* In a transaction of its own, which no exception block of the code rolls back. It precedes the load's commit in the log. */
+/*
+ * Records the loan for the table and its relatives, unless that is done already. It uses a transaction of its own,
+ * which no exception block rolls back and which precedes the load's commit in the WAL.
+ */
 static Status record(Family *f)
 {
     Session *s = f->session;
@@ -391,7 +397,10 @@ static const AstRangeVar *target_of(const AstNode *tree)
     }
 }
 
-/* A dump qualifies all names. *out_table stays 0 if the statement is no load. */
+/*
+ * Sets *out_table to the statement's table if the statement is a load, and otherwise leaves it 0. A dump qualifies all
+ * names.
+ */
 static Status find_load(Session *s, const AstNode *tree, Oid *out_table)
 {
     const AstRangeVar *name = target_of(tree);

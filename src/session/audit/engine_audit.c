@@ -39,7 +39,10 @@ Status engine_audit_open(Engine *e, Error *err)
     return configure(e, err);
 }
 
-/* Whatever the classes are, the log says when they change: silence must not look like absence of events. */
+/*
+ * Records durably that the setting `audit` has changed, whatever classes it lists, so that a gap in the log is
+ * explained.
+ */
 static Status record_new_classes(Engine *e, Error *err)
 {
     char text[128];
@@ -64,7 +67,7 @@ void engine_audit_reload(Engine *e)
 
 /* ---- events ---- */
 
-/* `address` receives the text that the record points to. */
+/* Returns an audit record with the client's identity. `address` receives the text that the record points to. */
 static AuditRecord record_of(const AuditClient *client, AuditClass cls, char address[SOCKET_ADDR_TEXT_BYTES])
 {
     address[0] = '\0';

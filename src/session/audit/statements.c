@@ -58,7 +58,7 @@ static AuditRecord record_in_transaction(const Session *s, AuditClasses classes,
     return record;
 }
 
-/* For a record whose failure fails nothing: the server's log gets it instead. Returns its number, or 0. */
+/* Appends a record, and writes it to the server log instead if that fails. Returns its sequence number, or 0. */
 static uint64_t append_or_log(Session *s, const AuditRecord *record)
 {
     uint64_t seq = 0;
@@ -145,8 +145,9 @@ static void texts_done(Texts *texts)
 /* ---- logins ---- */
 
 /*
- * A client that polls over HTTP outlasts its pooled sessions. Its token stands for one login, so the same record is
- * written at most once an hour. The first use from each address and in each database is always recorded.
+ * Records a login by token over HTTP. A client that polls over HTTP outlasts its pooled sessions. Its token stands for
+ * one login, so the same record is written at most once an hour. The first use from each address and in each database
+ * is always recorded.
  */
 static Status append_token_login(Session *s, const SessionOrigin *origin, const AuditRecord *record)
 {

@@ -35,7 +35,10 @@ static void note_holder(void *arg, Session *s)
     }
 }
 
-/* A token that cannot be looked up counts as ended. */
+/*
+ * Returns the time at which the token ends, from the cache or the catalog. A token that cannot be looked up counts as
+ * ended.
+ */
 static int64_t valid_until(Watch *w, const uint8_t token[TOKEN_ID_BYTES])
 {
     const uint64_t key = load_u64(token) >> 1; /* the map reserves the largest key */

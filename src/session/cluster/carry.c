@@ -217,7 +217,10 @@ Status carried_login(Str state, Error *err, CarriedLogin *out_login)
     return take_login(&(OffloadReader){.left = state}, err, out_login);
 }
 
-/* The right to set a value is not asked for again: ALTER ROLE or a SECURITY DEFINER function may have set it. */
+/*
+ * Applies the carried settings. Privileges are not checked again, because ALTER ROLE or a SECURITY DEFINER function may
+ * have set a value.
+ */
 static Status take_settings(Session *s, OffloadReader *r)
 {
     for (Str name = offload_take_field(r); name.len > 0; name = offload_take_field(r)) {
@@ -249,7 +252,10 @@ static void take_column(OffloadReader *r, LogicalColumn *out)
     out->type.scale = (int16_t)offload_take_number(r);
 }
 
-/* What statement_analyse has found at the first engine. */
+/*
+ * Restores a prepared statement's parameter types and result columns, as statement_analyse has found them at the first
+ * engine.
+ */
 static Status take_analysis(Session *s, OffloadReader *r, Statement *st)
 {
     const Str params = offload_take_field(r);
@@ -273,7 +279,7 @@ static Status take_analysis(Session *s, OffloadReader *r, Statement *st)
     return ST_OK;
 }
 
-/* The caller releases *out_source, also after a failure. */
+/* Restores one carried prepared statement under `name`. The caller releases *out_source, also after a failure. */
 static Status take_statement(Session *s, OffloadReader *r, const char *name, Source **out_source)
 {
     const Str text = offload_take_field(r);

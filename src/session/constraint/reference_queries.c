@@ -108,7 +108,10 @@ static void put_settings(const CatRelation *child, const CatConstraint *c, RefQu
     }
 }
 
-/* Locked rows of both sides stay as they are until this transaction ends. */
+/*
+ * Writes the SQL text of statement `q`. The rows that it locks in either table stay as they are until this transaction
+ * ends.
+ */
 static Status put_query(const RefWork *w, RefQuery q, const char *schema, StrBuf *sb)
 {
     const CatConstraint *c = w->c;
@@ -241,7 +244,10 @@ static FrameSnapshot snapshot_of(RefQuery q)
     }
 }
 
-/* ST_RETRY: a partition has changed since the plan was made. */
+/*
+ * Executes the plan with the event's key as its parameters. Returns ST_RETRY if a partition has changed since the plan
+ * was made.
+ */
 static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
 {
     Session *s = w->s;
@@ -267,7 +273,10 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
     return ST_OK;
 }
 
-/* The table's lock does not keep its schema from being renamed. ST_RETRY: the text has come to name another table. */
+/*
+ * Plans and runs statement `q` once. Returns ST_RETRY if its text now names another table, because the table's lock
+ * does not keep its schema from being renamed.
+ */
 static Status plan_and_run(const RefWork *w, RefQuery q, Frame *frame, bool *out_any)
 {
     Session *s = w->s;

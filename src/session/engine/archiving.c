@@ -19,7 +19,10 @@
 #include "storage/archive/hold.h"
 #include "storage/archive/restore.h"
 
-/* PostgreSQL's way to a target. Ignoring the file would turn the backup into a server as of its own end. */
+/*
+ * Fails with 0A000 if the directory has recovery.signal, PostgreSQL's request for recovery to a target. PostgreSQL's
+ * way to a target. Ignoring the file would turn the backup into a server as of its own end.
+ */
 static Status refuse_recovery_signal(Engine *e, Error *err)
 {
     bool signaled = false;
@@ -32,7 +35,10 @@ static Status refuse_recovery_signal(Engine *e, Error *err)
     return st;
 }
 
-/* Opening a backup begins a history in it, after which no restore can use it. Only a server does that in place. */
+/*
+ * Fails with 55000 if a tool is about to open a backup. Opening a backup begins a history in it, after which no restore
+ * can use it. Only a server does that in place.
+ */
 static Status refuse_backup(Engine *e, const EngineOptions *o, Error *err)
 {
     bool labeled = false;
@@ -90,7 +96,10 @@ static Status settle_history(Ctx *cx, Engine *e)
 
 /* ---- settings ---- */
 
-/* A further group has a folder in its node's archive. Returns the node's data directory. */
+/*
+ * Appends the location of the engine's archive to `out`. A group other than home has a folder in its node's archive.
+ * Returns the node's data directory.
+ */
 static Str name_archive(const Engine *e, Str named, StrBuf *out)
 {
     const bool is_replica = e->cluster != NULL && e->cluster->further_group != 0;

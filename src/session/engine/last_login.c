@@ -70,7 +70,10 @@ static bool copy_unsaved(LastLogins *l, Logins *out)
     return copied;
 }
 
-/* A role that has logged in again since the copy was made stays in the map. */
+/*
+ * Removes the saved login times from the map of unsaved ones. A role that has logged in again since the copy was made
+ * stays in the map.
+ */
 static void forget_saved(LastLogins *l, const Logins *saved)
 {
     mutex_lock(&l->mutex);

@@ -16,7 +16,10 @@ static bool is_in_use(const Session *s)
     return feed_capture_serial(s->engine->feed) != 0;
 }
 
-/* The current role of the client's statement. */
+/*
+ * Returns the current role of the client's statement, whatever role the running code has, or the author of forwarded
+ * changes.
+ */
 static Oid client_role(void *arg)
 {
     const Session *s = arg;

@@ -78,7 +78,10 @@ static bool must_hide_constants(const Session *s, const Portal *p)
            (p->n_params > 0 && !statement_log_shows_parameters(s));
 }
 
-/* A parameter or a view may bring a token or a URI into the plan. Hiding those alone could spoil its JSON. */
+/*
+ * Appends the plan, with all constants hidden if it would show a secret. A parameter or a view may bring a token or a
+ * URI into the plan. Hiding those alone could spoil its JSON.
+ */
 static Status put_plan(Session *s, const Portal *p, ExplainOptions *show, StrBuf *out)
 {
     const size_t from = out->len;

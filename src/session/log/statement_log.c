@@ -43,7 +43,9 @@ bool statement_log_shows_parameters(const Session *s)
 
 /* ---- temporary files ---- */
 
-/* A parallel worker calls it too, so the statement is read under its lock. */
+/*
+ * Logs a temporary file, for log_temp_files. A parallel worker calls it too, so the statement is read under its lock.
+ */
 static void log_temp_file(void *arg, const char *path, uint64_t size_bytes)
 {
     Session *s = arg;

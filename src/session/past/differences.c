@@ -111,6 +111,10 @@ static Status give(const Comparison *c, const FeedChange *change, const FeedRow 
     return c->sink->take(c->sink->arg, &(PastRow){.values = c->values, .table = change->table->oid, .sign = sign});
 }
 
+/*
+ * Passes on the rows of one change that lies between the moment and the snapshot, with the signs that take the snapshot
+ * to the moment. Fails if a rewrite or truncation makes that impossible.
+ */
 static Status take_change(const Comparison *c, Lsn position, const FeedChange *change)
 {
     const bool after_moment = position.v > c->moment.v, after_snapshot = position.v > c->snapshot.v;
@@ -167,6 +171,10 @@ static Status take_transactions(const Comparison *c, FeedReader *reader)
     }
 }
 
+/*
+ * Reads the table's events between `moment` and the statement's snapshot, and passes on the rows in which the two
+ * differ.
+ */
 static Status compare(Comparison *c, ExecMoment moment)
 {
     Session *s = c->s;

@@ -173,7 +173,10 @@ void session_forgo_drain(Session *s)
     change_use(s, USE_WATCHED, USE_NONE);
 }
 
-/* A block that has only begun, or has failed, has no transaction. It keeps its session from moving all the same. */
+/*
+ * Marks one session's open transaction as watched. A block that has only begun, or has failed, has no transaction, but
+ * keeps a mobile session from moving, so it is marked too.
+ */
 static void watch(void *arg, Session *s)
 {
     (void)arg;

@@ -16,7 +16,7 @@ static Status malformed(Ctx *cx, const ReplayNote *note)
     return err_set(cx->err, ST_CORRUPTED, "a note of kind %u in the log is malformed", note->kind);
 }
 
-/* A kind that a later version may add is passed over. */
+/* Applies a note that WAL replay has read. It ignores unknown kinds, which a later version may add. */
 static Status apply_note(void *arg, Ctx *cx, const ReplayNote *note)
 {
     Replica *r = arg;

@@ -24,7 +24,7 @@ static void pause_longer(int64_t *io_pause_us)
 /* It ends a session that is idle too, with an error of the session's own making, which INTR_TERMINATE does not. */
 enum { INTR_ENDS = INTR_TRANSACTION_TIMEOUT };
 
-/* The interrupt that ends the session's transaction; 0 if it has none, or has been sent that one. */
+/* Returns the interrupt that ends the session's transaction, or 0 if it has none or has been sent that one. */
 static uint32_t interrupt_for(Engine *e, int32_t pid, bool insists)
 {
     uint32_t bit = 0;
@@ -143,8 +143,9 @@ static void meet_blocker(void *arg, int32_t pid)
 }
 
 /*
- * Ctx.wait_begin: replay stands in the lock's queue by now. It keeps that place while it watches the readers, so those who come later
- * wait behind it and are never cancelled. Without memory it looks again.
+ * Waits until no reader blocks replay's lock, and interrupts readers after the deadline. It is a Ctx.wait_begin hook,
+ * so replay is in the lock's queue by now. Later readers wait behind it and are never cancelled. Without memory it
+ * tries again.
  */
 static void clear_the_way(void *arg)
 {
@@ -187,7 +188,10 @@ typedef struct Found {
     bool any;
 } Found;
 
-/* Those that have been told to end leave their places in the list to the others. */
+/*
+ * Adds a conflicting session to the Found list. Those that have been told to end are not listed, which leaves room for
+ * the others.
+ */
 static void note_session(void *arg, Session *s)
 {
     Found *f = arg;

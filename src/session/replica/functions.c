@@ -6,7 +6,7 @@
 
 enum { TS_COUNTER_BITS = 12 }; /* a commit timestamp has microseconds since 1970 above them */
 
-/* `read` gives 0 for NULL. */
+/* Sets each selected row to the result of `read`. It is NULL if that is 0, or if the engine is no follower. */
 static Status fill(FnCtx *fx, const uint16_t *sel, uint32_t n, Vector *out, uint64_t (*read)(Replica *r))
 {
     Engine *e = fx->cx->session != NULL ? fx->cx->session->engine : NULL;

@@ -45,6 +45,7 @@ static bool stands_alone(const Session *s, const Portal *p)
            s->role == own->login.role && s->session_role == own->login.role && !p->statement->from_sql;
 }
 
+/* Returns whether the portal's query is costly enough to offload, and would give the same result on a follower. */
 static bool may_go(const Session *s, const Portal *p)
 {
     const LogicalStatement *l = p->plan->logical;
@@ -94,7 +95,10 @@ static bool setting_travels(SettingId id)
     return setting_defs[id].context == SETTING_USER && !setting_defs[id].inert && !setting_of_transaction(id);
 }
 
-/* All of them, because the follower's configuration file may differ. */
+/*
+ * Appends the session's settings to the request. It sends all that can be sent, because the follower's configuration
+ * file may differ.
+ */
 static void put_settings(const Session *s, Asking *a)
 {
     uint64_t n = 0;
@@ -159,6 +163,7 @@ static Status keep_chunk(Asking *a)
     return st;
 }
 
+/* Decodes a batch of rows from the follower, and stores them in the portal. It is an OffloadSink. */
 static Status take_rows(void *asking, Str rows)
 {
     Asking *a = asking;

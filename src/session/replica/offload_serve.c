@@ -132,8 +132,9 @@ void offload_close(Offload *o)
 /* ---- running ---- */
 
 /*
- * The text may mean something else than at the leader's binding. A definition may have been committed since, and a prepared statement
- * keeps the literals that it read at another time, or under another DateStyle or TimeZone.
+ * Fails with 0A000 if the text means something else here than when the leader bound it. DDL may have been committed
+ * since, and a prepared statement keeps the literals that it read at another time, or under another DateStyle or
+ * TimeZone.
  */
 static Status check_statement(Offload *o, const Portal *p)
 {

@@ -52,6 +52,7 @@ static void read_entry(Str entry, SettingId id, int64_t *io_value)
     }
 }
 
+/* Applies the routing settings that pg_db_role_setting has for this database and role. 0 stands for all. */
 static Status read_stored(Ctx *cx, CatView *v, Oid database, Oid role, RoutingSearch *s)
 {
     const HeapValue key[2] = {cat_oid(database), cat_oid(role)};
@@ -88,7 +89,7 @@ static void find_group(Ctx *cx, CatView *v, Oid database, RoutingSearch *s)
     }
 }
 
-/* In the order in which a session applies them. */
+/* Applies the stored routing settings in the order in which a session does, and finds the group of the cluster key. */
 static Status search_routing(void *search, Ctx *cx, CatView *v)
 {
     RoutingSearch *s = search;

@@ -116,7 +116,10 @@ static void report(Engine *e, Status st, Error *err, const char *doing)
     err_clear(err);
 }
 
-/* What a single server does before its first session. Here only DDL waits for it (R6). */
+/*
+ * Cleans up after the previous leader, and resumes background work. A single server does this before its first session;
+ * here only DDL waits for it (R6).
+ */
 static void settle(void *arg)
 {
     Replica *r = arg;
@@ -154,7 +157,7 @@ static Status start_archiving(Ctx *cx, Engine *e)
     return st;
 }
 
-/* R5: all that a writer relies on is there before the first one is admitted. */
+/* Performs the steps of a promotion. All that a writer relies on is ready before the first one is admitted (R5). */
 static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
 {
     Replica *r = e->replica;

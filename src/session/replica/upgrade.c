@@ -33,7 +33,7 @@ Status engine_follow_format(Engine *e, Error *err)
     return st;
 }
 
-/* All definitions queue behind a wait for this lock, so the wait is short. */
+/* Takes the lock that blocks DDL. All DDL queues behind a wait for this lock, so the wait is kept short. */
 static Status keep_definitions_out(Ctx *cx, CatView *v)
 {
     const LockTag members = catalog_members_tag();
@@ -47,7 +47,10 @@ static Status keep_definitions_out(Ctx *cx, CatView *v)
     return st;
 }
 
-/* The upgrade has transactions of its own. This one holds the lock, and tells all sessions that their plans are outdated. */
+/*
+ * Upgrades the catalog. The upgrade has transactions of its own. This one holds the lock, and tells all sessions that
+ * their plans are outdated.
+ */
 static Status upgrade_and_announce(void *engine, Ctx *cx, CatView *v)
 {
     Engine *e = engine;

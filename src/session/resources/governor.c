@@ -112,7 +112,10 @@ typedef struct Use {
     uint64_t misses;
 } Use;
 
-/* While the pool shrinks, the frames of one step count as other memory. */
+/*
+ * Returns the current size and use of the pool and of other memory. While the pool shrinks, the frames of one step
+ * count as other memory.
+ */
 static Use use_now(const Governor *g)
 {
     BufStats pool;
@@ -192,7 +195,7 @@ static void step_pool(Governor *g, const Use *use, bool pressure)
     }
 }
 
-/* After step_pool, whose growth it overrules. */
+/* Adjusts the loan from the buffer pool to the memory limit. Call it after step_pool, whose growth it overrules. */
 static void step_loan(Governor *g, const Use *use, size_t wanted_bytes, bool pressure)
 {
     const int64_t now_us = os_monotonic_us();
@@ -249,7 +252,10 @@ static void follow_settings(Governor *g)
 
 /* ---- acting ---- */
 
-/* R2. */
+/*
+ * Resizes the buffer pool without holding the mutex, and then updates the loan and the budget (R2). A failure is
+ * logged, and suspends growth for a while.
+ */
 static void resize_pool(Governor *g, size_t from, size_t to, const char *reason)
 {
     Ctx cx;
@@ -343,7 +349,7 @@ static size_t reach(Governor *g, bool at_most)
     return bytes;
 }
 
-/* A look, and what else helps the charges that wait. Returns as `look` does. */
+/* Runs `look`, and asks idle sessions for memory if charges wait. Returns the microseconds until the next round. */
 static int64_t run_round(Governor *g)
 {
     Engine *e = g->engine;

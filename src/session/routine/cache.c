@@ -97,7 +97,7 @@ static Status find_language(Session *s, Oid oid, const Language **out)
     return ST_OK;
 }
 
-/* For validation, which has no arguments. */
+/* Returns a concrete type in place of a polymorphic one, for validation, which has no arguments. */
 static ValueType stand_in(const ValueType *declared)
 {
     enum { OID_INT4RANGE_TYPE = 3904, OID_INT4MULTIRANGE_TYPE = 4451 };
@@ -112,6 +112,7 @@ static ValueType stand_in(const ValueType *declared)
     }
 }
 
+/* Sets the routine's parameters and result type, from its declaration and the call's actual types. */
 static Status take_params(Session *s, const UserFn *declared, const UserFn *call, Routine *io)
 {
     RoutineParam *params = arena_copy(io->arena, declared->params, declared->n_params * sizeof *params);
@@ -242,7 +243,10 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     return routine_in_context(s, r, compile, to);
 }
 
-/* The frame puts the session's own search path in force, and brings it up to date. */
+/*
+ * Allocates, loads and compiles a routine, with one reference. The frame puts the session's own search path in force,
+ * and brings it up to date.
+ */
 static Status routine_new(Session *s, const Routine *wanted, const UserFn *call, CachedRoutine **out)
 {
     Frame *frame = NULL;
@@ -278,7 +282,10 @@ Status routine_validate(Session *s, Oid oid)
 
 /* ---- finding ---- */
 
-/* The binder has given it to all arguments that take one. */
+/*
+ * Returns the collation of the call's arguments, or 0 if they have none or disagree. The binder has given it to all
+ * arguments that take one.
+ */
 static Oid collation_of(const UserFn *call)
 {
     Oid collation = 0;

@@ -48,7 +48,7 @@ static Status compute_arguments(Session *s, Portal *p, ExprParam *out)
     return st;
 }
 
-/* The fields of the procedure's record become the portal's row. */
+/* Stores the fields of the procedure's result record as the portal's one row. */
 static Status keep_outputs(Session *s, Portal *p, const UserFn *u, const ExprParam *record)
 {
     const RecordFields *columns = &u->columns;

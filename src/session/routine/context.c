@@ -97,7 +97,10 @@ static void set_former_owner(Session *s, Oid role)
     }
 }
 
-/* An author that calls its kept routine itself has only the rights that it has now. */
+/*
+ * Runs the routine, with the view's former_owner set if the routine has kept its author after a change of owner. An
+ * author that calls such a routine itself has only the privileges that it has now.
+ */
 static Status with_former_rights(void *arg)
 {
     const InContext *c = arg;

@@ -135,6 +135,10 @@ Status routine_may_call(Session *s, CachedRoutine *r)
     return st;
 }
 
+/*
+ * Runs the routine's body for one call, after checking the stack depth and interrupts. Triggers and SECURITY DEFINER
+ * routines ignore as_of.
+ */
 static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
 {
     const Oid lender = s->view.role != s->role ? s->view.role : 0;
@@ -223,7 +227,10 @@ static Status run_as_chosen(FnCtx *fx, Status (*work)(void *arg), void *arg)
     return st;
 }
 
-/* The caller releases *out, also after a failure. */
+/*
+ * Finds the routine of a function call, and checks EXECUTE once for each query, or at each call in restricted code. The
+ * caller releases *out, also after a failure.
+ */
 static Status routine_of_call(FnCtx *fx, CachedRoutine **out)
 {
     const UserFn *u = user_fn(fx->call->fn);
@@ -367,6 +374,7 @@ static void set_end(SrfState *state)
     }
 }
 
+/* Runs a set-returning routine to its end, and stores its rows in the state. */
 static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, const void *const *values,
                           SrfState *state)
 {

@@ -53,7 +53,10 @@ static Status author_may_use(Session *s, Oid sequence, AclMode any)
     return st;
 }
 
-/* In restricted code the kernel asks the starter. */
+/*
+ * Checks the author's privileges on the sequences that the call uses, because in restricted code the kernel checks only
+ * the starter's.
+ */
 static Status author_may_use_sequences(Session *s, const KernelCall *c)
 {
     const uint32_t properties = c->fx->call->nargs > 0 ? fn_call_properties(c->fx->call) : 0;

@@ -146,7 +146,7 @@ static bool converts(const Conversion *c, const LogicalColumns *columns)
     return same;
 }
 
-/* In cx->arena. */
+/* Compiles the conversion of a statement's columns to the function's result, in cx->arena. */
 static Status conversion_new(Session *s, const Routine *r, const LogicalColumns *columns, const Conversion **out)
 {
     const BindReturn result = result_of(r);
@@ -213,7 +213,10 @@ static Status return_values(const Run *run, const Vector *values, const uint16_t
     return ST_OK;
 }
 
-/* Of a function that returns no set, the first row counts. */
+/*
+ * Converts rows of the function's last statement, and returns them as its result. A function that returns no set takes
+ * only the first row.
+ */
 static Status take_rows(void *arg, const LogicalColumns *columns, const Chunk *chunk)
 {
     Run *run = arg;

@@ -112,7 +112,10 @@ static const char *why_only_here(const Session *s)
                : "The nodes share their settings once all of them are upgraded.";
 }
 
-/* A cluster that cannot commit, as with full disks, may need a change of its settings in order to recover. */
+/*
+ * Turns a failure to reach the cluster into a warning, so that the action takes effect on this node. A cluster that
+ * cannot commit, as with full disks, may need a change of its settings in order to recover.
+ */
 static Status go_on_alone(Session *s, Status st, const char *action)
 {
     Error cause;
@@ -127,7 +130,10 @@ static Status go_on_alone(Session *s, Status st, const char *action)
     return ST_OK;
 }
 
-/* RESET ALL also takes this node's own parameters out of its file. */
+/*
+ * Commits ALTER SYSTEM in the cluster, or failing that writes it to this node's file. RESET ALL also takes this node's
+ * own parameters out of its file.
+ */
 static Status alter_everywhere(Session *s, SettingId id, Str value)
 {
     const EngineCluster *cluster = s->engine->cluster;

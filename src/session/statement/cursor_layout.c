@@ -33,6 +33,7 @@ Status cursor_layout_note(Session *s, Portal *cursor)
     return ST_OK;
 }
 
+/* Reads the current attributes of the cursor's composite types, if they may have changed since the last check. */
 static Status read_present_layouts(Session *s, Portal *cursor)
 {
     CursorLayouts *layouts = cursor->layouts;
@@ -56,7 +57,10 @@ static Status read_present_layouts(Session *s, Portal *cursor)
     return ST_OK;
 }
 
-/* The result shares the vectors that need no change. */
+/*
+ * Replaces *io_row by a row with the current attributes of its composite types. The result shares the vectors that need
+ * no change.
+ */
 static Status convert_row(Session *s, const Portal *cursor, FrameCursorRow *io_row)
 {
     Arena *arena = s->cx.arena;

@@ -330,7 +330,10 @@ Status frame_pop(Frame *f, Status st)
 
 /* ---- statements ---- */
 
-/* A plan that depends on the frame's options is not kept with the statement. */
+/*
+ * Plans the statement for one execution, and checks the privileges of `checked_role`. A plan that depends on the
+ * frame's options is not kept with the statement.
+ */
 static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_plan)
 {
     Session *s = f->session;
@@ -346,7 +349,10 @@ static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_pl
     return ST_OK;
 }
 
-/* The query of a foreign key looks at rows of shards that the change behind it has locked. */
+/*
+ * Gets the statement's cached plan, after locking its shards. The query of a foreign key skips that, because the change
+ * that caused it has locked them.
+ */
 static Status plan_kept(Frame *f, Statement *st, bool locks_members, Plan **out_plan)
 {
     for (bool is_current = f->session->engine->links == NULL || (f->options.internal && f->options.leaves_events);

@@ -10,6 +10,7 @@ typedef struct TextSink {
     StrBuf text; /* the values of one row, end to end */
 } TextSink;
 
+/* Converts row `at` of the chunk to texts, and passes them to the sink's callback. */
 static Status give_row(TextSink *sink, const PhysicalPlan *plan, const Chunk *chunk, uint32_t at, Str *values)
 {
     Session *s = sink->session;

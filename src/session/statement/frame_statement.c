@@ -138,7 +138,10 @@ static bool is_about_session(const AstNode *tree)
     return tree != NULL && !tree_is_planned(tree) && tree->tag != AST_CALL_STMT && tree->tag != AST_NOTIFY_STMT;
 }
 
-/* Until leave_statement, what the frame plans sees the variables. */
+/*
+ * Opens a portal for the statement in the frame, and checks that it may run there. Until leave_statement, what the
+ * frame plans sees the variables.
+ */
 static Status enter_statement(Frame *f, Statement *st, const FrameVariables *variables, const char *name, Portal **out)
 {
     Session *s = f->session;
@@ -405,7 +408,7 @@ static Status refuse_to_end(const Frame *f, bool commit)
     return err_set(&s->error, ST_INVALID_TRANSACTION_TERMINATION, "invalid transaction termination");
 }
 
-/* The loops that are under way read the rest of their rows now. */
+/* Stores the remaining rows of the cursors of running loops, so that they survive the end of the transaction. */
 static Status hold_pinned(Session *s)
 {
     for (Portal *p = s->own->portals.all; p != NULL; p = p->next) {

@@ -105,6 +105,7 @@ static Status put_off_error(Session *s, Portal *cursor, LoopPrefetch *r, Status 
     return ST_OK;
 }
 
+/* Fetches the next batch of rows. An error that has left no effects is deferred until the loop reaches its row. */
 static Status read_batch(Session *s, Portal *cursor, LoopPrefetch *r)
 {
     size_t bytes = 0;

@@ -20,6 +20,7 @@ typedef struct Change {
     FrameCounts counts;
 } Change;
 
+/* Executes the plan without triggers, foreign keys, change capture or statistics. */
 static Status execute_unrecorded(Change *c, Plan *plan)
 {
     Session *s = c->frame->session;

@@ -72,7 +72,10 @@ bool statement_rows_are_independent(const Statement *st)
 
 /* ---- the run ---- */
 
-/* The copy shares what the original's analysis found, and the original outlives its runs. */
+/*
+ * Makes st->for_rows, the copy of an INSERT that takes rows of parameters. The copy shares what the original's analysis
+ * found, and the original outlives its runs.
+ */
 static Status make_copy_for_rows(Session *s, Statement *st)
 {
     if (st->tree == NULL || st->tree->tag != AST_INSERT_STMT) {

@@ -42,7 +42,10 @@ static Status execute(Run *r, Plan *plan, const ChunkSink *sink, FrameCounts *ou
     return frame_execute(r->frame, plan, p->params, plan->logical->n_params, sink, out_counts);
 }
 
-/* Without the statement itself, the tag counts the rows of the last INSTEAD action that has the same command. */
+/*
+ * Executes one statement of a rewrite, and updates the portal's row count. If the original statement does not run, the
+ * tag counts the rows of the last INSTEAD action that has the same command.
+ */
 static Status run_alone(Run *r, const BindRewrite *product, Plan *plan)
 {
     Portal *p = r->portal;
@@ -98,6 +101,7 @@ typedef struct CatalogRows {
     uint32_t width;
 } CatalogRows;
 
+/* Copies a chunk's rows into the CatalogRows in `arg`. */
 static Status note_rows(void *arg, const PhysicalPlan *plan, const Chunk *chunk)
 {
     CatalogRows *rows = arg;
@@ -138,6 +142,7 @@ static Status define_rows(Session *s, void *arg)
     return command_define_with(s, write_rows, arg);
 }
 
+/* Runs a write to a system catalog: computes the affected rows, and carries out their changes as DDL. */
 static Status change_catalog(Run *r)
 {
     Session *s = r->session;

@@ -23,7 +23,10 @@ Status script_directory(Session *s, Ctx *cx, const char **out_path)
     return *out_path != NULL ? ST_OK : ctx_nomem(cx, named.len);
 }
 
-/* The position of an error is in a text that the client has not sent, so it becomes a line of the context. */
+/*
+ * Adds the script's file and line to the error's CONTEXT. It clears the position, which refers to a text that the
+ * client has not sent.
+ */
 static void locate_error(Session *s, const Script *script, size_t statement_at)
 {
     const Str text = script->text;

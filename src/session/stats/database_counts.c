@@ -46,7 +46,7 @@ static DatabaseCounts *peek_locked(Engine *e, Oid database)
     return u64map_get(&e->ended, database, &found) ? (DatabaseCounts *)(uintptr_t)found : NULL;
 }
 
-/* Made if need be; NULL: no memory. */
+/* Returns the stored counts of the database, and creates them if needed. Returns NULL without memory. */
 static DatabaseCounts *kept_locked(Engine *e, Oid database)
 {
     DatabaseCounts *kept = peek_locked(e, database);
@@ -191,7 +191,10 @@ static uint64_t in_transaction(void *arg, Oid relation, RelationCount kind)
     return relation_count_in_transaction(relation_tally_peek(&((Session *)arg)->own->changes.tally, relation), kind);
 }
 
-/* Running sessions keep their counts, so the kept ones become their negative. */
+/*
+ * Resets the counts of the session's database. Running sessions keep theirs, so the stored counts become their
+ * negative.
+ */
 static void reset_database(void *arg)
 {
     Session *s = arg;

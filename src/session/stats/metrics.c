@@ -24,8 +24,8 @@ static bool saves_statements(Engine *e)
 }
 
 /*
- * The file is removed, so that a crash does not bring back what was reset since, and no statement text outlasts a change of
- * the data key.
+ * Loads the saved entries of pg_stat_statements. The file is removed, so that a crash does not bring back what was
+ * reset since, and no statement text outlasts a change of the data key.
  */
 static void load_statements(Engine *e)
 {
@@ -48,6 +48,7 @@ static void load_statements(Engine *e)
     strbuf_done(&bytes);
 }
 
+/* Writes the entries of pg_stat_statements to their file. A failure is logged. */
 static void save_statements(Engine *e)
 {
     Ctx cx;

@@ -143,6 +143,7 @@ static Status queue_event(Session *s, const CatRelation *rel, const CatTrigger *
     return references_add_event(s, deferred, &e);
 }
 
+/* Queues an event, with copies of OLD and NEW, for each AFTER ROW trigger that is due for the change. */
 static Status queue_row(Session *s, const RowChange *change, uint32_t target)
 {
     const CatRelation *rel = change->rel;

@@ -208,6 +208,7 @@ static Status before_row(void *arg, const RowChange *change, Arena *arena, HeapV
 
 /* ---- statement triggers ---- */
 
+/* Calls the statement-level triggers of this timing that are due for the change. */
 static Status fire_statement(Session *s, const RowChange *change, uint8_t kind)
 {
     const CatRelation *rel = change->rel;
@@ -244,7 +245,10 @@ static Status before_statement(void *arg, const RowChange *change)
     return fire_statement(s, change, TRIGGER_BEFORE);
 }
 
-/* The targets keep the triggers from altering or dropping any of the tables (triggers_wait). */
+/*
+ * Fires the BEFORE or AFTER TRUNCATE triggers of the tables. The targets keep the triggers from altering or dropping
+ * any of the tables (triggers_wait).
+ */
 static Status fire_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before)
 {
     bool held = false;

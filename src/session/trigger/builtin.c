@@ -58,7 +58,10 @@ static Status suppress_redundant_updates(Session *s, const TriggerRows *rows, Tr
 
 enum { VECTOR_ARG, CONFIGURATION_ARG, FIRST_TEXT_ARG };
 
-/* `role` begins the messages; `type` 0 stands for the character types. */
+/*
+ * Finds the column that trigger argument `arg` names, and checks its type. `role` begins the error message, and 0 as
+ * `type` stands for text or varchar.
+ */
 static Status find_column(Session *s, const TriggerCall *call, uint32_t arg, const char *role, Oid type,
                           const CatColumn **out)
 {
@@ -140,7 +143,10 @@ static Status check_configuration_column(Session *s, const TriggerCall *call)
                : ST_OK;
 }
 
-/* An UPDATE that sets none of the texts leaves the vector as it is. */
+/*
+ * Recomputes the tsvector column of NEW from its text columns. An UPDATE that sets none of the texts leaves the vector
+ * as it is.
+ */
 static Status update_tsvector(Session *s, const TriggerRows *rows, TriggerCall *call, TriggerSql *sql)
 {
     const CatColumn *vector = NULL, *text = NULL;

@@ -132,7 +132,7 @@ static bool starts_with(const char *text, const char *start)
     return strncmp(text, start, strlen(start)) == 0;
 }
 
-/* The catalog of the object that the tag names; 0: any object will do. */
+/* Returns the OID of the catalog whose objects the command tag names, or 0 if any object will do. */
 static Oid class_of_tag(const char *tag)
 {
     static const struct {
@@ -155,7 +155,10 @@ static Oid class_of_tag(const char *tag)
     return 0;
 }
 
-/* The relation that ALTER TABLE and REFRESH name, of which they may write no row; oid 0: the statement is another. */
+/*
+ * Finds the relation that ALTER TABLE, ALTER SEQUENCE or REFRESH names, since they may write no catalog row of it. Its
+ * oid is 0 for other statements.
+ */
 static Status named_relation(EventRun *run, CatAddress *out)
 {
     Session *s = run->session;
@@ -177,7 +180,10 @@ static Status named_relation(EventRun *run, CatAddress *out)
     return st == ST_OK ? catalog_relation_oid(&s->cx, &s->view, schema, rv->name, &out->oid) : st;
 }
 
-/* A row type and an array type are written before, or with, the type that a statement means. */
+/*
+ * Sets *out to whether the object is the array type of another type. Such a type is written before, or with, the one
+ * that a statement means.
+ */
 static Status is_by_product(EventRun *run, CatAddress object, bool *out)
 {
     Session *s = run->session;
@@ -193,7 +199,10 @@ static Status is_by_product(EventRun *run, CatAddress object, bool *out)
     return ST_OK;
 }
 
-/* The first object of the tag's class that the statement has written. */
+/*
+ * Reports the statement's own object as its command: the relation that it names, or the first object of the tag's class
+ * that it has written.
+ */
 static Status add_own_object(EventRun *run)
 {
     const Oid class_id = class_of_tag(run->tag);
@@ -210,7 +219,10 @@ static Status add_own_object(EventRun *run)
     return o.is.identity != NULL ? add_command(run, &o) : ST_OK;
 }
 
-/* CREATE TABLE, CREATE INDEX and their like: each new relation is a command, also a sequence or index that comes along. */
+/*
+ * Reports each relation that CREATE TABLE, CREATE INDEX or the like has created as a command, including implied
+ * sequences and indexes.
+ */
 static Status add_new_relations(EventRun *run)
 {
     for (size_t i = 0; i < run->written.n; i++) {
@@ -226,7 +238,7 @@ static Status add_new_relations(EventRun *run)
     return ST_OK;
 }
 
-/* ALTER PUBLICATION with tables or schemas: each one that it has added is a command. */
+/* Reports each table or schema that ALTER PUBLICATION has added as a command. */
 static Status add_published(EventRun *run)
 {
     for (size_t i = 0; i < run->written.n; i++) {
@@ -297,7 +309,7 @@ static Status is_due(const EventRun *run, const HeapValue *row, const char *even
     return ST_OK;
 }
 
-/* In the order of their names. */
+/* Calls the event triggers that are due for `event`, in the order of their names. */
 static Status call_all(const EventRun *run, const char *event)
 {
     Session *s = run->session;
@@ -314,7 +326,10 @@ static Status call_all(const EventRun *run, const char *event)
     return ST_OK;
 }
 
-/* The triggers' statements do not count as the client's: CREATE INDEX CONCURRENTLY must be alone in its transaction. */
+/*
+ * Fires the triggers of one event, with the collected commands and dropped objects visible to them. The triggers'
+ * statements do not count as the client's: CREATE INDEX CONCURRENTLY must be alone in its transaction.
+ */
 static Status fire(const EventRun *run, const char *event)
 {
     Session *s = run->session;
@@ -370,7 +385,10 @@ Status event_triggers_begin(Session *s, const AstNode *tree, const char *tag, Ev
     return ST_OK;
 }
 
-/* The objects that were dropped last, which are those that the others depended on, come first. */
+/*
+ * Fires sql_drop and ddl_command_end. The objects that were dropped last, which are those that the others depended on,
+ * come first.
+ */
 static Status finish(EventRun *run)
 {
     for (size_t i = 0, k = run->dropped.n; i + 1 < k; i++, k--) {

@@ -110,7 +110,10 @@ static Status open_rows(Session *s, TriggerTarget *target, TransitionRows *rows)
     return exec_kept_new(&env, types, n, &rows->kept);
 }
 
-/* A partition or a child has the columns of its ancestor under the same names, and mostly at the same places. */
+/*
+ * Returns the column of `rel` that corresponds to column `c` of its ancestor. A partition or a child has the columns of
+ * its ancestor under the same names, and mostly at the same places.
+ */
 static const CatColumn *column_in(const CatRelation *rel, const CatRelation *ancestor, const CatColumn *c)
 {
     if (rel == ancestor) {
@@ -125,6 +128,7 @@ static const CatColumn *column_in(const CatRelation *rel, const CatRelation *anc
     UNREACHABLE();
 }
 
+/* Appends a row of the relation `from` to a transition table, in the columns of the target, if that table is wanted. */
 static Status add_row(Session *s, TriggerTarget *target, TransitionRows *rows, const CatRelation *from,
                       const HeapValue *row)
 {

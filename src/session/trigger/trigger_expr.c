@@ -162,7 +162,10 @@ static Status copy_params(Session *s, const TriggerExpr *x, const CatRelation *r
     return ST_OK;
 }
 
-/* The long values that the expression needs are read into a copy, so the rows keep their references. */
+/*
+ * Sets the expression's parameters to OLD and NEW. The long values that the expression needs are read into a copy, so
+ * the rows keep their references.
+ */
 static Status set_params(Session *s, TriggerExpr *x, const CatRelation *rel, const TriggerRows *rows)
 {
     ExprParam *copy = NULL;

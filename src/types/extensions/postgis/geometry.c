@@ -120,7 +120,10 @@ Status geom_of_box(RowCall *r, const GeomBox *box, Geom *out)
     return ST_OK;
 }
 
-/* A latitude beyond a pole is mirrored there, and keeps its longitude, as in PostGIS. */
+/*
+ * Returns the vertex with its longitude and latitude wrapped into their ranges. A latitude beyond a pole is mirrored
+ * there, and keeps its longitude, as in PostGIS.
+ */
 static Vertex onto_globe(const void *arg, Vertex v)
 {
     (void)arg;
@@ -174,7 +177,7 @@ static Status damaged(Ctx *cx)
     return err_set(cx->err, ST_CORRUPTED, "a stored geometry is damaged");
 }
 
-/* *io has the dims and the SRID. */
+/* Decodes the stored node at *io_at and its parts, and advances that offset. *io already has the dims and the SRID. */
 static Status read_node(RowCall *r, Str value, size_t *io_at, unsigned depth, Geom *io)
 {
     if (*io_at + NODE_BYTES > value.len || depth > GEOM_DEPTH_MAX) { /* G2 */

@@ -14,7 +14,7 @@ static bool halve(GeomBox *io_cell, int d, double v)
     return v >= middle;
 }
 
-/* Of the smallest cell that has the box inside. */
+/* Returns the length of the geohash of the smallest cell that contains the box. */
 static int32_t count_letters(const GeomBox *box)
 {
     GeomBox cell = WORLD;

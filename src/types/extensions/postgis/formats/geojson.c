@@ -18,7 +18,7 @@ static Status invalid(const JsonReader *j, const char *why)
     return err_set(j->r->cx->err, ST_INVALID_TEXT_REPRESENTATION, "invalid GeoJSON: %s", why);
 }
 
-/* Empty if `object` is none, or lacks the member. */
+/* Finds the value of a member of a JSON object. It is empty if `object` is no object, or lacks the member. */
 static Status find_member(const JsonReader *j, Str object, Str name, Str *out)
 {
     *out = (Str){0};
@@ -208,7 +208,7 @@ static void put_box(const Geom *g, int32_t decimals, StrBuf *out)
     }
 }
 
-/* JSON has no NaN and no infinity. */
+/* Appends vertex i as a JSON array. NaN and infinity become null, because JSON lacks them. */
 static void put_position(const Geom *g, uint32_t i, int32_t decimals, StrBuf *out)
 {
     const Ordinate *v = g->ordinates + (size_t)i * geom_stride(g->dims);

@@ -98,6 +98,7 @@ static Status put_vertices(const Markup *m, const Geom *g, bool is_curve)
     return ST_OK;
 }
 
+/* Appends the XML element of a node and its parts, in the markup's dialect. */
 static Status put_node(Markup *m, const Geom *g, unsigned kind)
 {
     const bool is_curve = m->dialect == &GML3 && kind == GEOM_LINE && (m->options & NO_CURVES) == 0;

@@ -5,7 +5,10 @@
 
 #include "base/minmax.h"
 
-/* Relative steps are those between rounded positions, so that their errors do not add up. */
+/*
+ * Appends a line or ring as SVG path data. Relative steps are those between rounded positions, so that their errors do
+ * not add up.
+ */
 static Status put_path(RowCall *r, const Geom *g, bool is_ring, bool is_relative, int32_t decimals)
 {
     const double scale = pow(10, fmin(decimals, DECIMALS_USUAL));
@@ -25,6 +28,7 @@ static Status put_path(RowCall *r, const Geom *g, bool is_ring, bool is_relative
     return row_give(r, str_from(!is_ring ? "" : is_relative ? " z" : " Z"));
 }
 
+/* Appends a node and its parts as SVG: attributes for points, and path data for the others. */
 static Status put_node(RowCall *r, const Geom *g, bool is_ring, bool is_relative, int32_t decimals)
 {
     const size_t begin = r->text.len;

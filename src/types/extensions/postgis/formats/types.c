@@ -134,7 +134,10 @@ static Status store(RowCall *r, GeomReader *read, const ValueType *t, Str form, 
     return !r->text.failed && heap_str(heap, r->text.p, r->text.len, out) ? ST_OK : ctx_nomem(r->cx, r->text.len);
 }
 
-/* fx->arena may be `heap`, so it cannot be rewound. */
+/*
+ * Parses an external form with `read`, and stores the value in `heap`. It uses an arena of its own, because fx->arena
+ * may be `heap` and so cannot be rewound.
+ */
 static Status input(FnCtx *fx, GeomReader *read, const ValueType *t, Str form, Arena *heap, void *out)
 {
     Arena scratch;

@@ -41,6 +41,7 @@ static Status read_u32(WkbReader *w, uint32_t *out)
     return ST_OK;
 }
 
+/* Reads the byte order, the type, the dims and the optional SRID of a WKB node. */
 static Status read_head(WkbReader *w, Geom *out)
 {
     const char *order;
@@ -87,6 +88,7 @@ static Status read_vertices(WkbReader *w, uint32_t n, Geom *io)
     return ST_OK;
 }
 
+/* Reads the vertices or parts of a WKB node whose header is in *io. */
 static Status read_body(WkbReader *w, unsigned depth, Geom *io)
 {
     uint32_t n = 1;
@@ -129,7 +131,7 @@ ROW_FN(from_wkb)
 
 /* ---- writing ---- */
 
-/* `width` is that of each number, and a power of two. */
+/* Appends an array of numbers in the byte order and encoding of `form`. `width` is the size of each, a power of two. */
 static void put_numbers(const void *numbers, size_t bytes, size_t width, unsigned form, StrBuf *out)
 {
     static const char digits[] = "0123456789ABCDEF";

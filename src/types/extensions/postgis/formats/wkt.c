@@ -70,6 +70,7 @@ static Status read_tag(WktReader *w, Geom *io)
     return ST_OK;
 }
 
+/* Parses one WKT node and its parts. It reads a type name first if io->kind is GEOM_ANY. */
 static Status read_node(WktReader *w, unsigned depth, Geom *io)
 {
     const bool may_be_bare = io->kind == GEOM_POINT; /* in a multipoint */

@@ -26,7 +26,10 @@ static double within_floats(double v)
     return v > most ? most : MAX(-most, v);
 }
 
-/* A point keeps its own coordinates, so that all points are in one size class. The margin allows for its float box. */
+/*
+ * Computes the rectangle under which a geometry is indexed. A point keeps its own coordinates, so that all points are
+ * in one size class. The margin allows for its float box.
+ */
 static Status geometry_rect(FnCtx *fx, Oid type, const void *value, Rect *out)
 {
     const Str stored = strview_str(value);

@@ -63,7 +63,7 @@ static double side_of(const Ordinate *a, const Ordinate *b, double x, double y)
 
 /* ---- a point ---- */
 
-/* True: the point is on one of the edges. */
+/* Adds a run of edges to the point's winding number. Returns true if the point is on one of the edges. */
 static bool wind(const Locator *l, const EdgeRun *run, double x, double y, int *io_winding)
 {
     const Ordinate *a = (const Ordinate *)(l->area.p + run->at);
@@ -96,7 +96,10 @@ static const EdgeRun *next_run(const Locator *l, Ray *ray)
     return ray->next < l->runs.n ? &l->runs.v[ray->next++] : NULL;
 }
 
-/* In an area that is not valid, the first polygon that has the point decides, and in it the first such hole. */
+/*
+ * Returns where the point lies in the area, by winding numbers. In an area that is not valid, the first polygon that
+ * has the point decides, and in it the first such hole.
+ */
 static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edges)
 {
     Ray ray = {.next = 0};
@@ -122,6 +125,7 @@ static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edge
     return is_inside ? PLACE_INSIDE : PLACE_OUTSIDE;
 }
 
+/* Returns where the point lies in a prepared area. The answer for a grid cell that no edge meets is cached. */
 static PointPlace place_by_grid(Locator *l, double x, double y, size_t *io_edges)
 {
     const PackedBox point = {{(float)x, (float)y}, {(float)x, (float)y}};

@@ -38,7 +38,10 @@ static bool place_satisfies(GeomRelation relation, PointPlace place)
     }
 }
 
-/* Most values that a search finds in an area have a vertex in it, which proves an intersection. It tries a few. */
+/*
+ * Sets *out if one of a few vertices of `other` is in the area, which proves an intersection. Most values that an index
+ * search finds have such a vertex.
+ */
 static Status holds_a_vertex(RowCall *r, PredicateSite *site, Str area, Str other, bool *out)
 {
     enum { TRIED_MAX = 16 };

@@ -40,7 +40,7 @@ static double distance(Place a, Place b)
     return hypot(a.x - b.x, a.y - b.y);
 }
 
-/* The smallest circle through one, two or three places. */
+/* Returns the smallest circle through one, two or three points. */
 static Circle circle_through(const Place *p, unsigned n)
 {
     Circle c = {{(p[0].x + p[n - 1].x) / 2, (p[0].y + p[n - 1].y) / 2}, 0};
@@ -72,7 +72,7 @@ static Status enclose(Ctx *cx, const Place *all, size_t n, Place fixed[3], unsig
     return ST_OK;
 }
 
-/* A regular polygon whose sides touch the circle, clockwise from the top. */
+/* Makes the call's result a regular polygon whose sides touch the circle, clockwise from the top. */
 static Status give_polygon(RowCall *r, Circle c, size_t sides, int32_t srid)
 {
     const double step = 2 * M_PI / (double)sides, radius = c.radius / cos(step / 2);

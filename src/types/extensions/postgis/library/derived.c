@@ -19,7 +19,10 @@ static Status run_derivation(Geos *g, void *derivation)
     return geos_output(g, d->derive(g, input), &d->geom);
 }
 
-/* An empty geometry gives an empty one of `empty_kind`, or itself for GEOM_ANY. */
+/*
+ * Makes the call's result what `derive` computes from the first argument with GEOS. An empty geometry gives an empty
+ * one of `empty_kind`, or itself for GEOM_ANY.
+ */
 static Status give_derived(RowCall *r, Derive *derive, GeomKind empty_kind)
 {
     Derivation d = {.derive = derive};
@@ -113,7 +116,7 @@ static GEOSGeometry *clip(Geos *g, const GEOSGeometry *input)
     return GEOS(g, ClipByRect, input, box.low[0], box.low[1], box.high[0], box.high[1]);
 }
 
-/* The edges of rings that are neither inside the box nor beyond one of its sides. */
+/* Counts the edges of rings that are neither inside the box nor beyond one of its sides. */
 static size_t count_cut_edges(const Geom *g, bool is_ring, const GeomBox *box)
 {
     size_t n = 0;
@@ -132,7 +135,10 @@ static size_t count_cut_edges(const Geom *g, bool is_ring, const GeomBox *box)
     return n;
 }
 
-/* GEOS joins the pieces in quadratic time, and hardly looks for interrupts meanwhile. */
+/*
+ * Computes ST_ClipByBox2D, and fails with 54000 if too many edges would be cut. GEOS joins the pieces in quadratic
+ * time, and hardly looks for interrupts meanwhile.
+ */
 static Status give_clipped(RowCall *r, const GeomBox *box)
 {
     enum { CUT_EDGES_MAX = 10000 };

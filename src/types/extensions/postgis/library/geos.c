@@ -111,7 +111,10 @@ static const int GEOS_TYPES[GEOM_KINDS] = {-1,
                                            GEOS_MULTIPOLYGON,
                                            GEOS_GEOMETRYCOLLECTION};
 
-/* The ordinates are copied, because GEOS needs them aligned. A line of one vertex gets it twice. */
+/*
+ * Converts a point, line or ring to GEOS's form. The ordinates are copied, because GEOS needs them aligned. A line of
+ * one vertex gets it twice.
+ */
 static Status make_vertices(Geos *g, const Geom *from, bool is_ring, GEOSGeometry **out)
 {
     const ArenaMark mark = arena_mark(g->r->arena);
@@ -147,6 +150,7 @@ static bool is_empty(const Geom *g)
 
 static Status make_node(Geos *g, const Geom *from, bool is_ring, GEOSGeometry **out);
 
+/* Converts a polygon or collection to GEOS's form, without its empty parts. */
 static Status make_parts(Geos *g, const Geom *from, GEOSGeometry **out)
 {
     GEOSGeometry **parts = row_alloc(g->r, from->n, sizeof *parts);

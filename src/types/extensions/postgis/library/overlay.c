@@ -89,7 +89,10 @@ ROW_FN(union_of_two)
 
 enum { PIECE_VERTICES_MIN = 5, CUTS_MAX = 50 };
 
-/* The lower half of g's box, with a margin. A polygon is cut at the vertex nearest to the middle, to add fewer. */
+/*
+ * Returns the lower half of g's box along its longer side, with a margin. A polygon is cut at the vertex nearest to the
+ * middle, so that fewer vertices are added.
+ */
 static GeomBox lower_half(const Geom *g)
 {
     GeomBox box = geom_box(g);

@@ -15,7 +15,10 @@ static int by_srid(const void *srid, const void *system)
     return (a > b) - (a < b);
 }
 
-/* "AUTHORITY:CODE", and further definitions after form feeds. *out NULL: the SRID is not known. */
+/*
+ * Looks up the definitions of a reference system: "AUTHORITY:CODE", and further ones after form feeds. *out is NULL if
+ * the SRID is unknown.
+ */
 static Status find_definitions(RowCall *r, int32_t srid, const char **out)
 {
     const SpatialPlugin *plugin = NULL;

@@ -38,6 +38,9 @@ static void give_back(Borrowed *b)
     *b = (Borrowed){0};
 }
 
+/*
+ * Transforms every vertex of *io with a borrowed transformation. Fails with 22023 for one that cannot be transformed.
+ */
 static Status apply(RowCall *r, const Borrowed *b, Geom *io)
 {
     const Geom from = *io;
@@ -73,7 +76,7 @@ Status transform_between(RowCall *r, const char *from, const char *to, Geom *io)
     return st;
 }
 
-/* *io_kept stays borrowed, for the next geometry. */
+/* Transforms *io to the system `srid`, and sets its SRID. *io_kept stays borrowed, for the next geometry. */
 static Status transform_to_srid(RowCall *r, Borrowed *io_kept, Geom *io, int32_t srid)
 {
     if (io->srid == srid && srid != SRID_UNKNOWN) {

@@ -13,7 +13,10 @@ static bool is_closed(const Geom *line)
 
 /* ---- tests ---- */
 
-/* *out NULL: GEOS cannot even hold the geometry, and its message says why. */
+/*
+ * Converts the first argument for a validity test. *out is NULL if GEOS cannot even represent it, and GEOS's message
+ * says why.
+ */
 static Status input_to_test(Geos *g, GEOSGeometry **out)
 {
     Geom geom;
@@ -93,7 +96,7 @@ ROW_FN(is_ring)
 
 /* ---- repairs ---- */
 
-/* A copy that GEOS can hold: its vertices are finite, and its rings are closed and long enough. */
+/* Makes a copy that GEOS can represent: its vertices are finite, and its rings are closed and long enough. */
 static Status well_formed(RowCall *r, const Geom *from, bool is_ring, Geom *out)
 {
     *out = geom_like(from, from->kind);
@@ -119,7 +122,7 @@ typedef struct Repair {
     bool by_structure, keeps_collapsed;
 } Repair;
 
-/* NULL: it has failed. */
+/* Returns the result of GEOS's MakeValid with these options, or NULL after a failure. */
 static GEOSGeometry *repaired(Geos *g, const GEOSGeometry *input, const Repair *how)
 {
     g->is_converting = true; /* This one function does not catch exceptions. */

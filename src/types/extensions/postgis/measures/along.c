@@ -26,7 +26,10 @@ static Status check_fractions(RowCall *r, double from, double to)
     return from <= to ? ST_OK : GEOM_INVALID(r->cx, "a piece of a line cannot end before it starts");
 }
 
-/* The first place at this distance along a line that is not empty. *out_next is the first vertex not before it. */
+/*
+ * Returns the first point at this distance along a line, which must not be empty. *out_next is the first vertex that is
+ * not before it.
+ */
 static Vertex place_at(const Geom *line, double distance, uint32_t *out_next)
 {
     double passed = 0;
@@ -78,7 +81,9 @@ ROW_FN(line_locate_point)
     return args_same_srid(r);
 }
 
-/* The piece between two distances, without repeated vertices. It is a point if one vertex remains. */
+/*
+ * Extracts the piece of a line between two distances, without repeated vertices. It is a point if one vertex remains.
+ */
 static Status cut_line(RowCall *r, Geom line, double from, double to, Geom *out)
 {
     uint32_t first = 0, last = 0;
@@ -150,6 +155,7 @@ static double count_steps(const Steps *steps, const Geom *line, uint32_t i)
     return n > 1 ? n : !vertex_equal(a, b);
 }
 
+/* Divides the edge from `a` to `b` into n equal steps, and appends the end of each to *io. */
 static Status add_steps(RowCall *r, Space space, Vertex a, Vertex b, uint32_t n, Geom *io)
 {
     Vec3 start = {0}, ahead = {0};
@@ -176,6 +182,7 @@ static Status add_steps(RowCall *r, Space space, Vertex a, Vertex b, uint32_t n,
     return ST_OK;
 }
 
+/* Adds vertices to a path so that no edge is longer than the limit in `arg`, for ST_Segmentize. */
 static Status segmentize(RowCall *r, Geom *path, PathRole role, void *arg)
 {
     const Steps *steps = arg;

@@ -76,7 +76,10 @@ static Status visit(void *neighbours, const Edge *diagonal)
     return ST_OK;
 }
 
-/* If the member has enough neighbours, it joins the cluster, and so do those of them that are in none. */
+/*
+ * Performs one step of DBSCAN. If the member has enough neighbours, it joins the cluster, and so do those of them that
+ * are in none.
+ */
 static Status expand(Partition *p, Member *m, int32_t cluster)
 {
     Neighbours s = {p, m, p->eps, p->min_points > 1 ? p->min_points : 0};
@@ -92,6 +95,7 @@ static Status expand(Partition *p, Member *m, int32_t cluster)
     return m->is_empty ? ST_OK : edges_search(&p->index, &search);
 }
 
+/* Assigns the partition's members to clusters with DBSCAN. */
 static Status find_clusters(Partition *p)
 {
     Edge *diagonal = p->index.root.edges = ARENA_ARRAY(p->index.arena, Edge, p->index.root.n);
@@ -133,7 +137,7 @@ static Status read_member(RowCall *r, Partition *p, Str value, Member *io)
     return io->edges != NULL ? edges_build(r, &g, IN_PLANE, io->edges) : ST_OUT_OF_MEMORY;
 }
 
-/* (geom, eps, minpoints). The partition's first row sets the parameters. */
+/* Adds one row of ST_ClusterDBSCAN(geom, eps, minpoints) to the partition. The first row sets the parameters. */
 static Status update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args, uint32_t row)
 {
     (void)c;

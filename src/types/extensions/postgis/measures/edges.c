@@ -31,7 +31,7 @@ Bounds bounds_of(const Vec3 *vertices, size_t n)
     return bounds;
 }
 
-/* An arc is nowhere farther from its chord than a quarter of the chord's square. */
+/* Returns a bounding box of n edges. An arc is nowhere farther from its chord than a quarter of the chord's square. */
 static Bounds bounds_of_edges(Space space, const Edge *edges, size_t n)
 {
     Bounds bounds = NO_BOUNDS;
@@ -76,6 +76,7 @@ static size_t count_paths(const Geom *g)
     return n;
 }
 
+/* Adds the vertices and edges of a point, line or ring to the tree. `face` is its polygon, or NULL. */
 static Status add_path(EdgeTree *t, const Geom *path, Face *face)
 {
     t->starts[t->n_starts++] = t->n_vertices;
@@ -311,6 +312,7 @@ static bool crosses(Space space, const Ray *ray, const Edge *edge)
            (a.at[ray->along] * b.at[ray->across] > b.at[ray->along] * a.at[ray->across]) == rises;
 }
 
+/* Counts the ray's crossings with the polygon edges under `node`, and updates ray->inside. */
 static Status follow(EdgeTree *t, EdgeNode *node, Ray *ray)
 {
     if (!may_cross(t->space, ray, &node->bounds)) {

@@ -147,7 +147,10 @@ typedef struct Centroid {
     Vec3 weighted, plain; /* sums of places; the plain one serves if there is no length or area */
 } Centroid;
 
-/* As in PostGIS, a ring's edge weighs as much as its triangle with the first vertex, also where that lies outside. */
+/*
+ * Adds one edge to the weighted sum of a centroid. As in PostGIS, a ring's edge weighs as much as its triangle with the
+ * first vertex, also where that lies outside.
+ */
 static Status weigh_edge(RowCall *r, Centroid *c, PathRole role, Vertex a, Vertex b)
 {
     Vec3 centre = v3_add(sphere_place(a), 1, sphere_place(b));

@@ -49,7 +49,7 @@ static inline Vec3 edge_nearest(Space space, const Edge *e, Vec3 place)
     return space == ON_SPHERE ? arc_nearest(*e->a, *e->b, place) : segment_nearest(*e->a, *e->b, place);
 }
 
-/* Where the edges cross, or pass each other in space. */
+/* Offers, as a candidate for the nearest pair, the points where two edges cross or pass each other in space. */
 static void offer_crossing(Space space, const Edge *e, const Edge *f, Nearest *io)
 {
     Vec3 place;
@@ -72,6 +72,7 @@ static void offer_crossing(Space space, const Edge *e, const Edge *f, Nearest *i
     }
 }
 
+/* Finds the nearest points of two edges, and keeps them if they are the best pair so far. */
 static void compare_edges(Search *s, const Edge *e, const Edge *f)
 {
     const Space space = s->trees[0]->space;
@@ -108,6 +109,7 @@ static double width(const EdgeNode *node)
     return v3_distance(node->bounds.low, node->bounds.high);
 }
 
+/* Searches two subtrees for their nearest edges by branch and bound, with the nearer half first. */
 static Status compare_nodes(Search *s, EdgeNode *a, EdgeNode *b)
 {
     const size_t pairs = (size_t)a->n * b->n;

@@ -28,7 +28,10 @@ static inline Vertex vertex_at(const Ordinate *p)
     return (Vertex){.x = p[0], .y = p[1]};
 }
 
-/* The nearest places of the two arguments, or any within reach.surely. They may be NaN if none are within reach. */
+/*
+ * Finds the nearest points of the two arguments on the sphere, or any pair within reach.surely. They may be NaN if none
+ * are within reach.
+ */
 static Status nearest_places(RowCall *r, Reach reach, Vertex out[2])
 {
     const Ordinate *p = stored_point(row_str(r, 0)), *q = stored_point(row_str(r, 1));

@@ -27,8 +27,8 @@ double sphere_angle(Vec3 a, Vec3 b)
 }
 
 /*
- * The area of the side that does not hold `outside`: a fan of triangles around its antipode, each by the formula of
- * Van Oosterom and Strackee (1983).
+ * Returns the area of the ring's side that does not contain `outside`. It sums a fan of triangles around that point's
+ * antipode, each by the formula of Van Oosterom and Strackee (1983).
  */
 static double ring_area(const Geom *ring, Vec3 outside)
 {

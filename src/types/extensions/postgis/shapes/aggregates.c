@@ -12,7 +12,10 @@ typedef struct Extent {
     bool any;
 } Extent;
 
-/* So that the order of rows does not matter, -0 becomes 0, and different SRIDs give the unknown one. */
+/*
+ * Extends the extent to cover a box. So that the order of rows does not matter, -0 becomes 0, and different SRIDs give
+ * the unknown one.
+ */
 static void widen(Extent *io, const GeomBox *by)
 {
     if (!(by->low[0] <= by->high[0] && by->low[1] <= by->high[1])) {

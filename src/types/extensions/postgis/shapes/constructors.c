@@ -18,7 +18,7 @@ static Status add_array(RowCall *r, unsigned i, Geom *io)
     return ST_OK;
 }
 
-/* The arguments are two geometries, or an array. */
+/* Calls `give` with the call's geometries, which are two arguments or one array. An array without any gives NULL. */
 static Status gather_args(RowCall *r, GatherFn *give)
 {
     Geom two[2], all = {.kind = GEOM_COLLECTION};
@@ -70,7 +70,7 @@ static bool joins_line(const Geom *g)
     return g->kind <= GEOM_LINE || g->kind == GEOM_MULTIPOINT;
 }
 
-/* A line that starts where *io ends does not repeat that vertex. */
+/* Appends all vertices of `g` to the line *io. A line that starts where *io ends does not repeat that vertex. */
 static void extend_line(Geom *io, const Geom *g)
 {
     const bool goes_on = g->kind == GEOM_LINE && g->n > 0 && io->n > 0 &&

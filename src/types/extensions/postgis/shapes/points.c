@@ -4,7 +4,7 @@
 #include "types/extensions/postgis/library/library.h"
 #include "types/extensions/postgis/shapes/shapes.h"
 
-/* The head with another SRID. */
+/* Writes the header of a stored value with this first byte and SRID, after checking the SRID. */
 static inline Status put_head(Ctx *cx, uint8_t first_byte, int32_t srid, char *out)
 {
     if (UNLIKELY(srid < 0 || srid > SRID_MAX)) {
@@ -17,7 +17,7 @@ static inline Status put_head(Ctx *cx, uint8_t first_byte, int32_t srid, char *o
     return ST_OK;
 }
 
-/* The arguments are the ordinates, and optionally an SRID. */
+/* Builds a stored point for each selected row. The arguments are the ordinates, and optionally an SRID. */
 static inline Status make_points(unsigned dims, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n,
                                  Vector *out)
 {

@@ -5,7 +5,7 @@
 #include "types/extensions/postgis/measures/edges.h"
 #include "types/extensions/postgis/shapes/shapes.h"
 
-/* A polygon goes with its shell. */
+/* Removes the empty parts of *io at all depths. A polygon whose outer ring is empty loses all rings. */
 static void drop_empty_parts(Geom *io)
 {
     uint32_t kept = 0;
@@ -82,8 +82,9 @@ ROW_FN(snap_to_grid_4d)
 /* ---- ST_Simplify: Douglas and Peucker (1973) ---- */
 
 /*
- * The first vertex between two others that is farthest from their segment, or `first` if the square of that distance is
- * not above `least`. The squares are scaled in place of a division, so that equal distances on a grid compare as equal.
+ * Returns the first vertex between two others that is farthest from their segment, or `first` if the square of that
+ * distance is not above `least`. The squares are scaled in place of a division, so that equal distances on a grid
+ * compare as equal.
  */
 static uint32_t farthest(const Geom *path, uint32_t first, uint32_t last, double least)
 {
@@ -155,7 +156,7 @@ ROW_FN(simplify)
 
 /* ---- ST_RemoveRepeatedPoints ---- */
 
-/* Both ends stay, and so do as many vertices as the path needs. */
+/* Removes vertices that repeat within the tolerance. Both ends stay, and so do as many vertices as the path needs. */
 static Status thin_path(RowCall *r, Geom *path, PathRole role, void *arg)
 {
     (void)arg;
@@ -176,7 +177,7 @@ static Status thin_path(RowCall *r, Geom *path, PathRole role, void *arg)
     return ST_OK;
 }
 
-/* By one axis, then by the other, then as they were stored. NaN comes last. */
+/* Orders points by one axis, then by the other, and then as they were stored. NaN comes last. */
 static int compare_points(const void *a, const void *b, void *first_axis)
 {
     const Ordinate *p = ((const Geom *)a)->ordinates, *q = ((const Geom *)b)->ordinates;
@@ -205,7 +206,10 @@ static Status clear_if_near(void *arg, const Edge *point)
     return ST_OK;
 }
 
-/* As in PostGIS, the lowest of near points stays, and the result is ordered by x. */
+/*
+ * Removes the points of each multipoint that repeat within the tolerance. As in PostGIS, the lowest of near points
+ * stays, and the result is ordered by x.
+ */
 static Status thin_multipoints(RowCall *r, Geom *io)
 {
     for (uint32_t i = 0; io->kind == GEOM_COLLECTION && i < io->n; i++) {

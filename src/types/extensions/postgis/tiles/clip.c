@@ -117,7 +117,7 @@ static bool box_has(const GeomBox *box, Vertex v)
     return v.x >= box->low[0] && v.x <= box->high[0] && v.y >= box->low[1] && v.y <= box->high[1];
 }
 
-/* Liang and Barsky, 1984. false: nothing of the segment is left. */
+/* Clips a segment to the box (Liang and Barsky, 1984), and rounds its ends. Returns false if nothing of it is left. */
 static bool clip_segment(const GeomBox *box, Vertex *io_a, Vertex *io_b)
 {
     const double from[] = {io_a->x, io_a->y}, step[] = {io_b->x - io_a->x, io_b->y - io_a->y};
@@ -133,7 +133,7 @@ static bool clip_segment(const GeomBox *box, Vertex *io_a, Vertex *io_b)
     return enters < leaves && box_has(box, *io_a);
 }
 
-/* The pieces lie one behind the other in one array. */
+/* Clips a line to the box, and adds the remaining pieces to *io_pieces. Their vertices share one array. */
 static Status clip_line(RowCall *r, const Geom *line, const GeomBox *box, Geom *io_pieces)
 {
     Geom piece = geom_like(line, GEOM_LINE);
@@ -186,7 +186,7 @@ static Status cut_ring(RowCall *r, int d, double sign, double edge, Geom *io)
     return ST_OK;
 }
 
-/* The pieces of a concave ring stay joined along the box, until the repair separates them. */
+/* Clips a ring to the box. The pieces of a concave ring stay joined along the box, until the repair separates them. */
 static Status clip_ring(RowCall *r, const GeomBox *box, Geom *io)
 {
     const GeomBox own = geom_box(io);
@@ -207,7 +207,10 @@ static Status clip_ring(RowCall *r, const GeomBox *box, Geom *io)
     return ST_OK;
 }
 
-/* The specification wants a positive area for the first ring, and negative ones for the holes. */
+/*
+ * Reverses rings where needed, because the tile specification wants a positive area for the first ring and negative
+ * ones for the holes.
+ */
 static Status orient(RowCall *r, Geom *io_polygon)
 {
     for (uint32_t k = 0; k < io_polygon->n; k++) {
@@ -235,7 +238,10 @@ static int side_of(const Ordinate *edge, const Ordinate *v)
     return (left > right) - (left < right);
 }
 
-/* Most polygons of a tile are one short ring whose edges do not meet. That is found sooner than GEOS has a copy. */
+/*
+ * Returns whether the polygon is one short ring whose edges do not meet. Most polygons of a tile are, and this test is
+ * faster than converting one for GEOS.
+ */
 static bool is_plainly_valid(const Geom *polygon)
 {
     enum { VERTICES_MAX = 48 };
@@ -251,7 +257,10 @@ static bool is_plainly_valid(const Geom *polygon)
     return is;
 }
 
-/* Each polygon is repaired by itself, because most need no repair. Then those that rounding has joined are merged. */
+/*
+ * Clips polygons to the box, and collects valid, oriented results in *io. Each polygon is repaired by itself, because
+ * most need no repair. Then those that rounding has joined are merged.
+ */
 static Status clip_polygons(RowCall *r, Geom all, const GeomBox *box, Geom *io)
 {
     Geom valid;

@@ -141,7 +141,7 @@ static bool is_integer(const RecordField *f, int64_t *out)
     return type == OID_INT2 || type == OID_INT4 || type == OID_INT8;
 }
 
-/* The scalar members of a jsonb object are properties of their own. */
+/* Adds a member of a jsonb object as a property of the feature, if it is a scalar. */
 static Status put_member(Layer *l, Str name, Str value)
 {
     const char first = json_first(value);
@@ -176,6 +176,7 @@ static void add_member(void *arg, const JsonMember *m)
     }
 }
 
+/* Adds a field of the row as a property of the feature. A jsonb object adds its members instead. */
 static Status add_property(Layer *l, const RecordField *f)
 {
     int64_t integer;
