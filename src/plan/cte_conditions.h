@@ -1,12 +1,14 @@
-/*
- * plan/cte_conditions.h: conditions that the readers of a WITH query put on its rows. Private.
- */
+/* plan/cte_conditions.h: pushes the conditions that all readers of a WITH query share into that query. Private. */
 #ifndef RDB_PLAN_CTE_CONDITIONS_H
 #define RDB_PLAN_CTE_CONDITIONS_H
 
 #include "plan/plan_int.h"
 
-/* Appends conditions on the output of `cte`, a WITH query of `owner` that has become `rel`, which hold for every row that a reader uses. */
+/*
+ * Appends to `to` conditions on the output of `cte` that hold for every row that any of its readers uses. `cte` is a
+ * WITH query of `owner`, and `rel` is its result of the first pass. Appends nothing if the query is recursive, is not
+ * repeatable or has only one reader, or if the statement is not read-only.
+ */
 STATUS cte_conditions(Planner *p, const LogicalQuery *owner, const LogicalCte *cte, const Rel *rel, Exprs *to);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * plan/equal_values.h: conditions that tell equal values apart.
+ * plan/equal_values.h: keeps conditions that can distinguish equal values from being pushed below a grouping.
  *
- * 1.0 equals 1.00, and 'a' equals 'A' as a citext, but their texts differ. Below an operator that takes such values as
+ * 1.0 equals 1.00, and 'a' equals 'A' as a citext, but their texts differ. Below an operator that treats such values as
  * one key, a condition on the text would remove a part of a group.
  */
 #ifndef RDB_PLAN_EQUAL_VALUES_H
@@ -9,15 +9,18 @@
 
 #include "plan/plan_int.h"
 
-/* Are equal values of the type alike in every respect? */
+/* Returns whether equal values of the type are indistinguishable, as integers are and numerics are not. */
 bool equal_values_are_same(const ValueType *t);
 
-/* May `e` have different results for equal values of the `n` expressions `keys`? Aliases are not looked into. */
+/*
+ * Returns whether `e` may give different results for equal values of one of the `n` expressions `keys`. Columns that
+ * are aliases are not expanded.
+ */
 bool equal_values_differ_in(const Expr *e, const Expr *const *keys, uint32_t n);
 
 /*
- * Appends to `held` the conditions that must stay above `r` for that reason, and leaves the others in `conds`. As in
- * PostgreSQL, one on the rows of `r` alone may still go below GROUP BY, DISTINCT, UNION and INTERSECT.
+ * Moves from `conds` to `held` the conditions that can distinguish equal keys of `r`, and so must stay above it. As in
+ * PostgreSQL, a condition that names only columns of `r` may still go below GROUP BY, DISTINCT, UNION and INTERSECT.
  */
 STATUS equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *held);
 

@@ -1,5 +1,6 @@
 /*
- * plan/joint.h: estimates from statistics about several columns together (CREATE STATISTICS). Private.
+ * plan/joint.h: estimates from extended statistics (CREATE STATISTICS), which describe several columns together.
+ * Private.
  */
 #ifndef RDB_PLAN_JOINT_H
 #define RDB_PLAN_JOINT_H
@@ -8,20 +9,37 @@
 
 enum { JOINT_TERMS_MAX = 64 }; /* further conditions or keys are taken to be independent */
 
-/* The part of the rows for which some of the conditions hold together. Bit i of *out_covered says whether conds->v[i] is among them. */
+/*
+ * Returns the combined selectivity of those conditions that extended statistics cover, or 1 if they cover none. Bit i
+ * of *out_covered says whether conds->v[i] is among them.
+ */
 double joint_conditions(const Planner *p, const Exprs *conds, double rows, uint64_t *out_covered);
-/* The combinations of some further keys in their table; 0 = nothing is known. Sets the bits of those keys. */
+/*
+ * Returns the number of distinct combinations of the largest set of `keys` that extended statistics cover, or 0 if
+ * there is none. Keys whose bits are set in *io_covered are ignored. Sets the bits of the keys that it has used.
+ */
 double joint_groups(const Planner *p, const Expr *const *keys, uint32_t n, uint64_t *io_covered);
 
-/* selectivity.c: the column of a table that is one of the condition's first two arguments; NULL = none. */
+/*
+ * Returns the first of the first two arguments of `e` that is a table's column, or NULL. Defined in selectivity.c, like
+ * the next three.
+ */
 const Expr *cost_compared_column(const Planner *p, const Expr *e);
-/* selectivity.c: what the condition says about a column of a table; false: nothing. */
+/* Returns whether the condition `e` bounds a table's column, as `a < 5` does, and if so describes the bound in *out. */
 bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out);
+/*
+ * Returns the selectivity of a range from the selectivities of its two bounds and the column's fraction of NULLs.
+ * Returns a default if either is a default or they contradict each other.
+ */
 double cost_range(const double sides[2],
-                  double nulls); /* the part of the rows within both, from the part within each */
-/* selectivity.c: cost_conditions without these statistics, and without the first conditions whose bits are in `left_out`. */
+                  double nulls);
+/*
+ * Returns the selectivity of the conditions as cost_conditions does, but without extended statistics. Condition i is
+ * skipped if bit i of `left_out` is set.
+ */
 double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out, double rows);
 
+/* Returns whether bit `i` of `set` is set. It is false from JOINT_TERMS_MAX on. */
 static inline bool joint_has(uint64_t set, uint32_t i)
 {
     return i < JOINT_TERMS_MAX && (set >> i & 1) != 0;

@@ -1,5 +1,8 @@
 /*
- * plan/nearest.h: what the other parts of the planner ask about orders by distance. Private.
+ * plan/nearest.h: what the rest of the planner needs to know about nearest-neighbor scans, which return rows by
+ * distance. Private.
+ *
+ * A *threshold* is a condition that limits the distance, such as e <=> q < 0.3.
  */
 #ifndef RDB_PLAN_NEAREST_H
 #define RDB_PLAN_NEAREST_H
@@ -8,18 +11,30 @@
 
 /* ---- scan/scan_nearest.c ---- */
 
-/* Is the sort key a function of a distance, whose subqueries run once? An index may then give its order. */
+/*
+ * Returns whether an index might deliver the order of the sort key: the key is a function of a distance and has no
+ * correlated subquery.
+ */
 bool nearest_may_order(const Expr *key);
-/* Is it one of vectors, which fails for all rows or for none? It may then be computed for rows that are hidden. */
+/*
+ * Sets *out to whether the key is a function of a vector distance that fails either for all rows or for none. Such a
+ * key leaks nothing, so it may be computed for rows that a security barrier or a policy hides.
+ */
 STATUS nearest_is_harmless(Planner *p, const Expr *key, bool *out);
-/* Tells a scan by distance of a placed condition, which is tested further up. The scan only takes its operands. */
+/*
+ * Gives the nearest-neighbor scan `io` the operands of `cond`, if that is a threshold, so that its search can end
+ * early. The scan does not test the condition; a node above does. `cond` must be placed (place.c).
+ */
 STATUS nearest_add_threshold(Planner *p, const Expr *cond, PhysicalScan *io);
 
 /* ---- build_nearest.c ---- */
 
-/* Gives the thresholds of a FILTER above a security barrier to the scans by distance below it. */
+/* Passes the thresholds of `filter`, a FILTER above a security barrier, to the nearest-neighbor scans below it. */
 STATUS nearest_pass_thresholds(Planner *p, Physical *filter);
-/* The LIMIT to plan for. All pages by a distance of vectors must have the same plan, so for them it is the first page's. */
+/*
+ * Sets *out_page to the LIMIT to plan for. All pages of a query ordered by vector distance must get the same plan, so
+ * there it is the first page's LIMIT, without OFFSET. Otherwise it is a copy of `limit`.
+ */
 STATUS nearest_first_page(Planner *p, const Rel *limit, Rel *out_page);
 
 #endif

@@ -1,74 +1,101 @@
 /*
- * plan/order.h: requests ("wishes") for a sort order and for the first rows only, on their way down to the indexes.
- * Private.
+ * plan/order.h: requests for a sort order (PostgreSQL's pathkeys) and for the first rows only, which travel down to the
+ * indexes. Older comments call a request a *wish*. Private.
  *
- * Key idea: LIMIT and ORDER BY hand a PlanOrder to build_rel. An operator that keeps the order of its input hands it on, in the terms
- * of that input. Each node that is built states the order of its rows (Physical.order). The operator that asked compares that with its
- * wish, and adds a sort for the rest. So a wish may always be ignored.
+ * Key idea: LIMIT and ORDER BY pass a PlanOrder to build_rel. An operator that preserves the order of its input passes
+ * it on, rewritten over that input. Each node that is built states the order of its rows (Physical.order). The operator
+ * that asked compares that with its request, and adds a sort for the rest. So a request may always be ignored.
  */
 #ifndef RDB_PLAN_ORDER_H
 #define RDB_PLAN_ORDER_H
 
 #include "plan/plan_int.h"
 
-/* Are only the first rows wanted? Otherwise a wish goes to tables and windows only. */
+/*
+ * Returns whether the request, which may be NULL, is for the first rows only. Other requests go only to tables and
+ * windows.
+ */
 static inline bool order_is_limited(const PlanOrder *o)
 {
     return o != NULL && o->limit >= 0;
 }
 
-/* Does a node of this kind always give its rows in the order of its child? */
+/* Returns whether a node of this kind always preserves the order of its child's rows. */
 static inline bool order_is_kept_by(PhysicalKind kind)
 {
     return kind == PHYSICAL_FILTER || kind == PHYSICAL_PROJECT || kind == PHYSICAL_LIMIT || kind == PHYSICAL_DISTINCT ||
            kind == PHYSICAL_WINDOW;
 }
 
-/* The same wish for the first `n` keys. */
+/*
+ * Returns the request `o` reduced to its first `n` keys. If keys are lost and `o` is not `partial`, the result has no
+ * keys. If it loses all keys it loses its limit too, since all rows must then be sorted.
+ */
 PlanOrder order_prefix(const PlanOrder *o, uint32_t n);
-/* States that the node's rows come in the order of the first `n` keys of `o`, which may be NULL if n is 0. */
+/* Records in node->order that the node's rows are sorted by the first `n` keys of `o`. `o` may be NULL if `n` is 0. */
 void order_promise(Physical *node, const PlanOrder *o, uint32_t n);
-/* In the order of how many keys of `o` do the node's rows come? All or none, unless the wish is `partial`. */
+/* Returns by how many leading keys of `o` the node's rows are sorted. That is all or none, unless `o` is `partial`. */
 uint32_t order_served_keys(const PlanOrder *o, const Physical *node);
+/* Returns whether the node's rows are sorted by all keys of `o`. */
 static inline bool order_is_served(const PlanOrder *o, const Physical *node)
 {
     return order_served_keys(o, node) == o->n;
 }
-/* Are rows in the order `given` also in the order `wanted`? */
+/* Returns whether `wanted` is a prefix of `given`, so that rows in the order `given` are also in the order `wanted`. */
 bool order_is_prefix(const PlanOrder *wanted, const PlanOrder *given);
-/* The wish for the input of `l`, whose first n columns are defined by v, as far as its keys can be said in those terms. */
+/*
+ * Rewrites the request `o` for the input of `l`, whose first `n` columns are defined by the expressions `v`. *out has
+ * as many leading keys as can be expressed over that input, subject to order_prefix.
+ */
 STATUS order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o,
                      PlanOrder *out);
-/* Sorts the rows of *io as far as `o` was not served. */
+/*
+ * Puts a sort above *io unless its rows already have the order `o`. The sort is incremental if they are sorted by some
+ * leading keys.
+ */
 STATUS order_complete(Planner *p, const PlanOrder *o, Physical **io);
-/* Sets order.checked of a node that is laid out. */
+/*
+ * Sets node->order.checked to the positions of the leading sort keys among the node's columns, so that the executor can
+ * verify the order. The node must be laid out.
+ */
 STATUS order_find_checked(Planner *p, Physical *node);
-/* Tells the sorts that feed `n` row for row that `top` (count and offset) rows are enough. */
+/* Makes top-N sorts of the sorts whose rows reach `n` one for one. `top` holds the count and the offset. */
 STATUS order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top);
 
 /* ---- trial.c ---- */
 
-/* Makes *out_copy a planner whose work is thrown away with `scratch`. Nothing that it makes or notes of columns reaches `p`. */
+/*
+ * Copies the planner for a *trial*, which builds a subtree only to learn its cost. The copy allocates from `scratch`.
+ * Nothing that it builds or records about columns affects `p`.
+ */
 STATUS trial_planner(const Planner *p, Arena *scratch, Planner *out_copy);
 
-/* A subtree that wins a trial is built again. So that nested views do not multiply the work, trials do not nest and their number is bounded. */
+/*
+ * Returns whether another trial may start. A subtree that wins a trial is built again. So that nested views do not
+ * multiply the work, trials do not nest and their number is bounded.
+ */
 static inline bool trial_is_allowed(const Planner *p)
 {
     enum { TRIALS_MAX = 200 };
     return !p->in_trial && p->n_trials < TRIALS_MAX;
 }
-/* Can it be run any number of times, in part or whole, with the same rows and no effects? */
+/* Returns whether `r` can be run any number of times, in part or whole, with the same rows and without side effects. */
 bool trial_is_repeatable(const Rel *r);
 /*
- * What build_rel would make of a repeatable `r` costs, and how many keys of `order` (NULL: none) it would serve. Columns from outside count as parameters.
- * Nothing is kept. Only if trial_is_allowed.
+ * Builds `r` in a trial and discards the result. Sets *out to its cost, and *out_served to the number of keys of
+ * `order` (which may be NULL) by which its rows would be sorted. Outer columns count as parameters. `r` must be
+ * repeatable, and trial_is_allowed must hold.
  */
 STATUS trial_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                    uint32_t *out_served);
 
 /* ---- build_groups.c ---- */
 
-/* Builds the input of the AGGREGATE `node`, and sets its `sorted` and its order. `order` (or NULL) is the wish for the groups. */
+/*
+ * Builds the input of the AGGREGATE `node`, and sets the node's `sorted` and its order. `order`, which may be NULL, is
+ * the order requested of the groups. Where indexes allow it, the input of min and max is only the first row in each
+ * one's order.
+ */
 STATUS build_groups_input(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical *node);
 
 #endif

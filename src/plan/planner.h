@@ -7,8 +7,12 @@
 
 #include "plan/physical.h"
 
-STATUS plan_allocate(Ctx *cx, PhysicalPlan **out_plan); /* empty, with one reference */
-/* Plans in b->arena. `plan` is zeroed but for its arena and references, which are not used. */
+/* Allocates an empty plan in an arena of its own, with one reference. plan_release frees it. */
+STATUS plan_allocate(Ctx *cx, PhysicalPlan **out_plan);
+/*
+ * Plans the statement `s` into `plan`, allocating from b->arena. `plan` must be zeroed, except for its arena and its
+ * reference count, which are not used.
+ */
 STATUS plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSettings *settings,
                  const PlanStatistics *statistics, PhysicalPlan *plan);
 

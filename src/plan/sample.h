@@ -1,8 +1,9 @@
 /*
  * plan/sample.h: estimates for expressions over one column, which have no statistics of their own. Private.
  *
- * Key idea: the common values and the bounds of the histogram that ANALYZE keeps of a column are a weighted sample of it. An expression
- * is evaluated on them. That covers fields of jsonb, patterns, and functions of dates alike.
+ * Key idea: the most common values and the histogram bounds that ANALYZE stores for a column are a weighted sample of
+ * it. The planner evaluates the expression on them. That covers fields of jsonb, patterns, and functions of dates
+ * alike.
  */
 #ifndef RDB_PLAN_SAMPLE_H
 #define RDB_PLAN_SAMPLE_H
@@ -11,24 +12,29 @@
 
 enum { SAMPLES_MAX = 16 };
 
+/* The result of evaluating one expression on the sample. */
 typedef struct Sampled {
     uint32_t hash; /* of the expression */
     Oid table;
     bool is_known;   /* false: the column has no statistics, or the expression fails for one of the values */
-    double distinct; /* different values of the expression */
-    double holds;    /* of a condition: the part of the rows for which the sample shows it to be true, */
-    double unseen;   /* and the part that may come on top, because the sample is too small to show it */
+    double distinct; /* the number of distinct values of the expression */
+    double holds;    /* of a condition: the fraction of the rows for which the sample shows it to be true */
+    double unseen;   /* the further fraction for which it may be true, which the sample is too small to show */
 } Sampled;
 
-/* The samples of one statement. Their number bounds the time that they take. */
+/* The cached results of one statement. Their number is limited to bound the planning time. */
 typedef struct Samples {
     Sampled v[SAMPLES_MAX];
     uint32_t n;
-    bool are_put_off; /* no new sample is taken, */
-    bool were_missed; /* though one was asked for */
+    bool are_put_off; /* sample_of takes no new sample for now */
+    bool were_missed; /* a sample that was not cached has been asked for */
 } Samples;
 
-/* What the sample says of `e`, which is evaluated for so many rows. NULL: nothing, or it is not worth the time. */
+/*
+ * Evaluates `e` on the sample of its column, or finds the cached result, and returns it. `rows` is the number of rows
+ * for which the query will evaluate `e`. Returns NULL if nothing can be learned, or if the rows are too few to be worth
+ * the time.
+ */
 const Sampled *sample_of(const Planner *p, const Expr *e, double rows);
 
 #endif

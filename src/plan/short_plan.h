@@ -6,7 +6,10 @@
 
 #include "plan/plan_int.h"
 
-/* For a plan that is laid out. */
+/*
+ * Returns whether the plan, with its WITH queries and subplans, is expected to handle so few rows that it can run with
+ * short vectors. The plan must be laid out.
+ */
 bool plan_is_short(const Planner *p);
 
 #endif

@@ -6,11 +6,14 @@
 
 #include "plan/physical.h"
 
-/* Child i in the order of their numbers: members, left, right, the scan of a fallback. NULL behind the last one. */
+/*
+ * Returns child `i` of the node, or NULL if there is none. The children of a MEMBER_SCAN are its members' scans. Those
+ * of other nodes are left, right and the scan of a fallback join.
+ */
 Physical *physical_child(const Physical *n, uint32_t i);
 
-/* Calls `visit` for each list of expressions that the node evaluates, also for empty ones. */
 typedef void PhysicalExprsFn(void *arg, PhysicalExprs *exprs);
+/* Calls `visit` for each list of expressions that the node itself evaluates, including empty lists. */
 void physical_each_exprs(Physical *n, PhysicalExprsFn *visit, void *arg);
 
 #endif

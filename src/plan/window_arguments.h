@@ -18,9 +18,15 @@ typedef struct WindowArguments {
     ComputedColumns deferred; /* the written calls that the projection computes */
 } WindowArguments;
 
-/* Divides the calls of a LOGICAL_WINDOW, whose input has been built, between the window and the projection. */
+/*
+ * Divides the calls of the LOGICAL_WINDOW `window` into those that the window computes and those that are deferred to a
+ * projection above it. The window's input must have been built.
+ */
 STATUS window_arguments_defer(Planner *p, const Logical *window, WindowArguments *out);
-/* Puts the projection above the window *io, if any call is deferred. It passes on all of the window's columns. */
+/*
+ * Puts the projection that computes the deferred calls above the window node *io. It also passes on all of the window's
+ * columns. Does nothing if no call is deferred.
+ */
 STATUS window_arguments_compute(Planner *p, const WindowArguments *a, Physical **io);
 
 #endif

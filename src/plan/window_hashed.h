@@ -11,6 +11,7 @@
 
 enum { WINDOW_FRAME_HASHED = 1 << 30 }; /* in PhysicalWindow.frame, beside the bits of the syntax */
 
+/* Returns whether `n` is a window that finds its partitions by hashing, and so needs no sorted input. */
 static inline bool window_is_hashed(const Physical *n)
 {
     return n->kind == PHYSICAL_WINDOW && (n->u.window.frame & WINDOW_FRAME_HASHED) != 0;

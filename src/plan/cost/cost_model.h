@@ -1,22 +1,23 @@
 /*
- * plan/cost/cost_model.h: all costs of the planner and the executor, beside PostgreSQL's five in PlanSettings. The
- * planner writes limits into the plan, and an operator that may change its method counts its work at the same prices.
+ * plan/cost/cost_model.h: all cost constants of the planner and the executor, other than PostgreSQL's five in
+ * PlanSettings. The planner writes cost limits into the plan, and an adaptive operator counts its work with the same
+ * constants.
  *
- * A *unit* is that of EXPLAIN: about 0.5 us of a scan in memory. "Measured" is what bench/unit_costs.py printed for a
- * release build on two virtual x86-64 cores. Every other value is an estimate.
+ * A *unit* is the cost unit of EXPLAIN: about 0.5 us of a scan in memory. "Measured" is what bench/unit_costs.py
+ * printed for a release build on two virtual x86-64 cores. Every other value is an estimate.
  */
 #ifndef RDB_PLAN_COST_MODEL_H
 #define RDB_PLAN_COST_MODEL_H
 
-/* In units. */
+/* Costs in units. */
 #define COST_LOOKUP 4.0        /* starting an index scan or a subquery for an outer row; measured 2.8 to 5.3 */
 #define COST_FETCH 2.0         /* a row that it finds on a page of its own; measured 2.0 to 2.1 */
-#define COST_PAIR 0.01         /* a pair that a loop over kept rows tests; measured 0.009 to 0.012 */
+#define COST_PAIR 0.01         /* a pair that a materialized loop tests; measured 0.009 to 0.012 */
 #define COST_HASH_ROW 0.16     /* a row that enters or probes a hash table; measured 0.16 to 0.17 */
 #define COST_HASHED_PAIR 0.1   /* a pair with equal keys that a hash join tests */
-#define COST_TURN 0.3          /* starting over the kept rows for a left row */
-#define COST_SORT_ROW 0.4      /* a kept row that is sorted */
-#define COST_BOX_ROW 0.5       /* a kept row that enters an R-tree */
+#define COST_TURN 0.3          /* rescanning the materialized inner rows for one outer row */
+#define COST_SORT_ROW 0.4      /* a materialized row that is sorted */
+#define COST_BOX_ROW 0.5       /* a materialized row that is inserted into an R-tree */
 #define COST_BOX_PROBE 2.0     /* a search in that tree */
 #define COST_BOX_LOOKUP 20.0   /* a search for a box in an index, or in such a tree whose rows are in a file */
 #define COST_BOX_FETCH 1.0     /* a row that the index finds */
@@ -26,13 +27,13 @@
 #define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
 #define COST_COLD_FETCH 20.0   /* a page that a fetch reads or rebuilds */
 #define COST_DECODE 2.0        /* each further page of a row group that a fetch decodes its row from */
-#define COST_GATHER_ROW 0.02   /* a row that a worker keeps and the leader reads back */
+#define COST_GATHER_ROW 0.02   /* a row that a parallel worker buffers and the leader reads back */
 #define COST_BUILD_PAGE 25.0   /* making and sorting the index entries of a table's page */
 #define COST_ENCODE_ROW 2.0    /* assigning and encoding a row for an approximate index */
 #define COST_FALLBACK_SCAN 100 /* the large scan that may replace a loop's look-ups, weighed by how rarely it does */
 #define COST_ROUND_TRIP 10.0   /* a request to another group of shards */
 #define COST_DISABLED 1e10     /* a method that a setting turns off: it is taken only when there is no other */
-/* In multiples of another price. */
+/* Costs as multiples of another cost, which the words after "of" name. */
 #define COST_FROZEN_SCAN 0.25      /* a frozen page in a scan, of a plain one; measured 0.26 to 0.29 */
 #define COST_REBUILT_LOOKUP 8.0    /* what a look-up costs more in frozen pages beyond the pool, of one in the pool */
 #define COST_REBUILD_PAGE 100.0    /* rebuilding a frozen page, of seq_page_cost */
@@ -61,23 +62,26 @@
 #define COST_ROUTINE 100.0         /* a user's function without a COST, of a built-in one (the unit of procost) */
 #define COST_RERUN 1e6             /* a subquery that runs for each row, of a built-in function */
 
-/* The work, in units, from which something pays. Each is a threshold (base/testing/threshold.h). */
+/*
+ * The estimated cost, in units, above which an optimization pays. Each comment names what is costed, and then the
+ * optimization. Each value is a threshold that tests can lower (base/testing/threshold.h).
+ */
 #define WORTH_LISTS 20             /* of a scan: offering an OR with IN (SELECT ...) to its indexes */
 #define WORTH_SAMPLE 50            /* of a scan: testing its conditions on a sample */
 #define WORTH_SCAN_FILTER 25       /* of a scan: a run-time filter. A cheaper scan has a few pages at most */
-#define WORTH_FALLBACK_FILTER 1000 /* of the scan that may replace a loop's look-ups: the same */
+#define WORTH_FALLBACK_FILTER 1000 /* of the scan that may replace a loop's look-ups: a run-time filter */
 #define WORTH_REPLAN_SEQ_SCAN 100  /* of a scan: planning for the parameters' values, which takes a fraction of it */
-#define WORTH_REPLAN_INDEX 1000    /* the same for an index scan, whose cost is mostly for pages that are in memory */
-#define WORTH_REPLAN_REMOTE 2000   /* the same for a fragment that runs on all groups */
+#define WORTH_REPLAN_INDEX 1000    /* of an index scan, whose pages are mostly in memory: planning for the values */
+#define WORTH_REPLAN_REMOTE 2000   /* of a fragment that runs on all groups: planning for the values */
 #define WORTH_FIRST_ROWS 30        /* of a whole join: looking for an order that gives its first rows sooner */
 #define WORTH_CURSOR_PLAN 100      /* before a cursor's first row: planning for a part of its rows */
 #define WORTH_FULL_VECTORS 300     /* of an operator: vectors of full length */
-#define WORTH_KEPT_ANSWERS 20      /* of a subquery's run: looking for an earlier answer */
+#define WORTH_KEPT_ANSWERS 20      /* of a subquery's run: memoizing its results */
 #define WORTH_JOINED_SUBQUERY 100  /* of a subquery's run: computing its join once for all runs */
 #define WORTH_HASHED_SUBQUERY 160  /* of all its runs: a hash table in their place */
 #define WORTH_KEPT_TABLE 4000      /* of repeated look-ups: keeping the table's rows in memory */
 
-/* What goes with each unit of a scan's cost. */
+/* Quantities that are assumed for each unit of a scan's cost. */
 #define UNIT_SCANNED_ROWS 20 /* about half of the rows that it reads, for when its estimate is in doubt */
 #define UNIT_FILTER_KEYS 100 /* keys of a join's filter: more than the scan has rows are not worth collecting */
 #define UNIT_FILTER_WORDS 4  /* spare words in the bitmap of such a filter */

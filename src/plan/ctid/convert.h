@@ -1,12 +1,13 @@
 /*
- * plan/ctid/convert.h: calls that convert between the forms of a ctid. Only plans have them; SQL cannot name them.
+ * plan/ctid/convert.h: builds the calls that convert between plain ctids and *marked* ones, which also identify the
+ * partition or child table (forms.h). These calls occur only in plans; SQL cannot name them.
  */
 #ifndef RDB_PLAN_CTID_CONVERT_H
 #define RDB_PLAN_CTID_CONVERT_H
 
 #include "plan/ctid/forms.h"
 
-/* Where the ctids of a column come from. */
+/* The tables from which the ctids of a column come, and the form that they have. */
 typedef struct CtidOrigin {
     const CatRelation **tables; /* those that store rows */
     uint32_t n_tables;
@@ -16,17 +17,25 @@ typedef struct CtidOrigin {
 } CtidOrigin;
 
 typedef enum CtidConversion {
-    CTID_TO_ONE,  /* 0A000 if a plain ctid fits several tables */
+    CTID_TO_ONE,  /* converts one value; 0A000 if a plain ctid fits several tables */
     CTID_TO_EACH, /* of tid[]: a plain ctid becomes one element for each table that it fits */
-    CTID_CHECK,   /* 0A000 if it has the other form */
+    CTID_CHECK,   /* converts nothing; 0A000 if the value has the other form */
 } CtidConversion;
 
-STATUS ctid_refuse_mixed(Ctx *cx); /* 0A000 */
-/* Has the constant the origin's form already? */
+/* Reports 0A000 for a comparison that mixes a ctid read through a parent table with one that is not. */
+STATUS ctid_refuse_mixed(Ctx *cx);
+/* Returns whether `e` is a tid constant that already has the origin's form, and so needs no conversion. */
 bool ctid_const_fits(const CtidOrigin *origin, const Expr *e);
-/* Brings a tid, its text or an array of either to the origin's form. One that names no page of its tables stays, and equals no ctid. */
+/*
+ * Wraps *io in a call that converts it to the origin's form. *io is a tid, its text, or an array of either. A tid that
+ * names no page of the origin's tables is left unchanged, and equals no ctid. CTID_TO_EACH requires an array and a
+ * marked origin.
+ */
 STATUS ctid_convert(const ExprBuilder *b, const CtidOrigin *origin, CtidConversion how, const Expr **io);
-/* Replaces a call of <, <=, >= or >. The forms sort differently, so here the row's ctid takes the form of the bound. */
+/*
+ * Replaces *io, a call of <, <=, >= or > on a row's ctid and a bound, by a call that accepts a bound of either form.
+ * The two forms sort differently, so that call converts the row's ctid to the form of the bound.
+ */
 STATUS ctid_order(const ExprBuilder *b, const CtidOrigin *origin, const Expr **io);
 
 #endif

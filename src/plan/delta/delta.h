@@ -29,6 +29,7 @@ enum { DELTA_LEAVES_MAX = 64, DELTA_TERMS_MAX = 255, DELTA_KEYS_MAX = 64 };
 
 /* Bit i stands for DeltaShape.leaves[i]. */
 typedef uint64_t DeltaLeaves;
+/* Returns the set that holds only leaf number `leaf`. */
 static inline DeltaLeaves delta_leaf_bit(uint32_t leaf)
 {
     return UINT64_C(1) << leaf;
@@ -36,11 +37,13 @@ static inline DeltaLeaves delta_leaf_bit(uint32_t leaf)
 
 typedef enum DeltaAggregate { DELTA_COUNT, DELTA_SUM, DELTA_AVG, DELTA_MIN, DELTA_MAX } DeltaAggregate;
 
+/* A region: its operator tree, and the expressions that are wanted from its rows. */
 typedef struct DeltaRegion {
     const Logical *root;
     LogicalExprs outputs;
 } DeltaRegion;
 
+/* A leaf: a table scan, a grouping, or the unmatched rows of an outer join. */
 typedef struct DeltaLeaf {
     const Logical *node; /* its columns are those of the leaf's rows; of a grouping: the keys, then the aggregates */
     /* Of a grouping. The outputs are the keys, then an argument for each aggregate, NULL where a row does not count. */
@@ -52,12 +55,13 @@ typedef struct DeltaLeaf {
     DeltaRegion matches;
 } DeltaLeaf;
 
-/* Does it keep state? That includes unmatched rows. */
+/* Returns whether the leaf keeps state, that is, whether it is a grouping or the unmatched rows of an outer join. */
 static inline bool delta_is_grouping(const DeltaLeaf *leaf)
 {
     return leaf->node->kind != LOGICAL_SCAN;
 }
 
+/* A query, divided into regions and leaves. */
 typedef struct DeltaShape {
     const LogicalStatement *statement;
     const char *obstacle; /* a construct that has no delta query, in words; NULL = none. Otherwise the rest is unset */
@@ -65,7 +69,7 @@ typedef struct DeltaShape {
     DeltaLeaf leaves[DELTA_LEAVES_MAX]; /* a grouping stands behind the leaves of its input */
     uint32_t n_leaves;
     bool needs_format_4;  /* earlier programs refuse the query */
-    ColumnId next_column; /* that neither the statement nor the regions use */
+    ColumnId next_column; /* the first id that neither the statement nor the regions use */
     uint64_t stamp;       /* a hash of what the query computes, the same after a restart; names do not count */
 } DeltaShape;
 
@@ -74,22 +78,32 @@ typedef enum DeltaUse {
     DELTA_IN_SESSION, /* ORDER BY is allowed but no outer join, and current_user and settings count as constants */
 } DeltaUse;
 
+/*
+ * Analyzes the query `s` for incremental maintenance, and sets *out_shape to its regions and leaves. An unsupported
+ * construct is not an error: the call succeeds, and DeltaShape.obstacle names the construct.
+ */
 STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use, DeltaShape **out_shape);
 
-/* Does the query give the same rows for the same tables at any time, in whatever order it reads them? In doubt not. */
+/*
+ * Sets *out_is to whether the query gives the same rows for the same table contents at any time, in whatever order it
+ * reads them. In doubt, the answer is false.
+ */
 STATUS delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is);
 
-/* Can the events of a table be captured? */
+/* Returns whether the changes of `rel` can be captured, which requires a permanent, logged user table. */
 bool delta_can_follow(const CatRelation *rel);
 
 typedef struct DeltaTerms {
     DeltaLeaves v[DELTA_TERMS_MAX];
     uint32_t n;
 } DeltaTerms;
-/* The terms whose sum is the region's change. ST_RETRY, with no error set: there are more than DELTA_TERMS_MAX. */
+/*
+ * Lists the terms whose sum is the change of `region` when the leaves in `changed` have changed. Returns ST_RETRY, with
+ * no error set, if there are more than DELTA_TERMS_MAX.
+ */
 STATUS delta_terms(const ExprBuilder *b, const DeltaShape *shape, const DeltaRegion *region, DeltaLeaves changed,
                    DeltaTerms *out_terms);
-/* The factor of a term in that sum. */
+/* Returns the sign of a term in that sum: -1 if it replaces a positive, even number of leaves, and otherwise +1. */
 static inline int delta_sign(DeltaLeaves term)
 {
     return term == 0 || __builtin_popcountll(term) % 2 == 1 ? 1 : -1;
@@ -101,10 +115,11 @@ typedef struct DeltaInput {
     uint64_t n_rows;
 } DeltaInput;
 
+/* The term that delta_statement is to build. */
 typedef struct DeltaTerm {
     const DeltaRegion *region;
     DeltaLeaves replaced;
-    /* Tells where the change of a leaf is, or the present rows of a grouping. */
+    /* Names the input that holds a leaf's change or, if `is_change` is false, the present rows of a grouping. */
     Status (*input)(void *arg, uint32_t leaf, bool is_change, DeltaInput *out_input);
     void *arg;
     /*
@@ -118,12 +133,14 @@ typedef struct DeltaTerm {
     const LogicalSort *first;
 } DeltaTerm;
 
-/* Can a term be restricted to some groups? That takes an equality operator for each key. */
+/*
+ * Returns whether a term can be restricted to some groups of `grouping`. That needs an equality operator for each key.
+ */
 bool delta_can_restrict(const DeltaLeaf *grouping);
 
 /*
- * The term as a statement. Its output is that of the region, then one weight for each replaced leaf; a row's weight is
- * their product times delta_sign.
+ * Builds the statement that computes one term. Its output is that of the region, followed by one weight for each
+ * replaced leaf. A row's weight is the product of these, times delta_sign.
  */
 STATUS delta_statement(const ExprBuilder *b, const DeltaShape *shape, const DeltaTerm *term,
                        const LogicalStatement **out_statement);

@@ -12,7 +12,7 @@
 
 enum { FORM_STEPS_MAX = 10 };
 
-/* Of the argument x and a value c. */
+/* The operation of a step, on its argument x and a value c. */
 typedef enum FormOp {
     FORM_AT_MOST, /* x < c, or x <= c */
     FORM_AT_LEAST,
@@ -48,16 +48,26 @@ typedef struct FormRange {
     double low, high; /* inclusive, and not NaN */
 } FormRange;
 
-/* False: `e` is no form. Whether the operands are the same for all rows is for the caller to see. */
+/*
+ * Returns whether `e` is a function of one distance, and if so stores its steps in *out. The caller must check that the
+ * operands are the same for all rows.
+ */
 MUST_CHECK bool form_of(const Expr *e, DistanceForm *out);
+/* Returns whether the distance is between float vectors or between bit strings. */
 bool form_is_of_vectors(const DistanceForm *f);
-/* Casts the operands to double precision, and sets the values of those that are constant. */
+/* Casts the operands of the steps to double precision, folds them, and sets `value` for those that are constant. */
 STATUS form_fold(const ExprBuilder *b, DistanceForm *io);
-/* A range with all x whose result may be in `results`, whatever the rounding. A comparison counts as true. */
+/*
+ * Inverts one step: returns a range that contains every x for which `op` with `c` may give a value in `results`,
+ * allowing for rounding errors. For a comparison, it returns the x for which that is true.
+ */
 FormRange form_step_back(FormOp op, double c, FormRange results);
-/* Does a folded form never rise with the distance? A step without effect, such as + 0, asks for the answer no. */
+/*
+ * Returns whether a folded form never rises as the distance grows. A step without effect, such as + 0, makes the answer
+ * false, which lets a query opt out. `may_be_negative` says whether the distance can be negative.
+ */
 bool form_is_similarity(const DistanceForm *f, bool may_be_negative);
-/* Might the steps of a folded form fail for some distances and not for others? */
+/* Returns whether the steps of a folded form might raise an error for some distances and not for others. */
 bool form_may_fail(const DistanceForm *f);
 
 #endif

@@ -10,12 +10,13 @@
 
 #include "plan/physical.h"
 
+/* The conditions on one later key, which the scan tests on index entries before it fetches their rows. */
 typedef struct PhysicalKeyTest {
     const struct PhysicalKeyTest *next;
     uint32_t key;
     /*
-     * Only the fields from `equal` to `prefix`, as if all earlier keys had equalities. They number the `bounds` of the
-     * scan that has the test.
+     * Only the fields from `equal` to `prefix` are used, as if all earlier keys had equalities. They are positions in
+     * the `bounds` of the scan that has the test.
      */
     PhysicalScan ranges;
 } PhysicalKeyTest;

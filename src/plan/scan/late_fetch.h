@@ -1,12 +1,13 @@
 /*
- * plan/scan/late_fetch.h: columns that a LIMIT fetches by address, for the rows that it returns.
+ * plan/scan/late_fetch.h: late materialization: columns that a LIMIT fetches by row address, only for the rows that it
+ * returns.
  *
- * Key idea: a column that only the nodes above a LIMIT name is *late*. Its scan delivers the row's address in its place, so rows
- * that a sort or an OFFSET discards are never decoded whole.
+ * Key idea: a column that only the nodes above a LIMIT use is *late*. Its scan delivers the row's address instead, so
+ * rows that a sort or an OFFSET discards are never fully decoded.
  *
  * Invariants
- *  A1  Between the scan and the LIMIT no row is locked, changed or extended with NULLs. So each address leads to the version
- *      that the scan saw, which the snapshot keeps (fetch_row in exec/scan/late_rows.c).
+ *   A1  Between the scan and the LIMIT no row is locked, changed or extended with NULLs. So each address leads to the
+ *     version that the scan saw, which the snapshot keeps (fetch_row in exec/scan/late_rows.c).
  */
 #ifndef RDB_PLAN_SCAN_LATE_FETCH_H
 #define RDB_PLAN_SCAN_LATE_FETCH_H
@@ -14,7 +15,7 @@
 #include "plan/ctid/forms.h"
 #include "plan/physical.h"
 
-/* The value of ATTRIBUTE_ROW, for a row that will only be read. */
+/* An attribute with the same value as ATTRIBUTE_ROW, for a row that will only be read. */
 enum { ATTRIBUTE_ADDRESS = ATTRIBUTE_MARKED_CTID - 1 };
 
 /* A FROM item with late columns. */

@@ -1,11 +1,13 @@
 /*
- * plan/scan/member_scan.h: PHYSICAL_MEMBER_SCAN, which reads a partitioned table or an inheritance parent.
+ * plan/scan/member_scan.h: PHYSICAL_MEMBER_SCAN, which reads a partitioned table or an inheritance parent, like
+ * PostgreSQL's Append and MergeAppend. A *member* is any table of the hierarchy.
  *
- * Key idea: the node is a leaf of the plan with one scan for each table that may have wanted rows. All scans use the
- * ColumnIds of the named table. The executor makes the operator of a scan only when it comes to it.
+ * Key idea: the node is a leaf of the plan, with one scan for each table that may have wanted rows. All scans use the
+ * ColumnIds of the named table. The executor creates a scan's operator only when it reaches that scan.
  *
- * Pruning is one procedure, run twice: by the planner with the constants, and when the node starts with the values of
- * parameters, stable functions and subqueries too. It is conservative, and the scans test every condition themselves.
+ * Partition pruning is one procedure that runs twice: in the planner with the constants, and when the node starts with
+ * the values of parameters, stable functions and subqueries too. It is conservative, and the scans test every condition
+ * themselves.
  */
 #ifndef RDB_PLAN_MEMBER_SCAN_H
 #define RDB_PLAN_MEMBER_SCAN_H
@@ -14,7 +16,7 @@
 #include "expr/pred.h"
 #include "plan/physical.h"
 
-/* key column <kind> value */
+/* A comparison of one column of the partition key with a value. */
 typedef struct PruneTerm {
     uint32_t key;
     ExprBoundKind kind;
@@ -39,11 +41,13 @@ struct PruneStep {
     uint32_t n_exclusions;
 };
 
+/* A value that terms compare with. One that is not `known` prunes nothing. */
 typedef struct PruneValue {
     ExprValue value;
     bool known, is_null;
 } PruneValue;
 
+/* The scan of one member. */
 typedef struct MemberScan {
     Physical *node;
     uint32_t n_nodes;   /* from node->id on */
@@ -55,7 +59,7 @@ typedef struct PhysicalMembers {
     const Hierarchy *hierarchy;
     uint32_t range;          /* number of the FROM item */
     const PruneStep *steps;  /* by member, for those that are partitioned; NULL for inheritance */
-    PhysicalExprs values;    /* over nothing */
+    PhysicalExprs values;    /* the values of the terms; they use no columns */
     bool prunes_when_run;    /* some of the values are no constants */
     const uint32_t *scan_of; /* by member: its place in `scans`, or MEMBER_NONE */
     MemberScan *scans;       /* in the order of the bounds */
@@ -69,13 +73,17 @@ typedef struct PhysicalMembers {
 } PhysicalMembers;
 
 /*
- * The members that hold rows and are not pruned, in the order of their bounds. out_members has room for all members.
- * `facts` NULL: what depends on the time zone prunes nothing. Uses cx->arena and leaves it as it was.
+ * Prunes partitions by `values`, and lists the remaining members that store rows, in the order of their bounds.
+ * `out_members` must have room for all members. If `facts` is NULL, comparisons that depend on the time zone prune
+ * nothing. Uses cx->arena and leaves it as it was.
  */
 STATUS members_prune(Ctx *cx, const PhysicalMembers *m, const PruneValue *values, const SessionFacts *facts,
                      uint32_t *out_members, uint32_t *out_n);
 
-/* Which members one scan of a table with descendants may read. A scan of a single member has one too. */
+/*
+ * Records which members one scan of a table with descendants may read. A scan that is pruned to a single member has one
+ * too.
+ */
 typedef struct MemberUse {
     const struct MemberUse *next;
     PhysicalMembers pruning; /* only what members_prune needs */
@@ -85,8 +93,9 @@ typedef struct MemberUse {
 } MemberUse;
 
 /*
- * The members that a run with these parameters may read, whatever its stable functions and subqueries give. `params`
- * NULL: with any parameters. *out_members is in b->arena, which is cx->arena, or in the plan.
+ * Lists the members that an execution with `params` may read, whatever its stable functions and subqueries return. If
+ * `params` is NULL, it lists all planned members. *out_members points into the plan or into b->arena, which must be
+ * cx->arena.
  */
 STATUS members_needed(const ExprBuilder *b, const MemberUse *use, const ExprParam *params, const uint32_t **out_members,
                       uint32_t *out_n);

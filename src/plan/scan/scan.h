@@ -16,6 +16,7 @@
 
 enum { KEYS_MAX = 32 }; /* of an index */
 
+/* The conditions that restrict a scan to a range of ctids, as in PostgreSQL's TID range scan. */
 typedef struct CtidRange {
     Exprs bounds; /* the lower ones first; none: there is no range */
     uint32_t n_lower;
@@ -23,6 +24,7 @@ typedef struct CtidRange {
     double share;        /* of the table's pages */
 } CtidRange;
 
+/* The state of planning the scan of one table. */
 typedef struct Scan {
     Planner *p;
     const Rel *r;
@@ -30,7 +32,7 @@ typedef struct Scan {
     const Exprs *conds;     /* placed; all must hold */
     const PlanOrder *order; /* wanted by a sort above; NULL = any */
     double pages, rows;     /* of the table */
-    double rebuilt;         /* the share of the pages that a look-up must rebuild */
+    double rebuilt;         /* the share of the pages that are frozen and that a look-up must rebuild */
     double rows_out;        /* after all conditions */
     double width;
     ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
@@ -38,8 +40,8 @@ typedef struct Scan {
     const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
     double rare_rows;
     double first_rows;    /* only so many rows are wanted, in any order; < 0: that is not so */
-    const Expr *common;   /* then: one of the conditions; a good part of the rows satisfies it, */
-    double common_factor; /* which is so many times its selectivity */
+    const Expr *common;   /* with first_rows: one of the conditions, which many rows satisfy */
+    double common_factor; /* the share of those rows, divided by the estimated selectivity */
     bool wants_params;
     CtidRange ctids;
 } Scan;
@@ -51,7 +53,7 @@ typedef struct TestedKey {
     uint32_t n_conds; /* of Match.tested_conds, that are on this key or an earlier one */
 } TestedKey;
 
-/* What an index can do for the scan. */
+/* One access path (PostgreSQL's Path): what an index can do for the scan, and at what cost. */
 typedef struct Match {
     const CatIndex *index; /* NULL: read the pages */
     uint32_t number;
@@ -75,87 +77,128 @@ typedef struct Match {
     bool one_row;               /* all keys of a unique index are given */
     bool backward, ordered;
     uint32_t n_sorted; /* leading keys of the wanted order that the rows come in */
-    double part;       /* of the table's rows that the bounds leave */
+    double part;       /* the selectivity of the bounds */
     PhysicalCost cost;
     TidSource *source;               /* a bitmap scan; then `index` is NULL, */
-    const bool *covered;             /* and source->condition says all that these conditions say */
+    const bool *covered;             /* by condition: source->condition includes it */
     struct PhysicalNearest *nearest; /* `index` gives the rows by distance */
 } Match;
 
 /* ---- scan_bound.c ---- */
 
-/* What a condition says about key k of m->index, as a bound of the column, or of the expression as if it were one. */
+/*
+ * Sets *out_found to whether `cond` bounds key `k` of m->index, and if so stores the bound in *out. A key that is an
+ * expression is treated as if it were a column.
+ */
 STATUS scan_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, bool *out_found, ExprBound *out);
 /*
- * A row comparison, or the OR that spells one out, as an inclusive bound of key k. The values with which it goes on to bound the following
- * keys are appended to `more`.
+ * Sets *out_found to whether `cond` is a row comparison, or an OR that spells one out, that bounds key `k`. If so, *out
+ * is an inclusive bound of that key, and the values that bound the following keys are appended to `more`.
  */
 STATUS scan_row_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, bool *out_found, ExprBound *out,
                       Exprs *more);
-/* Do the conditions leave the column one value? */
+/* Sets *out to whether the scan's conditions fix `column` to a single value, by an equality or by IS NULL. */
 STATUS scan_is_fixed(const Scan *s, const Expr *column, bool *out);
 
 /* ---- scan_match.c ---- */
 
-/* Begins a match: what the index computes, in terms of the scan. *out_usable false: it is a partial one that may lack wanted rows. */
+/*
+ * Initializes *out for index `number`, with the index's expressions and predicate rewritten over the scan's columns.
+ * *out_usable is false for a partial index whose predicate the conditions do not imply.
+ */
 STATUS scan_match_computed(Scan *s, uint32_t number, Match *out, bool *out_usable);
-/* Bounds, order and cost of a B+tree index; *out_useful false: it has nothing to offer. */
+/*
+ * Matches index `number` with the scan's conditions and requested order, and stores its bounds, order and cost in *out.
+ * *out_useful is false if the index is of no use. An index that is no B+tree goes to scan_match_nearest.
+ */
 STATUS scan_match(Scan *s, uint32_t number, Match *out, bool *out_useful);
-/* Can a scan take these attributes from the entries of the index? */
+/* Returns whether an index-only scan of `x` is enabled and can deliver all `n` attributes. */
 bool scan_is_index_only(const Planner *p, const CatIndex *x, const int16_t *attributes, uint32_t n);
+/* Writes the match into the plan node `io`: the index, the direction, the key ranges and the tests of later keys. */
 STATUS scan_make_bounds(const Scan *s, const Match *m, PhysicalScan *io);
-/* AND of the conditions that the bounds and the tests come from. */
+/* Sets *out to the AND of the conditions from which the bounds and the key tests of `m` come. */
 STATUS scan_index_condition(const Scan *s, const Match *m, const Expr **out);
-/* Pages read for each of `loops` scans that fetch `n` of `pages` at random. */
+/*
+ * Estimates how many pages each of `loops` scans reads if it fetches `n` random rows from a table of `pages` pages. A
+ * page that is fetched again counts only once (Mackert and Lohman).
+ */
 double scan_page_fetches(double pages, double n, double loops);
-/* Of a page of the table or an index that is read at random. */
+/*
+ * Returns the cost of reading one page of the table or an index at random. It is at most seq_page_cost for a small
+ * table that is scanned repeatedly.
+ */
 double scan_page_cost(const Scan *s);
-/* What a page of the table costs more when an address leads to it, and not a scan. */
+/* Returns the extra cost of fetching a table page by TID, which comes from rebuilding frozen pages. */
 double scan_rebuild_cost(const Scan *s);
-/* What it costs to take `entries` TIDs out of a B+tree of about as many entries as the table has rows. */
+/* Returns the cost of reading `entries` TIDs from a B+tree that has about as many entries as the table has rows. */
 PhysicalCost scan_tree_cost(const Scan *s, double entries);
-/* What a scan costs more under SERIALIZABLE when no key bounds it. */
+/*
+ * Returns the cost penalty of a scan that no key bounds under SERIALIZABLE, where it risks more conflicts. Otherwise
+ * returns 0.
+ */
 double scan_unbounded_cost(const Scan *s);
 
 /* ---- scan_skip.c ---- */
 
-/* Corrects tree_cost, which is that of the bounds alone, by the tests of `m`. Sets `skips`. */
+/*
+ * Adjusts m->tree_cost, which is that of the bounds alone, for the tests of later keys. Sets m->skips if a skip scan is
+ * expected. `m` must have at least one test.
+ */
 void scan_cost_tests(const Scan *s, Match *m);
 
 /* ---- scan_bitmap.c ---- */
 
 /*
- * Offers a source of TIDs that reads index `number` for some of s->conds. Sets *out_found, and if so the kind, cost, condition, exact, scan.bounds
- * and search of `out`, which comes zeroed but for scan.relation and scan.index. It sets out_covered[i] for each of s->conds that out->condition
- * includes; those come false. It is called for the whole scan and for each arm of an OR, and only for an index that scan_may_use.
+ * A function that proposes a source of TIDs which reads index `number` for some of s->conds. It sets *out_found, and if
+ * that is true, the kind, cost, condition, exact, scan.bounds and search of `out`. `out` comes zeroed, except for
+ * scan.relation and scan.index. It sets out_covered[i], which comes false, for each of s->conds that out->condition
+ * includes. It is called for the whole scan and for each arm of an OR, and only for an index that scan_may_use accepts.
  */
 typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found);
 
-/* scan_method.c: the offer of other methods than btree, and a look into their indexes that may correct s->rows_out. */
+/* Proposes a search of an index whose method is not btree. Defined in scan_method.c, like the next two. */
 TidOffer scan_offer_method;
+/*
+ * Probes the table's inverted indexes to learn how many rows match the scan's conditions, and may correct s->rows_out.
+ * It does so only for a large table of which only the first rows are wanted.
+ */
 STATUS scan_count_keys(Scan *s);
-/* Is this argument of the call key k of m->index? */
+/* Sets *out to whether argument `arg` of `call` is key `k` of m->index, with the same collation. */
 STATUS scan_is_method_key(const Scan *s, const Match *m, uint32_t k, const Expr *call, unsigned arg, bool *out);
-/* scan_nearest.c: scan_match for those methods, whose only order is by distance. */
+/*
+ * Does the work of scan_match for an index that is no B+tree: matches it with an ORDER BY distance or with a limit on
+ * the distance. Defined in scan_nearest.c.
+ */
 STATUS scan_match_nearest(Scan *s, uint32_t number, Match *out, bool *out_useful);
 
-/* The cheapest bitmap scan; out->source NULL: there is none. */
+/* Finds the cheapest bitmap scan and stores it in *out. out->source is NULL if there is none. */
 STATUS scan_bitmap(Scan *s, Match *out);
-/* Notes that the plan depends on the indexes that the source reads (P4 of physical.h). */
+/* Calls scan_index_taken for each index that `source` or its members read. */
 void scan_bitmap_taken(Planner *p, const TidSource *source);
 
 /* ---- scan_ctids.c ---- */
 
-STATUS scan_find_ctid_range(Scan *s); /* sets s->ctids */
+/*
+ * Collects the conditions that bound the table's ctid in s->ctids, and estimates the share of the pages that they
+ * leave.
+ */
+STATUS scan_find_ctid_range(Scan *s);
 
 /* ---- scan.c ---- */
 
+/*
+ * Records that the plan uses index `x`, so that it is not run with a snapshot older than the index (P4 of
+ * plan/physical.h).
+ */
 void scan_index_taken(Planner *p, const CatIndex *x);
 
-/* An ExprRewriteFn that replaces $n by its value in the array of ExprParam at `arg`. */
+/*
+ * Replaces a parameter $n by a constant from the array of ExprParam at `arg`, and leaves other nodes alone. It is an
+ * ExprRewriteFn.
+ */
 Status scan_put_extern_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out);
 
-/* To be asked before the planner reads pages of the scan's table or of its indexes. */
+/* Returns whether the planner may read pages of the scan's table or of its indexes. Call it before any such read. */
 static inline bool scan_may_probe(const Scan *s)
 {
     const PlanStatistics *known = s->p->statistics;

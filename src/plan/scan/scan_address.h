@@ -6,9 +6,15 @@
 
 #include "plan/plan_int.h"
 
-/* A column that EXPLAIN shows as the scan's ctid. Moves p->columns. */
+/*
+ * Creates a column for the row addresses of `scan`, and returns its id. EXPLAIN shows it as the scan's ctid. This may
+ * reallocate p->columns.
+ */
 STATUS scan_address_new(Planner *p, const PhysicalScan *scan, ColumnId *out_id);
-/* Appends it to the columns of a table's scan or a MEMBER_SCAN that is not laid out yet. */
+/*
+ * Appends the address column `id`, read as `attribute`, to the output of `scan`. That must be a table scan or a
+ * MEMBER_SCAN that is not laid out yet.
+ */
 STATUS scan_address_add(Planner *p, Physical *scan, int16_t attribute, ColumnId id);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * plan/scan/scan_method.h: TidSource.search of a TID_SOURCE_METHOD: one MethodCondition for each of scan.bounds.
+ * plan/scan/scan_method.h: the search conditions of an index that is no B+tree. TidSource.search of a TID_SOURCE_METHOD
+ * points to one MethodCondition for each of scan.bounds.
  */
 #ifndef RDB_PLAN_SCAN_METHOD_H
 #define RDB_PLAN_SCAN_METHOD_H

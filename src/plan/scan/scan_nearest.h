@@ -1,5 +1,6 @@
 /*
- * plan/scan/scan_nearest.h: an INDEX_SCAN that gives rows by their distance from a value (exec/nearest/README.md).
+ * plan/scan/scan_nearest.h: the plan of a nearest-neighbor scan, an INDEX_SCAN that returns rows by their distance from
+ * a value (exec/nearest/README.md).
  */
 #ifndef RDB_PLAN_SCAN_NEAREST_H
 #define RDB_PLAN_SCAN_NEAREST_H
@@ -7,7 +8,7 @@
 #include "plan/physical.h"
 #include "plan/scan/distance_form.h"
 
-/* The places of values in the scan's `bounds`. Each but the query is NULL where it does not apply. */
+/* The positions of values in the scan's `bounds`. Each but the query is NULL where it does not apply. */
 typedef enum NearestBound {
     NEAREST_QUERY,
     /* Of a LIMIT that gets every row of the scan, or that sorts them again. */
@@ -18,11 +19,11 @@ typedef enum NearestBound {
     NEAREST_BOUNDS_MAX = 32
 } NearestBound;
 
-/* What becomes of a *late* row, which a search finds after a farther one was chosen. */
+/* How the scan treats a *late* row, which an approximate search finds after a farther row was chosen. */
 typedef enum NearestMode {
-    NEAREST_EXACT,   /* there is none */
+    NEAREST_EXACT,   /* no row is late */
     NEAREST_RELAXED, /* it comes out of order, and the rows of the LIMIT are sorted again */
-    NEAREST_PAGED    /* likewise, but the scan sorts the rows of the LIMIT itself */
+    NEAREST_PAGED    /* it is found out of order, and the scan sorts the LIMIT's rows itself */
 } NearestMode;
 
 typedef struct PhysicalNearest {

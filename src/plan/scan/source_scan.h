@@ -1,5 +1,6 @@
 /*
- * plan/scan/source_scan.h: the scan of a TableSource. Conditions that the source cannot decide stand in a filter above it.
+ * plan/scan/source_scan.h: the scan of a TableSource, such as a file. Conditions that the source cannot evaluate stand
+ * in a filter above it.
  */
 #ifndef RDB_PLAN_SOURCE_SCAN_H
 #define RDB_PLAN_SOURCE_SCAN_H
@@ -16,7 +17,10 @@ typedef struct PhysicalSource {
     PhysicalExprs deferred;
 } PhysicalSource;
 
-/* ExprHeapColumns.find, with the PhysicalSource as `arg`. */
+/*
+ * Returns whether `id` is a column of the source, and if so sets *out_column to its position in the source's table. It
+ * serves as ExprHeapColumns.find, with the PhysicalSource as `arg`.
+ */
 bool source_find_column(void *arg, ColumnId id, uint16_t *out_column);
 
 #endif

@@ -36,6 +36,7 @@ struct TidSource {
     const bool *recheck_only; /* of the scan's own source, by the scan's columns: nothing but `condition` reads it */
 };
 
+/* Returns whether the source itself searches an index. An AND, an OR and a list of ctids do not. */
 static inline bool tid_source_reads_index(const TidSource *s)
 {
     return s->kind == TID_SOURCE_RANGES || s->kind == TID_SOURCE_METHOD;

@@ -8,6 +8,7 @@
 
 #include "plan/shard/split.h"
 
+/* How an execution finds the groups in which the fragment runs. */
 typedef enum RemoteGroups {
     REMOTE_FIXED,    /* `group` */
     REMOTE_ALL,      /* all that own a shard of `relation` */
@@ -16,11 +17,13 @@ typedef enum RemoteGroups {
     REMOTE_OF_INPUT, /* those that get a row of input `input` */
 } RemoteGroups;
 
+/* A value of a table's distribution key. */
 typedef struct RemoteKey {
     const CatRelation *relation;
     uint32_t value; /* number in FragmentCall.values */
 } RemoteKey;
 
+/* One sort key by which the groups' rows are merged. */
 typedef struct RemoteOrder {
     uint32_t column;
     ValueType type; /* with the collation of the sort */
@@ -45,6 +48,7 @@ typedef struct LogicalRemote {
     double times; /* estimate: the rows of all groups, divided by those of the own group */
 } LogicalRemote;
 
+/* A FragmentCall after planning. */
 typedef struct PhysicalCall {
     const Fragment *fragment;
     const PhysicalPlan *plan;
@@ -59,7 +63,7 @@ typedef struct PhysicalRemote {
         early_keys; /* the values of logical->keys, if they are known before the plan runs; otherwise n is 0 */
 } PhysicalRemote;
 
-/* The rows that each group has given, or without RETURNING changed; ascending by group. */
+/* The number of rows that each group has returned or, without RETURNING, changed. The groups ascend. */
 typedef struct GroupRows {
     uint32_t n;
     struct {
@@ -73,11 +77,22 @@ typedef struct GroupRows {
 struct Planner;
 struct Rel;
 
+/*
+ * Registers the output columns of the LOGICAL_REMOTE `l` with the planner, at position `place` in the tree. Estimates
+ * for them use the statistics of the fragment's tables where possible.
+ */
 STATUS remote_produce(struct Planner *p, const Logical *l, uint32_t place);
+/* Builds the PHYSICAL_REMOTE node for `r`, with its cost and, if `r` has one, its fallback child. */
 STATUS build_remote(struct Planner *p, const struct Rel *r, Physical **out);
-/* Places the call's values; layout compiles out_call->values over nothing. */
+/*
+ * Converts `call` into its physical form: places its values and links its inputs to their WITH queries. The layout pass
+ * compiles out_call->values, which use no input columns.
+ */
 STATUS build_call(struct Planner *p, const FragmentCall *call, PhysicalCall *out_call);
-/* Must the operator run to its end even if nobody reads it? */
+/*
+ * Returns whether the operator `l` changes rows, here or in other groups. It must then run to its end even if nobody
+ * reads it.
+ */
 bool logical_changes_rows(const Logical *l);
 
 #endif

@@ -30,7 +30,9 @@ typedef struct PhysicalRoute {
 
 /* ---- for the planner's passes (route_build.c) ---- */
 
-void route_produce(struct Planner *p, const Logical *l, uint32_t place); /* the columns of `returned` */
+/* Registers the columns of `returned` of the LOGICAL_ROUTE `l` with the planner, at position `place` in the tree. */
+void route_produce(struct Planner *p, const Logical *l, uint32_t place);
+/* Builds the PHYSICAL_ROUTE node for `r`, with its input, the values that it sends and its RETURNING list. */
 STATUS build_route(struct Planner *p, const struct Rel *r, Physical **out);
 
 #endif

@@ -6,9 +6,15 @@
 
 #include "catalog/catalog.h"
 
-/* Do all groups know ATTRIBUTE_SNAPSHOT_CTID and ATTRIBUTE_CLUSTER_CTID? Then the first one finds the row. */
+/*
+ * Returns whether all groups support ATTRIBUTE_SNAPSHOT_CTID and ATTRIBUTE_CLUSTER_CTID. If so, a row is found again by
+ * the first of these.
+ */
 bool lock_has_snapshot_ctid(const CatView *view);
-/* Otherwise the key of this unique index does; NULL: the ctid does. */
+/*
+ * Returns the unique index, on NOT NULL columns, by whose key a row of `rel` is found again when lock_has_snapshot_ctid
+ * is false. Returns NULL if there is none; the plain ctid is then used.
+ */
 const CatIndex *lock_identifying_index(const CatRelation *rel);
 
 #endif

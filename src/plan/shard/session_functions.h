@@ -7,7 +7,9 @@
 
 #include "expr/expr.h"
 
-bool function_needs_client(const Registry *registry, const FnRow *fn); /* NULL is allowed */
-bool expr_needs_client(const Registry *registry, const Expr *e);       /* which has no subquery */
+/* Returns whether `fn` is a function that only the client's own session can run. Returns false for NULL. */
+bool function_needs_client(const Registry *registry, const FnRow *fn);
+/* Returns whether `e` calls such a function, or is too deep to tell. `e` must have no subquery. */
+bool expr_needs_client(const Registry *registry, const Expr *e);
 
 #endif

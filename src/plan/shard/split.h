@@ -1,5 +1,6 @@
 /*
- * plan/shard/split.h: cutting a bound statement into fragments. See README.md.
+ * plan/shard/split.h: the entry to distributed planning, which divides ("cuts") a bound statement into fragments. See
+ * README.md, and cutter.h for the terms.
  *
  * The statement is not changed: new nodes and expressions live in the plan's arena.
  */
@@ -42,16 +43,28 @@ typedef struct SplitStatement {
     uint32_t n_remotes;
 } SplitStatement;
 
-/* plan_statement for a statement that may name distributed and reference tables. plan->statement may be a new one. */
+/*
+ * Plans a statement that may name distributed and reference tables. It cuts the statement into fragments if necessary,
+ * and otherwise acts as plan_statement. The plan's `statement` may be a rewritten copy of `s`.
+ */
 STATUS plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptions *options,
                             const PlanSettings *settings, const PlanStatistics *statistics, const Registry *registry,
                             PhysicalPlan **out_plan);
 
-/* The estimated number of the table's rows in the whole cluster, divided by the number in this Raft group. */
+/*
+ * Estimates, from the number of shards, how many times more rows the table has in the whole cluster than in the group
+ * `here`. Returns 1 for a table that is not distributed.
+ */
 double split_table_scale(const CatRelation *rel, GroupId here);
-/* The same, or more if ANALYZE has counted far more rows in all groups than `own_rows` suggest, as with skewed keys. */
+/*
+ * Returns split_table_scale, or a greater factor if ANALYZE has counted far more rows in all groups than `own_rows`
+ * suggests, as happens with skewed keys.
+ */
 double split_rows_scale(const CatRelation *rel, GroupId here, double own_rows);
-/* Narrows the statistics of a column, which may be NULL, from the rows of all groups to those of `here`. */
+/*
+ * Replaces *io_statistics, which describe a column in all groups and may be NULL, by statistics for the rows of the
+ * group `here`. Only those of the distribution key change.
+ */
 STATUS split_own_statistics(const ExprBuilder *b, const CatRelation *rel, int16_t attribute, GroupId here,
                             const struct CatStatistics **io_statistics);
 
@@ -72,38 +85,58 @@ typedef struct FragmentCall {
     const CallInput *inputs;  /* [fragment->n_inputs] */
 } FragmentCall;
 
-/* ---- for those who cut a kind of statement ---- */
+/* ---- for the files that cut one kind of statement ---- */
 
 typedef struct Cutter Cutter;
 typedef struct Part Part; /* a subtree, and where its rows are */
 
+/* Returns the cutter's expression builder, which allocates from the plan's arena. */
 const ExprBuilder *split_builder(const Cutter *c);
+/* Creates a column of this type and name with an unused id. */
 STATUS split_new_column(Cutter *c, const ValueType *type, const char *name, LogicalColumn *out_column);
 
+/* Cuts the subtree `l`, and returns it as a Part without pending conditions. */
 STATUS split_part(Cutter *c, const Logical *l, Part **out_part);
-/* The subtree as the coordinator runs it, with the same columns. Columns that nothing names are dropped later. */
+/*
+ * Moves the part's rows to the coordinator, and sets *out_tree to the tree that gives them there, with the same
+ * columns. Unused columns are dropped later.
+ */
 STATUS split_gathered(Cutter *c, Part *part, Logical **out_tree);
 /*
- * The expression as an operator of the coordinator that the cutter does not know (LOGICAL_ROUTE) evaluates it, for the rows of `over`
- * (NULL: for a few). Its subqueries are cut, and the columns that it names are kept.
+ * Prepares `e` for an operator of the coordinator that the cutter does not know (LOGICAL_ROUTE). Its subqueries are
+ * cut, and the columns that it names are kept. It will be evaluated for the rows of `over`, or for a few rows if that
+ * is NULL.
  */
 STATUS split_expr(Cutter *c, const Part *over, const Expr *e, const Expr **out_expr);
 
-/* Is each row of the part computed in the group where `rel` would store a row whose key is `key`? `key` is NULL for a home table. */
+/*
+ * Returns whether each row of the part is computed in the group where `rel` would store a row whose distribution key is
+ * `key`. `key` is NULL for a home table.
+ */
 bool split_is_placed_by(const Cutter *c, const Part *part, const CatRelation *rel, const Expr *key);
-/* Can the groups that compute the part evaluate this for its rows, with the coordinator's result? Never what is volatile. */
+/*
+ * Sets *out_fits to whether the part's groups can evaluate `e` for its rows, with the result that the coordinator would
+ * get. A volatile expression never fits.
+ */
 STATUS split_fits(Cutter *c, const Part *part, const Expr *e, bool *out_fits);
-/* A part of `columns` whose rows an operator feeds to the groups of `rel`, as input 0. `key` is the index of the key, or CALL_NO_KEY. */
+/*
+ * Creates a part with `columns` whose rows an operator feeds to the groups of `rel`, as input 0. `key` is the position
+ * of the distribution key among the columns, or CALL_NO_KEY.
+ */
 STATUS split_fed_part(Cutter *c, const CatRelation *rel, const LogicalColumns *columns, uint32_t key, Part **out_part);
 /*
- * Puts a copy of a LOGICAL_MODIFY above a part that groups compute. All its expressions run there, and what their subqueries read elsewhere is
- * sent. split_gathered then gives a LOGICAL_REMOTE that changes rows; a part with fed rows goes to split_call.
+ * Puts a copy of the LOGICAL_MODIFY `modify` above a part that runs in other groups. All its expressions run there, and
+ * what their subqueries read elsewhere is sent there. split_gathered then gives a LOGICAL_REMOTE that changes rows; a
+ * part with fed rows goes to split_call instead.
  */
 STATUS split_change(Cutter *c, const Logical *modify, Part *io_part);
-/* The fragment that gives all columns of the part. */
+/* Makes a fragment that computes all columns of the part, and describes the call of it in *out_call. */
 STATUS split_call(Cutter *c, Part *part, FragmentCall *out_call);
 
-/* route.c: in place of an INSERT into a table that has rows in other groups. The result has the same columns. */
+/*
+ * Rewrites an INSERT into a table that has rows in other groups. If the source rows are already in the right groups,
+ * the INSERT runs there; otherwise a LOGICAL_ROUTE redistributes them. *out_tree has the columns of `insert`.
+ */
 STATUS split_insert(Cutter *c, const Logical *insert, Logical **out_tree);
 
 #endif

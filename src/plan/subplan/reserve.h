@@ -1,14 +1,16 @@
 /*
- * plan/subplan/reserve.h: the hashed form that a correlated EXISTS changes to when it runs far more often than planned.
+ * plan/subplan/reserve.h: the fallback plan of a correlated EXISTS: a hashed subplan to which it switches when it runs
+ * far more often than planned. Identifiers call it the *reserve*.
  *
- * The *reserve* is a hashed subplan that no node names. The EXISTS has its EXPR_SUBPLAN as `test`, over a chunk of its own parameters.
+ * No node refers to the fallback. The EXISTS has the fallback's EXPR_SUBPLAN as its `test`, over a chunk of its own
+ * parameters.
  */
 #ifndef RDB_PLAN_SUBPLAN_RESERVE_H
 #define RDB_PLAN_SUBPLAN_RESERVE_H
 
 #include "plan/physical.h"
 
-/* The EXPR_SUBPLAN of the reserve; NULL = there is none. */
+/* Returns the EXPR_SUBPLAN of the fallback plan of `s`, or NULL if it has none. */
 static inline const Expr *subplan_reserve(const PhysicalSubplan *s)
 {
     return s->kind == EXPR_SUBLINK_EXISTS && s->test.n > 0 ? s->test.exprs[0] : NULL;

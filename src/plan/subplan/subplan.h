@@ -1,6 +1,4 @@
-/*
- * plan/subplan/subplan.h: other forms of a subquery that serve its readers better. Private.
- */
+/* plan/subplan/subplan.h: turns sublinks into subplans, and into other forms that are cheaper to run. Private. */
 #ifndef RDB_PLAN_SUBPLAN_H
 #define RDB_PLAN_SUBPLAN_H
 
@@ -8,26 +6,42 @@
 
 /* ---- subplan.c ---- */
 
-/* The EXPR_SUBPLAN of a sublink whose rows come from `root`, which was built inside of `outer`. */
+/*
+ * Adds a subplan for the sublink `link` to the plan, and sets *out to the EXPR_SUBPLAN that runs it. `root` is the
+ * subquery's plan, and `outer` has the parameters that were collected while it was built.
+ */
 STATUS subplan_of(Planner *p, const Expr *link, Physical *root, const Outer *outer, const Expr **out);
-/* Can equality of all pairs of the link's operands and the root's columns be looked up by hash? */
+/*
+ * Returns whether the sublink can be a hashed subplan: each of its operands is compared with a column of `root` by a
+ * hashable equality.
+ */
 bool subplan_may_hash(const Physical *root, const Expr *link);
-/* What a sublink of kind ROW or ANY asks of one row, whose columns are `right`. */
+/* Builds the condition that a ROW or ANY sublink tests on one row of its subquery. `right` has that row's columns. */
 STATUS subplan_row_test(Planner *p, const Expr *link, const Expr *const *right, const Expr **out);
 
 /* ---- subplan_forms.c; *out is NULL where the form does not apply ---- */
 
-/* May the subquery be planned once more, in another form? */
+/*
+ * Returns whether the subquery may be planned a second time, in another form. It must not be volatile, and the number
+ * of subplans is limited.
+ */
 bool subplan_may_plan_again(const Planner *p, const Expr *link);
-/* (a, b) > (SELECT x, y ...) as (a, b) > ((SELECT x ...), (SELECT y ...)), which can bound an index. The operands are placed. */
+/*
+ * Rewrites an uncorrelated (a, b) > (SELECT x, y ...) as (a, b) > ((SELECT x ...), (SELECT y ...)), which can bound an
+ * index. The operands must be placed (place.c).
+ */
 STATUS subplan_by_fields(Planner *p, const Expr *link, const Expr **out);
 /*
- * EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x, if that costs less than `each` for each of p->calls rows.
- * Otherwise that may be *out_reserve (reserve.h). `each` is of the form as written, which was built inside of `written`.
+ * Plans EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x. It sets *out if that costs less than
+ * running the subquery for each of p->calls rows. Otherwise it may set *out_reserve to that form as a fallback plan
+ * (reserve.h). `each` is the cost of one run as written, and `written` has the parameters of that form.
  */
 STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
                              const Expr **out, const Expr **out_reserve);
-/* An OR, not placed yet, with a IN (SELECT ...) in its arms as a = ANY (ARRAY(SELECT ...)), which can bound an index. It comes placed. */
+/*
+ * Rewrites each a IN (SELECT ...) in the arms of the OR `either` as a = ANY (ARRAY(SELECT ...)), which can bound an
+ * index. `either` must not be placed yet; *out is placed.
+ */
 STATUS subplan_as_lists(Planner *p, const Expr *either, const Expr **out);
 
 /* ---- not_in.c ---- */
@@ -38,17 +52,23 @@ typedef struct NotIn {
     Physical *rows;
 } NotIn;
 
-/* Plans the subquery of a condition that is better tested by a join, because its rows may exceed work_mem; else out->rows is NULL. */
+/*
+ * Plans the subquery of `cond` if that is a NOT IN whose rows may exceed work_mem, so that not_in_join can test it.
+ * Otherwise sets out->rows to NULL.
+ */
 STATUS not_in_plan(Planner *p, const Expr *cond, NotIn *out);
-/* The rows of *io that pass the test, in any order. */
+/* Puts a null-aware hash anti join above *io, which keeps the rows that pass the NOT IN. Their order is lost. */
 STATUS not_in_join(Planner *p, const NotIn *test, Physical **io);
 
 /* ---- subplan_input.c ---- */
 
-/* A correlated aggregate whose join is computed once for all outer rows, if that costs little more than `each`; else *out is NULL. */
+/*
+ * Plans a correlated aggregate subquery over a join so that the join is materialized once for all outer rows. It does
+ * so only if that costs little more than `each`, the cost of one run as written. Otherwise *out is NULL.
+ */
 STATUS subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out);
 
-/* Is it the hashed form that another subplan keeps in reserve (reserve.h)? */
+/* Returns whether subplan `number` is the fallback plan of another subplan (reserve.h). */
 bool subplan_is_reserve(const Planner *p, uint32_t number);
 
 #endif
