@@ -6,7 +6,10 @@
 
 #include "exec/exec_int.h"
 
-/* All rows of plan->ctes[number], which names nothing from outside. They are computed once, and live as long as the execution. */
+/*
+ * Returns all rows of plan->ctes[number], which must have no outer references and no scans. The first call computes
+ * them, and they live as long as the execution.
+ */
 STATUS exec_cte_rows(Exec *e, uint32_t number, RowStore **out_rows);
 
 #endif

@@ -21,8 +21,12 @@ typedef struct KeyDictionary {
     uint32_t n_codes;
 } KeyDictionary;
 
+/* Makes the dictionary empty. */
 void key_dictionary_init(KeyDictionary *d);
-/* Sets out_codes[row] for the selection; 0 for NULL. False: a string is too long, or there are too many. */
+/*
+ * Sets out_codes[row] to the code of each selected string of `v`, and adds new strings to the dictionary. NULL gets
+ * code 0. Returns false if a string is too long or the dictionary is full.
+ */
 bool key_dictionary_encode(KeyDictionary *d, const Vector *v, const uint16_t *sel, uint32_t n, uint16_t *out_codes);
 
 #endif

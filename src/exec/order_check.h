@@ -7,9 +7,15 @@
 
 #include "exec/exec_int.h"
 
-/* For an operator whose node has keys to be checked. ST_OUT_OF_MEMORY. */
+/*
+ * Allocates the memory for the last sort keys of an operator whose node has keys to check. Fails only with
+ * ST_OUT_OF_MEMORY.
+ */
 STATUS order_check_open(Op *op);
-/* Do the rows of op->out follow each other, and those that the operator has given since its start? */
+/*
+ * Returns whether the rows of op->out are in the promised order, both among themselves and after the operator's
+ * previous chunk. Remembers the last row's keys for the next call.
+ */
 bool order_check_output(Op *op);
 
 #endif

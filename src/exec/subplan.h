@@ -6,7 +6,10 @@
 
 #include "expr/expr.h"
 
-/* An ExprRewriteFn, whose argument is the Exec. It replaces the subplans that have one answer and have run already. */
+/*
+ * Replaces an uncorrelated subplan that has already run by a constant with its result, and leaves other nodes alone. It
+ * is an ExprRewriteFn whose argument is the Exec.
+ */
 STATUS subplan_put_answer(void *exec, const ExprBuilder *b, const Expr *e, const Expr **out);
 
 #endif

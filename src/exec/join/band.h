@@ -1,9 +1,11 @@
 /*
- * exec/join/band.h: the kept right side of a nested loop, sorted so that a left row sees only the rows near its bounds. Private.
+ * exec/join/band.h: the range join (band join). The materialized right side of a nested loop is sorted, so that a left
+ * row is compared only with the rows near its bounds. Private.
  *
- * Key idea: the rows lie in small pages in the order of PhysicalBand's `first`. Of each page the least `first` and the greatest `last` stay
- * in memory, and a tree over the latter leads to the next page that reaches `low`. The search ends at a page that begins beyond `high`. The loop
- * tests its whole condition on the pages, so the band only has to leave out no partner. The pages may be in a file.
+ * Key idea: the rows are stored in small pages, sorted by PhysicalBand's `first`. Each page's least `first` and
+ * greatest `last` stay in memory as a zone map, and a tree over the latter leads to the next page that reaches `low`.
+ * The search ends at a page that begins beyond `high`. The loop tests its whole condition on the pages, so the band
+ * must only never miss a match. The pages may be in a file.
  *
  * A band of bounding boxes has another order and another tree: box_search.h.
  */
@@ -16,17 +18,26 @@ enum { BAND_PAGE_ROWS = 128 };
 
 typedef struct Band Band;
 
-STATUS band_open(Op *loop, Band **out); /* *out is for band_end, also after a failure */
-void band_restart(Band *b);             /* forgets the rows. NULL is allowed */
-void band_end(Band *b);                 /* NULL is allowed */
+/* Creates an empty band for the nested loop `loop`. Call band_end on *out even after a failure. */
+STATUS band_open(Op *loop, Band **out);
+/* Discards the band's rows for a rescan. `b` may be NULL. */
+void band_restart(Band *b);
+/* Frees the band's resources. `b` may be NULL. */
+void band_end(Band *b);
 
-/* Takes all rows out of `right`. *out_sorted false: an end cannot be computed for one of them, and they stay there. */
+/*
+ * Moves all rows from `right` into the band, sorted. If a sort key cannot be computed for one of them, *out_sorted is
+ * false and they stay in `right`. The band must be empty.
+ */
 STATUS band_sort(Band *b, RowReader *right, bool *out_sorted);
-/* The next chunk of the left side. */
+/* Computes the search bounds for the rows of `left`, the next chunk of the left side. */
 STATUS band_left(Band *b, const Chunk *left);
-/* Begins the search for this row of it. */
+/* Begins the search for the matches of row `row` of the chunk that band_left was given. */
 STATUS band_find(Band *b, uint32_t row);
-/* The next page that may have partners, valid until the next call; NULL: no more. Its first columns are the right side's. */
+/*
+ * Sets *out to the next page that may hold matches, or to NULL if there is none. The page is valid until the next call.
+ * Its first columns are those of the right side.
+ */
 STATUS band_next(Band *b, Chunk **out);
 
 #endif

@@ -11,11 +11,11 @@
 
 #include "exec/collect.h"
 
-/* Starts as zeros. */
+/* The fallback state of one nested loop. It starts zeroed. */
 typedef struct Fallback {
     Op *join;        /* NULL: it was never needed */
-    Op *scan;        /* of the rows that were looked up; NULL: the loop has kept its right side, */
-    RowReader *kept; /* and this reads it */
+    Op *scan;        /* of the rows that were looked up; NULL: the loop has materialized its right side */
+    RowReader *kept; /* reads that materialized side */
     bool is_active;
     bool is_refused; /* the hash join would lose the order, so fallback_begin leaves the rows to the loop */
     Chunk rest;      /* of the left chunk that the loop had begun */
@@ -23,12 +23,17 @@ typedef struct Fallback {
     bool has_rest;
 } Fallback;
 
-/* The rows of `left` from number `first` on, and all later ones, go to the hash join. `repeats`: the loop is likely to start over. */
+/*
+ * Switches the loop to the hash join, for the rows of `left` from number `first` on and for all later chunks. If the
+ * join would lose an order that the plan needs, it sets f->is_refused and the loop continues. `kept` reads the
+ * materialized right side, if there is one. `repeats` says that the loop is likely to be rescanned.
+ */
 STATUS fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, RowReader *kept, bool repeats);
-/* The loop's step while f->is_active. */
+/* Runs one step of the hash join in place of the loop's own step. Call it while f->is_active. */
 STATUS fallback_step(Op *loop, Fallback *f, const Chunk *in, ExecAnswer *out_answer);
-/* It stays active if its table is good for the next run. */
+/* Prepares the fallback for a rescan of the loop. It stays active if its hash table is still valid for the next run. */
 STATUS fallback_restart(Fallback *f);
+/* Frees the hash join, if one was created. */
 void fallback_end(Fallback *f);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "exec/exec_int.h"
 
-/* What the receiver of a chunk does with one of its columns, from the least to the most. */
+/* What the consumer ("receiver") of a chunk does with one of its columns, from the least to the most. */
 typedef enum ColumnUse {
     COLUMN_IGNORED,   /* It copies nothing, and what it evaluates it evaluates in slices of its own. */
     COLUMN_CARRIED,   /* It may copy the strings, references among them. */
@@ -14,9 +14,12 @@ typedef enum ColumnUse {
     COLUMN_READ,      /* It must get the bytes. */
 } ColumnUse;
 
-/* Fills out_uses, by column of the operator's chunks. */
+/* Sets out_uses[i] to what the consumer of `op` does with its output column i. */
 STATUS receiver_uses(const Op *op, ColumnUse *out_uses);
-/* Is it a column of the result that this run's caller does not use (used_columns.h)? */
+/*
+ * Returns whether `column` of `op` is a result column that the caller of this execution has declared unused
+ * (used_columns.h).
+ */
 bool receiver_drops(const Op *op, uint32_t column);
 
 #endif

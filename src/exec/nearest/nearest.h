@@ -1,5 +1,8 @@
 /*
- * exec/nearest/nearest.h: what a scan by distance and the searches of index methods share.
+ * exec/nearest/nearest.h: what the nearest-neighbor scan shares with the searches of the index methods.
+ *
+ * An index proposes candidate rows. To *measure* a candidate is to fetch it, test its visibility and the scan's filter,
+ * and compute its exact distance. A row *counts* if it passes both tests.
  */
 #ifndef RDB_EXEC_NEAREST_H
 #define RDB_EXEC_NEAREST_H
@@ -41,24 +44,41 @@ typedef struct Measured {
 
 /* ---- measured.c ---- */
 
-STATUS measured_open(Op *op, Measured *m); /* op->out is its workspace */
+/* Initializes `m` for the scan `op`, whose op->out it uses as workspace. */
+STATUS measured_open(Op *op, Measured *m);
+/* Forgets all measured rows, for a rescan. */
 void measured_reset(Measured *m);
+/* Frees the resources of `m`. */
 void measured_end(Measured *m);
-/* The map of the scan's columns that are not `left_out`. */
+/* Builds the ScanMap of those columns of the scan for which `left_out` is false. */
 STATUS measured_map(Op *op, const bool *left_out, ScanMap *out);
+/*
+ * Sets the number of rows to search for, including those already returned, and recomputes m->bound. `k` must exceed
+ * m->n_given.
+ */
 STATUS measured_want(Measured *m, uint64_t k);
 /*
- * Measures rows that an index proposes, unless they were before. out_distances, unless NULL, gets NaN for those that do
- * not count. ST_END: so many did not that a pass over the table is cheaper.
+ * Measures those of the `n` candidates that were not measured before. If `out_distances` is not NULL, it gets each
+ * candidate's distance, or NaN if the row does not count. Returns ST_END if so many rows were rejected that a scan of
+ * the table is cheaper.
  */
 STATUS measured_add(Measured *m, const Tid *tids, size_t n, double *out_distances);
-STATUS measured_sink(void *measured, const Tid *tids, size_t n); /* the same as a callback, without distances */
-/* Measures all other rows of the table. */
+/* Calls measured_add without distances. It has the form of a TidSink callback. */
+STATUS measured_sink(void *measured, const Tid *tids, size_t n);
+/* Scans the table, and measures all rows that were not measured yet. */
 STATUS measured_add_rest(Measured *m);
 
 /* ---- searches.c, key_ranges.c ---- */
 
-STATUS nearest_in_inverted(Measured *m); /* IndexOps.search_ordered */
+/*
+ * Searches an inverted index for the m->k nearest rows, by trigrams or by bounding boxes, and measures the candidates.
+ * It implements IndexOps.search_ordered.
+ */
+STATUS nearest_in_inverted(Measured *m);
+/*
+ * Searches an index of bounding boxes for the m->k nearest rows, visiting ranges of keys nearest first, and measures
+ * the candidates.
+ */
 STATUS nearest_by_key_ranges(Measured *m);
 
 extern const OpClass op_nearest_scan; /* nearest_scan.c */

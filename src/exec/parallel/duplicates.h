@@ -15,12 +15,16 @@ typedef struct DuplicateTable {
     uint8_t *dropped;     /* by row; zeros at first */
 } DuplicateTable;
 
-/* Called on any worker for each dropped row. No two calls for the same `kept` run at a time. */
+/*
+ * A callback that merges a dropped row into the kept one. It runs on any worker, but never twice at a time for the same
+ * `kept`.
+ */
 typedef Status DuplicateMeet(Worker *w, char *kept, const char *dropped);
 
 /*
- * One run of the team over `tables`, one for each worker, which must have hashed equal keys alike. `meet` may be NULL.
- * Status and *out_complete are those of team_run.
+ * Finds the duplicates among `tables` in one run of the team, and marks all but one of each set as dropped. There is
+ * one table for each worker, and all must hash equal keys alike. `meet`, which may be NULL, is called for each dropped
+ * row. The status and *out_complete are those of team_run.
  */
 STATUS duplicates_drop(Team *t, const DuplicateTable *tables, DuplicateMeet *meet, bool *out_complete);
 

@@ -12,17 +12,18 @@
 extern const OpClass op_gather;
 
 /*
- * Before the gather is first asked for rows: builds the pipeline's hash tables and makes a team, with `consumer` as for
- * team_new. *out_team is the caller's, or NULL if there can be none. The gather then gives the rows of the leader's own pipeline:
- * all of them, unless the caller has called team_leave_rest.
+ * Builds the pipeline's hash tables and creates a team of workers for the caller to run, with `consumer` as for
+ * team_new. Call it before the gather is first asked for rows. The caller owns *out_team, which is NULL if there can be
+ * no team. The gather then returns the rows of the leader's own pipeline: all of them, unless the caller has called
+ * team_leave_rest.
  */
 STATUS gather_take_team(Op *gather, const Physical *consumer, Team **out_team);
 /*
- * The caller has discarded the results of the team that it took. The gather then gives all rows again, with a new team
- * if that is worth its cost.
+ * Resets the gather after the caller has discarded the results of the team that it took. The gather then returns all
+ * rows again, with a new team if that is worth its cost.
  */
 void gather_begin_again(Op *gather);
-/* Has the pipeline rows that come after its source has ended, as the unmatched ones of a right join do? */
+/* Returns whether the pipeline emits rows after its source has ended, as a right join does with its unmatched rows. */
 bool gather_has_late_rows(const Op *gather);
 
 #endif

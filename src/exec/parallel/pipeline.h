@@ -9,17 +9,22 @@
 
 #include "exec/exec_int.h"
 
-/* The estimated cost of running the pipeline that ends at `top`, without building its hash tables. */
+/* Returns the estimated cost of running the pipeline that ends at `top`, without that of building its hash tables. */
 double pipeline_work(const Physical *top);
-/* Does a pipeline end at `top` that workers may run, and that has enough work for two? */
+/* Returns whether `top` ends a pipeline that is parallel safe and has enough work for two workers. */
 bool pipeline_is_parallel(const Exec *e, const Physical *top);
-/* Has such a pipeline subqueries of one value that cost too much for each worker to run them? */
+/*
+ * Returns whether the pipeline has uncorrelated scalar subqueries that are too costly for each worker to run by itself.
+ */
 bool pipeline_has_costly_constants(const Exec *e, const Physical *top);
-/* May a worker evaluate the expressions of this node? It says nothing about the node's children. */
+/* Returns whether the expressions of this node are parallel safe. Its children are not examined. */
 bool pipeline_node_is_safe(const Exec *e, const Physical *node);
-/* Does running the tree have no effect but its rows? */
+/* Returns whether running the tree has no side effects. */
 bool pipeline_is_pure(const Exec *e, const Physical *root);
-/* Does this tree give the same rows whenever it is run in one execution? False if that is not known. */
+/*
+ * Returns whether the tree gives the same rows each time it runs within one execution. Returns false if that is not
+ * known.
+ */
 bool pipeline_is_repeatable(const Exec *e, const Physical *root);
 
 #endif

@@ -7,8 +7,9 @@
 #include "exec/join/join.h"
 
 /*
- * Before the join first asks its right child. If workers can do it, the table then holds their rows, in the order that one
- * thread gives, and the child gives only what they have left. Otherwise the table stays empty, and the child gives all rows.
+ * Fills the hash table of the join `s` with parallel workers, if they can do it. Call it before the join first reads
+ * its right child. The table then holds the workers' rows in the order that one thread would give, and the child
+ * returns only what they have left. Otherwise the table stays empty, and the child returns all rows.
  */
 STATUS shared_build(JoinState *s);
 

@@ -6,7 +6,10 @@
 
 #include "exec/sort/sorter.h"
 
-/* sort_range of all entries, with helpers if there are enough of both. `spare` has room for as many. */
+/*
+ * Sorts all entries of `s` as sort_range does, on several threads if there are enough entries and helpers. `spare` must
+ * have room for as many entries.
+ */
 STATUS shared_sort(Sorter *s, SortEntry *spare);
 
 #endif

@@ -8,10 +8,16 @@
 
 #include "exec/exec_int.h"
 
-/* `cx` serves for interrupts and errors, and has no arena. The execution's own Ctx must not be used. */
+/*
+ * Runs task `number`. `cx` serves for interrupts and errors, and has no arena. The task must not use the execution's
+ * own Ctx.
+ */
 typedef Status SharedTask(void *arg, Ctx *cx, uint32_t number);
 
-/* Runs tasks 0..n_tasks-1, begun in this order, on up to n_threads threads. Returns the error of one that has failed. */
+/*
+ * Runs tasks 0..n_tasks-1 on up to `n_threads` threads, starting them in this order, and waits for them. If any fail,
+ * it returns the error of one.
+ */
 STATUS shared_tasks_run(const Exec *e, uint32_t n_threads, uint32_t n_tasks, SharedTask *task, void *arg);
 
 #endif

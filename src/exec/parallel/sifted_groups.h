@@ -7,9 +7,15 @@
 
 #include "exec/exec_int.h"
 
-/* The node above the aggregate `op` if it is a HAVING or a sort with a limit that workers may run. Otherwise NULL. */
+/*
+ * Returns the node above the aggregate `op` if that is a HAVING filter or a top-N sort which workers may run. Otherwise
+ * returns NULL.
+ */
 const Physical *groups_sieve(const Op *op);
-/* Between two chunks of the workers' groups. The workers have copies of groups_sieve(op), which is not NULL. */
+/*
+ * Lets the workers drop those of their groups that the node groups_sieve(op) would discard. That node must exist, and
+ * the workers must have copies of it. Call it between two chunks of the workers' groups.
+ */
 STATUS groups_sift(Op *op);
 
 #endif

@@ -58,30 +58,43 @@ struct Team {
 };
 
 /*
- * The leader's pipeline `top` stands paused at its source, with its hash tables built and in memory. Workers get copies of
- * the operators above it too, up to `consumer`, unless that is NULL. *out_team is NULL if the table is too small to share or memory is short.
+ * Creates the workers for the leader's pipeline from `source` to `top`. The pipeline must be paused at its source, with
+ * its hash tables built and in memory. Unless `consumer` is NULL, workers also get copies of the operators above `top`,
+ * up to that node. *out_team is NULL if the table is too small to share or memory is short.
  */
 STATUS team_new(Op *top, Op *source, const Physical *consumer, Team **out_team);
-/* Adds the workers' figures to those of EXPLAIN ANALYZE and of the relations if `counts`. NULL is allowed. */
+/*
+ * Frees the team, which may be NULL. If `counts` is true, it first adds the workers' statistics to those of EXPLAIN
+ * ANALYZE and of the relations.
+ */
 void team_free(Team *t, bool counts);
 
 typedef Status TeamTask(void *arg, Worker *w);
 /*
- * Runs the task once for each worker. Returns only what the leader cannot repeat or go on from: an interrupt, or a failed
- * assertion. *out_complete is false if a task has failed in any other way (T2).
+ * Runs `task` once for each worker, in parallel, and waits for all. It fails only for an interrupt or a failed
+ * assertion. If a task fails in any other way, *out_complete is false, and the leader must do the work itself (T2).
  */
 STATUS team_run(Team *t, TeamTask *task, void *arg, bool *out_complete);
 
-/* Offers the next team_run the morsels from the first one that no worker has begun, up to `end`. */
+/*
+ * Makes morsels available to the next team_run: from the first one that no worker has begun, up to but not including
+ * `end`.
+ */
 void team_offer(Team *t, uint32_t end);
-/* For tasks. Morsels are given out in ascending order. False: there is none left, or the run is to stop. */
+/*
+ * Claims the next morsel for the worker's task. Morsels are claimed in ascending order. Returns false if none is left
+ * or the worker is to stop.
+ */
 bool worker_begin_morsel(Worker *w, uint32_t *out_morsel);
-/* The next output of the pipeline for that morsel; *out_chunk is NULL at its end. */
+/*
+ * Returns the pipeline's next chunk for the worker's current morsel, or NULL at its end. Returns ST_RETRY if another
+ * worker has failed.
+ */
 STATUS worker_next(Worker *w, Chunk **out_chunk);
-/* No more morsels are begun in this run. */
+/* Prevents workers from claiming further morsels in this run. */
 void team_stop(Team *t);
 
-/* The leader's own source goes on at this morsel, which may be n_morsels. */
+/* Makes the leader's own scan continue at `morsel`. With n_morsels, it has nothing left to read. */
 void team_leave_rest(const Team *t, uint32_t morsel);
 
 #endif

@@ -11,8 +11,12 @@
 
 #include "exec/exec_int.h"
 
-/* It stands above a SEQ_SCAN, or a FILTER over a CTE_SCAN, and has its child's node. */
+/* The operator. It stands above a SEQ_SCAN, or a FILTER over a CTE_SCAN, and shares its child's plan node. */
 extern const OpClass op_keyed_scan;
+/*
+ * Returns whether `node` should get an op_keyed_scan above it. It must have a condition `column = outer value`. Scans
+ * that workers share, recheck a changed row or record reads for SERIALIZABLE get none.
+ */
 bool keyed_scan_suits(const Exec *e, const Physical *node);
 
 #endif

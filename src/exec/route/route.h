@@ -24,6 +24,7 @@ typedef enum TargetRole {
 
 typedef struct Routing Routing;
 
+/* The operator that writes one table in one role. */
 typedef struct WriteTarget {
     Routing *routing;
     uint32_t member;
@@ -46,7 +47,7 @@ typedef struct RouteMember {
     bool is_dropped;
 } RouteMember;
 
-/* Finds the partitions of rows that are given in the named table's columns. */
+/* Tuple routing: finds the partitions of rows that are given in the columns of the table that the statement names. */
 typedef struct Router {
     Op *op;
     Hierarchy tables;       /* the plan's, with the members that enter.c has reloaded or added; without `storage` */
@@ -60,6 +61,7 @@ typedef struct Router {
     StrBuf key;
 } Router;
 
+/* The state of the top operator. */
 struct Routing {
     Op *op;
     const Hierarchy *h; /* the router's */
@@ -87,59 +89,95 @@ struct Routing {
     uint64_t *sorted; /* member << 16 | row */
     uint16_t *numbers;
     uint32_t n_rows, at;
-    bool has_stray; /* a row behind these has no partition: */
-    uint16_t stray;
+    bool has_stray; /* the row after these has no partition */
+    uint16_t stray; /* that row */
     uint64_t changed_before; /* exec->rows_changed when `current` was fed */
     bool begun;
 };
 
 /* ---- router.c ---- */
 
+/* Initializes a router for the hierarchy `h`. */
 STATUS router_open(Op *op, const Hierarchy *h, Router *out);
-void router_end(Router *r); /* also of a zeroed one */
-/* Does the row satisfy the partition constraint of the named table? */
+/* Frees the router's resources. It may be zeroed. */
+void router_end(Router *r);
+/* Sets *out_fits to whether the row satisfies the partition constraint of the table that the statement names. */
 STATUS router_fits_named(Router *r, const Chunk *rows, uint16_t row, bool *out_fits);
-/* The member that takes the row, which is locked then. MEMBER_NONE: there is none, and with `reports` that is 23514. */
+/*
+ * Finds the leaf partition for the row, and locks it if necessary. If there is none, it fails with 23514 when `reports`
+ * is true, and otherwise sets *out_member to MEMBER_NONE.
+ */
 STATUS router_find(Router *r, const Chunk *rows, uint16_t row, bool reports, uint32_t *out_member);
-/* Does the place of a member's rows depend on a column that is set? `set` is in the named table's numbers. */
+/*
+ * Returns whether a partition key of any ancestor of `member` uses one of the columns in `set`, so that an UPDATE may
+ * move its rows. `set` uses the named table's attribute numbers.
+ */
 bool router_reads(const Hierarchy *h, uint32_t member, const PhysicalModifyColumn *set, uint32_t n_set);
 
 /* ---- enter.c ---- */
 
-/* Locks a member whose parent is locked. *out_changed: members and bounds were reloaded, so the row must be routed again. */
+/*
+ * Takes a ROW EXCLUSIVE lock on a member whose parent is locked, and reloads its definition if that has changed.
+ * *out_changed is then true, and the row must be routed again.
+ */
 STATUS router_enter(Router *r, uint32_t member, bool *out_changed);
 
 /* ---- target_plan.c ---- */
 
-/* Fills t->node and t->checks_place; memory comes from t->arena. */
+/*
+ * Builds t->node, a copy of the top plan node in the attribute numbers of the target's table, and sets t->checks_place.
+ * Allocates from t->arena.
+ */
 STATUS target_plan(WriteTarget *t);
-/* An INSERT that computes the values which the statement gives, and nothing else. */
+/*
+ * Returns a copy of `insert` that only computes the values which the statement gives, without constraints or RETURNING.
+ */
 PhysicalModify target_values_only(const PhysicalModify *insert);
 
 /* ---- route.c ---- */
 
+/* Returns the target for this member and role, and opens it if it is not open. */
 STATUS routing_target(Routing *r, uint32_t member, TargetRole role, WriteTarget **out);
-/* Gives the target rows; *out_answer is EXEC_OUTPUT or EXEC_INPUT. rows NULL: it goes on with those it has. */
+/*
+ * Runs one step of the target on `rows`, or on the rows that it already has if that is NULL. *out_answer is EXEC_OUTPUT
+ * or EXEC_INPUT.
+ */
 STATUS target_step(WriteTarget *t, const Chunk *rows, ExecAnswer *out_answer);
-/* The member for a new row of r->row_source's layout; 23514 if there is none. */
+/* Finds the partition for a new row in the layout of r->row_source. Fails with 23514 if there is none. */
 STATUS routing_find(Routing *r, const Chunk *rows, uint16_t row, uint32_t *out_member);
-uint64_t routing_row_fed(const Op *op); /* exec_row_fed */
+/*
+ * Implements exec_row_fed for a routing operator: returns the number of the input row at which it failed, or UINT64_MAX
+ * if that is not known.
+ */
+uint64_t routing_row_fed(const Op *op);
 
 /* ---- place.c: what batches of targets call ---- */
 
-/* After write_open, for an operator that is a target. */
+/*
+ * Adapts the writer of a target: tells it the table that the statement names, whether to check the partition
+ * constraint, and whether its rows are moved ones. Call it after write_open.
+ */
 void target_adopt_writer(WriteTarget *t, Writer *w);
+/* Returns whether `t`, which may be NULL, must change one row at a time because a row may leave its partition. */
 static inline bool target_goes_row_by_row(const WriteTarget *t)
 {
     return t != NULL && t->role == TARGET_CHANGES && t->checks_place;
 }
-/* Sets b->leaves if the one row of an UPDATE no longer belongs into its table. */
+/* Checks the partition constraint for the one row of an UPDATE batch, and sets b->leaves if the row must move. */
 STATUS target_place_updated(Batch *b);
-/* Lowers b->limit to the first new row that does not belong into the table. */
+/*
+ * Checks the partition constraint for the new rows of a batch, and lowers b->limit to the first one that violates it.
+ */
 STATUS target_place_inserted(Batch *b);
-/* batch_change for a row that leaves. */
+/*
+ * Moves an updated row to another partition, in place of batch_change: deletes it at `tid`, and inserts the new version
+ * through that partition's target. Fails if the statement names this partition itself or has ON CONFLICT.
+ */
 STATUS target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid);
-/* Inserts the next n rows of a batch whose Writer routes. With RETURNING n is 1, and the partition returns the row. */
+/*
+ * Routes the next `n` rows of `b` to their partitions and inserts them there. With RETURNING `n` is 1, and the
+ * partition returns the row.
+ */
 STATUS target_insert(WriteTarget *t, Batch *b, uint32_t n);
 
 #endif

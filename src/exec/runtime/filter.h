@@ -1,10 +1,11 @@
 /*
- * exec/runtime/filter.h: what an operator has learnt while running, told to the scans below it. Private.
+ * exec/runtime/filter.h: runtime filters (sideways information passing). A hash join or a top-N sort, the filter's
+ * *owner*, tells the scans below it which values can still matter. Private.
  *
  * Invariants
- *  F1  A filter is a hint. Its owner gives the same rows whichever of the rows that fail the filter still reach it.
- *  F2  Between the owner and a scan, leaving out a row of the scan only leaves out rows, all with that row's value.
- *  F3  A filter changes only in steps of its owner, so never while parallel workers read it (T1 of team.h).
+ *   F1  A filter is a hint. Its owner gives the same result whichever of the rows that fail the filter still reach it.
+ *   F2  If a scan omits a row, the only effect up to the owner is that rows with that row's value are missing.
+ *   F3  A filter changes only in steps of its owner, so never while parallel workers read it (exec/parallel/team.h).
  */
 #ifndef RDB_EXEC_RUNTIME_FILTER_H
 #define RDB_EXEC_RUNTIME_FILTER_H
@@ -14,7 +15,7 @@
 
 typedef enum RuntimeFilterKind { RUNTIME_NOTHING_YET, RUNTIME_KEYS, RUNTIME_BOUND } RuntimeFilterKind;
 
-/* About one value of the owner's input. */
+/* A filter on one value of the owner's input. */
 typedef struct RuntimeFilter {
     RuntimeFilterKind kind;
     KeyFilter keys;      /* without words: every integer of the range */
@@ -35,28 +36,40 @@ typedef struct RuntimeLink {
 
 /* ---- link.c ---- */
 
-/* For `open` of the owner: links the filter to the scans that `value`, an expression over its left child, comes from. */
+/*
+ * Traces `value`, an expression over the owner's left child, down to the scans that it comes from, and attaches
+ * `filter` to them. Sets filter->scan_cost. Call it when the owner is opened.
+ */
 STATUS runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter);
-/* Hands the links of a MEMBER_SCAN on to a member's new operator, whose column columns[i] is its column i. */
+/*
+ * Attaches the filters of the MEMBER_SCAN `parent` to the new operator of one member. Column i of `parent` is column
+ * columns[i] of `member`.
+ */
 STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *columns, Arena *arena);
-/* Hands the links of a NESTED_LOOP on to the new operators that replace its look-ups. */
+/* Attaches the filters of a NESTED_LOOP to `scan`, the new input of the fallback join that replaces its look-ups. */
 STATUS runtime_filters_fall_back(const Op *loop, Op *scan);
 
-/* Is the scan better read from its end? Only a sort sees the order of its rows then. */
+/*
+ * Returns whether the scan should read the table from its end, because a top-N sort keeps finding better rows. Only
+ * that sort sees the order of the scan's rows.
+ */
 bool runtime_filters_are_outrun(const Op *scan);
 
 /* ---- summaries.c ---- */
 
-/* Do the rows of a SEQ_SCAN go only into min and max of its columns (GroupQuery.wants_extremes)? */
+/* Returns whether the rows of a SEQ_SCAN go only into min and max of its columns (GroupQuery.wants_extremes). */
 bool scan_wants_extremes(const Op *scan);
-/* Do they go only into count(*)? The scan may then give chunks of any length whose columns have no values. */
+/*
+ * Returns whether the rows of a SEQ_SCAN go only into count(*). It may then return chunks of any length whose columns
+ * have no values.
+ */
 bool scan_wants_count(const Op *scan);
 
 /* ---- join_keys.c ---- */
 
-/* Can keys of this type make a filter? */
+/* Returns whether join keys of this type can make a filter. They must be stored as integers of 2, 4 or 8 bytes. */
 bool runtime_keys_suit(const ValueType *type);
-/* The value in a column of such a type, which has so many bytes. False: it is NULL. */
+/* Reads an integer `column` that is `bytes` wide from tuple `number` into *out_value. Returns false if it is NULL. */
 static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes, uint32_t number, int64_t *out_value)
 {
     const char *tuple = tuple_at(t, number);
@@ -67,21 +80,33 @@ static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes,
 typedef struct KeyRange {
     int64_t min, max;
 } KeyRange;
+/* Makes the `n` ranges empty. */
 void key_ranges_clear(KeyRange *ranges, uint32_t n);
+/* Widens `r` to include `other`. */
 void key_range_join(KeyRange *r, KeyRange other);
-/* Widens the range to the values of the tuples from `first` on, which are few. */
+/*
+ * Widens `r` to include the values of `column` in the tuples from `first` on. Those must be few, since it does not poll
+ * for interrupts.
+ */
 void key_range_add(KeyRange *r, const Tuples *t, uint32_t column, uint32_t first);
-/* Would a filter of so many keys pay? */
+/* Returns whether a filter of `count` keys is worth building, given the cost of the scans that would use it. */
 bool runtime_keys_pay(const RuntimeFilter *f, uint32_t count);
 /*
- * The filter becomes the values in that column of a join's table, which have this range. It stays empty if it would not pay or memory
- * is short. Any thread may call it, with a Ctx of its own.
+ * Builds the filter from the values of `column` in a join's hash table, which lie in `range`. It becomes a range, a
+ * bitmap or a Bloom filter. It stays empty if it would not pay or memory is short. Any thread may call it, with a Ctx
+ * of its own.
  */
 STATUS runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *table, uint32_t column, KeyRange range);
-/* The same for keys that pass by on their way to files, in at most `bytes`: about `expected` are added between begin and finish. */
+/*
+ * Begins a Bloom filter of at most `bytes` for about `expected` keys, for a join that spills to files. The filter stays
+ * empty if no scan uses it or memory is short.
+ */
 void runtime_keys_begin(RuntimeFilter *f, Budget *budget, double expected, size_t bytes);
+/* Adds the selected keys, except NULLs, to the filter that runtime_keys_begin has begun. */
 void runtime_keys_add(RuntimeFilter *f, const Vector *keys, const uint16_t *sel, uint32_t n);
+/* Activates that filter after its last key, unless it is empty. */
 void runtime_keys_finish(RuntimeFilter *f);
+/* Deactivates a filter of join keys and frees its memory. */
 void runtime_keys_clear(RuntimeFilter *f, Budget *budget);
 
 /* ---- top_bound.c ---- */
@@ -96,10 +121,18 @@ typedef struct TopBound {
     uint32_t n_beaten; /* chunks in a row that have replaced much of the heap */
 } TopBound;
 
+/*
+ * Initializes `b` for `sort`. If that is a top-N sort with a suitable first key, attaches the filter to the scans below
+ * it.
+ */
 STATUS top_bound_open(TopBound *b, Op *sort);
-/* `keys` are those of the chunk's rows, of which the sort gives no more than `top`. */
+/*
+ * Tightens the bound with the rows of `in`, whose sort keys are `keys`. `top` is the number of rows that the sort
+ * returns at most.
+ */
 void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const Chunk *in);
-void top_bound_clear(TopBound *b); /* for `restart` and `end` */
+/* Discards the bound and frees its heap. Call it when the sort restarts or ends. */
+void top_bound_clear(TopBound *b);
 
 /* ---- scan_tests.c, parameter_tests.c ---- */
 
@@ -114,19 +147,32 @@ typedef struct ScanTests {
     bool decide_filter; /* a row that passes them unmarked passes the plan's filter */
     Arena arena;        /* of those of the parameters */
     struct ScanTrials *trials;
-    bool awaits_values;       /* the filter has stable calls or subqueries, which have not been looked at yet */
-    uint32_t n_computed;      /* the last of `fixed` are made from their values, */
-    uint64_t settings_serial; /* under these settings */
+    bool awaits_values;       /* the filter has stable calls or subqueries whose values have not been used yet */
+    uint32_t n_computed;      /* so many at the end of `fixed` were made from those values */
+    uint64_t settings_serial; /* the settings under which they were computed */
 } ScanTests;
 
-/* Whenever the scan starts. Predicates of an earlier start are freed. */
+/*
+ * Sets up the page predicates of the plan, and derives more from the parameters' values unless the table's `n_pages`
+ * are too few. Call it whenever the scan starts. It frees the predicates of an earlier start.
+ */
 STATUS scan_tests_start(Op *scan, uint32_t n_pages, ScanTests *t);
-/* Between two fills, after `filter` has seen rows: adds predicates from what it has computed once for all rows. */
+/*
+ * Adds predicates from the stable calls and subqueries that `filter` has evaluated, and drops them again if settings
+ * have changed. Call it between two reads of pages, after `filter` has seen rows.
+ */
 STATUS scan_tests_add_computed(Op *scan, const OpExprs *filter, ScanTests *t);
-/* Before pages are read, and after all rows of earlier pages have been observed. */
+/*
+ * Rebuilds t->v from the fixed predicates and the runtime filters that are ready and have proved useful. Call it before
+ * pages are read, and after all rows of earlier pages have been observed.
+ */
 void scan_tests_refresh(Op *scan, ScanTests *t);
-/* For each chunk that the scan gives. */
+/*
+ * Tries inactive runtime filters on a sample of `rows`, to learn whether they would remove enough. Call it for each
+ * chunk that the scan returns.
+ */
 void scan_tests_observe(ScanTests *t, const Chunk *rows);
+/* Frees the memory of `t` and zeroes it. */
 void scan_tests_end(Op *scan, ScanTests *t);
 
 #endif

@@ -17,17 +17,22 @@ enum { KEY_TESTS_BATCH = 64 };
 
 typedef struct KeyTests KeyTests;
 
-/* *out stays NULL if the scan has no tests. */
+/* Creates the state for the scan's tests of later keys. Leaves *out unchanged (NULL) if the scan has none. */
 STATUS key_tests_open(Op *op, const IndexRanges *ranges, KeyTests **out);
-/* After ranges_compute. Leaves the scan no range if no value passes a test. */
+/*
+ * Evaluates the bounds of the tests. If no value can pass one of them, it empties `io_ranges`. Call it after
+ * ranges_compute.
+ */
 STATUS key_tests_compute(Op *op, KeyTests *t, IndexRanges *io_ranges);
 /*
- * As btree_cursor_next_shorter, without the entries that fail. Long keys pass. The batch's arrays have room for
- * KEY_TESTS_BATCH entries, whatever its `max` is.
+ * Reads the next batch of entries as btree_cursor_next_shorter does, but omits those that fail a test, and skips ahead
+ * where it can. Long keys always pass. The batch's arrays must have room for KEY_TESTS_BATCH entries, whatever its
+ * `max` is.
  */
 STATUS key_tests_next(Ctx *cx, KeyTests *t, BTreeCursor *cursor, uint32_t stop_len, BTreeBatch *io_batch);
-/* How many entries have failed since the last call. */
+/* Returns how many entries have failed a test since the last call, and resets that count. */
 uint64_t key_tests_take_failed(KeyTests *t);
-void key_tests_end(KeyTests *t); /* takes NULL */
+/* Frees the ranges of the tests. `t` may be NULL. */
+void key_tests_end(KeyTests *t);
 
 #endif

@@ -8,16 +8,27 @@
 
 typedef struct LateRows LateRows;
 
-/* For `open` of the LIMIT, whose capacity it lowers. *out_rows is to be ended also after a failure. */
+/*
+ * Creates the state when the LIMIT is opened, and lowers the LIMIT's capacity. Call late_rows_end on *out_rows even
+ * after a failure.
+ */
 STATUS late_rows_open(Op *limit, LateRows **out_rows);
-/* `rows` has the columns of the LIMIT's child, and stays valid while some of them are pending. */
+/*
+ * Makes `rows`, a chunk of the LIMIT's child, the pending rows. The chunk must stay valid while any of them are
+ * pending.
+ */
 void late_rows_begin(LateRows *r, const Chunk *rows);
-/* Makes the next pending rows the LIMIT's output. */
+/*
+ * Fetches the late columns of the next pending rows, and makes the completed rows the LIMIT's output. Some rows must be
+ * pending.
+ */
 STATUS late_rows_next(LateRows *r);
 
-/* These take NULL. */
+/* Returns whether rows of late_rows_begin are still to be returned. `r` may be NULL. */
 bool late_rows_are_pending(const LateRows *r);
+/* Discards the pending rows. `r` may be NULL. */
 void late_rows_clear(LateRows *r);
+/* Frees the resources of `r`, which may be NULL. */
 void late_rows_end(LateRows *r);
 
 #endif

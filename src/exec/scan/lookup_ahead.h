@@ -1,5 +1,9 @@
 /*
- * exec/scan/lookup_ahead.h: reading the pages of a scan's next look-ups together. Private.
+ * exec/scan/lookup_ahead.h: prefetching for the inner index scan of a nested loop: the pages of its next look-ups are
+ * read together. Private.
+ *
+ * The join sets the parameters of each of its next rows and calls index_scan_list_keys. Then it calls
+ * index_scan_read_ahead once. The INDEX_SCAN must have run before, and must be restarted afterwards.
  */
 #ifndef RDB_EXEC_SCAN_LOOKUP_AHEAD_H
 #define RDB_EXEC_SCAN_LOOKUP_AHEAD_H
@@ -7,6 +11,7 @@
 #include "access/heap/rows_ahead.h"
 #include "exec/scan/scan.h"
 
+/* Returns a description of the table and the columns that the scan fetches, for prefetching its rows. */
 static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMap *map)
 {
     const CatRelation *r = scan->relation;
@@ -19,13 +24,16 @@ static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMa
 }
 
 /*
- * For a join whose right side is this INDEX_SCAN, which has run before and is restarted afterwards. The join sets the
- * parameters of each of its next rows and lets the scan list its keys; then the scan reads their pages. A key whose
- * computation could fail or be noticed is not listed.
+ * Appends to `io_keys` the key that the scan would look up with the present parameters. Lists nothing if computing the
+ * key could fail or have side effects.
  */
 STATUS index_scan_list_keys(Op *op, EntryList *io_keys);
+/* Prefetches the index and table pages that look-ups of `keys` will need. */
 void index_scan_read_ahead(Op *op, EntryList *keys);
-/* How many entries have failed a test of later keys since the last call: work that no count of rows shows. */
+/*
+ * Returns how many entries have failed a test of later keys since the last call, and resets that count. No row count
+ * shows this work.
+ */
 uint64_t index_scan_take_failed(Op *op);
 
 #endif

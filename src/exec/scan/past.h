@@ -19,8 +19,9 @@ typedef struct PastSink {
 } PastSink;
 
 /*
- * Gives all such rows for env->as_of, in no order; many cancel each other. Fails with 55000 if the table has no
- * history, and with 72000 if that does not reach back so far.
+ * The session's hook for `as_of`. `differences` passes every PastRow for env->as_of to `sink`, in no order; many cancel
+ * each other. It fails with 55000 if the table has no history, and with 72000 if the history does not reach back so
+ * far.
  */
 typedef struct ExecPast {
     Status (*differences)(const ExecEnv *env, const LogicalScan *table, const PastSink *sink);

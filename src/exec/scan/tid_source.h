@@ -7,6 +7,7 @@
 #include "exec/scan/tid_set.h"
 #include "plan/scan/tid_source.h"
 
+/* The functions that run one kind of source. */
 typedef struct TidSourceClass {
     size_t state_bytes; /* zeroed */
     Status (*open)(Op *op, const TidSource *source, void *state);
@@ -18,6 +19,7 @@ typedef struct TidSourceClass {
     void (*end)(void *state); /* also after a failed open */
 } TidSourceClass;
 
+/* The run-time state of one source. */
 typedef struct TidRun {
     const TidSource *source; /* NULL: not opened */
     void *state;
@@ -25,9 +27,11 @@ typedef struct TidRun {
     RelationCounts *counts; /* of its index; NULL: it reads none */
 } TidRun;
 
-/* `op` is the bitmap scan. */
+/* Opens `source` for the bitmap scan `op`, and initializes *out_run. */
 STATUS tid_run_open(Op *op, const TidSource *source, TidRun *out_run);
+/* Runs the source and adds its TIDs to `io_set`. Updates the statistics of EXPLAIN ANALYZE and of the index. */
 STATUS tid_run_collect(Op *op, TidRun *run, TidSet *io_set);
-void tid_run_end(TidRun *run); /* also after a failed open, or none */
+/* Frees the source's state. It may be called after a failed open, or on a zeroed TidRun. */
+void tid_run_end(TidRun *run);
 
 #endif

@@ -20,15 +20,27 @@ typedef struct OpCall {
     Arena arena;
 } OpCall;
 
+/* Initializes *out_call for the fragment call `plan` of the operator `op`. */
 STATUS op_call_open(Op *op, const PhysicalCall *plan, OpCall *out_call);
-/* Evaluates the values and computes the inputs, which may run other fragments. */
+/*
+ * Evaluates the fragment's parameters into c->params and computes its inputs, which may run other fragments. Errors are
+ * deferred where possible (late_errors.h).
+ */
 STATUS op_call_prepare(OpCall *c);
-/* Feeds the group its rows of all inputs but those that are CALL_FED. `rel` has the shards of the keys. */
+/*
+ * Feeds `run` the rows of each input that go to `group`, except for the inputs that are CALL_FED. Keys are mapped to
+ * groups by the shards of `rel`.
+ */
 STATUS op_call_feed(const OpCall *c, const CatRelation *rel, GroupId group, RemoteRun *run);
-/* The groups that get a row of an input that has a key. */
+/*
+ * Sets *out_groups to the groups that get at least one row of input number `input`, which must have a key. If computing
+ * the input has failed, that is all groups of `rel`.
+ */
 STATUS op_call_groups(const OpCall *c, const CatRelation *rel, uint32_t input, GroupList *out_groups);
+/* Frees the call's resources. It may be zeroed. */
 void op_call_end(OpCall *c);
 
-void param_of_vector(const Vector *v, ExprParam *out); /* of its first row */
+/* Sets *out to the value in the first row of `v`. The bytes of a long string are not copied. */
+void param_of_vector(const Vector *v, ExprParam *out);
 
 #endif

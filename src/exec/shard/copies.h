@@ -19,8 +19,9 @@
 #include "exec/exec.h"
 
 /*
- * Repeats the changes in this group. Fires no trigger and records no event; env->references hears of rows that change or go. Takes ROW
- * EXCLUSIVE locks through env->view. 08P01 if the bytes are malformed, XX001 if a row is missing here.
+ * Applies serialized changes of reference tables to this group's copies. It fires no trigger and records no event, but
+ * tells env->references of updated and deleted rows. Takes ROW EXCLUSIVE locks through env->view. Fails with 08P01 if
+ * the bytes are malformed, and with XX001 if a row is missing here.
  */
 STATUS copies_apply(const ExecEnv *env, Str changes);
 
@@ -30,9 +31,15 @@ typedef struct RelocatedRow {
     Str bytes;      /* the whole change */
 } RelocatedRow;
 
-/* Takes the first of the rows. False: there is none, or it is malformed and *io_rows is not empty. */
+/*
+ * Parses the first relocated row of *io_rows into *out_row, and advances *io_rows past it. Returns false if there is
+ * none or it is malformed; in the latter case *io_rows is not empty.
+ */
 bool copies_take_relocated(Str *io_rows, RelocatedRow *out_row);
-/* Inserts relocated rows, whose shards the caller has locked. Records events and checks keys, but fires no trigger. */
+/*
+ * Inserts serialized relocated rows, whose shards the caller must have locked. Records events and checks keys, but
+ * fires no trigger.
+ */
 STATUS copies_store_relocated(const ExecEnv *env, Str rows);
 
 #endif

@@ -9,12 +9,15 @@
 
 extern const struct OpClass op_remote;
 
-/* For EXPLAIN ANALYZE; NULL unless the node is a PHYSICAL_REMOTE that has an operator. */
+/*
+ * Returns the row counts by group of plan node `node`, for EXPLAIN ANALYZE. Returns NULL unless it is a PHYSICAL_REMOTE
+ * that has an operator.
+ */
 const GroupRows *exec_remote_rows(const Exec *e, uint32_t node);
 
 /*
- * Adds the groups that own the value of key `number`: one, or for REMOTE_OF_ARRAY any number. Returns the shard of a single
- * value; otherwise UINT32_MAX.
+ * Adds to `io_groups` the group that owns `value`, the value of key `number`, or for REMOTE_OF_ARRAY the groups that
+ * own its elements. Returns the shard of a single value, and UINT32_MAX for an array.
  */
 uint32_t remote_key_groups(const PhysicalRemote *remote, uint32_t number, const ExprParam *value, GroupList *io_groups);
 

@@ -25,26 +25,32 @@ typedef struct RemoteStart {
     bool more_follow;
 } RemoteStart;
 
+/* The session's functions for running fragments. */
 typedef struct ExecRemote {
     void *arg;
     GroupId here;
     GroupId only; /* a fragment for all groups runs in this one alone; 0 = in all */
-    /* `rel` and `shard` (from 0; UINT32_MAX = all of the group's) are for errors, such as a group that is down. `rel` may be NULL. */
+    /*
+     * Opens a run of `fragment` in `group`. `rel`, which may be NULL, and `shard` (from 0; UINT32_MAX means all of the
+     * group's) only serve error messages, such as that of a group that is down.
+     */
     Status (*open)(void *arg, const Fragment *fragment, GroupId group, const CatRelation *rel, uint32_t shard,
                    RemoteRun **out_run);
     /* Adds the selected rows to an input of the next start. They are copied. */
     Status (*feed)(RemoteRun *run, uint32_t input, const Chunk *rows);
+    /* Starts the fragment with the rows that were fed, without waiting for it. */
     Status (*start)(RemoteRun *run, const RemoteStart *how);
     /*
-     * The next rows, at most VECTOR_SIZE, in the types of the fragment's output; NULL at the end. Valid until the next call for this
-     * run. `wanted` is as for exec_want: a fragment that locks rows or is volatile computes no more. A change runs to its end
-     * before its first row comes.
+     * Returns the next rows, at most VECTOR_SIZE, in the types of the fragment's output, or NULL at the end. They are
+     * valid until the next call for this run. `wanted` is as for exec_want: a fragment that locks rows or is volatile
+     * computes no more. A change runs to its end before its first row is returned.
      */
     Status (*next)(RemoteRun *run, uint32_t wanted, Chunk **out_chunk);
-    uint64_t (*changed)(const RemoteRun *run); /* rows of the last start, once `next` has given NULL */
-    /* After a failure: which row of input 0, from 0, an INSERT has failed at; UINT64_MAX = not known. */
+    /* Returns how many rows the last start changed, once `next` has returned NULL. */
+    uint64_t (*changed)(const RemoteRun *run);
+    /* Returns the row of input 0, counted from 0, at which an INSERT has failed, or UINT64_MAX if that is not known. */
     uint64_t (*failed_row)(const RemoteRun *run);
-    void (*close)(RemoteRun *run); /* at any point; NULL is allowed */
+    void (*close)(RemoteRun *run); /* ends the run at any point; NULL is allowed */
 } ExecRemote;
 
 /* ExecEnv.inputs: the rows of a FragmentInput, by its name. NULL: there are none. */
@@ -62,6 +68,10 @@ typedef struct RemoteReach {
     Ts valid_from;    /* the newest of its colocations */
     ShardUse shards;
 } RemoteReach;
+/*
+ * Computes which groups and shards an execution of `plan` may read and write, from its parameters and without running
+ * it.
+ */
 STATUS exec_remote_reach(const ExecEnv *env, const PhysicalPlan *plan, RemoteReach *out_reach);
 
 #endif

@@ -9,27 +9,35 @@
 /* `arg` is ExecCapture.arg. */
 typedef struct ExecShardWrites {
     /*
-     * A table with a placement is opened for writing. *out_here is the session's group; 0 if the statement is part of a definition,
-     * which every group runs on the rows that it has. 0A000 if the session may not change this reference table.
+     * Announces that a distributed or reference table is opened for writing. Sets *out_here to the session's group, or
+     * to 0 if the statement is part of DDL, which every group runs on the rows that it has. Fails with 0A000 if the
+     * session may not change this reference table.
      */
     Status (*opens)(void *arg, const CatRelation *rel, GroupId *out_here);
     /*
-     * Where to append one changed row of a reference table (copies.h); NULL if home is the only member. `may_act`: foreign keys in the
-     * groups may have something to do for it. May send the rows before it.
+     * Returns the buffer to which one changed row of a reference table is to be appended (copies.h), or NULL if the
+     * home group is the only member. `may_act` says that foreign keys in the groups may have to act on it. It may first
+     * send the earlier rows.
      */
     Status (*copies)(void *arg, bool may_act, StrBuf **out_rows);
-    /* A change is about to start in another group. `waits`: its checks and AFTER triggers are left for the end of the statement. */
+    /*
+     * Announces that a change is about to start in another group. `waits` says that its checks and AFTER triggers are
+     * left for the end of the statement.
+     */
     Status (*changes_in)(void *arg, GroupId group, bool waits);
     /*
-     * Where to append one row that an UPDATE takes to another shard (copies.h); NULL on a single server, where the row
-     * stays. May send the rows before it.
+     * Returns the buffer to which a row that an UPDATE moves to another shard is to be appended (copies.h). Returns
+     * NULL on a single server, where the row stays. It may first send the earlier rows.
      */
     Status (*relocations)(void *arg, StrBuf **out_rows);
-    /* ExecReferences.changed for such a row: only for the keys that reference it. */
+    /* Acts as ExecReferences.changed for such a row, but only for the foreign keys that reference it. */
     Status (*relocated)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
-    /* Outside home, before the session asks whether a distributed table is captured (feed/forward.h). It may ask home. */
+    /*
+     * Learns which distributed tables are captured (feed/forward.h), by asking the home group if necessary. It is
+     * called in other groups, before the session tests a table.
+     */
     Status (*learn_demand)(void *arg);
-    /* The session forwards a change, so home must take part in the commit. */
+    /* Records that the session forwards a change, so that the home group takes part in the commit. */
     Status (*note_forwarded)(void *arg);
 } ExecShardWrites;
 

@@ -7,6 +7,7 @@
 #include "base/binary_heap.h"
 #include "types/value.h"
 
+/* Returns whether `a` belongs nearer the root than `b`, that is, whether it is greater. */
 static inline bool max_heap_is_before(const UInt128 *a, const UInt128 *b, const void *context)
 {
     (void)context;

@@ -8,14 +8,19 @@
 
 typedef struct PartitionTop PartitionTop;
 
-/* For `open` of a sort with these keys. *out_top is NULL unless the node has ranks_wanted. */
+/*
+ * Creates the state when the sort `op`, which has these keys, is opened. Leaves *out_top unchanged (NULL) unless the
+ * node has ranks_wanted.
+ */
 STATUS partition_top_open(Op *op, const SorterKey *keys, PartitionTop **out_top);
 /*
- * Takes rows out of the chunk's selection that are known to rank too low; `keys` are their values of the sort's keys. The new
- * selection is valid until the next call.
+ * Removes from the selection of `io_rows` the rows that are known to rank too low in their partition. `keys` are the
+ * rows' sort keys. The new selection is valid until the next call.
  */
 STATUS partition_top_narrow(PartitionTop *t, const Vector *const *keys, Chunk *io_rows);
-void partition_top_clear(PartitionTop *t); /* forgets all rows; NULL is allowed */
-void partition_top_end(PartitionTop *t);   /* also after a failed open; NULL is allowed */
+/* Forgets all rows seen so far. `t` may be NULL. */
+void partition_top_clear(PartitionTop *t);
+/* Frees the resources of `t`, also after a failed open. `t` may be NULL. */
+void partition_top_end(PartitionTop *t);
 
 #endif

@@ -21,6 +21,7 @@ enum {
     BUILD_COLUMNS
 };
 
+/* The state of one index build. */
 typedef struct Build {
     const ExecEnv *env;
     const CatRelation *rel;
@@ -52,22 +53,38 @@ typedef struct Build {
 
 /* ---- build.c ---- */
 
-/* IndexOps.build: b->writer is open, and the scan b->exec has begun. */
+/*
+ * Fills a new B+tree index: scans the table, sorts the entries unless the table has them in order, and loads the tree.
+ * It implements IndexOps.build, so b->writer is open and the scan b->exec has begun.
+ */
 STATUS build_btree(Build *b);
+/*
+ * Fills a new inverted index: collects the keys of all rows, sorts them and loads the tree. It implements
+ * IndexOps.build, like build_btree.
+ */
 STATUS build_inverted(Build *b);
+/* Records that the build has reached `step`, and reports the progress to b->observer, if there is one. */
 void build_report(Build *b, BuildStep step);
-/* Opens b->rows on b->exec. */
+/* Allocates the chunk b->rows in the arena of b->exec. */
 STATUS build_open_rows(Build *b);
+/* Opens b->sorter for index entries, with a memory limit of `memory_bytes`. */
 STATUS build_open_sorter(Build *b, size_t memory_bytes);
-/* Adds the entries of a chunk of the scan to b->sorter, and counts them and their pages. */
+/* Computes the index entries of a chunk of the scan, adds them to b->sorter, and updates the progress. */
 STATUS build_sort_chunk(Build *b, const Chunk *in);
 
 /* ---- build_parallel.c ---- */
 
-/* Has workers scan and sort the table. b->parts stays NULL if they cannot, or have failed: the caller does it alone then. */
+/*
+ * Lets parallel workers scan the table and each sort a part. If they cannot, or fail, b->parts stays NULL, and the
+ * caller must do the work itself.
+ */
 STATUS build_parts_sort(Build *b);
-/* The next entries of all parts in order, to b->rows; none at the end. Valid until the next call. */
+/*
+ * Merges the next entries of the sorted parts into b->rows, which is empty at the end. They are valid until the next
+ * call.
+ */
 STATUS build_parts_read(Build *b);
+/* Frees the parts and their workers, if there are any. */
 void build_parts_end(Build *b);
 
 #endif

@@ -8,11 +8,14 @@
 
 typedef struct ExecCapture {
     void *arg;
-    /* Asked when a locked table is opened for writing. The answer stands while ExecEnv.capture_serial does. */
+    /*
+     * Sets *out_wants to whether changes of `rel` are captured. It is called when the locked table is opened for
+     * writing. The answer holds until ExecEnv.capture_serial changes.
+     */
     Status (*wants)(void *arg, const CatRelation *rel, bool *out_wants);
     /*
-     * The row has been changed, and is in all indexes. Physical rows (CatColumn.physical), NULL where there is none; they
-     * may have overflow references. `lsn` lies in one of the change's own log records.
+     * Reports a row that has been changed and is in all indexes. The rows are physical (CatColumn.physical), may have
+     * overflow references, and are NULL where the change has none. `lsn` lies in one of the change's own WAL records.
      */
     Status (*row)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row, Lsn lsn);
     bool *wrote_uncaptured;               /* set when a row of another table changes that is not temporary */

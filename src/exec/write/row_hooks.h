@@ -36,23 +36,27 @@ typedef struct RowChange {
 
 typedef struct ExecTriggers {
     void *arg;
+    /* Fires the BEFORE statement triggers. */
     Status (*before_statement)(void *arg, const RowChange *change);
+    /* Queues the AFTER statement triggers. */
     Status (*after_statement)(void *arg, const RowChange *change);
     /*
      * Fires the BEFORE row triggers of a table, or the INSTEAD OF triggers of a view. io_new_row is change->new_row,
      * which they may change; new strings go to `arena`. *out_skip: a trigger has returned NULL.
      */
     Status (*before_row)(void *arg, const RowChange *change, Arena *arena, HeapValue *io_new_row, bool *out_skip);
-    /* The row is written and in all indexes. Queues its AFTER row triggers, and adds it to transition tables. */
+    /* Queues the AFTER row triggers of a row that is written and in all indexes, and adds it to transition tables. */
     Status (*after_row)(void *arg, const RowChange *change);
     /*
-     * The rows of a transition table of the trigger that is running, NULL if there are none; valid until that trigger
-     * ends. *out_serial is different for each table of each call. 42P01 if the trigger has no table of this name and types.
+     * Returns the rows of a transition table of the running trigger, or NULL if there are none. They are valid until
+     * that trigger ends. *out_serial differs for each table of each call. Fails with 42P01 if the trigger has no table
+     * of this name and these types.
      */
     Status (*transition_table)(void *arg, const char *name, const ValueType *types, uint32_t n_columns,
                                ExecKept **out_rows, uint64_t *out_serial);
 } ExecTriggers;
 
+/* Returns the trigger event of an INSERT, UPDATE or DELETE. */
 static inline uint8_t trigger_event_of(LogicalModifyKind kind)
 {
     return kind == LOGICAL_INSERT ? TRIGGER_INSERT : kind == LOGICAL_UPDATE ? TRIGGER_UPDATE : TRIGGER_DELETE;
