@@ -26,7 +26,10 @@ typedef struct Extreme {
     PlanOrder order;
 } Extreme;
 
-/* *out is NULL unless all calls are min or max, and there is one group. */
+/*
+ * Describes for each call the order whose first row gives its result. *out is NULL unless there is no GROUP BY and all
+ * calls are min or max of arguments without volatile calls or subqueries.
+ */
 static Status find_extremes(Planner *p, const LogicalAggregate *a, Extreme **out)
 {
     *out = NULL;
@@ -126,8 +129,8 @@ static Status build_extremes(Planner *p, const Rel *r, Extreme *v, uint32_t n, P
 /* ---- groups one after the other ---- */
 
 /*
- * An order in which equal keys are side by side: the keys that `wanted` (or NULL) begins with, *out_matched many, then the others. It has no
- * keys if there is none.
+ * Builds a sort order in which equal GROUP BY keys are adjacent. It begins with the *out_matched keys that `wanted`,
+ * which may be NULL, begins with. *out has no keys if the groups cannot be made by sorting.
  */
 static Status key_order(Planner *p, const Logical *l, const PlanOrder *wanted, PlanOrder *out, uint32_t *out_matched)
 {
@@ -155,7 +158,9 @@ static Status key_order(Planner *p, const Logical *l, const PlanOrder *wanted, P
         bool is_carried = false;
         TRY(group_key_is_carried(p, a, i, &is_carried));
         if (!taken[i] && !is_carried) {
-            order[n] = n > 0 ? order[n - 1] : order[n]; /* an index is read in one direction */
+            if (n > 0) { /* an index is read in one direction */
+                order[n] = order[n - 1];
+            }
             keys[n++] = a->keys.v[i];
         }
     }

@@ -176,7 +176,9 @@ static const Logical *sort_of(const Rel *limit)
         l = l->left;
     }
     const Rel *source = limit->left->kind == LOGICAL_FILTER ? limit->left->left : limit->left;
-    l = source->kind == LOGICAL_SORT ? source->l : l;
+    if (source->kind == LOGICAL_SORT) {
+        l = source->l;
+    }
     bool serves = l->kind == LOGICAL_SORT && !limit->l->u.limit.with_ties;
     for (uint32_t i = 0; serves && i < l->u.sort.n; i++) {
         serves = is_repeatable(l->u.sort.keys[i].key);

@@ -51,7 +51,11 @@ static bool meet(const Effects *a, const Effects *b)
 static void add(Effects *to, const Effects *more)
 {
     to->meet |= more->meet || meet(to, more);
-    to->sequence = !to->on_sequences ? more->sequence : !more->on_sequences ? to->sequence : NULL;
+    if (!to->on_sequences) {
+        to->sequence = more->sequence;
+    } else if (more->on_sequences) {
+        to->sequence = NULL;
+    }
     to->on_sequences |= more->on_sequences;
     to->acts |= more->acts;
     to->reads |= more->reads;
@@ -128,7 +132,9 @@ static Effects of_exprs(Pass *pass, const PhysicalExprs *exprs)
     Sum sum = {.pass = pass};
     for (uint32_t i = 0; i < exprs->n && pass->status == ST_OK; i++) {
         const Status st = expr_walk(exprs->exprs[i], add_expr, &sum, pass->p->cx->err);
-        pass->status = st != ST_OK ? st : pass->status;
+        if (st != ST_OK) {
+            pass->status = st;
+        }
     }
     return sum.effects;
 }
@@ -180,7 +186,9 @@ static Effects of_node(Pass *pass, Physical *n)
 
 static bool may_go_deeper(Pass *pass)
 {
-    pass->status = pass->status != ST_OK ? pass->status : plan_deeper(pass->p);
+    if (pass->status == ST_OK) {
+        pass->status = plan_deeper(pass->p);
+    }
     return pass->status == ST_OK;
 }
 
@@ -233,7 +241,10 @@ static bool gives_one_row(const Physical *n)
            (n->kind == PHYSICAL_FUNCTION_SCAN && n->u.functions.n == 1 && n->u.functions.v->def == NULL);
 }
 
-/* `above` is what is done with each row of `n` later. Returns what is done for each of them up to here. */
+/*
+ * Sets `in_turn` on the expressions in the tree `n` that must be evaluated one row at a time. `above` has the side
+ * effects that each row of `n` causes later. Returns those that it causes up to here.
+ */
 static Effects mark_tree(Pass *pass, Physical *n, const Effects *above)
 {
     const Effects none = {0};

@@ -108,7 +108,9 @@ static Status find_computed(const Planner *p, const Expr *e, Term *io)
             TRY(own != NULL && numbered == NULL ? expr_rewrite(&p->b, e, number_column, &reads, &numbered) : ST_OK);
             TRY(own != NULL ? expr_fold(&p->b, NULL, own, &own) : ST_OK);
             TRY(own != NULL ? expr_equal(own, numbered, p->cx->err, &same) : ST_OK);
-            io->computed = same ? numbered : io->computed;
+            if (same) {
+                io->computed = numbered;
+            }
         }
     }
     return ST_OK;
@@ -122,8 +124,12 @@ static bool is_term_of(const Planner *p, const Term *t, const CatJointDefinition
         return own == NULL && t->computed == NULL && of->attnums[c] == t->attribute;
     }
     Status st = expr_fold(&p->b, NULL, own, &own);
-    st = st == ST_OK ? expr_equal(own, t->computed, p->cx->err, &same) : st;
-    *p->failed = st != ST_OK ? st : *p->failed;
+    if (st == ST_OK) {
+        st = expr_equal(own, t->computed, p->cx->err, &same);
+    }
+    if (st != ST_OK) {
+        *p->failed = st;
+    }
     return same;
 }
 
@@ -352,7 +358,9 @@ double joint_conditions(const Planner *p, const Exprs *conds, double rows, uint6
     for (uint32_t i = 0; may_know(p, 2) && i < conds->n && i < JOINT_TERMS_MAX; i++) {
         const uint32_t before = terms.n;
         const Status st = add_computed_bound(p, conds->v[i], i, &terms);
-        *p->failed = st != ST_OK ? st : *p->failed;
+        if (st != ST_OK) {
+            *p->failed = st;
+        }
         computed |= (uint64_t)(terms.n > before) << i;
     }
     if (computed == 0 && (!may_know(p, conds->n) || !any_objects(p, conds))) {
@@ -389,7 +397,9 @@ double joint_groups(const Planner *p, const Expr *const *keys, uint32_t n, uint6
     for (uint32_t i = 0; may_know(p, n) && i < n && i < JOINT_TERMS_MAX; i++) {
         Term t = {.number = i};
         const Status st = find_computed(p, keys[i], &t);
-        *p->failed = st != ST_OK ? st : *p->failed;
+        if (st != ST_OK) {
+            *p->failed = st;
+        }
         if (t.computed != NULL) {
             terms.v[terms.n++] = t;
         } else {

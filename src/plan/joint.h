@@ -31,8 +31,7 @@ bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out);
  * Returns the selectivity of a range from the selectivities of its two bounds and the column's fraction of NULLs.
  * Returns a default if either is a default or they contradict each other.
  */
-double cost_range(const double sides[2],
-                  double nulls);
+double cost_range(const double sides[2], double nulls);
 /*
  * Returns the selectivity of the conditions as cost_conditions does, but without extended statistics. Condition i is
  * skipped if bit i of `left_out` is set.

@@ -181,7 +181,9 @@ Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
     const Rel *source = input->kind == LOGICAL_FILTER ? input->left : input;
     const bool is_grouped = source->kind == LOGICAL_AGGREGATE; /* A join above may repeat each group many times. */
     const unsigned stays = EXPR_HAS_VOLATILE | EXPR_HAS_SET | (is_grouped && mode != REL_OUTPUT ? EXPR_HAS_SUBLINK : 0);
-    mode = is_grouped && mode == REL_NULLABLE ? REL_COLUMNS : mode;
+    if (is_grouped && mode == REL_NULLABLE) {
+        mode = REL_COLUMNS;
+    }
     *out_kept = project;
     for (uint32_t i = 0; i < list->n; i++) {
         if ((list->v[i]->facts & stays) || is_overgrown(p, list->v[i]) ||

@@ -204,7 +204,10 @@ static Status evaluate(const Planner *p, const Expr *e, const Expr *column, cons
     return ST_OK;
 }
 
-/* The function itself may take far longer. So does the box of a long value on a globe, of which fewer are tested. */
+/*
+ * Estimates a spatial condition by comparing only the bounding boxes of the sample, since the function itself may take
+ * far longer. The box of a long value on a globe is costly too, so fewer of those are tested.
+ */
 static Status evaluate_boxes(const Planner *p, const Expr *e, const Expr *column, const Facts *f, Run *run,
                              Sampled *out)
 {

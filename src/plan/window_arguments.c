@@ -18,6 +18,7 @@ static bool must_defer(const Expr *call)
 
 Status window_arguments_defer(Planner *p, const Logical *window, WindowArguments *out)
 {
+    ASSERT(window->kind == LOGICAL_WINDOW);
     const LogicalExprs *written = &window->u.window.calls;
     const LogicalColumn *columns = window->columns.v + window->left->columns.n;
     WindowArguments a = {0};

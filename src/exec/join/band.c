@@ -182,7 +182,9 @@ static Status add_zone(Band *b, const Chunk *page)
     const Vector *first = &page->columns[b->n_right + FIRST], *last = &page->columns[b->n_right + LAST];
     uint16_t least = 0, greatest = 0;
     for (uint32_t i = 1; i < page->count; i++) {
-        greatest = compare(b, LAST, vec_at(last, i), vec_at(last, greatest)) > 0 ? (uint16_t)i : greatest;
+        if (compare(b, LAST, vec_at(last, i), vec_at(last, greatest)) > 0) {
+            greatest = (uint16_t)i;
+        }
     }
     TRY(tuples_add(&b->zones[FIRST], &first, &least, 1));
     return tuples_add(&b->zones[LAST], &last, &greatest, 1);
@@ -259,7 +261,9 @@ Status band_find(Band *b, uint32_t row)
     for (uint32_t i = HIGH; i <= LOW; i++) {
         const Vector *bound = b->has_bounds && has[i] ? b->bounds.values[i] : NULL;
         b->want[i] = bound != NULL ? vec_at(bound, row) : NULL;
-        b->page = bound != NULL && vec_is_null(bound, row) ? NO_PAGE : b->page;
+        if (bound != NULL && vec_is_null(bound, row)) {
+            b->page = NO_PAGE;
+        }
     }
     return ST_OK;
 }

@@ -79,7 +79,11 @@ void join_direct_clear(JoinState *s)
     s->direct = (JoinDirect){0};
 }
 
-/* A large index takes two loops. Nothing in the first one depends on what it reads, so the cache misses of many rows overlap. */
+/*
+ * Looks the selected keys up in the direct-address index. Sets out_next[row] for each row, lists the rows that have a
+ * match in `out_rows`, and returns their number. A large index takes two loops: nothing in the first depends on what it
+ * reads, so the cache misses of many rows overlap.
+ */
 static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d, const Vector *keys, size_t bytes,
                                                               const uint16_t *sel, uint32_t n, uint16_t *out_rows,
                                                               uint32_t *out_next)

@@ -15,16 +15,22 @@
 
 typedef struct LateralResults LateralResults;
 
-/* For `open` of the loop. *out_results is set as soon as lateral_results_end has something to free. */
+/*
+ * Creates an empty cache when the loop is opened. *out_results is set as soon as lateral_results_end has something to
+ * free.
+ */
 STATUS lateral_results_open(Op *loop, LateralResults **out_results);
-void lateral_results_clear(LateralResults *r); /* forgets all results; takes NULL */
-void lateral_results_end(LateralResults *r);   /* takes NULL */
+/* Forgets all results. `r` may be NULL. */
+void lateral_results_clear(LateralResults *r);
+/* Frees the resources of `r`, which may be NULL. */
+void lateral_results_end(LateralResults *r);
 
 /*
  * Looks for the result of the numbers in row `row` of `left`, and adds its rows to `to`. If there is none, the caller
  * must run the right side to its end, and pass each chunk to lateral_results_add, before it asks again.
  */
 STATUS lateral_results_find(LateralResults *r, const Chunk *left, uint32_t row, RowStore *to, bool *out_found);
+/* Appends `rows` to the result that lateral_results_find has last missed, unless memory was too short to keep it. */
 STATUS lateral_results_add(LateralResults *r, const Chunk *rows);
 
 #endif

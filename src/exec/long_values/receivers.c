@@ -57,11 +57,21 @@ typedef struct Naming {
     Status status;
 } Naming;
 
+/* Records the consumer's use for each output column that has this id. */
+static void mark_column(const Naming *n, ColumnId id)
+{
+    for (uint32_t i = 0; i < n->from->n_columns; i++) {
+        if (n->from->ids[i] == id) {
+            n->uses[i] = n->use;
+        }
+    }
+}
+
 static ExprVisit note_column(void *arg, const Expr *e)
 {
     const Naming *n = arg;
-    for (uint32_t i = 0; e->kind == EXPR_COLUMN && e->type.phys == P_STR && i < n->from->n_columns; i++) {
-        n->uses[i] = n->from->ids[i] == e->u.column ? n->use : n->uses[i];
+    if (e->kind == EXPR_COLUMN && e->type.phys == P_STR) {
+        mark_column(n, e->u.column);
     }
     return e->kind == EXPR_NULL_TEST && e->args[0]->kind == EXPR_COLUMN ? EXPR_SKIP : EXPR_DESCEND;
 }
@@ -87,7 +97,9 @@ static void note_columns(void *arg, PhysicalExprs *exprs)
 static const Op *sender_of(const Op *op)
 {
     const Op *shared = op->exec->env->shared_pipeline;
-    op = shared != NULL && shared->node == op->node ? shared : op;
+    if (shared != NULL && shared->node == op->node) {
+        op = shared;
+    }
     return op->parent != NULL && op->parent->class == &op_gather ? op->parent : op;
 }
 

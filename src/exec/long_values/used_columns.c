@@ -32,7 +32,9 @@ static ExprVisit note_field(void *arg, const Expr *e)
     FieldSearch *s = arg;
     if (e->kind == EXPR_FIELD && is_record(s, e->args[0]) && e->u.number < HEAP_COLUMNS_MAX) {
         s->is_used[e->u.number] = true;
-        s->n = e->u.number < s->n ? s->n : e->u.number + 1;
+        if (e->u.number >= s->n) {
+            s->n = e->u.number + 1;
+        }
         return EXPR_SKIP;
     }
     s->is_used_whole |= is_record(s, e);

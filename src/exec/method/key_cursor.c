@@ -271,7 +271,10 @@ static bool skip_rejected(const KeyCursor *c, const KeyTest *test, BTreeCursor *
     return len > 0;
 }
 
-/* With `looks_ahead` it reads one entry more, to learn the gap behind the range. */
+/*
+ * Passes the TIDs of one range of keys to `sink`. With `looks_ahead` it reads one entry more, and describes in *out_gap
+ * the stretch after the range that has no keys.
+ */
 static Status read_range(KeyReader *r, const KeyCursor *c, const KeyRange *range, bool looks_ahead, const TidSink *sink,
                          Gap *out_gap)
 {
@@ -285,12 +288,16 @@ static Status read_range(KeyReader *r, const KeyCursor *c, const KeyRange *range
         b.bytes = r->batch->bytes;
         b.bytes_max = sizeof r->batch->bytes;
     }
-    keys.upper = looks_ahead ? whole_section(c) : keys.upper;
+    if (looks_ahead) {
+        keys.upper = whole_section(c);
+    }
     *out_gap = (Gap){.after = &range->keys.upper};
     Status st = btree_cursor_open(r->cx, r->tree, &keys, &cursor);
     while (st == ST_OK && out_gap->next.p == NULL && (st = btree_cursor_next(r->cx, cursor, &b)) == ST_OK && b.n > 0) {
         st = sink->add(sink->arg, b.tids, needs_keys ? sift(c, range, &b, out_gap) : b.n);
-        b.max = 2 * b.max <= BATCH_MAX ? 2 * b.max : b.max;
+        if (2 * b.max <= BATCH_MAX) {
+            b.max = 2 * b.max;
+        }
         if (skips && out_gap->next.p == NULL) {
             out_gap->after = NULL; /* the cursor may pass over keys behind the range */
             if (!skip_rejected(c, range->test, cursor, &b)) {

@@ -244,7 +244,7 @@ Status measured_sink(void *measured, const Tid *tids, size_t n)
 
 /* ---- the pass over the table ---- */
 
-/* The pages test what they can of the filter. */
+/* Scans all pages of the table and measures their rows. What it can of the filter is tested as page predicates. */
 static Status measure_pages(Measured *m, Arena *arena)
 {
     COUNT_PATH(nearest_reads_table);

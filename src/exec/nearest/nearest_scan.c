@@ -69,7 +69,9 @@ static double ceiling_of(const NearestScan *s)
     double ceiling = INFINITY;
     for (uint32_t i = NEAREST_THRESHOLDS; i < plan->n_bounds; i++) {
         const bool ends = plan->ops[i] == FORM_NONE;
-        ceiling = ends && is_query(s, i) ? fmin(ceiling, range.high) : ceiling;
+        if (ends && is_query(s, i)) {
+            ceiling = fmin(ceiling, range.high);
+        }
         range = form_step_back(plan->ops[i], ends ? 0 : bound_or(s, i, NAN), range);
     }
     return ceiling;
@@ -147,7 +149,10 @@ static int by_distance(const void *left, const void *right)
                                       : (a->value > b->value) - (a->value < b->value);
 }
 
-/* Chooses up to `most` rows, and searches only while it has fewer than `least`. Those that were found late are sorted in. */
+/*
+ * Moves the nearest waiting rows to s->chosen until that has `most`, and searches the index only while it has fewer
+ * than `least`. Rows that an approximate search has found late are sorted into place.
+ */
 static Status choose(Op *op, NearestScan *s, uint64_t least, uint64_t most)
 {
     Measured *m = &s->rows;

@@ -340,7 +340,9 @@ Status partial_groups_collect(Op *op, Team **out_team)
     const bool by_workers =
         st == ST_OK && complete && !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
         count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : op_threshold(op, MANY_ROWS));
-    st = st == ST_OK && complete ? (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op)) : st;
+    if (st == ST_OK && complete) {
+        st = (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op));
+    }
     if (st == ST_OUT_OF_MEMORY) { /* one table may fit where several did not */
         err_clear(op->exec->cx->err);
         aggregate_forget(op);

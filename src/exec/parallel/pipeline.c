@@ -102,6 +102,7 @@ static void check_scan(Check *c, const Physical *node)
     }
 }
 
+/* Clears c->safe unless a worker may run a node of this kind and evaluate its expressions. */
 static void check_node(Check *c, const Physical *n)
 {
     switch (n->kind) {

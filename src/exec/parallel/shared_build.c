@@ -248,7 +248,9 @@ Status shared_build(JoinState *s)
     bool complete = false;
     arena_init(&b.arena, &s->op->exec->budget, ARENA_BYTES);
     Status st = open_build(&b);
-    st = st == ST_OK ? run_workers(&b, &complete) : st;
+    if (st == ST_OK) {
+        st = run_workers(&b, &complete);
+    }
     complete &= st == ST_OK;
     if (complete) {
         take_shares(&b);

@@ -20,7 +20,11 @@ typedef struct Job {
     GuardOwner guard; /* of the thread that set has_failed_assertion */
 } Job;
 
-/* Relaxed, as all atomics here: crew_run orders what the tasks wrote. The hooks of the leader's Ctx belong to its thread. */
+/*
+ * Claims and runs tasks on one thread until none is left or one fails, and stores the first failure in the Job. Only
+ * the caller's thread may use the hooks of the leader's Ctx. All atomics are relaxed, because crew_run orders what the
+ * tasks wrote.
+ */
 static void take_tasks(void *arg, uint32_t thread, bool by_caller)
 {
     (void)thread;

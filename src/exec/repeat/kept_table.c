@@ -78,6 +78,7 @@ static Status make_node(KeptRows *r)
                : ST_OK;
 }
 
+/* Scans the table into the hash table by TID, and sets *out_is_complete. Discards the rows if they exceed work_mem. */
 static Status keep_rows(KeptRows *r, bool *out_is_complete)
 {
     Op *source = &r->source;

@@ -218,6 +218,10 @@ static Status keep_chunk(KeyedScan *s, const Chunk *in)
     return row_hash_add(&s->table, s->columns, s->hashes, in->sel, n);
 }
 
+/*
+ * Reads all rows of the source, unfiltered, into the hash table and enters phase LOOKS_UP. If they do not fit or a key
+ * cannot be computed, it enters TOO_LARGE and restarts the child.
+ */
 static Status keep_rows(Op *op, KeyedScan *s)
 {
     Op *source = op->node->kind == PHYSICAL_FILTER ? op->child[0]->child[0] : op->child[0];
@@ -230,7 +234,9 @@ static Status keep_rows(Op *op, KeyedScan *s)
     while (st == ST_OK && answer == EXEC_OUTPUT && !row_hash_is_full(&s->table)) {
         in = NULL;
         st = op_next(source, &in, &answer);
-        st = st == ST_OK && in != NULL ? keep_chunk(s, in) : st;
+        if (st == ST_OK && in != NULL) {
+            st = keep_chunk(s, in);
+        }
     }
     source->skips_filter = false;
     source->stats.rows = before.rows; /* EXPLAIN counts the runs that were asked for */
@@ -276,6 +282,7 @@ static Status begin_lookup(Op *op, KeyedScan *s)
     return ST_OK;
 }
 
+/* Outputs the next rows that have the current hash and pass the scan's condition, or answers EXEC_DONE. */
 static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
 {
     const uint32_t most = op->wanted < op->capacity && op->wanted > 0 ? op->wanted : op->capacity;
@@ -298,7 +305,9 @@ static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
     }
     uint32_t tested = out->count = n;
     TRY(op_exprs_filter(&s->condition, out, NULL, &tested, out->sel_words, &out->sel_count));
-    s->next = tested < n ? s->numbers[tested] + 1 : s->next;
+    if (tested < n) {
+        s->next = s->numbers[tested] + 1;
+    }
     out->sel = out->sel_words;
     op->child[0]->stats.rows += out->sel_count;
     op->child[0]->stats.rows_removed += tested - out->sel_count;

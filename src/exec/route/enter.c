@@ -73,7 +73,10 @@ static Status add_partition(Router *r, uint32_t parent, Oid oid, uint32_t *out_m
     return set_member(r, *out_member, parent, rel);
 }
 
-/* `known` is an empty map. `before` is the member as it was. */
+/*
+ * Maps the partitions of the reloaded member `parent` to member numbers, adding members for new ones. `before` is the
+ * member as it was, and `known` an empty map for scratch use.
+ */
 static Status list_partitions(Router *r, uint32_t parent, const Member *before, U64Map *known)
 {
     Exec *e = r->op->exec;

@@ -325,7 +325,9 @@ static Status advance(Routing *r, WriteTarget **out_giver)
     ExecAnswer answer = EXEC_INPUT;
     if (r->current != NULL || r->at < r->n_rows) {
         TRY(r->current != NULL ? target_step(r->current, NULL, &answer) : feed_run(r, &answer));
-        r->current = answer == EXEC_OUTPUT ? r->current : NULL;
+        if (answer != EXEC_OUTPUT) {
+            r->current = NULL;
+        }
         if (r->adopter != NULL && r->current == NULL) {
             r->current = r->adopter;
             r->adopter = NULL;

@@ -89,8 +89,8 @@ struct Routing {
     uint64_t *sorted; /* member << 16 | row */
     uint16_t *numbers;
     uint32_t n_rows, at;
-    bool has_stray; /* the row after these has no partition */
-    uint16_t stray; /* that row */
+    bool has_stray;          /* the row after these has no partition */
+    uint16_t stray;          /* that row */
     uint64_t changed_before; /* exec->rows_changed when `current` was fed */
     bool begun;
 };

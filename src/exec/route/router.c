@@ -100,6 +100,7 @@ static Status open_level(Router *r, const Member *m, RouteLevel **out)
     return key->computed != NULL ? open_computed(r, m, level) : ST_OK;
 }
 
+/* Computes the row's partition key into level->key, reading long values where they are references. */
 static Status read_key(Exec *e, RouteLevel *level, const Chunk *rows, uint16_t row)
 {
     ASSERT(level != NULL);
@@ -221,7 +222,9 @@ Status router_find(Router *r, const Chunk *rows, uint16_t row, bool reports, uin
         if (next != MEMBER_NONE && r->locks_late && r->members[next].locked_in != r->run) {
             TRY(router_enter(r, next, &changed));
         }
-        at = changed ? at : next;
+        if (!changed) {
+            at = next;
+        }
     }
     *out_member = at;
     return ST_OK;

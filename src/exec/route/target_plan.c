@@ -114,7 +114,10 @@ static Status translate_set(const Translation *x, const PhysicalModify *from, co
     return ST_OK;
 }
 
-/* Policies come first and views last; both are the named table's. A moved row is still judged as an updated one. */
+/*
+ * Builds the checks of a target: the named table's policies, then the target table's own constraints, then the named
+ * table's view checks. A moved row is still judged as an updated one.
+ */
 static Status translate_checks(const Translation *x, const PhysicalModify *from, PhysicalModify *io)
 {
     const uint32_t n_own = x->rules != NULL ? x->rules->n_checks : 0, most = from->checks.n + n_own;
@@ -135,7 +138,9 @@ static Status translate_checks(const Translation *x, const PhysicalModify *from,
         if (i < from->checks.n && (x->rules == NULL || i >= from->view_checks || from->logical_checks[i].policy != 0)) {
             checks[n] = from->logical_checks[i];
             checks[n].condition = from->checks.exprs[i];
-            checks[n].policy = checks[n].policy != 0 && x->t->role == TARGET_ADOPTS ? ACL_INSERT : checks[n].policy;
+            if (checks[n].policy != 0 && x->t->role == TARGET_ADOPTS) {
+                checks[n].policy = ACL_INSERT;
+            }
             n++;
         }
     }
@@ -226,7 +231,9 @@ static Status translate(const Translation *x, const PhysicalModify *from, const 
 {
     ExprLayout row = {0};
     TRY(row_layout(x, from->row_ids, UNNAMED_IDS, &row));
-    row.ids = x->rules != NULL ? x->rules->row_ids : row.ids;
+    if (x->rules != NULL) {
+        row.ids = x->rules->row_ids;
+    }
     io->relation = x->member->rel;
     io->hierarchy = NULL;
     if (io->kind != LOGICAL_DELETE) {

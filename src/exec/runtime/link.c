@@ -114,6 +114,10 @@ static Status follow_join(Way *w, Op *op, uint32_t column)
     return st;
 }
 
+/*
+ * Traces output `column` of `op` down to the scans that it comes from, and attaches the filter to them. Stops at any
+ * operator below which omitting rows could change more than F2 allows.
+ */
 static Status follow(Way *w, Op *op, uint32_t column)
 {
     const Physical *node = op->node;

@@ -65,7 +65,9 @@ static bool is_numeric(const TopBound *b)
 static uint64_t float_number(double x)
 {
     uint64_t bits;
-    x = x == 0 ? 0 : x; /* -0 = 0 */
+    if (x == 0) { /* -0 = 0 */
+        x = 0;
+    }
     memcpy(&bits, &x, sizeof bits);
     return isnan(x) ? UINT64_MAX : (bits & SIGN) != 0 ? ~bits : bits | SIGN;
 }
@@ -101,7 +103,9 @@ static bool put_string(UInt128 number, bool is_lower, HeapValue *out)
     }
     for (uint32_t i = 0; i < PREFIX_BYTES; i++) {
         bytes[i] = (char)(uint8_t)(number >> (8 * (PREFIX_BYTES - 1 - i)));
-        len = bytes[i] != 0 ? i + 1 : len;
+        if (bytes[i] != 0) {
+            len = i + 1;
+        }
     }
     out->view = heap_view(bytes, len);
     return true;
@@ -115,7 +119,10 @@ static void put_float(uint64_t number, PhysType phys, HeapValue *out)
     }
 }
 
-/* False: no predicate says it. Numeric's NaN is the greatest value but the least integer, so it passes ">=" only without a sign. */
+/*
+ * Turns the worst value of the full heap into a page predicate. Returns false if no predicate can express it. Numeric's
+ * NaN is the greatest value but the least integer, so it passes ">=" only in an unsigned comparison.
+ */
 static bool make_bound(const TopBound *b, PhysType phys, HeapPredicate *out)
 {
     const PhysicalSortKey *key = &b->sort->node->u.sort.order[0];

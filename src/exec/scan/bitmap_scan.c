@@ -95,7 +95,9 @@ static void prefetch_rows(const Op *op, const BitmapScan *s)
 static void read_ahead(const Op *op, BitmapScan *s)
 {
     const RowsWanted rows = scan_rows_wanted(&op->node->u.scan, &s->map);
-    s->window = s->at == 0 ? (ReadWindow){0} : s->window;
+    if (s->at == 0) {
+        s->window = (ReadWindow){0};
+    }
     rows_read_listed_ahead(op->exec->cx, &rows, s->set.v, s->set.n, s->at, &s->window);
 }
 

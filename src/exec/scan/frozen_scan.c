@@ -62,7 +62,9 @@ Status frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t
         groups_prefetch(query->object, f->start);
         st = txn_enter_group(e->cx, e->env->txn, f->group, query, f->start, &f->frozen);
     }
-    st = st == ST_OK ? read_run(op, f, ordinal, end, io_batch) : st;
+    if (st == ST_OK) {
+        st = read_run(op, f, ordinal, end, io_batch);
+    }
     if (st == ST_RETRY || st == ST_CORRUPTED) {
         err_clear(e->cx->err);
         io_batch->n_pages = io_batch->n_rows = io_batch->n_covered = io_batch->n_rejected = 0;

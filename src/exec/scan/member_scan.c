@@ -181,7 +181,9 @@ static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     Head *head = &s->current;
     TRY(head->rows != NULL ? read_on(op, head) : ST_OK);
-    s->next = op->has_range && s->next < op->range.first_member ? op->range.first_member : s->next;
+    if (op->has_range && s->next < op->range.first_member) {
+        s->next = op->range.first_member;
+    }
     while (head->rows == NULL && s->next < (op->has_range ? op->range.end_member : s->n_chosen)) {
         const uint32_t at = s->next++;
         TRY(begin_scan(op, s, s->chosen[s->plan->backward ? s->n_chosen - 1 - at : at], true, head));

@@ -279,7 +279,9 @@ static Status sum_rows(Op *op, PastScan *s, RowStore *rows, bool filters, const 
             break;
         }
         st = ctx_poll(op->exec->cx);
-        st = st == ST_OK ? sum_page(op, s, page, filters) : st;
+        if (st == ST_OK) {
+            st = sum_page(op, s, page, filters);
+        }
     }
     rows_read_end(&reader);
     return st;

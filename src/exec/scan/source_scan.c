@@ -72,6 +72,7 @@ static Status read_chunk(Op *op, SourceScan *s)
     return ST_OK;
 }
 
+/* Returns the next chunk of the source's parts. In a parallel scan, only the parts in op->range are read. */
 static Status source_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     (void)in;

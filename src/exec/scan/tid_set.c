@@ -133,7 +133,9 @@ static Status make_room(TidSet *s)
         COUNT_PATH(bitmap_lossy);
         compact(s, most);
     }
-    s->limit = s->n > s->limit / 2 ? 2 * s->n : s->limit;
+    if (s->n > s->limit / 2) {
+        s->limit = 2 * s->n;
+    }
     return ST_OK;
 }
 
@@ -171,7 +173,9 @@ Status tid_set_add_range(TidSet *s, const CatRelation *rel, BTree *tree, const B
             st = tests != NULL ? key_tests_next(e->cx, tests, cursor, 0, &batch)
                                : btree_cursor_next(e->cx, cursor, &batch);
         }
-        st = st == ST_OK ? tid_set_add(s, tids, batch.n) : st;
+        if (st == ST_OK) {
+            st = tid_set_add(s, tids, batch.n);
+        }
     } while (st == ST_OK && batch.n > 0);
     btree_cursor_close(cursor);
     return st == ST_OK ? txn_snapshot_check(e->cx, e->env->txn) : st;

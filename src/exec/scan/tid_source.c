@@ -166,12 +166,16 @@ static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *
     Status st = tid_run_collect(op, &m->v[0], &all);
     for (uint32_t i = 1; i < source->n_members && st == ST_OK && all.n > 0; i++) {
         st = tid_run_collect(op, &m->v[i], &next);
-        st = st == ST_OK ? tid_set_intersect(&all, &next) : st;
+        if (st == ST_OK) {
+            st = tid_set_intersect(&all, &next);
+        }
         all.inexact |= next.inexact;
         tid_set_done(&next);
     }
     io_set->inexact |= all.inexact;
-    st = st == ST_OK ? tid_set_add(io_set, all.v, all.n) : st;
+    if (st == ST_OK) {
+        st = tid_set_add(io_set, all.v, all.n);
+    }
     tid_set_done(&all);
     return st;
 }

@@ -127,7 +127,9 @@ static Status pass(const Pass *p)
     Status st = rows_read(&reader, &rows);
     while (st == ST_OK && rows != NULL && !has_all_groups(p)) {
         st = pass_chunk(p, rows);
-        st = st == ST_OK ? rows_read(&reader, &rows) : st;
+        if (st == ST_OK) {
+            st = rows_read(&reader, &rows);
+        }
     }
     rows_read_end(&reader);
     return st;

@@ -129,7 +129,11 @@ static STATUS want(Series *s, size_t number)
     return u64map_put(&s->wanted, hash, number) ? ST_OK : ctx_nomem(s->env->cx, sizeof hash);
 }
 
-/* The row is passed over if an earlier series of this command, or another transaction, has changed it. */
+/*
+ * Matches the row at `tid` with a waiting change whose old row has the same bytes. If there is one, it locks the row,
+ * gives the change its TID and decrements *io_left. The row is skipped if an earlier series of this command, or another
+ * transaction, has changed it.
+ */
 static STATUS offer(Series *s, Tid tid, uint64_t *io_left)
 {
     Writer *w = &s->writer;
@@ -159,6 +163,7 @@ static STATUS offer(Series *s, Tid tid, uint64_t *io_left)
     return u64map_put(&s->wanted, hash, first) ? ST_OK : ctx_nomem(s->env->cx, sizeof hash);
 }
 
+/* Finds and locks the old rows of all changes that name no index, in one scan of the table. */
 static STATUS find_without_keys(Series *s)
 {
     Writer *w = &s->writer;
@@ -192,7 +197,10 @@ static STATUS find_without_keys(Series *s)
 /* The row is changed in its newest version, however late that was committed. */
 static const TxnSeen ANY_VERSION = {{UINT64_MAX}};
 
-/* Each further round is the commit of a transaction that has moved the row. */
+/*
+ * Finds and locks the old row of `c` by its unique key, and sets c->tid. It tries again whenever a transaction that has
+ * moved the row commits.
+ */
 static STATUS find_by_key(Series *s, Change *c)
 {
     Writer *w = &s->writer;
@@ -226,6 +234,10 @@ static STATUS find_by_key(Series *s, Change *c)
 
 /* ---- changing them ---- */
 
+/*
+ * Updates the row at `tid` from s->old_row to s->new_row: in place if possible, and otherwise as a new row with new
+ * index entries.
+ */
 static STATUS update(Series *s, Tid tid)
 {
     Writer *w = &s->writer;

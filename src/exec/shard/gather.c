@@ -81,7 +81,9 @@ static Status find_groups(Op *op, Gather *s)
         s->shard = remote_key_groups(plan_of(op), i, &s->call.params[l->keys[i].value], &s->groups);
     }
     s->falls_back = l->groups == REMOTE_OF_KEYS && s->groups.n > 1;
-    s->groups.n = s->falls_back ? 0 : s->groups.n;
+    if (s->falls_back) {
+        s->groups.n = 0;
+    }
     return l->groups == REMOTE_OF_INPUT ? op_call_groups(&s->call, l->relation, l->input, &s->groups) : ST_OK;
 }
 
@@ -276,7 +278,9 @@ static Status next_in_order(Op *op, Gather *s, bool *out_has_rows)
     while (s->copy->count + n < op->capacity && (last == NULL || last->at < chunk_rows(last->rows))) {
         Stream *first = NULL;
         for (Stream *stream = s->streams; stream < s->streams + s->groups.n; stream++) {
-            first = !stream->is_over && (first == NULL || comes_before(l, stream, first)) ? stream : first;
+            if (!stream->is_over && (first == NULL || comes_before(l, stream, first))) {
+                first = stream;
+            }
         }
         if (first == NULL) {
             return ST_OK;

@@ -137,6 +137,7 @@ static const Expr *raiser_of_input(const void *call, const char *name)
 
 Status late_errors_vary_fragment(OpCall *c)
 {
+    ASSERT(c->late != NULL);
     Ctx *cx = c->op->exec->cx;
     Fragment *variant = &c->late->variant;
     StrBuf bytes;

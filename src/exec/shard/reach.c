@@ -68,6 +68,10 @@ static Status computed_groups(const ExecEnv *env, const PhysicalRemote *remote, 
     return st;
 }
 
+/*
+ * Adds the groups in which `remote` may run to `io_groups`: those of its keys if they are known before the run, and
+ * otherwise all.
+ */
 static Status groups_of(const ExecEnv *env, const PhysicalRemote *remote, GroupList *io_groups, ShardUse *io_shards)
 {
     enum { ARENA_BYTES = 2048 };

@@ -196,7 +196,7 @@ static size_t string_bytes(const Vector *v, const uint16_t *sel, uint32_t n)
     return bytes;
 }
 
-/* Computes the next n rows of the input and feeds them. */
+/* Computes the values of the next `n` input rows, and feeds each row to the group that owns its key. */
 static STATUS deal(Route *r, uint32_t n)
 {
     uint32_t before[GROUPS_MAX] = {0};
@@ -278,7 +278,9 @@ static STATUS start_batch(Route *r, bool is_last)
     r->batch_rows = 0;
     r->batch_bytes = 0;
     for (Lane *l = r->lanes; l < r->lanes + r->n_lanes; l++) {
-        own = l->group == r->remote->here ? l : own;
+        if (l->group == r->remote->here) {
+            own = l;
+        }
         TRY(l != own ? lane_start(r, l) : ST_OK);
     }
     TRY(own != NULL ? lane_start(r, own) : ST_OK);
@@ -348,11 +350,17 @@ static STATUS take_input(Route *r)
     do {
         TRY(deal(r, r->is_lockstep || r->plan->values.in_turn ? 1 : rows));
     } while (r->at < rows && !r->is_lockstep);
-    r->in = r->at < rows ? r->in : NULL;
+    if (r->at >= rows) {
+        r->in = NULL;
+    }
     const bool is_full = r->batch_rows >= r->batch_rows_max || r->batch_bytes >= op_threshold(r->op, BATCH_BYTES);
     return is_full || r->is_single ? start_batch(r, r->is_single) : ST_OK;
 }
 
+/*
+ * Runs one step of the operator: collects the results of a running batch, returns its RETURNING rows, and redistributes
+ * more input. After the last batch it ends the change.
+ */
 static Status advance(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     Route *r = op->state;
@@ -458,6 +466,7 @@ static STATUS add_owners(const ExecEnv *env, const PhysicalRoute *plan, Arena *a
 
 STATUS route_reach(const ExecEnv *env, const Physical *node, RemoteReach *io_reach)
 {
+    ASSERT(node->kind == PHYSICAL_ROUTE);
     enum { ARENA_BYTES = 2048 };
     const PhysicalRoute *plan = node->u.route;
     const CatRelation *rel = plan->logical->relation;

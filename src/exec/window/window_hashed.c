@@ -70,6 +70,7 @@ static Status open_stores(Op *op, HashedWindow *s, ValueType *wide, ValueType *r
     return op_new_chunk(op, results, w->n_calls, &s->values);
 }
 
+/* Allocates the operator's buffers and opens its expressions and row stores. */
 static Status hashed_open(Op *op)
 {
     HashedWindow *s = op->state;

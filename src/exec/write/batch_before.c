@@ -86,6 +86,7 @@ static void use_own_set(Batch *b)
     b->set = to;
 }
 
+/* Copies into the batch each column that BEFORE triggers have changed in `row`, and adds it to the columns to set. */
 static STATUS take_changes(Batch *b, const HeapValue *row)
 {
     const CatRelation *rel = b->writer->rel;

@@ -135,7 +135,9 @@ Status build_parts_read(Build *b)
     Chunk *out = &b->rows;
     if (all->n_heap > 0 && is_used_up(all->heap[0])) {
         TRY(read_page(all->heap[0]));
-        all->heap[0] = all->heap[0]->page != NULL ? all->heap[0] : all->heap[--all->n_heap];
+        if (all->heap[0]->page == NULL) {
+            all->heap[0] = all->heap[--all->n_heap];
+        }
         part_heap_sift_down(all->heap, all->n_heap, 0, all->heap[0], NULL);
     }
     for (out->count = 0; all->n_heap > 0 && out->count < out->capacity;) {

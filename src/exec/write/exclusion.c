@@ -184,7 +184,9 @@ static Status examine(Check *c, Tid tid, TxnRival *out_rival)
         c->other[c->columns[i]] = c->fetched[i];
     }
     TRY(conflicts ? conflicts_with_other(c, &conflicts) : ST_OK);
-    out_rival->verdict = conflicts ? out_rival->verdict : BTREE_IGNORE;
+    if (!conflicts) {
+        out_rival->verdict = BTREE_IGNORE;
+    }
     return ST_OK;
 }
 

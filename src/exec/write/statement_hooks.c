@@ -78,7 +78,10 @@ static STATUS refuse_transition_tables(Op *op, const CatRelation *rel)
     return st;
 }
 
-/* `elsewhere` NULL: the change is that of the operator's own node. */
+/*
+ * Calls the BEFORE or the AFTER statement trigger hook for each kind of change that the statement makes. `elsewhere` is
+ * a change that a fragment runs, or NULL for that of the operator's own node.
+ */
 static STATUS call_hooks(Op *op, const LogicalModify *elsewhere, bool before)
 {
     static const uint8_t order[] = {TRIGGER_INSERT, TRIGGER_UPDATE, TRIGGER_DELETE};

@@ -228,7 +228,7 @@ static Status k_order(FnCtx *fx, const Vector *const *args, const uint16_t *sel,
 static const KernelDef convert_def = {.src = "ctid_form", .kernel = k_convert, .flags = FN_READS_CATALOG};
 static const KernelDef order_def = {.src = "ctid_order", .kernel = k_order, .flags = FN_READS_CATALOG};
 
-/* Replaces an expression by a call of the same type. */
+/* Replaces *io by a call of the converter `like` on `args`. The call has the type of *io. */
 static Status make_call(const ExprBuilder *b, const Converter *like, const Expr *const *args, uint8_t nargs,
                         const Expr **io)
 {

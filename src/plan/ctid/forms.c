@@ -430,7 +430,9 @@ static Status convert_operands(Forms *f, const Expr *link, Exprs *io_left, Logic
         TRY(ADD(&f->c, &right, y));
     }
     TRY(project_converted(f, &right, &io->root));
-    io->output = io->root != root ? io->root->columns : io->output;
+    if (io->root != root) {
+        io->output = io->root->columns;
+    }
     return ST_OK;
 }
 

@@ -281,7 +281,9 @@ static Status separate_distinct(const Shaper *s, DeltaLeaf *io)
                 &all));
         }
     }
-    io->input.root = all != NULL ? all : io->input.root;
+    if (all != NULL) {
+        io->input.root = all;
+    }
     return all != NULL ? column_exprs(s, &all->columns, &io->input.outputs) : ST_OK;
 }
 
@@ -341,7 +343,7 @@ static bool orders_distinct_on(const Logical *sort)
     return sort->left->kind == LOGICAL_DISTINCT && sort->left->u.distinct.on.n > 0;
 }
 
-/* NULL: the operator is allowed. */
+/* Returns NULL if a delta query supports the operator, and otherwise its name for an error message. */
 static const char *refused_operator(const Shaper *s, const Logical *l)
 {
     switch (l->kind) {

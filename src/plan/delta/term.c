@@ -247,6 +247,7 @@ static Status rewrite_side(Rewriter *r, const Logical *l, const Logical *side, L
     return make_project(r, child, &l->columns, v, first, out);
 }
 
+/* Copies the subtree `l` for the current term: replaced leaves read their changes, whose weights are passed up. */
 static Status rewrite(Rewriter *r, const Logical *l, Logical **out)
 {
     const uint32_t leaf = leaf_of(r->shape, l), first = r->n_weights;

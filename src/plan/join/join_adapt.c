@@ -151,8 +151,12 @@ Status join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Expr
         const bool is_equality = limit.is_high && limit.is_low;
         const bool takes_high = limit.is_high && (is_equality || !high.is_high || is_pair(&limit, &low));
         const bool takes_low = limit.is_low && (is_equality || !low.is_low || is_pair(&high, &limit));
-        high = takes_high ? limit : high;
-        low = takes_low ? limit : low;
+        if (takes_high) {
+            high = limit;
+        }
+        if (takes_low) {
+            low = limit;
+        }
     }
     return high.is_high || low.is_low ? make_band(g->p, &high, &low, &loop->u.join.band) : ST_OK;
 }

@@ -98,7 +98,10 @@ static Status keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io, uint32_
     return ST_OK;
 }
 
-/* `all` is the cheapest way to all rows. out->tree is NULL if the leaf cannot lead. */
+/*
+ * Costs the join order that begins with `leaf` and delivers the first rows in the order `o`. `all` is the cheapest plan
+ * for all rows. out->tree is NULL if the leaf cannot come first.
+ */
 static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32_t leaf, Lead *out)
 {
     const Leaf *l = &g->v[leaf];
@@ -156,7 +159,9 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
     for (uint32_t i = 0; i < g->n && (o->n > 0 || i < LEADERS_MAX); i++) {
         Lead lead;
         TRY(try_lead(g, o, all, i, &lead));
-        best = lead.tree != NULL && lead.price < best.price ? lead : best;
+        if (lead.tree != NULL && lead.price < best.price) {
+            best = lead;
+        }
     }
     g->first_part = best.first_part;
     g->keeps_order &= best.tree != NULL;

@@ -61,7 +61,9 @@ double join_key_values(const Group *g, const Edge *e)
     double values = key_values(g, e, e->unique);
     for (uint32_t i = 0; i < g->edges.n && e->equal != 0 && e->unique == 0; i++) {
         const Edge *other = &g->edges.v[i];
-        values = other->equal == e->equal && other->sides[0] != 0 ? fmin(values, key_values(g, other, 0)) : values;
+        if (other->equal == e->equal && other->sides[0] != 0) {
+            values = fmin(values, key_values(g, other, 0));
+        }
     }
     return values;
 }

@@ -108,7 +108,9 @@ static bool find_distance(const Expr *e, uint32_t depth, DistanceForm *io)
 
 bool form_of(const Expr *e, DistanceForm *out)
 {
-    e = e->kind == EXPR_BOOL_TEST && e->op == EXPR_IS_TRUE ? e->args[0] : e;
+    if (e->kind == EXPR_BOOL_TEST && e->op == EXPR_IS_TRUE) {
+        e = e->args[0];
+    }
     return !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) && find_distance(e, 0, out);
 }
 

@@ -90,7 +90,9 @@ static void note_columns(void *choice, PhysicalExprs *e)
     Choice *c = choice;
     for (uint32_t i = 0; i < e->n && c->status == ST_OK; i++) {
         const Status st = expr_columns(e->exprs[i], note_column, c, c->p->cx->err);
-        c->status = st != ST_OK ? st : c->status;
+        if (st != ST_OK) {
+            c->status = st;
+        }
     }
 }
 
@@ -124,6 +126,7 @@ static Status deliver_address(Planner *p, Physical *source, ColumnId *out_id)
     return scan_address_add(p, source, ATTRIBUTE_ADDRESS, *out_id);
 }
 
+/* Makes the eligible columns of the scan `source` late, if there are enough, and lets it deliver addresses instead. */
 static Status take_columns(Choice *c, Physical *source)
 {
     Planner *p = c->p;

@@ -249,11 +249,17 @@ static Status descend_with_each(Search *s, const PruneTerm *t, const ArrayView *
     return ST_OK;
 }
 
+/*
+ * Keeps the partitions that the terms on key `column` and the following ones allow. `prefix` has the values chosen for
+ * the earlier columns.
+ */
 static Status descend(Search *s, uint32_t column, Prefix prefix)
 {
     const bool hashes = s->p->strategy == PARTITION_HASH;
     const PruneTerm *t = find_term(s, column, EXPR_BOUND_EQ);
-    t = t != NULL ? t : find_term(s, column, EXPR_BOUND_IN);
+    if (t == NULL) {
+        t = find_term(s, column, EXPR_BOUND_IN);
+    }
     if (t != NULL && !is_usable(s, t)) { /* a run will follow this term alone */
         return keep_all(s);
     }

@@ -63,6 +63,7 @@ const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, in
 
 /* ---- which members ---- */
 
+/* Places the conditions, prunes partitions by their constants, and lists the remaining members in s->chosen. */
 static Status choose_members(Scanning *s, const Exprs *conds)
 {
     Planner *p = s->p;
@@ -151,7 +152,9 @@ static Status enter_member(Scanning *s, uint32_t number, Rel *out)
 
 static void add_cost(PhysicalCost *to, const PhysicalCost *one, double times)
 {
-    to->startup = to->total == 0 ? one->startup : to->startup;
+    if (to->total == 0) {
+        to->startup = one->startup;
+    }
     to->total += one->total * times;
     to->rows += one->rows * times;
     to->width = one->width;
@@ -204,8 +207,9 @@ static bool limit_needs_few_scans(const PhysicalMembers *m, const PlanOrder *ord
 }
 
 /*
- * Sorts the scans that lack the order. That pays if those that have it give most rows, and also if the bounds give the
- * order and a limit leaves most partitions unread.
+ * Makes the member scan deliver `order` if that pays, by sorting the scans that lack it and then appending or merging
+ * them. It pays if the scans that have the order give most rows, and also if the partition bounds give the order and a
+ * limit leaves most partitions unread.
  */
 static Status serve_order(Scanning *s, const PlanOrder *order)
 {
@@ -265,6 +269,7 @@ static Status build_scans(Scanning *s, const PlanOrder *order)
     return order != NULL ? serve_order(s, &own) : ST_OK;
 }
 
+/* Builds the MEMBER_SCAN node over the members' scans, with its columns, order and cost. */
 static Status make_node(Scanning *s, const PlanOrder *order, Physical **out)
 {
     Planner *p = s->p;
@@ -291,7 +296,9 @@ static Status make_node(Scanning *s, const PlanOrder *order, Physical **out)
     }
     m->chunk_rows =
         few || (m->n_keys > 0 && m->n_scans > plan_threshold(p, MANY_SCANS)) ? SHORT_CHUNK_ROWS : VECTOR_SIZE;
-    m->values.n = m->prunes_when_run ? m->values.n : 0;
+    if (!m->prunes_when_run) {
+        m->values.n = 0;
+    }
     n->cost.rows = fmax(1, n->cost.rows);
     n->ids = ids;
     n->types = types;

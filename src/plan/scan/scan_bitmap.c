@@ -68,6 +68,7 @@ static TidOffer *offer_of(const CatIndex *x)
 
 /* ---- ctid ---- */
 
+/* Proposes a source of TIDs for `cond` if it is ctid = value or ctid = ANY (array). */
 static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_found)
 {
     const Logical *l = s->r->l;
@@ -140,7 +141,7 @@ static Status arm_conditions(Scan *s, const Expr *arm, Exprs *out)
     return ST_OK;
 }
 
-/* Condition number `cond` is an OR. */
+/* Proposes the union of the best sources for the arms of condition number `cond`, an OR. Every arm must have one. */
 static Status offer_or(Scan *s, uint32_t cond, Candidate *io, bool *out_found)
 {
     const Expr *either = s->conds->v[cond];

@@ -223,8 +223,12 @@ static Status or_step(const Scan *s, const Match *m, uint32_t k, const Expr *eit
         if (b.kind == 0 || (b.kind != EXPR_BOUND_EQ && all.kind != 0 && all.kind != side)) {
             return ST_OK;
         }
-        all = b.kind != EXPR_BOUND_EQ ? b : all;
-        all.kind = b.kind != EXPR_BOUND_EQ ? side : all.kind;
+        if (b.kind != EXPR_BOUND_EQ) {
+            all = b;
+        }
+        if (b.kind != EXPR_BOUND_EQ) {
+            all.kind = side;
+        }
         all.value = b.value;
         *io_arms &= b.kind == EXPR_BOUND_LT || b.kind == EXPR_BOUND_GT ? ~(UINT64_C(1) << arm) : UINT64_MAX;
     }

@@ -41,8 +41,12 @@ static double share_of_pages(const Scan *s)
             return cost_conditions(s->p, &r->conds, s->rows);
         }
         const double page = ctid_ordinal((uint64_t)bound->u.value->i64);
-        first = i < r->n_lower ? fmax(first, page) : first;
-        end = i < r->n_lower ? end : fmin(end, page);
+        if (i < r->n_lower) {
+            first = fmax(first, page);
+        }
+        if (i >= r->n_lower) {
+            end = fmin(end, page);
+        }
     }
     return fmax(1, end - first) / pages;
 }

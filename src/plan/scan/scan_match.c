@@ -245,8 +245,8 @@ static uint32_t next_varying(const Match *m, uint32_t k)
 }
 
 /*
- * In the order of how many of the wanted keys do the rows come? Columns with one value do not count, on either side, and behind the keys of a
- * unique index nothing does.
+ * Finds by how many of the requested keys the index sorts the rows, and in which direction to read it. Columns that are
+ * fixed to one value are skipped on either side. After all keys of a unique index, any further key is satisfied.
  */
 static Status match_order(const Scan *s, Match *m)
 {
@@ -313,7 +313,9 @@ static double cost_rows_pages(const Scan *s, const Match *m, double rows, double
     double pages = ceil(m->part * s->pages);
     double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * page
                                 : c->random_page_cost + fmax(0, pages - 1) * c->seq_page_cost + pages * rebuild;
-    in_order = m->tested.n > 0 ? fmin(in_order, at_random) : in_order; /* Most of those pages may be left out. */
+    if (m->tested.n > 0) { /* Most of those pages may be left out. */
+        in_order = fmin(in_order, at_random);
+    }
     double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
     correlation *= m->index->n_keys > 1 ? 0.75 : 1;
     return at_random + correlation * correlation * (in_order - at_random);
@@ -401,6 +403,7 @@ static double part_for_outer_key(const Planner *p, const Expr *cond)
     return 1;
 }
 
+/* Estimates the selectivity of the bounds and the cost of the index scan: sets m->part, m->tree_cost and m->cost. */
 static void cost_index(const Scan *s, Match *m)
 {
     const PlanSettings *c = s->p->settings;
@@ -490,7 +493,7 @@ static Status add_bound(Planner *p, const ExprBound *b, Exprs *bounds, int32_t *
     return PUSH(p, bounds, b->value);
 }
 
-/* For the keys from `first` on. */
+/* Appends the bounds of the keys from `first` on to `bounds`, and stores their positions in `io`. */
 static Status make_ranges(Planner *p, const Match *m, uint32_t first, Exprs *bounds, PhysicalScan *io)
 {
     int32_t *equal = ARENA_ARRAY(p->b.arena, int32_t, m->n_equal);

@@ -116,7 +116,9 @@ static Status drop_if_useless(const Scan *s, const CatIndex *x, Found *io)
     const ArenaMark mark = arena_mark(s->p->b.arena);
     KeyTest *test = NULL;
     TRY(test_of(s, x, io, &test));
-    io->value = test != NULL && test->kind == KEY_ALL ? NULL : io->value;
+    if (test != NULL && test->kind == KEY_ALL) {
+        io->value = NULL;
+    }
     arena_rewind(s->p->b.arena, mark);
     return ST_OK;
 }
@@ -157,8 +159,12 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
             TRY(PUSH(p, &values, found.value));
             TRY(PUSH(p, &used, s->conds->v[i]));
             out_covered[i] = true;
-            rows_max = s->conds->v[i] == s->rare ? s->rare_rows : rows_max;
-            factor = s->conds->v[i] == s->common ? s->common_factor : factor;
+            if (s->conds->v[i] == s->rare) {
+                rows_max = s->rare_rows;
+            }
+            if (s->conds->v[i] == s->common) {
+                factor = s->common_factor;
+            }
             out->exact = out->exact && found.whole;
         }
     }
@@ -235,7 +241,9 @@ static Status count_rows(Probe *probe, const KeyTest *test, uint32_t *io_count)
         TRY(count_rows(probe, part, &count));
         sum += count;
     }
-    *io_count = test->kind == KEY_OR || test->kind == KEY_NONE ? sum : *io_count;
+    if (test->kind == KEY_OR || test->kind == KEY_NONE) {
+        *io_count = sum;
+    }
     return ST_OK;
 }
 
@@ -275,6 +283,10 @@ Status scan_put_extern_parameter(void *arg, const ExprBuilder *b, const Expr *e,
     return expr_const(b, &e->type, param->is_null ? NULL : &param->value, -1, out);
 }
 
+/*
+ * Counts, up to a limit, the entries of index `x` that match `cond`. Records the condition in `s` as rare or common,
+ * and lowers s->rows_out for a rare one. Sets s->wants_params if the value is an unknown parameter.
+ */
 static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Found found)
 {
     COUNT_PATH(plan_index_probed);

@@ -165,7 +165,9 @@ static Status match_call(Planner *p, const PhysicalNearest *nearest, DistanceFor
     for (unsigned arg = 0; arg < 2 && (is_negated || f->fn->oid == own->u.call->call.fn->oid); arg++) {
         bool is_key = (of_vectors || arg == nearest->key_arg) && is_fixed(call->args[1 - arg]);
         TRY(is_key ? expr_equal(call->args[arg], own->args[nearest->key_arg], p->cx->err, &is_key) : ST_OK);
-        *out = is_key ? call->args[1 - arg] : *out;
+        if (is_key) {
+            *out = call->args[1 - arg];
+        }
     }
     return ST_OK;
 }
@@ -306,6 +308,7 @@ static void cost_exact(const Scan *s, double share, Match *m)
 
 Status scan_match_nearest(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
+    ASSERT(s->relation->indexes[number].sections != NULL);
     enum { CURSOR_ROWS = 10 };
     const bool can_be_exact = serves(&s->relation->indexes[number], SEARCHES_RADIUS);
     const bool is_limited = s->order != NULL && s->order->limit >= 0 && !s->p->limit_is_guess;

@@ -117,7 +117,10 @@ static bool is_page_number(const Expr *e)
            expr_is_const(e->args[1]) && !expr_is_null_const(e->args[1]) && e->args[1]->u.value->i32 == 0;
 }
 
-/* The operands of a sublink include the columns of its query. */
+/*
+ * Computes which ctids and distribution keys the result of `e` carries, and sets f->may_merge if `e` compares ctids
+ * without their keys. The operands of a sublink include the columns of its query.
+ */
 static Status trace_node(Flow *f, const Expr *e, Context cx, Trace *out)
 {
     const LogicalQuery *q = e->kind == EXPR_SUBLINK ? e->u.sublink->query : NULL;
@@ -233,7 +236,9 @@ static Status trace_aggregate(Flow *f, const Logical *l)
         for (uint32_t k = 0; k < a->keys.n; k++) {
             Trace *key = &f->traces[l->columns.v[k].id];
             TRY(trace_expr(f, a->keys.v[k], (Context){0}, key));
-            set = a->grouping_sets == NULL || (a->grouping_sets[s] >> k & 1) != 0 ? both(set, *key) : set;
+            if (a->grouping_sets == NULL || (a->grouping_sets[s] >> k & 1) != 0) {
+                set = both(set, *key);
+            }
         }
         f->may_merge |= !identifies(f, set);
         always = (Trace){0, always.keys & set.keys};
@@ -407,11 +412,14 @@ static Status trace_fragment(TreeWalk *w, const LogicalRemote *remote)
     return ST_OK;
 }
 
+/* Traces ctids and keys through the operator `l` to its columns, and checks where it compares or groups them. */
 static Status trace_operator(TreeWalk *w, const Logical *l)
 {
     Flow *f = w->arg;
     Logical own = *l;
-    f->pinned_per_row = l->left == f->last && l->right == NULL ? f->pinned_per_row : 0;
+    if (l->left != f->last || l->right != NULL) {
+        f->pinned_per_row = 0;
+    }
     f->last = l;
     TRY(logical_own_exprs(&own, check_expr, f));
     switch (l->kind) {

@@ -288,7 +288,9 @@ static Status set_spread(Cutter *c, const Logical *l, const Part sides[2], const
     TRY(pin != NULL ? spread_add_pin(c, &s, pin) : ST_OK);
     s.is_divided =
         a->is_divided && b->is_divided && (l->u.set_operation.kind == LOGICAL_UNION_ALL || has_key || pin != NULL);
-    *out = s.is_divided || pin != NULL ? s : *out;
+    if (s.is_divided || pin != NULL) {
+        *out = s;
+    }
     return ST_OK;
 }
 

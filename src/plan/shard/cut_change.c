@@ -126,7 +126,9 @@ static Status source_key(Cutter *c, const Exprs *on, const Part *target, const E
              side++) {
             Named named;
             TRY(tree_names(c, e->args[1 - side], &target->tree->columns, &named));
-            *out = !named.own && spread_key(&target->spread, e->args[side]) != NULL ? e->args[1 - side] : *out;
+            if (!named.own && spread_key(&target->spread, e->args[side]) != NULL) {
+                *out = e->args[1 - side];
+            }
         }
     }
     return ST_OK;
@@ -179,7 +181,10 @@ static Status place_source(Cutter *c, const LogicalModify *m, const Pair *pair, 
     return can ? ST_OK : refuse_merge(c, m->relation);
 }
 
-/* The join keeps its whole condition, which MERGE tests again for a row that others have changed. */
+/*
+ * Cuts the join of the MERGE `l` so that it runs where the target's rows are. The join keeps its whole condition, which
+ * MERGE tests again for a row that others have changed.
+ */
 static Status cut_merge_join(Cutter *c, const Logical *l, Part *out)
 {
     const Logical *join = l->left;
@@ -214,6 +219,7 @@ static Status cut_merge_join(Cutter *c, const Logical *l, Part *out)
 
 Status cut_change(Cutter *c, const Logical *l, Part *out)
 {
+    ASSERT(l->kind == LOGICAL_MODIFY);
     const LogicalModify *m = &l->u.modify;
     const uint32_t n_anchors = c->anchors.n;
     const bool is_remote = site_is_remote(spread_of_target(c, m->relation).site);

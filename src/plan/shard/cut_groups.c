@@ -241,7 +241,10 @@ static Status stand_in(Cutter *c, const LogicalColumn *of, Columns *to, const Ex
     return ADD(c, to, column);
 }
 
-/* `l` has been fitted to the part. A project gives the results their old ids. */
+/*
+ * Splits the aggregate `l` into a partial one in the groups and a final one in the coordinator. A projection gives the
+ * results their old ids. `l` must have been fitted to the part.
+ */
 static Status halve(Cutter *c, const Logical *l, Part *io)
 {
     const LogicalAggregate *a = &l->u.aggregate;
@@ -311,6 +314,7 @@ static Status put_aggregate(Cutter *c, const Logical *l, Part *io)
 
 Status cut_aggregate(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
+    ASSERT(l->kind == LOGICAL_AGGREGATE);
     TRY(ctids_add_keys(c, &l));
     const LogicalAggregate *a = &l->u.aggregate;
     Exprs below = {0}, above = {0};

@@ -320,7 +320,9 @@ static Status tie_colocated_keys(Joining *j)
     TRY(sort_array(j->c->p.cx, ties.v, ties.n, sizeof *ties.v, compare_key_ties, NULL));
     for (uint32_t i = 0; i < ties.n; i++) {
         const KeyTie *first = &ties.v[i];
-        tried = i > 0 && ties.v[i - 1].run == first->run ? tried : 0;
+        if (i == 0 || ties.v[i - 1].run != first->run) {
+            tried = 0;
+        }
         if (is_replaced(j, first) || (tried & bit(first->item)) != 0) {
             continue;
         }
@@ -372,7 +374,9 @@ static Status find_host(Joining *j, Item **out)
             return ST_OK;
         }
         TRY(estimate_rows(j->c, item->part.tree, &rows));
-        *out = rows > most ? item : *out;
+        if (rows > most) {
+            *out = item;
+        }
         most = MAX(rows, most);
     }
     return ST_OK;
@@ -401,7 +405,9 @@ static Status join_rest(Joining *j, Part *out)
         Pair pair;
         bool done = false;
         if (item->leaves == 0 || all == NULL) {
-            all = item->leaves != 0 ? item : all;
+            if (item->leaves != 0) {
+                all = item;
+            }
             continue;
         }
         TRY(pair_of(j, all, item, &pair));

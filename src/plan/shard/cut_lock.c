@@ -36,6 +36,7 @@ static bool is_locked_elsewhere(const Cutter *c, const CatRelation *rel)
 
 Status lock_anchor(Cutter *c, const Logical *lock, const Logical **out_lock)
 {
+    ASSERT(lock->kind == LOGICAL_LOCK);
     PLAN_VEC(LogicalRowLock) modes = {0};
     PLAN_VEC(const CatRelation *) relations = {0};
     ColumnIds rows = {0};
@@ -110,6 +111,7 @@ Status scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr *
 
 Status project_column(Cutter *c, Logical *project, const Expr **io)
 {
+    ASSERT(project->kind == LOGICAL_PROJECT || project->kind == LOGICAL_SET_PROJECT);
     LogicalExprs *list = &project->u.project;
     list->v = appended(c, list->v, list->n, io, sizeof *io);
     list->n++;

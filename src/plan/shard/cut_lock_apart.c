@@ -144,7 +144,9 @@ static Status make_lookup(Apart *a, uint32_t table, Logical **io_scan)
         const Expr *newest;
         TRY(tree_column(c, &tree->columns.v[i], &newest));
         TRY(replacements_add(c, &a->now, &scan->columns.v[i], newest));
-        *row = scan->u.scan.attributes[i] == ATTRIBUTE_ROW ? tree->columns.v[i].id : *row;
+        if (scan->u.scan.attributes[i] == ATTRIBUTE_ROW) {
+            *row = tree->columns.v[i].id;
+        }
     }
     TRY(find_again(c, io_scan, &tree, &conds));
     TRY(cat_is_distributed(rel) ? scan_column(c, io_scan, rel->placement->key, &a->tables[table].key) : ST_OK);

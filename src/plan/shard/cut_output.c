@@ -55,7 +55,9 @@ static Status lower_key(void *arg, const Expr **io)
     const Expr *e;
     TRY(cut_definitions(w->c, w->l, w->by, *io, &e));
     w->is_possible &= e != NULL;
-    *io = e != NULL ? e : *io;
+    if (e != NULL) {
+        *io = e;
+    }
     return ST_OK;
 }
 
@@ -76,7 +78,10 @@ static Status lower_lock(Cutter *c, const Logical *project, Logical *below, cons
     return ST_OK;
 }
 
-/* A merge needs its keys as columns. Changes nothing if the waiting list cannot be rewritten to new columns. */
+/*
+ * Adds a projection that computes the sort keys as columns, which merging the groups' rows needs. Changes nothing if
+ * the waiting select list cannot be rewritten over the new columns.
+ */
 static Status project_keys(Cutter *c, Ending *e, Part *io)
 {
     const LogicalColumns columns = io->tree->columns;
@@ -173,7 +178,9 @@ static Status rows_needed(Cutter *c, const Logical *limit, bool as_sum, const Ex
         return ST_OK;
     }
     TRY(expr_const(&c->p.b, &int8, &values[0], -1, &offset[1]));
-    offset[0] = offset[0] != NULL ? offset[0] : offset[1];
+    if (offset[0] == NULL) {
+        offset[0] = offset[1];
+    }
     TRY(expr_coalesce(&c->p.b, offset, 2, -1, &offset[0]));
     TRY(expr_const(&c->p.b, &int8, &values[1], -1, &count[1]));
     offset[1] = count[1];
@@ -244,7 +251,10 @@ static Status put_share(Cutter *c, const Expr *count, Part *io)
     return tree_limit(c, NULL, &io->tree);
 }
 
-/* `sort` is e->lower_sort, fitted. */
+/*
+ * Applies ORDER BY, DISTINCT ON, FOR UPDATE and LIMIT in the groups as far as possible, and completes them in the
+ * coordinator. `sort` is e->lower_sort, fitted to the part.
+ */
 static Status put_in_halves(Cutter *c, const Ending *e, Logical *sort, Part *io)
 {
     const bool with_ties = e->limit != NULL && e->limit->u.limit.with_ties;

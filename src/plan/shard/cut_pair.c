@@ -30,7 +30,9 @@ static Status add_pins(Cutter *c, Spread *to, const Spread *from, const Part *ot
         TRY(tree_names(c, from->list, &other->tree->columns, &named));
         to->list = named.own ? NULL : from->list;
     }
-    to->driver = to->driver != NULL ? to->driver : from->driver;
+    if (to->driver == NULL) {
+        to->driver = from->driver;
+    }
     return ST_OK;
 }
 
@@ -148,7 +150,9 @@ static Status join_at(Cutter *c, const Pair *pair, const Part *left, const Part 
         TRY(fit_expr(c, &part, on, FIT_CONDITION, &join->u.join.condition));
         *out_done = join->u.join.condition != NULL;
     }
-    *out = *out_done ? part : *out;
+    if (*out_done) {
+        *out = part;
+    }
     return ST_OK;
 }
 
@@ -203,7 +207,9 @@ Status pair_send(Cutter *c, const Pair *pair, const Part *left, const Part *righ
     if (!pays) {
         return ST_OK;
     }
-    small = unmoved->pending.n == 0 ? *unmoved : small;
+    if (unmoved->pending.n == 0) {
+        small = *unmoved;
+    }
     TRY(part_move(c, &small, &big->spread, key));
     return pair_join(c, pair, sends_left ? &small : left, sends_left ? right : &small, out, out_done);
 }
@@ -315,7 +321,10 @@ static Status cut_before_call(Cutter *c, const Logical *l, const Exprs *conds, P
     return l->u.join.lateral || !is_connected ? cut_sides(c, l, conds, true, out) : cut(c, l, conds, out);
 }
 
-/* With `stays_here` the coordinator makes the join, unless rows of a side are changed or locked. */
+/*
+ * Cuts both sides of `l` and joins them: where they are, else by sending one to the other, else in the coordinator.
+ * With `stays_here` the coordinator makes the join, unless rows of a side are changed or locked.
+ */
 static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], bool stays_here,
                          Part *out)
 {

@@ -336,8 +336,7 @@ STATUS spread_is_beside(Cutter *c, const Spread *host, const Spread *inner, bool
  * Builds `a = b` with the types' default B-tree operator, or `a IS NOT DISTINCT FROM b` if `null_is_equal`. *out is
  * NULL if there is no such operator.
  */
-STATUS key_equality(Cutter *c, const Expr *a, const Expr *b, bool null_is_equal,
-                    const Expr **out);
+STATUS key_equality(Cutter *c, const Expr *a, const Expr *b, bool null_is_equal, const Expr **out);
 
 /* ---- estimate.c ---- */
 
@@ -500,8 +499,7 @@ STATUS cut_push_by_keys(Cutter *c, const LogicalExprs *keys, const Exprs *conds,
  * Rewrites `e` over the input of `l`, by replacing the first columns of `l` with their definitions `by`. *out is NULL
  * if that is not possible.
  */
-STATUS cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e,
-                       const Expr **out);
+STATUS cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e, const Expr **out);
 /* Puts `project` above the part as part_put does, and renames the keys of its spread to match. */
 STATUS cut_put_project(Cutter *c, const Logical *project, Part *io);
 /*
@@ -516,8 +514,7 @@ STATUS cut_aggregate(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
  * Cuts the LIMIT, FOR UPDATE, DISTINCT ON and ORDER BY operators at the top of `l` together, and their input, as `cut`
  * does.
  */
-STATUS cut_output(Cutter *c, const Logical *l, const Exprs *conds,
-                  Part *out);
+STATUS cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out);
 /* Cuts a LOGICAL_MODIFY and its input, so that the change runs in the groups that own the target's rows. */
 STATUS cut_change(Cutter *c, const Logical *l, Part *out);
 

@@ -220,7 +220,9 @@ static Status weigh(Pulling *p, const Logical *l, const Exprs *above)
     }
     TRY(passes ? tree_conjuncts(p->c, is_inner ? l->u.join.condition : l->u.filter.condition, &conds) : ST_OK);
     TRY(passes && above != NULL ? plan_append(&p->c->p, &conds, above) : ST_OK);
-    p->own = above == NULL ? l->columns : p->own;
+    if (above == NULL) {
+        p->own = l->columns;
+    }
     TRY(l->left != NULL ? weigh(p, l->left, passes ? &conds : NULL) : ST_OK);
     TRY(l->right != NULL ? weigh(p, l->right, passes ? &conds : NULL) : ST_OK);
     p->own = outer;

@@ -44,7 +44,10 @@ static Status as_parameter(Finishing *f, const Expr *e, const Expr **out)
     return expr_param(&f->c->p.b, EXPR_PARAM_EXTERN, index + 1, &e->type, e->location, out);
 }
 
-/* Cutting may repeat a sublink, as in each side of a UNION, and in several forms. All have the same columns, so they are shared queries. */
+/*
+ * Finishes the query of `link`, or finds the result of doing so earlier. Cutting may repeat a sublink, as in each side
+ * of a UNION, and in several forms. All have the same columns, so they are marked as shared queries.
+ */
 static Status finish_sublink(Finishing *f, const Expr *link, const Expr **out)
 {
     Cutter *c = f->c;
@@ -56,13 +59,17 @@ static Status finish_sublink(Finishing *f, const Expr *link, const Expr **out)
         const FinishedQuery *other = &c->finished.v[i];
         if ((other->from == from || other->identity == identity) && other->fragment == serial) {
             asked.shared = other->to->shared = true;
-            to = other->from == from ? other->to : to;
+            if (other->from == from) {
+                to = other->to;
+            }
         }
     }
     if (to == NULL) {
         Finishing inner = *f;
         inner.repeats |= from->n_outer > 0 || link->nargs > 0;
-        asked.output.n = link->op == EXPR_SUBLINK_EXISTS ? 0 : asked.output.n;
+        if (link->op == EXPR_SUBLINK_EXISTS) {
+            asked.output.n = 0;
+        }
         TRY(finish_query(&inner, &asked, &to));
         TRY(ADD(c, &c->finished, ((FinishedQuery){identity, from, (LogicalQuery *)(uintptr_t)to, serial})));
     }
@@ -196,6 +203,7 @@ static Status note_in_coordinator(Cutter *c, Logical **io)
     return table_has_strays(l->u.scan.relation, c->options->here) ? strays_skip(c, io) : ST_OK;
 }
 
+/* Runs the second pass on the subtree `l`: drops unused columns, and turns gathered subtrees into fragment calls. */
 static Status finish_tree(Finishing *f, const Logical *l, Logical **out)
 {
     Cutter *c = f->c;

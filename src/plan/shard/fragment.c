@@ -295,11 +295,14 @@ static bool is_known_at_start(const Expr *e)
     return !(e->facts & (EXPR_HAS_COLUMN | EXPR_HAS_EXEC_PARAM));
 }
 
+/* Records in `io` how an execution finds the fragment's groups, by the narrowest way that the spread `s` allows. */
 static Status choose_groups(Cutter *c, const Spread *s, Making *m, LogicalRemote *io)
 {
     const Pin *pin = s->pins;
     for (const Pin *other = s->pins; other != NULL; other = other->next) {
-        pin = is_known_at_start(other->value) ? other : pin;
+        if (is_known_at_start(other->value)) {
+            pin = other;
+        }
     }
     io->relation = s->relation;
     io->group = s->group;

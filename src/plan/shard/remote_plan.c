@@ -38,13 +38,16 @@ static Status describe(Planner *p, const Logical *l)
 /* The query of an input has had the same ids, and was planned before. */
 Status remote_produce(Planner *p, const Logical *l, uint32_t place)
 {
+    ASSERT(l->kind == LOGICAL_REMOTE);
     const Logical *root = l->right == NULL ? l->u.remote->call.fragment->statement->query->root : NULL;
     TRY(root != NULL ? describe(p, root) : ST_OK);
     cost_note_barriers(p, root, NULL);
     for (uint32_t i = 0; i < l->columns.n; i++) {
         Column *c = plan_column(p, l->columns.v[i].id);
-        c->index = c->producer != NULL ? c->index : i;
-        c->producer = c->producer != NULL ? c->producer : l;
+        if (c->producer == NULL) {
+            c->index = i;
+            c->producer = l;
+        }
         c->alias = NULL;
         c->place = place;
     }

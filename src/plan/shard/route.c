@@ -53,7 +53,7 @@ static Status stays_in_groups(const Routing *r, bool *out_stays)
 
 /* ---- the rows that are sent ---- */
 
-/* The coordinator computes each value, and the fragment's INSERT takes it from a column of its input. */
+/* Makes the coordinator compute each inserted value, and the fragment's INSERT read it from a column of its input. */
 static Status route_values(Routing *r)
 {
     const LogicalModify *m = r->insert;

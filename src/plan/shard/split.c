@@ -9,6 +9,10 @@
 
 /* ---- what the statement has ---- */
 
+/*
+ * Records in c->survey and c->split what the scan `l` needs. Refuses WHERE CURRENT OF and `as_of` where shards prevent
+ * them.
+ */
 static Status survey_scan(Cutter *c, const Logical *l)
 {
     const LogicalScan *scan = &l->u.scan;
@@ -55,7 +59,9 @@ static void survey_query(TreeWalk *w, const LogicalQuery *q)
 {
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         uint32_t *end = &w->c->survey.cte_end;
-        *end = q->ctes[i].number >= *end ? q->ctes[i].number + 1 : *end;
+        if (q->ctes[i].number >= *end) {
+            *end = q->ctes[i].number + 1;
+        }
     }
 }
 
@@ -105,7 +111,10 @@ static Status cut_and_finish(Cutter *c, const LogicalQuery *q, double *out_rows,
     return ST_OK;
 }
 
-/* The WITH queries that the cutter adds for one of the statement's come before it. */
+/*
+ * Cuts and finishes the statement's WITH queries and then its body. The WITH queries that the cutter adds for one of
+ * the statement's come before it.
+ */
 static Status cut_statement(Cutter *c, LogicalStatement *io)
 {
     LogicalQuery body = *io->query;
@@ -129,7 +138,9 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
     body.n_ctes = 0;
     for (uint32_t i = 0; i < io->n_places; i++) {
         const Site site = spread_of_table(c, io->places[i].relation).site;
-        io->n_places = site_is_remote(site) || (site == SITE_ANY && c->options->here != GROUP_HOME) ? 0 : io->n_places;
+        if (site_is_remote(site) || (site == SITE_ANY && c->options->here != GROUP_HOME)) {
+            io->n_places = 0;
+        }
     }
     for (uint32_t i = 0; i < io->n_places; i++) {
         plan_column(&c->p, io->places[i].row)->uses = 1;

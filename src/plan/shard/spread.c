@@ -46,7 +46,9 @@ Status spread_undivide(Cutter *c, Spread *s)
     ASSERT(spread_is_single(s)); /* S1 */
     const Pin *kept = s->pins;
     for (const Pin *pin = s->pins; pin != NULL; pin = pin->next) {
-        kept = kept->value->kind == EXPR_COLUMN ? kept : pin;
+        if (kept->value->kind != EXPR_COLUMN) {
+            kept = pin;
+        }
     }
     s->is_divided = false;
     s->list = NULL;
@@ -271,7 +273,9 @@ Status spread_learn(Cutter *c, Part *part, const Expr *cond)
     }
     if (cond->kind == EXPR_SUBLINK && cond->op == EXPR_SUBLINK_ANY) {
         const Sent *sent = sent_of(c, ((const LogicalQuery *)cond->u.sublink->query)->root);
-        s->driver = sent != NULL && sent->key != CALL_NO_KEY ? sent : s->driver;
+        if (sent != NULL && sent->key != CALL_NO_KEY) {
+            s->driver = sent;
+        }
     }
     return cond->kind == EXPR_ANY_ALL ? learn_list(c, part, cond)
            : cond->kind == EXPR_OR    ? learn_arms(c, part, cond)

@@ -67,6 +67,7 @@ static void *duplicate(Copier *k, const void *v, size_t bytes)
 
 #define OWN(k, v, n) ((v) = duplicate((k), (v), (size_t)(n) * sizeof *(v)))
 
+/* Replaces the lists of `m`, including those of ON CONFLICT and MERGE, by copies that may be changed. */
 static void own_modify(Copier *k, LogicalModify *m)
 {
     OWN(k, m->set, m->n_set);

@@ -51,7 +51,9 @@ Status whole_try(Cutter *c, LogicalQuery *io_query)
     io_query->output = (LogicalColumns){columns.v, columns.n};
     TRY(fragment_node(c, &remote, &io_query->output, &root));
     root->right = remote.n_keys > 1 ? io_query->root : NULL;
-    c->ctes.n = remote.n_keys > 1 ? c->ctes.n : 0;
+    if (remote.n_keys <= 1) {
+        c->ctes.n = 0;
+    }
     io_query->root = root;
     return ST_OK;
 }

@@ -87,6 +87,7 @@ Status not_in_plan(Planner *p, const Expr *cond, NotIn *out)
 
 Status not_in_join(Planner *p, const NotIn *test, Physical **io)
 {
+    ASSERT(test->rows != NULL);
     Physical *left = *io;
     const Expr *operand, *column;
     JoinKeys keys = {0};

@@ -120,7 +120,9 @@ static Status add_pair(Planner *p, const Rel *r, const Expr *cond, Pairs *io, bo
     TRY(rel_columns(p, cond->args[0], note_column, &sides[0]));
     TRY(rel_columns(p, cond->args[1], note_column, &sides[1]));
     const bool turned = sides[0].own;
-    op = turned ? oper_by_oid(op->commutator) : op;
+    if (turned) {
+        op = oper_by_oid(op->commutator);
+    }
     *out_ok = op != NULL && !sides[turned].own && !sides[!turned].outer;
     TRY(PUSH(p, &io->outer, cond->args[turned]));
     TRY(PUSH(p, &io->inner, cond->args[!turned]));
@@ -223,7 +225,9 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     TRY(st);
     /* A run for one row ends at its first match, if it has one. */
     const double run = each->startup + (each->total - each->startup) * (each->rows > 1 ? 1 / each->rows + 0.1 : 1);
-    p->plan->wants_params = pays ? p->plan->wants_params : wanted_params;
+    if (!pays) {
+        p->plan->wants_params = wanted_params;
+    }
     pays &= root->cost.total + root->cost.rows * p->settings->cpu_tuple_cost <= calls * run / 2;
     if (outer.params.n > 0 || !(pays || is_reserve)) {
         return ST_OK;

@@ -92,7 +92,9 @@ static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
     *out = NULL;
     place_begin(p, &outer, k->join->first, k->join->end, true);
     Status st = build_rel(p, k->join, (Exprs){0}, NULL, &root);
-    st = st != ST_OK ? st : build_columns(p, &(LogicalColumns){k->columns.v, k->columns.n}, NULL, &root);
+    if (st == ST_OK) {
+        st = build_columns(p, &(LogicalColumns){k->columns.v, k->columns.n}, NULL, &root);
+    }
     place_end(p, &outer);
     TRY(st);
     double width = 0;
@@ -160,7 +162,9 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     Outer outer;
     place_begin(p, &outer, r->first, r->end, true);
     Status st = build_rel(p, r, (Exprs){0}, NULL, &root);
-    st = st != ST_OK ? st : build_columns(p, &q->output, NULL, &root);
+    if (st == ST_OK) {
+        st = build_columns(p, &q->output, NULL, &root);
+    }
     place_end(p, &outer);
     TRY(st);
     return subplan_of(p, link, root, &outer, out);
