@@ -50,6 +50,9 @@ static uint16_t find_or_add(KeyDictionary *d, KeyString s, uint16_t at)
     return 0;
 }
 
+/*
+ * Does the work of key_dictionary_encode. It is inlined so that the case without `sel` and `nulls` gets its own loop.
+ */
 static inline __attribute__((always_inline)) bool encode(KeyDictionary *d, const StrView *values, const uint64_t *nulls,
                                                          const uint16_t *sel, uint32_t n, uint16_t *out_codes)
 {

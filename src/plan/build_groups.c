@@ -101,7 +101,10 @@ static void add_key_column(void *arg, const Expr *column)
     }
 }
 
-/* The deciding rows of all calls, one after the other. They are rows of the input, so the calls give over them what they give over all. */
+/*
+ * Builds an APPEND of the deciding row of each min or max. These are rows of the input, so the calls give the same
+ * results over them as over all rows.
+ */
 static Status build_extremes(Planner *p, const Rel *r, Extreme *v, uint32_t n, Physical **out)
 {
     COUNT_PATH(plan_extremes_by_index);
@@ -189,6 +192,7 @@ static bool groups_spill(const Planner *p, const Rel *r, const PlanOrder *keys)
     return cost_spill(p, cost_groups(p, keys->keys, keys->n, rows), width) > 0;
 }
 
+/* Builds the input of an aggregate with keys, and chooses between hashed and sorted grouping. */
 static Status build_grouped(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical *node)
 {
     const bool hashes = p->settings->enable_hashagg;

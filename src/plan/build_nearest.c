@@ -14,7 +14,7 @@
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_nearest.h"
 
-/* Input i of those whose order the node hands on; NULL: there are no more. */
+/* Returns number `i` of the inputs whose order the node passes on, or NULL if there are no more. */
 static Physical *ordered_input(const Physical *n, uint32_t i)
 {
     Physical *left = i == 0 ? n->left : NULL;
@@ -168,7 +168,10 @@ static Status find_scans(Limiting *l, Physical *n, Path path)
     return is_nearest(n) ? tell_scan(l, n, path) : ST_OK;
 }
 
-/* The ORDER BY of the LIMIT's own query or of the subquery that it filters, if its keys can be computed again; otherwise NULL. */
+/*
+ * Returns the ORDER BY of the LIMIT's own query or of the subquery that it filters, if its keys can be computed again.
+ * Otherwise returns NULL.
+ */
 static const Logical *sort_of(const Rel *limit)
 {
     const Logical *l = limit->l->left;

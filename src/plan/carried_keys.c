@@ -68,7 +68,7 @@ Status group_key_is_carried(const Planner *p, const LogicalAggregate *a, uint32_
     return ST_OK;
 }
 
-/* The key becomes the first call, and its column moves behind those of the other keys. */
+/* Replaces *io by a copy in which `key` has become the first aggregate call. Its column moves after the other keys. */
 static Status carry(Planner *p, uint32_t key, const Logical **io)
 {
     const LogicalAggregate *a = &(*io)->u.aggregate;

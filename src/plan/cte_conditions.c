@@ -117,7 +117,7 @@ static const Expr *renamed(void *arg, const Expr *column)
     return ((const Renaming *)arg)->column;
 }
 
-/* *out NULL: nothing. */
+/* Sets *out to the AND of the reader's conditions on this column alone, rewritten over `column`, or to NULL. */
 static Status reader_says(Planner *p, const Reader *reader, const Expr *column, const Expr **out)
 {
     Renaming r = {reader->scan, column};

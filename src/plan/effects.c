@@ -161,7 +161,7 @@ static Effects of_fragment(const Fragment *fragment)
     return (Effects){.reads = reads || is_too_deep};
 }
 
-/* Also marks the lists whose own calls meet. */
+/* Returns the side effects of the node itself. Also sets `in_turn` on the lists whose own calls affect each other. */
 static Effects of_node(Pass *pass, Physical *n)
 {
     const bool has_sets = n->kind == PHYSICAL_FUNCTION_SCAN || n->kind == PHYSICAL_SET_PROJECT;
@@ -204,7 +204,7 @@ static Effects of_tree(Pass *pass, Physical *n)
 
 /* ---- who takes turns ---- */
 
-/* The list whose mark the node's operator heeds; NULL: it has none. */
+/* Returns the list of expressions whose `in_turn` the node's operator obeys, or NULL if there is none. */
 static PhysicalExprs *row_exprs(Physical *n)
 {
     switch (n->kind) {

@@ -74,7 +74,7 @@ bool equal_values_differ_in(const Expr *e, const Expr *const *keys, uint32_t n)
 
 /* ---- operators ---- */
 
-/* The keys by which `r` groups rows, as far as their equal values can differ. */
+/* Appends those keys by which `r` groups rows whose equal values can be told apart. */
 static Status find_keys(Planner *p, const Rel *r, Exprs *to)
 {
     const Logical *l = r->l;

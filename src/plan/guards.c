@@ -94,7 +94,7 @@ static bool may_guard(const Planner *p, const Expr *value)
            (value->facts & EXPR_HAS_EXEC_PARAM) == 0;
 }
 
-/* How many of the commonest values stand out from the rarest. */
+/* Returns how many of the most common values are far more frequent than the rarest value. */
 static uint32_t count_outstanding(const Planner *p, const Facts *f, double rows)
 {
     double rest = 1 - f->nulls, rarest = 0;
@@ -190,7 +190,7 @@ static PlanGuard *find_guard(const Planner *p, const PlanGuard *wanted, int side
     return NULL;
 }
 
-/* False: there is no room for it. */
+/* Adds the guard to the plan, or completes one that it has. Returns false if there is no room for it. */
 static bool keep_guard(const Planner *p, const PlanGuard *wanted, int side)
 {
     PlanGuard *g = find_guard(p, wanted, side), *first = p->plan->guards;

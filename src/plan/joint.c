@@ -251,7 +251,7 @@ static double by_common(const Planner *p, const Match *m, const Terms *terms, do
     return facts_fraction(passing + fmin(facts_fraction(simple - base), facts_fraction(1 - all)));
 }
 
-/* Of the objects with most columns among the terms, the narrowest. */
+/* Returns the statistics object whose common values cover most columns of the terms; of several, the narrowest. */
 static Match best_common(const Planner *p, const CatJointStatistics *objects, const Terms *terms, const Logical *scan,
                          uint64_t covered)
 {
@@ -329,7 +329,7 @@ static bool may_know(const Planner *p, uint32_t n_terms)
     return n_terms >= 2 && p->statistics != NULL && p->statistics->joint != NULL;
 }
 
-/* Without looking for bounds, which costs more: does the table of a column that is compared have objects? */
+/* Returns whether a compared column's table has extended statistics. This is cheaper than looking for bounds. */
 static bool any_objects(const Planner *p, const Exprs *conds)
 {
     Terms terms;

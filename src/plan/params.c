@@ -112,7 +112,10 @@ static Status look_at_filter(void *arg, const Expr *e)
     return is_index_bound(arg, e) ? ST_OK : look_at_condition(arg, e);
 }
 
-/* Below a join even a bound matters, because the number of rows decides how they are joined. */
+/*
+ * Searches the tree for a costly scan whose conditions would gain from known parameter values. Below a join even an
+ * index bound matters, because the number of rows decides how they are joined.
+ */
 static Status look_at(Look *l, const Physical *n, bool joined)
 {
     if (n == NULL || l->matters) {

@@ -27,7 +27,10 @@ static void count_alias(Size *s, ColumnId id)
     }
 }
 
-/* A subquery is planned with the aliases that it names, perhaps in several forms. */
+/*
+ * Adds a node to the size of an expression with its aliases expanded. A correlated subquery counts as many nodes,
+ * because it is planned with the aliases that it names, perhaps in several forms.
+ */
 static ExprVisit count_node(void *arg, const Expr *e)
 {
     enum { SUBQUERY_NODES = 400 };
@@ -146,7 +149,10 @@ static Status pass_column(void *kept, const ExprBuilder *b, const Expr *e, const
     return e->kind == EXPR_COLUMN ? keep_new(kept, e, out) : ST_OK;
 }
 
-/* Some columns must be computed below the outer join. Strict ones that could fail get their inputs passed through. */
+/*
+ * Splits a projection below an outer join. Strict expressions that could fail become aliases, and their inputs are
+ * passed through. The others must be computed below the join, and stay in *out_kept.
+ */
 static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const Logical **out_kept)
 {
     Kept k = {.p = p};
@@ -252,8 +258,8 @@ static Status fetch_column(void *kept, const ExprBuilder *b, const Expr *e, cons
 }
 
 /*
- * lag(a / b) is lag(a) / lag(b). If the value is not strict, or there is a default d, that stands in
- * CASE WHEN found THEN ... WHEN NOT found THEN d END, where `found` is lag(true, n, false), and NULL if n is.
+ * Rewrites lag(a / b) as lag(a) / lag(b). If the value is not strict, or there is a default d, that stands in CASE WHEN
+ * found THEN ... WHEN NOT found THEN d END, where `found` is lag(true, n, false), and NULL if n is.
  */
 static Status take_apart(Kept *k, const Expr *call, const Expr **out)
 {

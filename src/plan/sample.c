@@ -32,6 +32,7 @@ static bool call_suits(const Registry *registry, const Expr *e)
            (call->def == NULL || !registry_kernel_is_added(registry, call->def)) && e->type.oid != OID_TSVECTOR;
 }
 
+/* Clears `suits` unless the node can be evaluated on a sample of one column, and notes that column. */
 static ExprVisit inspect(void *arg, const Expr *e)
 {
     Inspection *x = arg;
@@ -145,7 +146,10 @@ static void weigh_truth(const Values *v, const Vector *results, Sampled *out)
     out->unseen = bounds > 1 ? 0 : v->bound_weight;
 }
 
-/* The values that the sample lacks follow from those that it has once and twice (Chao, Scand. J. Statist. 11, 1984). */
+/*
+ * Estimates the expression's number of distinct values. Those that the sample lacks follow from those that it has once
+ * and twice (Chao, Scand. J. Statist. 11, 1984).
+ */
 static double count_distinct(const Values *v, const Expr *e, const Vector *results, const Facts *f)
 {
     uint64_t hashes[VALUES_MAX];

@@ -11,7 +11,7 @@
 
 enum { ROWS_MAX = 2 * VECTOR_SIZE };
 
-/* Their rows come from outside in whole vectors, or their estimates mean little. */
+/* Returns whether the node's rows come from outside in whole vectors, or its estimate means little. */
 static bool needs_whole_vectors(const Physical *n)
 {
     switch (n->kind) {

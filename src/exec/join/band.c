@@ -125,7 +125,7 @@ static Status evaluate(OpExprs *x, const Chunk *rows, bool *out_ok)
 
 /* ---- sorting ---- */
 
-/* A row with a NULL at one end satisfies no comparison. */
+/* Adds the rows of `in` to the sorter with their ends. Rows with a NULL end are left out, since they match nothing. */
 static Status add_rows(Band *b, const Chunk *in)
 {
     const Vector *const *ends = b->ends.values;
@@ -274,7 +274,10 @@ static bool reaches_low(const Band *b, uint32_t node)
     return page != NO_PAGE && (b->want[LOW] == NULL || compare(b, LAST, zone(b, LAST, page), b->want[LOW]) >= 0);
 }
 
-/* The first page from `from` on that reaches `low`: to the right and up until a subtree has one, and then down. */
+/*
+ * Returns the first page from `from` on that reaches `low`, or NO_PAGE. The search goes right and up in the tree until
+ * a subtree has such a page, and then down.
+ */
 static uint32_t next_reaching(const Band *b, uint32_t from)
 {
     if (from >= b->n_leaves) {

@@ -24,7 +24,7 @@ static bool suits(const JoinState *s)
            (s->node->null_equal == NULL || !s->node->null_equal[0]) && !s->op->exec->env->all_hashes_equal;
 }
 
-/* From the last tuple to the first, so that partners are found in the order they came. */
+/* Links the tuples into the direct-address index, last first, so that matches are found in their input order. */
 static Status link_tuples(Ctx *cx, JoinState *s)
 {
     COUNT_PATH(join_direct);

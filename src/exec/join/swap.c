@@ -160,7 +160,7 @@ static Status compile_condition(Exec *e, Physical *n)
                         &condition->program);
 }
 
-/* Few joins ever swap, so the node is made here and not with every plan. */
+/* Builds a copy of the join's plan node with the sides exchanged. Few joins swap, so the planner does not make it. */
 static Status turn_node(const JoinState *s, const Physical **out)
 {
     Exec *e = s->op->exec;

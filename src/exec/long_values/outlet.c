@@ -97,7 +97,10 @@ void outlet_free(Op *op)
     }
 }
 
-/* No more values are read than rows are wanted. */
+/*
+ * Returns the end of the next slice: after the row that reaches LONG_CHUNK_BYTES, or once as many rows with long values
+ * to read are in it as the consumer wants.
+ */
 static uint32_t slice_end(const Op *op, const Outlet *o)
 {
     const Chunk *c = op->out;

@@ -32,7 +32,7 @@ static const Receiver receivers[] = {
     {&op_nested_loop, COLUMN_READ, COLUMN_CARRIED},         {&op_keyed_scan, COLUMN_READ, COLUMN_CARRIED},
 };
 
-/* NULL: it must get bytes. */
+/* Returns how `op` treats references in its input, or NULL if it must get the bytes. */
 static const Receiver *receiver_of(const Op *op)
 {
     if (op->class == &op_recursive && op->node->u.cte.distinct) {

@@ -136,7 +136,7 @@ static Status cursor_of_range(KeyReader *r, Str section, const KeyTest *test, Ke
     return add_range(r, *out_cursor, test);
 }
 
-/* The ranges of an OR are read together. */
+/* Adds the parts of an OR or an "at least" test to `c`. All ranges of an OR share one cursor. */
 static Status add_alternatives(KeyReader *r, Str section, KeyTest *test, KeyCursor *c)
 {
     KeyCursor *ranges = NULL;
@@ -405,7 +405,10 @@ static void seek_in_tids(KeyCursor *c, uint64_t from)
     c->seeks++;
 }
 
-/* A part that makes the others leap comes first from then on. */
+/*
+ * Advances an AND to the first TID from `from` on that all parts have and no negated part has. A part that makes the
+ * others skip ahead is asked first from then on.
+ */
 static Status seek_all_of(KeyReader *r, KeyCursor *c, uint64_t from)
 {
     COUNT_PATH(index_method_all_of);
@@ -428,7 +431,10 @@ static Status seek_all_of(KeyReader *r, KeyCursor *c, uint64_t from)
     return ST_OK;
 }
 
-/* The parts are kept in the order of their positions; no row before that of the `least`-th can be in enough of them. */
+/*
+ * Advances to the first TID from `from` on that at least c->least parts have. The parts are kept sorted by position, so
+ * no TID before that of part number `least` can qualify.
+ */
 static Status seek_some_of(KeyReader *r, KeyCursor *c, uint64_t from)
 {
     COUNT_PATH(index_method_some_of);

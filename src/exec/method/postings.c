@@ -120,7 +120,7 @@ static Status sort_tids(Postings *p, Tid *tids, size_t n)
     return ST_OK;
 }
 
-/* A counting sort: afterwards the TIDs of each term end at its `count`. */
+/* Groups the collected TIDs by key with a counting sort. Afterwards each term's TIDs end at its `count`. */
 static Status group_by_term(Postings *p)
 {
     uint32_t at = 0;
@@ -190,7 +190,7 @@ static Slot *find_slot(const Postings *p, Str key, uint32_t hash)
     return slot;
 }
 
-/* The table stays at most half full. */
+/* Reserves memory for a row with `more` keys, and grows the hash table so that it stays at most half full. */
 static Status make_room(Postings *p, size_t more)
 {
     size_t n_slots = p->slots.n > 0 ? p->slots.n : SLOTS_MIN;
@@ -292,8 +292,8 @@ static Status take_list(Postings *p)
 }
 
 /*
- * A table's pages are not always read in the order of their numbers, so two lists of one key may overlap. *out_limit: the
- * TIDs before it are known to come next.
+ * Loads posting lists until p->tids begins with the next TIDs in order, which are those below *out_limit. Two lists of
+ * one key may overlap, because a table's pages are not always read in the order of their numbers.
  */
 static Status prepare_tids(Postings *p, uint64_t *out_limit)
 {

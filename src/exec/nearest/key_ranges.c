@@ -86,7 +86,7 @@ static bool is_before(const uint8_t *key, const uint8_t *other)
     return memcmp(key, other, END_BYTES) < 0;
 }
 
-/* The range's ends differ. */
+/* Splits a range of keys in two at the first bit in which its ends differ. The ends must not be equal. */
 static void halve(const Range *r, Range out[ENDS])
 {
     Range lower = *r, upper = *r;
@@ -177,7 +177,7 @@ static Status measure_keyless(Browser *b)
     return ST_OK;
 }
 
-/* ST_END: the query has no box, and the index is of no help. */
+/* Computes the bounding box of the query value. Returns ST_END if it has none, so that the index cannot help. */
 static Status take_query(Browser *b)
 {
     enum { SCRATCH_BYTES = 4096 };
@@ -193,6 +193,10 @@ static Status take_query(Browser *b)
     return st == ST_OK && !rect_exists(&b->query) ? ST_END : st;
 }
 
+/*
+ * Runs a best-first search: takes ranges and entries from a heap by their least possible distance, visits the ranges
+ * and measures the entries, until the nearest one left is beyond the bound.
+ */
 static Status browse(Browser *b)
 {
     Measured *m = b->m;

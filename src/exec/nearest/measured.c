@@ -113,7 +113,7 @@ typedef struct Batch {
     uint32_t n;
 } Batch;
 
-/* Into op->out. The batch keeps the rows that the snapshot sees. */
+/* Fetches the batch's rows into op->out, and removes from the batch those that the snapshot does not see. */
 static Status fetch(Measured *m, ScanMap *map, Batch *b)
 {
     Op *op = m->op;
@@ -193,7 +193,10 @@ static Status measure_batch(Measured *m, Batch *b, bool from_index)
     return ST_OK;
 }
 
-/* N1. The pass over the table comes last and meets each row once, so it need not remember any. */
+/*
+ * Measures, in batches, the rows that were not measured before (N1). Only rows from the index are remembered: the scan
+ * of the table comes last and meets each row once.
+ */
 static Status measure(Measured *m, const Tid *tids, size_t n, bool from_index)
 {
     const double rejected = NAN;

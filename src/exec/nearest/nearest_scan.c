@@ -121,7 +121,7 @@ static uint64_t next_k(const Measured *m)
 
 /* ---- choosing rows ---- */
 
-/* The heap whose first row is next; NULL: that is not known, or there is none. */
+/* Returns the heap whose first row comes next, or NULL if no row is left or more must be searched first. */
 static MinHeap *next_rows(NearestScan *s)
 {
     Measured *m = &s->rows;

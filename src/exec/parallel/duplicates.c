@@ -60,7 +60,10 @@ static Status make_room(Piece *p, uint64_t n)
     return ST_OK;
 }
 
-/* The slots of a piece lie between the home of its first tag and the first empty slot behind the home of its last. */
+/*
+ * Appends to `p` the entries of one table whose hash tags belong to `piece`. They lie between the home slot of the
+ * piece's first tag and the first empty slot after the home of its last.
+ */
 static Status add_slots(Piece *p, uint32_t table, uint32_t piece)
 {
     const Groups *g = p->search->tables[table].rows;
@@ -139,7 +142,7 @@ static bool are_duplicates(const Piece *p, const Entry *a, const Entry *b)
            (table->groups == NULL || tuples_rows_equal(table->groups, group_of(p, a), group_of(p, b), 0));
 }
 
-/* First a row, and when that has come what it points to. */
+/* Prefetches the entry's row or, if that `has_come` into the cache, the group and strings that it points to. */
 static void prefetch(const Piece *p, const Entry *e, bool has_come)
 {
     const DuplicateTable *table = &p->search->tables[e->table];

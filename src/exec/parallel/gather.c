@@ -74,7 +74,10 @@ static Status try_first_rows(void *arg, Worker *w)
     return w->number == 0 && worker_begin_morsel(w, &morsel) ? worker_next(w, &rows) : ST_OK;
 }
 
-/* *out_lacks is NULL if the first rows need no further value, or fail for another reason. */
+/*
+ * Runs the first rows on a temporary team, to find a scalar subquery that the leader must compute for the workers.
+ * *out_lacks is NULL if those rows need no further value, or fail for another reason.
+ */
 static Status run_trial(Op *op, const PhysicalSubplan **out_lacks)
 {
     COUNT_PATH(parallel_constants);
@@ -105,7 +108,10 @@ static Status compute_constants(Op *op)
     }
 }
 
-/* The pipeline runs as it always does until it first asks its source, which it does with all hash tables built. */
+/*
+ * Runs the pipeline until it first asks its source, by when all hash tables are built, and then creates the team.
+ * *out_team is NULL if the pipeline answers before that or a hash table has spilled.
+ */
 static Status make_team(Op *op, const Physical *consumer, Team **out_team)
 {
     Gather *g = op->state;
@@ -237,7 +243,7 @@ static Status next_round(Op *op)
     return ST_OK;
 }
 
-/* op->out stays NULL if the round has no more rows. */
+/* Outputs the next chunk that workers have buffered, in morsel order. op->out is NULL if the round has no more. */
 static Status give_kept(Op *op)
 {
     Gather *g = op->state;
@@ -260,7 +266,7 @@ static Status give_kept(Op *op)
 
 /* ---- the operator ---- */
 
-/* The parent's node, if workers can drop rows for it. */
+/* Returns the parent's node if workers should run it to drop most rows early, and otherwise NULL. */
 static const Physical *narrowing_consumer(const Op *op)
 {
     const Op *parent = op->parent;

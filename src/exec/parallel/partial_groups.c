@@ -117,7 +117,7 @@ static bool keys_read(KeyReader *r)
 
 /* ---- merging by the leader ---- */
 
-/* out_moved[group]: its number in `to`. */
+/* Merges `groups` into the aggregate `to`, and sets out_moved[group] to each one's number there. */
 static Status copy_groups(Op *to, Arena *arena, const Tuples *groups, uint32_t *out_moved)
 {
     AggregateState *s = to->state;

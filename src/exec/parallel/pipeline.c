@@ -86,7 +86,10 @@ static void check_index(Check *c, const CatIndex *x)
     }
 }
 
-/* Rows whose addresses are read are about to be changed or locked, or a cursor stands on them. */
+/*
+ * Clears c->safe unless a worker may run the scan. It may not if the rows' addresses are read, because those rows are
+ * about to be changed or locked, or a cursor stands on them.
+ */
 static void check_scan(Check *c, const Physical *node)
 {
     const PhysicalScan *scan = &node->u.scan;

@@ -208,7 +208,7 @@ static Status run_workers(Build *b, bool *out_complete)
     return ST_OK;
 }
 
-/* The table takes over the last tuples, and what the workers know about all of theirs. */
+/* Moves the workers' remaining tuples into the join's table, with their strings, NULL flags and key ranges. */
 static void take_shares(const Build *b)
 {
     JoinState *s = b->join;

@@ -195,7 +195,7 @@ static void withhold_session(ExecEnv *env)
     env->remote = NULL;
 }
 
-/* The leader's environment as a whole, with the worker's own share of what threads cannot use together. */
+/* Returns a copy of the leader's environment in which the worker has its own of all that threads cannot share. */
 static ExecEnv worker_env(Team *t, Worker *w)
 {
     const ExecEnv *env = t->leader->env;
@@ -317,7 +317,7 @@ typedef struct Run {
     void *arg;
 } Run;
 
-/* The hooks of the leader's Ctx belong to its thread. */
+/* Runs the task for worker `number`, and stops the team if it fails. Only the leader's thread may use its Ctx hooks. */
 static void run_task(void *arg, uint32_t number, bool by_caller)
 {
     const Run *run = arg;
@@ -374,7 +374,10 @@ Status team_run(Team *t, TeamTask *task, void *arg, bool *out_complete)
 
 /* ---- the end ---- */
 
-/* The pipeline ran once, whatever the number of morsels, and its workers side by side. */
+/*
+ * Adds a worker's EXPLAIN ANALYZE statistics to the leader's. The pipeline counts as one loop, whatever the number of
+ * morsels, and its time is averaged over the workers.
+ */
 static void add_figures(const Team *t, const Worker *w)
 {
     for (Op *op = w->top; op != NULL; op = op->child[0]) {

@@ -33,7 +33,7 @@ static uint64_t address_hash(Tid tid)
 
 /* ---- the scan ---- */
 
-/* A condition that is the same in every run is tested on the pages too. Rows that they leave undecided are kept. */
+/* Adds page predicates for a conjunct that is the same in every run. Rows that they leave undecided are kept. */
 static Status add_predicates(void *arg, const Expr *conjunct)
 {
     KeptRows *r = arg;

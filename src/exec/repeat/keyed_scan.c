@@ -97,7 +97,11 @@ static bool is_missing(void *arg, ColumnId id)
     return position_of(node, id) == node->n_columns;
 }
 
-/* Only for the first condition. The scan evaluates that for every row, so its sides neither fail nor see a row where they otherwise would not. */
+/*
+ * Returns whether the equality `e` compares an expression over the row with one over outer values, and describes it in
+ * *out. Use it only for the first condition: the scan evaluates that for every row, so computing its sides raises no
+ * new error and exposes no new row.
+ */
 static bool as_computed_key(const Physical *node, const Expr *e, Key *out)
 {
     const bool turned = (e->args[0]->facts & EXPR_HAS_EXEC_PARAM) != 0;

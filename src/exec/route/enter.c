@@ -9,7 +9,9 @@
 #include "catalog/many_tables.h"
 #include "exec/route/route.h"
 
-/* The router holds the result until it ends. *out NULL: the table has been dropped. */
+/*
+ * Loads the current definition of a table, which the router holds until it ends. *out is NULL if it has been dropped.
+ */
 static Status load(Router *r, Oid oid, CatRelation **out)
 {
     Exec *e = r->op->exec;
@@ -46,7 +48,9 @@ static Status make_room(Router *r)
     return ST_OK;
 }
 
-/* `number` may be the one behind the last. A partitioned table has no list of partitions afterwards. */
+/*
+ * Stores `rel` as member `number`, which may be one past the last. A partitioned table's list of partitions is unset.
+ */
 static Status set_member(Router *r, uint32_t number, uint32_t parent, const CatRelation *rel)
 {
     Exec *e = r->op->exec;

@@ -18,7 +18,9 @@ void target_adopt_writer(WriteTarget *t, Writer *w)
     w->after_events |= w->adopts && (w->after_events & TRIGGER_UPDATE) != 0 ? TRIGGER_INSERT : 0;
 }
 
-/* The batch's rows in the layout of the row source. */
+/*
+ * Returns a view of the batch's rows in the layout of the row source, that is, of the table that the statement names.
+ */
 static const Chunk *named_rows(const Batch *b)
 {
     const WriteTarget *t = b->writer->placed;
@@ -104,7 +106,7 @@ static Status fire_before_delete(Batch *b, Tid tid, TxnRowResult *out_result, Ti
     return *out_result == TXN_ROW_OK ? hooks->before_row(hooks->arg, &change, &b->arena, NULL, &b->skipped) : ST_OK;
 }
 
-/* Rows that reference this one are to follow its key. */
+/* Reports the deletion of a moved row to AFTER triggers, and to foreign keys, whose rows must follow its new key. */
 static Status tell_moved(Batch *b, Tid tid)
 {
     Writer *w = b->writer;

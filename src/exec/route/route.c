@@ -242,6 +242,10 @@ static const Chunk *with_input(Routing *r, const Chunk *new_rows)
     return r->row;
 }
 
+/*
+ * Computes the next rows of an INSERT and finds their partitions, up to the first row that has none. Sorts them by
+ * partition unless RETURNING, ON CONFLICT or a trigger could observe their order.
+ */
 static Status deal_new_rows(Routing *r)
 {
     const PhysicalModify *plan = &r->op->node->u.modify;
@@ -268,7 +272,10 @@ static Status deal_new_rows(Routing *r)
     return any_order ? sort_array(r->op->exec->cx, r->sorted, r->n_rows, sizeof *r->sorted, by_member, NULL) : ST_OK;
 }
 
-/* A row of MERGE that matches nothing goes to the named table, whose INSERT clauses route it. */
+/*
+ * Finds the table of each input row of an UPDATE, DELETE or MERGE by its TID. A row of MERGE that matches nothing goes
+ * to the named table, whose INSERT clauses route it.
+ */
 static Status deal_old_rows(Routing *r)
 {
     const Physical *node = r->op->node;
@@ -319,7 +326,7 @@ static Status report_stray(Routing *r)
     return err_set(r->op->exec->cx->err, ST_INTERNAL, "a partition key has changed its value");
 }
 
-/* One piece of work on the input. *out_giver: the target that has output, if any. */
+/* Does one piece of work: steps or feeds a target, or routes more input. *out_giver is a target that has output. */
 static Status advance(Routing *r, WriteTarget **out_giver)
 {
     ExecAnswer answer = EXEC_INPUT;

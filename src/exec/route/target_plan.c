@@ -85,8 +85,9 @@ static Status translate_generated(const Translation *x, PhysicalModify *io)
 }
 
 /*
- * `given` are the columns with values of the statement, and `from` is where the named table's generated ones are found.
- * A value for a column that the member generates is left out.
+ * Builds the list of columns to set, in the member's attribute numbers. `given` are the columns for which the statement
+ * has values, and `from` has the named table's generated ones. A value for a column that the member generates is left
+ * out.
  */
 static Status translate_set(const Translation *x, const PhysicalModify *from, const PhysicalModifyColumn *given,
                             uint32_t n_given, const PhysicalModifyColumn **out_set, uint32_t *out_n)
@@ -225,7 +226,10 @@ static Status translate_returning(const Translation *x, ExprLayout layout, Physi
     return compile(x, &layout, &io->returning);
 }
 
-/* `io` is a copy of `from` whose values are settled; `given` names their columns. */
+/*
+ * Rewrites `io`, a copy of `from` whose values are final, for the member's table: its columns, checks, ON CONFLICT and
+ * RETURNING. `given` names the columns of the values.
+ */
 static Status translate(const Translation *x, const PhysicalModify *from, const PhysicalModifyColumn *given,
                         PhysicalModify *io)
 {
@@ -275,6 +279,7 @@ PhysicalModify target_values_only(const PhysicalModify *insert)
                             .n_set = insert->values.n};
 }
 
+/* Rewrites a MERGE for the member's table. Its INSERT actions only compute values, which are routed afterwards. */
 static Status translate_merge(const Translation *x, PhysicalMergeInto *io)
 {
     PhysicalWhen *whens = arena_copy(x->arena, io->whens, io->n_whens * sizeof *whens);
@@ -315,7 +320,7 @@ static const PhysicalModify *origin(const Physical *top, LogicalModifyKind kind)
     return &top->u.modify;
 }
 
-/* The values are the first columns of the row source, as they are. */
+/* Builds the INSERT of a target. Its values are the first columns of the row source, unchanged. */
 static Status translate_insert(const Translation *x, const PhysicalModify *from, PhysicalModify *out)
 {
     const CatRelation *named = x->h->members[0].rel;

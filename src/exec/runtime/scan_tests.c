@@ -76,6 +76,7 @@ static HeapPredicate range_end(HeapTest test, int64_t key, size_t bytes)
     return (HeapPredicate){.test = (uint8_t)test, .order = HEAP_SIGNED, .value = {.i64 = value, .state = HEAP_PRESENT}};
 }
 
+/* Converts a runtime filter into page predicates on the scan's column, and returns their number. */
 static uint32_t make_tests(const Op *scan, const RuntimeLink *link, HeapPredicate out[TESTS_PER_FILTER])
 {
     COUNT_PATH(runtime_filter_tested);

@@ -93,7 +93,10 @@ static inline UInt128 number_of(const Vector *v, uint32_t row, bool numeric)
     }
 }
 
-/* The least string with that number, or the least beyond all that have it. */
+/*
+ * Stores the least string whose prefix is `number` if `is_lower`, and otherwise the least string beyond all those.
+ * Returns false if there is none.
+ */
 static bool put_string(UInt128 number, bool is_lower, HeapValue *out)
 {
     char bytes[PREFIX_BYTES];

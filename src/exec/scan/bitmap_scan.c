@@ -112,7 +112,7 @@ static Status list_page(Op *op, BitmapScan *s, PageId page)
                                               HEAP_SLOTS_MAX, s->page_tids, &s->n_page_tids));
 }
 
-/* *out_tid is TID_NONE at the end. */
+/* Returns the next TID of the set, expanding lossy pages, and whether it needs a recheck. It is TID_NONE at the end. */
 static Status next_tid(Op *op, BitmapScan *s, Tid *out_tid, bool *out_recheck)
 {
     *out_tid = TID_NONE;
@@ -153,6 +153,7 @@ static Status fetch_row(Op *op, BitmapScan *s, Tid tid, bool recheck, bool *out_
     return scan_fetch(op, scan, recheck ? &s->map : &s->lean, tid, &s->strings, op->out, s->n, out_found);
 }
 
+/* Fills op->out with the next visible rows of the set, and marks those that need a recheck. */
 static Status fetch_rows(Op *op, BitmapScan *s)
 {
     Chunk *out = op->out;

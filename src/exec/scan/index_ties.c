@@ -48,7 +48,7 @@ Status index_ties_open(Op *op, const IndexRanges *ranges, IndexTies **out)
     return sorter_open(&t->sorter, op, &tid_type, 1, &t->order, 1, e->env->work_mem_bytes);
 }
 
-/* Into t->row and cx->arena. *out_found false: the snapshot does not see the row. */
+/* Fetches the indexed columns into t->row and cx->arena. *out_found is false if the snapshot does not see the row. */
 static Status fetch_row(IndexTies *t, Tid tid, bool *out_found)
 {
     const Exec *e = t->op->exec;
@@ -66,7 +66,7 @@ static Status fetch_row(IndexTies *t, Tid tid, bool *out_found)
     return ST_OK;
 }
 
-/* The key is empty if the snapshot does not see the row. */
+/* Computes the untruncated index key of the row at `tid`. The key is empty if the snapshot does not see the row. */
 static Status make_whole_key(IndexTies *t, Tid tid, Str *out_key)
 {
     Ctx *cx = t->op->exec->cx;

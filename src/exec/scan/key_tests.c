@@ -88,7 +88,7 @@ typedef struct Gap {
     BTreeBytes leading;        /* its key before the tested column */
 } Gap;
 
-/* The length of column k, with which `rest` begins (cat_key_append); 0: it is malformed. */
+/* Returns the encoded length of key column `k`, with which `rest` begins (cat_key_append), or 0 if it is malformed. */
 static inline size_t column_length(const KeyTests *t, uint32_t k, BTreeBytes rest)
 {
     const CatKeyColumn *column = &t->index->columns[k];

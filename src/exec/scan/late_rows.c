@@ -128,7 +128,9 @@ static Tid address_of(const LateRows *r, const Source *s, uint32_t at)
     return (Tid){load_u64(vec_at(addresses, row))};
 }
 
-/* The scan may have read only an index, or so much that the pages have left the pool. */
+/*
+ * Prefetches the pages of the next `n` rows. The scan may have read only an index, or so much that they were evicted.
+ */
 static Status read_ahead(const LateRows *r, const Source *s, uint32_t n)
 {
     Tid tids[CHUNK_ROWS];

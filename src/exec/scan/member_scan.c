@@ -177,6 +177,7 @@ static Status read_on(Op *op, Head *head)
 
 /* ---- one after the other ---- */
 
+/* Outputs the next chunk of the current member, and moves on to the next member when that one ends. */
 static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     Head *head = &s->current;

@@ -303,7 +303,10 @@ static Status sum_differences(Op *op, PastScan *s)
 
 /* ---- giving rows ---- */
 
-/* Of the present rows at hand, gives those that were there at the moment too. */
+/*
+ * Outputs those of the selected present rows that also existed at the past moment. Rows whose differences may have
+ * spilled are set aside for a later pass.
+ */
 static Status pass_present(PastScan *s, uint16_t *sel, uint32_t n)
 {
     uint32_t n_passed = 0, n_aside = 0;
@@ -384,7 +387,7 @@ static Status begin_part(Op *op, PastScan *s)
     return rows[PRESENT] != NULL ? rows_read_begin(rows[PRESENT], &s->reader) : ST_OK;
 }
 
-/* After the child's last row. The output may be empty. */
+/* Continues after the child's last row, with the rows set aside and those deleted since. The output may be empty. */
 static Status give_rest(Op *op, PastScan *s, ExecAnswer *out_answer)
 {
     Chunk *page = NULL;

@@ -53,7 +53,7 @@ static Status open_reader(Op *op, SourceScan *s)
     return s->table->source->open(op->exec->cx, s->table, &request, &s->reader);
 }
 
-/* op->out is NULL after the last part. */
+/* Reads the source's next chunk into op->out, moving on to further parts. op->out is NULL after the last part. */
 static Status read_chunk(Op *op, SourceScan *s)
 {
     const TableSource *source = s->table->source;

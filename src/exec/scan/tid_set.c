@@ -55,7 +55,7 @@ static void radix_pass(const Tid *from, Tid *to, size_t n, unsigned shift)
     }
 }
 
-/* One pass for each byte in which the TIDs differ: three or four for most tables. */
+/* Sorts the TIDs with one radix pass for each byte in which they differ: three or four for most tables. */
 static Status radix_sort(TidSet *s)
 {
     COUNT_PATH(bitmap_radix_sort);

@@ -74,7 +74,10 @@ static Status record_absence(Op *op, const CatRelation *rel, Tid tid)
     return ST_OK;
 }
 
-/* The client may name a page that the table lacks. The recheck compares the group, if the ctid has one. */
+/*
+ * Adds the TID that a user's ctid names, if any: it may name a page that the table lacks. The recheck compares the
+ * group, if the ctid has one.
+ */
 static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *io_set)
 {
     const Exec *e = op->exec;
@@ -155,7 +158,10 @@ static Status collect_or(Op *op, const TidSource *source, void *state, TidSet *i
     return ST_OK;
 }
 
-/* Once nothing is left, the other members need not be read: a new row would also enter a range that was. */
+/*
+ * Adds the intersection of the members' sets. Once it is empty, the other members are skipped. That is safe under
+ * SERIALIZABLE, because a new matching row would also enter a range that was read.
+ */
 static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
     COUNT_PATH(bitmap_and);

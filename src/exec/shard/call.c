@@ -85,6 +85,7 @@ typedef struct Pass {
     GroupList *groups;
 } Pass;
 
+/* Feeds p->group its rows of the chunk or, if p->groups is set, only lists the groups that own the rows' keys. */
 static Status pass_chunk(const Pass *p, const Chunk *rows)
 {
     const ExecRemote *remote = p->call->op->exec->env->remote;

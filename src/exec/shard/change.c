@@ -62,7 +62,10 @@ static STATUS seals_once(Op *op, const PhysicalCall *call, bool *out)
     return ST_OK;
 }
 
-/* An AFTER trigger, also one that a cascade fires, may read any group, and must find all changes of the statement there. */
+/*
+ * Returns whether the statement may fire an AFTER row trigger, also through a cascade. Such a trigger may read any
+ * group, and must find all changes of the statement there.
+ */
 static bool may_fire_after(const LogicalStatement *l)
 {
     const Logical *root = l->query->root;

@@ -108,7 +108,9 @@ static uint32_t command_of(Txn *t)
     return view.command;
 }
 
-/* `key` names the old row; `which` is the third field of the head. */
+/*
+ * Serializes one change (copies.h). `key` is the index that identifies the old row, and `which` the head's third field.
+ */
 static STATUS put_change(Writer *w, const HeapValue *old_row, const HeapValue *new_row, const CatIndex *key,
                          uint32_t which, StrBuf *out)
 {

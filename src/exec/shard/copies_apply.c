@@ -82,7 +82,7 @@ static bool take_value(PhysType phys, Str *io, HeapValue *out)
     return true;
 }
 
-/* Omitted columns of the physical row stay as they are. */
+/* Decodes a serialized row into the physical row `io_row`. Omitted columns stay as they are. */
 static STATUS take_row(const Series *s, Str bytes, HeapValue *io_row)
 {
     const CatRelation *rel = s->writer.rel;
@@ -289,7 +289,7 @@ static STATUS change_row(Series *s, Change *c)
     return result == TXN_ROW_OK ? write_tell(w, s->old_row, NULL) : missing(s);
 }
 
-/* The INSERTs that stand from *io_at on, together. */
+/* Inserts the consecutive INSERT changes from *io_at on as one batch, and advances *io_at. */
 static STATUS insert_rows(Series *s, size_t *io_at)
 {
     Writer *w = &s->writer;

@@ -103,8 +103,9 @@ static Status start(Op *op, Gather *s, uint32_t i)
 static Status fill(Op *op, Gather *s, uint32_t i);
 
 /*
- * A row of any group may need the key that has failed, so all groups run the fragment. No row gets past that key. So a
- * fragment that was made for one group gives the same in each, and only the first counts. It must not insert in each.
+ * Chooses the groups when computing the key has failed. A row of any group may need that key, so all groups run the
+ * fragment. No row gets past the key, so a fragment that was made for one group gives the same in each, and only the
+ * first counts. A fragment that would insert in each fails at once instead.
  */
 static Status begin_without_key(Op *op, Gather *s, const Error *failure)
 {
@@ -264,7 +265,10 @@ static bool comes_before(const LogicalRemote *l, const Stream *a, const Stream *
     return false;
 }
 
-/* A chunk ends where one of a group does: which row comes next depends on that group's next chunk. */
+/*
+ * Merges the groups' sorted rows into the next chunk. It ends where a group's chunk does, because the next row depends
+ * on that group's next chunk.
+ */
 static Status next_in_order(Op *op, Gather *s, bool *out_has_rows)
 {
     COUNT_PATH(remote_merged);

@@ -71,7 +71,7 @@ static bool make_room(OpCall *c)
     return c->late != NULL;
 }
 
-/* An expression of the type, or else a condition, that fails with the message. */
+/* Builds an expression of `type`, or a condition if that is NULL, whose evaluation fails with `message`. */
 static Status make_raiser(OpCall *c, const char *message, const ValueType *type, const Expr **out)
 {
     const ExprBuilder b = {.cx = c->op->exec->cx, .arena = &c->arena, .registry = c->op->exec->env->registry};

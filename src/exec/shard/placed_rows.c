@@ -132,7 +132,10 @@ STATUS placed_check_moved(Batch *b)
                                   w->target->name);
 }
 
-/* The row's own foreign keys are checked in the group that stores it. */
+/*
+ * Reports a row that moves to another shard to triggers and to the foreign keys that reference it. Its own foreign keys
+ * are checked in the group that stores it.
+ */
 static STATUS tell_relocated(Batch *b, HeapValue *old_row)
 {
     Writer *w = b->writer;

@@ -269,7 +269,7 @@ static STATUS lane_start(Route *r, Lane *l)
     return lane_failed(r, l, r->remote->start(l->run, &how));
 }
 
-/* The own group works last, while the others do. */
+/* Starts the fragment in the batch's groups. The own group comes last, so that it works while the others do. */
 static STATUS start_batch(Route *r, bool is_last)
 {
     Lane *own = NULL;
@@ -306,7 +306,9 @@ static STATUS first_lane(Route *r, Lane **out_first)
     return ST_OK;
 }
 
-/* The batch is over unless it gives rows. Without RETURNING it gives none. */
+/*
+ * Waits for the groups and merges their next RETURNING rows. The batch ends when there are none, as without RETURNING.
+ */
 static STATUS collect(Route *r)
 {
     Chunk *c = r->merged;

@@ -37,7 +37,7 @@ static Status merge_append_open(Op *op)
     return op_new_chunk(op, op->node->types, op->node->n_columns, &op->out);
 }
 
-/* The side whose row comes next. */
+/* Returns the side whose current row sorts first. The left one wins a tie. */
 static MergeSide *next_side(const Op *op, MergeAppend *s)
 {
     const PhysicalSort *sort = &op->node->u.sort;
@@ -79,6 +79,9 @@ static Status copy_run(Op *op, MergeAppend *s, MergeSide *side)
     return ST_OK;
 }
 
+/*
+ * Asks for input until each side has rows or has ended, and then outputs merged rows until one side's chunk is used up.
+ */
 static Status merge_append_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     MergeAppend *s = op->state;

@@ -44,6 +44,7 @@ static bool is_passed(const Physical *p, uint32_t column)
 
 /* ---- life ---- */
 
+/* Opens the hash table, the row stores and the spill partitions, and fills in the column types `wide` and `results`. */
 static Status open_stores(Op *op, HashedWindow *s, ValueType *wide, ValueType *results)
 {
     const PhysicalWindow *w = s->node;
@@ -162,7 +163,9 @@ static Status spread_groupless(HashedWindow *s, const uint16_t *sel, uint32_t *i
     return n_outside > 0 ? spread_add(&s->spread, 0, s->columns, s->hashes, s->outside, n_outside) : ST_OK;
 }
 
-/* Wide rows, in s->columns. */
+/*
+ * Adds the selected rows of s->columns to their partitions' aggregates and stores them. Spills rows that get no group.
+ */
 static Status collect(Op *op, HashedWindow *s, const uint16_t *sel, uint32_t n)
 {
     const PhysicalWindow *w = s->node;
@@ -265,6 +268,7 @@ static void give_page(Op *op, const HashedWindow *s, const Chunk *page)
     op->out->sel = NULL;
 }
 
+/* Collects all input, and then outputs the stored rows with their results, one pass for each spilled part. */
 static Status hashed_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     HashedWindow *s = op->state;

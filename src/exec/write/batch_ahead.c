@@ -14,7 +14,7 @@ static bool has_keys_at_hand(const Writer *w, const HeapValue *row)
     return true;
 }
 
-/* A key that cannot be made fails again when its row is written. */
+/* Lists the index keys of `n` new rows for prefetching. Errors are ignored: they recur when the row is written. */
 static void list_keys(Batch *b, unsigned index, uint32_t from, uint32_t n, EntryList *io_keys)
 {
     Writer *w = b->writer;

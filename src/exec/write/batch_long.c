@@ -36,7 +36,10 @@ static bool is_foreign(const Batch *b, const Vector *v, uint32_t i, uint32_t att
            (b->old == NULL || !long_ref_names(vec_at(v, number), old_value(b, i, attribute)));
 }
 
-/* The rows that keep their own value keep their reference, also where other rows of the batch get another value. */
+/*
+ * Replaces *io_values by a copy in which references from other rows or columns are read. A row that keeps its own value
+ * keeps its reference, even where other rows of the batch get another value.
+ */
 static STATUS read_foreign(Batch *b, uint32_t attribute, const Vector **io_values)
 {
     const Vector *from = *io_values;

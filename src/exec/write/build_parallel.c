@@ -161,7 +161,7 @@ Status build_parts_read(Build *b)
 
 /* ---- life ---- */
 
-/* b->parts stays NULL if the table is too small to share, or memory is short. */
+/* Creates the team and a part for each worker. b->parts stays NULL if the table is too small or memory is short. */
 static Status make_parts(Build *b)
 {
     Arena *arena = &b->exec->arena;

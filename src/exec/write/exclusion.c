@@ -26,7 +26,10 @@ typedef struct Check {
 
 /* ---- the row ---- */
 
-/* *out_applies false: the row is not in the index, or has a NULL, which satisfies no operator. */
+/*
+ * Computes the row's values of the constraint's columns. *out_applies is false if the row is not in the index or has a
+ * NULL, which satisfies no operator.
+ */
 static Status read_values(Check *c, const HeapValue *row, bool *out_applies)
 {
     Writer *w = c->w;
@@ -207,7 +210,10 @@ static Status find_rival(Check *c, TxnRival *out_rival)
     return ST_OK;
 }
 
-/* The snapshot keeps purge away from the long values of a row that is deleted meanwhile. Each round is another's end. */
+/*
+ * Searches for a conflicting row. With `waits`, it waits for an undecided transaction and searches again. A fresh
+ * snapshot keeps purge away from the long values of a row that is deleted meanwhile.
+ */
 static Status find_decided_rival(Check *c, bool waits, TxnRival *out_rival)
 {
     Writer *w = c->w;

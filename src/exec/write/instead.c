@@ -164,7 +164,7 @@ static STATUS choose_action(const Instead *s, Action **out_action)
     return ST_OK;
 }
 
-/* new_row is the old row with what the statement sets; for DELETE that is nothing. */
+/* Computes the old and the new row. The new one is the old one with what the statement sets, for DELETE nothing. */
 static STATUS make_rows(Action *action, Instead *s)
 {
     const PhysicalModify *plan = action->plan;
@@ -251,6 +251,7 @@ static STATUS give(Op *op, Instead *s, Action *action, ExecAnswer *out_answer)
     return ST_OK;
 }
 
+/* Fires the INSTEAD OF triggers for the input rows one by one, and outputs each RETURNING row as it comes. */
 static Status instead_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     Instead *s = op->state;

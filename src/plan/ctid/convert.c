@@ -45,7 +45,7 @@ bool ctid_const_fits(const CtidOrigin *origin, const Expr *e)
     return has_form(ctid, origin->is_marked) && ctid_complete_marks(ctid) == ctid;
 }
 
-/* The other form of a ctid of this table. False: the table lacks the page. */
+/* Converts a ctid of `rel` from marked to plain or back. Returns false if it can name no row of the table. */
 static bool other_form(const CatRelation *rel, uint64_t ctid, uint64_t *out)
 {
     StoreObject *table = txn_table_object(rel->table);
@@ -111,7 +111,7 @@ static Status copy_bytes(FnCtx *fx, Str bytes, Arena *heap, StrView *out)
     return ST_OK;
 }
 
-/* A text that is not how a tid prints equals no ctid's text, and stays. */
+/* Converts a ctid in text form. A text that is not how a tid prints equals no ctid's text, and stays unchanged. */
 static Status convert_text(FnCtx *fx, const Converter *c, Arena *heap, StrView *io)
 {
     const Str text = strview_str(io);

@@ -203,7 +203,7 @@ static bool is_own(const Forms *f, const CtidOrigin *o)
     return o != NULL && o != &f->mixture && o != &f->beside;
 }
 
-/* The origin of a value that comes from either. */
+/* Returns the origin of a value that may come from `a` or from `b`. */
 static CtidOrigin *either(Forms *f, CtidOrigin *a, CtidOrigin *b)
 {
     if (a == b) {
@@ -376,7 +376,7 @@ static Status check_operands(Forms *f, const Expr **io)
     return own != NULL ? expr_with_args(&f->c.p.b, e, args.v, io) : ST_OK;
 }
 
-/* A comparison of rows, or a simple CASE. */
+/* Adds ctid conversions to the pairs that a row comparison or a simple CASE compares. */
 static Status rewrite_pairs(Forms *f, const Expr **io)
 {
     const Expr *e = *io, **args = arena_copy(f->c.p.b.arena, e->args, e->nargs * sizeof *args);
@@ -436,7 +436,10 @@ static Status convert_operands(Forms *f, const Expr *link, Exprs *io_left, Logic
     return ST_OK;
 }
 
-/* A tid is converted only where the result has the other side's values. Elsewhere its form is checked. */
+/*
+ * Adds ctid conversions to the inputs of a set operation. A tid is converted only where the result has the other side's
+ * values. Elsewhere its form is checked.
+ */
 static Status convert_sides(Forms *f, Logical *io)
 {
     const LogicalSetKind kind = io->kind == LOGICAL_SET_OPERATION ? io->u.set_operation.kind
@@ -527,7 +530,7 @@ static Status rewrite_list(Forms *f, LogicalExprs *io)
 
 static Status copy_surveyed(Forms *f, const LogicalStatement **io);
 
-/* A fragment chooses its form by itself, and the pages of its tables are not known here. */
+/* Records the origins of a fragment's ctids. It chooses their form itself, and its tables' pages are not known here. */
 static Status note_fetched(Forms *f, const Logical *l)
 {
     const LogicalStatement *s = l->u.remote->call.fragment->statement;
@@ -543,7 +546,7 @@ static Status note_fetched(Forms *f, const Logical *l)
     return ST_OK;
 }
 
-/* tree_map leaves out the expressions of operators that call fragments. */
+/* Copies and rewrites the expressions of an operator that calls a fragment, which tree_map leaves out. */
 static Status copy_call(Forms *f, Logical *io)
 {
     if (io->kind == LOGICAL_REMOTE) {

@@ -190,7 +190,9 @@ static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggre
     }
 }
 
-/* FILTER becomes a CASE, so the argument is not evaluated for the rows that it leaves out. */
+/*
+ * Returns the value to aggregate. FILTER becomes a CASE, so the argument is not evaluated for the rows that it rejects.
+ */
 static Status aggregate_argument(const Shaper *s, const Expr *call, const Expr **out)
 {
     const ExprAggregate *a = call->u.aggregate;
@@ -287,6 +289,7 @@ static Status separate_distinct(const Shaper *s, DeltaLeaf *io)
     return all != NULL ? column_exprs(s, &all->columns, &io->input.outputs) : ST_OK;
 }
 
+/* Adds the aggregate `l` to the shape as a grouping leaf, or records the obstacle that prevents that. */
 static Status add_aggregate(const Shaper *s, const Logical *l)
 {
     const LogicalAggregate *a = &l->u.aggregate;

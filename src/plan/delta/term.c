@@ -148,7 +148,7 @@ static Status make_input(Rewriter *r, const LogicalColumns *columns, const Delta
     return concat(r, columns, &(LogicalColumns){&weight, 1}, &(*out)->columns);
 }
 
-/* A projection that also passes on the weights from number `first` on. */
+/* Builds a projection of `exprs` that also passes on the weights from number `first` on. */
 static Status make_project(Rewriter *r, Logical *child, const LogicalColumns *columns, const Expr *const *exprs,
                            uint32_t first, Logical **out)
 {
@@ -204,7 +204,7 @@ static bool has_replaced(const Rewriter *r, const Logical *l)
                                  has_replaced(r, l->right);
 }
 
-/* The change of one side's unmatched rows, with NULL in the columns of the other side. */
+/* Builds the change of one side's unmatched rows, with NULL in the columns of the other side. */
 static Status rewrite_unmatched(Rewriter *r, uint32_t number, Logical **out)
 {
     const DeltaLeaf *leaf = &r->shape->leaves[number];
@@ -229,7 +229,7 @@ static Status rewrite_unmatched(Rewriter *r, uint32_t number, Logical **out)
     return make_project(r, rows, &all, v, first, out);
 }
 
-/* Of a UNION ALL, a term has only the side that has its changes. */
+/* Rewrites a UNION ALL as only its `side`, the one that has the term's changes. */
 static Status rewrite_side(Rewriter *r, const Logical *l, const Logical *side, Logical **out)
 {
     const uint32_t first = r->n_weights;
@@ -297,7 +297,10 @@ bool delta_can_restrict(const DeltaLeaf *grouping)
     return true;
 }
 
-/* A join by "=" and IS NULL, which an index can serve; IS NOT DISTINCT FROM would read the whole table. */
+/*
+ * Joins *io with the wanted keys. It uses "=" and IS NULL, which an index can serve; IS NOT DISTINCT FROM would read
+ * the whole table.
+ */
 static Status restrict_to_keys(Rewriter *r, Logical **io)
 {
     const DeltaTerm *term = r->term;

@@ -45,7 +45,10 @@ typedef struct Limit {
     bool is_high, is_low; /* end <= bound; end >= bound */
 } Limit;
 
-/* `placed` is `cond` as the loop evaluates it. *out stays empty unless the comparison follows the order in which values are sorted. */
+/*
+ * Describes `cond` as a limit of a band, if it compares the join's sides in the order in which values are sorted.
+ * Otherwise *out stays empty. `placed` is `cond` as the loop evaluates it.
+ */
 static Status limit_of(Group *g, const JoinTree *t, const Expr *cond, const Expr *placed, Limit *out)
 {
     const int strategy = placed->kind == cond->kind && join_comparison(cond) != 0 ? join_comparison(placed) : 0;
@@ -205,8 +208,9 @@ static Status may_be_read_whole(const Group *g, const Leaf *leaf, bool *out)
 }
 
 /*
- * A hash join computes its keys first. The loop may have kept an equality that can fail behind another condition, so that stays one.
- * *out_pairs is how many of `right_rows` agree with one left row in the keys.
+ * Collects the equalities that a fallback hash join may use as keys. It computes its keys first, so an equality that
+ * can fail behind another condition stays a condition. *out_pairs is how many of `right_rows` agree with one left row
+ * in the keys.
  */
 static Status safe_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, double right_rows, JoinKeys *out,
                         double *out_pairs)
@@ -242,8 +246,9 @@ static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *lo
 }
 
 /*
- * The plan is trusted until a look-up costs far more than planned, or so much that the planned ones would cost far more
- * than the hash join. An index that serves a condition beside the keys spares each look-up the tests of `pairs`.
+ * Computes the limits at which a loop switches to its hash join. The plan is trusted until a look-up costs far more
+ * than planned, or so much that the planned ones would cost far more than the hash join. An index that serves a
+ * condition beside the keys spares each look-up the tests of `pairs`.
  */
 static PhysicalChange price_change(const Physical *loop, double lookups, double pairs)
 {

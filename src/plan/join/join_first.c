@@ -63,7 +63,10 @@ static bool stands_alone(const Leaf *l)
     return l->needs == 0 && l->kind == LOGICAL_INNER && l->outer.params.n == 0;
 }
 
-/* The loop tests the conditions between the two leaves once more. */
+/*
+ * Finds the leaf of at most one row that gives the value from which the sort key measures a distance, and adds the
+ * conditions between the two leaves to io->conds. The loop tests those once more.
+ */
 static Status find_giver(const Group *g, const Expr *key, Lead *io)
 {
     uint64_t leaves = 0;
@@ -82,7 +85,7 @@ static Status find_giver(const Group *g, const Expr *key, Lead *io)
     return ST_OK;
 }
 
-/* How many of the leading keys are of this leaf alone, or the distance from its giver? */
+/* Counts the leading sort keys that use only this leaf, or are its distance from the giver's value. */
 static Status keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io, uint32_t *out)
 {
     const bool is_by_distance = o->n > 0 && !g->p->settings->only_plain_nearest && nearest_may_order(o->keys[0]);

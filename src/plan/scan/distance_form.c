@@ -64,7 +64,7 @@ static FormStep step_of_cast(const Expr *e)
     return (FormStep){.op = rounds ? FORM_ROUND : FORM_CAST, .value = scale};
 }
 
-/* The built-in call as a function of its argument `x`. */
+/* Returns the built-in call `e` as a step on its argument number `x`, or FORM_NONE if it is no known step. */
 static FormStep step_of(const Expr *e, uint32_t x)
 {
     if (e->op == EXPR_FORM_CAST_EXPLICIT || e->op == EXPR_FORM_CAST_IMPLICIT || e->op == EXPR_FORM_REP) {
@@ -81,7 +81,10 @@ static FormStep step_of(const Expr *e, uint32_t x)
     return (FormStep){.op = FORM_NONE};
 }
 
-/* A call of an extension's function by its name has a row of its own, and the function may have been replaced. */
+/*
+ * Returns whether `e` is a chain of steps down to a distance, and stores them from `depth` on. Functions must be the
+ * built-in ones: a call of an extension's function by name has its own row, and may have been replaced.
+ */
 static bool find_distance(const Expr *e, uint32_t depth, DistanceForm *io)
 {
     const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
@@ -178,7 +181,7 @@ static bool has_positive_argument(const DistanceForm *f, uint32_t step)
     return others.high < 0;
 }
 
-/* 1: the step never falls; -1: it never rises; 0: neither is known, or it has no effect. */
+/* Returns 1 if the step never falls, -1 if it never rises, and 0 if neither is known or it has no effect. */
 static int direction_of(const DistanceForm *f, uint32_t step, bool may_be_negative)
 {
     const double c = f->steps[step].value;

@@ -51,7 +51,7 @@ static bool can_fetch_again(const Physical *n)
     return can;
 }
 
-/* `rows` are read for those that the LIMIT returns. */
+/* Returns whether late fetching pays for `source`, of which `rows` are read for those that the LIMIT returns. */
 static bool suits(const Choice *c, Physical *source, double rows)
 {
     double fetch_cost = 1, all_pages = 0, cold = 0;

@@ -103,7 +103,7 @@ static Placed place(const Search *s, const PruneTerm *t, const ValueType *from, 
     return placed;
 }
 
-/* `prefix`, then the value unless it is NULL, then the byte `last` unless it is negative. */
+/* Builds a partition key from `prefix`, then `value` unless it is NULL, then the byte `last` unless it is negative. */
 static Status make_key(Search *s, Str prefix, const Placed *value, int last, Str *out)
 {
     StrBuf *key = &s->x->scratch;
@@ -177,7 +177,9 @@ static Status narrow(Search *s, const PruneTerm *t, Str prefix, KeyInterval *io)
     return ST_OK;
 }
 
-/* The first `column` key columns are `prefix`; inequalities may bound the next. */
+/*
+ * Keeps the partitions whose first `column` key columns can equal `prefix`, and whose next can pass the inequalities.
+ */
 static Status keep_interval(Search *s, uint32_t column, Str prefix)
 {
     const bool is_point = column == s->p->key.n_keys;
@@ -311,7 +313,7 @@ static Status new_set(Pruning *x, const CatPartitioning *p, uint64_t **out)
     return *out != NULL ? ST_OK : ctx_nomem(x->cx, set_words(p) * sizeof **out);
 }
 
-/* `io_excluded` has a flag for each listed value of the table. */
+/* Sets the flag of `value` in `io_excluded`, which has one for each listed value of the table. */
 static Status exclude_value(Search *s, const PruneTerm *t, const ValueType *type, const ExprValue *value,
                             bool *io_excluded)
 {
@@ -329,7 +331,7 @@ static Status exclude_value(Search *s, const PruneTerm *t, const ValueType *type
     return ctx_poll(s->x->cx);
 }
 
-/* A NULL key passes only the comparison with an empty list. */
+/* Excludes the listed values of a false equality or list. A NULL key passes only the comparison with an empty list. */
 static Status exclude_term(Search *s, const PruneTerm *t, bool *io_excluded, bool *io_keeps_null)
 {
     const PruneValue *given = &s->x->values[t->value];

@@ -92,7 +92,7 @@ static Status choose_members(Scanning *s, const Exprs *conds)
     return never ? ST_OK : members_prune(p->cx, &s->plan, values, NULL, s->chosen, &s->n_chosen);
 }
 
-/* The part of the chosen members that one run reads: equalities on all key columns leave one partition. */
+/* Estimates the share of the chosen members that one run reads. Equalities on all key columns leave one partition. */
 static double part_read(const Scanning *s)
 {
     if (!s->plan.prunes_when_run || s->n_chosen == 0) {
@@ -124,7 +124,7 @@ static void produce_by(Planner *p, const Logical *l)
     }
 }
 
-/* The Rel that scans one member. Its columns are the member's until produce_by says otherwise. */
+/* Builds the Rel that scans one chosen member. The columns belong to that member until produce_by is called again. */
 static Status enter_member(Scanning *s, uint32_t number, Rel *out)
 {
     Planner *p = s->p;
@@ -307,7 +307,9 @@ static Status make_node(Scanning *s, const PlanOrder *order, Physical **out)
     return ST_OK;
 }
 
-/* A scan that is built in another arena than the plan's is only being priced. */
+/*
+ * Records in the plan which members the scan may read. A scan built in another arena is only a trial, and is skipped.
+ */
 static Status note_use(const Scanning *s)
 {
     Planner *p = s->p;

@@ -111,7 +111,7 @@ static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, bool is_
 
 static Status read_step(Reading *r, const Expr *const *conds, uint32_t n, PruneStep *out);
 
-/* An OR prunes only if each of its arms does. */
+/* Converts an OR into a pruning choice, if each of its arms prunes. */
 static Status read_choice(Reading *r, const Expr *e, Choices *io)
 {
     PruneStep *arms = ARENA_ARRAY(r->p->b.arena, PruneStep, e->nargs);
@@ -130,7 +130,10 @@ static Status read_choice(Reading *r, const Expr *e, Choices *io)
     return PUSH(r->p, io, choice);
 }
 
-/* A search follows the first equality or list of a column. So where the first column has more terms, each is a choice too. */
+/*
+ * Repeats each term as a choice if the first key column has an equality or list and further terms, since a search
+ * follows only the first equality or list of a column.
+ */
 static Status repeat_terms(Reading *r, const Terms *terms, Choices *io)
 {
     uint32_t n = 0;

@@ -173,7 +173,7 @@ static Status offer_or(Scan *s, uint32_t cond, Candidate *io, bool *out_found)
     return *out_found ? combine(s, TID_SOURCE_OR, members, either->nargs, &io->source) : ST_OK;
 }
 
-/* Offer number i is that of an index, or behind those that of a condition. */
+/* Proposes source number `i`. The numbers stand first for the table's indexes, and then for the conditions. */
 static Status offer(Scan *s, uint32_t i, Candidate *io, bool *out_found)
 {
     const CatRelation *rel = s->relation;
@@ -196,7 +196,7 @@ static Status offer(Scan *s, uint32_t i, Candidate *io, bool *out_found)
     return offer_ctid(s, s->conds->v[cond], &io->source, out_found);
 }
 
-/* All offers, the cheapest first. */
+/* Lists all possible sources of TIDs, the cheapest first. */
 static Status gather(Scan *s, Candidates *out)
 {
     Candidate c = {0};
@@ -270,7 +270,7 @@ static bool takes_one_tree(const Scan *s)
     return !s->p->settings->enable_indexscan && !s->p->settings->enable_seqscan;
 }
 
-/* Most scans have no use for a bitmap, and are spared the search. */
+/* Returns false if the scan clearly has no use for a bitmap, which spares most scans the search. */
 static bool may_have_source(const Scan *s)
 {
     bool may = s->n_bounded > 1 || takes_one_tree(s);

@@ -81,7 +81,7 @@ static Status truth_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_f
     return *out_found ? expr_const_bool(&p->b, test ? cond->op == EXPR_IS_TRUE : cond == column, &out->value) : ST_OK;
 }
 
-/* The text that every match of an anchored regular expression begins with; empty if that is not plain to see. */
+/* Returns the text that every match of an anchored regular expression begins with; empty if that is not obvious. */
 static Str regex_prefix(Str pattern)
 {
     if (pattern.len == 0 || pattern.p[0] != '^' || memchr(pattern.p, '|', pattern.len) != NULL) {
@@ -104,7 +104,7 @@ static Str regex_prefix(Str pattern)
     return (Str){pattern.p + first, end - first};
 }
 
-/* starts_with(column, value), column ^@ value, column ~ '^text'. */
+/* Recognizes starts_with(column, value), column ^@ value and column ~ '^text' as prefix bounds. */
 static Status prefix_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
 {
     enum { NAMEREGEXEQ = 79, TEXTREGEXEQ = 1254 }; /* pg_proc.oid */
@@ -167,8 +167,9 @@ Status scan_is_fixed(const Scan *s, const Expr *column, bool *out)
 /* ---- several keys ---- */
 
 /*
- * Both forms below say of each key in turn that it is at least (at most) a value, if the keys before it equal theirs. A step gives that bound
- * for key k, the i-th of the condition; kind 0: none. It is `exact` if a following key may go on from it.
+ * Derives the bound of key `k` from field `i` of a row comparison; its kind is 0 if there is none. Like the OR form
+ * below, the comparison says that each key is at least (at most) a value if the keys before it equal theirs. The bound
+ * is `exact` if a following key may continue from it.
  */
 static Status row_step(const Scan *s, const Match *m, uint32_t k, const Expr *row, uint32_t i, ExprBound *out)
 {
@@ -192,7 +193,7 @@ static Status row_step(const Scan *s, const Match *m, uint32_t k, const Expr *ro
     return ST_OK;
 }
 
-/* An exact comparison of key k in an arm of an OR, with `value` unless that is NULL; kind 0: there is none. */
+/* Finds an exact comparison of key `k` in an arm of an OR, with `value` unless that is NULL. Kind 0 means none. */
 static Status arm_bound(const Scan *s, const Match *m, uint32_t k, const Expr *const *arm, const Expr *value,
                         ExprBound *out)
 {
@@ -210,7 +211,10 @@ static Status arm_bound(const Scan *s, const Match *m, uint32_t k, const Expr *c
     return ST_OK;
 }
 
-/* a > x OR (a = x AND b > y). `io_arms`: those that a row can satisfy if the keys before k equal their values. */
+/*
+ * Derives the bound of key `k` from an OR such as a > x OR (a = x AND b > y). `io_arms` has the arms that a row can
+ * satisfy if the keys before `k` equal their values.
+ */
 static Status or_step(const Scan *s, const Match *m, uint32_t k, const Expr *either, uint64_t *io_arms, ExprBound *out)
 {
     ExprBound all = {.exact = true};
@@ -225,8 +229,6 @@ static Status or_step(const Scan *s, const Match *m, uint32_t k, const Expr *eit
         }
         if (b.kind != EXPR_BOUND_EQ) {
             all = b;
-        }
-        if (b.kind != EXPR_BOUND_EQ) {
             all.kind = side;
         }
         all.value = b.value;

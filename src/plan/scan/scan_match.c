@@ -303,7 +303,10 @@ double scan_rebuild_cost(const Scan *s)
            s->p->settings->seq_page_cost;
 }
 
-/* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */
+/*
+ * Returns the cost of reading the table pages of an index scan's rows. It lies between random and sequential reads, by
+ * the correlation of the first key with the order of the rows.
+ */
 static double cost_rows_pages(const Scan *s, const Match *m, double rows, double loops)
 {
     const PlanSettings *c = s->p->settings;
@@ -384,8 +387,9 @@ PhysicalCost scan_tree_cost(const Scan *s, double entries)
 }
 
 /*
- * A subquery compares a key with a unique column of an outer table. Different outer rows then find different rows, so the size of that table
- * bounds the part that one run reads on average, whatever the statistics say. Some of the outer rows may have more than their share.
+ * Returns an upper bound for the selectivity of `cond`, if it compares a key with a unique column of an outer table,
+ * and otherwise 1. Different outer rows then find different rows, so the size of that table bounds what one run reads
+ * on average, whatever the statistics say. SKEW allows for outer rows that have more than their share.
  */
 static double part_for_outer_key(const Planner *p, const Expr *cond)
 {

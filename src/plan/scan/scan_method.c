@@ -87,7 +87,10 @@ static Status find_comparison(const Scan *s, const Match *m, uint32_t k, const E
     return ST_OK;
 }
 
-/* *out_test, in the planner's arena, is NULL unless the value is a constant for a class with many keys. */
+/*
+ * Builds the KeyTest of a condition in the planner's arena. It is NULL unless the value is a constant and the operator
+ * class gives many keys.
+ */
 static Status test_of(const Scan *s, const CatIndex *x, const Found *found, KeyTest **out_test)
 {
     const IndexClass *class = x->sections->classes[found->condition.column];
@@ -248,8 +251,8 @@ static Status count_rows(Probe *probe, const KeyTest *test, uint32_t *io_count)
 }
 
 /*
- * For a condition with many entries. Its first rows are soonest found on the pages if a good part of all rows satisfy it. A sample tells that;
- * without one, the entries are counted on up to that part.
+ * Records `cond`, which has many entries, as common if a good part of all rows satisfy it. Its first rows are then
+ * found soonest by a sequential scan. A sample tells that; without one, the entries are counted up to that part.
  */
 static Status find_common(Scan *s, Probe *probe, const KeyTest *test, const Expr *cond)
 {

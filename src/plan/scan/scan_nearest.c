@@ -38,7 +38,7 @@ static bool is_fixed(const Expr *placed)
     return placed == NULL || (placed->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
 }
 
-/* The folded form of a placed expression, if nothing but its distance depends on the row. */
+/* Finds and folds the form of a placed expression, if nothing but its distance depends on the row. */
 static Status fixed_form(Planner *p, const Expr *placed, DistanceForm *out, bool *out_found)
 {
     *out_found = form_of(placed, out);
@@ -100,7 +100,10 @@ static bool passes_nulls(const Scan *s, const Expr *key)
     return passes;
 }
 
-/* A merge of partitions computes the key also for rows that a policy or a view will remove, so there it must not fail. */
+/*
+ * Accepts a descending order only if its key is a similarity. A merge of partitions also computes the key for rows that
+ * a policy or a view will remove, so there it must not be able to fail.
+ */
 static Status match_similarity(Scan *s, PhysicalNearest *io)
 {
     const Expr *key = NULL;
@@ -118,8 +121,9 @@ static Status match_similarity(Scan *s, PhysicalNearest *io)
 }
 
 /*
- * An order without NULLs is that of min(), which must not be approximate. As in PostgreSQL, a function call is exact
- * too, and so is an ascending order by anything but the distance itself.
+ * Matches the requested order with a distance that the index can search. An order without NULLs is that of min(), which
+ * must not be approximate. As in PostgreSQL, a function call is exact too, and so is an ascending order by anything but
+ * the distance itself.
  */
 static Status match_order(Scan *s, const Match *m, PhysicalNearest *io)
 {
@@ -197,7 +201,10 @@ static Status add_bound(Planner *p, const Expr *disabling, FormOp op, const Expr
     return ST_OK;
 }
 
-/* NaN passes FORM_AT_LEAST, and only a vector index finds such rows. */
+/*
+ * Appends the operands of `cond` to the bounds if it limits the scan's distance. NaN passes FORM_AT_LEAST, and only a
+ * vector index finds such rows.
+ */
 static Status add_threshold(Planner *p, const Expr *cond, PhysicalNearest *io)
 {
     const ValueType float8 = value_type_of(OID_FLOAT8);
@@ -238,7 +245,7 @@ static Status match_radius(const Scan *s, const Match *m, PhysicalNearest *io)
     return ST_OK;
 }
 
-/* *out_rows: how many satisfy the conditions that are no thresholds. */
+/* Fills the scan's bounds with its thresholds. *out_rows estimates how many rows satisfy the other conditions. */
 static Status fill_bounds(const Scan *s, PhysicalNearest *io, double *out_rows)
 {
     const ValueType int8 = value_type_of(OID_INT8);
@@ -273,7 +280,7 @@ static void cost_nearest(const Scan *s, double passing, Match *m)
     m->cost.total = m->cost.startup + (s->pages * c->seq_page_cost + s->rows * row_cost) * s->rows_out / passing;
 }
 
-/* The share of the rows that a radius reads, by its first threshold. Only the index can tell, and only for constants. */
+/* Estimates the share of the rows within the first threshold. Only the index can tell, and only for constants. */
 static Status share_of_radius(Scan *s, const CatIndex *x, const PhysicalNearest *nearest, double *out)
 {
     FormRange range = {-INFINITY, INFINITY};

@@ -17,7 +17,7 @@ bool source_find_column(void *arg, ColumnId id, uint16_t *out_column)
 
 /* ---- statistics ---- */
 
-/* A histogram of one bucket. */
+/* Builds a histogram of one bucket from the source's least and greatest value. */
 static Status put_range(const Planner *p, const ValueType *type, const SourceEstimate *e, StrView *out)
 {
     const ValueType plain = value_type_of(type->oid);

@@ -210,7 +210,7 @@ static void check_columns(Flow *f, const LogicalColumns *columns)
     f->may_merge |= !identifies(f, all);
 }
 
-/* An aggregate or window call over rows that agree in `by`. */
+/* Traces ctids through an aggregate or window call over rows that agree in `by`, and checks what it compares. */
 static Status trace_call(Flow *f, const Expr *call, Trace by, Trace *out)
 {
     const ExprAggregate *a = call->u.aggregate;
@@ -280,7 +280,9 @@ static Status trace_window(Flow *f, const Logical *l)
     return ST_OK;
 }
 
-/* EXCEPT returns no value of its right side, and only looks up those of its left. */
+/*
+ * Traces ctids through a set operation. EXCEPT returns no value of its right side, and only looks up those of its left.
+ */
 static void trace_set_operation(Flow *f, const Logical *l)
 {
     const LogicalSetKind kind = l->kind == LOGICAL_SET_OPERATION ? l->u.set_operation.kind
@@ -330,7 +332,7 @@ static void trace_scan(Flow *f, const Logical *l)
     f->local |= bit & ~ANY_SOURCE;
 }
 
-/* Two scans of a WITH query stand on different rows, so each has sources of its own. */
+/* Traces ctids through a scan of a WITH query. Two such scans stand on different rows, so each gets its own sources. */
 static void trace_cte_scan(Flow *f, const Logical *l)
 {
     const ColumnId *from = l->u.cte_scan.attributes;

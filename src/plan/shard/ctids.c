@@ -59,7 +59,7 @@ static void note_expr(TreeWalk *w, const Expr *e)
     w->c->widens_ctids &= !has_tids || keeps_tids_inside(e);
 }
 
-/* No other table, function or RETURNING may give a tid, and none may be stored. */
+/* Clears c->widens_ctids if `l` gives a tid from another table, a function or RETURNING, or may store one. */
 static Status note_node(TreeWalk *w, const Logical *l)
 {
     Cutter *c = w->c;
@@ -165,7 +165,7 @@ static Status extend_list(Cutter *c, Logical **io_input, LogicalExprs *io_list)
     return ST_OK;
 }
 
-/* count(DISTINCT x) counts the rows of x and its keys, where x is not NULL. */
+/* Rewrites count(DISTINCT x) of ctids to count the rows of x and its distribution keys, where x is not NULL. */
 static Status extend_count(Cutter *c, Logical **io_input, const Expr **io_call)
 {
     const Expr *call = *io_call, *choice[3];
@@ -211,7 +211,7 @@ static Status extend_aggregate(Cutter *c, Logical *l)
     return ST_OK;
 }
 
-/* The sort below DISTINCT ON begins with the same keys. */
+/* Adds the distribution keys of its ctids to a DISTINCT, and to the sort below DISTINCT ON, which has the same keys. */
 static Status extend_distinct(Cutter *c, Logical *l)
 {
     LogicalExprs *on = &l->u.distinct.on;
@@ -239,7 +239,10 @@ static Status extend_distinct(Cutter *c, Logical *l)
     return ST_OK;
 }
 
-/* Rows of different groups are no peers either. */
+/*
+ * Adds the distribution keys of its ctids to a window's partition and order, since rows of different groups are no
+ * peers.
+ */
 static Status extend_window(Cutter *c, Logical *l)
 {
     LogicalWindow *w = &l->u.window;

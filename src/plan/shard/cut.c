@@ -129,7 +129,7 @@ static Status cut_source(Cutter *c, const Logical *l, Site site, Part *out)
 
 /* ---- operators over one input ---- */
 
-/* A volatile condition is for exactly these rows. */
+/* Cuts a filter by pushing its conditions down. A volatile one stays here, since it must see exactly these rows. */
 static Status cut_filter(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
     Exprs own = {0}, below = {0}, here = {0};
@@ -247,7 +247,7 @@ static Status side_columns(Cutter *c, const Logical *l, const Logical *side, Log
     return ST_OK;
 }
 
-/* Columns that are keys on both sides. */
+/* Adds to `io` the columns of a set operation that are distribution keys on both sides. */
 static Status common_keys(Cutter *c, const Logical *l, const Part sides[2], const LogicalExprs columns[2], Spread *io,
                           bool *out_has_exact)
 {
@@ -264,7 +264,7 @@ static Status common_keys(Cutter *c, const Logical *l, const Part sides[2], cons
     return ST_OK;
 }
 
-/* *out is the coordinator if the sides cannot meet elsewhere. */
+/* Finds where a set operation can run without moving rows. *out is the coordinator if there is no such place. */
 static Status set_spread(Cutter *c, const Logical *l, const Part sides[2], const LogicalExprs columns[2], Spread *out)
 {
     const Spread *a = &sides[0].spread, *b = &sides[1].spread;
@@ -346,7 +346,7 @@ static Status cut_recursive(Cutter *c, const Logical *l, Part *out)
 
 /* ---- everything ---- */
 
-/* The kinds that no condition goes through. */
+/* Cuts an operator of a kind through which no condition is pushed. */
 static Status cut_opaque(Cutter *c, const Logical *l, Part *out)
 {
     switch (l->kind) {

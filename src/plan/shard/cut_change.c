@@ -116,7 +116,9 @@ Status split_call(Cutter *c, Part *part, FragmentCall *out_call)
 
 /* ---- MERGE ---- */
 
-/* What ON says the target's key is equal to, over the source's columns; NULL: nothing. */
+/*
+ * Finds the expression over the source's columns that ON equates with the target's key. *out is NULL if there is none.
+ */
 static Status source_key(Cutter *c, const Exprs *on, const Part *target, const Expr **out)
 {
     *out = NULL;
@@ -134,7 +136,10 @@ static Status source_key(Cutter *c, const Exprs *on, const Part *target, const E
     return ST_OK;
 }
 
-/* A key that is left out or drawn has nothing to do with the group that finds no match. */
+/*
+ * Returns whether an INSERT clause omits the distribution key or gives a volatile one. Such a key has nothing to do
+ * with the group that finds no match.
+ */
 static bool inserts_unrelated_key(const LogicalModify *m)
 {
     for (uint32_t i = 0; i < m->merge->n_whens; i++) {

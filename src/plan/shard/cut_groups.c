@@ -191,7 +191,10 @@ static Status combine(Halves *h, const Expr *call, const Expr **out)
     return how == COMBINE_COUNT ? expr_coalesce(&c->p.b, either, 2, -1, out) : ST_OK;
 }
 
-/* An argument is computed only for the rows that FILTER lets through. */
+/*
+ * Makes the arguments of `call` keys of the partial aggregate, and leaves the call to the final one. An argument is
+ * computed only for the rows that FILTER passes.
+ */
 static Status regroup(Halves *h, const Expr *call, const Expr **out)
 {
     Cutter *c = h->c;

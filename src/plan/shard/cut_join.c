@@ -43,7 +43,10 @@ static bool is_free(const Logical *l, const Exprs *conds)
            pair_reduced(l, conds) == LOGICAL_INNER;
 }
 
-/* `waiting` leaves at least will follow. Conditions from further down come first: they may keep the others from failing. */
+/*
+ * Flattens a tree of inner joins into items and conditions. At least `waiting` more leaves will follow. Conditions from
+ * further down come first, since they may keep the others from failing.
+ */
 static Status collect(Joining *j, const Logical *l, uint32_t waiting)
 {
     Exprs conds = {0};
@@ -290,7 +293,10 @@ static bool is_replaced(const Joining *j, const KeyTie *tie)
     return j->conds.v[tie->at] != tie->cond;
 }
 
-/* One of the two keys must be unique, or the join of their tables could give far more rows than the whole. */
+/*
+ * Replaces the condition of `second` by a direct equality of the two keys. One of them must be unique, or the join of
+ * their tables could give far more rows than the whole.
+ */
 static Status tie_to(Joining *j, const KeyTie *first, const KeyTie *second)
 {
     const Expr *direct = NULL;
@@ -359,7 +365,7 @@ static Status try_way(Joining *j, Way way, Item *a, Item *b, bool *out_done)
     return ST_OK;
 }
 
-/* The remote item whose rows are changed or locked, or else the largest; NULL: none is remote. */
+/* Finds the remote item whose rows are changed or locked, or else the largest. *out is NULL if none is remote. */
 static Status find_host(Joining *j, Item **out)
 {
     double most = -1;

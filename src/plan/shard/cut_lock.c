@@ -185,7 +185,10 @@ static Status note_shape(TreeWalk *w, const Logical *l)
     return ST_OK;
 }
 
-/* `named`: what identifies a row, then the sort keys, then the distribution key. */
+/*
+ * Brings the candidates for locking to the coordinator in sorted order. Their columns are `named`: what identifies a
+ * row, then the sort keys, then the distribution key.
+ */
 static Status gather_candidates(Cutter *c, const Logical *sort, const Exprs *named, uint32_t first_key, bool repeats,
                                 Part *io)
 {

@@ -131,6 +131,7 @@ static Status find_again(Cutter *c, Logical **io_scan, Logical **io_copy, Exprs 
     return x == NULL ? add_match(c, io_scan, io_copy, ATTRIBUTE_SNAPSHOT_CTID, conds) : ST_OK;
 }
 
+/* Builds the look-up that finds a candidate's row of table number `table` again and locks it. */
 static Status make_lookup(Apart *a, uint32_t table, Logical **io_scan)
 {
     Cutter *c = a->c;
@@ -222,7 +223,10 @@ static Status join_again(Apart *a, const Logical *join, const bool has_locks[2])
     return on != NULL ? keep_partner_if(a, kind == LOGICAL_LEFT ? join->right : join->left, on) : ST_OK;
 }
 
-/* `is_top`: the select list of `l` is the query's own, whose values are computed once, after the locks. */
+/*
+ * Builds the tree that finds the candidate rows without locks, and collects the conditions to test again. `is_top` says
+ * that the select list of `l` is the query's own, whose values are computed once, after the locks.
+ */
 static Status make_candidates(Apart *a, const Logical *l, bool is_top, Logical **out)
 {
     Cutter *c = a->c;
@@ -258,7 +262,10 @@ static Status sort_key(void *apart, const Expr **io)
 
 /* ---- all of it ---- */
 
-/* An operator further up that locks or changes one of these tables needs its rows in their groups. */
+/*
+ * Finds the scan of each locked table. Refuses if an operator further up locks or changes one of them too, since that
+ * needs the rows in their groups.
+ */
 static Status find_scans(Apart *a, const Logical *rows)
 {
     Cutter *c = a->c;

@@ -166,7 +166,7 @@ static bool is_plain_limit(const Logical *limit)
     return is_plain_count(limit->u.limit.count) && is_plain_count(limit->u.limit.offset);
 }
 
-/* count + offset, which neither a NULL nor the largest numbers upset. */
+/* Builds count + offset of a LIMIT, in a form that tolerates NULLs and cannot overflow. */
 static Status rows_needed(Cutter *c, const Logical *limit, bool as_sum, const Expr **out)
 {
     enum { OPER_INT8_PLUS = 684 };

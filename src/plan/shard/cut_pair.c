@@ -78,7 +78,7 @@ static Status with_copies(Cutter *c, const Part *remote, const Part *everywhere,
     return *out_can ? spread_undivide(c, out) : ST_OK;
 }
 
-/* `kind` is INNER, LEFT or FULL. */
+/* Does the work of pair_spread for two parts in the same colocation. `kind` is INNER, LEFT or FULL. */
 static Status with_shards(Cutter *c, const Pair *pair, LogicalJoinKind kind, const Part *a, const Part *b, Spread *out,
                           bool *out_can)
 {
@@ -128,7 +128,10 @@ Status pair_spread(Cutter *c, const Pair *pair, const Part *left, const Part *ri
 
 /* ---- making it ---- */
 
-/* The conditions of an inner join are those of a filter above it. */
+/*
+ * Joins the parts at `at`. An inner join's conditions become a filter above it. *out_done is false if an outer join's
+ * condition cannot run there.
+ */
 static Status join_at(Cutter *c, const Pair *pair, const Part *left, const Part *right, const Spread *at, Part *out,
                       bool *out_done)
 {
@@ -172,7 +175,9 @@ Status pair_join_here(Cutter *c, const Pair *pair, const Part *left, const Part 
     return join_at(c, pair, &a, &b, &a.spread, out, &done);
 }
 
-/* The column of `small` that the join compares with a key of `big`; NULL: none. */
+/*
+ * Returns the column by which to redistribute `small`: one that the join equates with a key of `big`. Otherwise NULL.
+ */
 static const Expr *dealing_key(const Pair *pair, const Part *small, const Part *big)
 {
     for (uint32_t i = 0; i < pair->conds.n; i++) {
@@ -266,7 +271,10 @@ static Status cut_right(Cutter *c, const Logical *l, const Exprs *conds, bool pu
     return st;
 }
 
-/* A right side that names the left one, and cannot run beside it as it is. */
+/*
+ * Joins a lateral right side that cannot run in the left side's groups as it is. It is forced there if the left rows
+ * are anchored; otherwise the coordinator makes the join.
+ */
 static Status join_lateral(Cutter *c, const Logical *l, const Pair *pair, const Exprs *right_conds, const Part *left,
                            Part *right, Part *out)
 {

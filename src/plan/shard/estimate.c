@@ -171,7 +171,7 @@ static bool leads_index(const CatRelation *rel, int16_t attribute)
     return false;
 }
 
-/* The attribute of the scan that the condition compares with an outer value by `=`; 0: none. */
+/* Finds the attribute of the scan that `cond` equates with an outer value. *out is 0 if there is none. */
 static Status correlated_attribute(const Pulling *p, const Logical *scan, const Expr *cond, int16_t *out)
 {
     *out = 0;
@@ -187,7 +187,10 @@ static Status correlated_attribute(const Pulling *p, const Logical *scan, const 
     return ST_OK;
 }
 
-/* Conditions that compute wait for the correlated ones, and so are not tested in the groups. */
+/*
+ * Adds to `p` the rows of a correlated scan that need not be gathered, and those that an index finds. Conditions that
+ * compute wait for the correlated ones, and so are not tested in the groups.
+ */
 static Status weigh_scan(Pulling *p, const Logical *scan, const Exprs *conds)
 {
     Exprs local = {0};
@@ -207,7 +210,10 @@ static Status weigh_scan(Pulling *p, const Logical *scan, const Exprs *conds)
     return ST_OK;
 }
 
-/* `above` are the conditions of the filters and inner joins right above `l`; NULL: there are no such operators. */
+/*
+ * Calls weigh_scan for the remote scans in `l`. `above` has the conditions of the filters and inner joins right above
+ * `l`, and is NULL if there are no such operators.
+ */
 static Status weigh(Pulling *p, const Logical *l, const Exprs *above)
 {
     const bool is_inner = l->kind == LOGICAL_JOIN && l->u.join.kind == LOGICAL_INNER && !l->u.join.lateral;

@@ -145,7 +145,7 @@ static Status without_unused(Cutter *c, const LogicalColumns *keeps, LogicalExpr
     return ST_OK;
 }
 
-/* An aggregate that nobody reads must neither travel nor fail. */
+/* Removes the aggregate calls that nobody reads, which must neither be sent nor raise errors. */
 static Status without_unused_aggregates(Cutter *c, Logical *io)
 {
     LogicalAggregate *a = &io->u.aggregate;
@@ -163,7 +163,7 @@ static Status without_unused_aggregates(Cutter *c, Logical *io)
     return ST_OK;
 }
 
-/* What an operator reads without an expression. */
+/* Marks as used the columns that the operator reads without an expression. */
 static void use_implied(Cutter *c, const Logical *l)
 {
     if (l->kind == LOGICAL_SET_OPERATION && l->u.set_operation.kind == LOGICAL_UNION_ALL &&

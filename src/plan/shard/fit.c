@@ -138,7 +138,10 @@ static bool is_key_pair(const Expr *link, uint32_t i)
     return user_operator(op) == NULL && is_key_operator(op->oid, &link->args[i]->type, &q->output.v[i].type);
 }
 
-/* x IN (subquery) where both are keys: a group has all rows that can equal its own. Only NULLs would show that it lacks the others. */
+/*
+ * Sets *out to whether the sublink is x IN (subquery) between colocated keys. A group then has all rows that can equal
+ * its own, and only NULLs could show that it lacks the others.
+ */
 static Status is_in_on_keys(const Fit *f, const Expr *link, const Subquery *sub, unsigned how, bool *out)
 {
     const Spread *host = &f->part->spread, *inner = &sub->part.spread;
@@ -186,7 +189,10 @@ static Status hoist_subquery(Fit *f, const Expr *link, const Expr **out)
     return fit_hoist(f->c, *out, out);
 }
 
-/* Its operands have been fitted. */
+/*
+ * Fits a subquery to the part's site: it is hoisted, runs there, is sent there, or is forced there. Its operands must
+ * have been fitted.
+ */
 static Status fit_sublink(Fit *f, const Expr *link, unsigned how, const Expr **out)
 {
     Cutter *c = f->c;

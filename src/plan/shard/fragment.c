@@ -129,7 +129,10 @@ static bool names_relation(const Making *m, Oid relation, uint32_t *io_next)
     return false;
 }
 
-/* A group locks all that the list has. It may lack the statement's other tables, such as temporary ones. */
+/*
+ * Reduces the fragment's list of relations to those that it uses. A group locks all in the list, and may lack the
+ * statement's other tables, such as temporary ones.
+ */
 static Status list_relations(Cutter *c, const Making *m, LogicalStatement *io)
 {
     const LogicalStatement *s = c->statement;
@@ -330,7 +333,7 @@ static Status choose_groups(Cutter *c, const Spread *s, Making *m, LogicalRemote
                                                         : ST_OK;
 }
 
-/* Where it would be repeated for nothing, it becomes a WITH query. */
+/* Materializes *io as a WITH query, so that it does not run repeatedly for the same rows. */
 static Status keep_rows(Cutter *c, Logical **io)
 {
     const LogicalColumns columns = (*io)->columns;

@@ -31,7 +31,10 @@ static float own_fraction(const KeyShare *k, uint32_t i, ExprValue *out_value)
     return k->colocation->owners[shard_of_key(&k->type, out_value, k->colocation->n_shards)] == k->here ? fraction : 0;
 }
 
-/* `own_rows` is this group's fraction of all rows. False: no memory. */
+/*
+ * Reduces the most common values to those of this group, which has the fraction `own_rows` of all rows. Returns false
+ * if memory is short.
+ */
 static bool keep_own_common(const ExprBuilder *b, const KeyShare *k, double own_rows, CatStatistics *io)
 {
     ArrayBuilder values, fractions;

@@ -57,7 +57,11 @@ static bool has_failing_operand(const Expr *cond)
     return has;
 }
 
-/* The coordinator computes a pin before any condition is tested. A condition that may fail never overtakes one that stays behind: that may be its guard. */
+/*
+ * Adds a filter for the conditions that can run at the part's site, and leaves the rest pending. A condition that may
+ * fail never overtakes one that stays behind, which may be its guard. Pins need the same care, since the coordinator
+ * computes them before any condition is tested.
+ */
 static Status apply(Cutter *c, Part *io, const Exprs *conds, bool is_last)
 {
     Exprs all = {0}, now = {0}, rest = {0};
@@ -198,7 +202,7 @@ Sent *sent_of(const Cutter *c, const Logical *l)
     return NULL;
 }
 
-/* The source computes the key as a last column, which the input has too. */
+/* Makes the part compute `key` as a last column, and appends a matching column to those of the input. */
 static Status add_key_column(Cutter *c, Part *io, const Expr *key, LogicalColumns *io_columns)
 {
     Exprs exprs = {0};

@@ -98,7 +98,7 @@ static ExprVisit find_routine(void *arg, const Expr *e)
     return EXPR_DESCEND;
 }
 
-/* Before the statement has its snapshot, no routine may run. */
+/* Sets io->early_keys if all keys can be computed before the statement has its snapshot, when no routine may run. */
 static Status find_early_keys(Planner *p, PhysicalRemote *io)
 {
     Exprs keys = {0};

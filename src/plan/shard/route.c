@@ -104,7 +104,7 @@ static Status is_returned(const Routing *r, ColumnId id, bool *out_is)
     return ST_OK;
 }
 
-/* The columns of the new row that RETURNING names, then the position. */
+/* Lists what the fragment returns: the columns of the new row that RETURNING names, and then the position. */
 static Status list_returned(Routing *r)
 {
     const LogicalModify *m = r->insert;
@@ -131,7 +131,7 @@ static Status list_returned(Routing *r)
     return ST_OK;
 }
 
-/* The fragment returns plain columns, and the coordinator computes RETURNING from them. */
+/* Makes the fragment return plain columns, and the coordinator compute RETURNING from them. */
 static Status route_returning(Routing *r)
 {
     TRY(list_returned(r));

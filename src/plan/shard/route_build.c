@@ -64,7 +64,10 @@ static const Expr *cell_of(void *arg, const Expr *column)
     return NULL;
 }
 
-/* They are computed before the statement has a snapshot, so not even by stable functions. */
+/*
+ * Sets io->keys to the distribution keys of a short VALUES list, if constants and parameters decide them. They are
+ * computed before the statement has a snapshot, so not even stable functions are allowed.
+ */
 static Status build_known_keys(Planner *p, const Physical *child, PhysicalRoute *io)
 {
     if (child->kind != PHYSICAL_RESULT || child->u.result.n_rows > KNOWN_KEYS_MAX ||

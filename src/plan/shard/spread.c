@@ -241,7 +241,7 @@ static Status learn_list(Cutter *c, Part *part, const Expr *cond)
     return ST_OK;
 }
 
-/* (k = 1 AND ...) OR (k = 2 AND ...), which is also how IN of rows is bound. */
+/* Derives a list of keys from (k = 1 AND ...) OR (k = 2 AND ...), which is also how IN of rows is bound. */
 static Status learn_arms(Cutter *c, Part *part, const Expr *either)
 {
     Exprs values = {0};

@@ -15,7 +15,7 @@ static Status own_ctes(Cutter *c, LogicalQuery *q, LogicalCte **out)
     return *out != NULL || q->n_ctes == 0 ? ST_OK : plan_nomem(&c->p);
 }
 
-/* WITH queries are computed in the coordinator. */
+/* Cuts a query, and leaves its result where it is computed. A query with WITH queries ends in the coordinator. */
 static Status cut_query_part(Cutter *c, const LogicalQuery *q, Part *out_part, LogicalQuery **out)
 {
     LogicalCte *ctes;
@@ -113,7 +113,10 @@ static bool has_outer_columns(const Logical *l, const LogicalQuery *q)
     return has;
 }
 
-/* The executor remembers a scalar subquery's answers. So the smallest subtree with its outer columns bounds its runs. */
+/*
+ * Replaces *io_tree by its subtree with the fewest rows that has the outer columns of `q`. That bounds the runs of a
+ * scalar subquery, because the executor memoizes its results.
+ */
 static Status narrow_to_outer_values(Cutter *c, const LogicalQuery *q, Logical **io_tree)
 {
     double fewest = 0;
@@ -195,7 +198,7 @@ static Status force_slot(void *arg, const Expr **io)
     return fit_expr(f->c, f->host, *io, FIT_FORCED, io);
 }
 
-/* Conditions that need nothing from outside go with the rows that are sent. */
+/* Does the work of force_tree for a filter. Conditions without outer references are tested before the rows are sent. */
 static Status force_filter(Cutter *c, const Part *host, const Logical *l, Logical **out)
 {
     Exprs all = {0}, below = {0}, above = {0};

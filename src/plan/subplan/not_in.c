@@ -29,7 +29,7 @@ static bool may_be_large(const Planner *p, const Logical *l)
     return l->u.scan.hierarchy != NULL || rows * ROW_BYTES_MAX > (double)p->settings->work_mem_bytes;
 }
 
-/* The estimate of a filter is not trusted: a join that turns out small costs no more than the subplan. */
+/* Returns a pessimistic row count that ignores filters: a join that turns out small costs no more than the subplan. */
 static double rows_at_worst(const Planner *p, const Physical *n)
 {
     double pages, rows;

@@ -62,7 +62,7 @@ static Status as_list(Planner *p, const Expr *e, const Expr **out)
     return expr_any_all(&p->b, op, false, e->args[0], *out, e->location, out);
 }
 
-/* Below AND and OR only: elsewhere false and NULL differ. */
+/* Applies as_list to the operands below AND and OR. It goes no deeper, since elsewhere false and NULL differ. */
 static Status with_lists(Planner *p, const Expr *e, const Expr **out)
 {
     if (e->kind != EXPR_AND && e->kind != EXPR_OR) {
@@ -108,7 +108,7 @@ typedef struct Pairs {
     PLAN_VEC(const OperRow *) opers;
 } Pairs;
 
-/* *out_ok: the condition is an equality of something of `r` and something from outside. */
+/* Appends the sides of the comparison `cond` to `io`. *out_ok says whether one is of `r` and the other from outside. */
 static Status add_pair(Planner *p, const Rel *r, const Expr *cond, Pairs *io, bool *out_ok)
 {
     const OperRow *op = cond->kind == EXPR_CALL && cond->nargs == 2 ? oper_by_oid(cond->u.call->oper) : NULL;
@@ -129,7 +129,7 @@ static Status add_pair(Planner *p, const Rel *r, const Expr *cond, Pairs *io, bo
     return PUSH(p, &io->opers, op);
 }
 
-/* All rows of `r`, as the values of `keys`. */
+/* Builds a plan that gives the values of `keys` for all rows of `r`. */
 static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical **out)
 {
     LogicalColumn *columns = ARENA_ARRAY(p->b.arena, LogicalColumn, keys->n);

@@ -82,7 +82,7 @@ static Status has_key(Planner *p, const Rel *join, const Exprs *conds, bool *out
     return ST_OK;
 }
 
-/* *out is NULL if the join names outer columns, or costs too much. */
+/* Builds the join that is to be materialized. *out is NULL if it names outer columns or costs too much. */
 static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
 {
     Planner *p = k->p;
