@@ -1,5 +1,6 @@
 /*
- * exec/aggregate.h: the state of the aggregate operator, and what parallel/partial_groups.c needs to merge several. Private.
+ * exec/aggregate.h: the state of the aggregate operator, and what parallel/partial_groups.c needs to merge several.
+ * Private.
  */
 #ifndef RDB_EXEC_AGGREGATE_H
 #define RDB_EXEC_AGGREGATE_H

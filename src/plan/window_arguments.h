@@ -1,12 +1,13 @@
 /*
- * plan/window_arguments.h: arguments of lag, lead, first_value, last_value and nth_value that are computed above their window.
+ * plan/window_arguments.h: arguments of lag, lead, first_value, last_value and nth_value that are computed above their
+ * window.
  *
- * PostgreSQL computes such an argument each time a result needs it, and for no other row. The window operator would compute it once
- * for every row. So where a program could tell, the window fetches the argument's columns, and a projection above it computes the
- * argument from them: lag(f(a)) becomes f(lag(a)).
+ * PostgreSQL computes such an argument each time a result needs it, and for no other row. The window operator would
+ * compute it once for every row. So where a program could tell, the window fetches the argument's columns, and a
+ * projection above it computes the argument from them: lag(f(a)) becomes f(lag(a)).
  *
- * The first pass does that for arguments that any reader may compute (rel_defer_window). This file takes the others: volatile
- * arguments, and those with a correlated subquery.
+ * The first pass does that for arguments that any reader may compute (rel_defer_window). This file takes the others:
+ * volatile arguments, and those with a correlated subquery.
  */
 #ifndef RDB_PLAN_WINDOW_ARGUMENTS_H
 #define RDB_PLAN_WINDOW_ARGUMENTS_H

@@ -1,8 +1,8 @@
 /*
  * plan/window_hashed.h: a window whose rows are not sorted.
  *
- * All its calls are aggregates of fixed size over the whole partition, which a hash table finds. Rows keep their order only
- * if there is no PARTITION BY.
+ * All its calls are aggregates of fixed size over the whole partition, which a hash table finds. Rows keep their order
+ * only if there is no PARTITION BY.
  */
 #ifndef RDB_PLAN_WINDOW_HASHED_H
 #define RDB_PLAN_WINDOW_HASHED_H

@@ -1,8 +1,9 @@
 /*
- * exec/join/fallback.h: the hash join that takes over the remaining left rows of a nested loop (PhysicalJoin.fallback). Private.
+ * exec/join/fallback.h: the hash join that takes over the remaining left rows of a nested loop (PhysicalJoin.fallback).
+ * Private.
  *
- * What a left row gives does not depend on the other left rows, for each kind of join that a loop can do. So the change is possible
- * between any two of them.
+ * What a left row gives does not depend on the other left rows, for each kind of join that a loop can do. So the change
+ * is possible between any two of them.
  *
  * A loop that promises an order changes only if the table fits into memory and no left row can give two rows.
  */

@@ -28,8 +28,8 @@ void key_search_begin(KeySearch *s, const Ctx *cx, Arena *arena, const SessionFa
 /* Frees what the search holds outside its arena. */
 void key_search_end(KeySearch *s);
 /*
- * Adds the condition `column OP value`, or with `any` `column OP ANY (value)`, for a strategy of the column's class. `value`
- * is a physical value that outlives the search, or NULL for NULL.
+ * Adds the condition `column OP value`, or with `any` `column OP ANY (value)`, for a strategy of the column's class.
+ * `value` is a physical value that outlives the search, or NULL for NULL.
  */
 STATUS key_search_add(KeySearch *s, unsigned column, int strategy, bool any, const ValueType *type, const void *value);
 /*

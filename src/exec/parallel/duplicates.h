@@ -1,7 +1,8 @@
 /*
  * exec/parallel/duplicates.h: finds the rows that the workers' hash tables have in common. Private.
  *
- * *Duplicates* are rows of different tables with equal keys. Of each set of duplicates one is kept, and the others are dropped.
+ * *Duplicates* are rows of different tables with equal keys. Of each set of duplicates one is kept, and the others are
+ * dropped.
  */
 #ifndef RDB_EXEC_PARALLEL_DUPLICATES_H
 #define RDB_EXEC_PARALLEL_DUPLICATES_H

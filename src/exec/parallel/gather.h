@@ -1,8 +1,8 @@
 /*
  * exec/parallel/gather.h: the operator above a pipeline that workers may run. Private.
  *
- * It has no node in the plan. Asked for rows, it gives those of the pipeline in their usual order. The operator above may
- * instead take the team, and have the workers consume the rows where they make them.
+ * It has no node in the plan. Asked for rows, it gives those of the pipeline in their usual order. The operator above
+ * may instead take the team, and have the workers consume the rows where they make them.
  */
 #ifndef RDB_EXEC_PARALLEL_GATHER_H
 #define RDB_EXEC_PARALLEL_GATHER_H

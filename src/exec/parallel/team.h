@@ -1,13 +1,16 @@
 /*
  * exec/parallel/team.h: the workers of one pipeline. Private.
  *
- * The *leader* is the execution that the session drives. Each worker is an execution of its own, over the same plan, with
- * copies of the pipeline's operators that borrow the leader's hash tables. A *morsel* is a range of the source's pages.
+ * The *leader* is the execution that the session drives. Each worker is an execution of its own, over the same plan,
+ * with copies of the pipeline's operators that borrow the leader's hash tables. A *morsel* is a range of the source's
+ * pages.
  *
  * Invariants
- *  T1  Workers run only within team_run, while the leader does nothing else. Between runs the leader may use their operators.
- *  T2  A worker changes nothing but its own memory and the match marks of borrowed tables, which a second run sets again. So
- *      after any failure the leader can do the worker's part itself, and it then meets the error if there is a true one.
+ *  T1  Workers run only within team_run, while the leader does nothing else. Between runs the leader may use their
+ *      operators.
+ *  T2  A worker changes nothing but its own memory and the match marks of borrowed tables, which a second run sets
+ *      again. So after any failure the leader can do the worker's part itself, and it then meets the error if there is
+ *      a true one.
  */
 #ifndef RDB_EXEC_PARALLEL_TEAM_H
 #define RDB_EXEC_PARALLEL_TEAM_H

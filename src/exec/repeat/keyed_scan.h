@@ -1,10 +1,10 @@
 /*
  * exec/repeat/keyed_scan.h: a hash index that a scan makes for itself when it is repeated for other values. Private.
  *
- * A correlated subquery or a LATERAL join reads its table again for each outer row. If the scan's condition has `column =
- * outer value` and it has read all rows a few times, it keeps the rows by the hash of those columns. Later runs test the
- * whole condition on the rows of one hash, in the table's order, so they give what the scan would.
- * In the first condition, either side may be an expression.
+ * A correlated subquery or a LATERAL join reads its table again for each outer row. If the scan's condition has `column
+ * = outer value` and it has read all rows a few times, it keeps the rows by the hash of those columns. Later runs test
+ * the whole condition on the rows of one hash, in the table's order, so they give what the scan would. In the first
+ * condition, either side may be an expression.
  */
 #ifndef RDB_EXEC_REPEAT_KEYED_SCAN_H
 #define RDB_EXEC_REPEAT_KEYED_SCAN_H

@@ -1,5 +1,6 @@
 /*
- * exec/repeat/row_hash.h: rows in memory that are found by a hash, each bucket in the order in which they were added. Private.
+ * exec/repeat/row_hash.h: rows in memory that are found by a hash, each bucket in the order in which they were added.
+ * Private.
  */
 #ifndef RDB_EXEC_REPEAT_ROW_HASH_H
 #define RDB_EXEC_REPEAT_ROW_HASH_H

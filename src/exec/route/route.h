@@ -3,8 +3,8 @@
  * Private to the executor.
  *
  * Key idea: the operator at the top writes nothing. For each table that gets rows it opens a *target*: an ordinary
- * op_modify or op_merge_into over a copy of the plan node in that table's attribute numbers. It feeds rows to targets by
- * calling their `step`. Targets are opened when their first row comes, and closed when too many hold memory.
+ * op_modify or op_merge_into over a copy of the plan node in that table's attribute numbers. It feeds rows to targets
+ * by calling their `step`. Targets are opened when their first row comes, and closed when too many hold memory.
  *
  * New rows are first computed by a batch on the named table, whose Writer `routes`, and then handed to the *inserting*
  * target of their partition. An updated row that leaves its partition is deleted there and handed over likewise.

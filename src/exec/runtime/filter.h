@@ -111,7 +111,9 @@ void runtime_keys_clear(RuntimeFilter *f, Budget *budget);
 
 /* ---- top_bound.c ---- */
 
-/* The best values of a sort's first key so far, as many as rows are wanted: the worst of them bounds the rows to come. */
+/*
+ * The best values of a sort's first key so far, as many as rows are wanted: the worst of them bounds the rows to come.
+ */
 typedef struct TopBound {
     RuntimeFilter filter;
     Op *sort;
@@ -138,7 +140,10 @@ void top_bound_clear(TopBound *b);
 
 enum { PARAMETER_TESTS_MAX = 16 };
 
-/* The predicates for a SEQ_SCAN's pages: those of its plan and its parameters, and the filters that have proved useful. Starts as zeros. */
+/*
+ * The predicates for a SEQ_SCAN's pages: those of its plan and its parameters, and the filters that have proved useful.
+ * Starts as zeros.
+ */
 typedef struct ScanTests {
     const HeapPredicate *v;
     uint32_t n;

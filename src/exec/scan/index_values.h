@@ -1,5 +1,6 @@
 /*
- * exec/scan/index_values.h: the rows of an index scan, made from the entries alone (catalog/method/covering.h). Private.
+ * exec/scan/index_values.h: the rows of an index scan, made from the entries alone (catalog/method/covering.h).
+ * Private.
  */
 #ifndef RDB_EXEC_SCAN_INDEX_VALUES_H
 #define RDB_EXEC_SCAN_INDEX_VALUES_H

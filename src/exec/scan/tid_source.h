@@ -12,8 +12,9 @@ typedef struct TidSourceClass {
     size_t state_bytes; /* zeroed */
     Status (*open)(Op *op, const TidSource *source, void *state);
     /*
-     * Adds the source's TIDs to a set that may hold others already. It is called again after a restart, so it evaluates its values anew
-     * (op_exprs_restart). Whoever reads an index records that for SERIALIZABLE and calls txn_snapshot_check, as tid_set_add_range does.
+     * Adds the source's TIDs to a set that may hold others already. It is called again after a restart, so it evaluates
+     * its values anew (op_exprs_restart). Whoever reads an index records that for SERIALIZABLE and calls
+     * txn_snapshot_check, as tid_set_add_range does.
      */
     Status (*collect)(Op *op, const TidSource *source, void *state, TidSet *io_set);
     void (*end)(void *state); /* also after a failed open */

@@ -1,17 +1,19 @@
 /*
  * exec/shard/copies.h: changed rows of reference tables, as bytes from home to the other members.
  *
- * Key idea: all copies of a table hold the same rows, at other addresses. So a change names its row by a unique key, or else by all its
- * values, and repeating home's changes in home's order cannot violate a constraint. A change keeps its command number: a statement sees
- * the same rows in every group.
+ * Key idea: all copies of a table hold the same rows, at other addresses. So a change names its row by a unique key, or
+ * else by all its values, and repeating home's changes in home's order cannot violate a constraint. A change keeps its
+ * command number: a statement sees the same rows in every group.
  *
- *     change   u32 table, u32 command, u32 index (0: none), u32 bytes of the old row, u32 bytes of the new row, old row, new row
- *     row      for each column that is not dropped a ValueTag, and after TAG_VALUE the value; a string has a u32 length;
- *              last a zero byte
+ *     change   u32 table, u32 command, u32 index (0: none), u32 bytes of the old row, u32 bytes of the new row,
+ *              old row, new row
+ *     row      for each column that is not dropped a ValueTag, and after TAG_VALUE the value; a string has a u32
+ *              length; last a zero byte
  *
  * An INSERT has no old row and a DELETE no new one. With an index, the old row has only that index's columns.
  *
- * A *relocated* row, which an UPDATE takes to another shard, has the form of an INSERT, with its shard in place of the index.
+ * A *relocated* row, which an UPDATE takes to another shard, has the form of an INSERT, with its shard in place of the
+ * index.
  */
 #ifndef RDB_EXEC_SHARD_COPIES_H
 #define RDB_EXEC_SHARD_COPIES_H

@@ -1,14 +1,14 @@
 /*
  * exec/shard/remote.h: how operators run fragments in Raft groups. The session provides it, as ExecEnv.remote.
  *
- * A run is one execution of a fragment in one group, in the transaction and under the view of the statement that opens it.
- * The coordinator's own group is served alike, without a message.
+ * A run is one execution of a fragment in one group, in the transaction and under the view of the statement that opens
+ * it. The coordinator's own group is served alike, without a message.
  *
  *     open --> feed ... --> start --> next ... --> close
  *                ^---------------------' (after the end, if more_follow)
  *
- * `start` does not wait, so groups work at the same time if all are started before the first is read. Any number of runs may
- * be open in one group, also of enclosing statements and cursors.
+ * `start` does not wait, so groups work at the same time if all are started before the first is read. Any number of
+ * runs may be open in one group, also of enclosing statements and cursors.
  */
 #ifndef RDB_EXEC_SHARD_REMOTE_H
 #define RDB_EXEC_SHARD_REMOTE_H
@@ -21,7 +21,9 @@ typedef struct RemoteRun RemoteRun;
 
 typedef struct RemoteStart {
     const ExprParam *params; /* of the fragment's statement; copied */
-    /* The same change goes on with other input rows. Constraint checks and AFTER triggers wait for a start without it. */
+    /*
+     * The same change goes on with other input rows. Constraint checks and AFTER triggers wait for a start without it.
+     */
     bool more_follow;
 } RemoteStart;
 

@@ -1,5 +1,6 @@
 /*
- * exec/sort/partition_top.h: drops rows before a sort of which a window wants only the first ranks of each partition. Private.
+ * exec/sort/partition_top.h: drops rows before a sort of which a window wants only the first ranks of each partition.
+ * Private.
  */
 #ifndef RDB_EXEC_PARTITION_TOP_H
 #define RDB_EXEC_PARTITION_TOP_H

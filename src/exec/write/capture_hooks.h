@@ -1,5 +1,6 @@
 /*
- * exec/write/capture_hooks.h: how the executor's writes report changed rows to the event store, which the session keeps.
+ * exec/write/capture_hooks.h: how the executor's writes report changed rows to the event store, which the session
+ * keeps.
  */
 #ifndef RDB_EXEC_CAPTURE_HOOKS_H
 #define RDB_EXEC_CAPTURE_HOOKS_H

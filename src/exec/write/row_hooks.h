@@ -25,12 +25,12 @@ typedef struct RowChange {
     uint8_t event;             /* TRIGGER_INSERT, ... */
     const bool *updated;       /* UPDATE: by attnum - 1 of `rel`, whether the statement sets the column */
     /*
-     * Physical rows (CatColumn.physical); NULL where the event has none. A HEAP_OVERFLOW value of the new row is that of
-     * the old row in the same column, also after before_row.
+     * Physical rows (CatColumn.physical); NULL where the event has none. A HEAP_OVERFLOW value of the new row is that
+     * of the old row in the same column, also after before_row.
      */
     const HeapValue *old_row, *new_row;
-    bool
-        moves; /* a DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables */
+    /* A DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables. */
+    bool moves;
     RowVersion old_version, new_version;
 } RowChange;
 

@@ -9,8 +9,9 @@
  * So each term is the query itself with some of its tables replaced by their changes. The other tables stay plain
  * scans, for which the planner uses indexes as always. Grouping is not linear: it ends a region and keeps state.
  *
- * An outer join is the inner join plus the rows of a preserved side that have no partner. Those rows are a leaf, whose state counts
- * the partners. Only their change comes from that state: a term in which nothing below the join is replaced runs the join as it is.
+ * An outer join is the inner join plus the rows of a preserved side that have no partner. Those rows are a leaf, whose
+ * state counts the partners. Only their change comes from that state: a term in which nothing below the join is
+ * replaced runs the join as it is.
  *
  * Terms
  *   region    a tree of filters, projections, joins and UNION ALL, with the expressions wanted from its rows
@@ -50,7 +51,10 @@ typedef struct DeltaLeaf {
     DeltaRegion input;
     uint32_t n_keys, n_aggregates;
     const DeltaAggregate *aggregates;
-    /* Of unmatched rows. `input` is then the side, `matches` has a row of the side for each pair, and `node` has the side's columns. */
+    /*
+     * Of unmatched rows. `input` is then the side, `matches` has a row of the side for each pair, and `node` has the
+     * side's columns.
+     */
     const Logical *outer_join;
     DeltaRegion matches;
 } DeltaLeaf;

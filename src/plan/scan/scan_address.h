@@ -1,5 +1,6 @@
 /*
- * plan/scan/scan_address.h: making a scan deliver the addresses of its rows, which the statement does not name. Private.
+ * plan/scan/scan_address.h: making a scan deliver the addresses of its rows, which the statement does not name.
+ * Private.
  */
 #ifndef RDB_PLAN_SCAN_SCAN_ADDRESS_H
 #define RDB_PLAN_SCAN_SCAN_ADDRESS_H

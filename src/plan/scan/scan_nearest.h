@@ -14,7 +14,9 @@ typedef enum NearestBound {
     /* Of a LIMIT that gets every row of the scan, or that sorts them again. */
     NEAREST_COUNT,
     NEAREST_OFFSET,
-    /* From here on, for each threshold: the operands of its steps, then the value that its distance is measured from. */
+    /*
+     * From here on, for each threshold: the operands of its steps, then the value that its distance is measured from.
+     */
     NEAREST_THRESHOLDS,
     NEAREST_BOUNDS_MAX = 32
 } NearestBound;

@@ -13,7 +13,10 @@ typedef struct PhysicalSource {
     const uint32_t *columns; /* column i of the node is this one of the table */
     SourcePredicates predicates;
     const Expr *condition; /* what they were made from, for EXPLAIN; NULL = nothing */
-    /* Conditions of the filter with parameters or stable functions, which give more predicates at the start. Not compiled. */
+    /*
+     * Conditions of the filter with parameters or stable functions, which give more predicates at the start. Not
+     * compiled.
+     */
     PhysicalExprs deferred;
 } PhysicalSource;
 

@@ -1,8 +1,8 @@
 /*
  * plan/scan/tid_source.h: where a bitmap scan gets the addresses of its rows.
  *
- * Key idea: a source yields a set of TIDs that holds every row for which its condition is true, and perhaps others. Sets are combined by
- * AND and OR before any row is read, so each row is fetched once, in the order of the pages.
+ * Key idea: a source yields a set of TIDs that holds every row for which its condition is true, and perhaps others.
+ * Sets are combined by AND and OR before any row is read, so each row is fetched once, in the order of the pages.
  *
  * A new kind of source is a TidOffer in plan/scan/scan_bitmap.c and a TidSourceClass in exec/scan/tid_source.c.
  */
@@ -25,10 +25,16 @@ struct TidSource {
     TidSourceKind kind;
     uint32_t id;       /* a node number (P3 of physical.h), for EXPLAIN ANALYZE */
     PhysicalCost cost; /* of making the set; `rows` is the number of its TIDs */
-    /* A boolean over the scan's columns. `exact`: it is true for every row of the set. Otherwise the scan rechecks each row. */
+    /*
+     * A boolean over the scan's columns. `exact`: it is true for every row of the set. Otherwise the scan rechecks each
+     * row.
+     */
     const Expr *condition;
     bool exact;
-    /* All kinds but AND and OR: `relation`, `index`, and `bounds`, which are evaluated over nothing. RANGES also has the fields that number them. */
+    /*
+     * All kinds but AND and OR: `relation`, `index`, and `bounds`, which are evaluated over nothing. RANGES also has
+     * the fields that number them.
+     */
     PhysicalScan scan;
     const void *search; /* METHOD: what the method's planning tells its execution; in the plan's arena */
     TidSource *members; /* AND, OR: at least two */

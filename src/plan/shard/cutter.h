@@ -134,7 +134,10 @@ typedef struct Survey {
 
 /* The state of both passes for one statement. */
 struct Cutter {
-    /* For memory, column ids and estimates. Of a Column, `uses` says that something names it, and `at` and `place` are stamps. */
+    /*
+     * For memory, column ids and estimates. Of a Column, `uses` says that something names it, and `at` and `place` are
+     * stamps.
+     */
     Planner p;
     const SplitOptions *options;
     const LogicalStatement *statement;

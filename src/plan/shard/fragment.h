@@ -7,7 +7,10 @@
 #include "bind/logical.h"
 #include "catalog/shard/placement.h"
 
-/* Rows that the coordinator computes and sends. The fragment reads them, any number of times, by a LOGICAL_INPUT of this name. */
+/*
+ * Rows that the coordinator computes and sends. The fragment reads them, any number of times, by a LOGICAL_INPUT of
+ * this name.
+ */
 typedef struct FragmentInput {
     const char *name;
     const ValueType *types;

@@ -31,8 +31,9 @@ typedef struct RemoteOrder {
 } RemoteOrder;
 
 /*
- * Column i of the operator is output i of the fragment. `left` is a row of VALUES with call.values, so that whoever walks the tree sees them.
- * `right` is NULL, or gives the same rows in the columns `otherwise` where keys are in different groups; it is the physical node's `left`.
+ * Column i of the operator is output i of the fragment. `left` is a row of VALUES with call.values, so that whoever
+ * walks the tree sees them. `right` is NULL, or gives the same rows in the columns `otherwise` where keys are in
+ * different groups; it is the physical node's `left`.
  */
 typedef struct LogicalRemote {
     FragmentCall call;

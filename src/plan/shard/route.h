@@ -1,9 +1,9 @@
 /*
  * plan/shard/route.h: an INSERT whose rows the coordinator computes and Raft groups write.
  *
- * Key idea: the coordinator does what needs the session or the order of the rows: values, defaults and RETURNING. A group does what needs
- * the table: triggers, generated columns, constraints, policies and ON CONFLICT. With RETURNING each row takes its position there and back,
- * by which the groups' answers are merged.
+ * Key idea: the coordinator does what needs the session or the order of the rows: values, defaults and RETURNING. A
+ * group does what needs the table: triggers, generated columns, constraints, policies and ON CONFLICT. With RETURNING
+ * each row takes its position there and back, by which the groups' answers are merged.
  */
 #ifndef RDB_PLAN_SHARD_ROUTE_H
 #define RDB_PLAN_SHARD_ROUTE_H
