@@ -34,7 +34,8 @@ static void release_entry(Session *s, CalledRoutine *called)
 static Status new_entry(Session *s, Portal *query, Oid function, CalledRoutine **out_called)
 {
     if (query->called == NULL) {
-        query->called = ARENA_NEW(&query->arena, U64Map);
+        /* Not in the portal's arena: a function may be called while part of that is only temporarily in use. */
+        query->called = mem_alloc(&s->budget, sizeof *query->called);
         if (query->called == NULL) {
             return ctx_nomem(&s->cx, sizeof(U64Map));
         }
@@ -90,6 +91,7 @@ void called_routines_forget(Session *s, Portal *query)
         mem_free(&s->budget, called, sizeof *called);
     }
     u64map_done(query->called);
+    mem_free(&s->budget, query->called, sizeof *query->called);
     query->called = NULL;
 }
 
