@@ -2,6 +2,8 @@
 """Keys and orders that a release before format 6 has stored stay right after the upgrade. Speaks TAP.
 
     tests/clients/earlier_keys.py OLD_PROGRAM NEW_PROGRAM
+
+OLD_PROGRAM is release 0.4, which `make clients` builds.
 """
 import contextlib
 import os
@@ -142,9 +144,6 @@ def the_directory_is_sound():
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-if not os.path.exists(OLD):
-    print("1..0 # SKIP the previous release is not built: `make previous-release` needs the git history")
-    sys.exit(0)
 with Server(OLD, "--set", "max_prepared_transactions=2", locale="en_US.UTF-8") as server:
     administer("CREATE DATABASE shop")
     expect(SCHEMA, user="postgres")

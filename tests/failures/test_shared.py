@@ -73,10 +73,10 @@ def large_definitions_leave_the_cache():
 
 
 def regular_expressions_count_as_memory():
-    """Each call keeps what its deepest match needed, here some megabytes."""
+    """Each call keeps what its largest match needed, here some megabytes."""
     with small_server() as s:
         calls = ", ".join(f"v ~ '^(a|b{i})*$'" for i in range(100))
-        e = error_of(plain_role(s), f"select {calls} from repeat('a', 20000) v")
+        e = error_of(plain_role(s), f"select {calls} from repeat('a', 500000) v")
         assert e.sqlstate == "53200", e
         others_can_work(s)
 

@@ -1,10 +1,10 @@
 /*
  * session/routine/called.h: what a running query remembers of the functions that it has called.
  *
- * The role can change while a query runs: in the body of a loop over it, between two fetches of a cursor, or by set_config in
- * the query itself. PostgreSQL checks the EXECUTE privilege once for a query, and analyses an SQL function at its first call. So
- * the new role needs neither that privilege nor USAGE on the schemas that the function names. It does need the privileges on
- * the function's tables, which are checked at each call.
+ * The role can change while a query runs: in the body of a loop over it, between two fetches of a cursor, or by
+ * set_config in the query itself. PostgreSQL checks the EXECUTE privilege once for a query, and analyses an SQL
+ * function at its first call. So the new role needs neither that privilege nor USAGE on the schemas that the function
+ * names. It does need the privileges on the function's tables, which are checked at each call.
  */
 #ifndef RDB_SESSION_ROUTINE_CALLED_H
 #define RDB_SESSION_ROUTINE_CALLED_H

@@ -125,7 +125,7 @@ static bool is_known_to_all(uint32_t c, uint32_t category)
 
 static RegexProperties find_disagreement(CollatorCasing casing, uint32_t c)
 {
-    const RegexFlags flags = {.casing = casing, .has_postgres_regex = true};
+    const RegexFlags flags = {.casing = (uint8_t)casing, .has_postgres_regex = true};
     const uint32_t category = U_GET_GC_MASK((UChar32)c);
     if (!is_known_to_all(c, category)) {
         return ALL_PROPERTIES;
