@@ -24,9 +24,9 @@ extern _Thread_local bool wants_earlier_results;
         with_results_;                                                                                                 \
     })
 
-/* Is it certain that an advanced regular expression matches the same texts either way? */
+/* Returns true if an advanced regular expression certainly matches the same texts before and since format 6. */
 bool regex_keeps_matches(Str pattern);
-/* That it has the same groups in each match? */
+/* Returns true if the pattern certainly captures the same groups in each match before and since format 6. */
 bool regex_keeps_groups(Budget *budget, Str pattern);
 
 #endif

@@ -6,8 +6,10 @@
 
 #include "types/func.h"
 
-/* NULL: it is no such function. */
+/* Returns the kernel for `fn` if it is the input, output or send function of a built-in type, and otherwise NULL. */
 const KernelDef *io_function_kernel(const FnRow *fn);
-const KernelDef *io_input_kernel(Oid type); /* A cast through text has its flags. */
+/* Returns the kernel that parses text as a value of the type. Its flags say whether parsing can read the clock, as for
+ * 'now'. An I/O conversion cast has the same flags. */
+const KernelDef *io_input_kernel(Oid type);
 
 #endif

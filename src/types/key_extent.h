@@ -14,8 +14,10 @@ typedef struct KeyExtent {
     uint8_t count; /* FIXED: the key's bytes. ZEROS: its zero bytes, of which the last ends it */
 } KeyExtent;
 
+/* Returns how to find the end of a key of the type. Its `end` is KEY_END_UNKNOWN if that is not possible. */
 KeyExtent type_key_extent(const ValueType *t);
-/* The length of the key that `bytes` begin with; 0: it is malformed. The key of a descending column is complemented. */
+/* Returns the length of the key at the start of `bytes`, or 0 if it is malformed. The extent must not be
+ * KEY_END_UNKNOWN. `is_complemented` is for a descending column, whose key has all bits inverted. */
 size_t type_key_length(KeyExtent extent, Str bytes, bool is_complemented);
 
 #endif

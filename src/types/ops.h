@@ -1,7 +1,6 @@
-/*
- * types/ops.h: what every type needs, as one table. A type that is written this way is a TypeOps in its own file and a
- * row in ops.c; io.c and compare.c ask here for the types that they do not know themselves.
- */
+/* types/ops.h: the table of a type's support functions (input, output, comparison, hash, index key). Such a type has a
+ * TypeOps in its own file and an entry in ops.c. io.c and compare.c use it for the types that they do not handle
+ * themselves. */
 #ifndef RDB_TYPES_OPS_H
 #define RDB_TYPES_OPS_H
 
@@ -34,8 +33,10 @@ typedef struct TypeOps {
     bool is_float_vector;           /* so its sums depend on the order of the rows */
 } TypeOps;
 
-const TypeOps *type_ops(Oid oid);    /* NULL = none */
-const TypeOps *type_traits(Oid oid); /* the same, with an empty one in place of NULL */
+/* Returns the support functions of the type, or NULL if it has no TypeOps. */
+const TypeOps *type_ops(Oid oid);
+/* Returns the support functions of the type, or an all-zero TypeOps if it has none. It never returns NULL. */
+const TypeOps *type_traits(Oid oid);
 /* One modifier of the type, from its text. */
 STATUS type_read_modifier(FnCtx *fx, Oid oid, Str text, int32_t *out_mod);
 /* If the type or its element has read_modifier, adds "(typmod)" to its name at the end of `name`, before any "[]". */

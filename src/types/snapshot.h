@@ -13,7 +13,7 @@ enum { OID_TXID_SNAPSHOT = 2970, OID_PG_SNAPSHOT = 5038 };
 
 extern const TypeOps SNAPSHOT_OPS;
 
-/* `running` is ascending, without duplicates, and within [xmin, xmax). */
+/* Builds a pg_snapshot value in `heap`. The n ids in `running` must be ascending, distinct and within [xmin, xmax). */
 STATUS snapshot_value(Ctx *cx, uint64_t xmin, uint64_t xmax, const uint64_t *running, uint32_t n, Arena *heap,
                       StrView *out_value);
 

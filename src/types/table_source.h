@@ -70,10 +70,14 @@ struct TableSource {
 
 /* ---- for readers ---- */
 
-unsigned source_width(const ValueType *type); /* the HeapWidth of its values */
-Vector source_view(const Vector *v);          /* looks at the values of `v`, and owns nothing */
-/* Rows are selected by VECTOR_SIZE bits, as heap_filter_values wants them, and then get a chunk's selection. */
+/* Returns the HeapWidth of the values of the type. */
+unsigned source_width(const ValueType *type);
+/* Returns a vector that shares the values and null flags of `v` and owns no memory. */
+Vector source_view(const Vector *v);
+/* Sets the first n bits of a selection bitmap and clears the others. It has VECTOR_SIZE bits, as heap_filter_values
+ * expects. */
 void source_select_all(uint32_t n, uint64_t *out_words);
+/* Sets the selection vector of the chunk to the rows whose bits are set in the bitmap `words`. */
 void source_set_selection(const uint64_t *words, Chunk *io_chunk);
 
 #endif

@@ -23,11 +23,13 @@ typedef struct RoutineParam {
     ValueType type;   /* of a variadic parameter, the array; P_NONE for a type that has no values here */
 } RoutineParam;
 
+/* Returns whether a parameter mode is IN, INOUT or VARIADIC. */
 static inline bool routine_mode_is_input(char mode)
 {
     return mode == 'i' || mode == 'b' || mode == 'v';
 }
 
+/* Returns whether a parameter mode is OUT, INOUT or TABLE. */
 static inline bool routine_mode_is_output(char mode)
 {
     return mode == 'o' || mode == 'b' || mode == 't';
@@ -73,31 +75,33 @@ typedef struct UserFn {
     const UserAggregate *aggregate; /* of row.kind 'a' */
 } UserFn;
 
-/* NULL for a built-in function, and for NULL. */
+/* Returns the UserFn that `fn` is part of, or NULL if `fn` is a built-in function or NULL. */
 static inline const UserFn *user_fn(const FnRow *fn)
 {
     return fn != NULL && (fn->flags & FN_USER) != 0 ? (const UserFn *)(const void *)fn : NULL;
 }
 
-/* Is it the call that applies a cast to json to a value or its parts (json/json_cast.h)? NULL is allowed. */
+/* Returns whether `u`, which may be NULL, is the call that applies a cast to json to a value or its parts
+ * (json/json_cast.h). */
 static inline bool user_fn_casts_parts(const UserFn *u)
 {
     return u != NULL && u->quantified != NULL && u->row.nargs == 1;
 }
 
-/* Does a language run its body? Otherwise it is a kernel of ours. */
+/* Returns whether the function has a body that a language runs. One in LANGUAGE internal or C is a built-in kernel. */
 static inline bool user_fn_has_body(const UserFn *u)
 {
     return u->language != OID_LANGUAGE_INTERNAL && u->language != OID_LANGUAGE_C;
 }
 
-/* Must the session run it? Without a body that is so if the author's rights count. */
+/* Returns whether the session must run the call: it has a body, or its author's privileges limit it. */
 static inline bool user_fn_needs_session(const UserFn *u)
 {
     return user_fn_has_body(u) || u->author != 0;
 }
 
-/* Two rows of one function. Each call of a user's function has a row of its own. */
+/* Returns whether two rows denote the same function. Each call of a user's function has its own row, so those are
+ * compared by OID, number of result columns, and ANY or ALL. */
 static inline bool fn_is_same(const FnRow *a, const FnRow *b)
 {
     return a == b ||
@@ -111,12 +115,13 @@ typedef struct UserOperator {
     const FnRow *function; /* the binder replaces it by that of the call */
 } UserOperator;
 
+/* Returns the UserOperator that `op` is part of, or NULL for a built-in operator. */
 static inline const UserOperator *user_operator(const OperRow *op)
 {
     return op->fn == 0 ? (const UserOperator *)(const void *)op : NULL;
 }
 
-/* The function behind any operator. */
+/* Returns the function that implements a built-in or user-defined operator. */
 static inline const FnRow *oper_function(const OperRow *op)
 {
     return user_operator(op) != NULL ? user_operator(op)->function : fn_by_oid(op->fn);

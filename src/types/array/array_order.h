@@ -6,9 +6,9 @@
 
 #include "types/array/array.h"
 
-/* The numbers of all slices, from 0 and in their order; in fx->arena. */
+/* Returns the identity permutation 0 .. n - 1 of the n slices of the first dimension, allocated in fx->arena. */
 STATUS array_slices(FnCtx *fx, const ArrayView *a, uint32_t **out_order, uint32_t *out_n);
-/* The array of the n slices that `order` lists. The lower bounds stay. */
+/* Builds in `heap` an array of the n slices of `a` that `order` lists. It has the lower bounds of `a`. */
 STATUS array_of_slices(FnCtx *fx, const ArrayView *a, const uint32_t *order, uint32_t n, Arena *heap, StrView *out);
 
 #endif

@@ -28,14 +28,14 @@ typedef struct LayoutChange {
     const RecordLayout *was, *now;
 } LayoutChange;
 
+/* Returns whether the two layouts differ in their attributes or types, at any nesting level. Returns false if either is
+ * NULL. */
 bool layout_has_changed(LayoutChange change);
-/* The place of the attribute, or RESHAPE_NO_FIELD. */
+/* Returns the position, from 0, of the attribute in the layout, or RESHAPE_NO_FIELD if it is absent. */
 uint32_t layout_field(const RecordLayout *layout, int16_t attnum);
 
-/*
- * Turns a value of the layout `was` into one of `now`, in `heap`. `type` is OID_RECORD or OID_RECORD_ARRAY.
- * 42804: an attribute that is not NULL has changed its type.
- */
+/* Converts a value from the layout `change.was` to `change.now`, with the result in `heap`. `type` is OID_RECORD or
+ * OID_RECORD_ARRAY. Fails with 42804 if an attribute whose value is not NULL has changed its type. */
 STATUS record_reshape(Ctx *cx, LayoutChange change, Oid type, const StrView *value, Arena *heap, StrView *out_value);
 
 #endif

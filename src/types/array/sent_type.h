@@ -6,7 +6,8 @@
 
 #include "types/value.h"
 
-/* The data may come from another server, and only the OIDs of PostgreSQL's built-in types are the same everywhere. */
+/* Returns whether a received type OID contradicts the expected one: they differ and both are built-in. The data may
+ * come from another server, and only the OIDs of PostgreSQL's built-in types are the same everywhere. */
 static inline bool sent_type_conflicts(Oid sent, Oid expected)
 {
     enum { OID_FIRST_UNSTABLE = 10000 };

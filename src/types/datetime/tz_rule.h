@@ -28,7 +28,7 @@ typedef struct TzRule {
     TzRuleDate end;
 } TzRule;
 
-/* False if the text is not a rule. */
+/* Parses the POSIX time zone rule `p` into *r. Returns false if the text is not such a rule. */
 bool tz_rule_parse(const char *p, TzRule *r);
 
 /*

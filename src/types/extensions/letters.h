@@ -10,7 +10,7 @@
 
 #include "base/str.h"
 
-/* Takes the first character off valid UTF-8 that is not empty. */
+/* Returns the first code point of *io, which must be valid, non-empty UTF-8, and advances past it. */
 static inline uint32_t take_char(Str *io)
 {
     unsigned bytes = 1;
@@ -19,11 +19,13 @@ static inline uint32_t take_char(Str *io)
     return c;
 }
 
+/* Returns the lower case of a code point. */
 static inline uint32_t char_lower(uint32_t c)
 {
     return c >= 0x80 ? (uint32_t)u_tolower((UChar32)c) : c >= 'A' && c <= 'Z' ? c | 0x20 : c;
 }
 
+/* Returns whether a code point is a letter or a digit. */
 static inline bool char_is_alnum(uint32_t c)
 {
     return c >= 0x80 ? u_hasBinaryProperty((UChar32)c, UCHAR_POSIX_ALNUM) != 0

@@ -30,6 +30,7 @@ typedef struct RowCall {
 } RowCall;
 
 typedef Status RowFn(RowCall *r);
+/* Calls `fn` for each of the n selected rows and stores the results in `out`. The arena is rewound after each row. */
 STATUS row_run(RowFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
 
 /* Begins the definition of name_row(RowCall *r), and makes the kernel k_name of it. */
@@ -41,21 +42,25 @@ STATUS row_run(RowFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *
     }                                                                                                                  \
     static Status name##_row(RowCall *r)
 
+/* Returns argument i, a string that is not NULL. */
 static inline Str row_str(const RowCall *r, unsigned i)
 {
     return strview_str(r->args[i]);
 }
 
+/* Returns argument i, an int4 that is not NULL. */
 static inline int32_t row_i32(const RowCall *r, unsigned i)
 {
     return *(const int32_t *)r->args[i];
 }
 
+/* Returns argument i, a float8 that is not NULL. */
 static inline double row_f64(const RowCall *r, unsigned i)
 {
     return *(const double *)r->args[i];
 }
 
+/* Returns a view of argument i, an array that is not NULL. */
 static inline ArrayView row_array(const RowCall *r, unsigned i)
 {
     ArrayView array;
@@ -63,24 +68,26 @@ static inline ArrayView row_array(const RowCall *r, unsigned i)
     return array;
 }
 
+/* Appends `bytes` to the row's string result. Always returns ST_OK; row_run reports a lack of memory. */
 static inline Status row_give(RowCall *r, Str bytes)
 {
     strbuf_append(&r->text, bytes.p, bytes.len);
     return ST_OK;
 }
 
+/* Makes the row's result NULL and returns ST_OK. */
 static inline Status row_give_null(RowCall *r)
 {
     r->is_null = true;
     return ST_OK;
 }
 
-/* The result is the array, of one dimension. */
+/* Finishes the builder and makes its one-dimensional array the row's result. */
 STATUS row_give_array(RowCall *r, ArrayBuilder *b);
-/* Uninitialised room for n items in r->arena. NULL: 53200 has been recorded. */
+/* Allocates n uninitialised items in r->arena. If out of memory, records error 53200 and returns NULL. */
 void *row_alloc(RowCall *r, size_t n, size_t item_bytes);
 
-/* Takes what stands before `separator` off the text, and the separator too. */
+/* Returns the text before the first `separator`, or all of it if there is none, and advances *io past both. */
 static inline Str take_until(Str *io, char separator)
 {
     const char *end = memchr(io->p, separator, io->len);
@@ -90,9 +97,9 @@ static inline Str take_until(Str *io, char separator)
     return head;
 }
 
-/* An element of an array of strings, which points into the array; p is NULL for NULL. */
+/* Returns element i, from 0, of an array of strings, without copying. The result's p is NULL for a NULL element. */
 Str array_string(const ArrayView *array, uint32_t i);
-/* Adds a copy of the string; p NULL adds NULL. */
+/* Appends a copy of `s` to the array being built, or a NULL element if s.p is NULL. */
 STATUS array_add_string(Ctx *cx, ArrayBuilder *b, Str s);
 
 #endif

@@ -70,12 +70,14 @@ GEOMETRY_LOAD(Line, line_load)
 GEOMETRY_LOAD(Segment, segment_load)
 GEOMETRY_LOAD(Circle, circle_load)
 
+/* Returns a view of a stored path or polygon. */
 static inline GeoPath path_load(const StrView *v)
 {
     ASSERT(v->len > sizeof(Point) && v->len % sizeof(Point) == 1);
     return (GeoPath){v->ptr + 1, (uint32_t)(v->len / sizeof(Point)), v->ptr[0] != 0};
 }
 
+/* Returns point i of the path, counted from 0. */
 static inline Point path_point(GeoPath path, uint32_t i)
 {
     Point point;
@@ -86,20 +88,24 @@ static inline Point path_point(GeoPath path, uint32_t i)
 
 /* Makes a path of n points, which the caller then sets with path_set. 54000 for too many. */
 STATUS path_new(Ctx *cx, size_t n, bool is_closed, Arena *heap, char **out_bytes);
+/* Sets point i, from 0, in the bytes that path_new allocated. */
 static inline void path_set(char *bytes, size_t i, Point point)
 {
     memcpy(bytes + 1 + i * sizeof point, &point, sizeof point);
 }
-/* The value, once the points are set. */
+/* Returns the bytes from path_new as a value, once all n points are set. */
 static inline StrView path_value(const char *bytes, size_t n)
 {
     return strview_make(bytes, (uint32_t)(1 + n * sizeof(Point)));
 }
+/* Returns the bounding box of a path or polygon. */
 Box path_bounds(GeoPath path);
+/* Returns the bounding box of a circle. */
 Box circle_bounds(Circle circle);
 
+/* Stores a box as a value in `heap`. */
 STATUS box_store(FnCtx *fx, Box box, Arena *heap, StrView *out);
-/* The box that has these opposite corners. NaN counts as the largest coordinate. */
+/* Returns the box that has these opposite corners. NaN counts as the largest coordinate. */
 Box box_of_corners(Point a, Point b);
 
 #endif

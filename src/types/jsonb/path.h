@@ -100,18 +100,27 @@ typedef struct Path {
 
 extern const TypeOps JSONPATH_OPS;
 
-const char *path_op_name(PathOp op); /* of an operator or method */
-/* Nodes go into fx->arena. 42601 for a wrong text. The caller calls path_done, also after a failure. */
+/* Returns the spelling of a binary or arithmetic operator, or the name of a method. */
+const char *path_op_name(PathOp op);
+/* Parses a jsonpath into nodes in fx->arena. Fails with 42601 for bad syntax and 22P02 for an empty text. The caller
+ * calls path_done, also after a failure. */
 STATUS path_parse(FnCtx *fx, Str text, Path *out_path);
+/* Frees the compiled regular expressions of the path. */
 void path_done(Path *path);
+/* Appends the canonical text of the path. */
 STATUS path_print(FnCtx *fx, const Path *path, StrBuf *out);
 
 /* The path that a call site has used last. NULL is none. */
 typedef struct PathCache PathCache;
+/* Makes *io_last hold the parsed form of `text`. It is kept if it already does; otherwise it is freed and replaced, and
+ * is NULL after a failure. */
 STATUS path_use(FnCtx *fx, Str text, PathCache **io_last);
+/* Returns the parsed path that the cache holds. */
 const Path *path_cached(const PathCache *cache);
+/* Frees a PathCache, which may be NULL. */
 void path_free(void *cache);
-void path_keep(FnCtx *fx, PathCache *cache); /* in the call site; it is freed if there is none */
+/* Stores the cache in the call site for the next batch, or frees it if there is no call site. */
+void path_keep(FnCtx *fx, PathCache *cache);
 
 typedef struct PathCall {
     Str root;
@@ -121,26 +130,34 @@ typedef struct PathCall {
     bool wants_first; /* one item is enough, unless the path is strict */
     bool keeps_times; /* the items that are found may be times (see below) */
 } PathCall;
-/* Adds the items of the path to `found`, also those before an error. */
+/* Evaluates the path on call->root and appends the resulting items to `found`, including those found before an
+ * error. */
 STATUS path_run(FnCtx *fx, const Path *path, const PathCall *call, JsonbMembers *found);
 
-/* .bigint() to .string() of an item. Fails with 22036. */
+/* Applies one of the conversion methods PATH_BIGINT to PATH_STRING to an item. Fails with 22036 if it cannot be
+ * converted. */
 STATUS path_convert(FnCtx *fx, const PathNode *method, Str item, Str *out);
 
 /* ---- path_time.c: an item of .datetime() is a string in ISO 8601 whose first byte also names its type ---- */
 
+/* Returns whether the item is a date or time. */
 static inline bool path_is_time(Str item)
 {
     return jsonb_form(item) == JSONB_STRING && item.p[0] != JSONB_STRING;
 }
-/* ST_NOT_FOUND: the text is no date or time. */
+/* Parses an ISO 8601 text into a date or time item. Returns ST_NOT_FOUND if the text is neither. */
 STATUS path_time_read(FnCtx *fx, Str text, Str *out_item);
-/* .date() to .time_tz() of such an item. ST_NOT_FOUND: it lacks the date or the time. */
+/* Applies one of the methods .date() to .time_tz() to a date or time item. Returns ST_NOT_FOUND if the item lacks the
+ * needed part. A conversion that needs the time zone fails unless `uses_zone`. */
 STATUS path_time_convert(FnCtx *fx, const PathNode *method, bool uses_zone, Str *io_item);
-STATUS path_time_of_value(FnCtx *fx, Oid type, const void *value, Str *out_item); /* ST_NOT_FOUND: of another type */
-STATUS path_time_text(FnCtx *fx, Str item, Str *out_text);                        /* as its type writes it */
+/* Converts an SQL date, time or timestamp to an item. Returns ST_NOT_FOUND for any other type. */
+STATUS path_time_of_value(FnCtx *fx, Oid type, const void *value, Str *out_item);
+/* Formats a date or time item with the output function of its SQL type. */
+STATUS path_time_text(FnCtx *fx, Str item, Str *out_text);
+/* Returns the name of the type of a date or time item. */
 const char *path_time_type(Str item);
-/* ST_NOT_FOUND: one is a time of day and the other has a date. */
+/* Compares two date or time items. Returns ST_NOT_FOUND if one is a time of day and the other has a date. A comparison
+ * that needs the time zone fails unless `uses_zone`. */
 STATUS path_time_compare(FnCtx *fx, Str a, Str b, bool uses_zone, int *out_order);
 
 #endif

@@ -17,15 +17,16 @@ typedef struct NumSmall {
 
 enum { NUM_SMALL_LIMBS = 6 }; /* 39 digits, shifted by up to 8 */
 
-/* The result's limbs lie in `room`. */
+/* Converts `x` to a Num whose limbs are stored in `room`. */
 Num num_small_unpack(NumSmall x, uint32_t room[NUM_SMALL_LIMBS]);
-/* Of a value in any form. False: it is no finite number, or may be too long. */
+/* Converts a numeric value in any stored form to a NumSmall. Returns false if it is not finite or may be too long. */
 MUST_CHECK bool num_small_of(const ValueType *t, const void *value, NumSmall *out);
-/* The variable form. */
+/* Stores `x` as a numeric value in the variable-length form, using `heap` if it does not fit inline. */
 STATUS num_small_to_view(Ctx *cx, Arena *heap, NumSmall x, StrView *out);
-/* Also false for a divisor of zero, and for the NaN of either fixed form. */
+/* Computes x / y. Returns false if an operand is too long, y is zero, or an operand is the NaN of a fixed-width
+ * form. */
 MUST_CHECK bool num_small_divide(NumSmall x, NumSmall y, NumSmall *out);
-/* Of x >= 0, rounded to `scale` digits behind the point. */
+/* Computes the square root of x >= 0, rounded to `scale` decimal places. Returns false if it needs too many digits. */
 MUST_CHECK bool num_small_sqrt(NumSmall x, int scale, NumSmall *out);
 
 #endif

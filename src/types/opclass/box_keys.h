@@ -33,12 +33,13 @@ typedef struct Rect {
     double low[AXES], high[AXES];
 } Rect;
 
-/* A NaN or exchanged corners stand for no box. */
+/* Returns whether `r` is a valid box. A NaN or a low corner above the high one stands for no box. */
 static inline bool rect_exists(const Rect *r)
 {
     return r->low[AXIS_X] <= r->high[AXIS_X] && r->low[AXIS_Y] <= r->high[AXIS_Y];
 }
 
+/* Returns whether two boxes overlap or touch. */
 static inline bool rects_meet(const Rect *a, const Rect *b)
 {
     return a->low[AXIS_X] <= b->high[AXIS_X] && b->low[AXIS_X] <= a->high[AXIS_X] &&
@@ -61,18 +62,21 @@ typedef struct BoxClass {
 
 /* ---- box_keys.c ---- */
 
-/* IndexClass.keys and IndexClass.search. */
+/* Adds the key of the value's bounding box, or nothing if it has no box. It implements IndexClass.keys. */
 STATUS box_keys(const BoxClass *class, FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys);
+/* Builds the test on keys for the condition in `s`. It implements IndexClass.search. */
 STATUS box_search(const BoxClass *class, IndexSearch *s, KeyTest **out_test);
-/* The key of the point at its lower left corner. */
+/* Writes the key of the point at the lower left corner of `r`. */
 void box_corner_key(const Rect *r, char out_key[BOX_KEY_CORNER_BYTES]);
-/* Holds the boxes of all keys between two. Keys that are the same Str are whole; of others only the corner counts. */
+/* Returns a rectangle that covers the boxes of all keys from `low` to `high`. If both are the same pointer, the whole
+ * key is used; otherwise only the size classes and lower left corners are. */
 Rect box_keys_between(Str low, Str high);
 
 /* ---- box_class.c ---- */
 
 enum { BOX_TURNS_MAX = 3 };
 
+/* Returns the tolerance of the class's functions at the coordinate `at`. */
 static inline double box_margin(const BoxClass *class, double at)
 {
     return class->margin + (isfinite(at) ? fabs(at) * class->relative_margin : 0);

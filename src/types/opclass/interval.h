@@ -28,22 +28,26 @@ typedef struct Ends {
 } Ends;
 #define ENDS_ANYWHERE ((Ends){EXTENT_ALL, EXTENT_ALL})
 
+/* Returns whether the coordinate `at` lies in the extent. */
 static inline bool extent_has(Extent e, uint64_t at)
 {
     return e.from <= at && at <= e.to;
 }
 
+/* Returns the size class of an interval's length: the smallest k with size < 4^k. */
 static inline unsigned size_class(uint64_t size)
 {
     return size == 0 ? 0 : (65U - (unsigned)__builtin_clzll(size)) / 2;
 }
 
+/* Returns the greatest length in a size class. */
 static inline uint64_t size_class_max(unsigned size_class)
 {
     return size_class == SIZE_CLASSES - 1 ? UINT64_MAX : (UINT64_C(1) << 2 * size_class) - 1;
 }
 
-/* Where the lower end of a wanted interval of the class can be; from > to if nowhere. */
+/* Returns the range in which the lower end of an interval of this size class must lie to satisfy `ends`. The result has
+ * from > to if there is none. */
 static inline Extent lower_ends(const Ends *ends, unsigned size_class)
 {
     const uint64_t size = size_class_max(size_class), least = ends->high.from > size ? ends->high.from - size : 0;
@@ -51,7 +55,8 @@ static inline Extent lower_ends(const Ends *ends, unsigned size_class)
                     ends->low.to < ends->high.to ? ends->low.to : ends->high.to};
 }
 
-/* Linear in steps of 2^-28 up to 2^24, and logarithmic beyond. NaN is the greatest. */
+/* Maps a double to a coordinate, preserving order. The mapping is linear in steps of 2^-28 up to 2^24, and logarithmic
+ * beyond. NaN maps to the greatest coordinate. */
 static inline uint64_t coordinate_of_double(double x)
 {
     const double offset = 0x1p24, shifted = fabs(x) + offset;
@@ -59,7 +64,7 @@ static inline uint64_t coordinate_of_double(double x)
     return isnan(x) ? UINT64_MAX : x < 0 ? middle - distance : middle + distance;
 }
 
-/* The number that has this coordinate, to within a step; infinite for those beyond all numbers. */
+/* Returns the number that has this coordinate, to within a step, or an infinity for one beyond all finite numbers. */
 static inline double double_of_coordinate(uint64_t at)
 {
     const double offset = 0x1p24, infinite = INFINITY;

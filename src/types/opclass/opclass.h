@@ -34,15 +34,20 @@ typedef struct IndexKeys {
     Str head; /* is put before each key; not the class's business */
 } IndexKeys;
 
+/* Initialises an empty collection of keys. */
 void index_keys_init(IndexKeys *keys, Budget *budget);
+/* Removes all keys but keeps the memory. */
 void index_keys_reset(IndexKeys *keys);
+/* Frees the memory of the collection. */
 void index_keys_done(IndexKeys *keys);
+/* Adds a copy of `key`. */
 void index_keys_add(IndexKeys *keys, Str key);
 /* Adds the type_key of a value. */
 void index_keys_add_value(IndexKeys *keys, const ValueType *t, const void *value);
-/* Cuts the key that begins at `at` and ends with the buffer to its stored form. */
+/* Shortens the key from offset `at` to the end of the buffer, if it is too long, to INDEX_KEY_BYTES bytes and a
+ * hash. */
 void index_key_cut(StrBuf *bytes, size_t at);
-/* A hash that may be stored (O1). */
+/* Returns a seeded hash that is the same in every release, and so may be stored in keys. */
 uint64_t index_hash(uint64_t seed, Str bytes);
 
 /* ---- tests on the keys of a row (key_test.c) ---- */
@@ -99,22 +104,27 @@ typedef struct IndexSearch {
     KeyTest spare;           /* what constructors then return */
 } IndexSearch;
 
-/*
- * The constructors copy keys and never return NULL: a failure is kept in s->failed, for the caller of the class.
- * key_test makes the kinds without operands, and an AND or OR without parts, which all rows or none pass.
- */
+/* Makes a test of a kind without operands, or an empty AND (all rows pass) or OR (none pass). Like all the constructors
+ * below, which also copy their keys, it never returns NULL: lack of memory sets s->failed. */
 KeyTest *key_test(IndexSearch *s, KeyTestKind kind);
+/* Makes a test that passes the rows that have this key. It is lossy (`loose`) if the key is too long to be stored
+ * whole. */
 KeyTest *key_equal(IndexSearch *s, Str key);
-KeyTest *key_equal_value(IndexSearch *s, const ValueType *t, const void *value); /* see index_keys_add_value */
+/* Makes a test that passes the rows that have the type_key of `value`, as index_keys_add_value adds it. */
+KeyTest *key_equal_value(IndexSearch *s, const ValueType *t, const void *value);
+/* Makes a test that passes the rows that have a key beginning with `prefix`. */
 KeyTest *key_prefix(IndexSearch *s, Str prefix);
+/* Makes a test that passes the rows that have a key between the bounds which `filter`, if not NULL, accepts. */
 KeyTest *key_between(IndexSearch *s, KeyBound low, KeyBound high, KeyFilter *filter, const void *filter_arg);
+/* Makes a test that passes if at least `least` of its parts do. key_add adds the parts. */
 KeyTest *key_at_least(IndexSearch *s, uint32_t least);
-KeyTest *key_not(IndexSearch *s, KeyTest *part); /* the negation of a loose test is a loose KEY_ALL */
+/* Makes the negation of a complete test. The negation of a lossy test is a lossy KEY_ALL. */
+KeyTest *key_not(IndexSearch *s, KeyTest *part);
 /* Adds a part, which is complete, to an AND, OR or AT_LEAST. Returns `whole`. */
 KeyTest *key_add(KeyTest *whole, KeyTest *part);
-/* Marks a complete test as loose, and returns it. */
+/* Marks a complete test as lossy, so that its rows are rechecked, and returns it. */
 KeyTest *key_loose(KeyTest *test);
-/* The simplest form of a complete test. */
+/* Simplifies a complete test and returns the result. For example, an AND of one part becomes that part. */
 KeyTest *key_settle(KeyTest *test);
 
 /* ---- classes ---- */
@@ -154,11 +164,14 @@ extern const IndexClass INDEX_CLASS_SCALAR;
 extern const IndexClass INDEX_CLASS_ARRAY, INDEX_CLASS_JSONB, INDEX_CLASS_JSONB_PATH, INDEX_CLASS_TSVECTOR,
     INDEX_CLASS_TSQUERY, INDEX_CLASS_RANGE, INDEX_CLASS_INET, INDEX_CLASS_POINT, INDEX_CLASS_BOX, INDEX_CLASS_TEXT;
 
-/* The two functions of INDEX_CLASS_SCALAR, for a class that `compares` and has further operators. */
+/* Adds the value's type_key as its only key. This is `keys` of INDEX_CLASS_SCALAR, for a class that `compares` and has
+ * further operators. */
 STATUS scalar_class_keys(FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys);
+/* Makes the test for a strategy that is an IndexComparison. This is `search` of INDEX_CLASS_SCALAR. */
 STATUS scalar_class_search(IndexSearch *s, KeyTest **out_test);
 
-/* For a class that hands a search to another: that one's strategy for `column function query`, which it must have. */
+/* Returns the strategy of the class for `function(column, query)`, which it must support. A class that delegates a
+ * search to another uses it. */
 static inline int index_class_strategy(const IndexClass *class, const char *function)
 {
     const IndexOperator *op = class->operators;

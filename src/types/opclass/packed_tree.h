@@ -21,6 +21,7 @@ typedef struct PackedBox {
 #define PACKED_NOWHERE ((PackedBox){{INFINITY, INFINITY}, {-INFINITY, -INFINITY}})
 #define PACKED_EVERYWHERE ((PackedBox){{-INFINITY, -INFINITY}, {INFINITY, INFINITY}})
 
+/* Returns whether two boxes overlap or touch. */
 static inline bool packed_meet(const PackedBox *a, const PackedBox *b)
 {
     typedef float Floats __attribute__((vector_size(16)));
@@ -30,6 +31,7 @@ static inline bool packed_meet(const PackedBox *a, const PackedBox *b)
     return (apart[0] | apart[1]) == 0;
 }
 
+/* Enlarges *io so that it also covers `by`. */
 static inline void packed_widen(PackedBox *io, const PackedBox *by)
 {
     for (unsigned d = 0; d < 2; d++) {
@@ -52,9 +54,11 @@ typedef struct PackedSearch {
     uint8_t unvisited[PACKED_LEVELS_MAX]; /* a bit for each sibling that meets `wanted` */
 } PackedSearch;
 
-MUST_CHECK bool packed_tree_build(PackedTree *t); /* false: no memory */
+/* Builds the inner levels above the leaves that are in t->boxes. Returns false if out of memory. */
+MUST_CHECK bool packed_tree_build(PackedTree *t);
+/* Starts a search of a built tree for the leaves that overlap or touch `wanted`. */
 void packed_search_begin(PackedSearch *s, const PackedTree *t, PackedBox wanted);
-/* The next leaf that meets the box, in the order in which they were added. False: there is none. */
+/* Finds the index of the next matching leaf, in the order in which leaves were added. Returns false at the end. */
 bool packed_search_next(PackedSearch *s, size_t *out_leaf);
 
 #endif

@@ -53,20 +53,26 @@ typedef struct RangeKind {
     bool discrete;
 } RangeKind;
 
-/* These three take a range or a multirange type, and give NULL or 0 for any other. */
+/* Returns the description of the bounds of a range or multirange type, or NULL for any other type. */
 const RangeKind *range_kind(Oid type);
+/* Returns the range type that belongs to a range or multirange type, or 0 for any other type. */
 Oid range_type_of(Oid type);
+/* Returns the multirange type that belongs to a range or multirange type, or 0 for any other type. */
 Oid multirange_type_of(Oid type);
 
 /* The OID of a user's range type; 0 if there are no ranges of the subtype. */
 enum { USER_RANGES_MAX = 512 }; /* of one subtype */
+/* Returns the OID of user-defined range type `number` (below USER_RANGES_MAX) over `subtype`, or 0 if the subtype is
+ * not supported. */
 Oid user_range_type(Oid subtype, uint32_t number);
 
+/* Returns whether the type is a range type, built-in or user-defined. */
 static inline bool type_is_range(Oid type)
 {
     return type != 0 && range_type_of(type) == type;
 }
 
+/* Returns whether the type is a multirange type, built-in or user-defined. */
 static inline bool type_is_multirange(Oid type)
 {
     return type != 0 && multirange_type_of(type) == type;

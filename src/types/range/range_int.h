@@ -29,21 +29,27 @@ typedef struct Range {
 
 /* ---- bounds and single ranges: value.c ---- */
 
-/* An inclusive bound at a physical value of the subtype, or an infinite one for NULL. */
+/* Returns an inclusive bound at a physical value of the subtype, or an infinite bound if `value` is NULL. */
 RangeBound range_bound_at(const RangeKind *kind, const void *value, bool is_upper);
-/* The physical value of a finite bound. A long string points into the range. */
+/* Writes the physical value of a finite bound. A long string points into the range. */
 void range_bound_value(const RangeKind *kind, const RangeBound *bound, void *out_value);
-/* Orders any two bounds by where they cut the line of values: -1, 0, 1. */
+/* Compares any two bounds, lower or upper, by their position among the values. Returns -1, 0 or 1. */
 int range_bound_compare(const RangeKind *kind, const RangeBound *a, const RangeBound *b);
-/* True when `lower` begins exactly where `upper` ends. */
+/* Returns whether the bounds are adjacent: they have the same value, and exactly one includes it. */
 bool range_bounds_touch(const RangeKind *kind, const RangeBound *upper, const RangeBound *lower);
-int range_compare(const RangeKind *kind, const Range *a, const Range *b); /* of ranges that are not empty */
+/* Compares two non-empty ranges by lower bound and then by upper bound. */
+int range_compare(const RangeKind *kind, const Range *a, const Range *b);
 
-/* The canonical range between two bounds. 22000: they are reversed; 22003 or 22008: a bound has no successor. */
+/* Makes the canonical, possibly empty, range between two bounds. Fails with 22000 if they are reversed, and with 22003
+ * or 22008 if a bound has no successor. */
 STATUS range_make(Error *err, const RangeKind *kind, RangeBound lower, RangeBound upper, Range *out);
+/* Returns the flags byte of the range's stored form. */
 uint8_t range_flags(const Range *range);
-Range range_of_flags(uint8_t flags); /* whose finite bounds have no values yet */
+/* Returns a range with these flags, whose finite bounds have no values yet. */
+Range range_of_flags(uint8_t flags);
+/* Decodes a stored range. Its bounds may point into `stored`. */
 Range range_load(const RangeKind *kind, Str stored);
+/* Encodes a range as a value, inline or in `heap`. */
 STATUS range_store(Ctx *cx, const RangeKind *kind, const Range *range, Arena *heap, StrView *out);
 
 /* ---- stored values of either type: value.c ---- */
@@ -55,10 +61,14 @@ typedef struct RangeSet {
     Str ranges;
 } RangeSet;
 
+/* Returns a view of a stored range or multirange as a list of non-empty ranges. */
 RangeSet range_set(Oid type, Str stored);
-Str range_set_bytes(const RangeSet *set, uint32_t index); /* the stored form of one range */
+/* Returns the stored form of the range at `index`, counted from 0. */
+Str range_set_bytes(const RangeSet *set, uint32_t index);
+/* Decodes the range at `index`, counted from 0. */
 Range range_set_at(const RangeSet *set, uint32_t index);
-Range range_set_hull(const RangeSet *set); /* the smallest range that contains the set */
+/* Returns the smallest range that contains the set; it is empty if the set is. */
+Range range_set_hull(const RangeSet *set);
 
 /* ---- making multiranges: value.c ---- */
 
@@ -69,22 +79,27 @@ typedef struct RangeList {
     StrBuf items; /* of Range */
 } RangeList;
 
+/* Initialises an empty list. range_list_store frees it. */
 void range_list_init(RangeList *list, Ctx *cx, const RangeKind *kind);
+/* Appends a range to the list, unless it is empty. */
 STATUS range_list_add(RangeList *list, const Range *range);
+/* Appends all ranges of the set to the list. */
 STATUS range_list_add_set(RangeList *list, const RangeSet *set);
-/* Frees the list. If `filled`, the status of filling it, is ST_OK, first stores the union of its ranges. */
+/* Stores the union of the list's ranges as a multirange and frees the list. `filled` is the status of filling the list;
+ * if it is an error, the list is only freed and that status is returned. */
 STATUS range_list_store(RangeList *list, Status filled, Arena *heap, StrView *out);
 
 /* ---- algebra.c ---- */
 
-/* The smallest range that contains two ranges that are not empty. */
+/* Returns the smallest range that contains two non-empty ranges. */
 Range range_span(const RangeKind *kind, const Range *a, const Range *b);
-/* The intersection of two values of one type, as a value of that type. */
+/* Stores the intersection of two ranges, or of two multiranges, as a value of the same type. */
 STATUS range_set_intersect(Ctx *cx, const RangeSet *a, const RangeSet *b, Arena *heap, StrView *out);
 
 /* ---- input and output: io.c, text.c ---- */
 
-/* Gives a finite bound its value, through type_in or type_recv. Its bytes are put on `scratch`. */
+/* Parses `input` with `read` (type_in or type_recv) as the value of the bound, with its bytes in `scratch`. It does
+ * nothing for an infinite bound. */
 STATUS range_bound_read(FnCtx *fx, const RangeKind *kind, TypeInFn *read, Str input, Arena *scratch, RangeBound *bound);
 /* Appends the value of a finite bound, through type_out or type_send. */
 STATUS range_bound_write(FnCtx *fx, const RangeKind *kind, TypeOutFn *write, const RangeBound *bound, StrBuf *sb);
@@ -98,10 +113,12 @@ TypeOutFn range_out, multirange_out;
 /* ---- order.c: the parts of TypeOps that serve both types ---- */
 
 CompareFn range_value_compare;
+/* Returns the hash of a range or multirange. */
 uint64_t range_value_hash(const ValueType *t, const void *value);
+/* Appends the byte-comparable key of a range or multirange. */
 void range_value_key(const ValueType *t, const void *value, StrBuf *out);
 
-/* The argument of a kernel at `index`, whose value in the current row is `value`. */
+/* Returns `value`, the kernel's argument number `index` in the current row, as a RangeSet. */
 static inline RangeSet range_argument(const FnCtx *fx, unsigned index, const StrView *value)
 {
     return range_set(fx->call->args[index].oid, strview_str(value));

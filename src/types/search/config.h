@@ -47,16 +47,20 @@ typedef struct TsLookup {
     uint32_t n_labels;
 } TsLookup;
 
-const struct TsLanguage *ts_users_config(const TsLookup *lookup, Oid config); /* NULL = none; `lookup` may be NULL */
-/* Changes with what any of the objects does, and is the same after a restart. `lookup` may be NULL. */
+/* Returns the user-defined configuration with this OID, or NULL if there is none. `lookup` may be NULL. */
+const struct TsLanguage *ts_users_config(const TsLookup *lookup, Oid config);
+/* Returns a hash of the behaviour of all user-defined objects, which is stable across restarts. `lookup` may be
+ * NULL. */
 uint64_t ts_lookup_hash(const TsLookup *lookup);
-/* Gives a dictionary of the template one option. 22023 for a wrong one, and 0A000 for what needs a file. */
+/* Applies one option to a dictionary of the template. Fails with 22023 for an unknown option, 0A000 for one that needs
+ * a file, 42704 for an unknown stemmer and 42601 for a bad Boolean. */
 STATUS ts_dictionary_option(Oid template, Str name, Str value, Error *err, TsDictionary *io_dictionary);
-/* The alias of a token type, as ts_token_type has it, and its description. */
+/* Returns the alias of a token type (1 to TS_TOKEN_TYPES) and its description, as ts_token_type shows them. */
 const char *ts_token_alias(unsigned type, const char **out_description);
 
-/* The configuration that a value of default_text_search_config names; 0 = none. */
+/* Returns the OID of the built-in configuration that a value of default_text_search_config names, or 0. */
 Oid ts_config_of_setting(Str value);
-const char *ts_config_name(Oid config); /* NULL = none */
+/* Returns the name of a built-in configuration, or NULL if the OID is not one. */
+const char *ts_config_name(Oid config);
 
 #endif

@@ -42,8 +42,10 @@ extern const TypeOps TSVECTOR_OPS, TSQUERY_OPS;
 
 /* ---- call.c ---- */
 
-STATUS ts_alloc(FnCtx *fx, size_t n, size_t item_bytes, void *out_pointer); /* zeroed */
-STATUS ts_descend(FnCtx *fx);                                               /* polls; 54001 if the stack is used up */
+/* Allocates n zeroed items in fx->arena and stores their address in *out_pointer. */
+STATUS ts_alloc(FnCtx *fx, size_t n, size_t item_bytes, void *out_pointer);
+/* Guards a recursive step: fails with 54001 if the stack is used up, and checks for interrupts. */
+STATUS ts_descend(FnCtx *fx);
 
 /* A growing array in fx->arena; zeroed, it is empty. */
 #define TS_LIST(T)                                                                                                     \
@@ -51,19 +53,25 @@ STATUS ts_descend(FnCtx *fx);                                               /* p
         T *v;                                                                                                          \
         uint32_t n, cap;                                                                                               \
     }
+/* Doubles the capacity of a TS_LIST, copying its items. TS_ADD calls it. */
 STATUS ts_grow(FnCtx *fx, void *io_pointer, uint32_t *io_cap, size_t item_bytes);
 #define TS_ADD(fx, list, ...)                                                                                          \
     ((list)->n == (list)->cap && ts_grow(fx, &(list)->v, &(list)->cap, sizeof *(list)->v) != ST_OK                     \
          ? ST_OUT_OF_MEMORY                                                                                            \
          : ((list)->v[(list)->n++] = (__VA_ARGS__), ST_OK))
 
-/* A binary form that is being read. Both functions answer 08P01 at its end. */
+/* Consumes a big-endian integer of 1, 2 or 4 bytes from a binary form. Fails with 08P01 if the input is too short. */
 STATUS ts_receive_number(FnCtx *fx, Str *io_bytes, unsigned width, uint32_t *out);
+/* Consumes a zero-terminated lexeme from a binary form. Fails with 08P01 if the input is too short, and with 22P03 if
+ * the lexeme is empty or too long. */
 STATUS ts_receive_lexeme(FnCtx *fx, Str *io_bytes, Str *out);
+/* Appends a lexeme in binary form, followed by a zero byte. */
 STATUS ts_send_lexeme(FnCtx *fx, Str lexeme, StrBuf *out);
-void ts_put_lexeme(Str lexeme, StrBuf *out); /* in quotes */
+/* Appends a lexeme in single quotes, doubling quotes and backslashes. */
+void ts_put_lexeme(Str lexeme, StrBuf *out);
 /* Runs an input function, moves its result to `heap`, which may be fx->arena, and frees the rest. */
 STATUS ts_input(FnCtx *fx, Status (*read)(FnCtx *fx, Str text, Str *out), Str text, Arena *heap, StrView *out);
+/* Returns a seeded hash of the bytes. */
 uint64_t ts_hash_bytes(uint64_t seed, Str bytes);
 
 /* One row of a call of an SQL function. */
@@ -80,6 +88,7 @@ typedef struct TsCall {
     void *fixed;  /* where a result of another type goes */
     StrView view; /* for `result` to point into */
 } TsCall;
+/* Calls `fn` for each of the n selected rows, stores the results in `out`, and frees the stemmers. */
 STATUS ts_each_row(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out,
                    Status (*fn)(TsCall *c));
 /* Defines the kernel k_NAME; the body that follows computes one row. */
@@ -91,7 +100,8 @@ STATUS ts_each_row(FnCtx *fx, const Vector *const *args, const uint16_t *sel, ui
     }                                                                                                                  \
     static Status name##_row(TsCall *c)
 
-/* Unless `st` is an error, makes `text` the result. Frees it in any case. */
+/* Copies `text` into the row's result unless `st` is an error, and frees it in any case. Returns `st`, or an error if
+ * out of memory. */
 STATUS ts_give_text(TsCall *c, Status st, StrBuf *text);
 
 /* The rows of a KERNEL_LIST for a function without and with a regconfig. */
@@ -113,11 +123,13 @@ STATUS ts_give_text(TsCall *c, Status st, StrBuf *text);
     K(type "_eq", k_eq), K(type "_ne", k_ne), K(type "_lt", k_lt), K(type "_le", k_le), K(type "_gt", k_gt),           \
         K(type "_ge", k_ge), K(type "_cmp", k_cmp)
 
+/* Returns the bytes of argument i in the current row. */
 static inline Str ts_arg(const TsCall *c, unsigned i)
 {
     return strview_str(vec_at(c->args[i], c->row));
 }
 
+/* Returns argument i, a 32-bit integer, in the current row. */
 static inline int32_t ts_int_arg(const TsCall *c, unsigned i)
 {
     return *(const int32_t *)vec_at(c->args[i], c->row);
@@ -131,12 +143,13 @@ typedef struct TsEntry {
     uint32_t n_positions;
 } TsEntry;
 
-/* The lexemes of a vector, or the nodes of a query. */
+/* Returns the number of lexemes of a tsvector, or of nodes of a tsquery. */
 static inline uint32_t ts_count(Str value)
 {
     return load_u32(value.p);
 }
 
+/* Returns lexeme i of a tsvector, counted from 0, with its positions. */
 static inline TsEntry ts_entry(Str vector, uint32_t i)
 {
     const char *slot = vector.p + TS_HEADER_BYTES + (size_t)i * 4;
@@ -145,23 +158,26 @@ static inline TsEntry ts_entry(Str vector, uint32_t i)
     return (TsEntry){{data + from, len}, data + from + len, (to - from - len) / 2};
 }
 
+/* Returns the i-th position of a lexeme. */
 static inline int32_t ts_position(const TsEntry *e, uint32_t i)
 {
     return load_u16(e->positions + (size_t)i * 2) & TS_POSITION_MAX;
 }
 
-/* D is 0, A is 3. */
+/* Returns the weight of the i-th position of a lexeme, from 0 for D to 3 for A. */
 static inline unsigned ts_weight(const TsEntry *e, uint32_t i)
 {
     return (unsigned)load_u16(e->positions + (size_t)i * 2) >> TS_WEIGHT_SHIFT;
 }
 
-int ts_weight_of_letter(char letter); /* -1 = none */
+/* Returns the weight of a letter in either case, from 0 for D to 3 for A, or -1 for any other character. */
+int ts_weight_of_letter(char letter);
 
 typedef struct TsRange {
     uint32_t from, to;
 } TsRange;
-TsRange ts_find(Str vector, Str lexeme, bool is_prefix); /* the entries that match */
+/* Returns the entries from .. to - 1 of a tsvector that equal `lexeme` or, with `is_prefix`, begin with it. */
+TsRange ts_find(Str vector, Str lexeme, bool is_prefix);
 
 /* One occurrence of a lexeme. */
 typedef struct TsWord {
@@ -170,7 +186,8 @@ typedef struct TsWord {
     uint32_t weight;
 } TsWord;
 typedef TS_LIST(TsWord) TsWords;
-/* Reorders the words. 54000 for a vector that is too large. */
+/* Builds a tsvector from the words, which it sorts and deduplicates in place, with at most `positions_max` positions
+ * for each lexeme. Fails with 54000 if the vector is too large. */
 STATUS ts_make_vector(FnCtx *fx, TsWords *words, uint32_t positions_max, Str *out);
 
 /* ---- query.c, query_parse.c ---- */
@@ -195,10 +212,15 @@ typedef struct TsQuery {
     uint32_t n_operands;
 } TsQuery;
 
+/* Decodes a stored tsquery into a tree and a list of its operands. */
 STATUS ts_read_query(FnCtx *fx, Str value, TsQuery *out);
+/* Encodes a tree as a stored tsquery. A NULL root gives the empty query. */
 STATUS ts_make_query(FnCtx *fx, const TsNode *root, Str *out);
+/* Copies `node` into fx->arena. */
 STATUS ts_new_node(FnCtx *fx, TsNode node, const TsNode **out);
+/* Appends the text form of a query tree, or nothing if `root` is NULL. */
 STATUS ts_put_query(FnCtx *fx, const TsNode *root, StrBuf *out);
+/* Fails with 22023 unless the distance of a phrase operator is between 0 and TS_DISTANCE_MAX. */
 STATUS ts_check_distance(FnCtx *fx, int64_t distance);
 
 /* Text that is being read as a vector or a query. */
@@ -208,25 +230,31 @@ typedef struct TsScanner {
     size_t at;
     bool is_query;
 } TsScanner;
-char ts_peek(TsScanner *s); /* skips white space; zero at the end */
+/* Skips white space and returns the next character without consuming it, or zero at the end. */
+char ts_peek(TsScanner *s);
+/* Reports a syntax error (42601) in the scanner's text and returns its status. */
 Status ts_syntax_error(const TsScanner *s);
+/* Consumes the next lexeme and returns a decoded copy of it in fx->arena. */
 STATUS ts_scan_lexeme(TsScanner *s, Str *out);
 
 typedef enum TsSyntax { TS_SYNTAX_OPERATORS, TS_SYNTAX_PLAIN, TS_SYNTAX_PHRASE, TS_SYNTAX_WEB } TsSyntax;
 typedef struct TsLanguage TsLanguage;
-/* With `language` NULL, operands are lexemes as they stand. */
+/* Parses `text` in the given syntax into a stored tsquery. Operands are normalized with the configuration `language`,
+ * or taken as lexemes unchanged if it is NULL. */
 STATUS ts_parse_query(TsCall *c, const TsLanguage *language, TsSyntax syntax, Str text, Str *out);
 
 /* ---- match.c ---- */
 
+/* Evaluates `vector @@ query` into *out. */
 STATUS ts_match(FnCtx *fx, Str vector, Str query, bool *out);
 
 /* Where an operand occurs in a document: the places of the words, ascending, and their positions. */
 typedef struct TsHits {
     TS_LIST(int32_t) places, positions;
 } TsHits;
+/* Records an occurrence of an operand: the index of the word in the document, and its position. */
 STATUS ts_add_hit(FnCtx *fx, TsHits *hits, uint32_t place, int32_t position);
-/* Do the words at the places first..last satisfy the query? `hits` has an item for each operand. */
+/* Sets *out to whether the words at the indexes first..last satisfy the query. `hits` has an item for each operand. */
 STATUS ts_match_window(FnCtx *fx, const TsQuery *query, const TsHits *hits, int32_t first, int32_t last, bool *out);
 
 /* ---- tokens.c ---- */
@@ -274,22 +302,27 @@ typedef struct TsTokenizer {
     bool in_script;  /* within a script or style element, all but tags is blank */
     TS_LIST(struct TsChoice) choices;
 } TsTokenizer;
+/* Reads the next token of the text. Its type is TOKEN_NONE at the end. */
 STATUS ts_next_token(TsTokenizer *t, TsToken *out);
 
 /* ---- config.c ---- */
 
-/* Of a call whose first argument may be a regconfig; *out_next is the argument after that one. */
+/* Finds the configuration of a call: its first argument if that is a regconfig, and otherwise the default. *out_next is
+ * the index of the first other argument. */
 STATUS ts_call_language(const TsCall *c, const TsLanguage **out, unsigned *out_next);
+/* Finds the configuration that default_text_search_config names. Fails with 42704 if it does not exist. */
 STATUS ts_default_language(FnCtx *fx, const TsLanguage **out);
-/* out->p is NULL if the token takes no position. A stop word takes one, and has an empty lexeme. */
+/* Normalizes a token with the dictionaries of the configuration. out->p is NULL if the token takes no position. A stop
+ * word takes one, and has an empty lexeme. */
 STATUS ts_lexeme(TsCall *c, const TsLanguage *language, const TsToken *token, Str *out);
-/* Adds the lexemes of a text, at the positions after *io_position. */
+/* Tokenizes and normalizes a text, and appends its lexemes at the positions after *io_position, which it advances. */
 STATUS ts_add_text(TsCall *c, const TsLanguage *language, Str text, uint32_t *io_position, TsWords *words);
 
 /* ---- stems.c ---- */
 
 /* Replaces a word in lower case by its stem, in fx->arena. */
 STATUS ts_stem(TsCall *c, const TsLanguage *language, Str *io_word);
+/* Frees the stemmers that the call has created. */
 void ts_free_stemmers(TsCall *c);
 
 /* ---- headline_options.c ---- */
@@ -299,6 +332,7 @@ typedef struct TsHeadlineOptions {
     Str start_mark, stop_mark, delimiter;
     bool shows_all;
 } TsHeadlineOptions;
+/* Parses and validates the option string of ts_headline. Options that it does not name get their defaults. */
 STATUS ts_headline_options(FnCtx *fx, Str text, TsHeadlineOptions *out);
 
 #endif

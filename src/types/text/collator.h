@@ -36,25 +36,28 @@ struct Collator {
     const char *case_locale;   /* likewise */
 };
 
-/* What decides the order: two collators order alike if this is the same for both. NULL = the bytes. */
+/* Returns `c` if it has a sort order of its own, and NULL if it sorts by bytes. Two collators with the same result sort
+ * alike. */
 static inline const Collator *collator_order(const Collator *c)
 {
     return c != NULL && (c->icu != NULL || c->glibc != NULL) ? c : NULL;
 }
+/* Returns whether ICU provides the sort order. `c` may be NULL. */
 static inline bool collator_sorts_by_icu(const Collator *c)
 {
     return c != NULL && c->icu != NULL;
 }
+/* Returns whether texts are equal under `c`, which may be NULL, only if their bytes are. */
 static inline bool collator_is_deterministic(const Collator *c)
 {
     return c == NULL || c->deterministic;
 }
-/* Are the same texts equal under both? */
+/* Returns true if the same texts are equal under both collators: they are identical, or both deterministic. */
 static inline bool collator_same_equality(const Collator *a, const Collator *b)
 {
     return a == b || (collator_is_deterministic(a) && collator_is_deterministic(b));
 }
-/* Do letters beyond ASCII have cases and classes? */
+/* Returns whether letters beyond ASCII have cases and character classes under `c`. */
 static inline bool collator_knows_unicode(const Collator *c)
 {
     return c != NULL && c->casing != CASING_ASCII;
@@ -74,21 +77,22 @@ typedef struct CollatorSpec {
 } CollatorSpec;
 
 typedef struct CollatorSet CollatorSet;
-CollatorSet *collator_set_new(Budget *budget); /* NULL: no memory */
+/* Creates an empty set of collators. Returns NULL if out of memory. */
+CollatorSet *collator_set_new(Budget *budget);
+/* Frees the set, which may be NULL, and all its collators. */
 void collator_set_free(CollatorSet *set);
-/*
- * The collator of a definition; NULL for the locale C. Fails with 22023 (invalid_parameter_value) for a locale that is
- * not known, and with 54000 (program_limit_exceeded) after COLLATORS_MAX different definitions.
- */
 enum { COLLATORS_MAX = 4096 };
+/* Finds or creates the collator of a definition; it is NULL for the locale C. Fails with 22023
+ * (invalid_parameter_value) for an unknown locale, and with 54000 (program_limit_exceeded) after COLLATORS_MAX
+ * different definitions. */
 STATUS collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const Collator **out_collator);
-/* Is this the name of a libc locale that is served, such as "C", "C.UTF-8" or "de_DE.utf8"? */
+/* Returns whether `name` is a supported libc locale, such as "C", "C.UTF-8" or "de_DE.utf8". */
 bool collator_serves_libc_locale(Str name);
 
-/* The version of the order, as pg_collation.collversion has it; empty for the order of bytes. */
 enum { COLLATOR_VERSION_BYTES = 24 };
+/* Writes the version of the sort order, as pg_collation.collversion has it. It is empty for the order of bytes. */
 void collator_version(const Collator *c, char out_text[COLLATOR_VERSION_BYTES]);
-/* The release of ICU as 256 * major + minor. Keys made by different releases cannot be compared. */
+/* Returns the release of ICU as 256 * major + minor. Keys made by different releases cannot be compared. */
 int32_t collator_library_version(void);
 
 /* ---- order (collator_order.c); `c` has an order of its own, see collator_order() ---- */

@@ -12,11 +12,10 @@ typedef struct FloatDigits {
     int exponent;
 } FloatDigits;
 
-/*
- * Of the decimals that are nearer to v than to any other value of its type, one with the fewest digits, and of those the nearest.
- * As in PostgreSQL, a decimal half way to a neighbour does not count. v is finite and positive.
- */
+/* Returns the shortest decimal that is nearer to v than to any other double; of several, the nearest to v. As in
+ * PostgreSQL, a decimal half way to a neighbour does not count. v must be finite and positive. */
 FloatDigits float8_digits(double v);
+/* Returns the shortest decimal that identifies v among floats, by the rules of float8_digits. */
 FloatDigits float4_digits(float v);
 
 #endif

@@ -11,8 +11,9 @@
 
 typedef struct RegexCache RegexCache;
 
-/* The cache takes at most 16 MB of `budget`, and at most a 64th of its limit. */
+/* Creates an empty cache, which will use at most 16 MB of `budget` and at most a 64th of its limit. */
 STATUS regex_cache_new(Ctx *cx, Budget *budget, RegexCache **out_cache);
-void regex_cache_free(RegexCache *cache); /* Takes NULL. All call sites must have ended. */
+/* Frees the cache, which may be NULL, and its patterns. All call sites that use it must have ended. */
+void regex_cache_free(RegexCache *cache);
 
 #endif

@@ -22,18 +22,23 @@ typedef struct XmlMeter {
     size_t charged_bytes;
 } XmlMeter;
 
-/* From here on, what libxml2 takes in this thread counts for the meter. */
+/* Starts or resumes metering: what libxml2 allocates in this thread from now on counts for `m`. */
 void xml_meter_resume(XmlMeter *m);
-/* Charges it, and polls. A failure stays. */
+/* Charges the memory counted so far to the budget and checks for interrupts. After a failure, every later call returns
+ * that failure. */
 STATUS xml_meter_check(XmlMeter *m);
-/* Raises the charge to `bytes`. */
+/* Raises the meter's total charge to at least `bytes`. Fails if the budget is exhausted. */
 STATUS xml_meter_reserve(XmlMeter *m, size_t bytes);
-/* Until it is called with NULL, each allocation of this thread checks the meter, and a failure sets *steps_max to 1. */
+/* Makes each allocation of libxml2 in this thread check the meter, until it is called with NULL. A failed check sets
+ * *steps_max to 1. */
 void xml_meter_watch(XmlMeter *m, unsigned long *steps_max);
+/* Returns the meter's whole charge to the budget. */
 void xml_meter_done(XmlMeter *m);
 
-/* Both fail with 54000 beyond XML_ATTRIBUTES_MAX. The text is in UTF-8, and need not be well formed or complete. */
+/* Fails with 54000 if `count` exceeds XML_ATTRIBUTES_MAX. */
 STATUS xml_limit_attributes(Ctx *cx, size_t count);
+/* Fails with 54000 if a tag in `text` has more than XML_ATTRIBUTES_MAX attributes. The text is UTF-8, and need not be
+ * well formed or complete. */
 STATUS xml_limit_tags(Ctx *cx, Str text);
 
 #endif

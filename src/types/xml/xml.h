@@ -34,7 +34,8 @@ typedef struct XmlParts {
     Str body;
 } XmlParts;
 
-/* False if the declaration is malformed; the body is then the whole text. */
+/* Splits a value into its XML declaration, if any, and its body. Returns false if the declaration is malformed; the
+ * body is then the whole text. */
 bool xml_split(Str text, XmlParts *out_parts);
 /* Appends a declaration, unless it would say only what is the default. Returns whether it did. */
 bool xml_put_declaration(Str version, XmlStandalone standalone, StrBuf *out);
@@ -42,7 +43,8 @@ bool xml_put_declaration(Str version, XmlStandalone standalone, StrBuf *out);
 void xml_put_escaped(Str text, StrBuf *out);
 /* Appends a value that is not NULL as the content of an element. */
 STATUS xml_put_content(FnCtx *fx, const ValueType *t, const void *value, StrBuf *out);
-/* Appends the XML name of an SQL identifier. `fully` is for names that were taken from a column. */
+/* Appends the XML name of an SQL identifier, escaping invalid characters as _xHHHH_. `fully`, for names taken from a
+ * column, also escapes all colons and a leading "xml". */
 void xml_put_name(Str identifier, bool fully, StrBuf *out);
 
 /* A parsed value. Its tree is charged to cx->budget. */
@@ -51,11 +53,15 @@ typedef struct XmlTree {
     XmlMeter meter;
 } XmlTree;
 
-/* Fails with 2200M (invalid_xml_document) or 2200N (invalid_xml_content). Content gets a root element around it. */
+/* Parses a document or, unless `as_document`, content, which gets a root element around it. Fails with 2200M
+ * (invalid_xml_document) or 2200N (invalid_xml_content). */
 STATUS xml_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree);
+/* Frees the tree and returns its charge to the budget. */
 void xml_tree_free(XmlTree *tree);
+/* Checks that the text is a well-formed document or content, with the errors of xml_parse. */
 STATUS xml_check(Ctx *cx, Str text, bool as_document);
-/* Fails only for an interrupt, for lack of memory, or beyond XML_ATTRIBUTES_MAX. */
+/* Sets *out_is to whether the text is a well-formed document or content. Fails only for an interrupt, for lack of
+ * memory, or beyond XML_ATTRIBUTES_MAX. */
 STATUS xml_is_well_formed(Ctx *cx, Str text, bool as_document, bool *out_is);
 
 #endif

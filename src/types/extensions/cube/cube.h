@@ -27,11 +27,13 @@ void cube_load(const StrView *value, Cube *out);
 void cube_append(const Cube *c, StrBuf *out); /* the stored form */
 bool cube_is_point(const Cube *c);
 
+/* Returns the lower bound of the cube in dimension i, counted from 0, or 0 if it lacks that dimension. */
 static inline double cube_low(const Cube *c, unsigned i)
 {
     return i >= c->n ? 0 : c->first[i] < c->second[i] ? c->first[i] : c->second[i];
 }
 
+/* Returns the upper bound of the cube in dimension i, counted from 0, or 0 if it lacks that dimension. */
 static inline double cube_high(const Cube *c, unsigned i)
 {
     return i >= c->n ? 0 : c->first[i] > c->second[i] ? c->first[i] : c->second[i];

@@ -13,7 +13,7 @@
 enum { OID_HSTORE = EXTENSION_OID(EXTENSION_hstore, BLOCK_TYPES, 0) };
 extern const TypeOps HSTORE_OPS;
 
-/* The text of a member's value; p is NULL for NULL, and for a member that is missing. */
+/* Returns the text of a member's jsonb value. The result's p is NULL if the value is null or the member is missing. */
 static inline Str hstore_text(Str member)
 {
     return member.p != NULL && jsonb_form(member) == JSONB_STRING ? jsonb_string(member) : (Str){NULL, 0};

@@ -26,22 +26,28 @@ enum { LTREE_LEVELS_MAX = 65535, LTREE_LABEL_CHARS_MAX = 255 };
 extern const TypeOps LTREE_OPS, LQUERY_OPS, LTXTQUERY_OPS;
 extern const IndexClass INDEX_CLASS_LTREE, INDEX_CLASS_LTREE_ARRAY;
 
+/* Returns the number of labels in the path. */
 uint32_t ltree_levels(Str path);
-/* A path is its own ancestor. */
+/* Returns whether `ancestor` is an ancestor of `path` or equal to it. */
 bool ltree_is_ancestor(Str ancestor, Str path);
-/* The labels that all paths begin with that the lquery matches; empty if it fixes none. */
+/* Returns the leading labels that every path matching the lquery must begin with; it is empty if there are none. */
 Str lquery_prefix(Str query);
 
 /* ---- for the files of the folder ---- */
 
+/* Consumes one label of letters, digits and underscores. Fails with 42601 if it is empty and 42622 if it is too
+ * long. */
 STATUS ltree_scan_label(WordScanner *s, Str *out);
-/* A label of a pattern with its modifiers, which it appends in the order "%@*". */
+/* Consumes a label of a pattern with its modifiers, and appends it with the modifiers in the order "%@*". */
 STATUS ltree_scan_word(WordScanner *s, StrBuf *out);
-/* Does the label match such a word? */
+/* Returns whether `label` matches `word`, a label with modifiers as ltree_scan_word writes it. */
 bool ltree_word_matches(Str word, Str label);
-STATUS ltree_too_many_levels(Ctx *cx, const char *what, size_t levels); /* 54000 */
+/* Reports with 54000 that the number of `what` exceeds LTREE_LEVELS_MAX. */
+STATUS ltree_too_many_levels(Ctx *cx, const char *what, size_t levels);
 
+/* Sets *out to whether the path matches the lquery. */
 STATUS lquery_matches(RowCall *r, Str query, Str path, bool *out);
+/* Sets *out to whether the path matches the ltxtquery. */
 STATUS ltxtquery_matches(RowCall *r, Str query, Str path, bool *out);
 
 #endif

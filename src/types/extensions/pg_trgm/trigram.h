@@ -18,14 +18,16 @@ typedef struct Trigrams {
 } Trigrams;
 
 /* Results are in fx->arena. */
-/* In the order of the text, each with its marks of the start and end of a word. */
+/* Extracts all trigrams of `text` in text order, flagged with TRIGRAM_STARTS_WORD and TRIGRAM_ENDS_WORD. */
 STATUS trigram_sequence(FnCtx *fx, Str text, Trigrams *out);
-/* Sorted and distinct, without marks. */
+/* Extracts the distinct trigrams of `text`, sorted and without flags. */
 STATUS trigram_set(FnCtx *fx, Str text, Trigrams *out);
-/* Likewise those that every text has which matches the LIKE or ILIKE pattern. */
+/* Extracts a sorted set of trigrams that every text matching the LIKE or ILIKE pattern must contain. */
 STATUS trigram_set_of_like(FnCtx *fx, Str pattern, Trigrams *out);
-/* Likewise for a regular expression. It looks only at literal text outside of groups, so it may find none. */
+/* Extracts a sorted set of trigrams that every text matching the regular expression must contain. It uses only literal
+ * text outside of groups, so the set may be empty. */
 STATUS trigram_set_of_regex(FnCtx *fx, Str pattern, Trigrams *out);
+/* Appends a trigram as show_trgm prints it: its three characters, or a hexadecimal number for a hashed one. */
 void trigram_show(uint32_t trigram, StrBuf *out);
 
 extern const IndexClass INDEX_CLASS_TRIGRAM;

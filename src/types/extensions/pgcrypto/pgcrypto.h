@@ -23,9 +23,11 @@ typedef struct CipherRun {
 /* The result is in r->arena. Fails with 39000 for a cipher that cannot be loaded, or for bad padding. */
 STATUS cipher_run(RowCall *r, const CipherRun *run, Str data, Str *out);
 
-/* 39000 (external_routine_invocation_exception), which pgcrypto uses for nearly all failures. */
+/* Clears OpenSSL's error queue and fails with `message` and 39000 (external_routine_invocation_exception), which
+ * pgcrypto uses for nearly all failures. */
 Status crypto_fail(Ctx *cx, const char *message);
 
+/* Returns whether `word` equals `name`, ignoring ASCII case. */
 static inline bool is_named(Str word, const char *name)
 {
     return str_eq_ascii_nocase(word, str_from(name));

@@ -74,35 +74,47 @@ typedef struct PgpKey {
 
 /* ---- pgp.c ---- */
 
-/* Reads the argument of that number, if the call has it. */
+/* Sets *out to the defaults and applies the "name=value, ..." list in argument number `argument`, if the call has it.
+ * Fails with 39000 for an invalid option. */
 STATUS pgp_options(RowCall *r, unsigned argument, PgpOptions *out);
-const PgpCipher *pgp_cipher(unsigned id); /* NULL = not known */
+/* Returns the cipher with this OpenPGP algorithm id, or NULL if it is not supported. */
+const PgpCipher *pgp_cipher(unsigned id);
+/* Derives a key for `cipher` from a password (string-to-key). Fails with 39000 for an empty password or an unsupported
+ * hash. */
 STATUS pgp_derive_key(RowCall *r, const PgpS2k *s2k, Str password, const PgpCipher *cipher, Str *out_key);
-/* CFB mode from a zero IV. `resynchronizes`: it starts anew after the random prefix, as in PGP_ENCRYPTED. */
+/* Encrypts or decrypts `data` in CFB mode with a zero IV. With `resynchronizes`, CFB restarts after the random prefix,
+ * as PGP_ENCRYPTED requires; `data` must then hold at least a block and two bytes. */
 STATUS pgp_cfb(RowCall *r, const PgpCipher *cipher, Str key, bool encrypts, bool resynchronizes, Str data, Str *out);
-/* The parts, one after the other. */
+/* Concatenates the n parts. */
 STATUS pgp_join(RowCall *r, const Str *parts, size_t n, Str *out);
 
 /* ---- pgp_packet.c; each pgp_take function takes what it reads off *io ---- */
 
-Status pgp_corrupt(RowCall *r); /* the one error for a wrong key and for damaged data */
+/* Reports "Wrong key or corrupt data", the one error for both causes, and returns its status. */
+Status pgp_corrupt(RowCall *r);
+/* Consumes n bytes. Returns false, consuming nothing, if fewer are left. */
 bool pgp_take_bytes(Str *io, size_t n, Str *out);
-bool pgp_take_number(Str *io, size_t bytes, size_t *out); /* of up to four bytes, the most significant first */
+/* Consumes a big-endian number of up to four bytes. Returns false if too few are left. */
+bool pgp_take_number(Str *io, size_t bytes, size_t *out);
+/* Consumes one packet of the old or the new format, and returns its tag and body. */
 STATUS pgp_take_packet(RowCall *r, Str *io, PgpPacket *out);
-/* A cipher's number and an S2K specifier, and the key that they make of the password. */
+/* Consumes a cipher id and an S2K specifier, and derives the key from the password with them. */
 STATUS pgp_take_password_key(RowCall *r, Str *io, Str password, PgpSessionKey *out);
-/* A packet of the new format, whose body is `head` and then `rest`. */
+/* Builds a packet of the new format whose body is `head` followed by `rest`. */
 STATUS pgp_make_packet(RowCall *r, unsigned tag, Str head, Str rest, Str *out);
 
 /* ---- pgp_key.c ---- */
 
 /* Finds the one subkey for encryption in an exported key, public or secret. */
 STATUS pgp_read_key(RowCall *r, Str exported, PgpKey *out);
+/* Sets io->secret from the secret key material, decrypting it with the password if it is protected. Fails for a public
+ * key, a wrong password or a bad checksum. */
 STATUS pgp_unlock_key(RowCall *r, Str password, PgpKey *io);
-/* Is it a packet of a session key that names this key, or none? */
+/* Returns whether the packet is a public-key encrypted session key for this key id or for the wildcard id 0. */
 bool pgp_is_for(const PgpPacket *packet, const PgpKey *key);
+/* Encrypts the session key with the public key, and builds the packet that carries it. */
 STATUS pgp_seal_session_key(RowCall *r, const PgpKey *key, const PgpSessionKey *session, Str *out_packet);
-/* `body` is that of a packet for the key, which is unlocked. */
+/* Decrypts the session key in `body`, a packet that pgp_is_for has accepted. The key must be unlocked. */
 STATUS pgp_open_session_key(RowCall *r, const PgpKey *key, Str body, PgpSessionKey *out);
 
 #endif

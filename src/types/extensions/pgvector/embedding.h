@@ -37,11 +37,13 @@ typedef struct Embedding {
     const void *indices; /* NULL unless it is sparse */
 } Embedding;
 
+/* Returns whether the type is vector, halfvec or sparsevec. */
 static inline bool type_is_embedding(Oid type)
 {
     return type == OID_VECTOR || type == OID_HALFVEC || type == OID_SPARSEVEC;
 }
 
+/* Returns a view of a stored value of the type. */
 static inline Embedding embedding_of(Oid type, Str bytes)
 {
     const uint32_t len = (uint32_t)bytes.len;
@@ -53,12 +55,13 @@ static inline Embedding embedding_of(Oid type, Str bytes)
     return (Embedding){type, n, n, bytes.p, NULL};
 }
 
+/* Returns a view of n floats as a vector. */
 static inline Embedding embedding_of_floats(const float *values, uint32_t n)
 {
     return (Embedding){OID_VECTOR, n, n, values, NULL};
 }
 
-/* The i-th of the n elements, and its dimension. */
+/* Returns the i-th of the n stored elements as a float. */
 static inline float embedding_value(const Embedding *e, size_t i)
 {
     float x;
@@ -69,12 +72,13 @@ static inline float embedding_value(const Embedding *e, size_t i)
     return x;
 }
 
+/* Returns the dimension, from 0, of the i-th stored element. */
 static inline uint32_t embedding_index(const Embedding *e, size_t i)
 {
     return e->indices != NULL ? load_u32((const char *)e->indices + 4 * i) : (uint32_t)i;
 }
 
-/* Writes e->dimensions floats. */
+/* Writes the embedding as a dense array of e->dimensions floats. */
 void embedding_to_floats(const Embedding *e, float *out);
 
 /*
@@ -83,10 +87,16 @@ void embedding_to_floats(const Embedding *e, float *out);
  */
 STATUS embedding_store(Ctx *cx, const Embedding *e, Oid type, int32_t typmod, Arena *heap, StrView *out);
 
+/* Returns the SQL name of an embedding type. */
 const char *embedding_type_name(Oid type);
+/* Checks a number of dimensions. Fails with 22000 if it is below 1 or differs from a typmod other than -1, and with
+ * 54000 above the type's limit. */
 STATUS embedding_check_dimensions(Error *err, Oid type, int64_t dimensions, int32_t typmod);
-STATUS embedding_check_count(Error *err, Oid type, int64_t n); /* 54000 beyond EMBEDDING_ELEMENTS_MAX */
+/* Fails with 54000 if n stored elements exceed EMBEDDING_ELEMENTS_MAX. */
+STATUS embedding_check_count(Error *err, Oid type, int64_t n);
+/* Fails with 22000 if `x` is NaN or infinite, and with 22003 if it overflows a halfvec. */
 STATUS embedding_check_element(Error *err, Oid type, float x);
+/* Fails with 22000 if the two numbers of dimensions differ. */
 STATUS embedding_check_same(Error *err, Oid type, uint32_t dimensions, uint32_t other_dimensions);
 /* Rounds the result of an operation to the type's precision. 22003 if it overflows. */
 STATUS embedding_round(Error *err, Oid type, float *x);
@@ -96,6 +106,7 @@ TypeInFn embedding_in;
 TypeOutFn embedding_out;
 
 extern const TypeOps EMBEDDING_OPS;
+/* Returns the definition of the aggregate "sum" or "avg" over embeddings. */
 const struct AggDef *embedding_aggregate(const char *name);
 
 #endif
