@@ -23,14 +23,19 @@ typedef struct Firewall {
     U64Map connections; /* cidr_client_key -> how many are open */
 } Firewall;
 
+/* Initialises a firewall that reads its rules from `settings`. */
 void firewall_init(Firewall *f, ServerSettings *settings, Budget *budget);
+/* Frees the firewall's lists and counters. */
 void firewall_done(Firewall *f);
 
 extern const char FIREWALL_NO_MEMORY[];
-/* NULL: the connection is admitted and counted until firewall_leave. Otherwise why it is not, as a static string. */
+/* Decides whether a new connection from `peer` is admitted. Returns NULL if so, and counts it until firewall_leave.
+ * Otherwise returns the reason, a static string. */
 MUST_CHECK const char *firewall_enter(Firewall *f, const NetAddr *peer);
+/* Stops counting a connection that firewall_enter has admitted. */
 void firewall_leave(Firewall *f, const NetAddr *peer);
-/* The same by the two lists alone, for a listener that has no Firewall. */
+/* Checks `peer` against a deny list and an allow list, for a listener that has no Firewall. An empty allow list allows
+ * all. Returns NULL if it is admitted, and otherwise the reason. It counts nothing. */
 MUST_CHECK const char *firewall_filter(const CidrSet *deny, const CidrSet *allow, const NetAddr *peer);
 
 #endif

@@ -23,6 +23,8 @@ typedef struct Client {
     /* Of the client's certificate; empty if there is none, or if no role could have such a name. */
     char common_name[LOGIN_NAME_BYTES], distinguished_name[LOGIN_NAME_BYTES];
 } Client;
+/* Fills in the address and TLS details of the connection's client; for a relayed connection, those of the original
+ * client. */
 void connection_client(Connection *c, Client *out_client);
 
 typedef enum CredentialKind { CREDENTIAL_NONE, CREDENTIAL_PASSWORD, CREDENTIAL_TOKEN } CredentialKind;
@@ -52,16 +54,15 @@ typedef struct Principal {
     SessionOrigin origin;
 } Principal;
 
-/*
- * A whole login with a secret that arrives in clear. `c` is the caller's connection or task. Fails with class 28 for
- * a refusal, 08004 for a banned client, 3D000 for an unknown database, and 57P03 while the server stops. A refusal is
- * logged, audited and counted here. A login that repeats is answered from a cache.
- */
+/* Performs a whole login with a password or token that arrives in clear text. `c` is the caller's connection or task.
+ * Fails with class 28 for a refusal, 08004 for a banned client, 3D000 for an unknown database, and 57P03 while the
+ * server stops. It logs, audits and counts a refusal. A repeated login is answered from a cache. */
 STATUS login_check(Connection *c, const LoginRequest *request, Error *err, Principal *out_principal);
-/* For a principal that has waited since its login, before it gets a session: 28000 if its token has ended meanwhile. */
+/* Rechecks a principal that has waited since its login, before it gets a session. Fails with 28000 if it used a token
+ * that has since expired or been revoked. */
 STATUS login_confirm(Connection *c, const Principal *principal, Error *err);
 
-/* engine_login_routing, for a connection. */
+/* Calls engine_login_routing for this user, database and key, in a context of the connection. */
 STATUS login_routing(Connection *c, Str user, Str database, Str key, Error *err, LoginRouting *out_routing);
 
 /* ---- tokens ---- */
@@ -70,12 +71,11 @@ typedef enum TokenLife { TOKEN_EXPIRES, TOKEN_IS_RENEWED } TokenLife; /* the lat
 /* Appends a new token that lives for token_lifetime. It is durable on return. The time is in seconds since 1970. */
 STATUS login_create_token(Connection *c, const Client *client, const Principal *principal, TokenLife life, StrBuf *out,
                           Error *err, int64_t *out_expires_s);
-/* Has the principal come in by a token of TOKEN_IS_RENEWED? */
+/* Returns whether the principal has logged in with a token that was created with TOKEN_IS_RENEWED. */
 bool login_is_renewable(const Principal *principal);
-/*
- * Makes such a token last for token_lifetime again, once half of that has passed. For other principals it does nothing.
- * After a failure, as on a full disk, the token is as valid as it was, and the next call tries again.
- */
+/* Extends the principal's renewable token to token_lifetime from now, once half of that has passed. It does nothing for
+ * other principals. After a failure, as on a full disk, the token is as valid as it was, and the next call tries
+ * again. */
 void login_renew_token(Connection *c, const Principal *principal);
 /* Revokes the token by which the principal has come in. That is durable on return. */
 STATUS login_revoke_token(Connection *c, const Client *client, const Principal *principal, Error *err);
@@ -105,22 +105,25 @@ typedef struct LoginAttempt {
     bool is_guess;    /* a refusal counts towards a ban */
 } LoginAttempt;
 
-/* Bans, host rules and certificate. Of the credentials it reads user and database, and a token if the kind says so. */
+/* Starts a login: checks bans, host rules and the presence of a required certificate, and sets out_attempt->proof to
+ * the authentication that must follow. Of the credentials it reads user and database, and a token if the kind says
+ * so. */
 STATUS login_begin(Connection *c, const LoginRequest *request, Error *err, LoginAttempt *out_attempt);
-/* False: the role has none, and the exchange must run to its end and fail. Wipe the verifier after use. */
+/* Copies the role's SCRAM verifier, which the caller must wipe after use. Returns false if there is none; the exchange
+ * must then run to its end and fail. */
 MUST_CHECK bool login_scram_verifier(Connection *c, const LoginAttempt *attempt, ScramVerifier *out_verifier);
-STATUS login_prove_clear(Connection *c, LoginAttempt *attempt, Str secret, Error *err); /* a password or a token */
+/* Verifies a clear-text password or token, for an attempt whose proof is PROOF_CLEAR. */
+STATUS login_prove_clear(Connection *c, LoginAttempt *attempt, Str secret, Error *err);
 /*
  * Returns the status of the proof, or a refusal if the client has been banned meanwhile. So password guesses that run
  * in parallel learn nothing once the ban has begun.
  */
 STATUS login_proved(Connection *c, const LoginAttempt *attempt, Status proof, Error *err);
-/*
- * In place of the proof, for a session that has logged in at another server as `origin` says. 28000 if this server's
- * rule asks for a secret and the client has shown none, or if its token has ended.
- */
+/* Accepts, in place of a proof, that the session has logged in at another server as `origin` says. Fails with 28000 if
+ * this server's rule asks for a secret and the client has shown none, or if its token has ended. */
 STATUS login_proved_earlier(Connection *c, LoginAttempt *attempt, const SessionOrigin *origin, Error *err);
-/* The name in the certificate, role and database. */
+/* Makes the checks that follow authentication: the name in the certificate matches, the server accepts logins, the role
+ * exists and may log in, and the database exists and allows connections. */
 STATUS login_finish(Connection *c, const LoginAttempt *attempt, Error *err);
 /* Logs, audits and counts the outcome; `refusal` is NULL after a success. Wipes the attempt's password record. */
 void login_report(Connection *c, LoginAttempt *attempt, const Error *refusal);

@@ -16,27 +16,38 @@
 
 enum { LOGIN_REMEMBERED_US = 60 * 1000 * 1000 };
 
+/* Returns the server-wide value of a setting. */
 static inline SettingValue login_setting(const Server *s, SettingId id)
 {
     return server_setting(engine_settings(s->engine), id);
 }
 
-/* A context during whose waits the server can run another worker in place of this one. */
+/* Initialises a context during whose waits the server can run another worker in place of this one. */
 void login_ctx(Connection *c, Error *err, Ctx *out_cx);
+/* Returns the description of a client for the audit log. It points into both arguments. */
 AuditClient login_audit_client(const Client *client, const Principal *who);
 
-/* 08004 if the client is banned, altogether or for this role. */
+/* Fails with 08004 if the client is banned, altogether or for this role, and is not exempt from bans. */
 STATUS login_check_ban(Server *s, const Client *client, const char *role, Error *err);
+/* Reports "too many failed logins" (08004) and returns its status. */
 STATUS login_refuse_banned(Error *err);
+/* Counts an accepted login in the statistics of its protocol, and notes the role's login. */
 void login_count_success(Server *s, const Principal *who);
 
+/* Returns whether the client may send a secret in clear text: over TLS, a Unix socket or loopback, or under
+ * http_allow_cleartext. */
 bool login_allows_clear(const Server *s, const Client *client);
+/* Reports that passwords and tokens need TLS (28000) and returns its status. */
 STATUS login_refuse_clear(Error *err);
+/* Reports "password authentication failed" (28P01) and returns its status. */
 STATUS login_refuse_password(const LoginAttempt *attempt, Error *err);
+/* Reports an invalid, expired or revoked token (28000) and returns its status. */
 STATUS login_refuse_token(Error *err);
-/* False: the role has no password, or one that has expired. The record points into the attempt. */
+/* Parses the role's password record, which then points into the attempt. Returns false if the role or its password does
+ * not exist, or the password has expired or is damaged. */
 MUST_CHECK bool login_read_record(Server *s, const LoginAttempt *attempt, PasswordRecord *out_record);
-/* A bad token is no failure: its row.until_us is 0. *out_is_forged: no key of this directory has signed the text. */
+/* Verifies the signature of a token and looks it up in the catalog. An invalid token is not an error: its row.until_us
+ * is 0. *out_is_forged is true if no key of this data directory has signed the text. */
 STATUS login_read_token(Server *s, Ctx *cx, Str text, EngineToken *out_token, bool *out_is_forged);
 /* Makes a valid token the attempt's proof, if it is one of that role and the host rule allows it. */
 STATUS login_accept_token(LoginAttempt *attempt, const EngineToken *token, Error *err);

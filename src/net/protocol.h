@@ -174,7 +174,7 @@ struct Protocol {
     void (*close)(Connection *c);
 };
 
-/* err_clear for an error that was cleared before and may have been set since: mostly there is nothing to do. */
+/* Clears an error that was cleared before and may have been set since. It is cheaper than err_clear if it was not. */
 static inline void err_reuse(Error *err)
 {
     if (UNLIKELY(err->status != ST_OK)) {
@@ -186,40 +186,39 @@ static inline void err_reuse(Error *err)
 
 /* Reads up to `room` bytes and returns their number. 0: there are none now, or the connection has been closed. */
 size_t connection_read(Connection *c, char *p, size_t room);
-/* Sends what the log has released; `all`: also asks the log for the rest. True: too much is unsent to make more. */
+/* Sends the queued output whose WAL is durable; with `all` it also asks to be woken when the rest is. Returns true if
+ * so much is still unsent (QUEUED_BYTES_MAX) that the caller should produce no more. */
 bool connection_flush(Connection *c, bool all);
-/*
- * connection_flush with `all`, at the end of a turn that has answered a client who waits for the answer. The protocol
- * needs no turn when the reply has left, unless a deadline is set. It may wait for the log; the caller holds no lock.
- */
+/* Flushes all output at the end of a turn that has answered a waiting client. The protocol needs no turn when the reply
+ * has left, unless a deadline is set. It may wait for the WAL, so the caller must hold no lock. */
 void connection_flush_last(Connection *c);
-/*
- * From within a running statement: sends all that is queued, and waits for the log, the fence and the client to allow
- * that. The worker gives up its seat for a wait. False: an interrupt or a failure has left output in the queue.
- */
+/* Sends all queued output from within a running statement, waiting for the WAL, the read fence and the client as
+ * needed. Another worker may run during a wait. Returns false if an interrupt or a failure has left output in the
+ * queue. */
 bool connection_push(Connection *c);
-/* Takes the status of queueing a reply. A failure breaks the connection, because the stream would be out of step. */
+/* Handles the status of queueing a reply: a failure breaks the connection, because the stream would be out of step. */
 void connection_sent(Connection *c, Status st);
 
-/* The slow paths of the next two. */
+/* Does the work of connection_lend_output when replies are due. */
 void connection_lend_due_output(Connection *c);
+/* Does the work of connection_reclaim_output when the output is lent, waiting for a send in progress. */
 void connection_reclaim_lent_output(Connection *c);
-/*
- * These two stand around each call of a session that may wait or run long. Meanwhile another thread may send the replies that
- * are due (outq_mark_due), so the caller must not read, queue, send or close.
- */
+/* Lets another thread send the replies that are due (outq_mark_due). Call it before each call of a session that may
+ * wait or run long. Until connection_reclaim_output the caller must not read, queue, send or close. */
 static inline void connection_lend_output(Connection *c)
 {
     if (UNLIKELY(outq_has_due(&c->out))) {
         connection_lend_due_output(c);
     }
 }
+/* Takes the output queue back after connection_lend_output. */
 static inline void connection_reclaim_output(Connection *c)
 {
     if (UNLIKELY(c->lends_output)) {
         connection_reclaim_lent_output(c);
     }
 }
+/* Calls connection_reclaim_output and returns `st`. */
 static inline Status connection_reclaim_after(Connection *c, Status st)
 {
     connection_reclaim_output(c);
@@ -245,49 +244,58 @@ struct Tunnel {
  * returns TURN_MORE at once: its state is gone.
  */
 void connection_enter_tunnel(Connection *c, const Protocol *inner, const Tunnel *tunnel, void *tunnel_state);
-/* For a tunnel: the bytes of the socket, or of its TLS. */
+/* Reads like connection_read, but directly from the socket or its TLS, bypassing the tunnel. It closes the connection
+ * at the end of the stream or on an error. */
 size_t connection_read_socket(Connection *c, char *p, size_t room);
+/* Writes directly to the socket or its TLS, bypassing the queue and the tunnel. */
 STATUS connection_write_socket(Connection *c, const struct iovec *iov, unsigned n, Error *err, size_t *out_bytes);
-/* The socket takes no more: there will be a turn when it does. */
+/* Marks the socket as full, and asks for a turn when it is writable again. */
 void connection_await_room(Connection *c);
 
 /* ---- TLS that a protocol negotiates itself ---- */
 
-/* The connection speaks TLS after what is queued. `early`: see tls_accept. False: TLS is off, or has no sense here. */
+/* Switches the connection to TLS after what is queued; `early` is as for tls_accept. Returns false if TLS is off, or
+ * this is a Unix socket or a tunnel. If the setup fails, it closes the connection and returns true. */
 MUST_CHECK bool secure_begin(Connection *c, Str early);
-/* Takes a handshake a step further, if there is one. False: the protocol cannot read yet. */
+/* Advances the TLS handshake, if one is in progress. Returns false if the protocol cannot read yet or the connection is
+ * closed. */
 MUST_CHECK bool secure_advance(Connection *c);
 
 /* ---- time, and the end ---- */
 
+/* Replaces the connection's deadline, so that SIGNAL_DEADLINE comes after `after_us`. DEADLINE_NONE cancels it. */
 void connection_set_deadline(Connection *c, Deadline why, int64_t after_us);
+/* Applies TCP keepalive settings to the socket if they have changed. A failure is only logged. */
 void connection_set_keepalive(Connection *c, const NetKeepalive *keepalive);
 /* Ends the connection with an error, through Protocol.fail. */
 void connection_end(Connection *c, const Error *problem);
-/* Ends it when what is queued has been sent. */
+/* Ends the connection once the queued output has been sent, or after a timeout. */
 void connection_finish(Connection *c);
-/* Ends it at once, through Protocol.close. */
+/* Closes the connection at once, through Protocol.close. It does nothing if it is closed already. */
 void connection_close(Connection *c);
 /* Sends Protocol.refusal, which needs no memory, and breaks the connection. No output may be queued. */
 void connection_refuse(Connection *c, Status why);
 
 /* ---- sessions ---- */
 
-/*
- * A client that comes while all connections are taken is accepted as *surplus*, so that its probe or cancel request is served
- * and anything else gets an error. This call makes it an ordinary client if there is room by now, and otherwise fails with 53300.
- */
+/* Checks that the connection is within the limit. A client that comes while all connections are taken is accepted as
+ * *surplus*, so that its probe or cancel request is served. This makes it an ordinary client if there is room by now,
+ * and otherwise fails with 53300. */
 STATUS connection_has_place(Connection *c, Error *err);
 
-/* Takes one of the max_connections places for a session. Fails with 53300 when none is left for such a role. */
+/* Reserves one of the max_connections slots for a session. Fails with 53300 when none is left for such a role. */
 STATUS server_admit(Server *s, bool superuser, Error *err);
-/* Takes one even above the limit, for a session that another server has admitted. */
+/* Reserves a slot even above the limit, for a session that another server has admitted. */
 void server_readmit(Server *s);
+/* Releases a slot of server_admit or server_readmit, and wakes the first task that waits for one. */
 void server_release(Server *s);
-/* A registered session is interrupted when the server stops, and server_visit finds it. False: no memory. */
+/* Registers the connection's session by its pid, so that it is interrupted when the server stops and server_visit finds
+ * it. Returns false if out of memory. */
 MUST_CHECK bool connection_register(Connection *c, int32_t pid);
+/* Removes the registration of `pid`, and the connection's alias. */
 void connection_unregister(Connection *c, int32_t pid);
-/* Until then server_visit also finds it by this number, which is neither 0 nor UINT64_MAX. False: no memory. */
+/* Lets server_visit also find the connection by `alias`, which is neither 0 nor UINT64_MAX, until
+ * connection_unregister. Returns false if out of memory. */
 MUST_CHECK bool connection_register_alias(Connection *c, uint64_t alias);
 /*
  * Calls fn with the connection that has the alias, or else the pid, if there is one. Another thread may own that
@@ -295,42 +303,52 @@ MUST_CHECK bool connection_register_alias(Connection *c, uint64_t alias);
  */
 void server_visit(Server *s, int32_t pid, uint64_t alias, void (*fn)(void *arg, const Connection *c), void *arg);
 
-/* The hooks of Ctx and SessionOptions; `owner` is the Connection. */
+/* Lets another worker run in place of this one while a statement waits. It and the next five are hooks of Ctx and
+ * SessionOptions, whose `owner` is the Connection. */
 void worker_wait_begin(void *owner);
+/* Ends a wait: the worker resumes serving other connections if no other has taken its place. */
 void worker_wait_end(void *owner);
+/* Hands the worker's other connections to another worker once the current statement has run too long. */
 void worker_poll(void *owner);
+/* Sends the connection SIGNAL_TERMINATE if `bits` ask for termination or shutdown, and otherwise SIGNAL_INTERRUPT. */
 void connection_interrupted(void *owner, uint32_t bits);
+/* Sends the connection SIGNAL_NOTIFY. */
 void connection_notified(void *owner);
+/* Asks the server's service, if any, to close its idle sessions. */
 void connection_make_room(void *owner);
 
-/* These two stand around calls of a session, so that a long statement hands the worker's other connections on. */
+/* Starts timing a call of a session, so that worker_poll can hand the worker's other connections on if it runs long. */
 void worker_statement_begin(Worker *w);
+/* Stops the timing that worker_statement_begin started. */
 void worker_statement_end(Worker *w);
-/* Are other connections waiting for this worker? */
+/* Returns whether other connections are waiting for a worker. */
 bool worker_is_wanted(const Worker *w);
 
-/*
- * Load control (throttle.h), for a connection with throttle.marked > 0 that has begun a transaction. True: the throttle
- * has taken the connection, and the caller returns TURN_HELD.
- */
+/* Applies admission control (throttle.h) to a connection with throttle.marked > 0 that has begun a transaction. Returns
+ * true if the throttle has taken the connection; the caller must then return TURN_HELD. */
 MUST_CHECK bool connection_hold(Connection *c);
-/* Its admitted transaction has ended. */
+/* Tells the throttle that the connection's admitted transaction has ended, and resumes those that it now admits. */
 void connection_leave_throttle(Connection *c);
 
 /* ---- the server ---- */
 
-/*
- * May `trust` admit another user of the machine on a Unix socket? Only if the administrator has set
- * unix_socket_permissions, so that the open default mode of the socket gives nobody access without a password.
- */
+/* Returns whether `trust` may admit another user of the machine on a Unix socket. That needs unix_socket_permissions to
+ * be set explicitly, so that the socket's open default mode gives nobody access without a password. */
 bool server_may_trust_other_users(Server *s);
+/* Returns the server's engine. */
 Engine *server_engine(const Server *s);
+/* Returns the server's log. */
 Log *server_log(const Server *s);
-Budget *server_budget(Server *s);                       /* of all connections */
-void *server_service(const Server *s);                  /* the state of ServerOptions.service */
-bool server_serves(Server *s, ClientProtocol protocol); /* the setting `protocols` lists it */
+/* Returns the memory budget that all connections share. */
+Budget *server_budget(Server *s);
+/* Returns the state of ServerOptions.service. */
+void *server_service(const Server *s);
+/* Returns whether the setting `protocols` lists the protocol. */
+bool server_serves(Server *s, ClientProtocol protocol);
+/* Returns whether the server is stopping, and so ends connections as they become idle. */
 bool server_is_draining(const Server *s);
-/* Has the engine of a single server stopped? It is never true on a cluster's node, which goes on with another engine. */
+/* Returns whether the engine of a single server has stopped. It is never true on a cluster's node, which goes on with
+ * another engine. */
 bool server_has_failed(const Server *s);
 
 /* Host rules in force; counted because a login may be using them during a reload. */
@@ -339,7 +357,9 @@ typedef struct Rules {
     HbaRules *rules;
     VEC(NetInterface) interfaces;
 } Rules;
-Rules *rules_get(Server *s); /* NULL = none */
+/* Returns a counted reference to the host rules in force, or NULL if there are none. */
+Rules *rules_get(Server *s);
+/* Releases a reference from rules_get, which may be NULL. The last one frees the rules. */
 void rules_put(Server *s, Rules *r);
 
 #endif

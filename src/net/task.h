@@ -12,8 +12,9 @@
 
 #include "net/protocol.h"
 
-typedef uint64_t ConnectionKey;                    /* 0 = none */
-ConnectionKey connection_key(const Connection *c); /* for its owner */
+typedef uint64_t ConnectionKey; /* 0 = none */
+/* Returns the key of a connection or task that the caller owns. */
+ConnectionKey connection_key(const Connection *c);
 
 /* Probes have room beyond that of all other tasks, so that no backlog of requests keeps them out. */
 enum { TASKS_OF_PROBES = 512 };
@@ -26,14 +27,14 @@ typedef enum TaskKind { TASK_ORDINARY, TASK_PROBE } TaskKind;
  */
 MUST_CHECK bool task_start(Server *s, Connection *parent, TaskKind kind,
                            Turn (*run)(Connection *task, uint32_t signals), void *state, ConnectionKey *out_key);
+/* Ends the task from within its turn: leaves the admission queue, closes its uplink and cancels its timers. It must
+ * have no registered session. */
 void task_end(Connection *task);
 
-/* Sends signals. Any thread. */
+/* Sends signals to the connection or task with this key, and schedules it. Any thread may call it. */
 void connection_wake(Server *s, ConnectionKey key, uint32_t signals);
-/*
- * The same from a turn of `from` that is about to end and runs no more statements. The other one then runs on the same
- * worker, which saves waking a thread.
- */
+/* Sends signals like connection_wake, from a turn of `from` that is about to end and runs no more statements. The
+ * receiver then runs on the same worker, which saves waking a thread. */
 void connection_wake_after(Connection *from, ConnectionKey key, uint32_t signals);
 /* Sends SIGNAL_HANGUP and terminates the task's registered session. The task's deadline does the latter too. */
 void task_abandon(Server *s, ConnectionKey key);
@@ -44,14 +45,14 @@ void task_abandon(Server *s, ConnectionKey key);
  */
 void task_wake_at(Connection *task, int64_t at_us);
 
-/* True if the log is durable up to `gate`. Otherwise the task gets SIGNAL_DURABLE, and asks again. */
+/* Returns whether the WAL is durable up to `gate`. If not, the task later gets SIGNAL_DURABLE and must ask again. */
 MUST_CHECK bool task_is_durable(Connection *task, Lsn gate);
 
-/*
- * server_admit with a queue: ST_WOULD_BLOCK while no place is free or others have waited longer. The task then gets
- * SIGNAL_WAKE and asks again. It leaves the queue when it is admitted, by task_leave_queue, or by task_end.
- */
+/* Reserves a connection slot as server_admit does, but with a queue. Returns ST_WOULD_BLOCK while no slot is free or,
+ * unless `superuser`, others have waited longer. The task then gets SIGNAL_WAKE and asks again. It leaves the queue
+ * when it is admitted, by task_leave_queue, or by task_end. */
 STATUS task_admit(Connection *task, bool superuser);
+/* Removes the task from the queue of task_admit, if it is in it. */
 void task_leave_queue(Connection *task);
 
 #endif

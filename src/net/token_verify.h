@@ -8,9 +8,11 @@
 
 #include "auth/token.h"
 
-/* The key that the text names, before anything is verified. False also for another algorithm than HS256. */
+/* Reads the id of the signing key from a token, without verifying anything. Returns false if the text is malformed or
+ * its algorithm is not HS256. */
 MUST_CHECK bool token_key_id(Str text, uint64_t *out_id);
-/* Checks algorithm, signature and issuer. The caller compares the times with its clock. */
+/* Checks the algorithm, signature and issuer of a token, and reads its claims. Returns false if it is invalid. The
+ * caller must check the expiry time. */
 MUST_CHECK bool token_verify(Str text, const TokenKey *key, TokenClaims *out_claims);
 
 #endif

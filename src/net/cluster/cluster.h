@@ -96,33 +96,37 @@ typedef struct ServerCluster {
     void (*view)(void *arg, ClusterView *out_view);
 } ServerCluster;
 
-const ServerCluster *server_cluster(const Server *s); /* NULL on a single server */
+/* Returns the router's callbacks, or NULL on a single server. */
+const ServerCluster *server_cluster(const Server *s);
+/* Returns whether this server's engine has lost the leadership. */
 bool server_is_deposed(const Server *s);
-/* Should the sessions that can move leave this server? And should the others end, once they are between transactions? */
+/* Returns whether sessions that can move should leave this server, because it is draining or takes no clients. */
 bool server_evicts(const Server *s);
+/* Returns whether sessions that cannot move should end once they are between transactions. */
 bool server_ends_pinned(const Server *s);
-/*
- * Should an outside balancer send this server the clients of a route? CLUSTER_ROUTE_LOCAL stands for any client. NULL: yes.
- * Otherwise why not, as a static string. A single server counts as a leader.
- */
+/* Returns NULL if a load balancer should send this server the clients of the route, and otherwise the reason, a static
+ * string. CLUSTER_ROUTE_LOCAL stands for any client. A single server counts as a leader. */
 const char *server_why_unready(const Server *s, ClusterRoute route);
-/* Second descriptors of the listening sockets, as many as can be had. Closing them leaves the sockets open. */
+/* Duplicates the descriptors of the listening sockets, skipping any that fails. Closing the duplicates leaves the
+ * sockets open. */
 void server_share_listeners(const Server *s, Listeners *out_listeners);
-/* server_drain for the servers of the node's further groups, and the number of their connections. */
+/* Calls server_drain for the servers of the node's other groups. */
 void server_drain_groups(Server *s);
+/* Returns the number of connections of the servers of the node's other groups. */
 uint32_t server_group_connection_count(Server *s);
 /* Appends the metrics of routing in Prometheus's text format; a single server has none. */
 void server_write_route_metrics(Server *s, StrBuf *out);
 
 /* ---- for the router, between the two calls of `attach` ---- */
 
-/* All rounds of ReadIndex up to `ticket` have ended. Does not wait. */
+/* Wakes the connections that wait for a ReadIndex round up to `ticket`, all of which have ended. It does not wait. */
 void server_round_ended(Server *s, uint64_t ticket);
 /* Serves a connection that node `from` has dialed. The server owns the socket, also if it cannot serve it. */
 void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket);
 /* Serves a client of another server of this node. False: it cannot, and the socket is still the caller's. */
 MUST_CHECK bool server_take_over(Server *s, const HandedClient *client);
-/* The same for home's server, which treats the client as one that it has accepted. */
+/* Makes home's server serve a handed client as one that it has accepted itself. Returns false if it cannot; the socket
+ * is then still the caller's. */
 MUST_CHECK bool server_take_back(Server *s, const HandedClient *client);
 /* Gives each session a turn, in which it looks at server_evicts. `ends_pinned` holds until the next call. */
 void server_wake_sessions(Server *s, bool ends_pinned);

@@ -29,21 +29,20 @@ enum {
     CLIENT_PASSED_ON = 1U << 2,   /* this node has its socket, but home's engine here has no session for it */
 };
 
-/* The connections that have this trait, with those of the node's further groups. It looks at all connections. */
+/* Counts the connections that have this trait, including those of the node's other groups. It scans all connections. */
 uint32_t server_count_clients(Server *s, unsigned trait);
 
-/*
- * A client tries no other host if its connection breaks before the login is answered. So before a server ends, it stops
- * accepting, and its caller waits for CLIENT_LOGS_IN. With `is_final` the system refuses further connections. Otherwise they
- * wait in its queue, for the next server or for a second.
- */
+/* Stops accepting connections. With `is_final` the system refuses new ones; otherwise they wait in the listen backlog,
+ * for the next server or for a second. A client tries no other host if its connection breaks before the login is
+ * answered, so a server calls this before it ends, and the caller then waits for CLIENT_LOGS_IN. */
 void server_stop_accepting(Server *s, bool is_final);
 
-/* These two take a single server too. */
+/* Returns whether the node is sending its clients to other nodes. It is false outside a cluster. */
 bool server_dismisses_clients(const Server *s);
+/* Records that the node has passed a readiness probe, as leader or as member. It does nothing outside a cluster. */
 void server_note_passed_probe(const Server *s, bool as_leader);
 
-/* May a load balancer that makes these probes still be sending clients? */
+/* Returns whether a load balancer may still be sending clients: a regular series of its probes has passed recently. */
 bool probes_attract_clients(const PassedProbes *probes, int64_t now_us);
 
 #endif

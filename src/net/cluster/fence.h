@@ -35,21 +35,26 @@ typedef struct Fence {
     uint64_t awaited; /* the ticket for which it stands in the server's list */
 } Fence;
 
-/* A request has arrived. */
+/* Raises the fence because a request has arrived, and notes the end of the WAL and the staleness that the request
+ * allows. A failed fence stays failed. */
 void fence_raise(Connection *c, int64_t staleness_us);
-/* The same for requests to this session. At the leader the connection's output then waits by itself. */
+/* Raises the fence for requests to `session`, with that session's allowed staleness. At the leader, the connection's
+ * output is then held back until the fence is passed. */
 void fence_raise_for(Connection *c, const Session *session);
-/*
- * ST_OK: the fence is down. ST_WOULD_BLOCK: SIGNAL_WAKE follows; call again then. Fails with 57P03 (cannot_connect_now) after
- * CLUSTER_PATIENCE_US.
- */
+/* Tries to confirm that this node has all commits acknowledged before the request arrived. Returns ST_OK once the fence
+ * is down. After ST_WOULD_BLOCK, call again on SIGNAL_WAKE. Fails with 57P03 (cannot_connect_now) after
+ * CLUSTER_PATIENCE_US. */
 STATUS fence_pass(Connection *c, Error *err);
-/* The same for an answer that leaves when the log is durable up to `gate`. It waits for that too, with SIGNAL_DURABLE. */
+/* Passes the fence for an answer that also needs the WAL durable up to `gate`, and waits for that with SIGNAL_DURABLE.
+ * A `gate` written after the request's arrival makes a ReadIndex unnecessary. Statuses are those of fence_pass. */
 STATUS fence_pass_with(Connection *c, Lsn gate, Error *err);
 
-/* The errors of a client whose server has lost the lead or its connection to the leader. They return their status. */
-Status fence_unknown_outcome(Error *err); /* 08007, for an open request */
-Status fence_lost_server(Error *err);     /* 57P01, for an idle session */
-Status fence_not_begun(Error *err);       /* 57P03, for a login or request of which nothing has run */
+/* Reports 08007 for a request in progress when the server lost the lead or its connection to the leader. Like the next
+ * two, it returns the status. */
+Status fence_unknown_outcome(Error *err);
+/* Reports 57P01 for an idle session that a failover ends. */
+Status fence_lost_server(Error *err);
+/* Reports 57P03 for a login or request that a failover stopped before any of it ran. */
+Status fence_not_begun(Error *err);
 
 #endif

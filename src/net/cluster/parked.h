@@ -9,12 +9,12 @@
 
 #include "net/protocol.h"
 
-/*
- * As connection_hand_back, for a client of this server. Its protocol must have a refusal for ST_ADMIN_SHUTDOWN, and for
- * ST_CANNOT_CONNECT_NOW if there is no parcel.
- */
+/* Detaches a client from this server and keeps its socket for the node's next server. The arguments are those of
+ * connection_hand_back, and no output may be queued. Returns false, changing nothing, if out of memory. The protocol
+ * must have a refusal for ST_ADMIN_SHUTDOWN, and for ST_CANNOT_CONNECT_NOW if `parcel_bytes` is 0. */
 MUST_CHECK bool connection_park(Connection *c, Str opening, uint32_t parcel_bytes);
-/* Gives the clients to the server. If that is NULL or has no room, they get that refusal. Call it before the node ends. */
+/* Hands all parked clients to the server and empties the list. If `s` is NULL or has no room, they get their protocol's
+ * refusal. Call it before the node ends. */
 void parked_release(struct ParkedClient **io_list, Server *s);
 
 #endif

@@ -20,11 +20,13 @@ typedef struct RelayedClient {
     bool is_handed;        /* this server has the client's own socket; not sent */
 } RelayedClient;
 
-/* The facts of a connection's client, whether it is relayed or not. It leaves `route` at the default if it is not. */
+/* Describes the connection's client, whether it is relayed or not. For a direct client `route` is the default. */
 void connection_relayed_client(Connection *c, RelayedClient *out_client);
 
+/* Appends the description in the form that is sent between nodes. */
 void relayed_client_encode(const RelayedClient *r, StrBuf *out);
-/* Takes one off the front of the bytes. False: they begin with none. */
+/* Decodes a description from the start of *io_bytes and advances past it. Returns false if it is malformed or
+ * incomplete. */
 MUST_CHECK bool relayed_client_decode(Str *io_bytes, RelayedClient *out_client);
 
 #endif

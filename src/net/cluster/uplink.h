@@ -42,12 +42,12 @@ typedef struct UplinkOrder {
  * or when the node is stranded.
  */
 STATUS uplink_find(Connection *c, const UplinkOrder *order, Error *err);
-/* Makes Connection.uplink lead to this server, in one attempt. */
+/* Connects Connection.uplink to `target` in one attempt, or reuses an idle uplink if the order allows it. */
 STATUS uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err);
-void uplink_close(Connection *c); /* it may have none */
-/*
- * In place of uplink_close, for an uplink with no request or answer outstanding: the server keeps it open for a while.
- */
+/* Closes the connection's uplink, if it has one. */
+void uplink_close(Connection *c);
+/* Detaches the uplink and keeps it open for reuse for a while, or closes it if it is ending or too many are idle. No
+ * request or answer may be outstanding. */
 void uplink_keep(Connection *c);
 
 /*
@@ -56,12 +56,15 @@ void uplink_keep(Connection *c);
  */
 MUST_CHECK bool connection_hand_back(Connection *c, Str opening, uint32_t parcel_bytes);
 
-/* Reads up to `room` bytes and returns their number. 0: there are none now, or it has ended. */
+/* Reads up to `room` bytes from the uplink and returns their number. Returns 0 if none are available or it has
+ * ended. */
 size_t uplink_read(Connection *c, char *p, size_t room);
-/* Sends what the socket takes. True: nothing is left. Bytes that cannot be sent any more are dropped. */
+/* Sends as much queued output as the socket takes, and returns whether none is left. If the uplink has failed, the
+ * output is discarded. */
 bool uplink_flush(Connection *c);
 
-/* The uplink's server has given a session back. That counts as a failed dial, so that a pool wastes few handshakes on it. */
+/* Records a failed connection attempt for the uplink's target, after that server has given a session back. A pool then
+ * wastes few handshakes on it. */
 void uplink_expect_refusals(Connection *c);
 
 #endif
