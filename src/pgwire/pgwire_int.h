@@ -79,6 +79,7 @@ typedef struct PgState {
     char tag[64];
 } PgState;
 
+/* Returns the protocol state of the connection. */
 static inline PgState *pg(const Connection *c)
 {
     return c->state;
@@ -86,51 +87,64 @@ static inline PgState *pg(const Connection *c)
 
 /* ---- protocol.c ---- */
 
-void pgwire_close_session(Connection *c, SessionEnd how); /* it may have none */
+/* Closes the connection's session, if it has one, releases its connection slot and frees the login state. */
+void pgwire_close_session(Connection *c, SessionEnd how);
 
 /* ---- login.c ---- */
 
-void login_start(Connection *c, Str body);  /* a start-up packet */
-void login_answer(Connection *c, Str body); /* a password or SASL message */
-/* With seeks_node: goes on with the login, here or by a relay. False: it waits, and SIGNAL_WAKE follows. */
+/* Handles a start-up packet: an SSL or GSS request, a cancel request, or the start of a session. */
+void login_start(Connection *c, Str body);
+/* Handles a password or SASL message, and refuses or completes the login if it was the last. */
+void login_answer(Connection *c, Str body);
+/* Continues a login with seeks_node set, here or by relaying it to another node. Returns false if it must wait;
+ * SIGNAL_WAKE follows. */
 bool login_seek_node(Connection *c);
-bool login_park(Connection *c); /* as move_park, for a client whose start-up packet has had no answer */
+/* Keeps a client whose start-up packet has had no answer for the node's next server, as move_park does. Returns whether
+ * it did. */
+bool login_park(Connection *c);
 /* Opens a session from its carried state, under the cancel key in PgState. It sends nothing, and sets the scratch error. */
 STATUS login_continue(Connection *c, Str carried);
+/* Wipes and frees the login state and any pending refusal. */
 void login_free(Connection *c);
-void session_counted_out(Connection *c); /* gives back its place among the sessions */
+/* Unregisters the session's pid and releases its max_connections slot, if it has them. */
+void session_counted_out(Connection *c);
 
 /* ---- relay.c ---- */
 
-/* From now on the connection's uplink serves the client, beginning with this start-up packet. */
+/* Starts relaying the client over the connection's uplink, beginning with this start-up packet. */
 void relay_begin(Connection *c, Str packet);
-/* The same for a session that has moved there, with the bytes that have been read from either side. */
+/* Starts relaying a session that has moved to the uplink's node, passing on the bytes already read from either side. */
 void relay_continue(Connection *c, Str requests, Str answers);
 /* Passes a cancel request on to the other nodes in turn, until one has its session. False: there is none to ask. */
 bool relay_cancel(Connection *c, Str packet, int32_t pid);
+/* Runs one turn of a relay: copies bytes in both directions, and ends the connection when the uplink has ended. */
 Turn relay_turn(Connection *c);
-/*
- * The error that the client gets if the relay ends now. False: none, because the session has ended already (Terminate,
- * or a FATAL error), or the client has a part of a message and could not read another.
- */
+/* Builds the error that the client gets if the relay ends now. Returns false if there is none, because the session has
+ * ended already (Terminate, or a FATAL error), or the client has a part of a message and could not read another. */
 bool relay_last_words(const Connection *c, Error *out_problem);
+/* Frees the relay state, if there is one. */
 void relay_free(Connection *c);
 
 /* ---- move.c ---- */
 
-/*
- * For an idle session outside a transaction. True: no message may be taken, because the session has left or ended, or
- * is_leaving. The connection may be closed then.
- */
+/* Moves an idle session outside a transaction to another server, if this one evicts it or a better one exists. Returns
+ * true if no message may be taken, because the session has left or ended, or is_leaving. The connection may be closed
+ * then. */
 bool move_if_due(Connection *c);
-/* The connection begins with a parcel and requests. What `bytes` lacks of the parcel follows on the socket. */
+/* Starts receiving a moved session. `bytes` begin with its serialized state (the parcel), followed by requests; what
+ * they lack of the parcel follows on the socket. */
 void move_take_parcel(Connection *c, Str bytes, size_t parcel_bytes);
-/* A relay that has sent so many bytes has read RELAY_MARK, and these behind it. */
+/* Starts collecting a session that the remote server gives back. The relay has sent `sent_bytes`, and has read
+ * RELAY_MARK followed by `first_bytes`. */
 void move_collect(Connection *c, Str first_bytes, uint64_t sent_bytes);
-bool move_is_behind_relay(const Connection *c); /* the socket leads to a relay, and not to the client */
-/* For a deposed server. True: the client waits for the node's next server, and the connection is closed. */
+/* Returns whether the socket leads to a relay rather than to the client. */
+bool move_is_behind_relay(const Connection *c);
+/* Keeps a moving session's client for the node's next server, when this one is deposed. Returns true if it did; the
+ * connection is then closed. */
 bool move_park(Connection *c);
+/* Runs one turn of a session that is between two servers. Returns TURN_MORE once the move is over. */
 Turn move_turn(Connection *c);
+/* Frees the state of a move, if there is one. */
 void move_free(Connection *c);
 
 /* ---- dismiss.c; only in a cluster ---- */
@@ -142,61 +156,73 @@ typedef struct IdleClient {
     LastAnswer last_answer;
 } IdleClient;
 
-/* 57P03 if a client that logs in with this route should try another node. */
+/* Fails with 57P03 if a client that logs in with this route should try another node. */
 STATUS dismiss_login(const Connection *c, ClusterRoute route, Error *err);
-/* While server_dismisses_clients. True: the connection has been ended. */
+/* Ends an idle client's connection with 57P01 if its time has come, while server_dismisses_clients. Returns whether it
+ * did. */
 bool dismiss_if_due(Connection *c, const IdleClient *client);
+/* Recomputes and publishes Connection.traits. */
 void dismiss_update_traits(Connection *c);
 
 /* ---- query.c ---- */
 
-/* A message that `order` allows. */
+/* Decodes and handles one message, which `order` must allow. */
 void query_message(Connection *c, const WireFrame *frame);
-/* Goes on with the work; false when it cannot go on now (output full, or COPY data due). */
+/* Runs the pending statements until they are done, COPY FROM needs data, or the output is full. Returns false only in
+ * the last case. */
 bool query_advance(Connection *c);
-/* COPY FROM has used up its input. True: it has done more work, and may have failed. */
+/* Inserts the rows that COPY FROM has buffered if they are due, when it has used up its input; otherwise it sets a
+ * timer. Returns true if it has done that work, which may have failed. */
 bool query_copy_waits(Connection *c);
-/* SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
+/* Handles SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
 void query_interrupted(Connection *c);
 /* Ends a Query with ReadyForQuery, after the session's error if it has `failed`. */
 void query_end(Connection *c, bool failed);
-/* Ends what may be running, for a connection that closes. */
+/* Forgets the running statement without any reply, for a connection that closes. */
 void query_abandon(Connection *c);
 /* Queues notifications while less than so much output is unsent. True: there may be more. */
 bool query_notifications(Connection *c, uint64_t queued_bytes_max);
-/* Notices and changed settings. */
+/* Queues the session's pending notices and, with `settings`, a ParameterStatus for each changed setting. */
 void query_tell(Connection *c, bool settings);
-/* SessionOptions.noticed; `owner` is the Connection. */
+/* Sends pending notices at once if sends_notices is set. It is SessionOptions.noticed; `owner` is the Connection. */
 void query_noticed(void *owner);
 /* A call of the session during which notices leave at once, and the output is lent. Evaluates to its status. */
 #define SENDING_NOTICES(c, call) (pg(c)->sends_notices = true, query_end_sending(c, LENDING_OUTPUT(c, call)))
+/* Clears sends_notices and returns `st`. SENDING_NOTICES ends with it. */
 STATUS query_end_sending(Connection *c, Status st);
 
 /* ---- walsender.c ---- */
 
+/* Creates the replication state of the connection's session. Fails only for lack of memory. */
 STATUS walsender_open(Connection *c, Error *err);
-/* 08P01 for a message that a replication connection does not take. */
+/* Fails with 08P01 for Parse, Bind, Execute and FunctionCall, which a replication connection does not accept. */
 STATUS walsender_check(const WireMsg *m, Error *err);
 /* Takes a replication command, or a message for the one that runs. False: the message is for SQL. */
 bool walsender_message(Connection *c, const WireMsg *m);
-/* One step of the running command. False: it waits. */
+/* Runs one step of the current replication command. Returns false if it must wait. */
 bool walsender_advance(Connection *c);
 
 /* ---- convert.c ---- */
 
-/* For what is sent; NULL if the client takes UTF-8 or has not logged in. */
+/* Returns the converter to the client's encoding, or NULL if the client takes UTF-8 or has not logged in. */
 static inline Converter *answer_converter(const Connection *c)
 {
     return pg(c)->session != NULL ? session_facts(pg(c)->session)->client_converter : NULL;
 }
 
-/* These replace texts by conversions in the scratch arena. The first two put their error into the scratch error. */
-STATUS convert_request(Connection *c, Converter *converter, WireMsg *io_message); /* all but the values of Bind */
+/* Converts the texts of a message, except the values of Bind, to UTF-8 in the scratch arena. An error goes into the
+ * scratch error. */
+STATUS convert_request(Connection *c, Converter *converter, WireMsg *io_message);
+/* Converts the text-format parameter values to UTF-8 in the scratch arena. An error goes into the scratch error. */
 STATUS convert_parameters(Connection *c, Converter *converter, SessionValue *io_values, uint32_t n);
+/* Converts the names of the columns to the client's encoding, in the scratch arena. */
 STATUS convert_column_names(Connection *c, Converter *converter, ReplyColumn *io_columns, uint32_t n, Error *err);
-/* These queue a message for a client of any encoding. A character that its encoding lacks is sent as '?'. */
+/* Queues an error or notice in the client's encoding. Here and in the next two, a character that it lacks is sent as
+ * '?'. */
 STATUS convert_problem(Connection *c, Lsn gate, ReplySeverity severity, const Error *problem, Error *err);
+/* Queues a ParameterStatus in the client's encoding. */
 STATUS convert_parameter_status(Connection *c, Str name, Str value);
+/* Queues a NotificationResponse in the client's encoding. */
 STATUS convert_notification(Connection *c, const SessionNotification *n);
 
 /* ---- rows.c ---- */
@@ -206,12 +232,15 @@ typedef struct RowFormats {
     uint32_t n;
     uint8_t v[];
 } RowFormats;
+/* Returns the format code of a column: 0 for text, 1 for binary. `f` may be NULL. */
 static inline unsigned row_format(const RowFormats *f, uint32_t column)
 {
     return f == NULL || f->n == 0 ? 0 : f->v[f->n == 1 ? 0 : column];
 }
+/* Queues the RowDescription of the columns. */
 STATUS rows_describe(Connection *c, const LogicalColumns *columns, const RowFormats *formats, Error *err);
-/* All rows of a chunk as DataRow messages. On an error the rows before it are in the queue. */
+/* Queues the selected rows of a chunk as DataRow messages, flushing as the queue grows. On an error the rows before it
+ * are queued. */
 STATUS rows_send(Connection *c, const LogicalColumns *columns, const RowFormats *formats, const Chunk *chunk);
 
 /* Runs a FunctionCall, ends its implicit transaction and sends the result (call.c). An error is the session's. */

@@ -16,12 +16,13 @@ typedef struct WaitingRoom WaitingRoom;
  * settings, holds_clients and reports_failure of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
  */
 STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);
-/* The same, but it holds clients only while `expects_server(options->arg)`, which the room's thread keeps asking. */
+/* Starts listening like waiting_open, but holds clients only while `expects_server(options->arg)` is true, which the
+ * listener's thread keeps polling. */
 STATUS waiting_open_with(const ServerOptions *options, bool (*expects_server)(void *arg), Error *err,
                          WaitingRoom **out_room);
 /* Stops answering and hands over the sockets, which go on listening (ServerOptions.listeners). */
 void waiting_take_listeners(WaitingRoom *w, Listeners *out);
-/* Also closes the sockets, unless they were taken. NULL is allowed. */
+/* Stops answering, frees `w`, which may be NULL, and closes the listening sockets unless they were taken. */
 void waiting_close(WaitingRoom *w);
 
 #endif

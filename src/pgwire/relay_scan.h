@@ -34,16 +34,19 @@ typedef struct RelayScan {
     bool is_over; /* by Terminate or a FATAL error */
 } RelayScan;
 
-/* Both return how many bytes they have scanned: all, but answers only up to RELAY_MARK. */
+/* Updates the state with the next bytes from the client. Returns their number, since it scans them all. */
 size_t relay_scan_requests(RelayScan *scan, Str bytes);
+/* Updates the state with the next bytes from the server, stopping before a RELAY_MARK. Returns how many it has
+ * scanned. */
 size_t relay_scan_answers(RelayScan *scan, Str bytes);
 
+/* Returns whether a request is in progress: partly received, not yet followed by Sync, or without its ReadyForQuery. */
 static inline bool relay_scan_is_open(const RelayScan *scan)
 {
     return scan->n_unanswered > 0 || scan->is_unsynced || scan->requests.seen > 0;
 }
 
-/* Is the session between transactions, with no message under way in either direction? */
+/* Returns whether the session is logged in and between transactions, with no message under way in either direction. */
 static inline bool relay_scan_is_idle(const RelayScan *scan)
 {
     return scan->has_logged_in && !scan->is_over && !scan->is_in_block && !relay_scan_is_open(scan) &&

@@ -19,9 +19,10 @@ typedef struct WaitingRequest {
     uint8_t line_ends; /* in a row, of the last bytes */
 } WaitingRequest;
 
-/* Takes the next bytes. Returns the answer, a static text, if the head ends within them; else an empty one. */
+/* Scans the next bytes of a request. Returns the response, a static text, if the headers end within them, and otherwise
+ * an empty string. */
 Str waiting_request_feed(WaitingRequest *r, Str bytes);
-/* Do these first bytes of a connection ask for /health, /ready or /metrics? */
+/* Returns whether the first bytes of a connection are a request for /health, /ready or /metrics. */
 bool waiting_request_is_probe(Str start);
 
 #endif
