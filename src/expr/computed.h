@@ -6,13 +6,13 @@
 
 #include "expr/eval.h"
 
-/*
- * `e` is an expression of the state's program. Its stable parts that depend on no row become constants, if the state
- * has their values. Nothing is evaluated. The result holds until the parameters or the settings change.
- */
+/* Rewrites `e`, an expression of the state's program, replacing by constants those stable, row-independent parts whose
+ * values the state has already computed. Nothing is evaluated. The result is valid until the parameters or settings
+ * change. */
 STATUS expr_put_computed(const ExprBuilder *b, const ExprState *s, const Expr *e, const Expr **out);
 
-/* The position in the chunk from which the program (or NULL) reads this column; UINT32_MAX if it does not read it. */
+/* Returns the position in the chunk from which the program reads the column, or UINT32_MAX if it does not or `p` is
+ * NULL. */
 uint32_t expr_column_position(const ExprProgram *p, ColumnId id);
 
 #endif

@@ -15,14 +15,21 @@ typedef struct JsonPrinter {
     bool pretty, hides_constants;
 } JsonPrinter;
 
+/* Returns whether `e` is an SQL/JSON construct that deparse_json can print. */
 bool deparse_is_json(const Expr *e);
+/* Appends the SQL/JSON syntax of `e`, which deparse_is_json must accept. */
 STATUS deparse_json(const JsonPrinter *p, const Expr *e);
-/* Does the RETURNING clause of `e` name this domain? A cast to it is not shown then. */
+/* Returns whether `e` is a JSON_QUERY or JSON_VALUE whose RETURNING clause names this domain. A cast to it is then not
+ * shown. */
 bool deparse_json_has_domain(const Expr *e, Oid domain);
 
-/* Parts of a call of JSON_EXISTS, JSON_QUERY or JSON_VALUE. The last two begin with a blank, unless they are empty. */
+/* Appends a JSON path as a quoted SQL literal. */
 void deparse_json_path(Str path, StrBuf *out);
+/* Appends the PASSING clause of JSON_EXISTS, JSON_QUERY or JSON_VALUE with a leading blank, or nothing if it is
+ * empty. */
 STATUS deparse_json_passing(const JsonPrinter *p, const Expr *passing);
-STATUS deparse_json_clauses(const JsonPrinter *p, const Expr *call); /* those behind RETURNING */
+/* Appends the clauses that follow RETURNING, each with a leading blank: WRAPPER and QUOTES for JSON_QUERY, and ON EMPTY
+ * and ON ERROR unless they are the default. */
+STATUS deparse_json_clauses(const JsonPrinter *p, const Expr *call);
 
 #endif

@@ -22,26 +22,31 @@ enum {
     LONG_CHUNK_BYTES = 1 << 20, /* rows are worked off in slices that end with the row which reaches this size */
 };
 
+/* Returns whether a string of LONG_REF_BYTES contains this process's random bits. It is a part of is_long_ref. */
 bool long_ref_has_secret(const StrView *v);
+/* Returns whether the string is a reference to a long (out-of-line) value. */
 static inline bool is_long_ref(const StrView *v)
 {
     return UNLIKELY(v->len == LONG_REF_BYTES) && load_u32(v->prefix) == LONG_REF_TAG && long_ref_has_secret(v);
 }
+/* Returns whether the parameter's value is a reference. */
 static inline bool param_is_long_ref(const ValueType *type, const ExprParam *p)
 {
     return type->phys == P_STR && !p->is_null && is_long_ref(&p->value.str);
 }
+/* Returns whether the value in `row` is a reference. */
 static inline bool vec_is_long_ref(const Vector *v, uint32_t row)
 {
     return v->phys == P_STR && !vec_is_null(v, row) && is_long_ref(vec_at(v, row));
 }
+/* Returns whether any of the n selected rows holds a reference. */
 bool vec_has_long_refs(const Vector *v, const uint16_t *sel, uint32_t n);
 
 /* Turns a HEAP_OVERFLOW value of a table into a HEAP_PRESENT string on `arena`: its reference. */
 STATUS long_ref_make(Ctx *cx, Oid relation, TxnTable *table, Arena *arena, HeapValue *io_value);
-/* Does the reference stand for this value of a row? */
+/* Returns whether `value` is the HEAP_OVERFLOW value that the reference points to. */
 bool long_ref_names(const StrView *ref, const HeapValue *value);
-/* The length of a string, or of the value that it is a reference to. */
+/* Returns the length of a string or, for a reference, of the value that it points to. */
 uint32_t long_ref_length(const StrView *v);
 /* Replaces a reference by its value, whose bytes go to `arena`. Statuses as txn_read_long_value. */
 STATUS long_ref_read(Ctx *cx, Txn *txn, Arena *arena, StrView *io_ref);
@@ -76,32 +81,30 @@ typedef struct LongPins {
     struct LongPin *first;
     Arena arena;
 } LongPins;
-/*
- * *out_values is `from` with values in the place of the references among the selected rows, which are below `rows`. It
- * is `from` itself if there are none, and otherwise valid, at those rows, until the pins are released.
- */
+/* Sets *out_values to `from` with the references in the selected rows, which are below `rows`, replaced by their
+ * values. It is `from` itself if there are none; otherwise it is valid, at those rows, until the pins are released. */
 STATUS long_cache_read(LongCache *c, LongPins *pins, const Vector *from, uint32_t rows, const uint16_t *sel, uint32_t n,
                        const Vector **out_values);
-/* The same, but a value of several blocks is cut after LONG_PREFIX_BYTES, or as a text at a character before that. */
+/* Resolves references like long_cache_read, but cuts a value of several blocks after LONG_PREFIX_BYTES or, if
+ * `is_text`, at a character boundary before that. */
 STATUS long_cache_read_prefixes(LongCache *c, LongPins *pins, const Vector *from, bool is_text, uint32_t rows,
                                 const uint16_t *sel, uint32_t n, const Vector **out_values);
-void long_pins_release(LongPins *pins); /* also frees their memory */
+/* Unpins all values that were read through `pins`, frees its memory and resets it. */
+void long_pins_release(LongPins *pins);
 
 /* ---- references in the input of expressions (eval_long.c) ---- */
 
-/*
- * Lets the results of a new state hold references: of all its expressions if `passes` is NULL, otherwise of those for
- * whose number it returns true. That concerns a column, and CASE and COALESCE of columns.
- */
 typedef bool ExprPasses(const void *arg, uint32_t expression);
-void expr_pass_references(ExprState *s, ExprPasses *passes, const void *arg); /* `s` may be NULL */
-/* May the bytes of this column of the chunk, or of parameter $number, be needed? `s` may be NULL. */
+/* Lets the results of a new state, which may be NULL, hold references: those of all its expressions if `passes` is
+ * NULL, and otherwise of those for whose number it returns true. That concerns a column, and CASE and COALESCE of
+ * columns. */
+void expr_pass_references(ExprState *s, ExprPasses *passes, const void *arg);
+/* Returns whether evaluation may need the bytes of this column of the chunk. `s` may be NULL. */
 bool expr_reads_column(ExprState *s, uint32_t column);
+/* Returns whether evaluation may need the bytes of parameter $number. `s` may be NULL. */
 bool expr_reads_param(ExprState *s, uint32_t number);
-/*
- * How many of the n rows to evaluate together, at least one: until the strings that may be read reach LONG_CHUNK_BYTES,
- * or `wanted` rows have had a reference among them. `s` may be NULL.
- */
+/* Returns how many of the n rows to evaluate together: up to the row at which the strings that may be read reach
+ * LONG_CHUNK_BYTES, or `wanted` rows have had a reference. It is at least one unless n is 0. `s` may be NULL. */
 uint32_t expr_slice_rows(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint32_t wanted);
 
 #endif

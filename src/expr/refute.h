@@ -7,12 +7,12 @@
 
 #include "expr/expr.h"
 
-/* Is one of the checks false (and not only NULL) whenever the condition is true? Sound, not complete. */
+/* Sets *out to true if it can prove that one of the n checks is false (not merely NULL) whenever `condition` is true.
+ * False means only that no proof was found. */
 STATUS expr_refutes(const ExprBuilder *b, const Expr *condition, const Expr *const *checks, uint32_t n, bool *out);
-/*
- * Does `e` only test the column for NULL? With `may_compare` it may also compare it by built-in operators with values of its own
- * type, or an integer with integers: then it keeps its value when the column gets a wider type. false is the careful answer.
- */
+/* Returns true if `e` uses the column only in NULL tests or, with `may_compare`, also in built-in comparisons with
+ * values of its own type (of an integer with any integers). Then `e` keeps its value when the column gets a wider type.
+ * Returns false when in doubt. */
 bool expr_only_tests(const Expr *e, ColumnId column, bool may_compare);
 
 #endif

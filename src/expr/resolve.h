@@ -1,17 +1,14 @@
-/*
- * expr/resolve.h: finding the kernel of a call again, from what the call says of itself.
- */
+/* expr/resolve.h: looks up the kernel of a function call again from the call's function and types. */
 #ifndef RDB_EXPR_RESOLVE_H
 #define RDB_EXPR_RESOLVE_H
 
 #include "expr/expr.h"
 
-/*
- * Completes a call of which fn, nargs, args, result, variadic and locale are given, as a constructor had left them. False if
- * no kernel takes and gives these representations.
- */
+/* Finds the kernel of a call whose fn, nargs, args, result, variadic and locale are set as a constructor left them, and
+ * completes the call. Returns false if no kernel takes and returns these representations. */
 bool expr_resolve_fn_call(const Registry *registry, FnCall *io_call);
-/* The same for the payload of a node of this kind and op. The fields of the ExprCall itself are given too. */
+/* Finds the kernel for the ExprCall of a node of this kind and op, whose own fields must be set too, and completes it.
+ * Returns false if there is none. */
 bool expr_resolve_call(const Registry *registry, ExprKind kind, unsigned op, ExprCall *io_call);
 
 #endif
