@@ -14,6 +14,7 @@
 
 #define CATALOG_PATH_COMMENT "/* search_path: pg_catalog */ "
 
+/* Returns whether the text begins with CATALOG_PATH_COMMENT. */
 static inline bool text_asks_for_catalog_path(Str text)
 {
     const size_t n = sizeof CATALOG_PATH_COMMENT - 1;

@@ -19,7 +19,8 @@ typedef enum TextKind {
     TEXT_IS_PLAIN, /* a value or a message */
 } TextKind;
 
-/* False: the SQL has neither a URI nor a password's keyword, as it is spelled. This is much cheaper than hiding. */
+/* Returns whether the SQL text, as spelled, contains a URI or a password keyword before "=". This is much cheaper than
+ * hiding. */
 bool sql_may_have_connection_secret(Str sql);
 /* Replaces each password by up to three stars, in place, and returns the new length. */
 size_t hide_connection_secrets(char *text, size_t len, TextKind kind);

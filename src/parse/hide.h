@@ -1,16 +1,18 @@
-/*
- * parse/hide.h: texts of statements without the passwords in them.
- */
+/* parse/hide.h: masks passwords and tokens in the text of statements before it is shown. */
 #ifndef RDB_PARSE_HIDE_H
 #define RDB_PARSE_HIDE_H
 
 #include "base/status.h"
 #include "base/str.h"
 
-/* Does a text have the word PASSWORD, a token or a URI? If so, what is shown of it goes through hide_passwords: in place, gives the new length. */
+/* Returns whether the text has the word PASSWORD, a token or a URI. If so, it must go through hide_passwords before it
+ * is shown. */
 bool text_has_password(Str text);
+/* Masks the literals after PASSWORD, the passwords in connection strings, and tokens, in place. Returns the new
+ * length. */
 size_t hide_passwords(char *text, size_t len);
-/* A syntax error of such a text does not quote a literal, or a token that `shown` hides. */
+/* Removes the "at or near" part from a syntax error if it quotes a literal, or a token that is masked in `shown`, the
+ * text after hide_passwords. */
 void hide_in_error(Error *err, Str shown);
 
 #endif

@@ -27,11 +27,13 @@ typedef struct ShortText {
     VEC(LongLiteral) literals;
 } ShortText;
 
-/* Shortens a valid UTF-8 text. ST_OUT_OF_MEMORY. The caller calls short_text_done whatever the status is. */
+/* Copies a valid UTF-8 text, replacing its long literals by placeholders. Fails only with ST_OUT_OF_MEMORY. The caller
+ * calls short_text_done whatever the status is. */
 STATUS short_text_make(Ctx *cx, Str original, ShortText *out_text);
+/* Frees the shortened text and its list of literals. */
 void short_text_done(ShortText *s);
 
-/* The offset in the original text of an offset in the shortened one that is not inside a placeholder. */
+/* Translates an offset in the shortened text, which must not be inside a placeholder, to one in the original. */
 size_t short_text_offset(const ShortText *s, size_t offset);
 
 /* Returns the literal that a string of the parser's tree stands for, or NULL if it is an ordinary string. */

@@ -18,19 +18,19 @@
 
 #include "base/str.h"
 
-/* Never 0. Allocates nothing. */
+/* Returns the fingerprint of the text, which is never 0. It allocates nothing. */
 uint64_t normalize_fingerprint(Str text);
 
-/* Also appends the bytes that the fingerprint is a hash of, for a stronger hash. The caller checks out->failed. */
+/* Returns the fingerprint, and appends the bytes that it is a hash of, for a stronger hash. The caller checks
+ * out->failed. */
 uint64_t normalize_tokens(Str text, StrBuf *out);
 
 /* Appends the normalized form of a text that the parser has accepted. The caller checks out->failed. */
 void normalize_text(Str text, StrBuf *out);
 
-/*
- * The same for any bytes, such as a text that the parser has refused. Where a value ends cannot be known in such a
- * text, so one $n stands for everything from the first quote, malformed token or word after PASSWORD on.
- */
+/* Appends the normalized form of arbitrary bytes, such as a text that the parser has refused. Where a value ends cannot
+ * be known in such a text, so one $n stands for everything from the first quote, malformed token or word after PASSWORD
+ * on. */
 void normalize_unparsed_text(Str text, StrBuf *out);
 
 #endif

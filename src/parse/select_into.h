@@ -6,7 +6,7 @@
 
 #include "parse/ast.h"
 
-/* NULL: it is no SELECT, or has none. */
+/* Returns the INTO clause of a SELECT, or NULL if it has none or the statement is not a SELECT. */
 static inline const AstIntoClause *ast_select_into(const AstNode *statement)
 {
     const AstSelectStmt *q = statement->tag == AST_SELECT_STMT ? (const AstSelectStmt *)statement : NULL;

@@ -16,7 +16,8 @@ typedef struct SplitBlocks {
     bool follows_begin;
 } SplitBlocks;
 
-/* Call it for each unquoted word outside parentheses. */
+/* Updates blocks->open, the nesting of BEGIN ATOMIC and CASE in a CREATE FUNCTION or PROCEDURE. Call it for each
+ * unquoted word outside parentheses. */
 void split_take_word(SplitBlocks *blocks, Str word);
 
 #endif

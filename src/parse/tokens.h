@@ -45,7 +45,7 @@ typedef struct TokenFilter {
     int generated_depth; /* of parentheses, from that of GENERATED ALWAYS AS ( */
 } TokenFilter;
 
-/* The filter of the calling thread's parser, until the next call. NULL between parses. */
+/* Resets `filter` and installs it for the calling thread's parser, until the next call. Pass NULL after a parse. */
 void tokens_set_filter(TokenFilter *filter);
 
 #endif
