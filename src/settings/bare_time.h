@@ -8,9 +8,12 @@
 
 enum { BARE_TIME_WARNING_BYTES = 256 };
 
-/* False: the value, which its parameter has accepted, needs no warning. */
+/* Writes a warning and returns true if backup_retention, backup_full_interval or audit_retention is given a positive
+ * number without a unit, which means seconds. The parameter must have accepted the value. */
 bool bare_time_warning(Str name, Str value, char out_text[BARE_TIME_WARNING_BYTES]);
+/* Logs the warning of bare_time_warning, if the value needs one. */
 void bare_time_log(Log *log, Str name, Str value);
-void bare_time_log_file(Log *log, Budget *budget, Str text, ConfQuotes quotes); /* for each of its lines */
+/* Calls bare_time_log for each setting in the text of a configuration file, up to the first syntax error. */
+void bare_time_log_file(Log *log, Budget *budget, Str text, ConfQuotes quotes);
 
 #endif

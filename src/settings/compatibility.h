@@ -17,10 +17,14 @@ typedef enum Behavior {
 #define COMPATIBILITY_LEVEL_SQL "pg_catalog.current_setting('compatibility_level', true)"
 
 struct SessionSettings;
+/* Returns whether the session's compatibility_level is at least the level that introduced `behavior`. */
 bool setting_has_behavior(const struct SessionSettings *s, Behavior behavior);
-/* `level` is a value of the setting. An unknown or empty one has all behaviors. */
+/* Returns whether `level`, a value of the setting as text, includes `behavior`. An unknown or empty one includes
+ * all. */
 bool level_has_behavior(Str level, Behavior behavior);
-bool level_number_has_behavior(int64_t level, Behavior behavior); /* `level` as in SettingValue */
-Behavior behavior_named(const char *name);                        /* BEHAVIOR_COUNT: there is none */
+/* Returns whether `level`, the setting's number as in SettingValue, includes `behavior`. */
+bool level_number_has_behavior(int64_t level, Behavior behavior);
+/* Returns the behavior with this name, or BEHAVIOR_COUNT if there is none. */
+Behavior behavior_named(const char *name);
 
 #endif

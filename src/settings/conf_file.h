@@ -24,7 +24,8 @@ typedef struct ConfReader {
     unsigned line; /* the number of the last one read */
 } ConfReader;
 
-/* The next line that sets something; ST_END after the last. `value` is overwritten. F0000 for bad syntax. */
+/* Reads the next line that sets a parameter, overwriting `value`. Returns ST_END after the last, and fails with F0000
+ * for bad syntax. */
 STATUS conf_next(ConfReader *r, Error *err, Str *out_name, StrBuf *value);
 /* Adds the file and the line to an error. */
 void conf_locate(const ConfReader *r, Error *err);

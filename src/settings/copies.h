@@ -6,18 +6,18 @@
 
 #include "settings/settings.h"
 
-/* Has the session set, reset or restored it since settings_serial was `serial`, even to the value that it had? */
+/* Returns whether the session has set, reset or restored the parameter since settings_serial was `serial`, even to the
+ * same value. */
 bool setting_touched_since(const SessionSettings *s, SettingId id, uint64_t serial);
-/* setting_next_custom for those that were touched since then. */
+/* Iterates like setting_next_custom over the custom parameters touched since `serial`. Returns false after the last. */
 bool setting_next_touched_custom(const SessionSettings *s, uint64_t serial, uint32_t *io_at, Str *out_name,
                                  Str *out_value);
-/* RESET without checks. It does nothing unless a SET is in force. */
+/* Resets the named parameter as RESET does, but without checks. It does nothing unless a SET is in force. */
 STATUS setting_unset(SessionSettings *s, Str name, Error *err);
-/*
- * Outside a transaction: calls `fn` with the arguments of setting_set that give a new session the same values, and the
- * same ones for RESET. What setting_put has stored is left out. After a lack of memory scratch->failed is set.
- */
 typedef void SettingCopier(void *arg, Str name, Str value, SettingHow how);
+/* Calls `fn` with the arguments of setting_set that give a new session the same values, and the same ones for RESET.
+ * Call it outside a transaction. What setting_put has stored is left out. After a lack of memory scratch->failed is
+ * set. */
 void settings_each_own(const SessionSettings *s, StrBuf *scratch, SettingCopier *fn, void *arg);
 
 #endif

@@ -8,7 +8,8 @@
 
 /* Replaces the program's default, so every other source stands above it. 22023 for an invalid value. */
 STATUS setting_put_default(SessionSettings *s, SettingId id, Str value, Error *err);
-/* For an enum whose first word is auto: that word reads as the one numbered `word`, whichever source has given it. */
+/* Chooses what `auto` means for an enum parameter whose first value is auto: the session then reads it as value number
+ * `word`, whichever source has set it. */
 STATUS setting_resolve_auto(SessionSettings *s, SettingId id, int64_t word, Error *err);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "settings/settings.h"
 
-/* Has the last reload found another value, which needs a restart? */
+/* Returns whether the last reload found a new value for the parameter that takes effect only after a restart. */
 bool server_setting_is_pending(ServerSettings *s, SettingId id);
 
 #endif

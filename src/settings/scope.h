@@ -12,7 +12,9 @@ typedef enum SettingScope {
     SCOPE_NODE_COMPARED, /* likewise, but either all nodes should use it or none */
 } SettingScope;
 
+/* Returns whether the parameter belongs to the whole cluster or to each node. */
 SettingScope setting_scope(SettingId id);
-bool setting_is_shared(SettingId id); /* false for SETTING_COUNT */
+/* Returns whether the parameter has SCOPE_CLUSTER. It is false for SETTING_COUNT. */
+bool setting_is_shared(SettingId id);
 
 #endif
