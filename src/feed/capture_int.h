@@ -60,14 +60,17 @@ struct FeedCapture {
 
 /* ---- captured_table.c ---- */
 
-/* With `always` it has a description even if it is not captured. */
+/* Returns the session's cached capture information on a table, rebuilding it if it is outdated. With `always` it has a
+ * description even if the table is not captured. */
 STATUS captured_table(FeedCapture *c, const CatRelation *rel, bool always, const CapturedTable **out_table);
+/* Frees the outdated entries, and all others too if `all` is set or the cache has grown too large. */
 void captured_tables_release(FeedCapture *c, bool all);
 
 /* ---- capture.c ---- */
 
-/* Appends a change without rows. */
+/* Appends a change without rows, and writes out the batch. */
 STATUS capture_event(FeedCapture *c, const CapturedTable *t, FeedOp op, unsigned flags);
+/* Fails with 54000, saying that a change is too large for the event store. */
 STATUS capture_refuse_large(const FeedCapture *c);
 
 /* ---- unchanged.c ---- */
@@ -77,7 +80,10 @@ STATUS unchanged_fetch(const FeedCapture *c, const CatRelation *rel, const Captu
 
 /* ---- demand.c, forward.c ---- */
 
+/* Sets *out_has to whether changes of a distributed table must be forwarded to the home group: it or an ancestor is in
+ * the demand or has `history`. */
 STATUS demand_has_table(const CaptureEnv *env, const CatRelation *rel, bool *out_has);
+/* Encodes a change of a row and passes it to CaptureEnv.forward. */
 STATUS forward_row(FeedCapture *c, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
 
 #endif

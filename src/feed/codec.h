@@ -14,11 +14,13 @@ enum { BATCH_WROTE_UNCAPTURED = 1, BATCH_HAS_ORIGIN = 2 };
 /* The byte before each value of a row. */
 enum { VALUE_NULL, VALUE_PRESENT, VALUE_OMITTED, VALUE_AS_OLD };
 
+/* Appends a varint. */
 static inline void put_number(StrBuf *out, uint64_t n)
 {
     varint_append(out, n);
 }
 
+/* Appends a string, preceded by its length as a varint. */
 static inline void put_bytes(StrBuf *out, Str s)
 {
     put_number(out, s.len);
@@ -27,7 +29,7 @@ static inline void put_bytes(StrBuf *out, Str s)
     }
 }
 
-/* With its terminating zero, so that a reader can point at it. NULL has no bytes. */
+/* Appends a name like put_bytes, with its terminating zero so that a reader can point at it. NULL has length 0. */
 static inline void put_name(StrBuf *out, const char *name)
 {
     put_bytes(out, (Str){name, name != NULL ? strlen(name) + 1 : 0});
@@ -39,11 +41,13 @@ typedef struct Input {
     bool failed;
 } Input;
 
+/* Returns an Input at the start of `s`. */
 static inline Input input_of(Str s)
 {
     return (Input){s.p, s.p + s.len, false};
 }
 
+/* Consumes and returns `len` bytes. If fewer are left, it sets `failed` and returns an empty string. */
 static inline Str take_exactly(Input *in, uint64_t len)
 {
     if (UNLIKELY(len > (size_t)(in->end - in->at))) {
@@ -55,11 +59,13 @@ static inline Str take_exactly(Input *in, uint64_t len)
     return (Str){in->at - len, len};
 }
 
+/* Consumes and returns one byte. */
 static inline uint8_t take_byte(Input *in)
 {
     return (uint8_t)take_exactly(in, 1).p[0];
 }
 
+/* Consumes and returns a varint. */
 static inline uint64_t take_number(Input *in)
 {
     Str rest = {in->at, (size_t)(in->end - in->at)};
@@ -73,7 +79,8 @@ static inline uint64_t take_number(Input *in)
     return n;
 }
 
-/* A number of items, each of which takes at least one of the bytes that are left. */
+/* Consumes a number of items. It sets `failed` and returns 0 if that exceeds the bytes left, since each item takes at
+ * least one. */
 static inline uint32_t take_count(Input *in)
 {
     const uint64_t n = take_number(in);
@@ -81,11 +88,13 @@ static inline uint32_t take_count(Input *in)
     return in->failed ? 0 : (uint32_t)n;
 }
 
+/* Consumes a string that put_bytes wrote, and returns it without copying. */
 static inline Str take_bytes(Input *in)
 {
     return take_exactly(in, take_number(in));
 }
 
+/* Consumes a name that put_name wrote. Returns NULL if it was NULL or is malformed. */
 static inline const char *take_optional_name(Input *in)
 {
     const Str s = take_bytes(in);
@@ -93,6 +102,7 @@ static inline const char *take_optional_name(Input *in)
     return s.len > 0 && !in->failed ? s.p : NULL;
 }
 
+/* Consumes a name that must not be NULL. If it is, or is malformed, it sets `failed` and returns "". */
 static inline const char *take_name(Input *in)
 {
     const char *name = take_optional_name(in);

@@ -58,18 +58,24 @@ STATUS feed_consumer_new(Ctx *cx, Feed *f, const FeedConsumerDef *def, FeedConsu
  */
 STATUS feed_consumer_start(Ctx *cx, CatView *v, FeedConsumer *c);
 
-/* A reference to the consumer of this name, or NULL. */
+/* Returns a new reference to the consumer of this kind and name, or NULL if there is none. */
 FeedConsumer *feed_consumer_find(Feed *f, FeedConsumerKind kind, const char *name);
 /* Calls fn for each consumer, with no lock held, until it fails. fn may keep one by feed_consumer_hold. */
 STATUS feed_consumer_each(Ctx *cx, Feed *f, Status (*fn)(void *arg, FeedConsumer *c), void *arg);
+/* Takes another reference to the consumer and returns it. */
 FeedConsumer *feed_consumer_hold(FeedConsumer *c);
-void feed_consumer_release(FeedConsumer *c); /* NULL is allowed */
-/* Ends it, durably, and frees its name. References stay valid and see it as lost. A second call does nothing. */
+/* Releases a reference, which may be NULL. A consumer that is not durable ends with its last reference. */
+void feed_consumer_release(FeedConsumer *c);
+/* Drops the consumer durably and frees its name. References stay valid and see it as lost. A second call does
+ * nothing. */
 STATUS feed_consumer_drop(Ctx *cx, FeedConsumer *c);
 
+/* Returns the definition with which the consumer was registered. */
 const FeedConsumerDef *feed_consumer_def(const FeedConsumer *c);
-/* LSN_NONE before feed_consumer_start. After a crash it may be lower than it was, never higher. */
+/* Returns the position after which events are kept for the consumer, or LSN_NONE before feed_consumer_start. After a
+ * crash it may be lower than it was, never higher. */
 Lsn feed_consumer_position(FeedConsumer *c);
+/* Returns whether the consumer has been invalidated or dropped, so that no events are kept for it. */
 bool feed_consumer_is_lost(FeedConsumer *c);
 /*
  * Says that no transaction up to `position` is needed any more, even after a restart; a lower position than the
@@ -102,7 +108,8 @@ typedef struct FeedWatch {
  * No thread waits meanwhile. If the watch is already set, this only changes its position.
  */
 void feed_watch(Feed *f, FeedWatch *w, Lsn after);
-/* On return `wake` is not running and will not be called. Allowed for a watch that is not set, but not from `wake`. */
+/* Cancels the watch, if it is set. On return `wake` is not running and will not be called. Do not call it from
+ * `wake`. */
 void feed_unwatch(Feed *f, FeedWatch *w);
 
 #endif

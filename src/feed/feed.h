@@ -68,7 +68,7 @@ typedef struct FeedTable {
  * any session has committed, or of its own has run. It must not write. Equal inputs should give equal bytes.
  */
 typedef Status FeedDescriber(Ctx *cx, CatView *v, const CatRelation *rel, StrBuf *out);
-/* Before the first session. */
+/* Installs the function that supplies FeedTable.published. Call it before the first session. */
 void feed_set_describer(Feed *f, FeedDescriber *describe);
 
 /* ---- changes ---- */
@@ -135,18 +135,17 @@ typedef struct FeedCommit {
 
 /* ---- positions ---- */
 
-/* The position of the newest commit with events, durable or not. */
+/* Returns the position of the newest commit with events, durable or not. */
 Lsn feed_last_position(Feed *f);
 
-/*
- * The position of the snapshot by which v->txn reads now (txn_snapshot_ts; it may be old or imported): the snapshot sees
- * exactly the transactions with events up to there. Commit timestamps and positions are given under one lock, so no
- * commit can come between. It raises the transaction's gate to the position. Fails with 72000 if commits that the
- * snapshot does not see are no longer kept.
- */
+/* Finds the position of the snapshot by which v->txn reads now (txn_snapshot_ts; it may be old or imported): the
+ * snapshot sees exactly the transactions with events up to there. Commit timestamps and positions are given under one
+ * lock, so no commit can come between. It raises the transaction's gate to the position. Fails with 72000 if commits
+ * that the snapshot does not see are no longer kept. */
 STATUS feed_snapshot_position(Ctx *cx, Feed *f, CatView *v, Lsn *out_position);
 
-/* The position up to which transactions had committed at `time_us`, inclusive. 72000 if that is no longer known. */
+/* Finds the position up to which transactions had committed at `time_us`, inclusive. Fails with 72000 if that is no
+ * longer known, and with 55000 if the clock has been set back so that it cannot be found. */
 STATUS feed_position_at(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn *out_position);
 
 /* ---- history ---- */
@@ -160,6 +159,8 @@ typedef struct FeedHistory {
     Lsn whole_after;
     Lsn since; /* the end of the log when the oldest of these windows was set */
 } FeedHistory;
+/* Finds the table's effective history window, and from where its events are complete. Fails with 42P01 if there is no
+ * such table. */
 STATUS feed_history(Ctx *cx, Feed *f, CatView *v, Oid table, FeedHistory *out_history);
 
 #endif

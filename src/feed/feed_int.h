@@ -106,54 +106,58 @@ struct Feed {
     _Atomic uint32_t stop;
 };
 
+/* Returns the storage of the feed's transaction system. */
 static inline Store *feed_store(const Feed *f)
 {
     return txn_store(f->txns);
 }
 
+/* Combines a database and a table into one key of a hash table. */
 static inline uint64_t table_key(Oid database, Oid table)
 {
     return (uint64_t)database << 32 | table;
 }
 
-/* The table's bit in CommitNote.tables. The multiplier spreads OIDs that are close to each other. */
+/* Returns the table's bit in CommitNote.tables. The multiplier spreads OIDs that are close to each other. */
 static inline uint64_t table_bit(Oid table)
 {
     return UINT64_C(1) << (table * UINT64_C(0x9e3779b97f4a7c15) >> 58);
 }
 
-/* The greatest commit timestamp that falls into this microsecond. */
+/* Returns the greatest commit timestamp that falls into this microsecond of a timestamptz. */
 Ts ts_of_time(int64_t time_us);
 
 /* ---- store.c ---- */
 
-/* Runs `work` in a transaction of its own on the shared catalogs, and commits it asynchronously unless `work` fails. */
 typedef Status FeedWork(void *arg, Ctx *cx, CatView *v);
+/* Runs `work` in a transaction of its own on the shared catalogs, and commits it asynchronously unless `work` fails. */
 STATUS feed_transact(Ctx *cx, Feed *f, FeedWork *work, void *arg);
+/* Increments capture_serial, so that sessions look up again which tables are captured. */
 void feed_wanted_changed(Feed *f);
+/* Allocates an id for a description or a consumer. */
 uint64_t feed_new_id(Feed *f);
+/* Returns the point up to which commits have been, or are being, removed. */
 CommitPoint feed_kept(Feed *f);
-/*
- * The position of feed_kept, for readers. On a follower it comes from rdb_horizon, whose row changes together with the
- * event rows that it describes.
- */
+/* Finds the position of feed_kept for a reader. On a follower it comes from rdb_horizon, whose row changes together
+ * with the event rows that it describes. */
 STATUS feed_kept_for(Ctx *cx, Feed *f, CatView *v, Lsn *out_position);
-/* All commits up to here are durable and have been queued. */
+/* Returns a position up to which all commits are durable and have been queued. */
 Lsn feed_durable(Feed *f);
-/*
- * The maintenance round of a follower: removes from the commit queue the commits that the leader has stored. The caller
- * holds round_mutex.
- */
+/* Runs the maintenance round of a follower: removes from the commit queue the commits that the leader has stored. The
+ * caller holds round_mutex. */
 STATUS feed_catch_up(Ctx *cx, Feed *f);
+/* Fails with XX001, saying that `what` in the event store is corrupted. */
 STATUS feed_damaged(Ctx *cx, const char *what);
-/* 72000, for events after `after` that are gone. */
+/* Fails with 72000, saying that the changes after `after` are no longer kept. */
 STATUS feed_gone(Ctx *cx, Lsn after);
 
 /* ---- history.c ---- */
 
-STATUS horizon_get(Ctx *cx, CatView *v, Oid database, Oid table, uint64_t *out_value); /* 0 if it has no row */
+/* Reads a value of rdb_horizon, or 0 if it has no such row. */
+STATUS horizon_get(Ctx *cx, CatView *v, Oid database, Oid table, uint64_t *out_value);
+/* Inserts or updates a value of rdb_horizon. */
 STATUS horizon_set(Ctx *cx, CatView *v, Oid database, Oid table, uint64_t value);
-/* The ancestors of a relation, nearest first, each once; in cx->arena. */
+/* Lists the ancestors of a relation in cx->arena, nearest first and each once. */
 STATUS table_ancestors(Ctx *cx, CatView *v, const CatRelation *rel, Oid **out_oids, uint32_t *out_n);
 
 /* ---- commits.c ---- */
@@ -169,25 +173,28 @@ typedef struct Commits {
     CommitPoint before; /* of a row: the commit before its first */
 } Commits;
 
-/* The next commits above `after`, stored or queued; none at the end. 72000 if some are gone. */
+/* Reads the next commits above `after`, stored or queued, or none at the end. Fails with 72000 if some have been
+ * removed. */
 STATUS commits_after(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out);
-/* The first row of rdb_commit that reaches beyond `after`, whole. out_row->found is false if there is none. */
+/* Reads all commits of the first row of rdb_commit that reaches beyond `after`. out_row->found is false if there is
+ * none. */
 STATUS commits_row(Ctx *cx, CatView *v, Lsn after, KeyedRow *out_row, Commits *out);
-/* The first readable row beyond a damaged one at `after`. Fails with the damage if none follows. */
+/* Reads the first readable row beyond a damaged one at `after`. Fails with the damage if none follows. */
 STATUS commits_row_past_damage(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out);
-/* The newest commit up to this timestamp. *out_known is false if that is no longer known. */
+/* Finds the position of the newest commit up to this timestamp. *out_known is false if that is no longer known. */
 STATUS commits_at(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known);
-/* The same, but a moment in a damaged row is not known either. */
+/* Finds a position like commits_at, but reports a damaged row by setting *out_known to false. */
 STATUS commits_at_unless_damaged(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known);
 /* Moves the queue's durable commits into rdb_commit. The caller holds round_mutex. */
 STATUS commits_store(Ctx *cx, Feed *f);
-/* The commit that was stored last. */
+/* Returns the position and timestamp of the commit that was stored last. */
 CommitPoint commits_stored(Feed *f);
+/* Looks up batch `number` of a transaction in rdb_event. Fails with XX001 if it is too short to be one. */
 STATUS batch_get(Ctx *cx, CatView *v, TxnId xid, uint32_t number, KeyedRead how, KeyedRow *out_row);
 
 /* ---- reader.c ---- */
 
-/* CommitNote.tables of a transaction, from its changes. All bits are set if those cannot be read. */
+/* Computes CommitNote.tables of a transaction from its changes. All bits are set if those cannot be read. */
 uint64_t commit_table_bits(Ctx *cx, Feed *f, CatView *v, const QueuedCommit *c);
 
 /* ---- describe.c ---- */
@@ -198,46 +205,58 @@ typedef struct Described {
     bool is_permanent; /* a table that slots see */
 } Described;
 
-/* Do consumers of the whole database capture it? */
+/* Returns whether the relation is a user's permanent table, which consumers of the whole database capture. */
 static inline bool is_permanent_table(const CatRelation *rel)
 {
     return rel->kind == 'r' && rel->persistence == 'p' && rel->oid >= OID_FIRST_NORMAL;
 }
+/* Appends the stored form of the table's present description. */
 STATUS description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out);
-/* The result is in `arena`, with a copy of the bytes. */
+/* Decodes a description into `arena`, copying the bytes. Fails with XX001 if they are malformed. */
 STATUS description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out);
 
 /* ---- descriptions.c ---- */
 
-/* A reference to the stored description with these bytes, which is written if need be. */
+/* Takes a reference to the stored description with these bytes, storing it first if it is new. */
 STATUS description_hold(Ctx *cx, Feed *f, Str bytes, Description **out);
+/* Releases a reference to a description, which may be NULL. */
 void description_release(Feed *f, Description *d);
 STATUS descriptions_load(Ctx *cx, Feed *f, CatView *v);
 STATUS descriptions_tidy(Ctx *cx, Feed *f);
+/* Frees all descriptions in memory. */
 void descriptions_done(Feed *f);
 
 /* ---- consumer.c ---- */
 
-bool consumers_want(Feed *f, Oid database, Oid table); /* table 0: the whole database */
+/* Returns whether a consumer names this table or, with `table` 0, the whole database. */
+bool consumers_want(Feed *f, Oid database, Oid table);
+/* Restores the durable consumers from rdb_consumer. */
 STATUS consumers_load(Ctx *cx, Feed *f, CatView *v);
 /* Saves the positions that have passed a stored commit; with `all`, every one that has moved. */
 STATUS consumers_save(Ctx *cx, Feed *f, bool all);
-/* Drops those whose database or relation is gone. */
+/* Drops the consumers whose database or relation no longer exists. */
 STATUS consumers_tidy(Ctx *cx, Feed *f);
+/* Frees all consumers in memory. */
 void consumers_done(Feed *f);
 
 /* ---- watch.c, retention.c, maintenance.c ---- */
 
+/* Wakes the watches that a durable commit has passed, and arranges to be called back by the WAL for the others. */
 void watches_poke(Feed *f);
+/* Wakes all watches, whatever their positions. */
 void watches_wake_all(Feed *f);
 
 /* Removes what nobody needs, and what is beyond the limit. *out_more: it has stopped early. The caller holds round_mutex. */
 STATUS retention_run(Ctx *cx, Feed *f, bool *out_more);
-Retention *retention_new(Budget *budget); /* NULL: no memory */
+/* Allocates the state that retention keeps between rounds. Returns NULL if out of memory. */
+Retention *retention_new(Budget *budget);
+/* Frees that state, which may be NULL. */
 void retention_free(Retention *state, Budget *budget);
 
+/* Runs the background thread of the Feed `arg`: one round of maintenance after another until it is stopped. */
 void maintenance_main(void *arg);
-/* feed_tidy or, at a clean stop, only the saving. A failure goes to the log. */
+/* Runs feed_tidy in the calling thread or, with `is_last` at a clean stop, only saves the state. A failure is
+ * logged. */
 void maintenance_round_alone(Feed *f, bool is_last);
 
 #endif

@@ -8,12 +8,13 @@
 
 #include "feed/feed.h"
 
-/* "insert", "update", "delete", "truncate", "schema", "message". */
+/* Returns the name of an operation: "insert", "update", "delete", "truncate", "schema" or "message". */
 const char *feed_op_name(FeedOp op);
 
 /* Appends the text form of a value whose state is HEAP_PRESENT. It works also after the value's type was dropped. */
 STATUS feed_value_text(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
-/* The same in the binary form of type_send. That of a user's type needs the type to exist. */
+/* Appends the binary form (type_send) of a value whose state is HEAP_PRESENT. That of a user's type needs the type to
+ * exist. */
 STATUS feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
 
 /* Appends the row as the text of a JSON object, with values as to_json gives them. Values that were left out are absent. */
@@ -24,17 +25,18 @@ STATUS feed_row_json(FnCtx *fx, const FeedTable *table, const FeedRow *row, StrB
  * that as its `old`.
  */
 STATUS feed_change_json(FnCtx *fx, const FeedChange *change, bool is_new, StrBuf *out);
-/* The same as a value of type jsonb in `arena`; HEAP_NULL if the change has none. */
+/* Builds what feed_change_json would append as a jsonb value in `arena`; it is HEAP_NULL if the change has no such
+ * member. */
 STATUS feed_change_jsonb(FnCtx *fx, const FeedChange *change, bool is_new, Arena *arena, HeapValue *out_value);
 
-/*
- * The row in the present columns of `rel`, which is the changed table or one of its ancestors: out_values[attnum - 1]
- * for rel->n_columns columns. Strings are not copied. A column that was added since has the value that ADD COLUMN gave
- * to existing rows, and a dropped one is NULL. Fails with 72000 if a column has another physical form by now.
- */
+/* Maps a recorded row to the present columns of `rel`, the changed table or one of its ancestors, filling
+ * out_values[attnum - 1] for rel->n_columns columns. Strings are not copied. A column added since has the value that
+ * ADD COLUMN gave to existing rows, and a dropped one is NULL. Fails with 72000 if a column has another physical form
+ * by now. */
 STATUS feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
                    HeapValue *out_values);
-/* The same, but the value of such a column is left out (HEAP_OVERFLOW). */
+/* Maps a row like feed_row_in, but marks a column whose physical form has changed as left out (HEAP_OVERFLOW) and does
+ * not fail for it. */
 STATUS feed_row_known_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
                          HeapValue *out_values);
 /* Leaves out the values of a child's row for which its ancestor `rel` has no column today. The copy is in cx->arena. */

@@ -6,9 +6,10 @@
 
 #include "feed/feed.h"
 
-/* Does the table's own window lack changes that the size limit, or a repair, has removed? */
+/* Sets *out_is_cut to whether the table's own history window lacks changes that the size limit or a repair has
+ * removed. */
 STATUS feed_history_is_cut(Ctx *cx, Feed *f, CatView *v, Oid table, bool *out_is_cut);
-/* How often the size limit has shortened a history window since the store was opened. */
+/* Returns how often the size limit has shortened a history window since the store was opened. */
 uint64_t feed_history_cuts(Feed *f);
 
 /*

@@ -41,8 +41,10 @@ typedef struct FeedQuery {
     bool truncated_rows; /* deliver FEED_TRUNCATED_ROW */
 } FeedQuery;
 
-/* Its memory is charged to cx->budget. 55000 and 72000 as above; 72000 also if `after` lies beyond the end of the log. */
+/* Creates a reader for the query, charged to cx->budget. Fails with 55000 or 72000 as FeedQuery describes, and with
+ * 72000 if `after` lies beyond the end of the log. */
 STATUS feed_reader_new(Ctx *cx, Feed *f, CatView *v, const FeedQuery *query, FeedReader **out_reader);
+/* Frees the reader, which may be NULL. */
 void feed_reader_free(FeedReader *r);
 
 /*
@@ -50,19 +52,16 @@ void feed_reader_free(FeedReader *r);
  * is valid until the next call of this function. NULL: there is none now; call again after feed_watch has fired.
  */
 STATUS feed_next_commit(Ctx *cx, CatView *v, FeedReader *r, const FeedCommit **out_commit);
-/*
- * The transaction's next change, or NULL after its last. The change, its values and its description are valid until
- * the next call of either function; compare FeedTable.id, not the pointer.
- */
+/* Reads the transaction's next change, or NULL after its last. The change, its values and its description are valid
+ * until the next call of this function or feed_next_commit; compare FeedTable.id, not the pointer. */
 STATUS feed_next_change(Ctx *cx, CatView *v, FeedReader *r, const FeedChange **out_change);
 
-/*
- * All transactions up to this position have been delivered to their end, or had nothing for the reader. After
+/* Returns the position up to which all transactions have been delivered completely or had nothing for the reader. After
  * feed_next_commit has given NULL it is the durable end of the log (at most `until`), so it may be sent in a keepalive,
- * used as a cursor, and passed to feed_watch and feed_consumer_advance.
- */
+ * used as a cursor, and passed to feed_watch and feed_consumer_advance. */
 Lsn feed_reader_position(const FeedReader *r);
-/* Of the change that was read last: had its session a replication origin at the first change of the transaction? */
+/* Returns whether the session that made the change last read had a replication origin at its transaction's first
+ * change. */
 bool feed_change_has_origin(const FeedReader *r);
 
 typedef struct FeedTransaction {
@@ -70,11 +69,9 @@ typedef struct FeedTransaction {
     bool wrote_uncaptured; /* it also changed rows of a permanent table without events */
 } FeedTransaction;
 
-/*
- * A reader that stands at the beginning of one committed transaction of the view's database: feed_next_change delivers
- * all its changes, FEED_TRUNCATED_ROW too. *out_reader is NULL if the store has no events of it: it is unknown, running
- * or rolled back, changed no captured table, or is no longer kept.
- */
+/* Creates a reader at the start of the committed transaction `xid` of the view's database; feed_next_change then
+ * delivers all its changes, including FEED_TRUNCATED_ROW. *out_reader is NULL if the store has no events of it: it is
+ * unknown, running or rolled back, changed no captured table, or is no longer kept. */
 STATUS feed_reader_of(Ctx *cx, Feed *f, CatView *v, TxnId xid, FeedTransaction *out_transaction,
                       FeedReader **out_reader);
 

@@ -70,17 +70,19 @@ typedef struct Round {
     Commits *commits; /* the row at hand */
 } Round;
 
+/* Returns whether the round has used up its time or the store is stopping. */
 static inline bool round_is_over(const Round *r)
 {
     return os_monotonic_us() >= r->until_us || atomic_load(&r->feed->stop) != 0;
 }
 
-/* The last position in r->commits; LSN_MAX if there was no row. */
+/* Returns the last position in r->commits, or LSN_MAX if it is empty. */
 static inline Lsn round_row_end(const Round *r)
 {
     return r->commits->n > 0 ? r->commits->v[r->commits->n - 1].at.position : LSN_MAX;
 }
 
+/* Returns the size that a stored batch counts for, with its overhead, or 0 if it was not found. */
 static inline uint64_t batch_stored_bytes(const KeyedRow *row)
 {
     return row->found ? row->values[rdb_event_data].view.len + BATCH_OVERHEAD_BYTES : 0;
@@ -90,11 +92,15 @@ static inline uint64_t batch_stored_bytes(const KeyedRow *row)
 
 /* Lists the holders at their stored positions. The caller holds Feed.write_mutex. */
 STATUS holders_load_locked(Round *r, CatView *v);
-/* After the new positions are committed: fills r->oldest, and notes the commits that have been released since the last time. */
+/* Fills r->oldest, and notes the ranges of commits that have been released since the last round. Call it after the new
+ * positions are committed. */
 STATUS holders_settle(Round *r);
-/* The oldest holder of commits with these table bits; NULL if there is none. */
+/* Returns the holder with the lowest position among those of commits with these table bits, or NULL if there is
+ * none. */
 Holder *holders_oldest(const Round *r, Oid database, uint64_t tables);
+/* Returns whether any holder still needs the commit. */
 bool holders_need(const Round *r, const QueuedCommit *c);
+/* Returns whether the commit is above the holder's position and may concern its tables. */
 bool holder_needs(const Holder *h, const QueuedCommit *c);
 
 /* ---- consumer.c; the caller holds Feed.write_mutex ---- */
@@ -103,15 +109,17 @@ bool holder_needs(const Holder *h, const QueuedCommit *c);
 STATUS consumers_list_locked(Ctx *cx, Feed *f, Holders *io_holders);
 /* Gives a durable consumer's row a position below `held`, which marks it as lost. */
 STATUS consumer_write_lost_locked(Ctx *cx, CatView *v, Feed *f, uint64_t id, Lsn held);
-/* After that has committed: stops its capture, and logs the loss. */
+/* Invalidates the consumer in memory, logs the loss and wakes all watches. Call it after the write of
+ * consumer_write_lost_locked has committed. */
 void consumer_lose_locked(Feed *f, uint64_t id, uint64_t bytes);
 
 /* ---- removal.c ---- */
 
 /* Reads the first readable row of rdb_commit above `after` into r->commits, which is empty if there is none. */
 STATUS removal_read_row(Round *r, CatView *v, Lsn after);
-/* As batch_get, but a batch that is damaged is not found. */
+/* Reads a batch of a commit as batch_get does, but treats a damaged one as not found. */
 STATUS removal_find_batch(Round *r, CatView *v, const QueuedCommit *c, uint32_t number, KeyedRow *out_row);
+/* Notes that the commits in (from, to] may have batches that no holder needs, for removal_thin to delete. */
 STATUS removal_release(Round *r, Lsn from, Lsn to);
 /* Deletes the rows of rdb_commit up to r->kept, with their batches. */
 STATUS removal_sweep(Round *r, bool *out_done);
@@ -120,7 +128,9 @@ STATUS removal_thin(Round *r, bool *out_done);
 
 /* ---- ledger.c ---- */
 
+/* Initialises an empty, inactive ledger. */
 void ledger_init(Ledger *l, Budget *budget);
+/* Frees the ledger's memory. */
 void ledger_done(Ledger *l);
 /* Forgets all sizes. If `is_active`, ledger_weigh measures the store again from its start. */
 void ledger_reset(Ledger *l, bool is_active);
@@ -129,16 +139,16 @@ void ledger_reset(Ledger *l, bool is_active);
  * needs. Once it has counted all of them, it corrects Feed.bytes.
  */
 STATUS ledger_weigh(Round *r, bool *out_done);
+/* Subtracts a deleted batch, if its commit has been counted. If the sizes do not add up, it resets the ledger. */
 void ledger_remove_batch(Ledger *l, const QueuedCommit *c, uint64_t bytes);
+/* Subtracts the entries of a deleted row of rdb_commit, if they have been counted. */
 void ledger_remove_entries(Ledger *l, const Commits *row);
-/* The size of a commit's batches. */
+/* Computes the total stored size of a commit's batches. */
 STATUS commit_bytes(Round *r, CatView *v, const QueuedCommit *c, uint64_t *out_bytes);
-/* The size of the transactions that have only logical messages. */
+/* Returns the size of the transactions that have only logical messages. */
 uint64_t ledger_message_bytes(const Ledger *l);
-/*
- * The holder that keeps the most bytes; NULL if none keeps anything. The bytes of a class are charged to that class's
- * oldest holder. The bytes of the list of commits are charged to the oldest holder of all, which is *out_oldest.
- */
+/* Returns the holder that keeps the most bytes, or NULL if none keeps anything. The bytes of a class are charged to its
+ * oldest holder, and those of the list of commits to the oldest holder of all, which is *out_oldest. */
 Holder *ledger_heaviest(Round *r, const Holder **out_oldest);
 
 #endif

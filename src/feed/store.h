@@ -15,33 +15,32 @@ typedef struct FeedConfig {
     uint64_t max_bytes;
 } FeedConfig;
 
-/*
- * After catalog_open and before the first session. It writes nothing, and brings the durable consumers
- * back. *out_feed is set after a failure too, if it has to be stopped and freed.
- */
+/* Opens the event store and restores its durable consumers, without writing. Call it after catalog_open and before the
+ * first session. *out_feed is set after a failure too, if it has to be stopped and freed. */
 STATUS feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed);
-/*
- * A follower's store can be read, but has no consumers and writes nothing. This makes it a leader's, as feed_open would. It is
- * called after txn_promote and before any transaction writes.
- */
+/* Turns a follower's store, which is read-only and has no consumers, into a leader's, as feed_open would open it. Call
+ * it after txn_promote and before any transaction writes. */
 STATUS feed_lead(Ctx *cx, Feed *f);
-/* On a follower, after each replayed commit. It takes no lock unless somebody watches. */
+/* Notifies the watches on a follower after each replayed commit. It takes no lock unless there is a watch. */
 void feed_replayed(Feed *f);
-/* After the last session and before txn_close. A `clean` stop saves the queue and the consumers. NULL is allowed. */
+/* Stops the background thread and, if `clean`, saves the commit queue and the consumers. Call it after the last session
+ * and before txn_close. `f` may be NULL. */
 void feed_stop(Feed *f, bool clean);
-void feed_free(Feed *f); /* after txn_close */
+/* Frees the store, which may be NULL. Call it after txn_close. */
+void feed_free(Feed *f);
+/* Sets the size limit of the store (max_event_store_size). */
 void feed_set_max_bytes(Feed *f, uint64_t max_bytes);
 
-/* Other tables may be captured from now on. Starts the background thread if it is not running. */
+/* Announces that more tables may be captured from now on, and starts the background thread if it is not running. Fails
+ * with 25006 on a follower. */
 STATUS feed_activate(Ctx *cx, Feed *f);
-/* To be called after the commit of a transaction with events, with no lock held. */
+/* Notifies the watches after the commit of a transaction with events. Without a background thread it may also run a
+ * round of maintenance. Call it with no lock held. */
 void feed_committed(Feed *f);
-/*
- * For a repair that has changed rows without events: gives up all events so far, so that every consumer is lost and every
- * earlier position is refused. It writes nothing if the store is not in use. Afterwards the Feed can only be freed.
- */
+/* Gives up all events so far, after a repair has changed rows without events: every consumer is lost and every earlier
+ * position is refused. It writes nothing if the store is not in use. Afterwards the Feed can only be freed. */
 STATUS feed_start_over(Ctx *cx, Feed *f, bool *out_was_in_use);
-/* One round of the background thread's work, to its end, by the calling thread. */
+/* Runs the background thread's work (storing commits, removing events) to completion in the calling thread. */
 STATUS feed_tidy(Ctx *cx, Feed *f);
 
 /*
@@ -49,10 +48,11 @@ STATUS feed_tidy(Ctx *cx, Feed *f);
  * and its descendants, marks them as changed, and has called feed_activate.
  */
 STATUS feed_set_history(Ctx *cx, Feed *f, CatView *v, Oid table, int64_t window_us);
-/* The table's own window, whatever its ancestors have. */
+/* Reads the `history` that is set on the table itself, ignoring its ancestors; it is 0 if there is none. */
 STATUS feed_own_window(Ctx *cx, CatView *v, Oid table, int64_t *out_window_us);
-/* For CREATE DATABASE: the copies of the template's tables have its windows, and no events. */
+/* Copies the history windows of the template's tables, but no events, for CREATE DATABASE. */
 STATUS feed_copy_database(Ctx *cx, Feed *f, CatView *v, Oid from, Oid to);
+/* Deletes the history windows of all tables of a database. */
 STATUS feed_drop_database(Ctx *cx, CatView *v, Oid database);
 
 typedef struct FeedStats {
@@ -62,6 +62,7 @@ typedef struct FeedStats {
     uint64_t consumers;
     uint64_t commits, written_bytes, consumers_lost; /* since the store was opened */
 } FeedStats;
+/* Returns the store's current size, positions and counters. */
 FeedStats feed_stats(Feed *f);
 
 #endif
