@@ -39,13 +39,15 @@ typedef enum DecoderStep {
     DECODER_CAUGHT_UP, /* there is no further durable transaction now */
 } DecoderStep;
 
-/* The slot is acquired, and outlives the decoder. */
+/* Creates a decoder and starts the slot's output plugin. The slot must be acquired, and outlive the decoder. */
 STATUS decoder_new(Session *s, Slot *slot, const DecoderRequest *request, Decoder **out_decoder);
-void decoder_free(Decoder *d); /* NULL is allowed */
+/* Reports the remaining counts, stops the plugin and frees the decoder, which may be NULL. */
+void decoder_free(Decoder *d);
 /* Handles one change, or the end of a transaction. */
 STATUS decoder_step(Decoder *d, DecoderStep *out_step);
-/* All messages of the transactions up to here have been emitted. It is durable. */
+/* Returns the durable position up to which all messages of all transactions have been emitted. */
 Lsn decoder_position(const Decoder *d);
+/* Returns whether the plugin's output is binary rather than text. */
 bool decoder_is_binary(const Decoder *d);
 /* Adds what was decoded since the last call to the slot's counts. decoder_free does so too. */
 void decoder_report(Decoder *d);

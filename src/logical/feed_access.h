@@ -8,14 +8,14 @@
 
 typedef struct FeedAccess FeedAccess;
 
-/* For a reader of these tables; they are copied. It lives across transactions, and must be freed before the session. */
+/* Creates the privilege state for a reader of these tables, copying the list. It lives across transactions, and must be
+ * freed before the session. */
 STATUS feed_access_new(Session *s, const Oid *tables, uint32_t n_tables, FeedAccess **out_access);
+/* Frees the state, which may be NULL. */
 void feed_access_free(FeedAccess *a);
-/*
- * To be called at the start and before each transaction that is sent. Fails with 42501 unless the session's current
- * role has SELECT on each table as a whole, and with 42P01 if a table was dropped. It costs one comparison while no
- * DDL has committed and the role is the same.
- */
+/* Checks that the session's current role has SELECT on each table as a whole. Fails with 42501 if not, and with 42P01
+ * if a table was dropped. Call it at the start and before each transaction that is sent. It is cheap while no DDL has
+ * committed and the role is the same. */
 STATUS feed_access_check(FeedAccess *a);
 /*
  * Applies the present SELECT policies of the table change->named to the old and the new row. *out_shown is the change

@@ -11,8 +11,9 @@ typedef struct PgoutputOptions {
     bool binary, messages;
 } PgoutputOptions;
 
+/* Parses and validates the plugin's options, and checks that the publications exist. Fails with 0A000 for two_phase. */
 STATUS pgoutput_read_options(Decoder *d, const DecoderOption *options, uint32_t n, PgoutputOptions *out);
-/* 42704 unless all of them exist now. */
+/* Fails with 42704 unless all the publications exist now. */
 STATUS pgoutput_check_publications(Decoder *d, const Publications *publications);
 /* Splits identifiers that commas separate, as SQL reads them. Fails with 42602. */
 STATUS pgoutput_split_names(Ctx *cx, Arena *arena, const char *text, Publications *out);

@@ -31,9 +31,9 @@ typedef struct Published {
     PublishedTable as; /* present only above level 0, or with a filter */
 } Published;
 
-/* A FeedDescriber. */
+/* Appends the encoded publications of a table, with their column lists and row filters. It is the FeedDescriber. */
 Status published_describe(Ctx *cx, CatView *v, const CatRelation *rel, StrBuf *out);
-/* Reads what it appended, into `arena`. Fails with XX001 if the bytes are damaged. */
+/* Decodes what published_describe appended into an array in `arena`. Fails with XX001 if the bytes are damaged. */
 STATUS published_read(Ctx *cx, Arena *arena, Str bytes, Published **out, uint32_t *out_n);
 
 #endif

@@ -37,9 +37,11 @@ typedef struct Publications {
     uint32_t n;
 } Publications;
 
-/* Fails with 0A000 if the publications have different column lists for the table. */
+/* Works out the actions, columns and row filters with which the wanted publications publish the table. Fails with 0A000
+ * if they have different column lists for it. */
 STATUS route_new(Decoder *d, const Publications *wanted, const FeedTable *table, Route **out_route);
-void route_free(Decoder *d, Route *route); /* NULL is allowed */
+/* Frees the route, which may be NULL. */
+void route_free(Decoder *d, Route *route);
 /*
  * Applies the row filters to a change of a row. An update of which only one row passes becomes an insert or a delete.
  * `action` is that of the change as it was made.

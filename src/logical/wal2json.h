@@ -25,9 +25,12 @@ typedef struct Wal2JsonOptions {
     NameList added_tables, filtered_tables, added_prefixes, filtered_prefixes;
 } Wal2JsonOptions;
 
-/* The lists are in d->arena. */
+/* Parses the plugin's options over their defaults. The lists are allocated in d->arena. */
 STATUS wal2json_read_options(Decoder *d, const DecoderOption *options, uint32_t n, Wal2JsonOptions *out);
+/* Returns whether the table is sent: it is not in filtered_tables, and is in added_tables if that was given. */
 bool wal2json_wants_table(const Wal2JsonOptions *o, const FeedTable *table);
+/* Returns whether messages with this prefix are sent: it is not in filtered_prefixes, and is in added_prefixes unless
+ * that is empty. */
 bool wal2json_wants_prefix(const Wal2JsonOptions *o, const char *prefix);
 
 #endif

@@ -58,22 +58,31 @@ typedef struct Applier {
 
 /* ---- apply.c ---- */
 
+/* Initialises an applier that uses the attempt's session. */
 void applier_init(Applier *a, Attempt *attempt);
+/* Calls applier_end with `st`, and frees all targets. */
 void applier_done(Applier *a, Status st);
-/* After our transaction has begun, and before it ends. */
+/* Prepares a local transaction that has just begun: defers constraints, and has tables locked anew. */
 STATUS applier_begin(Applier *a);
+/* Leaves the frame in which changes ran as a table's owner, before the local transaction ends. Returns `st` or an error
+ * of leaving. */
 STATUS applier_end(Applier *a, Status st);
-/* Take the body of a Relation message, and of an Insert, Update, Delete or Truncate. */
+/* Processes the body of a Relation message, replacing any earlier description of that table. */
 STATUS applier_describe(Applier *a, Str body);
+/* Applies the body of an Insert, Update, Delete or Truncate message, as `type` says, to the local tables. */
 STATUS applier_apply(Applier *a, char type, Str body);
 
 /* ---- target.c ---- */
 
+/* Creates a target from the description in a Relation message. The local table is not looked up yet. */
 STATUS target_new(Session *s, Str description, Target **out_target);
+/* Frees the target and its cached statements. */
 void target_free(Session *s, Target *t);
-/* Finds and locks our table, once in each group. *out_applies false: the transaction's changes of it are left out. */
+/* Finds and locks the local table, once in each local transaction, and maps its columns. *out_applies is false if this
+ * remote transaction's changes to it are to be skipped. */
 STATUS target_lock(Applier *a, Target *t, bool *out_applies);
-/* For t->shape. Its parameters are the values that it sets, then those that it compares, each in the order of the columns. */
+/* Returns the cached or newly made statement for t->shape. Its parameters are the values that it sets, then those that
+ * it compares, each in column order. */
 STATUS target_statement(Session *s, Target *t, Statement **out_statement);
 
 #endif

@@ -16,12 +16,17 @@ typedef struct Spools {
     StrBuf buffer;
 } Spools;
 
+/* Initialises an empty set of spool files. */
 void spools_init(Spools *all, Session *s);
+/* Frees all spool files. */
 void spools_done(Spools *all);
 
-/* These three take a block of messages. `xid` is that of the transaction, or for spool_append of one of its parts. */
+/* Starts a block of streamed messages of transaction `xid`. With `is_first` it creates the file anew; otherwise the
+ * transaction must be known. */
 STATUS spool_open(Spools *all, uint32_t xid, bool is_first);
+/* Appends a message to the open block. `xid` is that of the transaction or of one of its subtransactions. */
 STATUS spool_append(Spools *all, uint32_t xid, char type, Str body);
+/* Writes out the buffered messages and ends the open block. */
 STATUS spool_close(Spools *all);
 
 /* Forgets a subtransaction, or with sub_xid == xid the whole transaction. */

@@ -14,7 +14,7 @@
  */
 STATUS subscription_lock(Session *s, Oid subscription, LockMode mode);
 
-/* 42809 unless changes can be applied to the relation. */
+/* Fails with 42809 unless changes can be applied to the relation: it must be a user's table that is not temporary. */
 STATUS subscription_check_table(Session *s, const CatRelation *rel);
 
 /* A connection to a publisher. Zeroed, it can be closed. */
@@ -25,12 +25,16 @@ typedef struct Publisher {
     char description[128];
 } Publisher;
 
-/* 42601 for a connection string that cannot be used. The error quotes no part of it. */
+/* Validates a connection string without connecting. Fails with 42601 if it cannot be used; the error quotes no part of
+ * it. */
 STATUS publisher_check_connection(const char *connection, Error *err);
-/* The session's interrupts end its waits. The caller closes it, also after a failure. */
+/* Connects to the subscription's publisher, in replication mode if `for_replication`. The session's interrupts end its
+ * waits. Fails with 08006 if it cannot connect. The caller closes it, also after a failure. */
 STATUS publisher_open(Session *s, const CatSubscription *sub, bool for_replication, Publisher *io_publisher);
+/* Closes the connection, if any, and frees its parameters. */
 void publisher_close(Publisher *p);
-/* The names of its publications, separated by commas, each quoted by `format` ("%L" or "%I"). NULL: no memory. */
+/* Returns the names of the subscription's publications, separated by commas and each quoted by `format` ("%L" or "%I"),
+ * or NULL if out of memory. */
 const char *publisher_name_list(Arena *arena, const CatSubscription *sub, const char *format);
 
 #endif
