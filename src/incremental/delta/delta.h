@@ -51,12 +51,14 @@ typedef struct DeltaEvents {
 /* Reads the events to their end, updates the store, and adds the change of the result to a bag (rows.h). */
 STATUS delta_advance(const DeltaQuery *q, const DeltaEvents *events, RowMap *io_change);
 
-/* After a failure of delta_advance: may delta_fill still succeed? */
+/* Returns whether delta_fill may still succeed after delta_advance has failed with `st`. It is false for a cancel, a
+ * lock or serialization failure, a lost connection or the end of the session. */
 bool delta_may_refill(Status st);
 
-/* The tables whose events a statement needs, ascending, in cx->arena. `except` is left out. */
+/* Lists the tables whose events a statement needs, other than `except`, in ascending order in cx->arena. */
 STATUS delta_tables(Ctx *cx, const LogicalStatement *s, Oid except, const Oid **out_tables, uint32_t *out_n);
-/* Is the consumer still there, for exactly these tables? */
+/* Returns whether the consumer is started, not lost, and for exactly these tables. A NULL consumer serves only an empty
+ * list. */
 bool delta_consumer_serves(FeedConsumer *c, const Oid *tables, uint32_t n);
 
 /* Runs a plan under the transaction's present view. Its first type.n columns go to the sink, with weight 1. */

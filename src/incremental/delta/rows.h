@@ -16,7 +16,9 @@ typedef struct RowType {
     const ValueType *v;
     uint32_t n;
 } RowType;
+/* Makes in `arena` the row type that has the types of these columns. */
 STATUS row_type_of_columns(Ctx *cx, Arena *arena, const LogicalColumns *columns, RowType *out_type);
+/* Makes in `arena` the row type that has the result types of these expressions. */
 STATUS row_type_of_exprs(Ctx *cx, Arena *arena, const LogicalExprs *exprs, RowType *out_type);
 
 /* Room for one row of a type. */
@@ -25,12 +27,15 @@ typedef struct RowRoom {
     ExprValue *cells;
     const void **values;
 } RowRoom;
+/* Allocates in `arena` a buffer for one row of the type. */
 STATUS row_room_init(Ctx *cx, Arena *arena, RowType type, RowRoom *out_room);
 /* Sets a column to a value of the same SQL type in any representation. A converted number lives in `scratch`. */
 STATUS row_room_set(Ctx *cx, Arena *scratch, RowRoom *room, uint32_t column, const ValueType *from, const void *value);
 
+/* Appends the row in the byte format described above. */
 void row_encode(RowType type, RowValues values, StrBuf *out);
-/* Strings point into `bytes`. ST_RETRY, with no error set: the bytes are no row of this type. */
+/* Decodes a row into `room`; strings point into `bytes`. Returns ST_RETRY, with no error set, if they are not a row of
+ * its type. */
 STATUS row_decode(Str bytes, RowRoom *room);
 
 /* ---- hash tables ---- */
@@ -48,16 +53,22 @@ typedef struct RowMap {
     size_t payload_bytes;
     size_t bytes; /* that its entries take, roughly */
 } RowMap;
+/* Initialises an empty hash table whose entries have `payload_bytes` of payload. */
 void row_map_init(RowMap *m, Budget *budget, size_t payload_bytes);
-void row_map_clear(RowMap *m); /* frees all memory; the map stays usable */
+/* Removes all entries and frees all memory. The map stays usable. */
+void row_map_clear(RowMap *m);
+/* Returns the entry with this key, or NULL. */
 RowEntry *row_map_find(const RowMap *m, Str key);
-/* Finds the entry or adds it. `out_is_new` may be NULL. */
+/* Finds the entry with this key, or adds one with a copy of the key and a zeroed payload. `out_is_new` may be NULL. */
 STATUS row_map_enter(Ctx *cx, RowMap *m, Str key, RowEntry **out_entry, bool *out_is_new);
+/* Removes and frees the entry. */
 void row_map_remove(RowMap *m, RowEntry *entry);
 
-/* A bag is a RowMap whose payload is a weight. Rows whose weight is 0 are not in it. */
+/* Initialises an empty bag (multiset): a RowMap whose payload is a signed weight. Rows of weight 0 are not in it. */
 void bag_init(RowMap *bag, Budget *budget);
+/* Adds `weight` to the weight of an encoded row, and removes the row if that becomes 0. */
 STATUS bag_add(Ctx *cx, RowMap *bag, Str row, int64_t weight);
+/* Returns the weight of an entry of a bag. */
 static inline int64_t bag_weight(const RowEntry *entry)
 {
     return (int64_t)load_u64(entry->payload);
@@ -73,9 +84,13 @@ typedef struct RowSpool {
     size_t pending_bytes;
     uint64_t n_rows;
 } RowSpool;
+/* Opens an empty spool for rows of the type. */
 STATUS row_spool_open(const ExecEnv *env, Arena *arena, RowType type, RowSpool *out_spool);
+/* Appends a copy of the row. */
 STATUS row_spool_add(Ctx *cx, RowSpool *spool, RowValues values);
-STATUS row_spool_flush(RowSpool *spool); /* before `kept` is read */
-void row_spool_close(RowSpool *spool);   /* leaves it zeroed */
+/* Moves the buffered rows to `kept`. Call it before `kept` is read. */
+STATUS row_spool_flush(RowSpool *spool);
+/* Frees the rows and leaves the spool zeroed. */
+void row_spool_close(RowSpool *spool);
 
 #endif

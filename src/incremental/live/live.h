@@ -63,12 +63,11 @@ typedef struct LiveEvent {
 STATUS live_open(Session *s, const LiveOptions *options, Live **out_live);
 /* Computes the next event; it may wait for locks and for the log. Rows of the event before that are unread are dropped. */
 STATUS live_step(Live *live, LiveEvent *out_event);
-/*
- * The next row of the event: first the n_added, then the n_removed, then ST_END. It is a JSON object without line ends,
- * with values as to_json writes them, and is valid until the next call. A row is removed by the text it was added with.
- * Fails with 42501 if the role has lost a privilege since the step.
- */
+/* Reads the next row of the event: first the n_added, then the n_removed, and then it returns ST_END. A row is a JSON
+ * object without line ends, with values as to_json writes them, and is valid until the next call. A row is removed by
+ * the text it was added with. Fails with 42501 if the role has lost a privilege since the step. */
 STATUS live_row(Live *live, Str *out_json);
-void live_close(Live *live); /* before session_close; NULL is allowed */
+/* Ends the live query and frees it; it may be NULL. Call it before session_close. */
+void live_close(Live *live);
 
 #endif

@@ -63,17 +63,16 @@ typedef struct HubJob {
 
 /* Waits for a job, at most `patience_us` unless that is negative. False: the hub stops. */
 bool hub_take(ProjectionHub *hub, int64_t patience_us, HubJob *out_job);
-/*
- * The pass has committed. The next pass is due at the first commit after `position`. With LSN_NONE no commit makes it
- * due.
- */
+/* Ends a job whose pass has committed. The next pass is due at the first commit after `position`; with LSN_NONE no
+ * commit makes it due. */
 void hub_finish(const HubJob *job, Lsn position);
 /*
  * Schedules the pass again. The pause grows with each failure, unless the pass has only failed to get a lock. Returns
  * the number of consecutive failures.
  */
 unsigned hub_retry(const HubJob *job, bool was_locked_out);
-/* The projection is paused. A pass looks again later, since a session of any group can resume it. */
+/* Ends the job of a paused projection and schedules another pass in two seconds, since a session of any group can
+ * resume it. */
 void hub_put_off(const HubJob *job);
 /* Forgets the entry, unless it has become due again. */
 void hub_retire(const HubJob *job);
@@ -82,6 +81,7 @@ Status hub_add_worker(ProjectionHub *hub, Error *err);
 
 /* ---- worker.c ---- */
 
-void worker_main(void *arg); /* a HubWorker */
+/* Runs a worker thread, whose HubWorker is `arg`: takes and runs jobs until the hub stops. */
+void worker_main(void *arg);
 
 #endif

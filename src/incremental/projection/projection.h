@@ -9,33 +9,33 @@
 
 /* ---- definitions ---- */
 
-/*
- * For the option `incremental`; it locks the view. A new projection has no state, so if it is populated, a worker
- * rebuilds it after the commit. Fails with 0A000, naming the construct, if its query has no delta query.
- */
+/* Sets or clears the option `incremental` of a materialized view, which it locks. A new projection has no state, so if
+ * it is populated, a worker rebuilds it after the commit. Fails with 0A000, naming the construct, if its query has no
+ * delta query. */
 STATUS projection_set(Session *s, Oid view, bool is_incremental);
-/* The next two are for a caller that holds at least EXCLUSIVE. Forgets position, state and error. */
+/* Clears the projection's position, state and error. The caller holds at least EXCLUSIVE on the view. */
 STATUS projection_reset(Session *s, Oid view);
-/* Computes all rows and the state, as of now. It first waits for the writers of tables that are not captured. */
+/* Computes all rows and the state as of now, after waiting for the writers of tables that are not captured. The caller
+ * holds at least EXCLUSIVE on the view. */
 STATUS projection_fill(Session *s, Oid view, uint64_t *out_rows);
 
-/* The transaction has made a database from a template, whose projections need maintenance there too. */
+/* Schedules maintenance for the projections that the transaction has copied from a template into a new database. */
 STATUS projections_copied(Session *s, Oid template_database, Oid database);
 /* Ends the workers' sessions in a database to which a statement needs exclusive access. */
 void projections_leave(Engine *e, Oid database);
 
 /* ---- the engine ---- */
 
-STATUS projections_register(Registry *registry, Error *err); /* rustdb_wait, rustdb_projections */
-/* Unless the engine is a follower, it calls projections_find. */
+/* Registers rustdb_wait and the function behind rustdb_projections. */
+STATUS projections_register(Registry *registry, Error *err);
+/* Creates the engine's scheduler of projections and, unless it is a follower, calls projections_find. */
 STATUS projections_start(Ctx *cx, Engine *e);
 /* Finds the projections of all databases. Threads start only when there is one. */
 STATUS projections_find(Ctx *cx, Engine *e);
-void projections_stop(Engine *e); /* also if they have not been started */
-/*
- * To be called after DDL has committed: the views, policies or privileges that a projection depends on may have
- * changed.
- */
+/* Stops and joins the workers, and frees the scheduler. It does nothing if they were not started. */
+void projections_stop(Engine *e);
+/* Schedules a thorough pass of every projection. Call it after DDL has committed, since the views, policies or
+ * privileges that one depends on may have changed. */
 void projections_look_again(Engine *e);
 
 #endif
