@@ -21,7 +21,8 @@ typedef struct OutputPlugin {
 } OutputPlugin;
 
 extern const OutputPlugin PGOUTPUT_PLUGIN, TEST_DECODING_PLUGIN, WAL2JSON_PLUGIN;
-const OutputPlugin *output_plugin_named(Str name); /* NULL: there is none */
+/* Returns the built-in output plugin of this name, or NULL. */
+const OutputPlugin *output_plugin_named(Str name);
 
 struct Decoder {
     Session *session;
@@ -58,12 +59,14 @@ STATUS decoder_emit(Decoder *d, Lsn lsn);
  * Fails with 42501 without SELECT.
  */
 STATUS decoder_authorize(Decoder *d, Oid table, FeedChange *io_change, bool *out_visible);
-/* An option without a value is true. Fails with 22023 if the value is no Boolean. */
+/* Parses a Boolean option; one without a value is true. Fails with 22023 for any other value. */
 STATUS decoder_option_bool(Decoder *d, const DecoderOption *option, bool *out_value);
 
-/* Does an UPDATE or DELETE show its old row? It needs a replica identity, and an UPDATE must have changed that unless it is FULL. */
+/* Returns whether an UPDATE or DELETE must send its old row: the table has a replica identity, and an UPDATE has
+ * changed it or it is FULL. */
 bool change_needs_old_row(const FeedChange *change);
 
+/* Returns false only for a logical message that was emitted as not transactional. */
 static inline bool change_is_transactional(const FeedChange *change)
 {
     return change->op != FEED_MESSAGE || (change->flags & FEED_NOT_TRANSACTIONAL) == 0;

@@ -19,7 +19,7 @@ FnKernel k_floor_quotient;
 enum { ORDER_LESS = 1, ORDER_EQUAL = 2, ORDER_GREATER = 4 };
 FnKernel k_compare_with_product, k_product_compared;
 
-/* extract(epoch from t) of a timestamp, as a numeric in variable form (datetime/datetime_part.c). */
+/* Computes extract(epoch from t) of a timestamp as a numeric in variable form (datetime/datetime_part.c). */
 STATUS timestamp_epoch(FnCtx *fx, int64_t us, Arena *heap, StrView *out);
 
 #endif

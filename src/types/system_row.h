@@ -9,13 +9,13 @@
 
 #include "types/extensions/extension.h"
 
-/* Also true for the types of their arrays. */
+/* Returns whether the type is the row type of a system catalog or view, or an array of one. */
 static inline bool type_is_system_row(const ValueType *t)
 {
     return type_is_composite_or_array(t) && t->domain < OID_FIRST_NORMAL;
 }
 
-/* Does only pg_type describe the type, and not type_by_oid? */
+/* Returns whether only pg_type describes the type, so that type_by_oid does not know it. */
 static inline bool type_needs_catalog(Oid oid)
 {
     return oid < OID_FIRST_NORMAL ? oid != 0 && type_by_oid(oid) == NULL : oid < OID_EXTENSION_FIRST;

@@ -28,7 +28,7 @@ typedef struct Delta {
 
 /* Opens inputs[input] for rows of this type with a weight behind them. */
 STATUS delta_input_open(Delta *d, uint32_t input, RowType type);
-/* Adds the row that is in `room`. */
+/* Appends the row in `room`, with its weight, to inputs[input]. */
 STATUS delta_input_add(Delta *d, uint32_t input, RowRoom *room, int64_t weight);
 /* Moves the rows of a bag to the change of a leaf. */
 STATUS delta_note_change(Delta *d, uint32_t leaf, RowMap *bag);
@@ -44,6 +44,7 @@ STATUS delta_run_change(Delta *d, const DeltaRegion *region, RowType type, const
 
 /* ---- groups.c ---- */
 
+/* Computes the states of all groups of a grouping leaf, and puts them into the store. */
 STATUS groups_fill(Delta *d, uint32_t leaf);
 /* Fills the store as it was before the change. ST_RETRY if an earlier run may have shown other rows for that state. */
 STATUS groups_fill_before(Delta *d, uint32_t leaf);
@@ -54,7 +55,9 @@ STATUS groups_list(Delta *d, uint32_t leaf);
 
 /* ---- unmatched.c: as groups_fill and groups_advance, for the leaves of outer joins ---- */
 
+/* Computes the stored state of an outer join's leaf from scratch. */
 STATUS unmatched_fill(Delta *d, uint32_t leaf);
+/* Updates the stored state of an outer join's leaf, and notes the change of its rows. */
 STATUS unmatched_advance(Delta *d, uint32_t leaf);
 
 /* ---- accumulator.c: aggregates whose rows can be taken back, in any order ---- */
@@ -87,6 +90,7 @@ typedef struct AccumulatorDef {
     const ValueType *argument;
 } AccumulatorDef;
 
+/* Adds a value `weight` times; a negative weight removes it. NULL is ignored. */
 STATUS accumulator_add(const AccumulatorEnv *env, AccumulatorDef def, Accumulator *a, const void *value,
                        int64_t weight);
 /*
@@ -94,17 +98,20 @@ STATUS accumulator_add(const AccumulatorEnv *env, AccumulatorDef def, Accumulato
  * it keeps the bytes of the first key, and counts in `ties` the rows that have exactly those bytes.
  */
 STATUS accumulator_witness(const AccumulatorEnv *env, Accumulator *a, Str bytes, int64_t weight);
-/*
- * To be called after all rows of a change. False: the aggregate's result is unknown, and its group must be recomputed.
- */
+/* Normalizes the accumulator after all rows of a change. Returns false if the aggregate's result is no longer known, so
+ * that its group must be recomputed. */
 MUST_CHECK bool accumulator_settle(AccumulatorDef def, Accumulator *a);
-/* Is it a sum of floating-point numbers? Taking a row back would leave its rounding error behind. */
+/* Returns whether the aggregate sums floating-point numbers. Removing a row would then leave its rounding error
+ * behind. */
 bool accumulator_is_inexact(AccumulatorDef def);
+/* Stores the aggregate's present result in `column` of the row. Except for count, it is NULL if there are no values. */
 STATUS accumulator_result(const AccumulatorEnv *env, AccumulatorDef def, const Accumulator *a, RowRoom *room,
                           uint32_t column);
 
+/* Appends the serialized accumulator. */
 void accumulator_save(const Accumulator *a, StrBuf *out);
-/* Reads from the front of *io_bytes. ST_RETRY: they are no accumulator. */
+/* Deserializes an accumulator from the start of *io_bytes and advances past it. Returns ST_RETRY if the bytes are not
+ * one. */
 STATUS accumulator_load(const AccumulatorEnv *env, Str *io_bytes, Accumulator *out);
 
 #endif

@@ -37,7 +37,7 @@ struct Live {
     StrBuf text;
 };
 
-/* wording.c. For LiveEvent.wording; `columns` must be set. */
+/* Computes LiveEvent.wording for the query, which is never 0. `columns` must be set. It is in wording.c. */
 STATUS live_wording(const Live *live, const LogicalStatement *query, uint64_t *out_hash);
 
 /* ---- result.c. All run in the step's transaction, and leave the rows of the event in `rows` ---- */
@@ -49,8 +49,10 @@ void live_drop_rows(Live *live);
 /* Forgets what is known of the result. */
 void live_forget(Live *live);
 
+/* Computes the whole result and the states of its groups anew, and makes a snapshot event of it. */
 STATUS live_fill(Live *live, const DeltaShape *shape, LiveEvent *io_event);
-/* With `resumes` nothing is known of the result that the events follow. ST_RETRY as in delta.h. */
+/* Derives the change of the result from the reader's events, and makes an event of it. With `resumes` nothing is known
+ * of the result that the events follow. ST_RETRY is as in delta.h. */
 STATUS live_advance(Live *live, const DeltaShape *shape, FeedReader *reader, bool resumes, LiveEvent *io_event);
 /* Runs the query. The event is a snapshot, or else the difference from the last run. */
 STATUS live_compare(Live *live, const Plan *plan, bool is_snapshot, LiveEvent *io_event);

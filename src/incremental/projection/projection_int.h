@@ -27,27 +27,32 @@ typedef struct ViewRows {
 
 /* In statements of the frame, the view is called "projection", and rows on their way into it "added". */
 enum { VIEW_NAMES = 2 };
+/* Fills in the two names by which the maintenance statements refer to the view and to the added rows. */
 void view_names(const CatRelation *view, BindGiven out_names[VIEW_NAMES]);
 /* Plans one statement in the frame. Both results are the caller's to release, also after a failure. */
 STATUS view_plan(Session *s, Frame *frame, const char *sql, Source **out_source, Plan **out_plan);
 
+/* Prepares to change the rows of the view with statements in `frame`. */
 STATUS view_rows_open(Session *s, Frame *frame, const CatRelation *view, ViewRows *out_rows);
-void view_rows_close(ViewRows *rows); /* also after a failure to open */
-/* DeltaSink.take: adds the row so many times, by view_rows_flush at the latest. */
+/* Frees the plans and any rows not yet flushed. Call it also after view_rows_open has failed. */
+void view_rows_close(ViewRows *rows);
+/* Buffers `weight` copies of a row, which view_rows_flush inserts at the latest. It is a DeltaSink.take whose `arg` is
+ * the ViewRows. */
 Status view_rows_add(void *arg, RowValues values, int64_t weight);
+/* Inserts the buffered rows into the view, and records where they are. */
 STATUS view_rows_flush(ViewRows *rows);
-/* Applies a bag of changes. ST_RETRY: a row to be removed is not there. */
+/* Applies a bag of changes to the view, deletions first. Returns ST_RETRY if a row to be removed is not there. */
 STATUS view_rows_change(ViewRows *rows, const RowMap *change);
 /* Deletes all rows and all state. */
 STATUS view_rows_clear(ViewRows *rows);
 
 /* ---- maintain.c ---- */
 
-/* A reference to the consumer of a projection, or NULL. */
+/* Returns a new reference to the consumer of a projection, or NULL. */
 FeedConsumer *projection_consumer(Engine *e, Oid database, Oid view);
-/* Is `c` the consumer that has held the projection's events since the projection's stored position? */
+/* Returns whether `c` is the consumer that has retained the projection's events since its stored position. */
 bool projection_is_held_by(const CatProjection *p, FeedConsumer *c);
-/* The first commit after `after`, and up to `until`, that concerns the consumer; all zero if there is none. */
+/* Finds the first commit in (after, until] that concerns the consumer. *out_commit is all zero if there is none. */
 STATUS projection_next_commit(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedCommit *out_commit);
 
 typedef enum PassOutcome {
@@ -74,7 +79,7 @@ STATUS projection_pass(Session *s, Oid view, bool is_thorough, Pass *out_pass);
 
 /* Has a worker look at the view soon. While `creator` runs, the view or its database may not be visible yet. */
 STATUS projections_note(Ctx *cx, Engine *e, Oid database, Oid view, TxnId creator);
-/* Returns when a pass that began after this call has committed. */
+/* Requests a pass over the view, and waits until one that began after this call has committed. */
 STATUS projections_await(Session *s, Oid view);
 
 #endif

@@ -59,15 +59,15 @@ typedef struct UndoStep {
     uint64_t hashes[2];
 } UndoStep;
 
-/* Its strings are valid until the next call. */
+/* Reads step `number`, counted from 0. Its strings are valid until the next call. */
 STATUS undo_step(Undo *u, uint64_t number, UndoStep *out_step);
 /* Reads a row of a step into `out_values`, which point into it. */
 void undo_row_get(const CatRelation *rel, const StrView *bytes, HeapValue *out_values);
-/* The same for equal keys of one table, and never UINT64_MAX. */
+/* Hashes the primary key of a row. Equal keys of one table have the same hash, which is never UINT64_MAX. */
 STATUS undo_key_hash(Undo *u, const UndoTable *table, const HeapValue *row, uint64_t *out_hash);
 /* Fails with 55000: "cannot undo transaction N: ...". */
 Status undo_refuse(const Undo *u, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* Fails with 42501 for a guarded table. */
+/* Fails with 42501, saying that only an owner can undo changes against the triggers of the table. */
 Status undo_refuse_triggers(const Undo *u, const CatRelation *rel, const char *reason);
 
 /*

@@ -82,24 +82,30 @@ typedef struct Attempt {
 
 /* ---- workers.c ---- */
 
-/* Locks the mutex. NULL: the subscription has no worker. */
+/* Locks Subscriber.mutex and returns the subscription's worker, or NULL if it has none. workers_leave must follow in
+ * either case. */
 Worker *workers_enter(Engine *e, Oid subscription);
+/* Unlocks Subscriber.mutex. */
 void workers_leave(Engine *e);
-/* For the worker's own threads; workers_leave follows. */
+/* Locks Subscriber.mutex and returns the worker's report, for its own threads to use. workers_leave must follow. */
 WorkerReport *worker_report(Worker *w);
 
 /* ---- attempt.c ---- */
 
 typedef enum AttemptEnd { ATTEMPT_AGAIN, ATTEMPT_LATER, ATTEMPT_DISABLED, ATTEMPT_DROPPED } AttemptEnd;
+/* Runs one attempt in a new session until it ends, and returns what the worker is to do next. */
 AttemptEnd attempt_run(Worker *w);
+/* Sets the state of the attempt, and publishes it in the worker's report. */
 void attempt_set_state(Attempt *a, WorkerState state);
-/* A session of the first superuser with this pid, in which only replica triggers fire. */
+/* Opens a session of the first superuser with this pid, in which only replica triggers fire. */
 STATUS worker_connect(Worker *w, int32_t pid, Error *err, Session **out_session);
 /* Rolls back and closes the session. A failure `st` is returned, with the session's error in `err`. */
 STATUS worker_disconnect(Session *s, Status st, Error *err);
-/* A transaction, which pg_stat_activity shows with this text. */
+/* Begins a READ COMMITTED transaction and a statement, which pg_stat_activity shows as `activity`. */
 STATUS worker_begin_txn(Session *s, const char *activity);
+/* Commits the transaction and marks the session as idle. */
 STATUS worker_commit_txn(Session *s);
+/* Returns the server-wide value of an integer setting. */
 static inline int64_t worker_setting(const Worker *w, SettingId id)
 {
     return server_setting(w->engine->settings, id).i;
@@ -109,10 +115,12 @@ static inline int64_t worker_setting(const Worker *w, SettingId id)
 
 /* Copies the tables that are not ready, and notes that in a->tables. */
 STATUS copy_tables(Attempt *a);
-/* Returns only with a failure. */
+/* Receives and applies the publisher's stream of changes. It returns only with a failure. */
 STATUS stream_follow(Attempt *a);
+/* Registers the SQL functions for subscriptions and replication origins. */
 STATUS subscriber_register(Registry *registry, Error *err);
-/* 0A000 if a published column has money that would be read as another amount. a->publisher is open. */
+/* Fails with 0A000 if a published column has money that would be read as another amount here. a->publisher must be
+ * open. */
 STATUS publisher_check_money(Attempt *a);
 
 #endif

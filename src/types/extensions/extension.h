@@ -44,6 +44,7 @@ enum {
 
 enum { OID_TSM_HANDLER = 3310 }; /* the result of a function that names a method of TABLESAMPLE */
 
+/* Returns whether the OID lies in the range reserved for the built-in extensions. */
 static inline bool oid_is_of_extension(Oid oid)
 {
     return oid >= OID_EXTENSION_FIRST && oid < OID_ENUM_FIRST;
@@ -104,16 +105,21 @@ typedef struct Extension {
 extern const Extension *const extensions[];
 extern const uint32_t extension_count;
 
-const Extension *extension_named(Str name); /* NULL = there is none */
-/* The extension in whose block the OID lies. For any other OID: one whose lists are empty. */
+/* Returns the built-in extension of this name, or NULL. */
+const Extension *extension_named(Str name);
+/* Returns the extension in whose block the OID lies or, for any other OID, one whose lists are empty. */
 const Extension *extension_of(Oid oid);
-/* The extension that a library's name stands for, with or without "$libdir/"; NULL = none. */
+/* Returns the extension that a library's name stands for, with or without "$libdir/", or NULL. */
 const Extension *extension_of_library(Str name);
-Oid extension_function_named(const char *name); /* the first of any extension; 0 = none */
-/* The extension that has a function of this name in PostgreSQL but not here, such as an index's support function. */
+/* Returns the OID of the first function of this name in any extension, or 0. */
+Oid extension_function_named(const char *name);
+/* Returns the extension that has a function of this name in PostgreSQL but not here, such as an index's support
+ * function, or NULL. */
 const Extension *extension_omitting(const char *function);
-const ExtensionClass *extension_class(Oid opclass); /* NULL = it is of no extension */
-/* How an extension's kernels get data of their database, also where no table can be read. NULL = there is none. */
+/* Returns the operator class with this OID if it belongs to an extension, and otherwise NULL. */
+const ExtensionClass *extension_class(Oid opclass);
+/* Returns the provider's security label on the function, or NULL. An extension's kernels get data of their database
+ * this way, also where no table can be read. */
 const char *extension_label(const SessionFacts *facts, Oid function, const char *provider);
 
 #endif

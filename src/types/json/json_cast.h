@@ -10,9 +10,11 @@
 
 #include "types/user_fn.h"
 
-/* The type that a value of type `t` has once the values of type `source` in it are json. Records lose their declared type. */
+/* Returns the type that a value of type `t` has once the values of type `source` in it are json. Records lose their
+ * declared type. */
 Oid json_cast_result(Oid t, Oid source);
-/* For user_fn_casts_parts: u->quantified is the cast's function, and u->args[0] has the cast's source type. */
+/* Builds the call that applies a user's cast to json within `arg` (user_fn_casts_parts). u->quantified is the cast's
+ * function, and u->args[0] has its source type. Fails with 42804 if `arg` is not of that type, a record or an array. */
 STATUS json_cast_resolve(const Registry *r, const UserFn *u, const ValueType *arg, Error *err, FnCall *out_call);
 
 #endif

@@ -6,10 +6,8 @@
 
 #include "types/func.h"
 
-/*
- * What jsonb_populate_record makes of the two arguments of fx->call, in fx->arena; each may be NULL. The fields are read
- * as their base types, so the caller has to check their domains.
- */
+/* Computes jsonb_populate_record(base, json) in fx->arena, with the types of fx->call; each argument may be NULL. The
+ * fields are read as their base types, so the caller has to check their domains. */
 STATUS json_populate_unchecked(FnCtx *fx, const StrView *base, const void *json, StrView *out_record);
 
 #endif

@@ -34,6 +34,7 @@ enum {
     PROC_FIRST_OF_GROUP /* an aggregate: the value of the first row, even if it is NULL (bind/group.c) */
 };
 
+/* Returns whether the OID is one of the internal functions above, which only SQL syntax can call. */
 static inline bool fn_is_syntax(Oid fn)
 {
     return fn >= PROC_JSON_OBJECT && fn <= PROC_FIRST_OF_GROUP;
@@ -58,12 +59,14 @@ typedef struct JsonClauses {
     bool omit_quotes, absent_on_null, unique;
 } JsonClauses;
 
+/* Packs the clauses into the integer that a call has as its argument. */
 static inline int32_t json_clauses_pack(JsonClauses c)
 {
     return (int32_t)c.on_empty | (int32_t)c.on_error << 4 | (int32_t)c.wrapper << 8 | (int32_t)c.item_type << 10 |
            c.omit_quotes << 12 | c.absent_on_null << 13 | c.unique << 14;
 }
 
+/* Unpacks the integer that json_clauses_pack made. */
 static inline JsonClauses json_clauses_unpack(int32_t bits)
 {
     return (JsonClauses){.on_empty = (AstJsonBehaviorKind)(bits & 15),
@@ -75,7 +78,7 @@ static inline JsonClauses json_clauses_unpack(int32_t bits)
                          .unique = (bits >> 14 & 1) != 0};
 }
 
-/* Does a jsonpath value make dates or times? Their order and their text may depend on the time zone. */
+/* Sets *out_has to whether a jsonpath makes dates or times, whose order and text may depend on the time zone. */
 STATUS json_path_has_times(FnCtx *fx, Str path, bool *out_has);
 
 #endif

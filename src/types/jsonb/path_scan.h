@@ -24,8 +24,9 @@ typedef struct PathScanner {
     Str text;   /* without quotes and escapes; in fx->arena or in the source */
 } PathScanner;
 
+/* Skips white space and reads the next token into `s`. It is TOKEN_END at the end of the text. */
 STATUS path_scan(PathScanner *s);
-/* 42601 with `what`, at the token. */
+/* Fails with 42601 and the message `what`, quoting the current token. */
 STATUS path_scan_error(const PathScanner *s, const char *what);
 
 #endif

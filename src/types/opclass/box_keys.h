@@ -82,13 +82,14 @@ static inline double box_margin(const BoxClass *class, double at)
     return class->margin + (isfinite(at) ? fabs(at) * class->relative_margin : 0);
 }
 
-/* A box that meets that of each value within the distance, on a globe after one of box_turns. Margins are not in it. */
+/* Computes a box that meets the box of every value within `distance` of `value`; on a globe one of its box_turns does.
+ * It does not include the margins. */
 STATUS box_reach(const BoxClass *class, FnCtx *fx, Oid type, const void *value, double distance, Rect *out);
-/* The box, and on a globe its copies a turn to the east and west. Returns their number. */
+/* Writes the box and, on a globe, its copies shifted by 360 degrees east and west as needed. Returns their number. */
 unsigned box_turns(const BoxClass *class, const Rect *r, Rect out[BOX_TURNS_MAX]);
-/* At most the distance between values in the two boxes; on a globe in radians. */
+/* Returns a lower bound on the distance between values in the two boxes; on a globe it is in radians. */
 double box_least_distance(const BoxClass *class, const Rect *a, const Rect *b);
-/* The default class of the type for gist, if it has `boxes`; otherwise NULL. */
+/* Returns the type's default gist operator class if its keys are bounding boxes, and otherwise NULL. */
 const IndexClass *box_class_of(Oid type);
 
 #endif

@@ -97,16 +97,19 @@ int32_t collator_library_version(void);
 
 /* ---- order (collator_order.c); `c` has an order of its own, see collator_order() ---- */
 
-int collator_compare(const Collator *c, Str a, Str b); /* < 0, 0, > 0 */
+/* Compares two texts, and returns a number below, equal to or above 0. A deterministic collator breaks ties by
+ * bytes. */
+int collator_compare(const Collator *c, Str a, Str b);
 /* Appends the key as type_key does. */
 void collator_key(const Collator *c, Str text, StrBuf *out);
-uint64_t collator_hash(const Collator *c, Str text); /* of a nondeterministic collator */
+/* Returns a hash that is the same for texts that are equal under a nondeterministic collator. */
+uint64_t collator_hash(const Collator *c, Str text);
 
 /* ---- case (text_case.c); `c` may be NULL ---- */
 
-/* The text in lower case, in `heap` or (out_text) inline. */
+/* Converts the text to lower case, with the result in `heap` or inline in *out_text. */
 STATUS collator_lower(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out_text);
-/* Does it change only the case of ASCII letters in this text, each to its usual partner? */
+/* Returns true if case mapping changes only ASCII letters in this text, each to its usual partner. */
 bool collator_folds_as_ascii(const Collator *c, Str text);
 
 #endif

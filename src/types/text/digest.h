@@ -13,8 +13,9 @@ typedef struct Digest {
     unsigned len;
 } Digest;
 
-/* The hash of the parts, one after the other. Fails with 22023 if OpenSSL lacks the algorithm. */
+/* Hashes the concatenation of the n parts. Fails with 22023 if OpenSSL lacks the algorithm. */
 STATUS digest_of(Ctx *cx, const char *algorithm, const Str *parts, size_t n, Digest *out);
-Status digest_unknown(Ctx *cx, const char *algorithm); /* records that error */
+/* Reports an unknown hash algorithm (22023) and returns its status. */
+Status digest_unknown(Ctx *cx, const char *algorithm);
 
 #endif

@@ -21,22 +21,24 @@ typedef struct Converter {
     struct ConverterMaps *maps; /* opened at the first character beyond ASCII */
 } Converter;
 
-/* The encoding must be supported and need conversion. Allocates nothing. */
+/* Initialises a converter without allocating. The encoding must be supported and need conversion. */
 void converter_init(Converter *c, Encoding encoding, Budget *budget);
+/* Frees the converter's tables. */
 void converter_done(Converter *c);
 
 /* Fails with 0A000 unless the encoding is supported. */
 STATUS encoding_check_supported(Encoding encoding, Error *err);
 
-/*
- * These append the converted text to `out`. After an error, `out` ends with the last character that was converted.
- * They poll for interrupts in long texts.
- */
+/* Appends `text` converted to UTF-8, polling for interrupts. After an error, `out` ends with the last character
+ * converted. */
 STATUS converter_to_utf8(Converter *c, Ctx *cx, Str text, StrBuf *out);
+/* Appends `text` converted from UTF-8, polling for interrupts. After an error, `out` ends with the last character
+ * converted. */
 STATUS converter_from_utf8(Converter *c, Ctx *cx, Str text, StrBuf *out);
 
-/* For messages, which must get through: a character that cannot be converted becomes '?'. Check out->failed. */
+/* Appends `text` converted to UTF-8, with '?' for what cannot be converted, as messages need. Check out->failed. */
 void converter_to_utf8_lossy(Converter *c, Str text, StrBuf *out);
+/* Appends `text` converted from UTF-8, with '?' for what cannot be converted. Check out->failed. */
 void converter_from_utf8_lossy(Converter *c, Str text, StrBuf *out);
 
 /* The first bytes of a character that the end of a portion cut off. Starts zeroed. */
@@ -54,7 +56,7 @@ STATUS converter_stream_to_utf8(Converter *c, Ctx *cx, Str portion, bool last, P
 /* Checks that a text is well-formed in a supported encoding and counts its characters. Fails with 22021. */
 STATUS encoding_verify(Ctx *cx, Encoding encoding, Str text, size_t *out_chars);
 
-/* The number of ASCII bytes, other than zero, with which a text begins. */
+/* Returns the number of ASCII bytes, other than zero, with which a text begins. */
 size_t ascii_prefix(Str text);
 
 #endif

@@ -30,7 +30,7 @@ extern const GlibcCharacter glibc_characters[]; /* The first has no class and no
 extern const uint8_t glibc_character_pages[][GLIBC_CLASS_PAGE];
 extern const uint8_t glibc_character_page_of[GLIBC_CLASS_PAGES];
 
-/* `code` may lie beyond Unicode. */
+/* Returns the classes and case mappings of a code point. One beyond Unicode has none. */
 static inline const GlibcCharacter *glibc_character(uint32_t code)
 {
     const uint32_t page = code / GLIBC_CLASS_PAGE;

@@ -12,12 +12,13 @@
 
 typedef struct GlibcOrder GlibcOrder;
 
-/* Of a name without a codeset, such as "en_US". NULL if its order is not compiled in. */
+/* Returns the order of a locale named without a codeset, such as "en_US", or NULL if it is not compiled in. */
 const GlibcOrder *glibc_order_of(const char *locale);
-/* Lists the names that have one; NULL behind the last. */
+/* Returns the name of compiled-in locale `number`, counted from 0, or NULL past the last. */
 const char *glibc_order_locale(size_t number);
 
-int glibc_compare(const GlibcOrder *order, Str a, Str b); /* < 0, 0, > 0 */
+/* Compares two texts in the order. Returns a number below, equal to or above 0. */
+int glibc_compare(const GlibcOrder *order, Str a, Str b);
 /* Appends a key whose bytes compare likewise. It ends with its only zero byte. Indexes store it. */
 void glibc_key(const GlibcOrder *order, Str text, StrBuf *out);
 

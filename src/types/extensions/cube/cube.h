@@ -23,8 +23,11 @@ typedef struct Cube {
 extern const TypeOps CUBE_OPS;
 extern const IndexClass INDEX_CLASS_CUBE;
 
+/* Decodes a stored cube. Both corners are filled in, also for a point. */
 void cube_load(const StrView *value, Cube *out);
-void cube_append(const Cube *c, StrBuf *out); /* the stored form */
+/* Appends the stored form of the cube. */
+void cube_append(const Cube *c, StrBuf *out);
+/* Returns whether both corners are the same; NaN counts as equal to NaN. */
 bool cube_is_point(const Cube *c);
 
 /* Returns the lower bound of the cube in dimension i, counted from 0, or 0 if it lacks that dimension. */

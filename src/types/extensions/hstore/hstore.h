@@ -21,12 +21,14 @@ static inline Str hstore_text(Str member)
 
 /* Adds a pair; value.p NULL is NULL. A key whose p is NULL fails with 22004. */
 STATUS hstore_add(FnCtx *fx, JsonbMembers *m, Str key, Str value);
-/* The hstore of the pairs, in fx->arena. Of equal keys the first counts. */
+/* Builds an hstore of the pairs in fx->arena, reordering them. Of equal keys the first wins. */
 STATUS hstore_make(FnCtx *fx, JsonbMembers *m, Str *out);
 TypeOutFn hstore_to_json;
 extern const TypeSubscript HSTORE_SUBSCRIPT;
 
+/* Produces the rows of svals: the values of the hstore in values[0]. */
 Status hstore_values_rows(FnCtx *fx, SrfState *state, const void *const *values);
+/* Produces the rows of each: the keys and values of the hstore in values[0]. */
 Status hstore_each_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
 #endif

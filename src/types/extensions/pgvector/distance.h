@@ -21,17 +21,22 @@ typedef struct DistanceKernels {
     void (*widen)(const void *halves, size_t n, float *out); /* finite binary16 numbers, at any alignment */
 } DistanceKernels;
 
-/* The sets that this processor can run: the scalar one first, the fastest last. */
+/* Returns the kernel sets that this processor can run: the scalar one first, the fastest last. */
 const DistanceKernels *distance_kernel_sets(size_t *out_count);
-const DistanceKernels *distance_kernels(void); /* the fastest */
+/* Returns the fastest kernel set that this processor can run. */
+const DistanceKernels *distance_kernels(void);
 
+/* Returns the number of bits in which `a` and `b` differ (their Hamming distance). */
 uint64_t bits_differing(const void *a, const void *b, size_t bytes);
-uint64_t bits_common(const void *a, const void *b, size_t bytes); /* set in both */
+/* Returns the number of bits that are set in both `a` and `b`. */
+uint64_t bits_common(const void *a, const void *b, size_t bytes);
 
 /* The least size that rounds to an infinite binary16 number. */
 #define HALF_OVERFLOW 65520.0F
 
-float half_to_float(uint16_t half); /* the exponent of infinities and NaN gives sizes of 65,536 and more */
-uint16_t half_from_float(float x);  /* rounds to the nearest, ties to even; the size is below HALF_OVERFLOW */
+/* Converts a binary16 number to a float. The exponent of infinities and NaN gives magnitudes of 65,536 and more. */
+float half_to_float(uint16_t half);
+/* Rounds a float to the nearest binary16 number, ties to even. Its magnitude must be below HALF_OVERFLOW. */
+uint16_t half_from_float(float x);
 
 #endif
