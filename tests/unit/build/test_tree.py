@@ -128,7 +128,7 @@ def conditional_assignments_do_not_spread() -> None:
         assert pattern.search(planted), planted
     assert not pattern.search("    x = c ? y : x + 1;")
     n = sum(len(pattern.findall(path.read_text(encoding="utf-8"))) for module in MODULES for path in sources(module))
-    assert n <= 1821, f"{n} uses of x = c ? y : x: write `if` in new code"
+    assert n <= 1640, f"{n} uses of x = c ? y : x: write `if` in new code"
 
 
 def foreign_uses_of_extensions(files: dict[str, str]) -> list[str]:
