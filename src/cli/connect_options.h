@@ -44,11 +44,15 @@ typedef struct ConnectOptions {
 /* clang-format on */
 
 /*
- * Connects a shell that reads no input of its own, calls `job` with it, and closes it. Returns the exit status, which is
- * EXIT_STOPPED after Ctrl-C.
+ * Connects a shell that reads no input of its own, calls `job` with it, and closes it. Returns the exit status, which
+ * is EXIT_STOPPED after Ctrl-C.
  */
 int shell_run_job(const Command *command, const ConnectOptions *target, void (*job)(Shell *s));
-/* The same for a shell that may have a terminal. `prepare` runs before it connects; false: an error was reported. */
+/*
+ * Connects a shell to the database that `o` names, runs `job` with it, closes it, and returns the exit status. Unlike
+ * shell_run_job, it allows the shell a terminal. `prepare`, which may be NULL, runs before the shell connects, and
+ * returns false after reporting an error. That, like conflicting options, gives EXIT_USAGE.
+ */
 int shell_start(const Command *c, const ConnectOptions *o, bool (*prepare)(Shell *s), bool typed,
                 void (*job)(Shell *s));
 

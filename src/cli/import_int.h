@@ -31,7 +31,10 @@ typedef struct ImportFile {
 
 /* ---- import_file.c ---- */
 
-/* Call import_file_close even if this fails. */
+/*
+ * Opens the file or folder at `path`. "-" is standard input, and a leading "~/" is the home directory. The caller must
+ * call import_file_close even if this fails.
+ */
 STATUS import_file_open(ImportFile *f, const char *path, Error *err);
 /* Copies input that cannot be read twice, such as a pipe, to a temporary file. Reads fail after Ctrl-C in `shell`. */
 STATUS import_file_prepare(ImportFile *f, Shell *shell, Error *err);
@@ -39,7 +42,9 @@ STATUS import_file_prepare(ImportFile *f, Shell *shell, Error *err);
 STATUS import_file_switch(ImportFile *f, const char *path, Error *err);
 /* Names what the next reads are for, or NULL, and takes the progress line off the screen. */
 void import_file_activity(ImportFile *f, const char *activity);
+/* Closes the file if it is open. */
 void import_file_close(ImportFile *f);
+/* Fails with 57014 (query_canceled) if the shell has been stopped or canceled. */
 STATUS import_check_canceled(const Shell *s, Error *err);
 
 /* ---- import_load.c ---- */

@@ -14,11 +14,16 @@
 /* clang-format on */
 
 /*
- * The value of encryption_key_file for the option's value, in `buffer`; NULL for NULL. The option is relative to the working
- * directory, and the setting to the data directory.
+ * Returns the value of encryption_key_file for the option's value. The option is relative to the working directory and
+ * the setting to the data directory, so a relative path is made absolute in `buffer`. Returns `option` itself if it is
+ * NULL or absolute, or cannot be made so.
  */
 const char *key_file_setting(const char *option, char buffer[PATH_MAX]);
-/* For a command that reads the keys twice: a pipe is copied into memory. The reader reports any failure. */
+/*
+ * Returns a path from which the keys can be read more than once. If `option` names a pipe, its content is copied to a
+ * file in memory, whose path is returned in a static buffer. Otherwise, and after any failure, it returns `option`, and
+ * the reader reports the problem.
+ */
 const char *key_file_rereadable(const char *option);
 
 #endif

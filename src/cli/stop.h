@@ -6,15 +6,19 @@
 
 #include "net/server.h"
 
-/* For EngineOptions.failed of a single server: notes the failure, and wakes the thread that waits for signals. Any thread. */
+/*
+ * Records that the engine has failed, and wakes the thread that waits for signals. It serves EngineOptions.failed of a
+ * single server, and any thread may call it.
+ */
 void stop_note_failure(void);
+/* Returns whether stop_note_failure has been called. */
 bool stop_has_noted_failure(void);
 
 /*
- * Ends the connections, frees the server and closes the engine. When the time is over, or soon after another SIGTERM or SIGINT, it
- * ends the process instead, and the next start recovers. After a failure of the engine, also one during the stop, no connection
- * gets another reply, the time is at most five seconds, and that exit has status 1. Returns whether the engine has failed, with
- * the reason in `err`.
+ * Ends the connections, frees the server and closes the engine. When the time is over, or soon after another SIGTERM or
+ * SIGINT, it ends the process instead, and the next start recovers. After a failure of the engine, also one during the
+ * stop, no connection gets another reply, the time is at most five seconds, and that exit has status 1. Returns whether
+ * the engine has failed, with the reason in `err`.
  */
 STATUS stop_server(Engine *engine, Server *server, Log *log, Error *err);
 /* Calls `stop_node`, and likewise ends the process if that does not return in time. */

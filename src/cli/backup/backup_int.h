@@ -19,15 +19,20 @@ typedef struct BackupJob {
 /* Takes the backup over the shell's link. A failure is printed, and noted in the shell. */
 void backup_receive(Shell *s, const BackupJob *job);
 
-/* For work that has nothing to clean up: a signal ends the process. Prints a failure, and returns the exit status. */
+/*
+ * Runs `work`, which needs no cleanup, while a signal ends the process at once. Prints the error if it fails, and
+ * returns the exit status.
+ */
 int run_without_server(const char *command, Status (*work)(Ctx *cx));
 
-/* One line on a terminal that is rewritten, or else a line every ten seconds. */
+/* The state of the progress display: one line that is rewritten on a terminal, or else a line every ten seconds. */
 typedef struct Progress {
     bool is_quiet;
     int64_t begin_us, shown_us;
 } Progress;
+/* Prints the amount done and the rate to standard error, unless `p` is quiet or the last line is too recent. */
 void progress_show(Progress *p, uint64_t done_bytes, uint64_t total_bytes);
+/* Erases the progress line, if one was shown on a terminal. */
 void progress_end(const Progress *p);
 
 /* Prints `what`, the size of the backup, and its moment. */

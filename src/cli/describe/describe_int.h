@@ -61,6 +61,7 @@ typedef struct Expansion {
     StrBuf text;
 } Expansion;
 
+/* Expands a template with the flags and parameters of `e`, and appends the result to e->text. */
 void template_append(Expansion *e, const char *template);
 /* Runs e->text and empties it. False: an error was reported. A result has at least `columns_min` columns. */
 bool template_run(Expansion *e, uint32_t columns_min, Table *out_result);
@@ -68,7 +69,7 @@ bool template_run(Expansion *e, uint32_t columns_min, Table *out_result);
 /* Appends conditions that each begin with AND. `pattern` may be NULL. False: it is invalid, which was reported. */
 bool pattern_append(Expansion *e, const PatternTarget *target, const char *pattern);
 
-/* \sf and \sv. False: it is another command. */
+/* Runs \sf or \sv, which print the definition of a function or a view. Returns false for any other command. */
 bool describe_source(Shell *s, const char *command, Args *a);
 
 #endif

@@ -45,22 +45,34 @@ typedef struct Endpoint {
     Arena arena; /* of statements and results */
 } Endpoint;
 
-/* The caller calls conninfo_done(&out->info), also after a failure. */
+/*
+ * Parses the connection string `text` into *out and fills in defaults, also from the PG* variables if `environment` is
+ * set. `role` names the server in messages. The caller calls conninfo_done(&out->info), also after a failure.
+ */
 STATUS address_read(const char *role, const char *text, bool environment, Arena *arena, Error *err, Address *out);
-/* One of its texts, with more options for the server. NULL: no memory. */
+/*
+ * Returns a copy of `text`, one of the address's connection strings, with `options` added to the address's own server
+ * options. Returns NULL if memory runs out.
+ */
 const char *address_with_options(const Address *address, const char *text, const char *options, Arena *arena);
 
 typedef struct EndpointKind {
     const char *database; /* NULL = that of the address */
     bool replicates, is_target;
 } EndpointKind;
-/* The caller closes it, also after a failure. */
+/*
+ * Connects to the database at `address` and sets up the session. Later errors of the endpoint also go to `err`. The
+ * caller closes it, also after a failure.
+ */
 STATUS endpoint_open(Endpoint *c, const Address *address, EndpointKind kind, Error *err);
+/* Closes the connection and frees its statements and results. Does nothing for a zeroed endpoint. */
 void endpoint_close(Endpoint *c);
 /* Adds the server's role to the error of a failure `st`, and returns `st`. */
 STATUS endpoint_outcome(Endpoint *c, Status st);
+/* Runs `sql` and stores its rows, allocated in c->arena, in *out_rows, which may be NULL. */
 STATUS endpoint_query(Endpoint *c, const char *sql, ClientRows *out_rows);
-STATUS endpoint_copy(Endpoint *c, const char *sql); /* begins a COPY */
+/* Begins the COPY statement `sql`. */
+STATUS endpoint_copy(Endpoint *c, const char *sql);
 /* Both take the arguments of sql_format. */
 #define RUN(c, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), NULL)
 #define ASK(c, out_rows, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), out_rows)
@@ -70,22 +82,32 @@ STATUS endpoint_copy(Endpoint *c, const char *sql); /* begins a COPY */
  */
 STATUS endpoint_define(Endpoint *c, const char *sql);
 #define DEFINE(c, ...) endpoint_define(c, sql_format(&(c)->arena, __VA_ARGS__))
-/* The same for DDL that locks a table: applications would queue behind the request, so it gives up soon and is repeated. */
+/*
+ * Runs DDL that locks a table, as endpoint_define does but with a lock_timeout of 100 ms, so that applications do not
+ * queue behind the lock request. Retries after a lock timeout until the address's `wait_s` has passed.
+ */
 STATUS endpoint_run_politely(Endpoint *c, const char *sql);
 /* Statements that give the rest of the transaction the settings under which the database's own code usually runs. */
 extern const char OWN_SETTINGS[];
-/* Has the server refused the statement as such, so that it would do so again? */
+/*
+ * Returns whether the server has rejected the statement itself, so that a retry would fail again. Connection failures,
+ * rollbacks, lock timeouts, lack of resources and other transient errors do not count.
+ */
 bool error_is_refusal(const Error *err);
 
+/* Returns whether the value at `row` and `column` is the boolean true. */
 static inline bool rows_true(const ClientRows *rows, size_t row, uint32_t column)
 {
     return rows_text(rows, row, column)[0] == 't';
 }
+/* Returns the value at `row` and `column` as an integer. */
 int64_t rows_number(const ClientRows *rows, size_t row, uint32_t column);
-void rows_sort(ClientRows *io_rows); /* by the first column, which is never NULL */
-/* The values of the sorted row that begins with `key`, or NULL. */
+/* Sorts the rows by their first column, which must not be NULL. */
+void rows_sort(ClientRows *io_rows);
+/* Returns the values of the row whose first column is `key`, or NULL. The rows must be sorted by rows_sort. */
 const char *const *rows_find(const ClientRows *rows, const char *key);
 
+/* Returns whether `text` begins with `start`. */
 static inline bool text_begins(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
@@ -130,25 +152,55 @@ typedef struct Migration {
     ClientRows accepted; /* the objects that earlier steps have left out or accepted, sorted */
 } Migration;
 
-/* The connection string by which the other server reaches the database of `c`, with its password. */
+/*
+ * Builds the connection string, including the password, by which the other server reaches the database of `c`. The
+ * address of --link is used if that option is given.
+ */
 STATUS link_address(Migration *m, const Endpoint *c, const char **out_text);
 
+/* Returns the connection to the database that applications write to: the source, or on the way back the target. */
 static inline Endpoint *sender_of(Migration *m)
 {
     return m->is_back ? &m->target : &m->source;
 }
 
+/* Returns the connection to the database that receives changes: the target, or on the way back the source. */
 static inline Endpoint *receiver_of(Migration *m)
 {
     return m->is_back ? &m->source : &m->target;
 }
 
+/* Runs the step `check`, which tries the migration on a temporary server and reports the findings. */
 STATUS migrate_check(Migration *m);
+/*
+ * Runs or resumes the step `start`: creates the target if necessary, copies schema, rows and sequences, and waits until
+ * the receiver has caught up. On the way back it brings the target's new objects to the source.
+ */
 STATUS migrate_start(Migration *m);
+/*
+ * Runs the step `status`, which reports the stage and the state of replication. Fails if no migration has been started
+ * or a finding is an error.
+ */
 STATUS migrate_status(Migration *m);
+/*
+ * Runs the step `verify`, which compares the definitions and data of both sides while the sender is in use. Before the
+ * switchover it first copies and follows new tables. Fails if a finding is an error.
+ */
 STATUS migrate_verify(Migration *m);
+/*
+ * Runs or resumes the step `finish`: makes the target equal to the source and switches over to it. With --way-back it
+ * also sets up replication from the target to the source.
+ */
 STATUS migrate_finish(Migration *m);
+/*
+ * Runs or resumes the step `back`: makes the source equal to the target, removes the reverse replication, and hands the
+ * cron jobs back to the source.
+ */
 STATUS migrate_back(Migration *m);
+/*
+ * Runs the step `abort`, which removes the replication objects that the migration has created. If one side is gone, or
+ * --to is not given, it cleans up the other.
+ */
 STATUS migrate_abort(Migration *m);
 
 /* ---- report.c: all output; any thread may call these ---- */
@@ -171,12 +223,17 @@ typedef struct Report {
 STATUS report_watch(Report *r, Error *err);
 /* Ends that thread, and prints the outcome. `failure` NULL: success. */
 void report_end(Report *r, const char *step, const Error *failure);
+/* Prints a finding, and counts it if it is an error. */
 void report_finding(Report *r, Severity severity, const char *object, const char *problem, const char *advice);
-unsigned report_error_count(Report *r); /* of the findings so far */
+/* Returns how many of the findings so far were errors. */
+unsigned report_error_count(Report *r);
+/* Prints a named text value. */
 void report_text(Report *r, const char *name, const char *value);
+/* Prints a named integer value. */
 void report_number(Report *r, const char *name, int64_t value);
 /* Names the work that begins, which has about `total` units. Both strings are static. */
 void report_activity(Report *r, const char *activity, const char *unit, int64_t total);
+/* Adds `units` to the progress of the current activity. */
 void report_advance(Report *r, int64_t units);
 
 /* ---- waits.c: a thread that names the sessions that a step waits for ---- */
@@ -187,7 +244,9 @@ typedef struct Waits {
     _Atomic bool is_ending;
 } Waits;
 
+/* Starts the thread that reports the sessions for which the step is waiting. */
 STATUS waits_watch(Migration *m, Waits *io_waits);
+/* Stops that reporting thread and waits for it to end. */
 void waits_end(Waits *waits);
 /* Describes the row `a` of pg_stat_activity. */
 #define SESSION_TEXT                                                                                                   \
@@ -207,12 +266,15 @@ typedef enum Occasion {
 
 /* Gives findings on the source's settings and objects, and on the rights of the role. */
 STATUS rules_apply(Migration *m, Occasion occasion);
-/* The same, and fails if one is an error. */
+/* Reports the findings of rules_apply, and fails if one of them is an error. */
 STATUS rules_require(Migration *m, Occasion occasion);
 
 /* ---- differences.c ---- */
 
-/* For check, whose temporary server has the schema: warns of the objects that work otherwise than in PostgreSQL. */
+/*
+ * Warns of the objects that behave differently than in PostgreSQL. It is for `check`, whose temporary server already
+ * has the schema.
+ */
 STATUS differences_warn(Migration *m);
 
 /* ---- trial.c: a temporary RustDB in this process ---- */
@@ -223,31 +285,49 @@ typedef struct Trial {
     struct Server *server;
 } Trial;
 
-/* The caller calls trial_stop and conninfo_done, also after a failure. */
+/*
+ * Starts a temporary server that listens only on a private Unix socket, and sets *out_address to `database` on it. The
+ * caller calls trial_stop and conninfo_done, also after a failure.
+ */
 STATUS trial_start(Migration *m, const char *database, Trial *io_trial, Address *out_address);
+/* Stops the temporary server, as far as it was started, and removes the folder of its socket. */
 void trial_stop(Trial *t);
 
 /* ---- state.c ---- */
 
-/* Both check that the server is of the right kind. */
+/*
+ * Connects m->source, and chooses the PostgreSQL version that the target's sessions will emulate. Fails if the server
+ * is RustDB or is older than VERSION_MIN.
+ */
 STATUS open_source(Migration *m);
+/* Connects m->target, checks that the server is RustDB, and sets m->is_lenient. */
 STATUS open_target(Migration *m);
 /* Creates the target through another database of its server. */
 STATUS create_target(Migration *m, bool copies_locale);
 /* Waits for the other step that changes the migration, or ends that step. */
 STATUS state_lock(Migration *m, bool ends_other);
-/* Fails if the target is that of another source. */
+/*
+ * Reads the migration's record from the target into `m`; without a record the stage is STAGE_NONE. Fails if the target
+ * belongs to the migration of another source.
+ */
 STATUS state_read(Migration *m);
 /* Opens both, locks, and reads the state of a migration whose start is complete. */
 STATUS state_open_started(Migration *m);
+/* Gives a new migration a random name, and records it at STAGE_STARTING in the target's schema rustdb_migrate. */
 STATUS state_create(Migration *m);
+/*
+ * Advances the migration to the later `stage`, and commits that in the target. At STAGE_FINISHING it also records the
+ * objects of --accept.
+ */
 STATUS state_store(Migration *m, Stage stage);
+/* Returns the name under which a stage is stored and shown. */
 const char *stage_name(Stage stage);
 
+/* Loads m->accepted from the target: the objects that earlier steps have accepted or left out. */
 STATUS accepted_read(Migration *m);
-/* By --accept, or by an earlier step. */
+/* Returns whether `object` is named by --accept, or was accepted or left out by an earlier step. */
 bool is_accepted(const Migration *m, const char *object);
-/* An error, or a warning if the object is accepted. */
+/* Reports a finding as an error, or as a warning if the object is accepted. */
 void report_difference(Migration *m, const char *object, const char *problem, const char *advice);
 
 /* ---- script.c, dump.c, globals.c: the schema as entries ---- */
@@ -262,15 +342,29 @@ typedef struct Entry {
 } Entry;
 typedef VEC(Entry) Script;
 
-/* These append. The texts are in the arenas of `m` and `c`. The statements in `ignored`, which is sorted, are left out. */
+/*
+ * Parses the SQL dump in `in` and appends its entries to the script. The statements in `ignored`, which is sorted, are
+ * left out. The texts of the entries that these functions append are in the arenas of `m` and `c`.
+ */
 STATUS script_read(Migration *m, FILE *in, const ClientRows *ignored, Script *io_script);
+/* Appends the entries of the SQL dump at `path` to the script. */
 STATUS script_of_file(Migration *m, const char *path, Script *io_script);
+/* Runs pg_dump --schema-only on `address` and appends its entries, without the statements in `ignored`. */
 STATUS script_of_pg_dump(Migration *m, const Address *address, const ClientRows *ignored, Script *io_script);
-/* Roles, pg_dump's schema, and settings. */
+/* Appends the entries for the roles, the schema (from pg_dump) and the settings of the database of `c`. */
 STATUS script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script);
+/* Appends the entries for roles, role memberships, the database itself, and privileges on settings. */
 STATUS globals_list_roles(Migration *m, Endpoint *c, Script *io_script);
+/*
+ * Appends the entries for the settings of the database and its roles. For the source these include server-wide values,
+ * and it warns of those that the session cannot see.
+ */
 STATUS globals_list_settings(Migration *m, Endpoint *c, Script *io_script);
-/* Of the roles that the migration has created. On the way back it only names those that differ. */
+/*
+ * Copies the SCRAM passwords of the roles that the migration has created from the source to the target, and warns of
+ * MD5 passwords. On the way back it only warns of passwords that differ. Does nothing if the source's pg_authid may not
+ * be read.
+ */
 STATUS globals_copy_passwords(Migration *m);
 /* Hands the passwords to later runs of pg_dump. No other thread may exist yet. */
 STATUS pg_dump_prepare(Migration *m);
@@ -284,7 +378,10 @@ STATUS pg_dump_prepare(Migration *m);
 STATUS definitions_missing(Migration *m, bool repeats, Script *io_script);
 /* Gives a finding for each object that differs. Roles and settings have the severity `of_globals`. */
 STATUS definitions_compare(Migration *m, Severity of_globals);
-/* For check, whose temporary server has run the entries: gives a finding for what it has not kept. Sorts the script. */
+/*
+ * Reports a finding for each definition that the temporary server of `check` has not kept after running the entries.
+ * Sorts the script.
+ */
 STATUS definitions_check_kept(Migration *m, Script *io_script);
 /* Gives a finding if `reworded`, which is RustDB's dump of the entry, lacks one of its clauses. */
 STATUS wording_compare(Migration *m, const Entry *e, const char *reworded);
@@ -296,18 +393,22 @@ STATUS target_compare(Migration *m);
 /* Replaces the stored entries that have not run. */
 STATUS entries_store(Migration *m, const Script *script);
 /*
- * A dump's grants assume that a new object has the built-in privileges. So this gives an entry's statements between those
- * that suspend and restore the default privileges of the session's role. They must run in one transaction.
+ * Sets *out_sql to an entry's statements, wrapped in statements that suspend and restore the default privileges of the
+ * session's role. A dump's grants assume that a new object has only the built-in privileges. The result must run in one
+ * transaction.
  */
 STATUS entry_without_default_rights(Endpoint *c, const char *object, const char *sql, const char **out_sql);
-/* Runs the stored entries that have not run. One that is refused is a finding, and with `leaves_out` is not tried again. */
+/*
+ * Runs the stored entries that have not run. One that is refused is a finding, and with `leaves_out` is not tried
+ * again.
+ */
 STATUS entries_run(Migration *m, Phase phase, bool leaves_out, unsigned *io_refused);
 
 /* ---- tables.c ---- */
 
 /*
- * A query for each object (classid, objid) that calls a function whose author is neither a superuser nor the current role,
- * also through an operator or the check of a domain (M8).
+ * A query for each object (classid, objid) that calls a function whose author is neither a superuser nor the current
+ * role, also through an operator or the check of a domain (M8).
  */
 #define PLAIN_CODE                                                                                                     \
     "WITH RECURSIVE uses (classid, objid, function) AS (SELECT 'pg_proc'::regclass::oid, p.oid, p.oid FROM pg_proc p"  \
@@ -352,26 +453,36 @@ typedef struct Tables {
     size_t n;
 } Tables;
 
-/* The tables that hold rows in the database of `c`, largest first, in its arena. */
+/* Lists the tables that hold rows in the database of `c`, largest first. The list is in the arena of `c`. */
 STATUS tables_list(Endpoint *c, const char *publication, Tables *out_tables);
-/* Those of the sender that are in one of `states`. An absent one that is accepted is left out. */
+/*
+ * Lists the sender's tables whose TableState is in the mask `states`. A table that the receiver lacks is left out if it
+ * is accepted or belongs to an extension.
+ */
 STATUS tables_to_move(Migration *m, unsigned states, Tables *out_tables);
-/* The quoted names of the target's tables that hold the rows of one that a user has named. */
+/*
+ * Lists the quoted names of the target's tables that hold the rows of the table `name`: itself, or its leaf partitions.
+ * Fails if there is none.
+ */
 STATUS tables_named(Migration *m, const char *name, ClientRows *out_names);
 /* Begins a COPY TO of t->stored or t->compared. */
 STATUS table_read(Endpoint *c, const SourceTable *t, const char *columns, bool is_sender);
 
 /* ---- start.c, way_back.c ---- */
 
-/* If tables are in one of `states`: creates the source's new objects in the target, and copies and follows the tables. */
+/*
+ * Creates the source's new objects in the target, and copies and follows the tables in one of `states`. Does nothing if
+ * there is no such table and no earlier run was left unfinished.
+ */
 STATUS follow_tables(Migration *m, unsigned states);
 
 /* Publishes the target's tables. The source's subscription is disabled, and has no slot yet. */
 STATUS way_back_prepare(Migration *m);
 /* Disables the target's subscription. All later changes of the target will go back. */
 STATUS way_back_create_slot(Migration *m);
+/* Starts replication from the target to the source: creates the slot if it is missing, and enables the subscription. */
 STATUS way_back_open(Migration *m);
-/* On the sides that are connected. */
+/* Drops the slot, subscription and publication of the way back, on those sides that are connected. */
 STATUS way_back_remove(Migration *m);
 /* Fails unless the migration is finished, and the slot of its way back exists. */
 STATUS way_back_require(Migration *m);
@@ -388,21 +499,38 @@ STATUS way_back_report_backlog(Migration *m, Severity severity);
 
 /* ---- publication.c ---- */
 
-/* Publishes the tables that can be followed. The publication's comment records the replica identities that this changes. */
+/*
+ * Publishes the tables that can be followed. The publication's comment records the replica identities that this
+ * changes.
+ */
 STATUS publication_create(Endpoint *c, const char *name, const Tables *tables);
 /* Drops the slot and the publication of this name if they exist, and restores the replica identities. */
 STATUS publication_remove(Endpoint *c, const char *name);
+/*
+ * Waits until the logical replication slot `name` is ready. If it does not exist, creates it if `may_create` is set,
+ * and otherwise fails.
+ */
 STATUS ensure_slot(Endpoint *c, const char *name, bool may_create);
+/*
+ * Drops the replication slot if it exists, after terminating its user. Retries for up to `wait_s` while it is in use.
+ */
 STATUS drop_slot(Endpoint *c, const char *name);
-/* It does not connect to the publisher, which may be gone. */
+/* Drops the subscription if it exists. The publisher, which may be gone, is not contacted, so the slot stays. */
 STATUS drop_subscription(Endpoint *c, const char *name);
-/* One array: what pg_dump writes about the replica identities that the publication has changed, before and after. */
+/*
+ * Returns, as one array value, the statements that pg_dump writes for the replica identities that the publication has
+ * changed, both before and after the change.
+ */
 STATUS publication_changed_statements(Endpoint *c, const char *name, ClientRows *out_array);
 
 /* ---- follow.c: the subscription of the target ---- */
 
-/* Transactions that commit at `lsn` or later wait; NULL: none does. */
+/* Makes the subscription hold back the transactions that commit at `lsn` or later. NULL ends the pause. */
 STATUS follow_pause(Migration *m, const char *lsn);
+/*
+ * Waits until the target has applied the source's changes up to `lsn`. Fails if the subscription keeps failing without
+ * progress.
+ */
 STATUS follow_await(Migration *m, const char *lsn);
 /* Waits until all that has been committed in the sender by now is visible in the receiver. */
 STATUS follow_catch_up(Migration *m);
@@ -422,10 +550,14 @@ STATUS writes_refuse_newer(Migration *m, Writes *io_writes);
 
 /* ---- replica_triggers.c: triggers and rules with ENABLE ALWAYS or ENABLE REPLICA ---- */
 
-/* Both are about the target, and can be repeated. */
+/*
+ * Changes the target's ENABLE ALWAYS and ENABLE REPLICA triggers and rules to plain ENABLE, so that replication does
+ * not fire them, and records their modes. It can be repeated.
+ */
 STATUS replica_triggers_suspend(Migration *m);
+/* Gives the target's suspended triggers and rules their recorded modes back. It can be repeated. */
 STATUS replica_triggers_restore(Migration *m);
-/* One array: the statements that a dump of the target lacks while they are suspended. */
+/* Returns, as one array value, the statements that a dump of the target lacks while triggers are suspended. */
 STATUS replica_triggers_statements(Migration *m, ClientRows *out_array);
 /* Gives a finding for each of the source, because the way back would fire it. */
 STATUS replica_triggers_warn(Migration *m);
@@ -454,7 +586,12 @@ typedef struct Jobs {
 
 /* Connects, and gives all jobs one snapshot of the sender. The caller closes them, also after a failure. */
 STATUS jobs_open(Migration *m, const Tables *tables, bool with_position, Jobs *out_jobs);
+/*
+ * Calls `work` for the tables on one thread per job, and waits for all threads. `activity` names the work in the
+ * progress display. Fails with the error of the first job that has failed.
+ */
 STATUS jobs_run(Jobs *jobs, const char *activity, Status (*work)(Job *job, SourceTable *t));
+/* Closes the connections of all jobs. */
 void jobs_close(Jobs *jobs);
 
 /* ---- copy.c, sequences.c, cron.c, large_objects.c, verify.c ---- */
@@ -465,26 +602,40 @@ STATUS copy_first(Migration *m, const Tables *tables);
 STATUS copy_rest(Migration *m, unsigned states);
 /* Gives a finding for each table with a row that the target refuses. The target keeps no rows. */
 STATUS copy_on_trial(Migration *m);
+/*
+ * Refreshes the receiver's materialized views in the order of their creation. A view that is not populated in the
+ * sender is refreshed WITH NO DATA.
+ */
 STATUS refresh_views(Migration *m);
+/* Sets the receiver's sequences to the values that they have in the sender. */
 STATUS sequences_copy(Migration *m);
-/* The same, but it sets none back: the receiver may be in use. */
+/* Advances the receiver's sequences to the sender's values. It sets none back, since the receiver may be in use. */
 STATUS sequences_advance(Migration *m);
-/* Without `is_final`, it is no error if the receiver is behind. */
+/*
+ * Compares the sequences of both sides and reports findings. A receiver that is behind is an error only with
+ * `is_final`.
+ */
 STATUS sequences_compare(Migration *m, bool is_final);
-/* If the table is cron.job, restricts it to the jobs of this database and gives it the state TABLE_JOBS. */
+/*
+ * Restricts the table cron.job to the jobs of this database, and gives it the state TABLE_JOBS. Leaves other tables
+ * alone.
+ */
 void cron_adapt_table(SourceTable *io_table);
 extern const char CRON_COLUMNS_SENT[];
 /* Activates the sender's active jobs in the receiver, and deactivates them in the sender (M9). It can be repeated. */
 STATUS cron_hand_over(Migration *m);
 /* Finds the large objects that differ, and copies them or gives a finding for each. */
 STATUS large_objects_compare(Migration *m, bool copies);
-/* One row: a name, and a digest of all large objects of the sender. */
+/* Returns one row with the name "pg_largeobject" and a digest of all large objects of the sender. */
 STATUS large_objects_version(Migration *m, ClientRows *out_rows);
 /* Compares rows, large objects and sequences. With `is_final` the sender is quiet, and all has been copied. */
 STATUS verify_data(Migration *m, bool is_final);
 /* Fails with 22000 if a finding has been an error. */
 STATUS verify_outcome(Migration *m);
-/* `order` is negative for what only the source has, and positive for what only the target has. */
+/*
+ * Returns the wording of a difference. `order` is negative for what only the source has, positive for what only the
+ * target has, and 0 for what both have in different forms.
+ */
 const char *difference_text(int64_t order);
 
 #endif

@@ -29,9 +29,12 @@ STATUS workspace_open(Workspace *w, Budget *budget, const char *path, Error *err
 /* Removes a copy that is not ready. Also after a failure of workspace_open. */
 void workspace_close(Workspace *w);
 
-/* Sectors that cannot be read are zeros in the copy, and are reported. */
+/* Copies the data directory into the workspace. Sectors that cannot be read are zeros in the copy, and are reported. */
 STATUS workspace_copy(Workspace *w, const Salvage *salvage, Error *err);
-/* The point of no return. No engine has the copy open. */
+/*
+ * Commits the repair: syncs the copy, writes `report`, and durably renames the work directory to repair.ready. After
+ * that the exchange cannot be called off. No engine may have the copy open.
+ */
 STATUS workspace_make_ready(Workspace *w, ConfChanges changes, Str report, Error *err);
 
 enum { WORKSPACE_NAME_BYTES = 32 };

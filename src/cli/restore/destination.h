@@ -15,11 +15,18 @@ typedef struct Destination {
     bool is_new; /* the restore has made the directory */
 } Destination;
 
-/* `d` is zero before. destination_close is needed after a failure too. */
+/*
+ * Creates or opens the directory, locks it, marks it as unfinished, and removes what an unfinished restore has left.
+ * Fails if it holds anything else, or another restore is using it. `d` must be zeroed, and destination_close is needed
+ * after a failure too.
+ */
 STATUS destination_open(Ctx *cx, const char *path, Destination *d);
 /* Copies the files of the manifest, durably. XX001 if one has another checksum. */
 STATUS destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, BackupProgress *progress,
                         void *arg);
+/*
+ * Marks the restore as complete by durably removing RESTORE_UNFINISHED_FILE, so that a server can open the directory.
+ */
 STATUS destination_finish(Ctx *cx, Destination *d);
 /* Unless it is finished, removes all that the restore has written. */
 void destination_close(Destination *d);

@@ -20,8 +20,9 @@ typedef struct RestoreMoment {
     Ts before_ts;      /* as in Restore */
 } RestoreMoment;
 
-/* Of a home that has reached its target. */
+/* Returns the moment at which the restore of the home group has ended. Home must have reached its target. */
 RestoreMoment restore_moment_of_home(const Restore *home, const BackupLabel *label, HistoryId begun);
+/* Parses the value of --moment, as restore_moment_print has printed it. Fails with 22023 if it is malformed. */
 STATUS restore_moment_parse(Ctx *cx, const char *text, RestoreMoment *out_moment);
 /* Gives `io_home` the target that home has reached. Fails if the moment is of another backup, or needs an archive. */
 STATUS restore_moment_apply(Ctx *cx, const RestoreMoment *moment, const BackupLabel *label, Restore *io_home);
@@ -30,7 +31,7 @@ void restore_moment_print(const RestoreMoment *moment, const GroupList *further)
 
 /* Leaves only the files of one group in the manifest. Fails if the backup has no such group. */
 STATUS manifest_keep_group(Ctx *cx, Manifest *manifest, const GroupNumbers *further, GroupId group);
-/* 0A000 if one of the members is not in the backup. */
+/* Fails with 0A000 if one of the groups in `members` is not in the backup. */
 STATUS require_members(Ctx *cx, const GroupList *members, const GroupNumbers *further);
 
 #endif

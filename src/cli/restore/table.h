@@ -20,11 +20,11 @@ typedef struct TableRestore {
 } TableRestore;
 
 /*
- * Sets the names, in cx->arena, from what the user has written; `as` may be NULL. Fails if the server would not create such a
- * table, before hours are spent on the restore.
+ * Sets the names, in cx->arena, from what the user has written; `as` may be NULL. Fails if the server would not create
+ * such a table, before hours are spent on the restore.
  */
 STATUS table_restore_prepare(Ctx *cx, TableRestore *t, const char *table, const char *as);
-/* Prints what it has left out to the standard error output. */
+/* Copies the table from the `restored` engine into the server. Prints what it has left out to standard error. */
 STATUS table_restore_run(Ctx *cx, TableRestore *t, Engine *restored);
 
 #endif
