@@ -31,11 +31,18 @@ typedef struct ImportPart {
     struct ImportSurvey *survey;
 } ImportPart;
 
-/* As import_open. The parts are allocated in `arena`, so they may outlive the import. */
+/*
+ * Surveys one or more files as one import, as import_open does for a single file. The parts are allocated in `arena`,
+ * so they may outlive the import.
+ */
 STATUS import_open_files(Ctx *cx, ImportFiles *files, const ImportOptions *options, const ImportTable *table,
                          Arena *arena, Import **out_import);
+/* Returns what the survey has settled for the file with that index. */
 ImportPart *import_part(const Import *im, uint32_t file);
-/* An import of one file for import_next alone. `is_wanted` selects at least one of the part's columns. */
+/*
+ * Opens one surveyed file again without a new survey. The import serves only import_next. `is_wanted` must select at
+ * least one of the part's columns.
+ */
 STATUS import_reopen(Ctx *cx, const ImportSource *source, const ImportPart *part, const bool *is_wanted,
                      Import **out_import);
 

@@ -71,23 +71,34 @@ typedef struct DataSet {
 
 /* Copies `given` and adds empty containers. *out_import is to be freed after a failure too. */
 STATUS import_new(const Import *given, Import **out_import);
-STATUS import_hand_over(Import *im, Status st, Import **out_import); /* frees it unless `st` is ST_OK */
+/* Stores `im` in *out_import if `st` is ST_OK, and otherwise frees it. Returns `st`. */
+STATUS import_hand_over(Import *im, Status st, Import **out_import);
 
 /* ---- data_set.c ---- */
 
+/* Makes the file with that index the current source of the import. */
 STATUS data_set_choose(Import *whole, uint32_t file);
 /* Chooses a file, and has `work` read it in an Import of its own. */
 STATUS data_set_visit(DataSet *set, uint32_t file, Status (*work)(Import *part, void *arg), void *arg);
 
 /* ---- part_shape.c: what a part is too short to show, the others do ---- */
 
-/* In the place of dialect_detect and header_detect. */
+/*
+ * Detects the dialect and header of one file among several, with the help of the files before it. It replaces
+ * dialect_detect and header_detect.
+ */
 STATUS part_detect_shape(Import *im, const Sample *sample, char declared_separator);
-STATUS part_detect_charset(Import *im); /* in the place of charset_detect */
+/*
+ * Detects the encoding of one file among several, as charset_detect does. If its own lines do not decide, those of the
+ * other files are added.
+ */
+STATUS part_detect_charset(Import *im);
 
 /* ---- kept.c ---- */
 
-STATUS kept_survey(const Import *im, Arena *arena, ImportPart *out_part); /* leaves the columns to be settled */
+/* Saves the survey of one file in `arena` as *out_part. The types of its columns are left to kept_settle. */
+STATUS kept_survey(const Import *im, Arena *arena, ImportPart *out_part);
+/* Gives each part the final types and conventions of its columns, and the numbers of those that are loaded. */
 STATUS kept_settle(const DataSet *set);
 /* Makes whole->part an import of that file, whose rows have all columns of the report. */
 STATUS kept_enter(Import *whole, uint32_t file);

@@ -1,5 +1,6 @@
 /*
- * import/import.h: turns a CSV, TSV, JSON, xlsx or Parquet file, as people save it, into a table definition and COPY data.
+ * import/import.h: turns a CSV, TSV, JSON, xlsx or Parquet file, as people save it, into a table definition and COPY
+ * data.
  *
  * Key idea: the file is read twice. import_open surveys all of it and settles encoding, dialect, header and column
  * types, or fails with the option that would settle them. import_next then yields the rows as UTF-8 in COPY's text
@@ -93,10 +94,16 @@ typedef struct ImportWords {
 } ImportWords;
 
 typedef enum ImportWordKind { IMPORT_WORD_TEXT, IMPORT_WORD_SWITCH, IMPORT_WORD_LIST } ImportWordKind;
-/* The field of `w` for an option, by its name on the command line without the leading dashes; NULL if there is none. */
+/*
+ * Returns the field of `w` for an option and sets its kind, or returns NULL if there is no such option. `name` is as on
+ * the command line, without the leading dashes.
+ */
 void *import_find_word(ImportWords *w, Str name, ImportWordKind *out_kind);
 
-/* The options point to the texts of `w`. Fails with 22023 (invalid_parameter_value). */
+/*
+ * Parses and checks the options that the user has written. The result points to the texts of `w`. Fails with 22023
+ * (invalid_parameter_value).
+ */
 STATUS import_options_read(const ImportWords *w, Error *err, ImportOptions *out_options);
 
 typedef struct ImportColumn {
@@ -135,8 +142,12 @@ typedef struct Import Import;
  * double quotes; if it is NULL, the name is derived from `path`. Fails with 42602 (invalid_name).
  */
 STATUS import_table_name(Ctx *cx, const char *given, const char *path, ImportTable *out_table);
-void import_put_table(const ImportTable *table, StrBuf *out); /* the name as SQL */
-/* A query for the table's writable columns, as rows of name and type. Pass each of its rows to import_table_add. */
+/* Appends the table's name, with its schema if it has one, quoted for SQL. */
+void import_put_table(const ImportTable *table, StrBuf *out);
+/*
+ * Appends a query for the table's writable columns, as rows of name and type. The caller passes each of its rows to
+ * import_table_add.
+ */
 void import_put_lookup(const ImportTable *table, StrBuf *out);
 /* Marks the table as existing, and adds the column, in cx->arena, unless name.p is NULL. */
 STATUS import_table_add(Ctx *cx, ImportTable *table, Str name, Str type);
@@ -147,15 +158,19 @@ STATUS import_table_add(Ctx *cx, ImportTable *table, Str name, Str type);
  */
 STATUS import_open(Ctx *cx, const ImportSource *source, const ImportOptions *options, const ImportTable *table,
                    Import **out_import);
+/* Frees an import, which may be NULL. */
 void import_free(Import *im);
+/* Returns the result of the survey: the row count, the findings and the columns. It lives as long as the import. */
 const ImportReport *import_report(const Import *im);
 
-void import_put_create(const Import *im, StrBuf *out); /* CREATE TABLE, for a table that does not exist */
-void import_put_copy(const Import *im, StrBuf *out);   /* COPY ... FROM STDIN */
+/* Appends the CREATE TABLE statement. The table must not exist yet. */
+void import_put_create(const Import *im, StrBuf *out);
+/* Appends the COPY ... FROM STDIN statement that loads the rows of import_next. */
+void import_put_copy(const Import *im, StrBuf *out);
 
 /*
- * The next rows for that COPY, valid until the next call; ST_END after the last. It fails if a value does not fit its
- * column or the file has changed since the survey. The caller must then roll back.
+ * Returns the next rows in COPY's text format, valid until the next call, or ST_END after the last. Fails if a value
+ * does not fit its column or the file has changed since the survey. The caller must then roll back.
  */
 STATUS import_next(Import *im, Str *out_data);
 

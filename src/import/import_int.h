@@ -29,6 +29,7 @@ typedef struct Seen {
     uint64_t count, first_line;
 } Seen;
 
+/* Counts one more line, and remembers its number if it is the first. */
 static inline void seen_note(Seen *seen, uint64_t line)
 {
     seen->first_line = seen->count++ == 0 ? line : seen->first_line;
@@ -149,12 +150,13 @@ struct Import {
     uint16_t *order;     /* for each column of the whole's report its own, or NOT_LOADED; NULL: as in the file */
 };
 
+/* Returns the column's first value with that trait, formatted for a message. */
 static inline Shown example_shown(const Column *c, Trait trait)
 {
     return import_show((Str){c->examples[trait].text, c->examples[trait].len});
 }
 
-/* Each of several files that were joined may bring its byte order mark. */
+/* Returns `text` without a leading UTF-8 byte order mark. Each of several concatenated files may have one. */
 static inline Str without_mark(Str text)
 {
     return text.len >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? (Str){text.p + 3, text.len - 3} : text;
@@ -173,82 +175,118 @@ typedef struct Sample {
 
 /* Sets im->shape.dialect and im->shape.width. */
 STATUS dialect_detect(Import *im, const Sample *sample, char declared_separator);
-/* Whether it splits the sample into regular records of im->shape.width. */
+/* Returns whether `dialect` splits the sample into well-formed records of im->shape.width fields. */
 bool dialect_fits(Import *im, const Sample *sample, Dialect dialect);
-/* Finds the table's first line, whether that is a header, and its units. Sets the rest of im->shape, and the columns. */
+/*
+ * Finds the table's first line, whether that is a header, and its units. Sets the rest of im->shape, and the columns.
+ */
 STATUS header_detect(Import *im, const Sample *sample);
 
 /* ---- quoting.c ---- */
 
-void quoting_note(Import *im, const Record *record, const CsvSplit *split); /* adds to im->rows.quoting */
-/* After the last record: fails if the file's quotes could as well be ordinary characters. */
+/* Adds what a record shows about the use of quotes to im->rows.quoting. */
+void quoting_note(Import *im, const Record *record, const CsvSplit *split);
+/*
+ * Fails if the file's quotes could as well be ordinary characters and --quote is not given. It runs after the last
+ * record.
+ */
 STATUS quoting_check(Import *im);
 
 /* ---- rows.c ---- */
 
 /* Starts a pass that delivers at most `limit` rows and reads over the rest. */
 STATUS rows_open(Import *im, uint64_t limit);
-/* The next data row, with at least one field for each column; ST_END after the last. */
+/* Returns the next data row, which has at least one field for each column, or ST_END after the last. */
 STATUS rows_next(Import *im, const Record **out_record);
+/* Ends the current pass, if any, and resets im->rows. */
 void rows_done(Import *im);
 
 /* ---- parquet.c ---- */
 
-STATUS
-parquet_rows_detect(Import *im); /* if the file is Parquet: sets im->parquet, the columns and the number of rows */
-/* The column for an index of pandas, or NULL. A table and --columns may leave it out. */
+/* Sets im->parquet, the columns and the number of rows if the file is Parquet. Leaves other files alone. */
+STATUS parquet_rows_detect(Import *im);
+/* Returns the column that holds a pandas index, or NULL. An existing table and --columns may leave it out. */
 Column *parquet_rows_index(const Import *im);
-STATUS parquet_rows_settle(Import *im); /* after columns_bind: gives every column a type */
+/*
+ * Gives every column of a Parquet file a type, and surveys the values if one differs from the file's own. It runs after
+ * columns_bind.
+ */
+STATUS parquet_rows_settle(Import *im);
+/* Starts a pass over the Parquet file that reads the columns that are not ignored. */
 STATUS parquet_rows_open(Import *im);
+/* Reads the next row of the Parquet file into `record`, or returns ST_END after the last. */
 STATUS parquet_rows_next(Import *im, Record *record);
+/* Frees the pass over the Parquet file, if there is one. */
 void parquet_rows_close(Import *im);
-STATUS parquet_rows_hash(const Import *im, uint64_t *out_hash); /* of the end of the footer */
+/* Hashes the last 4 kB of the file, which are the end of its footer, so that a change can be detected. */
+STATUS parquet_rows_hash(const Import *im, uint64_t *out_hash);
 
 /* ---- survey.c ---- */
 
 /* Reads the whole file. Sets the shape, the columns with their traits, the number of rows and the hash. */
 STATUS survey_run(Import *im);
-STATUS survey_check_columns(const Import *im); /* fails if there are none */
+/* Fails with "the file has no data" if no column was found. */
+STATUS survey_check_columns(const Import *im);
+/*
+ * Widens the reader's window until it holds enough text to detect the format, the whole file, or the most it may hold.
+ */
 STATUS survey_fill_sample(TextReader *text);
+/* Appends a column with a copy of `heading`. */
 STATUS survey_add_column(Import *im, Str heading);
-STATUS survey_values(Import *im); /* only the traits, of columns that are known */
-/* The first option given that only a delimited file can obey, or NULL. */
+/* Reads all rows to collect only the traits of the columns, which are already known. */
+STATUS survey_values(Import *im);
+/* Returns the name of the first option given that applies only to delimited files, or NULL. */
 const char *survey_delimited_option(const ImportOptions *o);
 
 /* ---- columns.c ---- */
 
-/* Names the columns, applies --columns, --ignore and --type, and matches the columns with those of an existing table. */
+/*
+ * Names the columns, applies --columns, --ignore and --type, and matches the columns with those of an existing table.
+ */
 STATUS columns_bind(Import *im);
 /* Gives the columns of one file the names by which they match those of other files. */
 STATUS columns_name_part(Import *im);
 
 /* ---- infer.c ---- */
 
-/* Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. */
-STATUS infer_types(Import *im, const Import *whole); /* `whole` is `im`, or has its values among others */
-/* The first value of a text column whose other values are mostly typed, if it may stand for NULL. Otherwise NULL. */
+/*
+ * Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. `whole`
+ * is `im` itself, or an import that has its values among others.
+ */
+STATUS infer_types(Import *im, const Import *whole);
+/*
+ * Returns the first text value of a column whose other values are mostly typed, if it may stand for NULL. Otherwise
+ * returns NULL.
+ */
 const Example *infer_null_word(const Column *c);
 /* Sets the decimal mark and date order that each column of one file among several proves, or else needs_other_files. */
 STATUS infer_own_conventions(Import *im);
 
 /* ---- convert.c ---- */
 
+/* Classifies an SQL type name for the conversion of values, and extracts its scale. */
 Target target_of(const char *type);
+/* Returns whether the target is an integer, numeric or floating-point type. */
 static inline bool target_is_number(Target t)
 {
     return t.kind >= TARGET_INTEGER && t.kind <= TARGET_DOUBLE;
 }
+/* Returns whether the target is date, timestamp or timestamptz. */
 static inline bool target_is_date(Target t)
 {
     return t.kind >= TARGET_DATE && t.kind <= TARGET_TIMESTAMPTZ;
 }
-STATUS convert_row(Import *im, const Record *record, StrBuf *out); /* appends a line of COPY's text format */
+/* Converts a record to the columns' types, and appends it as a line of COPY's text format. */
+STATUS convert_row(Import *im, const Record *record, StrBuf *out);
 
 /* ---- report.c ---- */
 
+/* Adds a finding with a formatted text to the report. `topic` is not copied. */
 STATUS report_add(Import *im, const char *topic, const char *fmt, ...) PRINTF_LIKE(3, 4);
-STATUS report_file(Import *im);    /* what the survey has found */
-STATUS report_columns(Import *im); /* completes im->report */
+/* Adds the survey's findings about the file to the report: its format, its encoding, and the lines left out. */
+STATUS report_file(Import *im);
+/* Completes im->report with the loaded columns and the findings. */
+STATUS report_columns(Import *im);
 
 /* ---- numbering.c ---- */
 
@@ -260,8 +298,14 @@ typedef struct Numbering {
 
 typedef enum NumberingOdds { NUMBERING_NONE, NUMBERING_POSSIBLE, NUMBERING_LIKELY } NumberingOdds;
 
+/*
+ * Describes a line whose numbers are consecutive integers, rising or falling, such as years. Returns all zeros for any
+ * other line.
+ */
 Numbering numbering_of(const Record *record, const ImportOptions *options);
+/* Adds a row below the numbered line to the counts in `n`. */
 void numbering_add_row(Numbering *n, const Record *record, const ImportOptions *options);
-NumberingOdds numbering_odds(const Numbering *n); /* that the numbers are headings */
+/* Returns how likely it is that the numbers of the line are headings and not data. */
+NumberingOdds numbering_odds(const Numbering *n);
 
 #endif

@@ -17,8 +17,10 @@ enum { SHOWN_BYTES = 48 };
 typedef struct Shown {
     char text[4 * SHOWN_BYTES + 8];
 } Shown;
+/* Returns `text` formatted for a message: quoted, shortened, and with control characters escaped. */
 Shown import_show(Str text);
 
+/* Returns the plural suffix for a count: "" for 1, and otherwise "s". */
 static inline const char *plural(uint64_t n)
 {
     return n == 1 ? "" : "s";
@@ -41,10 +43,16 @@ typedef struct Content {
     Workbook *workbook;
 } Content;
 
-/* Call content_done even if this fails. */
+/*
+ * Detects how the file is compressed or archived, sets the limit on its unpacked size, and chooses the member or sheet.
+ * The caller must call content_done even if this fails.
+ */
 STATUS content_open(Content *c, Ctx *cx, const ImportSource *source, const ImportOptions *o);
+/* Frees the content's archive and workbook. */
 void content_done(Content *c);
-STATUS content_check_size(const Content *c, uint64_t bytes, Error *err); /* 54000 beyond the limit */
+/* Fails with 54000 if `bytes` exceeds the limit on the unpacked size. */
+STATUS content_check_size(const Content *c, uint64_t bytes, Error *err);
+/* Fails with an error saying that the file, of the named format, is truncated. */
 STATUS content_fail_truncated(Error *err, const char *format);
 
 enum { CHOICES_SHOWN = 10 };
@@ -57,18 +65,26 @@ typedef struct Choices {
     char list[(CHOICES_SHOWN + 1) * sizeof(Shown)];
 } Choices;
 
+/* Counts a candidate, and adds its name to the list if it is among the first CHOICES_SHOWN. */
 void choices_add(Choices *c, const char *name);
-STATUS choices_check(const Choices *c, Error *err); /* lists them, unless there is one and none was wanted */
+/* Succeeds if there is exactly one candidate and the option was not given. Otherwise fails and lists the candidates. */
+STATUS choices_check(const Choices *c, Error *err);
 
 /* ---- bytes.c ---- */
 
 typedef struct ByteReader ByteReader;
 
+/* Creates a reader for the decompressed bytes of the content. */
 STATUS bytes_open(Ctx *cx, const Content *content, ByteReader **out_reader);
+/* Frees a reader, which may be NULL. */
 void bytes_free(ByteReader *r);
-/* The next block, decompressed and valid until the next call; empty at the end. */
+/*
+ * Returns the next decompressed block, valid until the next call, or an empty one at the end. Fails with 54000 beyond
+ * the limit on the unpacked size.
+ */
 STATUS bytes_next(ByteReader *r, Str *out_block);
-uint64_t bytes_hash(const ByteReader *r); /* of the content as far as it was read */
+/* Returns a hash of the bytes that have been read so far. */
+uint64_t bytes_hash(const ByteReader *r);
 
 /* ---- charset.c ---- */
 
@@ -88,6 +104,7 @@ STATUS charset_detect(Ctx *cx, const Content *content, Str more_lines, Charset *
 /* Appends the lines of a file that are not UTF-8. ST_END: there are enough. */
 STATUS charset_gather(Ctx *cx, const Content *content, StrBuf *io_lines);
 
+/* Returns the name of the encoding, such as "UTF-8" or "UTF-16LE". */
 const char *charset_name(const Charset *c);
 
 /* ---- legacy.c ---- */
@@ -115,23 +132,30 @@ typedef struct TextReader {
     bool malformed;    /* the bytes behind the window are not text in this encoding */
 } TextReader;
 
-/* Call text_done even if this fails. */
+/*
+ * Starts to read the content as UTF-8 text, converted from `charset`. The caller must call text_done even if this
+ * fails.
+ */
 STATUS text_open(TextReader *r, Ctx *cx, const Content *content, const Charset *charset);
+/* Frees the reader's resources. It accepts a zeroed reader. */
 void text_done(TextReader *r);
 /*
  * Widens the window, at least to twice its size where the file allows, and may move it in memory. Fails with 22021 if
  * the next bytes are not of the encoding, and with 54000 if the window has reached IMPORT_RECORD_BYTES_MAX.
  */
 STATUS text_more(TextReader *r);
-/* The next line without its end (LF, CRLF or CR); ST_END after the last. */
+/* Consumes the next line and returns it without its end (LF, CRLF or CR). Returns ST_END after the last. */
 STATUS text_line(TextReader *r, Str *out_line);
-uint64_t text_count_lines(Str text); /* line ends in it */
+/* Returns the number of line ends (LF, CRLF or CR) in `text`. */
+uint64_t text_count_lines(Str text);
 
+/* Returns the text that has been read but not yet consumed. */
 static inline Str text_window(const TextReader *r)
 {
     return (Str){r->buffer.p + r->at, r->end - r->at};
 }
 
+/* Consumes `bytes` bytes of the window, which contain `lines` line ends. */
 static inline void text_take(TextReader *r, size_t bytes, uint64_t lines)
 {
     r->at += bytes;

@@ -59,22 +59,30 @@ typedef struct CsvSplit {
 
 /* Splits the first record of a text that is not empty. `scratch` has room for text.len bytes. */
 CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record *out_record, CsvSplit *out_split);
-/* The next record of a reader; ST_END after the last. */
+/*
+ * Reads and consumes the next delimited record, or returns ST_END after the last. Fails if a quote is not closed
+ * properly.
+ */
 STATUS csv_next(TextReader *text, const Dialect *d, StrBuf *scratch, Record *out_record, CsvSplit *out_split);
-uint32_t record_filled(const Record *r); /* fields with more than white space */
-bool record_is_blank(const Record *r);   /* none has */
+/* Returns the number of fields that hold more than white space. */
+uint32_t record_filled(const Record *r);
+/* Returns whether all fields are empty or white space. */
+bool record_is_blank(const Record *r);
 
 /* ---- json_rows.c ---- */
 
 /* How the objects follow each other. The last two are states of a pass over an array. */
 typedef enum JsonLayout { JSON_LINES, JSON_INDENTED, JSON_ARRAY, JSON_ARRAY_BEGUN, JSON_ARRAY_ENDED } JsonLayout;
 
+/* Detects from the start of a file whether it is a JSON array, one object per line, or objects of several lines. */
 JsonLayout json_layout_of(Str start);
 /* Sets the line and the raw text of the next record; ST_END after the last. */
 STATUS json_next_text(JsonLayout *layout, TextReader *text, Record *out_record);
-/* Each skips white space. A value is valid until the next call. */
-STATUS json_peek(TextReader *text, char *out); /* 0 at the end of the file */
+/* Skips white space and returns the next character without consuming it, or 0 at the end of the file. */
+STATUS json_peek(TextReader *text, char *out);
+/* Skips white space and consumes the character `wanted`. Fails if another one follows. */
 STATUS json_expect(TextReader *text, char wanted);
+/* Skips white space and consumes one JSON value. Its text is valid until the next call on the reader. */
 STATUS json_next_value(TextReader *text, Str *out);
 
 /* ---- features.c ---- */
@@ -89,17 +97,28 @@ typedef struct FeatureReader {
     StrBuf row;
 } FeatureReader;
 
+/* Initializes a reader of GeoJSON features. */
 void features_init(FeatureReader *r, Budget *budget);
+/* Frees the reader's buffers. */
 void features_done(FeatureReader *r);
-STATUS features_next(FeatureReader *r, TextReader *text, Record *out_record); /* as json_next_text */
+/*
+ * Sets the line and the raw text of the record to the next GeoJSON feature, flattened to one JSON object. Returns
+ * ST_END after the last.
+ */
+STATUS features_next(FeatureReader *r, TextReader *text, Record *out_record);
 
 /* ---- jsonl.c ---- */
 
 typedef struct JsonReader JsonReader;
 
-/* Field i of each record is the value of key i in `keys`, to which the reader adds the keys that it meets. */
+/*
+ * Creates a parser of JSON objects. Field i of each record is the value of key i in `keys`, to which the parser adds
+ * the keys that it meets.
+ */
 STATUS jsonl_open(Ctx *cx, NameSet *keys, JsonReader **out_reader);
+/* Frees a parser, which may be NULL. */
 void jsonl_free(JsonReader *j);
-STATUS jsonl_parse(JsonReader *j, Record *record); /* sets the fields from the raw text */
+/* Parses record->raw, which must be one JSON object, and sets the record's fields. */
+STATUS jsonl_parse(JsonReader *j, Record *record);
 
 #endif

@@ -15,13 +15,20 @@ typedef struct ImportWanted {
     const char *key; /* in JSON */
 } ImportWanted;
 
-/* The arguments must outlive the reader. The caller frees *out_records, also after a failure. */
+/*
+ * Opens a file to read the wanted fields. It is JSON if it begins with "{", and otherwise CSV. The arguments must
+ * outlive the reader. The caller frees *out_records, also after a failure.
+ */
 STATUS import_records_open(Ctx *cx, const ImportSource *source, const ImportWanted *wanted, uint32_t n_wanted,
                            ImportRecords **out_records);
+/* Frees a reader, which may be NULL. */
 void import_records_free(ImportRecords *r);
-/* One text for each wanted field, valid until the next call; empty if it is missing. ST_END after the last whole record. */
+/*
+ * Reads the next record and stores one text for each wanted field, valid until the next call and empty if the field is
+ * missing. Returns ST_END after the last whole record.
+ */
 STATUS import_records_next(ImportRecords *r, Str *out_fields);
-/* After ST_END: did the file end within a record? */
+/* Returns whether the file ended within a record. It is meaningful after ST_END. */
 bool import_records_were_cut(const ImportRecords *r);
 
 #endif

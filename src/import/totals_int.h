@@ -1,8 +1,8 @@
 /*
  * import/totals_int.h: rows that sum up other rows.
  *
- * A *stated* total is one that a workbook leaves no doubt about. rows.c leaves it out, wherever it stands. The *tail* is
- * what may be no data at the end of a file: other totals, notes below any total, and rows below a declared table.
+ * A *stated* total is one that a workbook leaves no doubt about. rows.c leaves it out, wherever it stands. The *tail*
+ * is what may be no data at the end of a file: other totals, notes below any total, and rows below a declared table.
  */
 #ifndef RDB_IMPORT_TOTALS_INT_H
 #define RDB_IMPORT_TOTALS_INT_H
@@ -22,12 +22,16 @@ typedef struct Totals {
     uint64_t last_stated;      /* the stated totals above that row */
 } Totals;
 
-bool totals_is_possible(const Import *im, const Record *record); /* by its first word or a formula */
+/* Returns whether the row may be a total, judging by its first word or a formula. */
+bool totals_is_possible(const Import *im, const Record *record);
+/* Returns whether the workbook leaves no doubt that the row is a total. With --footer 0 it returns false. */
 bool totals_is_stated(const Import *im, const Record *record);
 /* Lowers the number of rows above the footer by the stated totals among them. It may take a pass. */
 STATUS totals_lower_limit(Import *im, uint64_t *io_limit);
 
-void totals_note(Import *im, Totals *t, const Record *record); /* for each row that rows_next delivers */
-STATUS totals_check(Import *im, const Totals *t);              /* after the last: asks about a tail */
+/* Updates `t` with a row, to track where the tail begins. It is called for each row that rows_next delivers. */
+void totals_note(Import *im, Totals *t, const Record *record);
+/* Fails, with a hint to use --footer, if the file has a tail. It runs after the last row. */
+STATUS totals_check(Import *im, const Totals *t);
 
 #endif

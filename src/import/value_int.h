@@ -58,6 +58,7 @@ typedef uint64_t Traits;
 #define CLASS_TRAITS (HAS(DECIMAL_POINT) - 1)
 STATIC_ASSERT(TRAIT_COUNT <= 64, "a set of traits is one word");
 
+/* Returns the lowest-numbered trait of a set, which must not be empty. */
 static inline Trait lowest_trait(Traits traits)
 {
     return (Trait)__builtin_ctzll(traits);
@@ -65,17 +66,21 @@ static inline Trait lowest_trait(Traits traits)
 
 /* ---- value.c ---- */
 
-/* 0 for NULL and for white space. */
+/* Returns the traits of a field's value, or 0 for NULL and for white space. */
 Traits field_traits(const Field *field, const ImportOptions *options);
-bool field_is_null(const Field *field, const ImportOptions *options); /* by its kind or by --null */
-bool looks_missing(Str text);                                         /* n/a, NULL, - and the like */
-bool may_mean_null(Str text); /* these and rarer words, which decide nothing but advice */
-/* Whether `word` is among the `words`, each of which is followed by a space. ASCII case does not matter. */
+/* Returns whether the field is NULL, by its kind or because --null names its text. */
+bool field_is_null(const Field *field, const ImportOptions *options);
+/* Returns whether `text` is a common word for a missing value, such as n/a, NULL or "-". */
+bool looks_missing(Str text);
+/* Returns whether `text` is a common or a rarer word for a missing value. The answer is used only for advice. */
+bool may_mean_null(Str text);
+/* Returns whether `word` is among the `words`, each of which is followed by a space. ASCII case does not matter. */
 bool is_one_of(Str word, const char *words);
 
 /* ---- units.c ---- */
 
-bool looks_like_unit(Str text); /* kg, m/s, [%] and the like, but no single letter */
+/* Returns whether `text` is a unit of measure, such as kg, m/s or [%]. A single letter does not count. */
+bool looks_like_unit(Str text);
 
 /* ---- number.c ---- */
 
@@ -92,11 +97,18 @@ typedef struct Number {
 
 /* Reads a number with `mark` ('.' or ',') before its decimals; the other of the two may separate thousands. */
 bool number_read(Str text, char mark, Number *out_number);
-Traits number_traits(Str text, char mark); /* `mark` 0: either. 0 if it is no number */
+/*
+ * Returns the traits of `text` as a number with the decimal mark `mark`, or 0 if it is none. A `mark` of 0 allows both.
+ */
+Traits number_traits(Str text, char mark);
+/* Returns whether `text` spells NaN or an infinity. */
 bool number_is_not_finite(Str text);
-void number_put(const Number *n, StrBuf *out);        /* as SQL reads it */
-int32_t number_scale(const Number *n);                /* decimals up to the last that is not 0; -2 for 1200 */
-bool number_fits_float(const Number *n, bool single); /* it is the same again when rounded to its own digits */
+/* Appends the number in SQL syntax, with a decimal point and without group separators. */
+void number_put(const Number *n, StrBuf *out);
+/* Returns the number of decimals up to the last digit that is not 0. That is -2 for 1200, and INT32_MIN for zero. */
+int32_t number_scale(const Number *n);
+/* Returns whether the number's digits survive a round trip through double precision, or with `single` through real. */
+bool number_fits_float(const Number *n, bool single);
 
 /* ---- date.c ---- */
 
@@ -110,7 +122,9 @@ typedef struct DateTime {
 
 /* Reads a date, a date with a time, or a time. `order` applies where the text does not show its own. */
 bool date_read(Str text, ImportDateOrder order, DateTime *out_date);
-Traits date_traits(Str text, ImportDateOrder order); /* 0 if it is none; `order` places a short year */
-void date_put(const DateTime *d, StrBuf *out);       /* in ISO 8601 */
+/* Returns the traits of `text` as a date or time, or 0 if it is none. `order` tells where a two-digit year stands. */
+Traits date_traits(Str text, ImportDateOrder order);
+/* Appends the date or time in ISO 8601 format. */
+void date_put(const DateTime *d, StrBuf *out);
 
 #endif

@@ -23,8 +23,12 @@ enum {
     MARKS_OF_FORMULAS = MARK_SUM | MARK_SUBTOTAL | MARK_SUMMARY,
 };
 
-/* These two return 0 for a file that is no workbook. */
+/* Returns the MARK_ flags of a row, or 0 if the file is not a workbook. */
 unsigned marks_of(const Content *c, const Record *row);
-uint64_t marks_table_end(const Content *c, const Record *first_row); /* the last line of the table that begins so */
+/*
+ * Returns the last line of the declared table that begins with `first_row`, or 0 if there is none or the file is not a
+ * workbook.
+ */
+uint64_t marks_table_end(const Content *c, const Record *first_row);
 
 #endif

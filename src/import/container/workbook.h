@@ -1,5 +1,6 @@
 /*
- * import/container/workbook.h: an .xlsx workbook (ECMA-376, SpreadsheetML), which is a ZIP archive of XML parts. Private.
+ * import/container/workbook.h: an .xlsx workbook (ECMA-376, SpreadsheetML), which is a ZIP archive of XML parts.
+ * Private.
  *
  * Key idea: a sheet is turned into delimited text with one line for each of its rows, so titles, headers and types are
  * found as in any other file. Strings and dates stand in quotes and numbers do not, so a cell keeps its type
@@ -40,15 +41,29 @@ struct Part {
     Status status;
 };
 
-/* The first four members are set. Call xlsx_done even if this fails. */
+/*
+ * Opens the XML part at `path` in the archive for parsing. The first four members of `p` must be set. The caller must
+ * call xlsx_done even if this fails.
+ */
 STATUS xlsx_open(Part *p, ZipArchive *a, const char *path);
-STATUS xlsx_step(Part *p); /* reads a few kilobytes */
+/*
+ * Parses the next few kilobytes, calling `begin` and `end` for the elements. Sets p->has_ended at the end of the part.
+ */
+STATUS xlsx_step(Part *p);
+/* Frees the parser and closes the part. */
 void xlsx_done(Part *p);
-STATUS xlsx_read(Part *p, ZipArchive *a, const char *path);               /* all three, to the end */
-Str xlsx_attribute(const Part *p, const char *name);                      /* during `begin`; empty if there is none */
-size_t xlsx_index(const Part *p, const char *attribute);                  /* SIZE_MAX if it has no valid one */
-STATUS xlsx_fail(const Part *p, const char *what);                        /* says that the workbook is damaged there */
-STATUS xlsx_number(const Part *p, Str text, uint32_t max, uint32_t *out); /* an empty text is 0 */
+/* Opens the part at `path`, parses it to its end, and closes it. */
+STATUS xlsx_read(Part *p, ZipArchive *a, const char *path);
+/*
+ * Returns an attribute of the current element, or an empty string if it has none. It may be called only during `begin`.
+ */
+Str xlsx_attribute(const Part *p, const char *name);
+/* Returns an attribute of the current element as a non-negative integer, or SIZE_MAX if it is missing or invalid. */
+size_t xlsx_index(const Part *p, const char *attribute);
+/* Fails with an error saying that the workbook is damaged, because this part has `what`. */
+STATUS xlsx_fail(const Part *p, const char *what);
+/* Parses an integer from 0 to `max`, where an empty text is 0. Any other text fails as a damaged workbook. */
+STATUS xlsx_number(const Part *p, Str text, uint32_t max, uint32_t *out);
 
 /* ---- cell.c ---- */
 
@@ -73,10 +88,17 @@ typedef struct CellFormat {
     bool is_bold;
 } CellFormat;
 
+/* Parses a number format code, such as yyyy-mm-dd or 00000, into its conditions and styles. */
 CellFormat format_of_code(Str code);
+/* Returns the style of the built-in number format `id`, which is zero unless it shows a date, a time or a duration. */
 CellStyle style_of_built_in(uint32_t id);
+/* Appends a cell's string in double quotes, with backslash escapes for quotes, backslashes and line breaks. */
 void cell_put_string(Str text, StrBuf *out);
-bool cell_put_number(Str text, const CellFormat *format, bool counts_from_1904, StrBuf *out); /* false if it is none */
+/*
+ * Appends a numeric cell as its format shows it: as a date or time, a code with leading zeros, or a plain number.
+ * Returns false if `text` is not a number.
+ */
+bool cell_put_number(Str text, const CellFormat *format, bool counts_from_1904, StrBuf *out);
 
 /* ---- formula.c ---- */
 
@@ -85,10 +107,17 @@ typedef struct CellRange {
     uint32_t left, top, right, bottom;
 } CellRange;
 
-CellRange range_take(Str *io);           /* B2:C7, $B$2, 1:3 or 3; all 0 if the text begins with none */
-uint32_t formula_title_row(Str formula); /* 2 for Plan!$A:$A,Plan!$1:$2; 0 if it names no rows */
-unsigned formula_marks(Str formula, uint32_t column, uint32_t row); /* what the formula of that cell says of its row */
-uint64_t formula_hash(Str formula, uint32_t row);                   /* the same for a copy in another row */
+/* Parses and consumes a range such as B2:C7, $B$2, 1:3 or 3 at the start of *io. Returns all zeros if there is none. */
+CellRange range_take(Str *io);
+/* Returns the last row of a print-titles formula, such as 2 for Plan!$A:$A,Plan!$1:$2, or 0 if it names no rows. */
+uint32_t formula_title_row(Str formula);
+/*
+ * Returns the MARK_ flags that the formula of the cell at `column` and `row` gives its row. The result is 0 unless the
+ * formula only aggregates other cells of its own column.
+ */
+unsigned formula_marks(Str formula, uint32_t column, uint32_t row);
+/* Returns a hash of a formula in `row` that is the same for a copy of the formula in another row. */
+uint64_t formula_hash(Str formula, uint32_t row);
 
 /* ---- workbook.c ---- */
 
@@ -127,9 +156,15 @@ struct Workbook {
     uint16_t places[SHEET_COLUMNS_MAX]; /* of each column among those, from 1; 0 = it has no value */
 };
 
-/* `sheet` is a name, a number from 1, or NULL for the only visible sheet with values. Free it even if this fails. */
+/*
+ * Reads the structure, styles and shared strings of a workbook, chooses a sheet, and finds its columns and marks.
+ * `sheet` is a name, a number from 1, or NULL for the only visible sheet with values. The caller must free the workbook
+ * even if this fails.
+ */
 STATUS workbook_open(Ctx *cx, ZipArchive *a, const char *sheet, Workbook **out_workbook);
+/* Frees a workbook, which may be NULL. */
 void workbook_free(Workbook *w);
+/* Records a declared table of the chosen sheet by its relationship id. Tables beyond SHEET_TABLES_MAX are ignored. */
 STATUS workbook_add_table(Workbook *w, Str relation);
 /* Reads a part that no value depends on, as far as it is there and sound. `path` may be NULL. */
 STATUS workbook_read_optional(Workbook *w, const char *path, PartEvent *begin, void *arg);
@@ -165,17 +200,32 @@ typedef struct SheetReader {
     bool in_views;
 } SheetReader;
 
+/* Finds out whether any cell of the sheet has a value. */
 STATUS sheet_has_value(Workbook *w, const Sheet *sheet, bool *out_has);
-STATUS sheet_find_columns(Workbook *w); /* of the chosen one; also the marks that its own part has */
+/*
+ * Reads the chosen sheet, numbers the columns that have values, and collects the marks that the sheet's own part
+ * states. Fails if there are more than IMPORT_COLUMNS_MAX such columns.
+ */
+STATUS sheet_find_columns(Workbook *w);
 /* Starts on the chosen sheet. Call sheet_done even if this fails. */
 STATUS sheet_open(SheetReader *r, Workbook *w);
-STATUS sheet_next(SheetReader *r, Str *out_text); /* valid until the next call; empty at the end */
+/* Returns the next piece of the sheet as delimited text, valid until the next call. It is empty at the end. */
+STATUS sheet_next(SheetReader *r, Str *out_text);
+/* Frees the reader's resources. Does nothing for a zeroed reader. */
 void sheet_done(SheetReader *r);
 
 /* ---- marks.c ---- */
 
-STATUS marks_add(Workbook *w, uint32_t row, uint64_t marks);    /* does nothing for row 0 */
-STATUS marks_read_setting(SheetReader *r, const char *element); /* for each element of a sheet outside its cells */
-STATUS marks_read_table(Workbook *w, size_t index);             /* after sheet_find_columns */
+/* Adds marks to a row of the chosen sheet. Does nothing for row 0. */
+STATUS marks_add(Workbook *w, uint32_t row, uint64_t marks);
+/*
+ * Records the filter, frozen pane or table that an element declares. It is called for each element outside the cells.
+ */
+STATUS marks_read_setting(SheetReader *r, const char *element);
+/*
+ * Reads the definition of the table at `index`, and marks its first row and its totals row. sheet_find_columns must
+ * have run.
+ */
+STATUS marks_read_table(Workbook *w, size_t index);
 
 #endif

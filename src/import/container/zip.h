@@ -14,15 +14,24 @@ typedef struct ZipMember {
     size_t charged_bytes;
 } ZipMember;
 
-/* The content's source and limit are set, and it outlives the archive. */
+/* Opens the content as a ZIP archive. Its source and limit must be set, and it must outlive the archive. */
 STATUS zipfile_open(Ctx *cx, const Content *content, ZipArchive **out_archive);
+/* Closes and frees an archive, which may be NULL. */
 void zipfile_free(ZipArchive *a);
-bool zipfile_find(const ZipArchive *a, const char *name, uint64_t *out_index); /* ASCII case does not matter */
-/* The member of that name; for NULL the only one that is neither a folder nor hidden. The name lives with the archive. */
+/* Looks up a member by name, and returns whether it exists. Without an exact match, ASCII case is ignored. */
+bool zipfile_find(const ZipArchive *a, const char *name, uint64_t *out_index);
+/*
+ * Finds the member called `name` or, for NULL, the only one that is neither a folder nor hidden. Otherwise fails and
+ * lists the choices. *out_name lives as long as the archive.
+ */
 STATUS zipfile_choose(ZipArchive *a, const char *name, uint64_t *out_index, const char **out_name);
 
-/* Fails with 54000 if the member is beyond the content's limit. Call zipfile_member_done even then. */
+/*
+ * Opens the member at `index` for reading. Fails with 54000 if it is larger than the content's limit. The caller must
+ * call zipfile_member_done even then.
+ */
 STATUS zipfile_member_open(ZipMember *m, ZipArchive *a, uint64_t index);
+/* Closes the member if it is open. */
 void zipfile_member_done(ZipMember *m);
 /* Fills `out` unless the member ends. Its checksum is verified at the end. */
 STATUS zipfile_member_read(ZipMember *m, char *out, size_t room_bytes, size_t *out_bytes);
