@@ -25,17 +25,20 @@ typedef struct FrameHeader {
 } FrameHeader;
 STATIC_ASSERT(sizeof(FrameHeader) == FRAME_HEADER_BYTES, "wire format");
 
+/* Returns the total length of the parts. */
 size_t frame_payload_bytes(const Str *parts, unsigned part_count);
 /* Appends a whole frame, or nothing if memory is short. */
 MUST_CHECK bool frame_append(StrBuf *out, FrameType type, uint8_t kind, const Str *parts, unsigned part_count);
-/* Fails with 08P01 if the payload is longer than `len_max`. Unknown types are the caller's to pass over. */
+/*
+ * Decodes a frame header. Fails with 08P01 if the payload is longer than `len_max`. The caller must skip unknown types.
+ */
 STATUS frame_header_read(const char *bytes, size_t len_max, Error *err, FrameHeader *out_header);
 
 typedef struct Terms {
     unsigned count;
     PeerTerm at[PEER_TERMS_MAX + 1];
 } Terms;
-/* The caller's terms, and the version of this protocol. */
+/* Sets `terms` to the version of this protocol, followed by the `count` given terms. */
 void terms_init(Terms *terms, const PeerTerm *given, unsigned count);
 /* Fails with 08004 and names the first term on which the two disagree. */
 STATUS terms_agree(const Terms *own, const Terms *other, Error *err);
@@ -52,10 +55,14 @@ typedef struct Hello {
     Terms terms;
     Route route;
 } Hello;
+/* Appends the payload of a HELLO frame. */
 void hello_write(const char *service, const char *address, const Terms *terms, Route route, StrBuf *out);
-STATUS hello_read(Str payload, Error *err, Hello *out_hello); /* 08P01 */
+/* Decodes the payload of a HELLO frame. Fails with 08P01 if it is malformed. */
+STATUS hello_read(Str payload, Error *err, Hello *out_hello);
 
-/* `is_removal` tells the other side that it is refused because it was removed. */
+/*
+ * Appends the payload of an ERROR frame. `is_removal` tells the other side that it is refused because it was removed.
+ */
 void failure_write(const Error *failure, bool is_removal, StrBuf *out);
 /* Records the failure in `err` and returns its status; 08P01 if the payload is none. */
 Status failure_read(Str payload, Error *err, bool *out_is_removal);

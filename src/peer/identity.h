@@ -1,9 +1,9 @@
 /*
  * peer/identity.h: who a node is: its key, its certificate, and the cluster's own certificate authority.
  *
- * The first node makes the authority. Every member holds its key, because any of them may be the leader that admits the next
- * node. A node's certificate names the cluster and the node. Certificates do not expire, and no clock is read to check them.
- * Keys are Ed25519, drawn from os_random_bytes, so a simulated run is a function of its seed.
+ * The first node makes the authority. Every member holds its key, because any of them may be the leader that admits the
+ * next node. A node's certificate names the cluster and the node. Certificates do not expire, and no clock is read to
+ * check them. Keys are Ed25519, drawn from os_random_bytes, so a simulated run is a function of its seed.
  */
 #ifndef RDB_PEER_IDENTITY_H
 #define RDB_PEER_IDENTITY_H
@@ -28,8 +28,10 @@ enum {
 typedef struct PeerDigest {
     uint8_t bytes[32];
 } PeerDigest;
+/* Returns the SHA-256 digest of `bytes`. */
 PeerDigest peer_digest(Str bytes);
-bool peer_digest_equals(PeerDigest a, PeerDigest b); /* in constant time */
+/* Returns whether two digests are equal. It compares in constant time. */
+bool peer_digest_equals(PeerDigest a, PeerDigest b);
 
 typedef struct PeerContact {
     NodeId node;
@@ -65,7 +67,7 @@ STATUS peer_identity_load(Vfs *vfs, Error *err, PeerIdentity *out_identity);
 /* Replaces that file, atomically and durably. */
 STATUS peer_identity_save(Vfs *vfs, const PeerIdentity *identity, Error *err);
 
-/* The cluster's id as 32 hexadecimal digits. */
+/* Writes the cluster's id as 32 hexadecimal digits. */
 void peer_cluster_text(const PeerIdentity *identity, char out_text[PEER_CLUSTER_TEXT_BYTES]);
 
 /* ---- for joining ---- */
@@ -73,7 +75,7 @@ void peer_cluster_text(const PeerIdentity *identity, char out_text[PEER_CLUSTER_
 typedef struct PeerPublicKey {
     uint8_t bytes[PEER_KEY_BYTES];
 } PeerPublicKey;
-/* The authority is known by the public half of its key, which a token pins. */
+/* Derives the public key from a private key. A join token identifies the authority by its public key. */
 STATUS peer_public_key(const uint8_t key[PEER_KEY_BYTES], Error *err, PeerPublicKey *out_public);
 /* Signs a certificate that makes the owner of the public key that node of the issuer's cluster. */
 STATUS peer_certify(const PeerIdentity *issuer, NodeId node, const PeerPublicKey *public_key, Error *err,

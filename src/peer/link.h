@@ -1,8 +1,8 @@
 /*
  * peer/link.h: authenticated connections of bytes, as sockets with TLS and the simulated network both give them.
  *
- * An Endpoint is a node's place on the network, and a Link one connection. Only the calls that say so wait. A link belongs to
- * one thread at a time, and may outlive its endpoint unless it is watched.
+ * An Endpoint is a node's place on the network, and a Link one connection. Only the calls that say so wait. A link
+ * belongs to one thread at a time, and may outlive its endpoint unless it is watched.
  */
 #ifndef RDB_PEER_LINK_H
 #define RDB_PEER_LINK_H
@@ -16,8 +16,10 @@ typedef struct HostPort {
     char host[256];
     uint16_t port;
 } HostPort;
+/* Parses "HOST:PORT" or "[IPV6]:PORT" without resolving the host. Fails and says what is wrong if it is malformed. */
 STATUS host_port_parse(const char *address, Error *err, HostPort *out_parsed);
-bool host_is_wildcard(const char *host); /* "*", "0.0.0.0" or "::" */
+/* Returns whether `host` stands for all interfaces: "*", "0.0.0.0" or "::". */
+bool host_is_wildcard(const char *host);
 
 typedef struct LinkOps LinkOps;
 
@@ -87,14 +89,18 @@ struct LinkOps {
     void (*note_events)(Link *link, LinkEvents events);
 };
 
+/* Creates an endpoint that uses TCP sockets with TLS. It does not listen yet. */
 STATUS socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint);
+/* Creates an endpoint on the simulated host options->host. It does not listen yet. */
 STATUS simnet_endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint);
 
+/* Creates an endpoint: a simulated one if options->host is set, and otherwise one with sockets. */
 static inline STATUS endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint)
 {
     return (options->host != NULL ? simnet_endpoint_new : socket_endpoint_new)(options, err, out_endpoint);
 }
 
+/* Closes and frees a link, which may be NULL. */
 static inline void link_close(Link *link)
 {
     if (link != NULL) {
@@ -103,6 +109,7 @@ static inline void link_close(Link *link)
 }
 
 #define LINK_FOREIGN_TEXT "its certificate was not issued by this cluster"
+/* Fails with 08004, saying that the other side's certificate was not issued by this cluster. */
 static inline Status link_foreign(Error *err)
 {
     return err_set(err, ST_SQLSERVER_REJECTED_ESTABLISHMENT_OF_SQLCONNECTION, LINK_FOREIGN_TEXT);

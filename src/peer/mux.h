@@ -1,9 +1,9 @@
 /*
- * peer/mux.h: many *mux streams* on one connection. A mux stream carries pieces in order and in both directions, as a stream
- * does, but has no socket and no thread of its own.
+ * peer/mux.h: many *mux streams* on one connection. A mux stream carries pieces in order and in both directions, as a
+ * stream does, but has no socket and no thread of its own.
  *
- * Key idea: no thread stands between the connection and its users. At the dialing end, one of the threads that wait for a
- * piece reads for all. At the serving end, the worker that has read a piece serves it.
+ * Key idea: no thread stands between the connection and its users. At the dialing end, one of the threads that wait for
+ * a piece reads for all. At the serving end, the worker that has read a piece serves it.
  *
  * M1  An end sends only what the other has given it credit for. So a mux stream that nobody reads holds up no other.
  * M2  While mux streams are served, another worker watches the connection. So a mux stream that waits holds up no other.
@@ -23,12 +23,19 @@ typedef struct MuxStream MuxStream;
 /* ---- either end; one thread at a time unless stated ---- */
 
 /*
- * Like peer_stream_send and peer_stream_receive, without a time limit. After an interrupted receive the mux stream is still
- * good; after any other failure it can only be closed.
+ * Sends one piece, the concatenation of `parts`, waiting for credit without a time limit. After a failure the mux
+ * stream can only be closed.
  */
 STATUS mux_stream_send(Ctx *cx, MuxStream *c, const Str *parts, unsigned part_count);
+/*
+ * Waits without a time limit for the next piece, which is valid until the next receive. After an interrupt it may be
+ * called again. After any other failure the mux stream can only be closed.
+ */
 STATUS mux_stream_receive(Ctx *cx, MuxStream *c, Str *out_piece);
-/* Pieces may still be unread. Any thread, and no waiting. */
+/*
+ * Returns whether the mux stream has ended, although pieces may still be unread. Any thread may call it; it does not
+ * wait.
+ */
 bool mux_stream_has_ended(MuxStream *c);
 
 /* ---- the dialing end ---- */
@@ -38,14 +45,16 @@ bool mux_stream_has_ended(MuxStream *c);
  * functions of a Mux are for any thread.
  */
 STATUS mux_new(PeerStream *s, Error *err, Mux **out_mux);
-void mux_free(Mux *m); /* its mux streams are closed; NULL is allowed */
+/* Closes the connection and frees the Mux, which may be NULL. Its mux streams must have been closed. */
+void mux_free(Mux *m);
 /*
- * Reads and writes what is due, without waiting. Call it a few times a second, for the times in which no mux stream waits.
- * False: the connection has broken.
+ * Reads and writes what is due, without waiting. Call it a few times a second, for the times in which no mux stream
+ * waits. False: the connection has broken.
  */
 bool mux_tend(Mux *m);
 /* Returns when the other end has accepted the mux stream; 08006 if it does not. */
 STATUS mux_stream_open(Ctx *cx, Mux *m, MuxStream **out_stream);
+/* Closes and frees a mux stream at the dialing end, and tells the other end. */
 void mux_stream_close(MuxStream *c);
 
 /* ---- the serving end ---- */
@@ -62,8 +71,9 @@ typedef struct MuxService {
 } MuxService;
 
 /*
- * For a PeerHandler: takes the stream's connection and its watch, and serves mux streams until the connection ends or `cx`
- * is interrupted. All are closed when it returns. The workers have the interrupts of `cx`.
+ * Serves mux streams on the connection of `s` until it ends or `cx` is interrupted. It is called by a PeerHandler, and
+ * takes over the stream's connection and watch. All mux streams are closed when it returns. The workers have the
+ * interrupts of `cx`.
  */
 STATUS mux_serve(Ctx *cx, PeerStream *s, const MuxService *service);
 /* Ends the mux stream as if the dialer had closed it. Any thread. */

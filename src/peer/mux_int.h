@@ -80,25 +80,36 @@ struct Mux {
 
 /* ---- mux.c ---- */
 
+/* Releases the mutex, and then wakes the threads whose wakeups were deferred while it was held. */
 void mux_unlock(Mux *m);
 /* Appends a header to `queued`, with room for its payload. False: the connection has broken. */
 bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t stream, size_t bytes);
-/* Reads and writes what the link allows, or leaves that to the thread that does so now. Releases the mutex meanwhile. */
+/*
+ * Reads and writes what the link allows, or leaves that to the thread that does so now. Releases the mutex meanwhile.
+ */
 void mux_transfer_locked(Mux *m);
 /* Waits for an event of the link, and transfers. Releases the mutex meanwhile. */
 void mux_poll_locked(Mux *m, int64_t timeout_us);
-/* For a thread that goes away: wakes another for the mux streams that are ready, or to poll in its place. */
+/* Wakes another thread to serve the ready mux streams, or to poll in place of the caller, which is leaving. */
 void mux_hand_over_locked(Mux *m);
-/* Like mux_tend. */
+/*
+ * Checks the connection for silence. At the dialing end, if no thread polls, it also transfers what is due without
+ * waiting.
+ */
 void mux_tend_locked(Mux *m);
+/* Marks the connection as broken if its watch says that the other node is silent. */
 void mux_check_silence_locked(Mux *m);
+/* Ends all mux streams, and stops accepting new ones. */
 void mux_end_streams_locked(Mux *m);
+/* Marks a mux stream as ended, and notifies its user. */
 void mux_end_stream_locked(MuxStream *c);
 
 /* ---- mux_stream.c ---- */
 
-MuxStream *mux_stream_new_locked(Mux *m, uint64_t number); /* NULL: no memory, or too many */
-void mux_stream_close_locked(MuxStream *c);                /* releases the mutex meanwhile */
+/* Creates and registers the mux stream `number`. Returns NULL if memory runs out or there are too many. */
+MuxStream *mux_stream_new_locked(Mux *m, uint64_t number);
+/* Frees a mux stream and sends MUX_CLOSE for it. Releases the mutex meanwhile. */
+void mux_stream_close_locked(MuxStream *c);
 /* Frees the last piece if it was large. For the mux stream's user. */
 void mux_stream_drop_piece(MuxStream *c);
 

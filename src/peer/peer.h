@@ -1,12 +1,14 @@
 /*
- * peer/peer.h: how the nodes of a cluster talk to each other. Each node has one port, and every connection has mutual TLS.
+ * peer/peer.h: how the nodes of a cluster talk to each other. Each node has one port, and every connection has mutual
+ * TLS.
  *
- * There are three kinds of traffic:
- *  - *Messages* go to a node id and may be lost. One thread, the *poller* (the Raft thread), sends and receives them itself.
- *  - A *stream* is a connection of its own to a named service. Its calls block, and the service runs on a thread of its own.
- *  - A stream can be *detached*: its socket and TLS then belong to the caller, for relayed clients.
+ * There are three kinds of traffic:  - *Messages* go to a node id and may be lost. One thread, the *poller* (the Raft
+ * thread), sends and receives them itself.  - A *stream* is a connection of its own to a named service. Its calls
+ * block, and the service runs on a thread of its own.  - A stream can be *detached*: its socket and TLS then belong to
+ * the caller, for relayed clients.
  *
- * A node with replicas of several groups has a Peers for each. They share the port and the certificate through a PeerHub.
+ * A node with replicas of several groups has a Peers for each. They share the port and the certificate through a
+ * PeerHub.
  *
  * With a SimHost (peer/simnet.h) the same code runs on a simulated network under sched_run, without TLS.
  *
@@ -41,12 +43,16 @@ typedef struct PeerStream PeerStream;
 typedef struct SimHost SimHost;
 typedef struct Tls Tls;
 
-/* Checks "HOST:PORT" or "[IPV6]:PORT", where HOST is a name or an IPv4 address. Fails with 22023 and says what is wrong. */
+/*
+ * Checks "HOST:PORT" or "[IPV6]:PORT", where HOST is a name or an IPv4 address. Fails with 22023 and says what is
+ * wrong.
+ */
 STATUS peer_address_check(const char *address, Error *err);
 
 /*
- * Something that nodes must agree on, such as the format of the log. Two nodes agree if each can read the version that the
- * other uses. A term that only one of them knows is ignored. So a newer program joins a cluster while it uses the old version.
+ * Something that nodes must agree on, such as the format of the log. Two nodes agree if each can read the version that
+ * the other uses. A term that only one of them knows is ignored. So a newer program joins a cluster while it uses the
+ * old version.
  */
 typedef struct PeerTerm {
     char name[32];
@@ -83,7 +89,10 @@ typedef struct PeersConfig {
 
 /* Listens at once. ST_OBJECT_IN_USE if the port is taken. Messages wait in their sockets until somebody polls. */
 STATUS peers_open(const PeersConfig *config, Error *err, Peers **out_peers);
-/* Interrupts the services and waits for them. Nobody may poll, and streams that this node opened must be closed. NULL is allowed. */
+/*
+ * Interrupts the services and waits for them. Nobody may poll, and streams that this node opened must be closed. NULL
+ * is allowed.
+ */
 void peers_close(Peers *p);
 
 /* Replaces the terms for the connections to come, also those of tenants. Any thread. */
@@ -91,24 +100,30 @@ void peers_set_terms(Peers *p, const PeerTerm *terms, unsigned term_count);
 
 /* ---- nodes; any thread ---- */
 
+/* Returns the id of this node. */
 NodeId peers_self(const Peers *p);
+/* Returns the address that this node advertises. */
 const char *peers_address(const Peers *p);
+/* Returns the identity of this node. */
 const PeerIdentity *peers_identity(const Peers *p);
 /*
- * Says where a node is. A node that connects tells its own address, and that one then counts instead. So a node can answer a
- * leader that it has not yet heard of. Fails with 22023 for a bad address, and with 54000 beyond PEER_NODES_MAX.
+ * Says where a node is. A node that connects tells its own address, and that one then counts instead. So a node can
+ * answer a leader that it has not yet heard of. Fails with 22023 for a bad address, and with 54000 beyond
+ * PEER_NODES_MAX.
  */
 STATUS peers_set_address(Peers *p, NodeId node, const char *address, Error *err);
 /* Copies the addresses of up to `max` other nodes, in the order of their ids. Returns how many. */
 unsigned peers_list(Peers *p, PeerContact *out_contacts, unsigned max);
 /*
- * Refuses the node for ever, and ends its connections. Call it when the removal is committed; ids are never used again. It does
- * not wait: another thread writes the file. Calling it again, or for this node itself, does nothing.
+ * Refuses the node for ever, and ends its connections. Call it when the removal is committed; ids are never used again.
+ * It does not wait: another thread writes the file. Calling it again, or for this node itself, does nothing.
  */
 void peers_remove(Peers *p, NodeId node);
+/* Returns whether the node is known to have been removed from the cluster. */
 bool peers_is_removed(Peers *p, NodeId node);
-/* The removed ids as bytes, and peers_remove for each of them: a base copy passes them on. */
+/* Appends the ids of all removed nodes as bytes, so that a base copy can pass them on. */
 void peers_export_removed(Peers *p, StrBuf *out);
+/* Calls peers_remove for each id in the output of peers_export_removed. */
 void peers_import_removed(Peers *p, Str ids);
 
 typedef struct PeerStats {
@@ -120,18 +135,23 @@ typedef struct PeerStats {
     uint64_t distrusted;      /* has rejected this node's certificate */
     uint64_t foreign_members; /* has said that it is a member of another cluster, which nothing proves */
 } PeerStats;
+/* Returns the current counters of traffic and connections. */
 PeerStats peers_stats(Peers *p);
 
 /* ---- messages; only the poller, which may be another thread after the last one has stopped ---- */
 
 /*
- * Queues one message, the concatenation of `parts`, which are copied. `kind` is the caller's; a receiver should ignore kinds
- * that it does not know. Connects in the background if necessary. Returns false if the message was dropped at once: the node
- * is unknown, removed or just now unreachable, or its queue is full.
+ * Queues one message, the concatenation of `parts`, which are copied. `kind` is the caller's; a receiver should ignore
+ * kinds that it does not know. Connects in the background if necessary. Returns false if the message was dropped at
+ * once: the node is unknown, removed or just now unreachable, or its queue is full.
  */
 bool peers_send(Peers *p, NodeId to, uint8_t kind, const Str *parts, unsigned part_count);
-/* Writes what the sockets take now. Call it before a sync, so that the others work meanwhile. peers_poll writes the rest. */
+/*
+ * Writes what the sockets take now. Call it before a sync, so that the others work meanwhile. peers_poll writes the
+ * rest.
+ */
 void peers_flush(Peers *p);
+/* Returns how many bytes of messages are queued for the node, or 0 if it is unknown. */
 size_t peers_queued_bytes(Peers *p, NodeId to);
 
 typedef struct PeerReceiver {
@@ -143,18 +163,23 @@ typedef struct PeerReceiver {
 } PeerReceiver;
 
 /*
- * Flushes, waits until something arrives, peers_wake is called or the timeout has passed, and delivers what has arrived. It may
- * return early with nothing. A timeout of 0 does not wait. Call it at least a few times a second: it also sends the keepalives.
+ * Flushes, waits until something arrives, peers_wake is called or the timeout has passed, and delivers what has
+ * arrived. It may return early with nothing. A timeout of 0 does not wait. Call it at least a few times a second: it
+ * also sends the keepalives.
  */
 void peers_poll(Peers *p, int64_t timeout_us, const PeerReceiver *receiver);
-/* Any thread. Ends the poller's wait, or its next one. Costs no system call while the poller is not waiting. */
+/*
+ * Ends the poller's current wait, or its next one. Any thread may call it. It makes no system call unless the poller
+ * waits.
+ */
 void peers_wake(Peers *p);
 
 /* ---- streams ---- */
 
 /*
- * Serves one stream, on a thread of its own. `cx` is interrupted when the service is withdrawn. If the handler fails, the other
- * side's next receive fails with the same status, message, detail and hint. The stream is closed after the handler returns.
+ * Serves one stream, on a thread of its own. `cx` is interrupted when the service is withdrawn. If the handler fails,
+ * the other side's next receive fails with the same status, message, detail and hint. The stream is closed after the
+ * handler returns.
  */
 typedef Status PeerHandler(void *arg, Ctx *cx, PeerStream *stream);
 
@@ -179,9 +204,13 @@ void peers_withdraw(Peers *p, const char *name);
  * In all three cases the handler has seen no request.
  */
 STATUS peer_stream_open(Ctx *cx, Peers *p, NodeId to, const char *service, int64_t timeout_us, PeerStream **out_stream);
-void peer_stream_close(PeerStream *s);        /* NULL is allowed */
-NodeId peer_stream_node(const PeerStream *s); /* the other side; 0 for a guest */
-/* Negative: no limit. A handler's stream starts with 30 seconds. */
+/* Closes and frees a stream, which may be NULL. */
+void peer_stream_close(PeerStream *s);
+/* Returns the id of the node at the other end, or 0 for a guest. */
+NodeId peer_stream_node(const PeerStream *s);
+/*
+ * Sets the time limit of each send and receive; a negative value means none. A handler's stream starts with 30 seconds.
+ */
 void peer_stream_set_timeout(PeerStream *s, int64_t timeout_us);
 
 /* For a stream without a time limit: what ends its waits instead. */
@@ -191,38 +220,51 @@ typedef struct PeerWatch {
     int64_t slice_us;
     WaitEvent event;
 } PeerWatch;
+/* Sets the callback that ends the stream's waits when the other node is silent. `watch` is copied. */
 void peer_stream_watch(PeerStream *s, const PeerWatch *watch);
-/* Has the other side hung up? Pieces may still be unread. Any thread, and no waiting; not for a stream that was detached. */
+/*
+ * Returns whether the other side has closed the connection, although pieces may still be unread. Any thread may call
+ * it, and it does not wait. The stream must not have been detached.
+ */
 bool peer_stream_has_ended(const PeerStream *s);
 
 /* Sends one piece, the concatenation of `parts`. 08006 if the connection breaks or the time is up. */
 STATUS peer_stream_send(Ctx *cx, PeerStream *s, const Str *parts, unsigned part_count);
 /*
- * Receives one piece, which is valid until the next receive. 08006 if the connection ends or the time is up; otherwise the error
- * of the other side's handler. After an interrupt it may be called again; after any other failure the stream can
- * only be closed.
+ * Receives one piece, which is valid until the next receive. 08006 if the connection ends or the time is up; otherwise
+ * the error of the other side's handler. After an interrupt it may be called again; after any other failure the stream
+ * can only be closed.
  */
 STATUS peer_stream_receive(Ctx *cx, PeerStream *s, Str *out_piece);
 
-/* Opens a stream, sends `request`, appends one piece to `answer`, and closes. After 08006 the request may have been carried out. */
+/*
+ * Opens a stream, sends `request`, appends one piece to `answer`, and closes. After 08006 the request may have been
+ * carried out.
+ */
 STATUS peers_call(Ctx *cx, Peers *p, NodeId to, const char *service, Str request, int64_t timeout_us, StrBuf *answer);
 
 /*
- * Hands the connection over; either side, between two pieces. The caller gets a non-blocking socket and its open Tls, and ends
- * them with tls_free, then net_close. The Tls may hold bytes that have arrived already, so read before waiting. It is charged to
- * PeersConfig.budget, and may outlive the Peers. The stream must still be closed. 0A000 on the simulated network.
+ * Hands the connection over; either side, between two pieces. The caller gets a non-blocking socket and its open Tls,
+ * and ends them with tls_free, then net_close. The Tls may hold bytes that have arrived already, so read before
+ * waiting. It is charged to PeersConfig.budget, and may outlive the Peers. The stream must still be closed. 0A000 on
+ * the simulated network.
  */
 STATUS peer_stream_detach(PeerStream *s, Error *err, int *out_fd, Tls **out_tls);
 
 /* ---- several Peers behind one port ---- */
 
 /*
- * The hub outlives the Peers that owns the port. While the port has no owner, the tenants keep their connections and
- * can open new ones with the last owner's certificate, but they accept none.
+ * Creates a hub, through which several Peers share one port. It outlives the Peers that owns the port. While the port
+ * has no owner, the tenants keep their connections and can open new ones with the last owner's certificate, but they
+ * accept none.
  */
 STATUS peer_hub_new(Budget *budget, Error *err, PeerHub **out_hub);
-void peer_hub_free(PeerHub *hub); /* its Peers and streams are closed; NULL is allowed */
-/* Like peer_stream_open, to a service of the tenant, or with 0 of the owner, at that address. The caller needs no such tenant. */
+/* Frees a hub, which may be NULL. Its Peers and streams must have been closed. */
+void peer_hub_free(PeerHub *hub);
+/*
+ * Opens a stream, as peer_stream_open does, to a service of `tenant` at `address`. Tenant 0 is the owner of the port.
+ * The calling node need not have such a tenant itself.
+ */
 STATUS peer_hub_open_stream(Ctx *cx, PeerHub *hub, const char *address, uint32_t tenant, const char *service,
                             int64_t timeout_us, PeerStream **out_stream);
 
@@ -237,10 +279,13 @@ typedef struct PeerVisit {
     unsigned term_count;
     SimHost *host;
 } PeerVisit;
-/* Like peer_stream_open, without a Peers, to a service that admits outsiders. The stream is charged to the budget of `cx`. */
+/*
+ * Opens a stream to a member's service that admits outsiders. It works like peer_stream_open, but needs no Peers. The
+ * stream is charged to the budget of `cx`.
+ */
 STATUS peer_stream_visit(Ctx *cx, const PeerVisit *visit, const char *service, int64_t timeout_us,
                          PeerStream **out_stream);
-/* Is this the 08001 of a node that has shown the certificate of another authority? */
+/* Returns whether `err` is the 08001 for a node that has shown a certificate of another authority. */
 bool peer_error_is_foreign(const Error *err);
 
 #endif

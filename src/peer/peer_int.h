@@ -122,11 +122,13 @@ struct PeerStream {
     bool was_told_removal;
 };
 
+/* Adds `n` to a statistics counter. */
 static inline void peers_count(_Atomic uint64_t *counter, uint64_t n)
 {
     atomic_fetch_add_explicit(counter, n, memory_order_relaxed); /* relaxed: statistics */
 }
 
+/* Asks a worker to terminate, and wakes it. */
 static inline void worker_interrupt(Worker *w)
 {
     atomic_fetch_or(&w->intr, INTR_TERMINATE);
@@ -135,48 +137,72 @@ static inline void worker_interrupt(Worker *w)
 
 /* ---- peers.c ---- */
 
-Node *peers_find(Peers *p, NodeId id); /* with the mutex, or on the poller */
+/* Returns the node with that id, or NULL. The caller must hold the mutex or be the poller. */
+Node *peers_find(Peers *p, NodeId id);
 /* Finds or adds the node. NULL if there is no room. */
 Node *peers_add_locked(Peers *p, NodeId id);
+/* Tells the poller that a Node has changed, and wakes it. */
 void peers_tell_poller(Peers *p);
+/* Returns a copy of the current terms. It takes the mutex. */
 Terms peers_terms(Peers *p);
 /* Starts a thread, which owns `link`. Fails with 53000 if there are too many. */
 STATUS peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err);
-/* The same for a tenant, to answer a link whose hello the owner of the port has read. */
+/*
+ * Starts a worker of the tenant `p` to answer a link whose hello the owner of the port has read. The worker owns
+ * `link`. Fails with 53000 if there are too many workers.
+ */
 STATUS peers_adopt(Peers *p, Link *link, const Hello *hello, Error *err);
 /* Logs the error, unless the same was logged within the last minute. */
 void peers_complain(Peers *p, LogLevel level, const Error *err, const char *doing);
 
 /* ---- hub.c ---- */
 
-/* From now on tenants connect with this certificate. */
+/* Makes the tenants use the certificate in `options`, and `terms`, for the connections that they open from now on. */
 STATUS hub_take_identity(PeerHub *hub, const EndpointOptions *options, const Terms *terms, Error *err);
+/* Returns the endpoint and terms with which tenants connect. Fails with 08001 if the hub has no certificate yet. */
 STATUS hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, Terms *out_terms);
+/* Replaces the terms with which tenants connect. */
 void hub_set_terms(PeerHub *hub, const Terms *terms);
+/* Registers a tenant, whose number must not be in use. */
 void hub_add(PeerHub *hub, Peers *tenant);
+/* Unregisters a tenant that hub_add has registered. */
 void hub_remove(PeerHub *hub, Peers *tenant);
 /* Gives the stream's link to the tenant that the hello names. 57P03 if there is none. `hub` may be NULL. */
 STATUS hub_pass_on(PeerHub *hub, PeerStream *s, const Hello *hello, Error *err);
 
 /* ---- removed.c ---- */
 
+/* Loads the ids of removed nodes from PEER_REMOVED_FILE, if it exists. A damaged file is logged and ignored. */
 STATUS peers_load_removed(Peers *p, Error *err);
-bool peers_save_removed(Peers *p); /* false: try again later */
+/*
+ * Writes the ids of removed nodes to PEER_REMOVED_FILE. After a failure it logs a warning and returns false, and the
+ * caller should try again later.
+ */
+bool peers_save_removed(Peers *p);
 
 /* ---- stream.c ---- */
 
 /* Takes the link, also when it fails. */
 STATUS stream_new(Budget *budget, Peers *p, Link *link, int64_t timeout_us, Error *err, PeerStream **out_stream);
+/* Completes the link's handshake within the stream's time limit, and sets s->node to the other side's id. */
 STATUS stream_shake(Ctx *cx, PeerStream *s);
+/* Sends one frame whose payload is the concatenation of `parts`. A failed write leaves the stream broken. */
 STATUS stream_send_frame(Ctx *cx, PeerStream *s, FrameType type, const Str *parts, unsigned part_count);
+/* Waits for the next frame of that type, and returns its payload. Fails if the stream is broken. */
 STATUS stream_receive_frame(Ctx *cx, PeerStream *s, FrameType type, Str *out_payload);
 /* Tells the other side why it is over, if that can be done soon. */
 void stream_send_failure(PeerStream *s, const Error *failure, bool is_removal);
+/* Returns the stream's link, which the caller then owns. The stream can only be closed afterwards. */
 Link *stream_take_link(PeerStream *s);
 
 /* ---- answer.c, messages.c ---- */
 
+/*
+ * Handles one incoming connection on its worker: admits or refuses the caller, and then runs the requested service or
+ * hands the connection to the poller.
+ */
 void peers_answer(Worker *w);
+/* Closes all connections of a node and frees it. */
 void peers_free_node(Peers *p, Node *node);
 
 #endif

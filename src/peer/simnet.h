@@ -1,9 +1,11 @@
 /*
- * peer/simnet.h: a network in memory that misbehaves as real ones do, for Peers under sched_run. It also works on free threads.
+ * peer/simnet.h: a network in memory that misbehaves as real ones do, for Peers under sched_run. It also works on free
+ * threads.
  *
- * Key idea: it simulates connections, not messages, so framing, queues, keepalives and reconnects are the real code. As in TCP,
- * bytes arrive in order, late, or never: a lost packet is a delay, a partition stalls a connection, and a reset loses what was
- * under way. Certificates are compared, and nothing is encrypted. Hosts are known by the HOST of their addresses.
+ * Key idea: it simulates connections, not messages, so framing, queues, keepalives and reconnects are the real code. As
+ * in TCP, bytes arrive in order, late, or never: a lost packet is a delay, a partition stalls a connection, and a reset
+ * loses what was under way. Certificates are compared, and nothing is encrypted. Hosts are known by the HOST of their
+ * addresses.
  *
  *     simnet_new(budget, seed, &err, &net);
  *     PeersConfig config = {.address = "a:1", .host = simnet_host(net, "a"), ...};
@@ -22,9 +24,13 @@ enum { SIMNET_HOSTS_MAX = 32 };
 typedef struct SimNet SimNet;
 typedef struct SimHost SimHost;
 
+/* Creates a network without hosts or faults. `seed` determines its random delays and losses. */
 STATUS simnet_new(Budget *budget, uint64_t seed, Error *err, SimNet **out_net);
-void simnet_free(SimNet *net); /* after all Peers and streams on it are closed; NULL is allowed */
-/* The host of that name, at most 31 bytes, which is made at the first call. It lives as long as the network. */
+/* Frees a network, which may be NULL. All Peers and streams on it must have been closed. */
+void simnet_free(SimNet *net);
+/*
+ * Returns the host called `name` (at most 31 bytes), and creates it at the first call. It lives as long as the network.
+ */
 SimHost *simnet_host(SimNet *net, const char *name);
 
 typedef struct SimWeather {
@@ -32,21 +38,31 @@ typedef struct SimWeather {
     unsigned loss_one_in;               /* so many writes are lost once, and arrive 200 ms later; 0 = none */
     unsigned reset_one_in;              /* so many writes reset their connection; 0 = none */
 } SimWeather;
+/* Sets the delays and the rates of loss and reset for the whole network. */
 void simnet_set_weather(SimNet *net, const SimWeather *weather);
 
-/* While it is blocked, nothing from `from` reaches `to`. The other direction goes on, but no new connection can be made. */
+/*
+ * Blocks or unblocks the traffic from `from` to `to`. During a block the other direction goes on, but no new connection
+ * can be made.
+ */
 void simnet_block(SimHost *from, SimHost *to, bool is_blocked);
 /* Blocks or frees both directions between the host and all others, also later ones. */
 void simnet_isolate(SimHost *host, bool is_isolated);
 /* Resets all connections between the two. */
 void simnet_reset(SimHost *a, SimHost *b);
-/* The open connections between the two lose for good what `from` sends, as when a firewall forgets them. New ones work. */
+/*
+ * Makes the open connections between the two lose for good what `from` sends, as when a firewall forgets them. New
+ * connections work.
+ */
 void simnet_silence(SimHost *from, SimHost *to);
-/* The host gets another address: its open connections fall silent, and for `stale_us` its name leads nowhere. */
+/*
+ * Simulates a change of the host's address: its open connections fall silent, and for `stale_us` its name leads
+ * nowhere.
+ */
 void simnet_move(SimHost *host, int64_t stale_us);
 /*
- * Off: the host is gone without a word, as in a power cut. Whatever its threads still write or close reaches nobody. On again: the
- * others find their old connections reset.
+ * Switches a host off or on. While it is off, as in a power cut, nothing that its threads write or close reaches
+ * anybody. When it is on again, the others find their old connections reset.
  */
 void simnet_power(SimHost *host, bool is_on);
 /* Ends all blocks, isolation and stale names, and restores the initial weather. Silent connections stay silent. */
