@@ -56,35 +56,53 @@ typedef struct HttpService {
     SubscriptionCounts subscriptions[2]; /* by SubscriptionKind */
 } HttpService;
 
+/* Returns the state that the server's HTTP connections share. */
 static inline HttpService *service_of(const Server *s)
 {
     return server_service(s);
 }
 
+/* Returns the server-wide value of a setting. */
 static inline SettingValue service_setting(Server *s, SettingId id)
 {
     return server_setting(engine_settings(server_engine(s)), id);
 }
 
-/* How long a client may take for a head, or for any progress with a body in either direction. */
+/*
+ * Returns how long a client may take for a head, or for any progress with a body in either direction. That is
+ * authentication_timeout.
+ */
 static inline int64_t service_patience_us(Server *s)
 {
     return setting_scaled(SETTING_authentication_timeout, service_setting(s, SETTING_authentication_timeout).i);
 }
 
+/* Initializes an empty pool of sessions. */
 void pool_init(Pool *pool, Budget *budget);
+/* Closes all idle sessions and frees the pool's resources. */
 void pool_done(Pool *pool);
 /* Closes the sessions that have been idle for long. True: others are left. */
 bool pool_expire(Pool *pool);
+/* Closes all sessions that are idle now. */
 void pool_close_idle(Pool *pool);
-void pool_release(HttpExchange *x); /* the exchange's session, if it has one */
+/*
+ * Resets the exchange's session, if it has one, and returns it to the pool, or closes it if that fails. Frees its
+ * connection slot.
+ */
+void pool_release(HttpExchange *x);
+/* Returns the engine's Session within an HttpSession. */
 Session *pool_session(const HttpSession *session);
 
 /* ---- anonymous.c ---- */
 
+/* Initializes an empty list of waiters. */
 void anonymous_init(AnonymousWaiters *all);
+/* Frees the resources of the list, which must be empty. */
 void anonymous_done(AnonymousWaiters *all);
-/* The task calls it at the end of each turn, with whether it waits for a client that has not logged in. */
+/*
+ * Records whether the exchange `waits` for a client that has not logged in. Adding it to the list may evict an older
+ * exchange. The task calls it at the end of each turn.
+ */
 void anonymous_note(HttpExchange *x, bool waits);
 /* Fails with 53300 if the exchange must give way to a newer one. */
 STATUS anonymous_check(HttpExchange *x);
@@ -182,36 +200,59 @@ struct HttpExchange {
 
 /* ---- exchange.c: the task ---- */
 
-HttpExchange *exchange_new(Connection *c, const Client *client, bool is_http2); /* NULL: no memory */
+/* Allocates an exchange that the connection owns. Returns NULL if memory runs out. */
+HttpExchange *exchange_new(Connection *c, const Client *client, bool is_http2);
+/* Drops one owner's reference, and frees the exchange if that was the last. */
 void exchange_release(HttpExchange *x);
+/*
+ * Runs one turn of the exchange's task: advances the route and, once the answer is complete and may be sent, hands it
+ * to the connection and ends the task.
+ */
 Turn exchange_run(Connection *task, uint32_t signals);
 /* Answers a ROUTE_IS_IMMEDIATE route on the connection's own turn. */
 void exchange_run_at_once(HttpExchange *x);
 /* Returns ST_WOULD_BLOCK. The time limit runs from the first such call since exchange_progress. */
 STATUS exchange_await(HttpExchange *x, Awaited what);
+/* Cancels the time limit that exchange_await has started. */
 void exchange_progress(HttpExchange *x);
-/* X1. ST_WOULD_BLOCK: a signal follows. In a cluster it also passes the fence, and fails as that does. */
+/*
+ * Checks that the log is durable up to the exchange's gate, so that output may be sent (X1). After ST_WOULD_BLOCK a
+ * signal follows. In a cluster it also passes the fence, and fails as that does.
+ */
 STATUS exchange_pass_gate(HttpExchange *x, Error *err);
 
 /* ---- link.c: the connection's side of an exchange ---- */
 
-void link_add_text(HttpExchange *x, Str text); /* part of a name or value of the head */
+/* Appends a part of a field's name or value to the request's head. */
+void link_add_text(HttpExchange *x, Str text);
+/* Ends the current name or value of the request's head. */
 void link_end_text(HttpExchange *x);
+/* Passes received bytes of the request's body to the task. They are dropped if the task is done. */
 void link_give_body(HttpExchange *x, Str data);
+/* Tells the task that the request's body is complete. */
 void link_end_body(HttpExchange *x);
-bool link_has_room(HttpExchange *x); /* for more of the body */
-/* The head is complete. Call it at the end of a turn; if no task can be had, the answer is ready at once. */
+/* Returns whether the mailbox has room for more of the request's body. */
+bool link_has_room(HttpExchange *x);
+/*
+ * Starts the task for a request whose head is complete. The connection calls it at the end of a turn. For an immediate
+ * route, after an error, or if no task can be had, the answer is ready at once.
+ */
 void link_start(HttpExchange *x, Connection *c);
-/* Instead of link_start: answers http_error without a route. */
+/* Answers with http_error without running a route. It is called instead of link_start. */
 void link_answer_error(HttpExchange *x);
-bool link_collect(HttpExchange *x, Connection *c); /* false: there is not worth a log line */
-/* Up to `max` bytes of the answer's body, valid until the next call. */
+/*
+ * Updates x->link from the mailbox. Returns false if there is nothing new, or if the answer must still be delayed, in
+ * which case the connection is woken later.
+ */
+bool link_collect(HttpExchange *x, Connection *c);
+/* Consumes up to `max` bytes of the answer's body and returns them, valid until the next call. */
 Str link_next_output(HttpExchange *x, size_t max);
+/* Returns whether the connection has taken the whole body of the answer. */
 static inline bool link_is_drained(const HttpExchange *x)
 {
     return x->link.is_last && x->link.sent == x->link.sending.len;
 }
-/* The connection is done with it. A task that still runs is cancelled. */
+/* Drops the connection's reference to the exchange, and cancels its task if that still runs. */
 void link_close(HttpExchange *x);
 /* Times a connection that has no running task. `progress` starts the time anew. */
 void link_watch(Connection *c, bool is_busy, bool progress);
@@ -222,7 +263,7 @@ void link_watch(Connection *c, bool is_busy, bool progress);
 bool fields_next(const StrBuf *fields, size_t *io_at, Str *out_name, Str *out_value);
 /* Lets http_header start at the field that it looks for. The head must be complete. */
 void request_index_fields(HttpExchange *x);
-/* The next item of a list with this separator, trimmed. False: there is no more. */
+/* Takes the next item, trimmed, off a list with this separator. Returns false if there is none left. */
 bool list_next(Str *io_list, char separator, Str *out_item);
 /* The items of a field whose value is a list with commas, over all its lines (RFC 9110, section 5.3). */
 typedef struct FieldItems {
@@ -230,18 +271,24 @@ typedef struct FieldItems {
     Str name, rest;
     size_t at; /* in the head, behind the line that `rest` is of */
 } FieldItems;
+/* Returns an iterator, for items_next, over the comma-separated items of all headers called `name`. */
 FieldItems header_items(const HttpExchange *x, const char *name);
-bool items_next(FieldItems *items, Str *out_item); /* passes over empty ones */
+/* Stores the next item that is not empty in *out_item. Returns false if there is none left. */
+bool items_next(FieldItems *items, Str *out_item);
+/* Returns whether the header `name` lists `item`, ignoring case. */
 bool header_has_item(const HttpExchange *x, const char *name, Str item);
-/* The byte that a %XX at this place stands for; -1: there is none. */
+/* Returns the byte that a %XX escape at offset `at` stands for, or -1 if there is none. */
 int percent_escape_at(Str text, size_t at);
-/* As http_body_poll, and tells whether the body ends with these bytes. */
+/*
+ * Returns the bytes of the body that have arrived, as http_body_poll does, and tells whether the body ends with them.
+ */
 STATUS request_poll(HttpExchange *x, Str *out_data, bool *out_ended);
+/* Returns the request's :authority in HTTP/2, or else its Host header. */
 Str request_host(const HttpExchange *x);
 
 /*
- * Rewrites a complete head so that its target is a path in which no unreserved character is escaped. The authority of an
- * absolute target replaces Host. False: that authority is malformed. A lack of memory shows in head.failed.
+ * Rewrites a complete head so that its target is a path in which no unreserved character is escaped. The authority of
+ * an absolute target replaces Host. False: that authority is malformed. A lack of memory shows in head.failed.
  */
 MUST_CHECK bool target_normalize(HttpExchange *x);
 
@@ -249,20 +296,29 @@ MUST_CHECK bool target_normalize(HttpExchange *x);
 void answer_seal(HttpExchange *x);
 /* Gives `out` to the mailbox. Unless it is the `last`, it does nothing and returns false while the mailbox is full. */
 bool answer_hand_over(HttpExchange *x, bool last);
+/* Returns the reason phrase of an HTTP status, such as "Not Found", or "" for an unknown one. */
 const char *status_phrase(unsigned status);
 
-/* What holds for every request before its route: its form, the setting `protocols`, and its origin. */
+/*
+ * Checks what every request must satisfy before its route runs: well-formed fields, an allowed origin, a protocol that
+ * the setting `protocols` lists, and no Content-Encoding.
+ */
 STATUS access_check(HttpExchange *x, ClientProtocol protocol);
 
+/* Runs access_check, finds the request's route, and makes it the route of the exchange. */
 STATUS route_choose(HttpExchange *x);
-/* Those of the route that route_choose would find, or 0. For the connection, once the head is complete. */
+/*
+ * Returns the flags of the route that route_choose would find, or 0. The connection calls it once the head is complete.
+ */
 unsigned route_flags(HttpExchange *x);
 
 /* ---- websocket.c ---- */
 
-bool websocket_is_offered(const HttpExchange *x); /* the request is a handshake, for any path */
-bool websocket_is_asked(const HttpExchange *x);   /* for the tunnel */
-/* The value of Sec-WebSocket-Accept, in the exchange's arena. 08P01 for a malformed key. */
+/* Returns whether the request is a WebSocket handshake, for any path. */
+bool websocket_is_offered(const HttpExchange *x);
+/* Returns whether the request is a WebSocket handshake for the tunnel, ROUTE_WEBSOCKET. */
+bool websocket_is_asked(const HttpExchange *x);
+/* Computes the value of Sec-WebSocket-Accept, in the exchange's arena. Fails with 08P01 for a malformed key. */
 STATUS websocket_accept_key(HttpExchange *x, Str *out_value);
 /* Makes the connection a tunnel, which frees the caller's state and `x`. After a failure nothing has changed. */
 STATUS websocket_accept(Connection *c, HttpExchange *x);

@@ -35,8 +35,9 @@ typedef struct RowFormat {
 
 extern const RowFormat FORMAT_JSON, FORMAT_NDJSON, FORMAT_CSV, FORMAT_ARROW;
 
+/* Returns the name of a result column, or "?column?" if it has none. */
 const char *row_column_name(const RowWriter *w, uint32_t column);
-/* The text of a value, as PostgreSQL's protocol has it, valid until the next call. p is NULL for NULL. */
+/* Converts a value to PostgreSQL's text format. The text is valid until the next call, and its `p` is NULL for NULL. */
 STATUS row_text(RowWriter *w, const Chunk *chunk, uint32_t row, uint32_t column, Str *out_text);
 
 #endif

@@ -45,11 +45,20 @@ typedef struct SqlRun {
     char tag[64]; /* of the last statement, once the run has finished */
 } SqlRun;
 
-/* `run` is idle, and the exchange has its session. */
+/*
+ * Prepares an idle `run` for the request; nothing is executed before sql_run_advance. The exchange must have its
+ * session.
+ */
 void sql_run_begin(SqlRun *run, HttpExchange *x, Session *session, const SqlRequest *request);
-/* ST_OK: it has finished. ST_WOULD_BLOCK: call again in the next step. Others: see http_error. */
+/*
+ * Executes the request and writes its result. Returns ST_OK when it has finished, or ST_WOULD_BLOCK if it must be
+ * called again in the next step. Any other status is a failure, described by http_error.
+ */
 STATUS sql_run_advance(SqlRun *run);
-/* For HttpRoute.fail: ends an answer that has begun with the error, if the format can. False: it has not. */
+/*
+ * Ends an answer that has begun with http_error, if the format can do so, and returns whether it did. It is for
+ * HttpRoute.fail.
+ */
 bool sql_run_tell_error(SqlRun *run);
 /* Makes it idle, in any phase. */
 void sql_run_done(SqlRun *run);

@@ -1,16 +1,16 @@
 /*
  * http/cluster/cluster.h: exchanges on a cluster's node. Private to http.
  *
- * Key idea: a node relays requests, not connections, so it can answer its own /ready between two queries of the same client, and
- * knows which request is open when the leader is lost. An uplink carries one exchange at a time, as frames of a type byte, a
- * big-endian length of four bytes and a payload:
+ * Key idea: a node relays requests, not connections, so it can answer its own /ready between two queries of the same
+ * client, and knows which request is open when the leader is lost. An uplink carries one exchange at a time, as frames
+ * of a type byte, a big-endian length of four bytes and a payload:
  *
  *     request   HEAD (the client's facts, a byte of flags, the fields)   DATA ...            END
  *     answer    HEAD (two bytes of status, the fields)                   DATA ... PUSH ...   END (the trailers), or ABORT
  *
- * PUSH stands where the route has passed its output on. The relaying node passes on only there, so its client sees the same pieces.
- * DECLINED precedes the error of a request that has had no effect, and may be sent to another node. Release 0.4 does not know
- * that frame, and does not set REQUEST_MAY_BE_DECLINED.
+ * PUSH stands where the route has passed its output on. The relaying node passes on only there, so its client sees the
+ * same pieces. DECLINED precedes the error of a request that has had no effect, and may be sent to another node.
+ * Release 0.4 does not know that frame, and does not set REQUEST_MAY_BE_DECLINED.
  */
 #ifndef RDB_HTTP_CLUSTER_CLUSTER_H
 #define RDB_HTTP_CLUSTER_CLUSTER_H
@@ -20,22 +20,31 @@
 
 /* ---- place.c ---- */
 
-/* Before the route's first step: finds the node for the exchange, and on a follower passes the fence. */
+/*
+ * Decides which node runs the exchange, before the route's first step. It either sets up relaying or raises the task's
+ * fence, which a follower also passes here. Fails if this node is draining, unless the route is local.
+ */
 STATUS cluster_place(HttpExchange *x);
 /*
- * Before a fenced exchange takes a session from the pool (H4). ST_OK: a switchover waits for the rest of this step. While
- * one holds transactions back: ST_WOULD_BLOCK, or 57P03 if the exchange is relayed or the lead has gone.
+ * Admits a fenced exchange before it takes a session from the pool. After ST_OK, a switchover waits for the rest of
+ * this step. While a switchover holds transactions back it returns ST_WOULD_BLOCK, or fails with 57P03 if the exchange
+ * is relayed or this node has lost the lead (H4).
  */
 STATUS cluster_admit(HttpExchange *x);
-void cluster_end_step(HttpExchange *x); /* after each step of a fenced exchange */
 /*
- * For an exchange that has ended: replaces an answer that cannot be confirmed, and then returns true. `is_deliverable`: it has passed
- * its gate and its fence.
+ * Ends a step of a fenced exchange, so that a switchover no longer waits for it. If the exchange has ended on the
+ * leader after using a session, it records that an answer is owed.
+ */
+void cluster_end_step(HttpExchange *x);
+/*
+ * Replaces the answer of an ended exchange by "outcome unknown" if the cluster cannot confirm it, and returns whether
+ * it did. `is_deliverable` says that the answer has passed its durability gate and its fence.
  */
 bool cluster_overrules(HttpExchange *x, bool is_deliverable);
 /* Answers that the outcome is unknown, or aborts an answer that can no longer say so. */
 void cluster_answer_unknown(HttpExchange *x);
-unsigned cluster_route_flags(HttpExchange *x); /* ROUTE_* of this very request */
+/* Returns the ROUTE_ flags of the exchange's route, together with those that this request adds. */
+unsigned cluster_route_flags(HttpExchange *x);
 
 /* ---- frames.c ---- */
 
@@ -56,16 +65,26 @@ typedef struct FrameInput {
 
 /* Adds to the queue's message in progress. A long payload becomes several frames. */
 void frames_put(OutQueue *q, FrameType type, Str payload);
+/* Appends received bytes to the input, and discards the frames that have been read. */
 void frames_give(FrameInput *in, Str bytes);
-/* The payload is valid until frames_give. ST_WOULD_BLOCK, ST_PROTOCOL_VIOLATION, ST_OUT_OF_MEMORY; it records no error. */
+/*
+ * Consumes the next whole frame. Its payload is valid until frames_give. Returns ST_WOULD_BLOCK if the frame is
+ * incomplete, ST_PROTOCOL_VIOLATION if it is too long, or ST_OUT_OF_MEMORY, and records no error.
+ */
 STATUS frames_next(FrameInput *in, FrameType *out_type, Str *out_payload);
-/* Is it a list like HttpExchange.head, of at most so many fields? */
+/* Returns whether `bytes` is a well-formed list like HttpExchange.head, of at most `fields_max` fields. */
 bool frames_are_fields(Str bytes, size_t fields_max);
 
 /* ---- outbound.c: the node that has the client ---- */
 
+/* Starts to relay the exchange: sets x->relay, and queues the request's HEAD frame on the task's uplink. */
 STATUS relay_begin_exchange(HttpExchange *x, const RelayedClient *client);
-STATUS relay_step(HttpExchange *x); /* in place of the route's */
+/*
+ * Forwards the request's body to the other node and its answer to the client. It runs in place of the route's step, and
+ * returns ST_WOULD_BLOCK until the answer is complete.
+ */
+STATUS relay_step(HttpExchange *x);
+/* Frees the relay's buffers. The uplink is kept for reuse if the exchange was completed, and is otherwise closed. */
 void relay_close(HttpExchange *x);
 
 /* ---- inbound.c: the node that runs the route ---- */

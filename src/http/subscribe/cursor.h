@@ -1,5 +1,6 @@
 /*
- * http/subscribe/cursor.h: a subscriber's place, as the text LSN@HISTORY. That of a live query ends with .WORDING (LiveEvent.wording).
+ * http/subscribe/cursor.h: a subscriber's place, as the text LSN@HISTORY. That of a live query ends with .WORDING
+ * (LiveEvent.wording).
  *
  * After a restore, equal LSNs name other records (storage/archive/history.h). The history tells such cursors apart.
  */
@@ -16,10 +17,11 @@ typedef struct Cursor {
     char text[CURSOR_BYTES];
 } Cursor;
 
-/* A place in the store's own history. */
+/* Builds the cursor for `lsn` in the store's own history. */
 void cursor_make(const Store *store, Lsn lsn, Cursor *out_cursor);
+/* Sets the cursor's .WORDING suffix, replacing any that it has. */
 void cursor_set_wording(Cursor *c, uint64_t wording);
-/* Of a text that cursor_parse accepts; 0: it has none. */
+/* Returns the .WORDING suffix of a text that cursor_parse accepts, or 0 if it has none. */
 uint64_t cursor_wording(Str text);
 /*
  * Reads a cursor, or a bare LSN, which counts as one of the store's history. Fails with 22023 if it is malformed, and
@@ -27,11 +29,13 @@ uint64_t cursor_wording(Str text);
  */
 STATUS cursor_parse(Store *store, Str text, Error *err, Lsn *out_lsn);
 
+/* Returns the whole text of the cursor. */
 static inline Str cursor_text(const Cursor *c)
 {
     return (Str){c->text, c->bytes};
 }
 
+/* Returns the part of the cursor's text that is the LSN. */
 static inline Str cursor_lsn_text(const Cursor *c)
 {
     return (Str){c->text, c->lsn_bytes};

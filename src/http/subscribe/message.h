@@ -20,6 +20,7 @@ typedef struct MessageReader {
 
 /* Makes the answer the acceptance of the handshake. 08P01 for a malformed key. */
 STATUS message_accept(MessageReader *r, HttpExchange *x);
+/* Frees the reader's resources, if the handshake was accepted. */
 void message_reader_done(MessageReader *r);
 /*
  * Takes what the client has sent, and appends the replies to http_out. It takes nothing while that is full. ST_END: the

@@ -21,13 +21,14 @@ typedef struct SubscriptionSource {
 
 extern const SubscriptionSource SOURCE_CHANGES, SOURCE_LIVE;
 
-/* Has another round run soon. `arg` is the Subscription. Any thread; it only signals. */
+/* Makes the subscription `arg` run another round soon. It only signals, so any thread may call it. */
 void subscription_wake(void *arg);
 /* Moves the cursor forward, for an event that completes all up to `lsn`. */
 void subscription_reach(Subscription *sub, Lsn lsn);
 /* Writes the cursor as a `position` event. */
 void subscription_tell_position(Subscription *sub);
 
+/* Returns the Store of the subscription's engine. */
 static inline Store *subscription_store(const Subscription *sub)
 {
     return engine_store(server_engine(sub->server));

@@ -54,10 +54,17 @@ typedef struct Subscription {
     uint64_t n_rows;      /* changes or rows that are written, and not yet counted in the metrics */
 } Subscription;
 
+/* Initializes a zeroed subscription for the request. Its source is opened by the first subscription_step. */
 void subscription_init(Subscription *sub, HttpExchange *x, const SubscriptionRequest *request);
-/* The step of a route whose client has logged in. It never returns ST_OK. */
+/*
+ * Opens the source if necessary, and writes the events that are due. It is the step of a route whose client has logged
+ * in. It returns ST_WOULD_BLOCK or a failure, never ST_OK.
+ */
 STATUS subscription_step(Subscription *sub);
-/* For HttpRoute.close, also without subscription_init. */
+/*
+ * Closes the source, updates the metrics, and frees the subscription's buffer. It is for HttpRoute.close, and may be
+ * called without subscription_init.
+ */
 void subscription_done(Subscription *sub);
 
 /* Appends the metrics of all subscriptions in Prometheus's text format. */
