@@ -17,13 +17,16 @@ typedef struct BlockHash {
 } BlockHash;
 STATIC_ASSERT(sizeof(BlockHash) == 16, "on-disk and wire format");
 
+/* Returns the hash of a block of BACKUP_BLOCK_BYTES. */
 BlockHash block_hash(const char *block);
 
+/* Returns whether two hashes are equal. */
 static inline bool block_hash_eq(BlockHash a, BlockHash b)
 {
     return a.low == b.low && a.high == b.high;
 }
 
-uint64_t backup_hash(Str bytes); /* XXH3-64 */
+/* Returns the XXH3-64 hash of `bytes`. */
+uint64_t backup_hash(Str bytes);
 
 #endif

@@ -19,8 +19,10 @@ typedef enum ChecksumKind {
 
 enum { CHECKSUM_TEXT_BYTES = 2 * 64 + 1 };
 
-const char *checksum_name(ChecksumKind kind);                    /* "CRC32C" */
-MUST_CHECK bool checksum_find(Str name, ChecksumKind *out_kind); /* in any case */
+/* Returns the name of a kind of checksum, such as "CRC32C". */
+const char *checksum_name(ChecksumKind kind);
+/* Looks up a kind of checksum by its name, ignoring case. Returns false if there is none. */
+MUST_CHECK bool checksum_find(Str name, ChecksumKind *out_kind);
 
 /* All zero is a checksum that has not begun. */
 typedef struct Checksum {
@@ -30,14 +32,17 @@ typedef struct Checksum {
     bool failed;
 } Checksum;
 
-/* It may be called again on the same object, without checksum_done in between. */
+/* Starts a new checksum of that kind. It may be called again on the same object without checksum_done in between. */
 STATUS checksum_begin(Checksum *c, ChecksumKind kind, Error *err);
+/* Adds bytes to the checksum. A failure is reported by checksum_end. */
 void checksum_add(Checksum *c, Str bytes);
-void checksum_add_zeros(Checksum *c, uint64_t n); /* a CRC takes them in logarithmic time */
-/* In lower-case hexadecimal digits, as PostgreSQL writes it; "" for CHECKSUM_NONE. */
+/* Adds `n` zero bytes to the checksum. For a CRC that takes logarithmic time. */
+void checksum_add_zeros(Checksum *c, uint64_t n);
+/* Finishes the checksum and writes it in lower-case hexadecimal digits, as PostgreSQL does, or "" for CHECKSUM_NONE. */
 STATUS checksum_end(Checksum *c, Error *err, char out_text[CHECKSUM_TEXT_BYTES]);
+/* Frees the checksum's resources. */
 void checksum_done(Checksum *c);
-/* All four in one call. */
+/* Computes the checksum of `bytes` in one call, as the text that checksum_end writes. */
 STATUS checksum_of(ChecksumKind kind, Str bytes, Error *err, char out_text[CHECKSUM_TEXT_BYTES]);
 
 #endif

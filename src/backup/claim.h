@@ -16,8 +16,15 @@ typedef struct Claim {
     const char *subject; /* "backup" or "archive", as in the name of the setting */
 } Claim;
 
-/* Both take a folder that has no owner, and fail with 55006 (object_in_use) if it has another. */
+/*
+ * Checks that this data directory owns the folder, and claims a folder that has no owner. Fails with 55006
+ * (object_in_use) if it has another.
+ */
 STATUS claim_check(Ctx *cx, const Claim *claim);
+/*
+ * Checks the ownership as claim_check does, and then replaces the token, so that other copies of the directory no
+ * longer know it.
+ */
 STATUS claim_renew(Ctx *cx, const Claim *claim);
 
 #endif

@@ -1,7 +1,8 @@
 /*
  * backup/groups.h: where a backup and an archive keep the further groups of a cluster.
  *
- * A backup has a folder groups/ID for each, which is a backup by itself but for the manifest. An archive has a folder group-ID.
+ * A backup has a folder groups/ID for each, which is a backup by itself but for the manifest. An archive has a folder
+ * group-ID.
  */
 #ifndef RDB_BACKUP_GROUPS_H
 #define RDB_BACKUP_GROUPS_H
@@ -16,12 +17,17 @@
 
 typedef VEC(uint32_t) GroupNumbers;
 
-/* Both fill an empty list, in ascending order. */
+/* Fills an empty list with the numbers of the further groups in a backup, in ascending order. */
 STATUS backup_list_groups(Ctx *cx, Vfs *backup, GroupNumbers *io_groups);
+/* Fills an empty list with the numbers of the further groups that have a folder in an archive, in ascending order. */
 STATUS archive_list_groups(Ctx *cx, Vfs *archive, GroupNumbers *io_groups);
 
+/* Reads and parses the backup label of a further group. */
 STATUS backup_read_group_label(Ctx *cx, Vfs *backup, uint32_t group, BackupLabel *out_label);
-/* Without the group's folder it opens the archive itself, where archive_command may have put the files of all groups. */
+/*
+ * Opens a group's folder in the archive. Without that folder it opens the archive itself, where archive_command may
+ * have put the files of all groups.
+ */
 STATUS archive_open_group(Ctx *cx, Vfs *archive, uint32_t group, Vfs **out_archive);
 
 /* Puts "group ID: " before the message of a failure. Returns `st`. */

@@ -1,8 +1,8 @@
 /*
  * backup/record.h: the backups that a server is sending, and the last ones that it has sent.
  *
- * Those that have ended are kept in the file "rustdb.backups". It serves monitoring alone: a damaged one is ignored, and
- * a failure to write it is only logged. All functions may be called from any thread.
+ * Those that have ended are kept in the file "rustdb.backups". It serves monitoring alone: a damaged one is ignored,
+ * and a failure to write it is only logged. All functions may be called from any thread.
  */
 #ifndef RDB_BACKUP_RECORD_H
 #define RDB_BACKUP_RECORD_H
@@ -57,8 +57,10 @@ typedef struct BackupCheck {
 typedef struct BackupRecord BackupRecord;
 typedef VEC(BackupEntry) BackupEntries;
 
+/* Creates the record of a data directory, and loads the ended backups from its file. */
 STATUS backup_record_open(Ctx *cx, Vfs *directory, Log *log, BackupRecord **out_record);
-void backup_record_free(BackupRecord *record); /* NULL is allowed */
+/* Frees a record, which may be NULL. */
+void backup_record_free(BackupRecord *record);
 
 /* Adds a running backup, and sets its id. */
 STATUS backup_record_begin(Ctx *cx, BackupRecord *record, BackupEntry *io_entry);
@@ -66,8 +68,11 @@ STATUS backup_record_begin(Ctx *cx, BackupRecord *record, BackupEntry *io_entry)
 void backup_record_update(BackupRecord *record, const BackupEntry *entry);
 /* Appends all entries, the oldest first. */
 STATUS backup_record_list(Ctx *cx, BackupRecord *record, BackupEntries *io_entries);
+/* Stores the result of the last check of the scheduled backups, in memory only. */
 void backup_record_set_check(BackupRecord *record, const BackupCheck *check);
+/* Returns a copy of the result that backup_record_set_check has stored. */
 BackupCheck backup_record_check(BackupRecord *record);
+/* Appends the metrics of backups and of their last check in Prometheus's text format. */
 void backup_record_write_metrics(BackupRecord *record, StrBuf *out);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * backup/series_check.h: reads the scheduled backups and the archive back, and finds the span of time that they restore.
+ * backup/series_check.h: reads the scheduled backups and the archive back, and finds the span of time that they
+ * restore.
  *
  * C1  A backup is *intact* if all that it and its bases store has been read with the right checksums.
  * C2  The span has the newest intact backup. Each backup in it is intact and has the same format and groups, and the log of each
@@ -33,8 +34,12 @@ typedef struct SeriesCheck {
     Error damage;                  /* the first that was found, or ST_OK */
 } SeriesCheck;
 
-/* Damage is no failure. ST_WOULD_BLOCK, without an error: the deadline has passed, and the next call goes on. */
+/*
+ * Checks the series and its archive, and sets the results in *io_check. Damage is a result, not a failure. Returns
+ * ST_WOULD_BLOCK, without an error, if the deadline has passed; the next call goes on from there.
+ */
 STATUS series_check(Ctx *cx, SeriesMemory *memory, SeriesCheck *io_check);
-void series_memory_reset(SeriesMemory *memory); /* frees all */
+/* Forgets what earlier checks have read, and frees all memory. */
+void series_memory_reset(SeriesMemory *memory);
 
 #endif

@@ -13,7 +13,7 @@ typedef enum BackupStart {
     BACKUP_FROM_LAST_CHECKPOINT,
 } BackupStart;
 
-/* store_copy_open, after a checkpoint if `start` wants one. */
+/* Opens a copy of the store with store_copy_open, after a new checkpoint if `start` calls for one. */
 STATUS backup_open_copy(Ctx *cx, Store *store, BackupStart start, bool verifies, StoreCopy **out_copy);
 
 #endif

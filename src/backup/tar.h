@@ -14,15 +14,18 @@ typedef struct TarEntry {
     bool is_folder;
 } TarEntry;
 
-/* The zeros that follow a file of this size. */
+/* Returns the number of zero bytes that follow a file of this size in the archive. */
 static inline size_t tar_padding(uint64_t bytes)
 {
     return (size_t)(-bytes % TAR_BLOCK_BYTES);
 }
 
-/* Only the owner may read the entry. `time_us` is since 1970. */
+/* Writes the header block of an entry, with a mode that lets only the owner read it. `time_us` counts from 1970. */
 void tar_write_header(const TarEntry *entry, int64_t time_us, char out_block[TAR_BLOCK_BYTES]);
-/* ST_END for a block of zeros. XX001 unless it is a file or a folder whose path satisfies backup_path_is_safe. */
+/*
+ * Parses a header block. Returns ST_END for a block of zeros. Fails with XX001 unless it describes a file or a folder
+ * whose path satisfies backup_path_is_safe.
+ */
 STATUS tar_read_header(const char block[TAR_BLOCK_BYTES], Error *err, TarEntry *out_entry);
 
 #endif

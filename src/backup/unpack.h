@@ -33,20 +33,31 @@ struct UnpackTarget {
     const UnpackOps *ops;
 };
 
-STATUS backup_require_empty(Vfs *backup, Error *err); /* 58P02 */
+/* Fails with 58P02 if the directory is not empty. */
+STATUS backup_require_empty(Vfs *backup, Error *err);
 
-/* The directory is empty. All calls take their errors and memory from `cx`, and come from one thread. */
+/*
+ * Creates an unpacker that writes a plain backup into an empty directory. All later calls take their errors and memory
+ * from `cx`, and must come from one thread.
+ */
 STATUS unpack_open(Ctx *cx, Vfs *directory, Unpacker **out_unpacker);
-/* It owns the target from now on, also if it fails. */
+/* Creates an unpacker that hands the files to `target`. It owns the target from now on, also if it fails. */
 STATUS unpack_open_target(Ctx *cx, UnpackTarget *target, Unpacker **out_unpacker);
-/* The next bytes of the tar archive, in pieces of any size. After a failure only unpack_close may follow. */
+/* Processes the next bytes of the tar archive, in pieces of any size. After a failure only unpack_close may follow. */
 STATUS unpack_add(Unpacker *u, Str bytes);
-/* The next `n` bytes of the archive are zeros, and lie within the contents of one file. They are left as a hole. */
+/*
+ * Processes `n` zero bytes of the archive, and leaves them as a hole. Fails unless they lie within the contents of one
+ * file.
+ */
 STATUS unpack_add_zeros(Unpacker *u, uint64_t n);
-/* In place of those two: any CopyData of BASE_BACKUP (README.md). It collects the manifest. */
+/*
+ * Processes any CopyData message of BASE_BACKUP (README.md), in place of unpack_add and unpack_add_zeros. It also
+ * collects the manifest.
+ */
 STATUS unpack_message(Unpacker *u, char kind, Str body);
+/* Returns the text of the manifest that unpack_message has collected. */
 Str unpack_manifest(const Unpacker *u);
-/* The answer to the body of a message `q`. */
+/* Computes the answer to the body of a message `q`: the hashes that the next *out_n blocks have in the base backup. */
 STATUS unpack_answer(Unpacker *u, Str question, BlockHash out_hashes[BLOCKS_ASKED_MAX], size_t *out_n);
 /* Compares the files with the manifest and completes the directory, durably. */
 STATUS unpack_finish(Unpacker *u, Str manifest_text);

@@ -1,5 +1,6 @@
 /*
- * backup/packed/chain.h: a backup and its bases, open for reading. Each is a *layer*. One thread at a time uses a chain.
+ * backup/packed/chain.h: a backup and its bases, open for reading. Each is a *layer*. One thread at a time uses a
+ * chain.
  */
 #ifndef RDB_BACKUP_PACKED_CHAIN_H
 #define RDB_BACKUP_PACKED_CHAIN_H
@@ -35,19 +36,25 @@ typedef struct Chain {
 
 /* Reads the indexes. `folder` stays the caller's. `chain` is zero before, and needs chain_done after a failure too. */
 STATUS chain_open(Ctx *cx, Vfs *folder, Chain *chain);
-/* The same without the bases. */
+/* Opens a chain as chain_open does, but with only the backup in `folder` and none of its bases. */
 STATUS chain_open_newest(Ctx *cx, Vfs *folder, Chain *chain);
+/* Closes all layers and frees the chain's memory. It accepts a zeroed chain. */
 void chain_done(Chain *chain);
 
-/* The number of the layer's files that are sorted before `path`. */
+/* Returns the number of the layer's files whose paths sort before `path`. */
 size_t layer_seek(const Layer *layer, const char *path);
-const LayerFile *layer_find(const Layer *layer, const char *path); /* NULL: it has none */
+/* Returns the layer's file with that path, or NULL. */
+const LayerFile *layer_find(const Layer *layer, const char *path);
 
 /* Makes chain->unpacked the blocks that a packed layer stores of a chunk. XX001. */
 STATUS layer_unpack(Ctx *cx, Chain *chain, Layer *layer, const LayerChunk *chunk);
 
-/* One chunk of a file, as the newest backup has it. What that lacks is zeros, as all of a chain without layers is. */
+/*
+ * Reads chunk `number` of a file as the newest backup has it, taking unchanged blocks from the bases. What the backup
+ * lacks reads as zeros, as does everything in a chain without layers.
+ */
 STATUS chain_read(Ctx *cx, Chain *chain, const char *path, uint32_t number, char out_bytes[CHUNK_BYTES]);
+/* Returns the hashes of the blocks that chain_read would give for the same chunk. */
 STATUS chain_hashes(Ctx *cx, Chain *chain, const char *path, uint32_t number, BlockHash out_hashes[CHUNK_BLOCKS]);
 
 #endif

@@ -42,7 +42,7 @@ typedef struct IndexChunk {
 } IndexChunk;
 STATIC_ASSERT(sizeof(IndexChunk) == 24, "on-disk format");
 
-/* The blocks that a file of this size has in a chunk. */
+/* Returns a mask of the blocks that a file of `file_bytes` has in chunk `number`. */
 static inline uint64_t chunk_blocks(uint64_t file_bytes, uint32_t number)
 {
     const uint64_t start = (uint64_t)number * CHUNK_BYTES;
@@ -52,9 +52,12 @@ static inline uint64_t chunk_blocks(uint64_t file_bytes, uint32_t number)
 
 /* Sets magic and format, and adds its own size to info.stored_bytes. `base` is a location, or "". */
 STATUS descriptor_write(Ctx *cx, Vfs *folder, Descriptor descriptor, const char *base);
-/* As backup_read_info. Of a plain backup only `info` is set. `out_base` gets the location of the base. */
+/*
+ * Reads a backup's descriptor, and the location of its base into `out_base`. For a plain backup only `info` is set. The
+ * statuses are those of backup_read_info.
+ */
 STATUS descriptor_read(Ctx *cx, Vfs *folder, Descriptor *out_descriptor, StrBuf *out_base);
-/* XX001 */
+/* Fails with XX001, saying that `file` of the backup is missing or damaged. It replaces any earlier error. */
 Status packed_damaged(Ctx *cx, const Vfs *folder, const char *file);
 
 #endif

@@ -19,20 +19,26 @@ typedef struct Volumes {
     uint64_t window_at;
 } Volumes;
 
-/* `bytes` is 0 for writing. `name` is static. */
+/* Initializes a stream of `bytes` bytes for reading, or with 0 for writing. `name` must be static. */
 void volumes_init(Volumes *v, Budget *budget, Vfs *folder, const char *name, uint64_t volume_bytes, uint64_t bytes);
-void volumes_done(Volumes *v); /* a zeroed one is allowed */
+/* Closes the open volume and frees the read buffer. It accepts a zeroed stream. */
+void volumes_done(Volumes *v);
 
+/* Appends bytes to the stream. A volume that is full is synced, and the next one is created. */
 STATUS volumes_append(Ctx *cx, Volumes *v, Str bytes);
-STATUS volumes_finish(Ctx *cx, Volumes *v); /* makes the contents durable, but not the names */
+/* Syncs and closes the current volume. That makes the contents durable, but not the names. */
+STATUS volumes_finish(Ctx *cx, Volumes *v);
 /* Removes what has been written, and stops at the first failure. */
 STATUS volumes_remove(Volumes *v);
 
-/* *out_bytes is valid until the next call. While reads follow each other, it reads ahead more, up to `ahead_bytes_max`. XX001. */
+/*
+ * Reads `len` bytes at `offset`; *out_bytes is valid until the next call. Sequential reads increase the read-ahead up
+ * to `ahead_bytes_max`. Fails with XX001 if a volume is missing or too short.
+ */
 STATUS volumes_read(Ctx *cx, Volumes *v, uint64_t offset, size_t len, size_t ahead_bytes_max, const char **out_bytes);
-/* XX001 if a volume is missing or too short. A zeroed one is allowed. */
+/* Fails with XX001 if a volume is missing or too short. It accepts a zeroed stream. */
 STATUS volumes_check(Ctx *cx, Volumes *v);
-/* XX001, naming the volume that has this offset. */
+/* Fails with XX001, naming the volume that holds `offset`. */
 Status volumes_damaged(Ctx *cx, const Volumes *v, uint64_t offset);
 
 #endif
