@@ -64,33 +64,50 @@ typedef struct GrpcService {
     const ServerService *shared; /* makes grpc_service_state; NULL = none. Its `tick` may be NULL */
 } GrpcService;
 
-void *grpc_state(HttpExchange *x); /* a method uses it instead of http_state */
+/* Returns the method's state, of GrpcMethod.state_bytes. A method uses it instead of http_state. */
+void *grpc_state(HttpExchange *x);
+/* Returns the state that all calls of this service share, which GrpcService.shared has made. */
 void *grpc_service_state(HttpExchange *x);
 
 /* ---- the client's messages ---- */
 
 /*
- * Both give a struct of the type GrpcMethod.request in *out_message. They fail with RESOURCE_EXHAUSTED above
- * http_max_body (8 kB before a login), with UNIMPLEMENTED for a compressed message, and as protobuf_unpack does.
+ * grpc_request and grpc_next give a struct of the type GrpcMethod.request in *out_message. They fail with
+ * RESOURCE_EXHAUSTED above http_max_body (8 kB before a login), with UNIMPLEMENTED for a compressed message, and as
+ * protobuf_unpack does.
  */
 
-/* The only message of the client. It lives as long as the exchange, and a later call gives it again. */
+/*
+ * Reads the client's only message, and fails with 08P01 unless there is exactly one. The message lives as long as the
+ * exchange, and a later call gives it again.
+ */
 STATUS grpc_request(HttpExchange *x, void *out_message);
-/* The next message of a stream, valid until the next call. ST_END: the client has ended its stream. */
+/*
+ * Reads the next message of a client's stream, valid until the next call. Returns ST_END when the client has ended the
+ * stream.
+ */
 STATUS grpc_next(HttpExchange *x, void *out_message);
 
 /* ---- the server's messages ---- */
 
 /* These append to http_out. Between two messages, http_flush or http_push passes them on and gives back-pressure. */
 
+/*
+ * Encodes a message and appends it to http_out. Between two messages, http_flush or http_push passes them on and
+ * applies back-pressure.
+ */
 STATUS grpc_send(HttpExchange *x, const ProtobufCMessage *message);
-/* A message that the caller encodes in place: what it appends to `out` between the two. `at` is what begin returned. */
+/* Begins a message that the caller encodes in place, by appending to `out`. Returns the offset for grpc_message_end. */
 size_t grpc_message_begin(StrBuf *out);
+/* Completes a message by storing its length in its prefix. `at` is what grpc_message_begin has returned. */
 void grpc_message_end(StrBuf *out, size_t at);
 
 /* ---- errors ---- */
 
-/* The status of a failed call follows from the SQLSTATE of http_error. This sets both instead. Returns st. */
+/*
+ * Sets http_error, and makes `code` the gRPC status of the call instead of the one that follows from the SQLSTATE.
+ * Returns `st`.
+ */
 STATUS grpc_refuse(HttpExchange *x, GrpcCode code, Status st, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
 #endif

@@ -14,8 +14,8 @@
 
 /*
  * Decodes `bytes` into a struct of this type in `arena`, and stores its address in *out_message. Strings are UTF-8
- * without zero bytes (else 22021). Fails with 08P01 for a malformed message, 54001 for one nested more than 32 deep, and
- * 54000 for one with so many fields that its struct would be 32 MiB larger than twice the message.
+ * without zero bytes (else 22021). Fails with 08P01 for a malformed message, 54001 for one nested more than 32 deep,
+ * and 54000 for one with so many fields that its struct would be 32 MiB larger than twice the message.
  */
 STATUS protobuf_unpack(Ctx *cx, Arena *arena, const ProtobufCMessageDescriptor *type, Str bytes, void *out_message);
 
@@ -31,13 +31,20 @@ bool protobuf_next_field(Str *io_message, ProtobufField *out_field);
 
 /* A failure to grow is left in StrBuf.failed. */
 
-void protobuf_put_number(uint32_t field, uint64_t value, StrBuf *out);  /* an integer, enum or bool */
-void protobuf_put_bytes(uint32_t field, Str bytes, StrBuf *out);        /* or a string */
-void protobuf_put_fields(const ProtobufCMessage *message, StrBuf *out); /* all of them */
-/* The head of a length-delimited field, whose `len` bytes the caller appends. */
+/* Appends an integer, enum or bool field. Like all these writers, it leaves a failure to grow in out->failed. */
+void protobuf_put_number(uint32_t field, uint64_t value, StrBuf *out);
+/* Appends a bytes or string field. */
+void protobuf_put_bytes(uint32_t field, Str bytes, StrBuf *out);
+/* Appends all fields of a message. */
+void protobuf_put_fields(const ProtobufCMessage *message, StrBuf *out);
+/* Appends the tag and length of a length-delimited field, whose `len` bytes the caller then appends. */
 void protobuf_put_length(uint32_t field, size_t len, StrBuf *out);
-/* The same if the length is not known yet. protobuf_end moves a content of 128 bytes or more. */
+/* Begins a length-delimited field whose length is not known yet. Returns the offset for protobuf_end. */
 size_t protobuf_begin(uint32_t field, StrBuf *out);
+/*
+ * Completes the field for which protobuf_begin returned `at`. A content of 128 bytes or more is moved to make room for
+ * its length.
+ */
 void protobuf_end(size_t at, StrBuf *out);
 
 #endif

@@ -13,7 +13,9 @@ extern const GrpcService SERVICE_REFLECTION, SERVICE_REFLECTION_ALPHA;
 
 extern const GrpcService *const GRPC_SERVICES[]; /* ends with NULL */
 
-const GrpcService *grpc_service_named(Str name); /* NULL = none */
+/* Returns the service with that full name, or NULL. */
+const GrpcService *grpc_service_named(Str name);
+/* Returns the state that the calls of `service` share, or NULL if it has none. */
 void *grpc_state_of_service(HttpExchange *x, const GrpcService *service);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "grpc/call.h"
 
+/* Returns the gRPC status code for an error's SQLSTATE, or GRPC_UNKNOWN if none fits. */
 GrpcCode grpc_code_of(const Error *problem);
 /* Adds the trailers for http_error. Together they stay below the 8 kB of metadata that clients accept by default. */
 void grpc_put_error(HttpExchange *x, GrpcCode code);

@@ -7,12 +7,18 @@
 #include "grpc/flight/messages.h"
 #include "http/sql_run.h"
 
-/* The schema that Flight SQL prescribes for the command's result. False: it is no such command. */
+/*
+ * Gives the schema that Flight SQL prescribes for the result of a catalog command. Returns false for any other message.
+ */
 bool flight_catalog_schema(const ProtobufCMessage *command, const ArrowField **out_fields, uint32_t *out_n_fields);
-/* The query and row format that answer such a command, and its one row of parameters.h. Not for CommandGetSqlInfo. */
+/*
+ * Gives the query and row format that answer a catalog command, and appends its one row of parameters (parameters.h).
+ * It must not be called for CommandGetSqlInfo.
+ */
 void flight_catalog_query(const ProtobufCMessage *command, SqlRequest *out_request, StrBuf *parameters);
 
 extern const ArrowField SQL_INFO_FIELDS[2];
+/* Appends the answer to CommandGetSqlInfo to http_out: its schema, and one batch with the requested properties. */
 STATUS sql_info_send(HttpExchange *x, const FLIGHT_SQL(CommandGetSqlInfo) * command);
 
 /*

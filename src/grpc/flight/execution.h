@@ -38,7 +38,9 @@ typedef struct Description {
 STATUS execution_enter(Execution *e, HttpExchange *x, Str transaction_id);
 /* Analyses one statement without running it. */
 STATUS execution_describe(Execution *e, HttpExchange *x, Str query, Description *out_description);
-/* Outside of a transaction of the client's: all runs from now on commit together, in execution_finish. */
+/*
+ * Makes all runs from now on commit together, in execution_finish. Does nothing within a transaction of the client's.
+ */
 STATUS execution_join_runs(Execution *e, HttpExchange *x);
 
 /*
@@ -46,10 +48,17 @@ STATUS execution_join_runs(Execution *e, HttpExchange *x);
  * it has no parameters. Its `params` and `flags` are not used, and n_params is the same in each call.
  */
 STATUS execution_start(Execution *e, HttpExchange *x, const SqlRequest *request, Str rows);
-/* ST_OK: all runs have finished. ST_WOULD_BLOCK: call again in the next step. */
+/*
+ * Executes the runs, and adds up their affected rows. Returns ST_OK when all have finished, or ST_WOULD_BLOCK if it
+ * must be called again in the next step.
+ */
 STATUS execution_advance(Execution *e, HttpExchange *x);
+/* Marks the execution as successful, after committing the transaction block that it has begun itself, if any. */
 STATUS execution_finish(Execution *e, HttpExchange *x);
-/* However the call ends. */
+/*
+ * Cleans up, however the call has ended. The client's transaction is released for its next call, or dropped if it
+ * cannot go on.
+ */
 void execution_close(Execution *e, HttpExchange *x);
 
 #endif

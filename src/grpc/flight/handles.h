@@ -39,30 +39,44 @@ extern const ServerService FLIGHT_HANDLES;
 
 /* Fails with 53400 if the role or the server has too many. */
 STATUS handle_new(HttpExchange *x, HandleKind kind, Handle **out_handle);
-/* ST_WOULD_BLOCK while another call has it. NOT_FOUND with 25P01, 26000 or 34000 if the caller owns no such handle. */
+/*
+ * Takes the caller's handle with that id for this call's exclusive use. Returns ST_WOULD_BLOCK while another call has
+ * it. Fails as NOT_FOUND, with 25P01, 26000 or 34000, if the caller owns no such handle.
+ */
 STATUS handle_take(HttpExchange *x, HandleKind kind, Str id, Handle **out_handle);
-/* The same, but NULL instead of that error. */
+/* Takes a handle as handle_take does, but gives NULL instead of an error if the caller owns no such handle. */
 STATUS handle_take_if_any(HttpExchange *x, HandleKind kind, Str id, Handle **out_handle);
-/* For a statement or result, or a transaction without a session. NULL is allowed. */
+/*
+ * Makes a taken handle idle, and sets the time at which it expires. It is for a statement, a result, or a transaction
+ * without a session. `h` may be NULL.
+ */
 void handle_release(HttpExchange *x, Handle *h);
 /* Moves the exchange's session into a transaction, and releases that. */
 void handle_release_with_session(HttpExchange *x, Handle *h, Session *session);
-void handle_drop(HttpExchange *x, Handle *h); /* NULL is allowed */
+/* Destroys a taken handle, which may be NULL. */
+void handle_drop(HttpExchange *x, Handle *h);
 /* Drops the caller's idle handles that were last used on the caller's connection. */
 void handles_drop_own(HttpExchange *x);
 
-/* H5. The statement is taken. */
+/* Binds a newly prepared statement, which the caller has taken, to the transaction in which it was prepared (H5). */
 void handle_join_transaction(HttpExchange *x, Handle *statement, const Handle *transaction);
-/* The id of the transaction in which the statement runs now, in `buffer`. Empty: each run commits. */
+/*
+ * Returns the id of the transaction in which the statement runs now, copied to `buffer`. It is empty if each run
+ * commits.
+ */
 Str handle_transaction_of(HttpExchange *x, const Handle *statement, char buffer[HANDLE_ID_BYTES]);
-/* The caller has asked to end the transaction, which may be gone. If that has failed, its statements wait for the next. */
+/*
+ * Unbinds the caller's prepared statements from the transaction `id`, which the caller has asked to end and which may
+ * be gone. If ending it has failed, they wait for the next transaction.
+ */
 void handles_leave_transaction(HttpExchange *x, Str id, bool has_succeeded);
-/* The prepared statements whose transaction has ended on the caller's connection join this new transaction. */
+/* Binds the prepared statements whose transaction has ended on the caller's connection to this new transaction. */
 void handles_follow_into(HttpExchange *x, const Handle *transaction);
 
 /* Makes the spool of a result. The files of a role's results together stay within the session's temp_file_limit. */
 void handle_begin_spool(HttpExchange *x, Handle *h, const Session *session);
 
+/* Returns the id by which the client names the handle. */
 static inline Str handle_id(const Handle *h)
 {
     return (Str){h->id, sizeof h->id};

@@ -26,15 +26,25 @@ typedef struct FlightCall {
     bool is_binding; /* the statement's parameters are incomplete */
 } FlightCall;
 
+/* Returns the state of the call, and initializes it on first use. */
 FlightCall *flight_call(HttpExchange *x);
 /* Sets `statement` and `transaction_id`, unless an earlier step has. May return ST_WOULD_BLOCK. */
 STATUS flight_take_statement(HttpExchange *x, FlightCall *call, ProtobufCBinaryData id);
 
+/*
+ * Serves GetFlightInfo: answers with the schema and endpoints of a command's result. A read-only query outside a
+ * transaction is put off until DoGet. Any other statement runs now, and its rows are spooled.
+ */
 STATUS flight_get_flight_info(HttpExchange *x);
+/* Serves GetSchema: answers with the schema of a command's result, without running it. */
 STATUS flight_get_schema(HttpExchange *x);
+/* Serves DoGet: streams the result that a ticket names. */
 STATUS flight_do_get(HttpExchange *x);
+/* Serves DoPut: runs an update, or binds the rows that the client sends to a prepared query's parameters. */
 STATUS flight_do_put(HttpExchange *x);
+/* Serves DoAction: runs the named action. Fails with 0A000 for an unknown one. */
 STATUS flight_do_action(HttpExchange *x);
+/* Serves ListActions: sends the name and description of each supported action. */
 STATUS flight_list_actions(HttpExchange *x);
 
 #endif

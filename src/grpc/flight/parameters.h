@@ -9,8 +9,10 @@
 #include "arrow/reader.h"
 #include "session/session.h"
 
+/* Appends the values of `row` in the reader's current batch to `rows`, as texts. */
 STATUS parameters_add_row(const ArrowReader *reader, Ctx *cx, uint32_t row, StrBuf *rows);
-void parameters_add_text(const char *text, StrBuf *rows); /* NULL is NULL */
+/* Appends one value to `rows`. A `text` of NULL is SQL's NULL. */
+void parameters_add_text(const char *text, StrBuf *rows);
 /* Takes the first row off `io_rows`. The values point into it. */
 void parameters_take_row(Str *io_rows, uint32_t n_params, SessionValue *out_values);
 

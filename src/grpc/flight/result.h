@@ -24,12 +24,20 @@ typedef struct FlightResult {
 /* Its options are the FlightResult. */
 extern const RowFormat FORMAT_FLIGHT;
 
-/* The `begin` and `rows` of FORMAT_FLIGHT, for a format that changes the columns first. */
+/*
+ * Writes the schema, unless an earlier run has. It is the `begin` of FORMAT_FLIGHT, for a format that changes the
+ * columns first.
+ */
 STATUS result_begin(RowWriter *w);
+/*
+ * Adds the first rows of a chunk to the current batch, sets *out_taken to their number, and writes the batch if it is
+ * full. It does the work of FORMAT_FLIGHT's `rows`, for a format that changes the columns first.
+ */
 STATUS result_add(RowWriter *w, const LogicalColumns *columns, const Chunk *chunk, uint32_t *out_taken);
 
 /* Writes the last batch. Only a spool can fail; a lack of memory in http_out aborts the answer. */
 STATUS result_end(FlightResult *r, HttpExchange *x);
+/* Frees the result's buffers. It accepts a zeroed result. */
 void result_done(FlightResult *r);
 
 #endif

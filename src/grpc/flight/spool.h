@@ -8,7 +8,10 @@
 #include "base/str.h"
 #include "os/temp.h"
 
-/* The messages are those in `file`, then those in `memory`. It does not move, and a zeroed one may be given to spool_done. */
+/*
+ * The messages are those in `file`, then those in `memory`. It does not move, and a zeroed one may be given to
+ * spool_done.
+ */
 typedef struct Spool {
     Vfs *vfs;
     TempQuota quota;
@@ -17,8 +20,9 @@ typedef struct Spool {
     StrBuf memory;
 } Spool;
 
-/* The file may have `limit_bytes`; negative = any size. */
+/* Initializes an empty spool whose file may grow to `limit_bytes`. A negative limit allows any size. */
 void spool_init(Spool *s, Budget *budget, Vfs *vfs, int64_t limit_bytes);
+/* Frees the spool's memory, removes its file, and zeroes it. */
 void spool_done(Spool *s);
 /* Adds whole gRPC messages. Fails with 53400 beyond the limit. */
 STATUS spool_add(Spool *s, Ctx *cx, Str messages);
