@@ -10,12 +10,14 @@
 enum { ALLOCATOR_HUGE_PAGE_BYTES = 2 * 1024 * 1024, ALLOCATOR_MAPPED_BYTES = 2 * ALLOCATOR_HUGE_PAGE_BYTES };
 
 /*
- * Advice for a block of mem_alloc that is going to be filled, or read at random: huge pages spare it most page faults and
- * TLB misses. It does nothing for a block that is not mapped.
+ * Asks the kernel to back a block of mem_alloc with huge pages. That spares a block that is going to be filled, or read
+ * at random, most page faults and TLB misses. It does nothing for a block that is not mapped by itself.
  */
 void allocator_prefer_huge_pages(void *block, size_t bytes);
 
-/* Makes the allocator give the pages of freed blocks back to the system, for the whole process. May take milliseconds. */
+/*
+ * Makes the allocator give the pages of freed blocks back to the system, for the whole process. May take milliseconds.
+ */
 void allocator_release_pages(void);
 
 #endif

@@ -64,25 +64,34 @@ typedef struct GuardThread {
 } GuardThread;
 extern _Thread_local GuardThread guard_thread;
 
+/*
+ * Records that the calling thread holds something that others wait for, so that no guard outside may skip its frames
+ * (G3).
+ */
 static inline void guard_hold(void)
 {
     guard_thread.holds++;
 }
 
+/* Undoes one guard_hold. */
 static inline void guard_release(void)
 {
     guard_thread.holds--;
 }
 
-/* The value for GuardOwner.contains: false in builds with slow checks or a sanitizer, which are there to find faults. */
+/*
+ * Returns the value for GuardOwner.contains. It is false in builds with slow checks or a sanitizer, which are there to
+ * find faults.
+ */
 bool guard_is_enabled(void);
 
-/* The session that the calling thread works for; NULL = none. */
+/* Returns the session that the calling thread works for, or NULL. */
 const GuardOwner *guard_current_owner(void);
 
 /* Replaces the error of cx by that of its owner's failure. Returns ST_ASSERTION_FAILED. */
 Status guard_error(Ctx *cx);
 
+/* Makes `g` the innermost guard of the calling thread. It is a part of GUARDED. */
 static inline void guard_begin(Guard *g, Ctx *cx)
 {
     g->outer = guard_thread.innermost;
@@ -92,7 +101,10 @@ static inline void guard_begin(Guard *g, Ctx *cx)
     guard_thread.innermost = g;
 }
 
-/* A failure that a guard further in has contained fails this call too, even if the code between them ignored it. */
+/*
+ * Removes the innermost guard and returns `st`. If a failure of the owner has been contained, also by a guard further
+ * in whose result was ignored, it returns ST_ASSERTION_FAILED instead.
+ */
 static inline Status guard_end(const Guard *g, Status st)
 {
     ASSERT_SLOW(guard_thread.holds == g->holds);
@@ -114,15 +126,18 @@ static inline Status guard_end(const Guard *g, Status st)
         guard_end(&guard_, guarded_);                                                                                  \
     })
 
-/* For rdb_assert_failed: logs the failure and jumps to the innermost guard. Returns if the failure is not contained. */
+/*
+ * Logs a failed assertion and jumps to the innermost guard. It returns if the failure is not contained.
+ * rdb_assert_failed calls it.
+ */
 void guard_assertion_failed(GuardFailure failure);
 
 /* Names the one function of the process that is called when a failed assertion is not contained. */
 void guard_before_abort(void (*fn)(void));
 
 /*
- * For the handler of a fatal signal: logs `cause`, the statement of the calling thread and its backtrace, to the log
- * of the thread's session or else to `log`. Does nothing if the thread has just logged a failed assertion.
+ * Logs `cause`, the statement of the calling thread and its backtrace, to the log of the thread's session or else to
+ * `log`. It is for the handler of a fatal signal, and does nothing if the thread has just logged a failed assertion.
  */
 void guard_report_fatal(Log *log, const char *cause);
 

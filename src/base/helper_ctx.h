@@ -7,9 +7,9 @@
 #include "base/guard.h"
 
 /*
- * The leader's context as a whole, without what only the leader's thread may use: its session, its tally and its hooks.
- * The helper has an error, an arena (may be NULL) and a copy of the GuardOwner of its own.
- * The leader must not change its context meanwhile.
+ * Returns a copy of the leader's context without what only the leader's thread may use: its session, its tally and its
+ * hooks. The helper has its own error, arena (which may be NULL) and copy of the GuardOwner, stored in `guard`. The
+ * leader must not change its context meanwhile.
  */
 static inline Ctx helper_ctx(const Ctx *leader, Error *err, Arena *arena, GuardOwner *guard)
 {
@@ -24,7 +24,10 @@ static inline Ctx helper_ctx(const Ctx *leader, Error *err, Arena *arena, GuardO
     return cx;
 }
 
-/* For a helper's work that the leader's own thread does. */
+/*
+ * Gives a helper's context the leader's poll and wait hooks. It is for a helper's work that the leader's own thread
+ * does.
+ */
 static inline void helper_ctx_borrow_hooks(Ctx *cx, const Ctx *leader)
 {
     cx->poll_hook = leader->poll_hook;

@@ -17,6 +17,7 @@ typedef struct HostPoll {
 } HostPoll;
 extern _Thread_local HostPoll host_poll;
 
+/* Returns whether the calling thread is the host's and holds nothing that another statement could wait for. */
 static inline bool host_may_poll(void)
 {
     return host_poll.call != NULL && guard_thread.holds == host_poll.crew_holds;

@@ -15,6 +15,7 @@
 
 #include <stdatomic.h>
 
+/* Orders the writer's change of the version before its later changes of the data. */
 static inline void memory_fence_release(void)
 {
 #ifdef __SANITIZE_THREAD__
@@ -24,6 +25,7 @@ static inline void memory_fence_release(void)
 #endif
 }
 
+/* Orders the reader's reads of the data before its second read of the version. */
 static inline void memory_fence_acquire(void)
 {
 #ifdef __SANITIZE_THREAD__

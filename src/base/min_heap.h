@@ -15,6 +15,7 @@ typedef struct MinItem {
 /* v[0] is the least item. Items may be appended with VEC_PUSH, if min_heap_order follows. */
 typedef VEC(MinItem) MinHeap;
 
+/* Returns whether `a` has a lower priority value than `b`. */
 static inline bool min_item_is_before(const MinItem *a, const MinItem *b, const void *context)
 {
     (void)context;

@@ -7,7 +7,10 @@
 #include "base/observe/log.h"
 #include "base/mem.h"
 
-/* log_line for a message that is not cut to a few kilobytes, unless `budget` has no memory for the line. */
+/*
+ * Logs a message as log_line does, but without cutting it to a few kilobytes, unless `budget` has no memory for the
+ * line.
+ */
 void log_long_line(Log *log, LogLevel level, const char *message, Budget *budget);
 
 #endif

@@ -75,19 +75,26 @@ typedef struct RelationTally {
     VEC(RelationUndo) undo;
 } RelationTally;
 
-void relation_tally_init(RelationTally *t, Budget *budget); /* allocates nothing */
+/* Initializes an empty tally. It allocates nothing. */
+void relation_tally_init(RelationTally *t, Budget *budget);
 /* Forgets all entries and frees all memory. The tally can be used again. */
 void relation_tally_clear(RelationTally *t);
-/* Makes the entry if there is none. `t` may be NULL. */
+/*
+ * Returns the relation's entry, and creates it if there is none. Returns NULL if `t` is NULL, the relation is ignored,
+ * or memory runs out.
+ */
 RelationCounts *relation_tally_find(RelationTally *t, uint32_t relation);
-/* NULL if there is none. */
+/* Returns the relation's entry, or NULL if there is none. */
 RelationCounts *relation_tally_peek(const RelationTally *t, uint32_t relation);
 /* Adds the work of a parallel worker that has stopped to the running transaction. `to` may be NULL. */
 void relation_tally_add(RelationTally *to, const RelationTally *from);
 
 /* ---- counting ---- */
 
-/* To be called before the running transaction counts anything, once or more often. */
+/*
+ * Saves the counts as they stand when the running transaction first uses the relation. It must be called, once or more
+ * often, before the transaction counts anything.
+ */
 static inline void relation_use(RelationCounts *c)
 {
     if (c != NULL && c->transaction != c->tally->transaction) {
@@ -96,6 +103,7 @@ static inline void relation_use(RelationCounts *c)
     }
 }
 
+/* Adds `n` to one of the relation's counts. */
 static inline void relation_count(RelationCounts *c, RelationCount kind, uint64_t n)
 {
     if (c != NULL) {
@@ -103,6 +111,7 @@ static inline void relation_count(RelationCounts *c, RelationCount kind, uint64_
     }
 }
 
+/* Counts one scan of the relation, after calling relation_use. */
 static inline void relation_count_scan(RelationCounts *c)
 {
     relation_use(c);
@@ -114,6 +123,7 @@ typedef struct PageMark {
     uint64_t hit, read;
 } PageMark;
 
+/* Returns the current counts of pages hit and read in cx->tally, or zeros without a tally. */
 static inline PageMark page_mark(const Ctx *cx)
 {
     const Tally *t = cx->tally;
@@ -131,30 +141,41 @@ static inline void relation_count_pages(RelationCounts *c, const Ctx *cx, PageMa
     }
 }
 
-/* A search of an index that began at the mark, has read so many entries, and has found so many rows by them. */
+/* Counts one index search that began at the mark, has read `entries` entries, and has found `rows` rows by them. */
 void relation_count_lookup(RelationCounts *c, const Ctx *cx, PageMark since, uint64_t entries, uint64_t rows);
-/* `kind` is one of RELATION_INSERTED to RELATION_DELETED. An update in place counts as an update too. */
+/*
+ * Counts changed rows, also in the transaction's outcome. `kind` is one of RELATION_INSERTED to RELATION_DELETED. An
+ * update in place counts as an update too.
+ */
 void relation_count_change(RelationCounts *c, RelationCount kind, uint64_t rows);
-/* Of the running transaction. */
+/* Returns how much the running transaction has added to a count. `kind` must be below RELATION_WORK_COUNTS. */
 uint64_t relation_count_in_transaction(const RelationCounts *c, RelationCount kind);
 
 /* ---- transactions ---- */
 
-/* The outcome, to be changed. `c` is not NULL. */
+/*
+ * Returns the running transaction's outcome for the relation, for the caller to change, after saving it for the current
+ * savepoint. `c` must not be NULL.
+ */
 RelationOutcome *relation_outcome(RelationCounts *c);
-/* A savepoint has been made or released. `innermost` is the number of the last that is left; numbers only rise. */
+/*
+ * Records that a savepoint has been made or released. `innermost` is the number of the last that is left; numbers only
+ * rise.
+ */
 void relation_tally_set_savepoint(RelationTally *t, uint32_t innermost);
+/* Restores the outcomes that the relations had when `savepoint` was made. The counts of work stay. */
 void relation_tally_roll_back_to(RelationTally *t, uint32_t savepoint);
 /* Empties `pending`. If the transaction has committed, adds the outcomes to RELATION_LIVE and RELATION_CHANGED. */
 void relation_tally_end(RelationTally *t, bool committed);
 
 /* ---- for any thread (C3) ---- */
 
+/* Returns the first entry of the tally's list, or NULL. */
 static inline RelationCounts *relation_tally_first(RelationTally *t)
 {
     return atomic_load_explicit(&t->first, memory_order_acquire); /* acquire: the entry is filled in */
 }
-/* What has been counted since the last call; false: nothing. */
+/* Stores in `out_added` what has been counted since the last call. Returns false if that is nothing. */
 bool relation_collect(RelationCounts *c, uint64_t out_added[RELATION_COUNTS]);
 
 #endif

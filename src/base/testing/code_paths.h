@@ -1,5 +1,6 @@
 /*
- * base/testing/code_paths.h: how often each operator, fast path and adaptive path has run, so that tests can tell what they miss.
+ * base/testing/code_paths.h: how often each operator, fast path and adaptive path has run, so that tests can tell what
+ * they miss.
  *
  * The paths are the rows of code_paths.def. Only builds with slow checks count them, each in a metric of the engine
  * whose session the thread works for (base/guard.h). Other builds have neither the code nor the metrics.
@@ -29,12 +30,14 @@ enum { COUNTS_CODE_PATHS = 0 };
 
 typedef struct CodePaths CodePaths;
 
-MUST_CHECK CodePaths *code_paths_new(Budget *budget);   /* NULL = no memory */
-void code_paths_free(Budget *budget, CodePaths *paths); /* takes NULL */
+/* Allocates zeroed counters for all paths. Returns NULL if memory runs out. */
+MUST_CHECK CodePaths *code_paths_new(Budget *budget);
+/* Frees the counters, which may be NULL. */
+void code_paths_free(Budget *budget, CodePaths *paths);
 /* Appends rustdb_code_path_runs_total, with a sample for each path. Appends nothing for NULL. */
 void code_paths_write_metrics(const CodePaths *paths, StrBuf *out);
 
-/* Does nothing on a thread that works for no session. */
+/* Counts one run of a path. Does nothing on a thread that works for no session. */
 void code_path_count(CodePath path);
 
 #endif

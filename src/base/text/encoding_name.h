@@ -56,30 +56,35 @@ typedef enum Encoding {
 
 /* Finds an encoding by its name or an alias. Only letters and digits are compared, without case. */
 MUST_CHECK bool encoding_find(Str name, Encoding *out_encoding);
+/* Returns PostgreSQL's name of the encoding. */
 const char *encoding_name(Encoding e);
+/* Returns the greatest length of a character in the encoding, in bytes. */
 unsigned encoding_char_bytes_max(Encoding e);
 
-/* The name of the ICU converter on which conversion is based; NULL if the encoding needs none or has none. */
+/*
+ * Returns the name of the ICU converter on which conversion is based, or NULL if the encoding needs none or has none.
+ */
 const char *encoding_icu_name(Encoding e);
 
-/* Text in UTF8 and SQL_ASCII is taken and sent as it is. */
+/* Returns whether text in the encoding must be converted. Text in UTF8 and SQL_ASCII is taken and sent as it is. */
 static inline bool encoding_needs_conversion(Encoding e)
 {
     return e != ENC_UTF8 && e != ENC_SQL_ASCII;
 }
 
+/* Returns whether the encoding needs no conversion or has a converter. */
 static inline bool encoding_is_supported(Encoding e)
 {
     return !encoding_needs_conversion(e) || encoding_icu_name(e) != NULL;
 }
 
-/* Can a later byte of a character look like an ASCII character, such as the backslash? */
+/* Returns whether a later byte of a character can look like an ASCII character, such as the backslash. */
 static inline bool encoding_embeds_ascii(Encoding e)
 {
     return e >= ENC_SJIS;
 }
 
-/* The length that the first character of a non-empty text announces. It may exceed the length of the text. */
+/* Returns the length that the first character of a non-empty text announces. It may exceed the length of the text. */
 unsigned encoding_char_bytes(Encoding e, Str text);
 
 #endif

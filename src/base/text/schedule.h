@@ -23,13 +23,20 @@ typedef struct Schedule {
     bool has_ignored_text;            /* as in pg_cron: behind the last field, or behind the values of one, as in 1#2 */
 } Schedule;
 
+/* Parses a schedule in any of the three forms. Returns false if it is invalid. */
 MUST_CHECK bool schedule_parse(Str text, Schedule *out);
-/* `local_minute` counts the minutes since 1970 on the clock of the schedule's zone. */
+/*
+ * Returns whether the schedule's fields match a minute. `local_minute` counts from 1970 on the clock of the schedule's
+ * zone.
+ */
 bool schedule_has(const Schedule *schedule, int64_t local_minute);
-/* The first time in the schedule that follows `after_s`, both in seconds since 1970 on that clock; 0 = it has none. */
+/*
+ * Returns the first time in the schedule after `after_s`, or 0 if there is none. Both are seconds since 1970 on the
+ * clock of the schedule's zone.
+ */
 int64_t schedule_next(const Schedule *schedule, int64_t after_s);
 
-/* Does it name times of day? Those are kept when the clock changes for daylight saving time. */
+/* Returns whether the schedule names times of day. Those are kept when the clock changes for daylight saving time. */
 static inline bool schedule_is_fixed(const Schedule *schedule)
 {
     return !schedule->has_star[FIELD_MINUTE] && !schedule->has_star[FIELD_HOUR];

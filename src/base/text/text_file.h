@@ -23,7 +23,10 @@ typedef enum TextForm {
  */
 TextForm text_form_of(Str head, size_t *out_mark_bytes);
 
-/* Do the bytes, which begin at the start of a line, end with a line feed? In UTF-16 the byte 0x0a need not be one. */
+/*
+ * Returns whether the bytes, which begin at the start of a line, end with a line feed. In UTF-16 the byte 0x0a need not
+ * be one.
+ */
 bool text_form_ends_line(TextForm form, Str bytes);
 
 /*
