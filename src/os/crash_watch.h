@@ -6,14 +6,16 @@
  *   watch    what is known of the crashes of one data directory. The engines of a node's groups share it.
  *   suspect  work that a crash was blamed on
  *
- * Key idea: work costs no I/O while all goes well. The crashing thread appends the suspects to the file "rustdb.crashes",
- * and the next start counts them. A thread that does background work blames that alone, and one that serves clients blames
- * nothing. Any other thread, and a signal from outside, blame all work that runs.
+ * Key idea: work costs no I/O while all goes well. The crashing thread appends the suspects to the file
+ * "rustdb.crashes", and the next start counts them. A thread that does background work blames that alone, and one that
+ * serves clients blames nothing. Any other thread, and a signal from outside, blame all work that runs.
  *
- * A first crash is forgotten at a crash that has no suspect, and at a clean stop if the work has run to its end meanwhile.
+ * A first crash is forgotten at a crash that has no suspect, and at a clean stop if the work has run to its end
+ * meanwhile.
  *
  * The file has a line "EVENT TIME KIND GROUP DATABASE ID" for each event, all but the first in numbers, so it needs no
- * encryption. Other lines are ignored. It is removed when it has no suspect left. All functions may be called from any thread.
+ * encryption. Other lines are ignored. It is removed when it has no suspect left. All functions may be called from any
+ * thread.
  */
 #ifndef RDB_OS_CRASH_WATCH_H
 #define RDB_OS_CRASH_WATCH_H
@@ -42,12 +44,24 @@ typedef struct BackgroundKey {
 
 /* ---- the watch ---- */
 
-/* Without such a directory, crashes are not recorded. `pauses_all` is safe mode; it holds for all who share the watch. */
+/*
+ * Opens the watch of a data directory, or shares the one that is open already. If the directory does not exist, crashes
+ * are not recorded. `pauses_all` is safe mode, and holds for all who share the watch.
+ */
 STATUS crash_watch_open(const char *directory, bool pauses_all, Error *err, CrashWatch **out_watch);
-void crash_watch_close(CrashWatch *watch, bool is_clean_stop); /* takes NULL */
+/*
+ * Drops one user of a watch, which may be NULL. The last user frees it, after recording a clean stop if
+ * `is_clean_stop`.
+ */
+void crash_watch_close(CrashWatch *watch, bool is_clean_stop);
 
-void crash_watch_pause_kind(CrashWatch *watch, BackgroundKind kind); /* for as long as the watch lives */
+/* Pauses all background work of one kind for as long as the watch lives. */
+void crash_watch_pause_kind(CrashWatch *watch, BackgroundKind kind);
+/* Returns whether the watch is in safe mode, in which all background work is paused. */
 bool crash_watch_pauses_all(const CrashWatch *watch);
+/*
+ * Returns whether the work must not run: because of its crashes, because its kind is paused, or because of safe mode.
+ */
 bool crash_watch_is_paused(const CrashWatch *watch, BackgroundKey key);
 
 typedef struct PausedWork {
@@ -55,7 +69,10 @@ typedef struct PausedWork {
     int64_t crashed_us; /* the last crash, since 1970 */
 } PausedWork;
 
-/* The work that crashes have paused, in the order of its keys. Begin with `after` NULL. False: there is no more. */
+/*
+ * Finds the next work that crashes have paused, in the order of the keys. `after` is NULL for the first. Returns false
+ * if there is no more.
+ */
 bool crash_watch_next_paused(const CrashWatch *watch, const BackgroundKey *after, PausedWork *out_work);
 /* Durably forgets the crashes of the work. */
 STATUS crash_watch_resume(CrashWatch *watch, BackgroundKey key, Error *err);
@@ -70,19 +87,27 @@ typedef struct WatchedWork {
     LIST_ENTRY(WatchedWork) in_watch;
 } WatchedWork;
 
-/* Between these two, the calling thread does the work. They do not nest. */
+/* Records that the calling thread does the work `key` until watched_work_end. Calls do not nest. */
 void watched_work_begin(WatchedWork *work, CrashWatch *watch, BackgroundKey key);
+/* Records that the calling thread's work has ended without a crash. */
 void watched_work_end(WatchedWork *work);
-/* The calling thread's work waits for something to do, so another thread's crash is not blamed on it. */
+/*
+ * Records whether the calling thread's work is waiting for something to do. Another thread's crash is not blamed on
+ * idle work.
+ */
 void watched_work_set_idle(bool is_idle);
 
-/* From now on, the calling thread works for clients. */
+/* Records that the calling thread works for clients from now on, so that its crash blames no background work. */
 void watched_work_serve_clients(void);
-/* A thread that helps another adopts that one's current work for so long, and NULL afterwards. */
+/* Returns the calling thread's work, or NULL, for a helper thread to adopt. */
 WatchedWork *watched_work_current(void);
+/* Makes `work` the calling thread's work while it helps another thread. It passes NULL afterwards. */
 void watched_work_adopt(WatchedWork *work);
 
-/* For a thread that is about to end the process, also in a signal handler. A second call for one crash does no harm. */
+/*
+ * Appends the suspects of a crash to the file. It is for a thread that is about to end the process, also in a signal
+ * handler. A second call for one crash does no harm.
+ */
 void crash_watch_record(bool is_from_outside);
 
 #endif

@@ -13,9 +13,12 @@
 
 /* Installs the handler. For the main thread of a program, once. `log` must live until os_fatal_signals_done. */
 void os_fatal_signals_take(Log *log);
+/* Restores the signal handlers that os_fatal_signals_take has replaced. */
 void os_fatal_signals_done(void);
 
-/* Calls fn(arg) with an alternate signal stack, so that the handler can run when the thread's own stack has overflowed. */
+/*
+ * Calls fn(arg) with an alternate signal stack, so that the handler can run when the thread's own stack has overflowed.
+ */
 void os_run_with_signal_stack(void (*fn)(void *arg), void *arg);
 
 #endif

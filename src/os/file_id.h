@@ -11,6 +11,7 @@ typedef struct OsFileId {
     uint64_t inode;
 } OsFileId;
 
+/* Gets the device and inode numbers of `path`, following symbolic links. */
 STATUS os_file_id(const char *path, Error *err, OsFileId *out_id);
 
 #endif

@@ -10,12 +10,15 @@
 #include "base/status.h"
 
 /*
- * Gives the path of PREFIX/lib/rustdb/`name`, where this code is in a file of PREFIX/bin or PREFIX/lib. False: there is no
- * such file, and `out_path` holds nothing of use.
+ * Gives the path of PREFIX/lib/rustdb/`name`, where this code is in a file of PREFIX/bin or PREFIX/lib. False: there is
+ * no such file, and `out_path` holds nothing of use.
  */
 bool os_installed_path(const char *name, char out_path[PATH_MAX]);
 
-/* Before the process changes its user: keeps the files reachable, even below a folder that is closed to that user. */
+/*
+ * Keeps the installation's folder open, so that its files stay reachable even below a folder that is closed to another
+ * user. It is called before the process changes its user.
+ */
 void os_keep_installed_reachable(void);
 
 typedef struct InstalledPlugin {

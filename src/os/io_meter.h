@@ -41,6 +41,7 @@ typedef struct IoReading {
 
 /* Measures the I/O of `v` from now on; NULL ends that. No I/O may be running. Several directories may share a meter. */
 void vfs_set_meter(Vfs *v, IoMeter *meter);
+/* Returns the meter's sums, and the age of the oldest pending call of each class. */
 IoReading io_meter_read(IoMeter *meter);
 
 /* ---- for the file layer ---- */
@@ -52,16 +53,18 @@ typedef struct IoCall {
     IoClass io_class;
 } IoCall;
 
+/* Notes the start time of a call in a free slot of the meter, which must not be NULL. Callers use io_call_begin. */
 IoCall io_call_start(IoMeter *meter, IoClass io_class);
+/* Adds a measured call's time and bytes to the sums, and frees its slot. Callers use io_call_end. */
 void io_call_finish(const IoCall *call, size_t bytes);
 
-/* `meter` may be NULL. */
+/* Starts to measure an I/O call. If `meter` is NULL, the call is not measured. */
 static inline IoCall io_call_begin(IoMeter *meter, IoClass io_class)
 {
     return meter != NULL ? io_call_start(meter, io_class) : (IoCall){0};
 }
 
-/* `bytes` is 0 for a sync. */
+/* Ends the measurement of a call that has transferred `bytes`, which is 0 for a sync. */
 static inline void io_call_end(const IoCall *call, size_t bytes)
 {
     if (call->meter != NULL) {

@@ -6,7 +6,10 @@
 
 #include "os/file.h"
 
-/* As ioq_submit for each. There are no more than the queue's depth. */
+/*
+ * Submits `n` requests as ioq_submit does, waiting first until the queue has room for all. `n` must not exceed the
+ * queue's depth.
+ */
 void ioq_submit_all(IoQueue *q, IoReq *reqs, unsigned n);
 
 #endif

@@ -22,7 +22,10 @@ typedef struct Machine {
     CgroupPath unified, memory_v1, cpu_v1;
 } Machine;
 
-/* Finds the cgroups of the process. /proc and the mount points are looked for below `root`, which is "" except in tests. */
+/*
+ * Finds the cgroups of the process. /proc and the mount points are looked for below `root`, which is "" except in
+ * tests.
+ */
 void machine_find(Machine *m, const char *root);
 
 typedef struct MachineState {
@@ -31,9 +34,10 @@ typedef struct MachineState {
     uint64_t available_bytes; /* below those limits; the page cache counts as available */
     unsigned processors;      /* by affinity and the CPU quota, rounded up; at least 1 */
 } MachineState;
+/* Reads the current memory and processor limits of the machine and the process's cgroups. */
 MachineState machine_read(const Machine *m);
 
-/* RLIMIT_AS in bytes; UINT64_MAX = none. */
+/* Returns RLIMIT_AS in bytes, or UINT64_MAX if there is no limit. */
 uint64_t machine_address_limit(void);
 
 #endif

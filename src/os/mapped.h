@@ -13,6 +13,7 @@
  * caller uses file_write, unless the file system overwrites in place: elsewhere a store to a full disk raises SIGBUS.
  */
 uint8_t *file_map(File *f, size_t bytes);
-void file_unmap(uint8_t *mapping, size_t bytes); /* NULL is allowed */
+/* Removes a mapping of file_map, which may be NULL. */
+void file_unmap(uint8_t *mapping, size_t bytes);
 
 #endif

@@ -11,16 +11,24 @@ typedef struct OsProcess {
     uint32_t parent;
     int64_t ended_children_us; /* their CPU time, in whole clock ticks */
 } OsProcess;
+/* Reads a process's name, parent and ended children's CPU time from /proc. Returns false if that fails. */
 bool os_process_read(uint32_t pid, OsProcess *out_process);
+/* Returns whether the first string of a process's command line contains `text`. */
 bool os_process_title_has(uint32_t pid, const char *text);
 
 typedef struct OsSocketOwner {
     uint32_t uid;
     uint64_t inode;
 } OsSocketOwner;
-/* The end with `port` of a TCP connection on a loopback address. False if it is not found, or not unique. */
+/*
+ * Finds the owner of the end with `port` of a TCP connection on a loopback address. Returns false if it is not found,
+ * or not unique.
+ */
 bool os_socket_owner(uint16_t port, uint16_t peer_port, OsSocketOwner *out_owner);
-/* The process that has the socket open, among those whose name is wanted and that we may inspect; 0 = none. */
+/*
+ * Returns the id of the process that has the socket open, or 0. It searches only the processes whose name is wanted and
+ * that this one may inspect.
+ */
 uint32_t os_socket_process(uint64_t inode, bool (*is_wanted)(const char *name));
 
 /* A process and its children. The caller sets `pid` and `children.budget`, and frees `children`. */
@@ -29,7 +37,10 @@ typedef struct OsFamily {
     uint32_t newest_pid; /* of the machine, when `children` was brought up to date */
     VEC(uint32_t) children;
 } OsFamily;
-/* With all threads and ended children. When a child ends, the sum can drop by two clock ticks. -1: the process is gone. */
+/*
+ * Returns the CPU time of the process and its children, with all threads and ended children, or -1 if the process is
+ * gone. When a child ends, the sum can drop by two clock ticks.
+ */
 int64_t os_family_cpu_us(OsFamily *family);
 
 #endif

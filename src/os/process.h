@@ -26,7 +26,7 @@ typedef enum DescriptorUse {
     DESCRIPTOR_ENGINE,    /* log segments and the other files of a data directory */
 } DescriptorUse;
 
-/* A descriptor for this use must have a number below the result. */
+/* Returns the number that a descriptor for this use must stay below. */
 int os_descriptor_limit(DescriptorUse use);
 /* Raises the soft limit of open files to the hard limit. For programs: a library leaves the limit to its host. */
 void os_raise_descriptor_limit(void);

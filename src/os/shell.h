@@ -19,7 +19,10 @@ typedef struct ShellOutput {
     size_t len;     /* result */
     bool timed_out; /* result */
 } ShellOutput;
-/* The same, reading its standard output. The command is killed when that fills the buffer, or when the time is up. */
+/*
+ * Runs a command as shell_run does, and reads its standard output into the buffer. The command is killed when that
+ * fills the buffer, or when the time is up.
+ */
 STATUS shell_read(Ctx *cx, const char *directory, const char *command, ShellOutput *io_output, int *out_status);
 
 #endif

@@ -5,8 +5,8 @@
 #define RDB_OS_STACK_H
 
 /*
- * If os_stack_ok has seen the calling thread far deeper in its stack than it is now, gives the pages down there back to
- * the system. Otherwise it costs one comparison. For threads that os_thread_start has started.
+ * Gives unused pages of the calling thread's stack back to the system, if os_stack_ok has seen the thread far deeper in
+ * its stack than it is now. Otherwise it costs one comparison. It is for threads that os_thread_start has started.
  */
 void os_stack_release(void);
 

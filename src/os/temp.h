@@ -32,17 +32,24 @@ typedef struct TempQuota {
 
 typedef struct TempFile TempFile;
 
-/* How many temporary files may stay open: `files_max`, or fewer under a low limit of open files. Call before use. */
+/*
+ * Sets how many temporary files may stay open: `files_max`, or fewer under a low limit of open files. It must be called
+ * before they are used.
+ */
 void temp_set_open_max(Vfs *v, uint32_t files_max);
+/* Returns how many temporary files may stay open. */
 uint32_t temp_open_max(const Vfs *v);
 
 /* Creates an empty file. `quota` may be NULL; otherwise it must outlive the file. */
 STATUS temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file);
 /* Opens the engine's own file `path` and empties it. It keeps its name and descriptor, and has no quota. */
 STATUS temp_open_fixed(Vfs *v, const char *path, Error *err, TempFile **out_file);
-/* Like file_write. Fails with 53400, writing nothing, if the file would grow beyond the quota. */
+/*
+ * Writes `len` bytes at `offset`, as file_write does. Fails with 53400, writing nothing, if the file would grow beyond
+ * the quota.
+ */
 STATUS temp_write(TempFile *t, const void *buf, size_t len, uint64_t offset, Error *err);
-/* Like file_read. Bytes that have not been written are arbitrary. */
+/* Reads `len` bytes at `offset`, as file_read does. Bytes that have not been written are arbitrary. */
 STATUS temp_read(TempFile *t, void *buf, size_t len, uint64_t offset, Error *err);
 /* Truncates a file of temp_open_fixed to no bytes. */
 STATUS temp_empty(TempFile *t, Error *err);
@@ -52,10 +59,11 @@ void temp_free(TempFile *t);
 /* ---- encryption ---- */
 
 /*
- * Files that are empty now, or made later, are sealed. Call it when the data directory is encrypted or begins to
- * convert; at the start of an engine, before recovery. Calling it again has no effect.
+ * Turns on encryption for the temporary files that are empty now or are made later. Call it when the data directory is
+ * encrypted or begins to convert; at the start of an engine, before recovery. Calling it again has no effect.
  */
 void temp_begin_sealing(Vfs *v);
+/* Returns whether temp_begin_sealing has turned encryption on. */
 bool temp_is_sealing(Vfs *v);
 /*
  * Encrypts, in place, up to 1 MB of the files that were written before temp_begin_sealing; their users go on meanwhile.

@@ -45,14 +45,28 @@ struct TempFile {
     size_t unwritten_bytes;
 };
 
+/*
+ * Acquires the file's gate, a readers-writer lock, in shared or exclusive mode. The caller holds Vfs.temp_lock, which
+ * is released during the wait.
+ */
 void temp_enter_locked(TempFile *t, bool exclusive);
+/* Releases the file's gate. The caller holds Vfs.temp_lock. */
 void temp_leave_locked(TempFile *t);
+/*
+ * Removes the file from the list of those that are not wholly encrypted, if it is there. The caller holds
+ * Vfs.temp_lock.
+ */
 void temp_unlist_locked(TempFile *t);
+/*
+ * Gives an open File for one transfer: the one that `t` keeps, or a newly opened one. temp_descriptor_done must follow.
+ */
 STATUS temp_descriptor(const TempFile *t, Error *err, File **out_file);
+/* Closes a File of temp_descriptor, unless it is the one that `t` keeps. */
 void temp_descriptor_done(const TempFile *t, File *f);
 
-/* Transfers within the sealed part. The caller is inside the gate. */
+/* Reads and decrypts bytes within the encrypted part of the file. The caller holds the gate. */
 STATUS temp_read_sealed(const TempFile *t, File *f, uint8_t *bytes, size_t len, uint64_t offset, Error *err);
+/* Encrypts and writes bytes within the encrypted part of the file, rewriting whole units. The caller holds the gate. */
 STATUS temp_write_sealed(const TempFile *t, File *f, const uint8_t *bytes, size_t len, uint64_t offset, Error *err);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * os/user_file.h: reading files that a statement names. Unlike the engine's own, they can be of any kind, and change at any time.
+ * os/user_file.h: reading files that a statement names. Unlike the engine's own, they can be of any kind, and change at
+ * any time.
  *
  * Statuses: ST_FILE_NOT_FOUND, ST_INSUFFICIENT_PRIVILEGE, ST_INSUFFICIENT_RESOURCES, ST_IO_ERROR.
  */
@@ -14,7 +15,10 @@ typedef struct UserFile {
     bool is_folder;
 } UserFile;
 
-/* 42809 (wrong_object_type) for a pipe, socket or device. */
+/*
+ * Gets the size and version of a regular file or folder. Fails with 42809 (wrong_object_type) for a pipe, socket or
+ * device.
+ */
 STATUS user_file_stat(const char *path, Error *err, UserFile *out_file);
 
 /* ST_END for a folder leaves its contents out. Any other status but ST_OK ends the walk. */
@@ -22,10 +26,11 @@ typedef Status UserFileVisitor(void *arg, const char *path, const UserFile *file
 /* Visits the folders and regular files below `folder`, in no order. Follows links, but not in a circle. */
 STATUS user_file_walk(const char *folder, UserFileVisitor *visit, void *arg, Error *err);
 
-/* The errors of these two do not name the file. */
+/* Opens a file for reading. Its errors, like those of user_file_read, do not name the file. */
 STATUS user_file_open(const char *path, Error *err, int *out_fd);
 /* Reads all of the range, or fails; also if the file is no longer as `expected`. */
 STATUS user_file_read(int fd, const UserFile *expected, uint64_t offset, char *out, size_t bytes, Error *err);
+/* Closes a descriptor of user_file_open. */
 void user_file_close(int fd);
 
 #endif

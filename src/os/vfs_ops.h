@@ -1,5 +1,6 @@
 /*
- * os/vfs_ops.h: the table behind a Vfs and a File, for those who implement one. Callers have checked the arguments: vfs.c.
+ * os/vfs_ops.h: the table behind a Vfs and a File, for those who implement one. Callers have checked the arguments:
+ * vfs.c.
  */
 #ifndef RDB_OS_VFS_OPS_H
 #define RDB_OS_VFS_OPS_H
@@ -75,10 +76,19 @@ struct File {
     File *next_locked; /* posix.c */
 };
 
-/* Fill the head; the caller has zeroed the rest. Both copy the text. False = no memory, nothing to undo. */
+/*
+ * Initializes the common fields of a zeroed Vfs, with a copy of `root`. Returns false, with nothing to undo, if memory
+ * runs out.
+ */
 MUST_CHECK bool vfs_init_head(Vfs *v, const VfsOps *ops, Budget *budget, const char *root);
+/* Frees what the common fields of a Vfs hold, including its I/O pool. */
 void vfs_done_head(Vfs *v);
+/*
+ * Initializes the common fields of a zeroed File, with a copy of `path`, and counts it as open. Returns false, with
+ * nothing to undo, if memory runs out.
+ */
 MUST_CHECK bool file_init_head(File *f, Vfs *v, const char *path);
+/* Frees the File's path, and no longer counts it as open. */
 void file_done_head(File *f);
 
 #endif

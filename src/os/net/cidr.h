@@ -11,9 +11,12 @@
 #include "base/str.h"
 #include "os/net/socket.h"
 
-/* False: *out_item is the first item that is no network. */
+/* Returns whether every item of the list is a network. If not, *out_item is the first that is none. */
 MUST_CHECK bool cidr_list_check(Str list, Str *out_item);
-/* Parses the list on each call, so it is for short ones. An empty list contains nothing. */
+/*
+ * Returns whether a network of the list contains the address. It parses the list on each call, so it is for short ones.
+ * An empty list contains nothing.
+ */
 bool cidr_list_has(Str list, const NetAddr *address);
 
 /* The family, then the address in network order: keys compare as memory. */
@@ -28,11 +31,15 @@ typedef struct CidrRange {
 typedef VEC(CidrRange) CidrSet;
 /* Replaces the content. False: no memory, and the set is empty. */
 MUST_CHECK bool cidr_set_parse(CidrSet *set, Str list);
+/* Returns whether a range of the set contains the address. */
 bool cidr_set_has(const CidrSet *set, const NetAddr *address);
 
-/* What counts as one client for limits: an IPv4 address, or the /64 of an IPv6 address. Never UINT64_MAX. */
+/*
+ * Returns the key of what counts as one client for limits: an IPv4 address, or the /64 of an IPv6 address. It is never
+ * UINT64_MAX.
+ */
 uint64_t cidr_client_key(const NetAddr *address);
-/* "192.0.2.7" or "2001:db8::/64". */
+/* Writes a key of cidr_client_key as text, such as "192.0.2.7" or "2001:db8::/64". */
 void cidr_client_text(uint64_t key, char out[SOCKET_ADDR_TEXT_BYTES]);
 
 #endif

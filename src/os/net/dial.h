@@ -13,13 +13,22 @@ typedef struct NetResolved {
     NetAddr at[NET_RESOLVED_MAX];
 } NetResolved;
 
-/* The addresses of a name or a numeric address, each with `port`. It blocks while the resolver does. Fails with 08001. */
+/*
+ * Resolves a name or a numeric address to its addresses, each with `port`. It blocks while the resolver does. Fails
+ * with 08001.
+ */
 STATUS net_resolve(const char *host, uint16_t port, Error *err, NetResolved *out_resolved);
-/* Begins to connect, from the address `from` unless that is NULL. The socket becomes writable when the outcome is known. 08001. */
+/*
+ * Begins to connect, from the address `from` unless that is NULL. The socket becomes writable when the outcome is
+ * known. 08001.
+ */
 STATUS net_dial(const NetAddr *to, const NetAddr *from, Error *err, int *out_fd);
-/* That outcome: ST_OK, or 08001 with the system's reason. */
+/* Returns the outcome of net_dial once the socket is writable: ST_OK, or 08001 with the system's reason. */
 STATUS net_dial_outcome(int fd, Error *err);
-/* Has the other side closed or reset the connection? It reads nothing and does not wait, so any thread may ask. */
+/*
+ * Returns whether the other side has closed or reset the connection. It reads nothing and does not wait, so any thread
+ * may ask.
+ */
 bool net_has_hung_up(int fd);
 
 #endif

@@ -22,10 +22,16 @@ typedef struct NetTransfer {
 
 typedef enum NetDirection { NET_RECEIVE, NET_SEND } NetDirection;
 
-/* NULL: the build or the kernel has no io_uring, or there is no memory or descriptor for it. */
+/*
+ * Creates a ring. Returns NULL if the build or the kernel has no io_uring, or there is no memory or descriptor for it.
+ */
 NetRing *net_ring_new(Budget *budget);
+/* Frees a ring, which may be NULL. */
 void net_ring_free(NetRing *r);
-/* done_bytes must be 0. False: the kernel has refused some transfers, and the ring must be freed. The results hold. */
+/*
+ * Performs `n` reads or writes without waiting, and sets the `done_bytes` of each, which must be 0 before. Returns
+ * false if the kernel has refused some transfers. The ring must then be freed, but the results hold.
+ */
 MUST_CHECK bool net_ring_transfer(NetRing *r, NetDirection direction, NetTransfer *transfers, unsigned n);
 
 #endif
