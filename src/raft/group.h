@@ -1,9 +1,9 @@
 /*
  * raft/group.h: one replica of a Raft group.
  *
- * Key idea: etcd's Raft library decides, and one thread does what it decides with an EntryLog and the Peers. On the leader
- * that thread takes the engine's records as entries, sends them, syncs them, and moves the durable LSN when they are
- * committed. On a follower it appends, syncs, answers, and tells the log how far readers may go.
+ * Key idea: etcd's Raft library decides, and one thread does what it decides with an EntryLog and the Peers. On the
+ * leader that thread takes the engine's records as entries, sends them, syncs them, and moves the durable LSN when they
+ * are committed. On a follower it appends, syncs, answers, and tells the log how far readers may go.
  *
  * The thread never waits for its owner. It announces a change through a callback, and the owner then reads the state.
  * All functions may be called from any thread between raft_start and raft_free. Only those with a Ctx wait.
@@ -43,7 +43,9 @@ typedef struct RaftMembers {
     RaftMember at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
 } RaftMembers;
 
-const RaftMember *raft_members_find(const RaftMembers *members, uint64_t id); /* NULL = no member */
+/* Returns the member with that id, or NULL. */
+const RaftMember *raft_members_find(const RaftMembers *members, uint64_t id);
+/* Returns how many of the members are voters. */
 uint32_t raft_members_voters(const RaftMembers *members);
 
 /* ---- state ---- */
@@ -105,53 +107,63 @@ typedef struct RaftOptions {
 } RaftOptions;
 
 /*
- * Loads rustdb-raft.so, once for the process; raft_start does so too. Call either only after os_signals_take, because the
- * plug-in starts threads. Looks at RUSTDB_RAFT_PLUGIN, beside the program, and in ../lib/rustdb from there.
- * Fails with 58P01 (undefined_file) if the plug-in is missing, and with 55000 if it belongs to another version.
+ * Loads rustdb-raft.so, once for the process; raft_start does so too. Call either only after os_signals_take, because
+ * the plug-in starts threads. Looks at RUSTDB_RAFT_PLUGIN, beside the program, and in ../lib/rustdb from there. Fails
+ * with 58P01 (undefined_file) if the plug-in is missing, and with 55000 if it belongs to another version.
  */
 STATUS raft_plugin_load(Error *err);
 
 /* Starts the thread. The only voter of a group elects itself at once. `changed` can be called before this returns. */
 STATUS raft_start(const RaftOptions *options, Error *err, RaftGroup **out_group);
 /*
- * Ends the thread, and writes nothing more. Open and later requests fail with 57P01 (admin_shutdown). The durable LSN and the
- * committed end of the log stay where they are, and a store that leads is stopped. May be repeated, but not from two threads at once.
+ * Ends the thread, and writes nothing more. Open and later requests fail with 57P01 (admin_shutdown). The durable LSN
+ * and the committed end of the log stay where they are, and a store that leads is stopped. May be repeated, but not
+ * from two threads at once.
  */
 void raft_stop(RaftGroup *group);
-void raft_free(RaftGroup *group); /* stops it first; no other call may be running; takes NULL */
+/* Stops the group and frees it. `group` may be NULL. No other call may be running. */
+void raft_free(RaftGroup *group);
 
+/* Returns a copy of the replica's current state, with its committed and flushed LSNs. */
 RaftState raft_state(RaftGroup *group);
+/* Copies the committed list of members. */
 void raft_members(RaftGroup *group, RaftMembers *out_members);
-/* ST_OK while the group runs or is stalled; else why it has ended. */
+/* Returns ST_OK while the group runs or is stalled. Otherwise fails with the reason why it has ended. */
 STATUS raft_failure(RaftGroup *group, Error *err);
-/* New values of the two options. */
+/* Changes the election timeout and the log retention of a running group. */
 void raft_configure(RaftGroup *group, int64_t election_timeout_us, uint64_t log_retention_bytes);
 
 /* ---- leading ---- */
 
 /*
- * From now on the thread takes the engine's records as entries of `term`, and moves the durable LSN. Call it after replay has
- * reached the `committed` of an established state, and before the engine waits for its first record. It calls
- * entry_log_lead. False: the replica is not the established leader of `term`, or entry_log_lead has refused. When the lead is lost, both end for good.
+ * Makes the Raft thread take the engine's records as entries of `term`, and advance the durable LSN, until the lead is
+ * lost. Call it after replay has reached the `committed` of an established state, and before the engine waits for its
+ * first record. Returns false if the replica is not the established leader of `term`, or entry_log_lead has refused.
  */
 MUST_CHECK bool raft_allow_writes(RaftGroup *group, uint64_t term);
 
 /*
- * Hands the lead to the voter `target`; 0 = the voter that is furthest among those that answer. The leader first commits the
- * records that the engine has appended so far, and takes none while the target campaigns. Returns ST_OK once this replica
- * has lost the lead. Fails with 55000 if it does not lead or the target is no voter, 55006 (object_in_use) during another
- * transfer, and 57014 after two election timeouts; it then leads on.
+ * Hands the lead to the voter `target`; 0 = the voter that is furthest among those that answer. The leader first
+ * commits the records that the engine has appended so far, and takes none while the target campaigns. Returns ST_OK
+ * once this replica has lost the lead. Fails with 55000 if it does not lead or the target is no voter, 55006
+ * (object_in_use) during another transfer, and 57014 after two election timeouts; it then leads on.
  */
 STATUS raft_transfer(Ctx *cx, RaftGroup *group, uint64_t target);
 
 /*
- * Gives up the lead at once, if the replica has it in `term`, and asks the furthest voter to campaign. For a leader whose
- * engine has stopped: the next engine needs a new term.
+ * Gives up the lead at once, if the replica has it in `term`, and asks the furthest voter to campaign. For a leader
+ * whose engine has stopped: the next engine needs a new term.
  */
 void raft_resign(RaftGroup *group, uint64_t term);
-/* An ineligible replica votes, but campaigns only after three times the usual silence. For a node that should not lead. */
+/*
+ * Sets whether this replica should lead. An ineligible replica votes, but campaigns only after three times the usual
+ * silence.
+ */
 void raft_set_eligible(RaftGroup *group, bool eligible);
-/* A leader that chooses its successor takes one of these, if one answers. Bit i stands for RaftStatus.at[i]. */
+/*
+ * Sets the members that a leader prefers when it chooses its successor, if one of them answers. Bit i of `places`
+ * stands for RaftStatus.at[i].
+ */
 void raft_prefer_successors(RaftGroup *group, uint32_t places);
 
 typedef enum RaftChangeKind {
@@ -162,14 +174,14 @@ typedef enum RaftChangeKind {
 } RaftChangeKind;
 
 /*
- * Changes the members by one, at the leader, and waits until the change is committed and stored here. It needs no engine.
- * Asking for what is so already succeeds. Waits for a change that is under way first. Two members may
- * have one address, as when a node returns under a new id.
+ * Changes the members by one, at the leader, and waits until the change is committed and stored here. It needs no
+ * engine. Asking for what is so already succeeds. Waits for a change that is under way first. Two members may have one
+ * address, as when a node returns under a new id.
  *
- * Nothing has changed after 55000 (this replica is not the leader; `id` is the leader itself, is unknown, or has another
- * address; it was removed; the voters that answer would be no majority afterwards), 54000 (too many members)
- * and 22023 (a bad address). The outcome is open after 08007 (the lead was lost, or `timeout_us` has passed) and
- * after an interrupt of `cx`.
+ * Nothing has changed after 55000 (this replica is not the leader; `id` is the leader itself, is unknown, or has
+ * another address; it was removed; the voters that answer would be no majority afterwards), 54000 (too many members)
+ * and 22023 (a bad address). The outcome is open after 08007 (the lead was lost, or `timeout_us` has passed) and after
+ * an interrupt of `cx`.
  */
 STATUS raft_change_members(Ctx *cx, RaftGroup *group, RaftChangeKind kind, uint64_t id, const char *address,
                            int64_t timeout_us);
@@ -177,10 +189,10 @@ STATUS raft_change_members(Ctx *cx, RaftGroup *group, RaftChangeKind kind, uint6
 /* ---- ReadIndex ---- */
 
 /*
- * Reads are confirmed in rounds. A ticket is the number of a round that begins after the call, so all callers between two
- * rounds share one. When the round has ended, its LSN is at or above the end of every commit that any node had acknowledged
- * before the call, and the local log is committed and synced that far. A round outlasts elections, and never ends without a
- * majority: deadlines are the caller's. Tickets start at 1, and rounds end in order.
+ * Reads are confirmed in rounds. A ticket is the number of a round that begins after the call, so all callers between
+ * two rounds share one. When the round has ended, its LSN is at or above the end of every commit that any node had
+ * acknowledged before the call, and the local log is committed and synced that far. A round outlasts elections, and
+ * never ends without a majority: deadlines are the caller's. Tickets start at 1, and rounds end in order.
  */
 typedef uint64_t RaftTicket;
 
@@ -191,13 +203,18 @@ typedef struct RaftRead {
     int64_t begun_us; /* os_monotonic_us before the round began */
 } RaftRead;
 
-RaftTicket raft_read_request(RaftGroup *group);   /* takes no lock */
-RaftTicket raft_read_confirmed(RaftGroup *group); /* RaftRead.ticket alone; takes no lock */
+/*
+ * Requests a ReadIndex round that begins after this call, and returns its ticket. It does not wait and takes no lock.
+ */
+RaftTicket raft_read_request(RaftGroup *group);
+/* Returns the ticket of the last round that has ended. It takes no lock. */
+RaftTicket raft_read_confirmed(RaftGroup *group);
+/* Returns the result of the last round that has ended. */
 RaftRead raft_read_last(RaftGroup *group);
 
 /*
- * Sets the one function that the Raft thread calls after a round has ended, and once when the group ends (raft_failure).
- * It must not wait or call raft_read_listen. NULL removes it; when that returns, no call is running.
+ * Sets the one function that the Raft thread calls after a round has ended, and once when the group ends
+ * (raft_failure). It must not wait or call raft_read_listen. NULL removes it; when that returns, no call is running.
  */
 void raft_read_listen(RaftGroup *group, void (*ended)(void *arg, RaftRead read), void *arg);
 
@@ -213,16 +230,20 @@ STATUS raft_read_index(Ctx *cx, RaftGroup *group, int64_t timeout_us, RaftRead *
  */
 void raft_allow_leases(RaftGroup *group, bool allows);
 /*
- * True: this replica holds a lease. So it is the leader at this moment, and no other node has acknowledged a commit
- * beyond *out_lsn; any later commit comes from this replica's own engine. ReadIndex rounds acquire and renew the lease,
- * and this call requests a round before the lease expires. It takes no lock.
+ * Returns whether this replica holds a leader lease. If so, it is the leader at this moment, and no other node has
+ * acknowledged a commit beyond *out_lsn; any later commit comes from this replica's own engine. ReadIndex rounds
+ * acquire and renew the lease, and this call requests a round before the lease expires. It takes no lock.
  */
 bool raft_read_leased(RaftGroup *group, Lsn *out_lsn);
 
 /* ---- rest ---- */
 
-/* Lets a leader stop the group's ticks while it has no entries and no reads. All members must know WIRE_REST. */
+/*
+ * Sets whether a leader may quiesce the group (a *rest*): stop its ticks while it has no entries and no reads. All
+ * members must know WIRE_REST.
+ */
 void raft_allow_rest(RaftGroup *group, bool allows);
+/* Returns whether this replica is quiesced, so that its regular ticks are stopped. */
 bool raft_is_resting(RaftGroup *group);
 
 /* ---- status and reports ---- */
@@ -230,7 +251,9 @@ bool raft_is_resting(RaftGroup *group);
 /* Replaces this replica's report. All members get it with each heartbeat, and an urgent one at once. */
 void raft_publish(RaftGroup *group, const void *report, size_t len, bool is_urgent);
 
-/* One member, which may be this replica. Every node hears from every other, so all fields are known on followers too. */
+/*
+ * One member, which may be this replica. Every node hears from every other, so all fields are known on followers too.
+ */
 typedef struct RaftPeerStatus {
     RaftMember member;
     int64_t
@@ -263,7 +286,9 @@ typedef struct RaftStatus {
     RaftPeerStatus at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
 } RaftStatus;
 
+/* Copies the replica's state and counters, and what it knows of every member. */
 void raft_status(RaftGroup *group, RaftStatus *out_status);
-MUST_CHECK bool raft_peer_status(RaftGroup *group, uint64_t id, RaftPeerStatus *out_status); /* false = no member */
+/* Copies what is known of the member `id`. Returns false if there is no such member. */
+MUST_CHECK bool raft_peer_status(RaftGroup *group, uint64_t id, RaftPeerStatus *out_status);
 
 #endif

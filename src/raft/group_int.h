@@ -190,12 +190,14 @@ struct RaftGroup {
     Turn turn;
 };
 
+/* Returns whether the condition means that the replica has left the group for good. */
 static inline bool group_has_ended(RaftCondition condition)
 {
     return condition > RAFT_STALLED;
 }
 
-static inline int64_t group_timeout_us(RaftGroup *g) /* any thread */
+/* Returns the election timeout. Any thread may call it. */
+static inline int64_t group_timeout_us(RaftGroup *g)
 {
     return atomic_load(&g->election_timeout_us);
 }
@@ -204,18 +206,31 @@ static inline int64_t group_timeout_us(RaftGroup *g) /* any thread */
 
 /* Ends the replica for good. The error is g->err, if it has one. */
 void raft_end(RaftGroup *g, RaftCondition condition, Status status);
+/*
+ * Ends the replica after a failure of its log: as RAFT_LOG_LOST if the log is lost or damaged, and otherwise as
+ * RAFT_FAILED.
+ */
 void raft_end_on_log_error(RaftGroup *g, Status status);
 /* Copies what has changed to `shared`, and tells waiters and the owner. */
 void raft_announce(RaftGroup *g);
-/* Any thread, with the mutex held. A request wakes the thread, and releases the mutex meanwhile. */
+/*
+ * Tells the Raft thread that `shared` holds a request, and wakes it. Any thread may call it with the mutex held, which
+ * it releases meanwhile.
+ */
 void raft_request_locked(RaftGroup *g);
+/* Does what raft_failure does, for any thread that holds the mutex. */
 STATUS raft_failure_locked(RaftGroup *g, Error *err);
 /* Waits a short while for `cond`. Fails with an interrupt, or if the group has ended. Deadlines are the caller's. */
 STATUS raft_wait_locked(Ctx *cx, RaftGroup *g, int64_t deadline_us);
 
 /* ---- library.c ---- */
 
-void raft_library_open(RaftGroup *g); /* as a follower, from what is stored */
+/*
+ * Opens the Raft library's node as a follower, from the stored log and vote. The only voter of a group campaigns at
+ * once. A failure ends the replica.
+ */
+void raft_library_open(RaftGroup *g);
+/* Ends any leadership and closes the library's node. The replica is then a follower without a leader. */
 void raft_library_close(RaftGroup *g);
 /* Queues a command for the next turn. NULL: the library is closed, or the turn is full. */
 RaftCommand *raft_library_command(RaftGroup *g, CommandKind kind, uint64_t argument);
@@ -224,12 +239,16 @@ void raft_library_settle(RaftGroup *g);
 
 /* ---- batch.c ---- */
 
+/* Returns whether entries are waiting to be sent to the member. */
 static inline bool link_has_backlog(const Link *link)
 {
     return link->backlog_after < link->backlog_last;
 }
 
-/* Before the append joins the member's backlog: begins, continues or ends its batch. */
+/*
+ * Decides whether an append to the member may be delayed to form a batch, and sets link->batch_due_us. It is called
+ * before the append joins the member's backlog.
+ */
 void raft_batch_decide(RaftGroup *g, Link *link, const RaftMessage *append);
 /* Ends the member's batch. For a while afterwards the member gets each entry at once. */
 void raft_batch_urge(RaftGroup *g, Link *link);
@@ -240,41 +259,65 @@ void raft_batch_end_due(RaftGroup *g);
 
 /* Sends those messages of the Ready that a leader may send before its sync, or the others. */
 void raft_send_ready(RaftGroup *g, bool of_leader);
-bool raft_send_message(RaftGroup *g, const RaftMessage *message); /* false = dropped */
+/*
+ * Sends a message of the library, with its entries, to message->peer. Returns false if it was dropped.
+ * MESSAGE_TIMEOUT_NOW also ends the lease.
+ */
+bool raft_send_message(RaftGroup *g, const RaftMessage *message);
+/* Sends the member the held-back append that only carries the commit index, if there is one. */
 void raft_send_notice(RaftGroup *g, Link *link);
+/* Calls raft_send_notice for all members. */
 void raft_send_notices(RaftGroup *g);
 /* Sends each member one append of its backlog. Returns as raft_lead_work does. */
 int64_t raft_send_backlogs(RaftGroup *g);
+/* Queues one message of this kind, the concatenation of `parts`, for a member. Returns false if it was dropped. */
 bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count);
 /* Waits for messages, and steps them. */
 void raft_receive_messages(RaftGroup *g, int64_t timeout_us);
 
 /* ---- lead.c ---- */
 
+/* Initializes the leader's state for `term`, whose empty first entry has `first_index`. */
 void raft_lead_begin(RaftGroup *g, uint64_t term, uint64_t first_index);
+/*
+ * Ends this replica's leadership, if it leads: gives up the lease, ends the term in the log, and counts a deposition.
+ */
 void raft_lead_end(RaftGroup *g);
-/* Asks the furthest voter to campaign, and closes the library. */
+/* Closes the library. A leader first asks the voter whose log is furthest to campaign. */
 void raft_lead_abdicate(RaftGroup *g);
 /* Proposes what is due, and drives a transfer. Returns when it wants to be called again; INT64_MAX = after an event. */
 int64_t raft_lead_work(RaftGroup *g);
 
 /* ---- lease.c ---- */
 
+/* Makes this replica support no election, not even its own, for PROMISE_US from now. */
 void raft_lease_promise(RaftGroup *g);
 /*
  * Notes the promise that an arriving heartbeat asks for. False: passing the message to the library could break this
  * replica's promise to support no election.
  */
 bool raft_lease_admits(RaftGroup *g, const RaftMessage *message);
-/* The context for a confirmation that begins now, which asks for promises if leases are allowed. */
+/*
+ * Returns the context for a confirmation that begins now. If leases are allowed, it is `context` with the flag that
+ * asks for promises, and this replica promises too.
+ */
 uint64_t raft_lease_ask(RaftGroup *g, uint64_t context);
+/*
+ * Acquires or renews the lease after a majority has confirmed `context`, if that asked for promises and no successor
+ * has been told to campaign.
+ */
 void raft_lease_confirmed(RaftGroup *g, uint64_t context, Lsn committed);
+/* Gives up the lease. */
 void raft_lease_end(RaftGroup *g);
 
 /* ---- members.c ---- */
 
-Link *raft_members_link(RaftGroup *g, uint64_t id); /* NULL = no member */
-/* Reads the stored list, and applies a committed change that a crash has kept from being stored. Before the thread starts. */
+/* Returns the Link of the member `id`, or NULL. */
+Link *raft_members_link(RaftGroup *g, uint64_t id);
+/*
+ * Reads the stored list, and applies a committed change that a crash has kept from being stored. Before the thread
+ * starts.
+ */
 STATUS raft_members_load(RaftGroup *g);
 /* Stores the list of a committed entry, and queues the commands that tell the library. */
 void raft_members_apply(RaftGroup *g, uint64_t index);
@@ -283,30 +326,54 @@ void raft_members_propose(RaftGroup *g);
 
 /* ---- reads.c ---- */
 
-int64_t raft_reads_work(RaftGroup *g); /* begins and ends rounds; returns as raft_lead_work does */
+/* Begins, advances and ends rounds of ReadIndex. Returns when it wants to be called again, as raft_lead_work does. */
+int64_t raft_reads_work(RaftGroup *g);
+/*
+ * Answers the read requests of the confirmation `context`, which a majority has confirmed at `index`, and renews the
+ * lease. An outdated context is ignored.
+ */
 void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index);
+/* Handles a ReadIndex request or answer from another member. */
 void raft_reads_receive(RaftGroup *g, uint64_t from, WireKind kind, const WireRead *read);
 /* Notes which voters answer first. */
 void raft_reads_note_answer(RaftGroup *g, const RaftMessage *heartbeat_answer);
-void raft_reads_abandon_confirmation(RaftGroup *g); /* its requests join the next one */
+/* Abandons the confirmation that is under way. Its requests join the next one. */
+void raft_reads_abandon_confirmation(RaftGroup *g);
+/* Passes `read` to the function of raft_read_listen, if one is set. */
 void raft_reads_tell_listener(RaftGroup *g, RaftRead read);
 
 /* ---- rest.c ---- */
 
-/* When a tick is due: begins, continues or ends the rest. True: the replica rests, and tick_due_us is set. */
+/*
+ * Begins, continues or ends quiescence when a tick is due. Returns true, with tick_due_us set, if the replica is
+ * quiesced and the tick is to be left out.
+ */
 bool raft_rest_replaces_tick(RaftGroup *g);
 /* Takes WIRE_REST. False: the library must get the heartbeat that the message stands for. */
 bool raft_rest_receive(RaftGroup *g, uint64_t from, uint64_t term);
-void raft_rest_note_work(RaftGroup *g); /* after each pass of the thread */
-void raft_rest_end(RaftGroup *g);       /* may queue commands */
+/*
+ * Records whether there have been entries or reads, and ends quiescence if so or if a transfer is under way. It runs
+ * after each pass of the thread.
+ */
+void raft_rest_note_work(RaftGroup *g);
+/* Ends quiescence, if the replica is in it. A follower queues commands for the ticks that it has missed. */
+void raft_rest_end(RaftGroup *g);
 
 /* ---- status.c ---- */
 
+/* Sends this replica's state and report to all other members, as a message of `kind`. */
 void raft_status_broadcast(RaftGroup *g, WireKind kind);
+/* Records the state and report that a member has sent. Those of other nodes are ignored. */
 void raft_status_receive(RaftGroup *g, uint64_t from, const WireState *state);
-/* Once a tick. `lost_us` is how long the thread has not run. */
+/*
+ * Publishes the counters and, at the pace of heartbeats, broadcasts this replica's state. It runs once a tick.
+ * `lost_us` is how long the thread has not run, which does not count as silence of other members.
+ */
 void raft_status_tick(RaftGroup *g, int64_t lost_us);
-/* Any thread: has the member at this place of shared.members been heard lately, and can it write? */
+/*
+ * Returns whether the member at index `place` of shared.members is this replica, or has been heard within an election
+ * timeout and can write. Any thread may call it.
+ */
 bool raft_status_answers_locked(RaftGroup *g, uint32_t place, int64_t now_us);
 
 #endif

@@ -7,7 +7,10 @@
 #include "base/status.h"
 #include "raft/plugin/abi.h"
 
-/* As raft_plugin_load. The plug-in is never unloaded, since Go's runtime cannot end. */
+/*
+ * Loads the plug-in as raft_plugin_load does, and gives its functions. It is never unloaded, since Go's runtime cannot
+ * end.
+ */
 STATUS raft_plugin_open(Error *err, RaftPlugin *out_plugin);
 
 #endif
