@@ -32,7 +32,10 @@ typedef struct ParquetLeaf {
     const struct ParquetLeaf *stored; /* if `type` is not the one that the file states: the leaf with that type */
 } ParquetLeaf;
 
-/* FIELD_SHREDDED is a part of a variant, with the children `value` and `typed_value`. A variant also has `metadata`. FIELD_RANGE is an index. */
+/*
+ * FIELD_SHREDDED is a part of a variant, with the children `value` and `typed_value`. A variant also has `metadata`.
+ * FIELD_RANGE is an index.
+ */
 typedef enum FieldKind {
     FIELD_LEAF,
     FIELD_STRUCT,
@@ -71,7 +74,9 @@ typedef struct ParquetGroup {
 
 /* Sets the fields, the leaves and the number of columns of the file. There is room for one more of each. */
 STATUS parquet_read_schema(Ctx *cx, Arena *arena, const Element *elements, uint32_t n, ParquetFile *io_file);
-STATUS parquet_make_columns(Ctx *cx, Arena *arena, ParquetFile *io_file); /* their names and types */
+/* Sets the SQL names and types of the file's columns from its top-level fields. */
+STATUS parquet_make_columns(Ctx *cx, Arena *arena, ParquetFile *io_file);
+/* Returns the SQL type of a field: that of its leaf, an array for a list of scalars, and jsonb for anything else. */
 ValueType parquet_column_type(const ParquetFile *file, const ParquetField *f);
 
 /* ---- metadata.c ---- */
@@ -86,14 +91,18 @@ STATUS parquet_read_metadata(FnCtx *fx, Arena *arena, const KeyValues *values, P
 
 /* ---- widen.c ---- */
 
+/* Makes a leaf be read as `type`, and keeps a copy with the file's own type in `stored`. */
 STATUS parquet_retype_leaf(Ctx *cx, Arena *arena, const ValueType *type, ParquetLeaf *io_leaf);
+/* Takes `n` plain values of a retyped leaf, and casts them from the stored type to leaf->type. */
 STATUS parquet_convert_retyped(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out);
 
 /* ---- value.c ---- */
 
+/* Sets a leaf's SQL type and width from its physical and logical types. Fails if those do not fit each other. */
 STATUS parquet_choose_type(Ctx *cx, ParquetLeaf *io_leaf);
 /* Takes n plain values as values of leaf->type. Strings point into the input, or into `heap`. */
 STATUS parquet_convert(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out);
+/* Fails with 22021 unless `text` is valid UTF-8 without zero bytes. */
 STATUS parquet_check_text(Ctx *cx, Str text);
 
 /* ---- page.c ---- */
@@ -117,15 +126,21 @@ typedef struct Pages {
     uint64_t window_offset;
 } Pages;
 
+/* Reads the header of the chunk's next page, and advances past that page. Fails if none is left. */
 STATUS parquet_next_header(Pages *p, ParquetPage *out_header);
-/* The stored bytes of a page, valid until the next call with `p`. */
+/*
+ * Reads the stored bytes of a page, and verifies its checksum if it has one. They are valid until the next call with
+ * `p`.
+ */
 STATUS parquet_fetch_page(Pages *p, const ParquetPage *header, Str *out_stored);
 
 /* ---- column.c ---- */
 
 enum { BATCH_ROOM = VECTOR_SIZE + PACKED_SPARE };
 
-/* Reads the entries of a leaf in batches, none of which spans two pages. A page that is skipped whole is never fetched. */
+/*
+ * Reads the entries of a leaf in batches, none of which spans two pages. A page that is skipped whole is never fetched.
+ */
 typedef struct LeafReader {
     const ParquetLeaf *leaf;
     Pages pages;
@@ -151,29 +166,48 @@ typedef struct LeafReader {
     uint32_t definitions[BATCH_ROOM]; /* only if there are nulls */
 } LeafReader;
 
-/* `r` is zeroed. */
+/* Initializes a zeroed reader for a leaf. */
 STATUS parquet_leaf_init(LeafReader *r, Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetLeaf *leaf);
-void parquet_leaf_done(LeafReader *r); /* also of one that is only zeroed */
+/* Frees the reader's buffers. It accepts a zeroed reader. */
+void parquet_leaf_done(LeafReader *r);
+/* Positions the reader at the start of a chunk. */
 void parquet_leaf_seek(LeafReader *r, const ParquetChunk *chunk);
-/* Lowers *io_n to the entries that the next batch can have. It is an error if there are none. The last batch becomes invalid. */
+/*
+ * Lowers *io_n to the entries that the next batch can have. It is an error if there are none. The last batch becomes
+ * invalid.
+ */
 STATUS parquet_leaf_limit(LeafReader *r, uint32_t *io_n);
-STATUS parquet_leaf_read(LeafReader *r, uint32_t n); /* after parquet_leaf_limit */
-void parquet_leaf_look_up(LeafReader *r);            /* ends `lacks_values` */
+/*
+ * Reads the next `n` entries as the current batch; parquet_leaf_limit must have allowed that many. Of a
+ * dictionary-encoded page it may leave only the codes (`lacks_values`).
+ */
+STATUS parquet_leaf_read(LeafReader *r, uint32_t n);
+/* Fills in the batch's values from the dictionary, if it has only codes so far. */
+void parquet_leaf_look_up(LeafReader *r);
 
 /* ---- scales.c ---- */
 
-/* For the batch that has just been read. It does nothing unless the leaf has scales, and is read as an unbounded numeric. */
+/*
+ * Gives each value of the batch just read its original scale. It does nothing unless the leaf has scales and is read as
+ * an unbounded numeric.
+ */
 STATUS parquet_leaf_restore_scales(LeafReader *r);
 
 /* ---- nested.c, variant.c ---- */
 
-/* Arrays or jsonb values of the next n rows. leaves[0] reads field->first_leaf. What fx->arena gets is freed again. */
+/*
+ * Assembles the next `n` rows of a nested field into arrays or jsonb values. leaves[0] reads field->first_leaf. What it
+ * allocates in fx->arena is freed again.
+ */
 STATUS parquet_assemble(FnCtx *fx, const ParquetField *field, LeafReader *leaves, uint32_t n, Vector *out);
+/* Skips the entries of the next `n` rows of a leaf, going by their repetition levels. */
 STATUS parquet_skip_rows(LeafReader *r, uint64_t n);
+/* Returns whether the field is a list of scalars that is read as an SQL array. */
 static inline bool field_is_array(const ParquetField *f)
 {
     return f->kind == FIELD_LIST && f->children[0].kind == FIELD_LEAF && !f->is_document;
 }
+/* Converts a Variant, given as its metadata and value bytes, to jsonb. */
 STATUS parquet_variant_to_jsonb(FnCtx *fx, Str metadata, Str value, Str *out);
 
 #endif

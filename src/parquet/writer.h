@@ -1,8 +1,10 @@
 /*
- * parquet/writer.h: chunks as the bytes of an Apache Parquet file, from its first to its last. Memory holds one row group.
+ * parquet/writer.h: chunks as the bytes of an Apache Parquet file, from its first to its last. Memory holds one row
+ * group.
  *
- * A numeric whose type does not bound its digits becomes the DECIMAL that holds all its values. Row groups wait in a temporary file
- * until that is known. If no DECIMAL does, or that file has no room, the column has the text of the values.
+ * A numeric whose type does not bound its digits becomes the DECIMAL that holds all its values. Row groups wait in a
+ * temporary file until that is known. If no DECIMAL does, or that file has no room, the column has the text of the
+ * values.
  */
 #ifndef RDB_PARQUET_WRITER_H
 #define RDB_PARQUET_WRITER_H
@@ -32,22 +34,30 @@ typedef struct ParquetOptions {
     TempQuota *temp_quota;
 } ParquetOptions;
 
-bool parquet_codec_named(Str name, ParquetCodec *out_codec); /* one that can be written */
+/* Looks up a codec that can be written by its name, ignoring case. Returns false if there is none. */
+bool parquet_codec_named(Str name, ParquetCodec *out_codec);
 
 typedef struct ParquetWriter ParquetWriter;
 
-/* `columns` are the first ones of the chunks; their names must outlive the writer. *out_writer is to be freed after a failure too. */
+/*
+ * Creates a writer. `columns` are the first ones of the chunks, and their names must outlive the writer. The caller
+ * frees *out_writer, also after a failure.
+ */
 STATUS parquet_writer_new(Ctx *cx, const SessionFacts *facts, const RecordFields *columns, ParquetOptions options,
                           ParquetWriter **out_writer);
 /*
- * Takes some of the selected rows from number *io_row on, and advances that, or appends a row group to `out`, or does both.
- * Fails for a value that the file's type cannot hold.
+ * Takes some of the selected rows from number *io_row on, and advances that, or appends a row group to `out`, or does
+ * both. Fails for a value that the file's type cannot hold.
  */
 STATUS parquet_write(ParquetWriter *w, const Chunk *chunk, uint32_t *io_row, StrBuf *out);
 /* Appends the next part of the rest of the file. Call it until *out_is_done. */
 STATUS parquet_writer_finish(ParquetWriter *w, StrBuf *out, bool *out_is_done);
-/* Afterwards: why a column of numerics has become text, as a sentence; NULL if it has not. */
+/*
+ * Returns a sentence that says why a numeric column was written as text, or NULL if it was not. It is for a finished
+ * file.
+ */
 const char *parquet_writer_why_text(const ParquetWriter *w, uint32_t column);
-void parquet_writer_free(ParquetWriter *w); /* NULL is allowed */
+/* Frees a writer, which may be NULL, and removes its temporary file. */
+void parquet_writer_free(ParquetWriter *w);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * parquet/writer_int.h: what the files of the writer share.
  *
- * Key idea: a column collects the values of a row group in the plain encoding. Only when all are there does it choose between
- * that and a dictionary, so no chunk mixes the two.
+ * Key idea: a column collects the values of a row group in the plain encoding. Only when all are there does it choose
+ * between that and a dictionary, so no chunk mixes the two.
  */
 #ifndef RDB_PARQUET_WRITER_INT_H
 #define RDB_PARQUET_WRITER_INT_H
@@ -65,22 +65,40 @@ struct ParquetWriter {
 
 /* ---- column_values.c ---- */
 
+/*
+ * Chooses the physical and logical Parquet types for a column of `type`. A type without an equivalent is written as
+ * text.
+ */
 void parquet_column_choose(ColumnWriter *c, const ValueType *type, bool numerics_as_text);
-/* After the last row: gives an open column its DECIMAL, and turns the texts that it has collected into values of that. */
+/*
+ * Gives an open numeric column its DECIMAL type, and converts the texts that it has collected to that. It runs after
+ * the last row has been seen.
+ */
 STATUS parquet_column_settle(ParquetWriter *w, ColumnWriter *c);
+/* Collects the values of `v` at the `n` positions in `rows`. */
 STATUS parquet_column_add(ParquetWriter *w, ColumnWriter *c, const Vector *v, const uint16_t *rows, uint32_t n);
 
 /* ---- column_writer.c ---- */
 
+/*
+ * Marks the end of a page at what has been collected, unless the page is empty or, with `only_if_full`, not yet full.
+ */
 STATUS parquet_column_end_page(ParquetWriter *w, ColumnWriter *c, bool only_if_full);
 /* Appends the chunk to `out` and its metadata to w->groups, and empties the column. */
 STATUS parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out);
+/* Discards what the column has collected, and keeps its buffers. */
 void parquet_column_reset(ColumnWriter *c);
 
 /* ---- spool.c ---- */
 
-STATUS parquet_spool_push(ParquetWriter *w);  /* takes the row group out of the columns */
-STATUS parquet_spool_store(ParquetWriter *w); /* makes room for another. After a failure all can still be popped */
-STATUS parquet_spool_pop(ParquetWriter *w);   /* puts the oldest into the columns */
+/* Moves the current row group out of the columns into the spool's memory. */
+STATUS parquet_spool_push(ParquetWriter *w);
+/*
+ * Writes the row group in the spool's memory to the temporary file, to make room for another. After a failure all can
+ * still be popped.
+ */
+STATUS parquet_spool_store(ParquetWriter *w);
+/* Moves the oldest spooled row group back into the columns, which must be empty. */
+STATUS parquet_spool_pop(ParquetWriter *w);
 
 #endif
