@@ -18,6 +18,7 @@ typedef struct Native {
     NativeFunction *run;
 } Native;
 
+/* Returns argument `i` of the call, which is a text. */
 static inline Str native_text(const RoutineCall *call, uint32_t i)
 {
     return strview_str(&call->args[i].value.str);
@@ -35,14 +36,15 @@ typedef struct TextRows {
 
 /* Pushes the read-only frame in which a built-in function runs a query with its caller's privileges. */
 STATUS native_frame(FnCtx *fx, const char *function, Frame **out_frame);
-/* Both run a text that is one query; 42601 otherwise. */
+/* Runs `sql` in the frame and sends its rows to `sink`. Fails with 42601 unless the text is exactly one query. */
 STATUS native_query(Session *s, Frame *f, Str sql, const RowSink *sink);
+/* Runs one query as native_query does, and passes each row to `rows` as texts. */
 STATUS text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows);
 /* Adds a row to the call's result; there is a text for each of its columns. */
 STATUS text_rows_return(Session *s, RoutineCall *call, const Str *values);
 /* Replaces the text by a copy in the arena. */
 STATUS text_keep(Session *s, Arena *arena, Str *io_text);
-/* 42804 "invalid return type", with this detail. */
+/* Fails with 42804 "invalid return type" and this detail. */
 Status text_rows_mismatch(Session *s, const char *detail);
 
 #endif

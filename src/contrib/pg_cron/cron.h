@@ -2,8 +2,8 @@
  * contrib/pg_cron/cron.h: the scheduler of pg_cron. Private.
  *
  * Key idea: one thread knows the schedules of the active jobs of all databases, and starts a thread for each run. The
- * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. Only a server that leads the
- * home group has a scheduler, and only once a database has the extension.
+ * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. Only a server that leads
+ * the home group has a scheduler, and only once a database has the extension.
  *
  * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
  * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
@@ -44,7 +44,7 @@ typedef VEC(CronDatabase) CronDatabases;
 
 /* Starts the scheduler unless it runs, or this engine runs no jobs. */
 STATUS cron_start(Engine *e, Error *err);
-/* Is it known that no database has the extension? */
+/* Returns whether it is known that no database has the extension. */
 bool cron_is_unused(const Engine *e);
 
 /* ---- due.c ---- */
@@ -59,8 +59,12 @@ typedef struct DueJobs {
     VEC(JobKey) keys;
 } DueJobs;
 
-/* Is this a node of a cluster whose format has the tables? The next three need that. */
+/*
+ * Returns whether this is a cluster's node whose format has the tables of due jobs. The cron_due_ functions require
+ * that.
+ */
 bool cron_stores_due_jobs(const Engine *e);
+/* Reads the stored clock and the jobs that are due into *io_due, in a transaction of its own. */
 STATUS cron_due_load(Engine *e, Error *err, DueJobs *io_due);
 /* Stores the clock, adds the jobs of `added`, and removes those of `removed`. */
 STATUS cron_due_save(Engine *e, const DueJobs *added, const DueJobs *removed, Error *err);
@@ -69,17 +73,29 @@ STATUS cron_due_take(CronWorker *w, JobKey key, Error *err);
 
 /* ---- names.c ---- */
 
-/* False for a database that is damaged, or has just been dropped. */
+/*
+ * Finds out whether a database has the extension. The answer is false for one that is damaged or has just been dropped.
+ */
 STATUS cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is);
 /* Locks a role or a database until the transaction ends. */
 STATUS cron_lock(Session *s, CatTableNo catalog, Oid object, LockMode mode);
+/*
+ * Applies a change of a role's or database's name to the jobs that name it (C4, C5). For the extension pg_cron itself
+ * it starts the scheduler.
+ */
 STATUS cron_name_changed(Session *s, const NameChange *c);
 
 /* ---- copies.c ---- */
 
-/* Copied jobs that name their original's database get this one. Those for a third database become inactive. */
+/*
+ * Adjusts the jobs that were copied into `database`. Those that name their original's database get this one, and those
+ * for a third database become inactive.
+ */
 STATUS cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err);
-/* For a job that is being restored: has the other database that it names removed a job of this number that never ran? */
+/*
+ * Finds out whether the other database that a job names has removed a job of this number that never ran. It is for a
+ * job that is being restored.
+ */
 STATUS cron_may_copy_removed(Session *s, Str database, int64_t job, bool *out_may);
 
 /* ---- job_table.c ---- */
@@ -89,15 +105,18 @@ enum { CRON_VALUES_MAX = 6 };
 /* Takes the values of a row as texts, which end with a zero byte; NULL is "". */
 typedef Status CronRow(void *arg, const Str *values);
 
-/* engine_transact, with a context of its own. */
+/* Runs `work` in a transaction as engine_transact does, with a context and arena of its own. */
 STATUS cron_transact(Engine *e, Status (*work)(void *arg, Ctx *cx, CatView *v), void *arg, Error *err, Lsn *out_gate);
-/* A session of the first superuser. ST_END: the database is gone or takes no connections. */
+/*
+ * Opens a session of the first superuser in `database`. Returns ST_END if the database is gone or takes no connections,
+ * or the worker is stopping.
+ */
 STATUS cron_connect(CronWorker *w, Oid database, Error *err, Session **out);
 /* Runs a statement of the engine's own as a transaction. Its parameters are texts, up to one that is NULL. */
 STATUS cron_query(Session *s, const char *sql, const char *const *params, CronRow *row, void *arg);
 /* Ends a batch whose statements gave `st`, and keeps their error in the session. */
 STATUS cron_end_batch(Session *s, Status st);
-/* 42501 unless cron.enable_superuser_jobs is on. */
+/* Fails with 42501 unless cron.enable_superuser_jobs is on. */
 STATUS cron_admit_superuser(Session *s);
 /* Keeps the session's error in `err` if `st` is a failure, closes the session and returns `st`. */
 STATUS cron_disconnect(CronWorker *w, Session *s, Status st, Error *err);
@@ -109,6 +128,10 @@ typedef struct CronRun {
     JobKey job;
 } CronRun;
 
+/*
+ * Runs one job and records its outcome, as the main function of the run's thread. `run` is a CronRun, whose `is_done`
+ * it sets at the end.
+ */
 void cron_run_main(void *run);
 
 #endif

@@ -39,10 +39,14 @@ typedef enum IvfKind {
     IVF_EXTREME /* so long that its square may overflow, or under cosine of a length near 0 */
 } IvfKind;
 
+/* Returns the space, including the width of its points, for values of this type, metric and number of dimensions. */
 IvfSpace ivf_space(Oid type, IvfMetric metric, uint32_t dimensions);
 /* Writes `width` floats. False: the value has other dimensions, or no distance to any value (0 under cosine). */
 MUST_CHECK bool ivf_point(const IvfSpace *space, Str value, float *out_point, IvfKind *out_kind);
-/* Does the distance of two values follow from their points? Otherwise it only tends to rise with that of the points. */
+/*
+ * Returns whether the distance of two values follows from their points. Otherwise it only tends to rise with that of
+ * the points.
+ */
 bool ivf_space_is_exact(const IvfSpace *space);
 
 /* ---- an index ---- */
@@ -54,12 +58,16 @@ typedef struct Ivf {
     struct IvfShared *shared;
 } Ivf;
 
-/* An empty tree is an empty index. */
+/*
+ * Opens the vector index in `tree`; an empty tree is an empty index. Fails as a corrupted index if it is already open
+ * with another width.
+ */
 STATUS ivf_open(Ctx *cx, BTree *tree, IvfSpace space, Ivf *out);
 
 /*
  * The table, for one thread. `read` gives the point of the row at an address, whether or not any snapshot sees it.
- * *out_found false: the row is gone for good, or is not to be in the index. With out_point NULL, only whether it is gone.
+ * *out_found false: the row is gone for good, or is not to be in the index. With out_point NULL, only whether it is
+ * gone.
  */
 typedef struct IvfRows {
     Status (*read)(void *arg, Ctx *cx, Tid tid, float *out_point, bool *out_found);
@@ -81,7 +89,9 @@ typedef Status IvfTidsFn(void *arg, const Tid *tids, size_t n);
 
 /* Adds a row that is in the table already to the set of its kind, unless that has it. */
 STATUS ivf_add_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid);
+/* Finds out whether the set of irregular rows of this kind has `tid`. */
 STATUS ivf_has_irregular(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid, bool *out_found);
+/* Passes all irregular rows of this kind to `fn`, in batches. */
 STATUS ivf_each_irregular(Ctx *cx, const Ivf *x, IvfKind kind, IvfTidsFn *fn, void *arg);
 
 /* ---- building (build.c) ---- */
@@ -119,11 +129,13 @@ typedef struct IvfSearch {
 } IvfSearch;
 
 /*
- * Has rows measured until the k nearest are likely among them, or the index has no more. *io_searcher is NULL at first;
- * a further call for the same query and a greater k goes on from there. The caller frees it, also after a failure.
- * Statuses: those of `measure`, and ST_END if the query is irregular, or an exact search is not possible.
+ * Passes candidate rows to search->measure until the k nearest are likely among them, or the index has no more.
+ * *io_searcher is NULL at first; a further call for the same query and a greater k goes on from there. The caller frees
+ * it, also after a failure. Returns the statuses of `measure`, and ST_END if the query is irregular or an exact search
+ * is not possible.
  */
 STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search, Budget *budget, void **io_searcher);
+/* Frees the state that ivf_search has made. It must not be NULL. */
 void ivf_searcher_free(void *searcher);
 /* Estimates the share of the rows that an exact search within this distance measures; 1 if it is not possible. */
 STATUS ivf_share_within(Ctx *cx, const Ivf *x, Str query, double ceiling, double *out_share);

@@ -18,7 +18,9 @@ enum { IVF_ARENA_BYTES = 64 * 1024 };
 
 /* ---- space.c ---- */
 
+/* Multiplies a point by `factor`, in place. */
 void point_scale(float *io_point, size_t width, float factor);
+/* Adds `point` to *io_sum, element by element. */
 void point_add(float *restrict io_sum, const float *restrict point, size_t width);
 
 /* ---- codes.c ---- */
@@ -31,28 +33,34 @@ typedef struct Code {
 } Code;
 STATIC_ASSERT(offsetof(Code, bits) * BLOCK_CODES == sizeof(CodeBlock), "on-disk format");
 
+/* Returns the stored size of one code for points of this width. */
 static inline size_t code_bytes(size_t width)
 {
     return offsetof(Code, bits) + width / 8;
 }
 
+/* Returns `n_codes` rounded up to a multiple of BLOCK_CODES. */
 static inline size_t whole_blocks(size_t n_codes)
 {
     return (n_codes + BLOCK_CODES - 1) / BLOCK_CODES * BLOCK_CODES;
 }
 
-/* The block that has the code with this number. */
+/* Returns the block that has the code with this number. */
 static inline CodeBlock *block_of(uint8_t *blocks, size_t width, size_t code)
 {
     return (CodeBlock *)(void *)(blocks + code / BLOCK_CODES * BLOCK_CODES * code_bytes(width));
 }
 
-/* Its estimates are squared distances. */
+/* Quantizes a point relative to `centroid` into a code without a TID, whose estimates are squared distances. */
 void code_of_point(size_t width, const float *point, const float *centroid, Code *out);
-/* Under IVF_PRODUCT its estimates are |q|^2 - 2 <q, point> instead. */
+/*
+ * Quantizes a row's point as code_of_point does, and sets its TID. Under IVF_PRODUCT the estimates are |q|^2 - 2 <q,
+ * point> instead.
+ */
 void code_of_row(const IvfSpace *space, const float *point, const float *centroid, Tid tid, Code *out);
-void code_put(uint8_t *blocks, size_t width, size_t number,
-              const void *code); /* the bytes of a Code, at any alignment */
+/* Stores a code at position `number` of the blocks. `code` points to the bytes of a Code, at any alignment. */
+void code_put(uint8_t *blocks, size_t width, size_t number, const void *code);
+/* Copies the code at position `number` out of the blocks. */
 void code_get(uint8_t *blocks, size_t width, size_t number, Code *out);
 /*
  * Prepares results that are `margin` standard deviations below the estimates. Returns the standard deviation of the
@@ -81,26 +89,45 @@ typedef struct ListCodes {
     uint64_t version; /* of a directory that has the list to be read; 0: not known */
 } ListCodes;
 
+/* Reads the index's version, which rises whenever a list is added or removed. It is 0 for an empty tree. */
 STATUS stored_version(Ctx *cx, const Ivf *x, uint64_t *out_version);
-STATUS stored_list_ids(Ctx *cx, const Ivf *x, Tids *out_ids); /* ascending */
-/* *out_found false: the list has been removed. */
+/* Reads the ids of all lists, in ascending order. */
+STATUS stored_list_ids(Ctx *cx, const Ivf *x, Tids *out_ids);
+/* Finds out whether the list `id` exists, or has been removed. */
 STATUS stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found);
+/* Reads a list's centroid and radius. *out_found is false if the list has been removed. */
 STATUS stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, float *out_radius, bool *out_found);
+/*
+ * Reads all codes of a list into blocks, including the appended ones. *out_found is false if the list has been removed.
+ */
 STATUS stored_codes(Ctx *cx, const Ivf *x, uint64_t id, ListCodes *io_codes, bool *out_found);
 /* Makes zeroed blocks for so many codes. */
 STATUS list_codes_reset(Ctx *cx, size_t width, size_t n, ListCodes *io_codes);
 
-/* The caller has the write lock. After a failure, stored_repair_locked comes before any other of these. */
+/*
+ * Stores a new list with this centroid and codes, and raises the version. Like all stored_*_locked functions it needs
+ * the write lock, and after a failure stored_repair_locked must come before any other of them.
+ */
 STATUS stored_add_locked(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
+/* Appends one code to the list `id` as an entry of its own, and updates *io_size, which must be known. */
 STATUS stored_append_locked(Ctx *cx, const Ivf *x, uint64_t id, const Code *code, ListSize *io_size);
+/* Removes the list `id` with its entries, and raises the version. */
 STATUS stored_remove_locked(Ctx *cx, const Ivf *x, uint64_t id);
+/* Adds a row to the set of irregular rows of this kind, unless it is there. */
 STATUS stored_add_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, Tid tid);
+/* Removes `n` rows from the set of irregular rows of this kind. */
 STATUS stored_remove_irregular_locked(Ctx *cx, const Ivf *x, IvfKind kind, const Tid *tids, size_t n);
+/* Raises the version, and removes the entries that an interrupted addition or removal of a list has left. */
 STATUS stored_repair_locked(Ctx *cx, const Ivf *x);
 
 /* ---- irregular.c: its parts of ivf_vacuum and ivf_copy ---- */
 
+/*
+ * Removes the rows that are gone from the sets of irregular rows. Unless the vacuum is thorough, it only cleans the
+ * batches in which a sample finds such a row.
+ */
 STATUS irregular_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IndexVacuum *how);
+/* Copies the irregular rows in `moved` to the index `to`, under their new TIDs. */
 STATUS irregular_copy(Ctx *cx, const Ivf *from, TidMap *moved, const Ivf *to);
 
 /* ---- directory.c ---- */
@@ -143,16 +170,25 @@ typedef struct IvfShared {
     _Atomic uint32_t n_copies, n_rewrites;
 } IvfShared;
 
-STATUS ivf_await_zero(Ctx *cx, const _Atomic uint32_t *count); /* write.c */
+/* Waits until *count is zero, or `cx` is interrupted. It is defined in write.c. */
+STATUS ivf_await_zero(Ctx *cx, const _Atomic uint32_t *count);
 
-/* The directory as the tree has it now. */
+/*
+ * Returns a reference to the directory as the tree has it now, and loads it if the cached one is older. The caller
+ * releases it.
+ */
 STATUS directory_acquire(Ctx *cx, const Ivf *x, Directory **out_directory);
-/* One of n centroids that belong to no index. */
+/* Builds a directory of `n` centroids that belong to no index. The caller releases it. */
 STATUS directory_of_centroids(Ctx *cx, size_t width, const float *centroids, uint32_t n, Directory **out_directory);
-void directory_release(Directory *d); /* NULL is allowed */
+/* Drops a reference to a directory, which may be NULL, and frees it with the last. */
+void directory_release(Directory *d);
 
+/* Takes the index's write lock, and first repairs the tree if that is due. After a failure the lock is not held. */
 STATUS ivf_lock(Ctx *cx, const Ivf *x);
-/* Returns `st`, the status of what was done under the write lock. */
+/*
+ * Releases the write lock. Returns `st`, the status of what was done under it. After a failure the next ivf_lock
+ * repairs the tree.
+ */
 STATUS ivf_unlock(const Ivf *x, Status st);
 
 /* ---- ranking.c ---- */
@@ -160,12 +196,14 @@ STATUS ivf_unlock(const Ivf *x, Status st);
 #define LIST_NONE UINT32_MAX
 
 /*
- * The place of the list whose centroid is nearest, most likely, if its squared distance is below `limit`.
- * Otherwise LIST_NONE. `except` may be NULL.
+ * Returns the index in d->lists of the list whose centroid is most likely the nearest to `point`, if its squared
+ * distance is below `limit`. Otherwise returns LIST_NONE. The list `except`, which may be NULL, is left out.
  */
 uint32_t nearest_list(const Directory *d, const float *point, float limit, const List *except);
 
-/* The lists of a directory by rising distance of their centroids, or by the greatest inner product that they promise. */
+/*
+ * The lists of a directory by rising distance of their centroids, or by the greatest inner product that they promise.
+ */
 typedef struct Ranking {
     const Directory *directory;
     const float *query;
@@ -174,8 +212,10 @@ typedef struct Ranking {
     MinHeap heap; /* the caller sets its budget, and frees it */
 } Ranking;
 
+/* Estimates the priority of every list of the directory for the query, to prepare for ranking_next. */
 STATUS ranking_begin(Ctx *cx, Ranking *r);
-List *ranking_next(Ranking *r); /* NULL at the end */
+/* Returns the best list that has not been returned yet, or NULL at the end. */
+List *ranking_next(Ranking *r);
 
 /* ---- kmeans.c ---- */
 
@@ -195,8 +235,9 @@ void kmeans_update(Clusters *c);
 
 /* ---- rewrite.c ---- */
 
-/* The number of codes that a list should have, in an index of so many lists or rows. */
+/* Returns the number of codes that a list should have in an index of `n_lists` lists. */
 uint32_t list_target(size_t n_lists);
+/* Returns the number of codes that a list should have in an index of `n_rows` rows. */
 uint32_t list_target_of_rows(size_t n_rows);
 
 typedef struct Rewrite {
@@ -211,11 +252,22 @@ typedef struct Rewrite {
 
 /* Gives each of the rows that still exists a new code, mostly in new lists. */
 STATUS rewrite_rows(Ctx *cx, Rewrite *r, const Tid *tids, size_t n);
+/* Stores a new list, taking the write lock for that. */
 STATUS list_add(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
-/* out_size->codes is 0 if the list takes no code: it is claimed or gone, or has `most` already. */
+/*
+ * Appends a code to a list, taking the write lock for that. out_size->codes is 0 if the list takes no code: it is
+ * claimed or gone, or has `most` already.
+ */
 STATUS list_append(Ctx *cx, const Ivf *x, List *list, const Code *code, uint32_t most, ListSize *out_size);
+/*
+ * Returns whether a list should be rewritten: it has at least a block of appended codes, and these are a quarter of it
+ * or it has twice the `target` size.
+ */
 bool list_is_due(ListSize size, uint32_t target);
-/* Does the ranking go by the list's radius, while the point lies well beyond it? Then the list is due too. */
+/*
+ * Returns whether the ranking goes by the list's radius while `point` lies well beyond it. Then the list should be
+ * rewritten too.
+ */
 bool list_is_outgrown(const IvfSpace *space, const List *list, const float *point);
 
 #endif

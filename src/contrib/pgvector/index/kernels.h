@@ -1,9 +1,9 @@
 /*
  * contrib/pgvector/index/kernels.h: the inner loops on points and codes, for each instruction set. Private.
  *
- * Key idea (André, Kermarrec, Le Scouarnec: Cache Locality is not Enough, VLDB 2015): the sum of the four query elements
- * that four bits select is an entry of a 16-byte table. A block has the same byte of 32 codes side by side, so one
- * shuffle instruction looks up all 32.
+ * Key idea (André, Kermarrec, Le Scouarnec: Cache Locality is not Enough, VLDB 2015): the sum of the four query
+ * elements that four bits select is an entry of a 16-byte table. A block has the same byte of 32 codes side by side, so
+ * one shuffle instruction looks up all 32.
  *
  * K1  Every set gives the results of the scalar one (test_kernels.c). Rotated points are stored, so `rotate` never changes.
  */
@@ -23,7 +23,10 @@ typedef struct CodeBlock {
 } CodeBlock;
 STATIC_ASSERT(sizeof(CodeBlock) == 512, "on-disk format");
 
-/* The first 16 codes are the low bytes of 16-bit lanes, and the others the high bytes. */
+/*
+ * Returns the byte position of a code within a row of CodeBlock.bits. The first 16 codes are the low bytes of 16-bit
+ * lanes, and the others the high bytes.
+ */
 static inline size_t block_lane(size_t code)
 {
     return code % 16 * 2 + code / 16;
@@ -47,8 +50,9 @@ typedef struct CodeKernels {
     uint32_t (*estimate)(const Probe *probe, const CodeBlock *block, float limit, float *out);
 } CodeKernels;
 
-/* The sets that this processor can run: the scalar one first, the fastest last. */
+/* Returns the sets of kernels that this processor can run: the scalar one first, the fastest last. */
 const CodeKernels *code_kernel_sets(size_t *out_count);
-const CodeKernels *code_kernels(void); /* the fastest */
+/* Returns the fastest set of kernels that this processor can run. */
+const CodeKernels *code_kernels(void);
 
 #endif
