@@ -31,15 +31,20 @@ typedef struct SysRow {
     Arena *heap;  /* what value.str points to */
 } SysRow;
 
-/* Runs fn for each row of a batch, with the rights of current_user. */
+/* Computes the result for one row. */
 typedef Status SysFn(SysRow *r);
+/* Runs `fn` for each selected row of a batch, with the rights of current_user, and stores the results in `out`. */
 STATUS sys_run(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
 /*
- * The same, but in a foreign key's action with the rights of the table's owner. An administrator can put any call into
- * a superuser's table, so this is only for functions that give no more than pg_regular has.
+ * Runs `fn` for each row as sys_run does, but in a foreign key's action with the rights of the table's owner. An
+ * administrator can put any call into a superuser's table, so this is only for functions that give no more than
+ * pg_regular has.
  */
 STATUS sys_run_as_owner(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
-/* sys_run for a function whose result is SQL text, which the client reads by standard_conforming_strings. */
+/*
+ * Runs `fn` as sys_run does, for a function whose result is SQL text. The text is adapted to the client's
+ * standard_conforming_strings.
+ */
 STATUS sys_run_for_sql(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
 /* Fills what does not depend on a row; 0A000 without a session. Set-returning functions leave no results in r. */
 STATUS sys_begin(FnCtx *fx, SysRow *r);
@@ -64,37 +69,48 @@ STATUS sys_begin(FnCtx *fx, SysRow *r);
 
 /* ---- arguments and results ---- */
 
+/* Returns argument `i` as an OID. As for the other getters, it must not be NULL. */
 static inline Oid sys_oid(const SysRow *r, unsigned i)
 {
     return *(const Oid *)r->args[i];
 }
+/* Returns argument `i` as an integer. */
 static inline int32_t sys_i32(const SysRow *r, unsigned i)
 {
     return *(const int32_t *)r->args[i];
 }
+/* Returns argument `i` as a bigint. */
 static inline int64_t sys_i64(const SysRow *r, unsigned i)
 {
     return *(const int64_t *)r->args[i];
 }
+/* Returns argument `i` as a boolean. */
 static inline bool sys_bool(const SysRow *r, unsigned i)
 {
     return *(const uint8_t *)r->args[i] != 0;
 }
+/* Returns argument `i` as a string. */
 static inline Str sys_str(const SysRow *r, unsigned i)
 {
     return strview_str(r->args[i]);
 }
+/* Makes the row's result NULL, and returns ST_OK. */
 static inline Status sys_null(SysRow *r)
 {
     r->is_null = true;
     return ST_OK;
 }
+/* Fails with the status `st` and the message `what`. */
 static inline Status sys_fail(SysRow *r, Status st, const char *what)
 {
     return err_set(r->cx->err, st, "%s", what);
 }
 
-/* The table that has the relation's storage, locked, and that storage. The caller releases *out_table. */
+/*
+ * Opens the storage of the table or index that `argument` names, as text or OID. *out_table is the table, locked in
+ * ACCESS SHARE mode, which the caller releases. Fails with 42809 if the relation has no storage or, with `needs_index`,
+ * is not a B-tree index.
+ */
 STATUS sys_open_storage(const SysRow *r, const void *argument, bool needs_index, CatRelation **out_table,
                         StoreObject **out_object);
 

@@ -29,9 +29,15 @@ typedef struct AdvisoryRequest {
     LockTag tag;
 } AdvisoryRequest;
 
-/* Does it for the owner. *out_is_done false: the lock was not free, or not held. */
+/*
+ * Acquires or releases an advisory lock for `owner` in this group. *out_is_done is false if the lock was not free, or
+ * not held.
+ */
 STATUS sysinfo_advisory_here(Ctx *cx, LockOwner *owner, const AdvisoryRequest *request, bool *out_is_done);
-/* The same for a session in a transaction, in whichever group has the advisory locks. */
+/*
+ * Acquires or releases an advisory lock as sysinfo_advisory_here does, for a session in a transaction, in whichever
+ * group has the advisory locks.
+ */
 STATUS sysinfo_advisory(Ctx *cx, SysSession *session, const AdvisoryRequest *request, bool *out_is_done);
 
 /* SysSession.groups; `arg` is the SysSession's. The sequences are permanent, and the caller has locked them. */
@@ -56,8 +62,9 @@ typedef struct SysGroups {
     Status (*prepared)(void *arg, Ctx *cx, PreparedVisit *fn, void *fn_arg);
 } SysGroups;
 
-/* The sizes in the view's group; zeros if there is no such relation. */
+/* Measures a relation and its indexes in the view's group. The sizes are zero if there is no such relation. */
 STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SizeMeasure measure, SysSizes *out_sizes);
+/* Adds up the sizes of a database's tables and indexes in the view's group. */
 STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SizeMeasure measure, SysSizes *out_sizes);
 
 #endif

@@ -22,7 +22,7 @@ typedef struct ObjectIdentity {
     uint32_t n_args;
 } ObjectIdentity;
 
-/* The texts live in cx->arena. */
+/* Looks up the type, names and identity of an object, as pg_identify_object gives them. The texts live in cx->arena. */
 STATUS sysinfo_identify(Ctx *cx, CatView *v, CatAddress object, ObjectIdentity *out);
 
 /* An object that a definition has made, changed or dropped. */

@@ -10,7 +10,7 @@
 extern const SysList sys_manage_keys_list; /* manage.c */
 extern const SysList sys_seal_values_list; /* values.c */
 
-/* Fails with 42704 if there is none of this name. */
+/* Looks up the key called `name`. Fails with 42704 if there is none. */
 STATUS sys_find_named_key(const SysRow *r, Str name, CatNamedKey *out_key);
 
 #endif

@@ -54,16 +54,21 @@ typedef struct StatementTable {
     StatementTableInfo info;
 } StatementTable;
 
+/* Initializes an empty table whose time of reset is `now_us`. */
 void statement_table_init(StatementTable *t, Budget *budget, int64_t now_us);
-void statement_table_done(StatementTable *t); /* no buffer has places */
+/* Frees all entries. All buffers must have been released. */
+void statement_table_done(StatementTable *t);
 
+/* Initializes a session's empty buffer. */
 void statement_buffer_init(StatementBuffer *b, Budget *budget);
 /* Moves its sums into the table and frees its memory. It can be used again. */
 void statement_buffer_release(StatementTable *t, StatementBuffer *b);
 /* Counts an execution. False: the buffer has no place for the key; call statement_table_add. */
 MUST_CHECK bool statement_buffer_add(StatementBuffer *b, const StatementKey *key, const StatementUsage *usage);
 
+/* Adds one execution's time, rows and counts to the sums. */
 void statement_sums_add(StatementSums *sums, const StatementUsage *usage);
+/* Adds one duration to the count, total, minimum, maximum and sum of squares. */
 void statement_times_add(StatementTimes *times, uint64_t us);
 
 /*
@@ -74,20 +79,28 @@ void statement_times_add(StatementTimes *times, uint64_t us);
 void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, Str text,
                          const StatementSums *sums, size_t entries_max);
 
-/* A copy of all entries in cx->arena. Their texts are empty unless `with_texts`. */
+/* Copies all entries into cx->arena, including what the buffers hold. Their texts are empty unless `with_texts`. */
 STATUS statement_table_read(Ctx *cx, StatementTable *t, bool with_texts, StatementRows *out_rows);
-/* The TOP_STATEMENTS that have taken the most time since the last call, with their sums since then, in cx->arena. */
+/*
+ * Copies into cx->arena the TOP_STATEMENTS entries that have taken the most time since the last call, with their sums
+ * since then, and starts a new interval.
+ */
 STATUS statement_table_take_top(Ctx *cx, StatementTable *t, StatementRows *out_rows);
 /* Appends the text of the entry with this key, at any nesting. False: there is none. */
 MUST_CHECK bool statement_table_find_text(StatementTable *t, StatementKey key, StrBuf *out);
+/* Returns the count of evictions and the time of the last reset. */
 StatementTableInfo statement_table_info(StatementTable *t);
 /* Removes the entries that match; a field that is 0 matches all. */
 void statement_table_reset(StatementTable *t, const StatementKey *filter, int64_t now_us);
 
 /* ---- pg_stat_statements.save (statement_file.c) ---- */
 
+/* Appends all entries, with their texts, in the form in which they are saved. */
 STATUS statement_table_encode(Ctx *cx, StatementTable *t, StrBuf *out);
-/* False: the bytes are not what statement_table_encode writes; the entries before the fault are kept. */
+/*
+ * Loads the entries that statement_table_encode has written. Returns false if the bytes are malformed; the entries
+ * before the fault are kept.
+ */
 MUST_CHECK bool statement_table_decode(StatementTable *t, Str bytes, size_t entries_max);
 
 #endif
