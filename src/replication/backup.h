@@ -24,15 +24,20 @@ typedef struct BackupOptions {
     uint32_t max_bytes_per_s; /* 0 = no limit */
 } BackupOptions;
 
+/* Parses the options of BASE_BACKUP and fills in the defaults. Fails for repeated, invalid or conflicting options. */
 STATUS backup_options_read(const ReplCommand *command, Error *err, BackupOptions *out_options);
 
 /* ---- physical.c ---- */
 
 /*
- * The log that pg_basebackup is told to stream for a backup that starts at `start`: PLACEHOLDER_BYTES from the result on. The
- * real log is among the backup's files.
+ * The log that pg_basebackup is told to stream for a backup that starts at `start`: PLACEHOLDER_BYTES from the result
+ * on. The real log is among the backup's files.
  */
 enum { PLACEHOLDER_BYTES = 8 };
+/*
+ * Returns the position from which pg_basebackup is told to stream, for a backup that starts at `start`. It is the start
+ * of the next PostgreSQL segment.
+ */
 Lsn placeholder_position(Lsn start);
 
 #endif

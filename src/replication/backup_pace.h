@@ -14,8 +14,12 @@ typedef struct BackupPace {
     int64_t rested_us; /* in all */
 } BackupPace;
 
+/* Returns the pacing state of a backup that starts at `now_us`, when the log ends at `log_end`. */
 BackupPace backup_pace_begin(int64_t now_us, Lsn log_end);
-/* After a piece was sent, and not during a rest. Returns the time before which the next one should not be. */
+/*
+ * Returns the time before which the next piece should not be sent, which is `now_us` unless others are writing much
+ * log. It is called after a piece was sent, and not during a pause.
+ */
 int64_t backup_pace_next(BackupPace *p, int64_t now_us, Lsn log_end);
 
 #endif

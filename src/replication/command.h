@@ -1,5 +1,6 @@
 /*
- * replication/command.h: the commands of a replication connection, parsed (PostgreSQL 15, "Streaming Replication Protocol").
+ * replication/command.h: the commands of a replication connection, parsed (PostgreSQL 15, "Streaming Replication
+ * Protocol").
  *
  * Keywords are in upper case. Any other word is an identifier, folded to lower case unless it is quoted.
  */
@@ -44,16 +45,21 @@ typedef struct ReplCommand {
     uint32_t n_options;
 } ReplCommand;
 
-/* Does the text begin with the keyword of a replication command? Any other text is SQL. */
+/* Returns whether the text begins with the keyword of a replication command. Any other text is SQL. */
 bool repl_is_command(Str text);
-/* The texts of the result are in `arena`. Fails with 42601, with 22021 for invalid UTF-8, with 54000 for too many options. */
+/*
+ * Parses one replication command; the texts of the result are in `arena`. Fails with 42601 for a syntax error, 22021
+ * for invalid UTF-8, and 54000 for too many options.
+ */
 STATUS repl_parse(Str text, Arena *arena, Error *err, ReplCommand *out_command);
 
 /* Fails with 42601 if two options have the same name. */
 STATUS repl_options_are_distinct(const ReplCommand *command, Error *err);
-/* An option without a value is true. These three fail with 42601 for a value of another type. */
+/* Reads an option's value as a boolean; an option without a value is true. Fails with 42601 for any other value. */
 STATUS repl_option_bool(const ReplOption *option, Error *err, bool *out_value);
+/* Gives an option's value as text. Fails with 42601 if it has none. */
 STATUS repl_option_text(const ReplOption *option, Error *err, const char **out_value);
+/* Reads an option's value as an unsigned 32-bit number. Fails with 42601 if it is none. */
 STATUS repl_option_number(const ReplOption *option, Error *err, uint32_t *out_value);
 
 #endif

@@ -15,11 +15,13 @@ typedef struct OwnBackup {
     bool is_recorded; /* result: rustdb_backups has its outcome */
 } OwnBackup;
 
-/* Returns when the backup is stored, and only then does it count as done. */
+/*
+ * Takes a base backup into the unpacker. It returns when the backup is stored, and only then does that count as done.
+ */
 STATUS own_backup_run(Engine *e, OwnBackup *io_backup);
 /*
- * Has all groups archive their log, in such a session. An archive that does not work is no failure: `out_problem` then
- * names the first one, and otherwise has ST_OK.
+ * Makes all groups archive their log, in a session of the engine's own. An archive that does not work is no failure:
+ * `out_problem` then names the first one, and otherwise has ST_OK.
  */
 STATUS own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid, Error *out_problem);
 

@@ -3,8 +3,8 @@
  *
  *     replication_open --> replication_submit --> replication_step ... --> REPL_DONE or an error --> replication_submit ...
  *
- * A command never waits for its client or for events. It returns from its step, and the protocol calls it again when there is
- * room to write, when the client has sent something, when it was woken, or when its time has come.
+ * A command never waits for its client or for events. It returns from its step, and the protocol calls it again when
+ * there is room to write, when the client has sent something, when it was woken, or when its time has come.
  */
 #ifndef RDB_REPLICATION_REPLICATION_H
 #define RDB_REPLICATION_REPLICATION_H
@@ -40,7 +40,10 @@ typedef struct ReplNext {
     int64_t wait_us; /* for REPL_WAIT; 0 = no limit */
 } ReplNext;
 
-/* NULL: no memory. A command is woken through SessionOptions.notified. */
+/*
+ * Creates the replication state of a session, or returns NULL if memory runs out. A command is woken through
+ * SessionOptions.notified.
+ */
 Replication *replication_open(Session *s, const ReplOutput *output, void *owner);
 /* Ends a running command. Call it before session_close. NULL is allowed. */
 void replication_close(Replication *r);
@@ -52,10 +55,14 @@ void replication_close(Replication *r);
 
 /* Begins the command of a Query message. With *out_is_sql nothing has begun, and the text is for session_submit. */
 STATUS replication_submit(Replication *r, Str text, bool *out_is_sql);
-/* While the output has no room, call it with `has_room` false: it then only checks interrupts and timeouts. */
+/*
+ * Runs one step of the current command; *out_next tells when to call again. While the output has no room, call it with
+ * `has_room` false: it then only checks interrupts and timeouts.
+ */
 STATUS replication_step(Replication *r, bool has_room, ReplNext *out_next);
-/* In CopyBoth mode: a piece of the client's CopyData, of which `more` is to come, and its CopyDone. */
+/* Passes a piece of the client's CopyData to the command, in CopyBoth mode. `more` says that the message goes on. */
 STATUS replication_receive(Replication *r, Str piece, bool more);
+/* Records that the client has sent CopyDone. */
 void replication_client_done(Replication *r);
 /* Ends a running command after session_fail. */
 void replication_abandon(Replication *r);

@@ -1,14 +1,14 @@
 /*
- * replication/run.h: what a replication command implements, and what it may call. A new command is a ReplCommandDef and a
- * row in the table of commands.c.
+ * replication/run.h: what a replication command implements, and what it may call. A new command is a ReplCommandDef and
+ * a row in the table of commands.c.
  *
  *     begin --> step, step, ... --> REPL_DONE --> end
  *                 |   receive, watch                ^
  *                 +------ any failure --------------+
  *
- * All callbacks run on the session's thread, which may be another one each time, and put errors into session->error. Each
- * step does a bounded amount of work. A transaction that a command begins outside of a block is committed after REPL_DONE.
- * statement_timeout does not apply.
+ * All callbacks run on the session's thread, which may be another one each time, and put errors into session->error.
+ * Each step does a bounded amount of work. A transaction that a command begins outside of a block is committed after
+ * REPL_DONE. statement_timeout does not apply.
  */
 #ifndef RDB_REPLICATION_RUN_H
 #define RDB_REPLICATION_RUN_H
@@ -59,23 +59,29 @@ struct Replication {
     StrBuf message; /* the pieces of a CopyData */
 };
 
-/* NULL: the command is not supported. */
+/* Returns the implementation of a parsed command, or NULL if it is not supported. */
 const ReplCommandDef *repl_command_def(const Replication *r, const ReplCommand *command);
 
-/* A result of one row. A value whose `p` is NULL is SQL's NULL. */
+/* Sends a RowDescription and one DataRow. A value whose `p` is NULL is SQL's NULL. */
 STATUS repl_send_result(Replication *r, const ReplColumn *columns, const Str *values, uint32_t n);
-/* A CommandComplete before the command's last one. */
+/* Sends a CommandComplete, for a command that has others before its last one. */
 STATUS repl_send_complete(Replication *r, const char *tag);
-/* CopyOutResponse or CopyBothResponse, CopyData of `head` followed by `body`, and CopyDone. */
+/* Sends CopyOutResponse or CopyBothResponse, as `mode` says. */
 STATUS repl_begin_copy(Replication *r, ReplCopy mode);
+/* Sends one CopyData of `head` followed by `body`. */
 STATUS repl_send_data(Replication *r, Str head, Str body);
+/* Sends CopyDone. */
 STATUS repl_end_copy(Replication *r);
-/* Sending never fails for lack of room. A step that sends many messages returns REPL_MORE when this is false. */
+/*
+ * Returns whether the output has room. Sending never fails for lack of it, but a step that sends many messages returns
+ * REPL_MORE when this is false.
+ */
 bool repl_has_room(const Replication *r);
 /* Ends a REPL_WAIT, or the next one. Any thread may call it until `end` returns; it does not block. */
 void repl_wake(Replication *r);
 
 enum { REPL_LSN_TEXT_BYTES = 18 };
-Str repl_lsn_text(Lsn lsn, char out_text[REPL_LSN_TEXT_BYTES]); /* as pg_lsn prints it */
+/* Writes an LSN as pg_lsn prints it, and returns that text. */
+Str repl_lsn_text(Lsn lsn, char out_text[REPL_LSN_TEXT_BYTES]);
 
 #endif
