@@ -38,12 +38,21 @@ typedef struct ArrowArrayStream {
 
 #define ARROW_RELEASE(node) ((node)->release != NULL ? (node)->release(node) : (void)0)
 
-/* These leave the children empty, for the caller to fill. False: no memory. */
+/*
+ * Allocates a nullable schema node with copies of `format` and `name`, and empty children for the caller to fill.
+ * Returns false if memory runs out.
+ */
 bool arrow_schema_new(const char *format, const char *name, size_t n_children, ArrowSchema *out);
-/* The buffers are not initialized. The first one, of validity bits, is NULL if it has no bytes. */
+/*
+ * Allocates an array node with uninitialized buffers of these sizes, and empty children for the caller to fill. The
+ * first buffer, of validity bits, is NULL if it has no bytes. Returns false if memory runs out.
+ */
 bool arrow_array_new(int64_t length, const size_t *buffer_bytes, size_t n_buffers, size_t n_children, ArrowArray *out);
 
-/* The name of a field's extension type, without a terminator. It is empty for a plain type. */
+/*
+ * Returns the name of a field's extension type, without a terminator, and sets its length. It is empty for a plain
+ * type.
+ */
 const char *arrow_extension_name(const ArrowSchema *field, int32_t *out_length);
 
 #endif

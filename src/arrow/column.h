@@ -17,8 +17,12 @@ typedef struct ArrowColumn {
     struct ArrowColumn *elements; /* of a list */
 } ArrowColumn;
 
-/* `field` is one that arrow_field_for gives, or an integer as wide as the values. False: no memory in `arena`. */
+/*
+ * Initializes an empty column. `field` is one that arrow_field_for gives, or an integer as wide as the values. Returns
+ * false if `arena` has no memory.
+ */
 MUST_CHECK bool column_init(ArrowColumn *c, const ArrowField *field, const char *name, Arena *arena);
+/* Frees the buffers of the column and of its elements. */
 void column_done(ArrowColumn *c);
 
 /*
@@ -27,7 +31,9 @@ void column_done(ArrowColumn *c);
  */
 STATUS column_append(ArrowColumn *c, FnCtx *fx, const ValueType *type, const Vector *v, const uint16_t *sel,
                      size_t bytes_max, uint32_t *io_rows);
+/* Shortens the column to its first `length` values. */
 void column_truncate(ArrowColumn *c, uint32_t length);
+/* Returns the bytes that the column has collected, including those of its elements. */
 size_t column_bytes(const ArrowColumn *c);
 /* Fills one array, or two for a list, and returns their number. Only column_truncate to 0 may follow. */
 uint32_t column_finish(ArrowColumn *c, ArrowBuffers *out_arrays);

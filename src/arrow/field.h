@@ -56,8 +56,9 @@ typedef struct ArrowField {
 } ArrowField;
 
 /*
- * The nullable field for values of a type. It depends on the OID and the typmod alone, so every plan of a statement has
- * the same schema. A type without an Arrow equivalent, or an unknown OID, is ARROW_UTF8. Children come from `arena`.
+ * Builds the nullable field for values of a type. It depends on the OID and the typmod alone, so every plan of a
+ * statement has the same schema. A type without an Arrow equivalent, or an unknown OID, is ARROW_UTF8. Children come
+ * from `arena`.
  */
 STATUS arrow_field_for(Ctx *cx, Arena *arena, const char *name, Oid type, int32_t typmod, ArrowField *out_field);
 

@@ -22,14 +22,20 @@ typedef struct ArrowBatch {
     uint32_t n_arrays;
 } ArrowBatch;
 
-void arrow_put_schema_header(const ArrowField *fields, uint32_t n_fields, StrBuf *out); /* it has no body */
+/* Appends the header of a schema message, which has no body. */
+void arrow_put_schema_header(const ArrowField *fields, uint32_t n_fields, StrBuf *out);
+/* Appends the header of a record batch message. */
 void arrow_put_batch_header(const ArrowBatch *batch, StrBuf *out);
+/* Returns the size of a batch's body, including padding. */
 size_t arrow_body_bytes(const ArrowBatch *batch);
+/* Appends the body of a batch: all its buffers, each padded. */
 void arrow_put_body(const ArrowBatch *batch, StrBuf *out);
 
-/* A stream is a schema, any number of batches, and the end. */
+/* Appends the framed schema message that begins a stream. Any number of batches and the end follow it. */
 void arrow_stream_schema(const ArrowField *fields, uint32_t n_fields, StrBuf *out);
+/* Appends a record batch to a stream: its framed header and its body. */
 void arrow_stream_batch(const ArrowBatch *batch, StrBuf *out);
+/* Appends the end-of-stream marker. */
 void arrow_stream_end(StrBuf *out);
 
 #endif

@@ -23,7 +23,8 @@ typedef struct ArrowReader {
     uint32_t rows; /* of the current batch */
 } ArrowReader;
 
-void arrow_reader_init(ArrowReader *r, Arena *arena); /* it holds nothing but what is in `arena` */
+/* Initializes a reader without a schema. All its memory is in `arena`, so it needs no cleanup. */
+void arrow_reader_init(ArrowReader *r, Arena *arena);
 /*
  * Takes the next message: first the schema, then batches. A batch is current until the next call, and its header and
  * body must live as long. After a failure there are no rows.

@@ -25,6 +25,7 @@ struct ArrowSource {
     bool is_exact;                    /* nanoseconds are refused instead of rounded */
 };
 
+/* Returns the little-endian signed integer of 1 to 8 bytes at `p`. */
 static inline int64_t load_signed(const char *p, size_t bytes)
 {
     ASSERT(bytes >= 1 && bytes <= sizeof(int64_t));
@@ -32,13 +33,17 @@ static inline int64_t load_signed(const char *p, size_t bytes)
     return (int64_t)(load_few(p, bytes) << unused_bits) >> unused_bits;
 }
 
+/* Returns the bit for `row` in one of the source's bitmaps. */
 static inline bool source_bit(const ArrowSource *s, Str bits, size_t row)
 {
     const size_t i = s->first_bit + row;
     return ((uint8_t)bits.p[i / 8] >> (i % 8) & 1) != 0;
 }
 
-/* Where a value stands: in `s` or in its dictionary, at a row that is not checked yet. NULL: the value is NULL. */
+/*
+ * Returns the source that holds a row's value, which is `s` or its dictionary, and sets *io_row to the row there, which
+ * is not checked yet. Returns NULL if the value is NULL.
+ */
 static inline const ArrowSource *source_find(const ArrowSource *s, size_t *io_row)
 {
     for (; *io_row < s->length; s = s->dictionary) {
@@ -53,10 +58,10 @@ static inline const ArrowSource *source_find(const ArrowSource *s, size_t *io_ro
     return s;
 }
 
-/* Of a text or binary. */
+/* Gives the bytes of a text or binary value, after checking its offsets. */
 STATUS source_bytes(Ctx *cx, const ArrowSource *s, size_t row, Str *out_bytes);
 
-/* Of the offsets of a text, binary or list. 0: the kind has none. */
+/* Returns the size of an offset of a text, binary or list, or 0 if the kind has no offsets. */
 static inline size_t offset_bytes(ArrowKind kind)
 {
     if (kind == ARROW_UTF8 || kind == ARROW_BINARY || kind == ARROW_LIST) {
@@ -65,6 +70,7 @@ static inline size_t offset_bytes(ArrowKind kind)
     return kind == ARROW_LARGE_UTF8 || kind == ARROW_LARGE_BINARY || kind == ARROW_LARGE_LIST ? sizeof(int64_t) : 0;
 }
 
+/* Fails with 22P03 "invalid Arrow data", followed by `what`. */
 static inline Status source_malformed(Ctx *cx, const char *what)
 {
     return err_set(cx->err, ST_INVALID_BINARY_REPRESENTATION, "invalid Arrow data: %s", what);

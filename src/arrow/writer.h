@@ -21,14 +21,16 @@ typedef struct ArrowWriter {
     size_t bytes;
 } ArrowWriter;
 
-/* The schema of a result, in `arena`. */
+/* Builds the Arrow fields of a result's columns, in `arena`. */
 STATUS arrow_fields_of(Ctx *cx, Arena *arena, const LogicalColumns *columns, const ArrowField **out_fields);
 
 /*
- * The fields are those of arrow_fields_of, but may differ in `name`, `not_null` and `metadata`, and an integer may
- * stand for any type of its width. They and `arena` outlive the writer.
+ * Initializes a writer with an empty batch. The fields are those of arrow_fields_of, but may differ in `name`,
+ * `not_null` and `metadata`, and an integer may stand for any type of its width. They and `arena` must outlive the
+ * writer.
  */
 STATUS arrow_writer_init(ArrowWriter *w, Ctx *cx, Arena *arena, const ArrowField *fields, uint32_t n_fields);
+/* Frees the writer's buffers and zeroes it. */
 void arrow_writer_done(ArrowWriter *w);
 
 /*
@@ -38,9 +40,11 @@ void arrow_writer_done(ArrowWriter *w);
  */
 STATUS arrow_writer_add(ArrowWriter *w, FnCtx *fx, const LogicalColumns *columns, const Chunk *chunk,
                         uint32_t *out_taken);
+/* Returns whether the batch has reached ARROW_BATCH_BYTES or ARROW_BATCH_ROWS. */
 bool arrow_writer_is_full(const ArrowWriter *w);
 /* Ends the batch, which is valid until arrow_writer_reset begins the next one. */
 ArrowBatch arrow_writer_batch(ArrowWriter *w);
+/* Empties the batch to begin the next one. */
 void arrow_writer_reset(ArrowWriter *w);
 
 #endif
