@@ -23,11 +23,12 @@ typedef struct AuditOptions {
     uint64_t file_bytes; /* a file of this size is followed by a new one; 0 = the default */
 } AuditOptions;
 
-/* Touches no file: the log is opened, and repaired after a crash, when it is first used. */
+/* Creates the writer without touching a file. The log is opened, and repaired after a crash, when it is first used. */
 STATUS audit_log_new(const AuditOptions *options, Error *err, AuditLog **out_log);
-/* Makes all records durable, and writes the head to the server's log. */
+/* Makes all records durable, writes the head to the server's log, and frees the writer. */
 void audit_log_free(AuditLog *log);
-Vfs *audit_log_vfs(const AuditLog *log); /* for a reader */
+/* Returns the Vfs of the data directory, for a reader. */
+Vfs *audit_log_vfs(const AuditLog *log);
 /* Begins the upkeep of a log that is in use. May be called again, one call at a time. A retention of 0 is for ever. */
 STATUS audit_log_start(AuditLog *log, int64_t retention_us, Error *err);
 /* Removes no more files, until the next audit_log_start. */
@@ -46,18 +47,28 @@ typedef enum AuditShare {
  */
 STATUS audit_append(AuditLog *log, const AuditRecord *record, AuditShare share, Error *err, uint64_t *out_seq);
 /*
- * The same for a refusal. Beyond AUDIT_REFUSALS_PER_SECOND of a kind it is only counted, and one record follows when the
- * second is over. A failure is reported to the server's log alone: the client is refused in any case.
+ * Refusals are rate-limited by kind. Beyond AUDIT_REFUSALS_PER_SECOND they are only counted, and one record follows
+ * when the second is over. A failure is reported to the server's log alone: the client is refused in any case.
  */
 typedef enum AuditRefusalKind { AUDIT_REFUSED_CLIENT, AUDIT_REFUSED_STATEMENT, AUDIT_REFUSAL_KINDS } AuditRefusalKind;
 enum { AUDIT_REFUSALS_PER_SECOND = 100 };
+/*
+ * Writes the record of a refusal as audit_append does, or only counts it if it exceeds the rate limit or cannot be
+ * written.
+ */
 void audit_append_refusal(AuditLog *log, AuditRefusalKind kind, const AuditRecord *record);
 /* Returns when the records up to `seq` are durable. Concurrent callers share a sync. */
 STATUS audit_sync(AuditLog *log, uint64_t seq, Error *err);
-/* The newest record, which is made durable first so that no crash can contradict the answer. */
+/*
+ * Gives the number and hash of the newest record, which is made durable first so that no crash can contradict the
+ * answer.
+ */
 STATUS audit_head(AuditLog *log, Error *err, AuditHead *out_head);
 
-/* Does what is due: counted refusals, the reserve, a sync, retention, the head in the server's log. */
+/*
+ * Performs the periodic work that is due: writes the counted refusals, refills the reserved disk space, removes files
+ * beyond the retention, syncs, and writes the head to the server's log.
+ */
 void audit_upkeep(AuditLog *log);
 
 #endif

@@ -18,12 +18,16 @@
 /* ---- SHA-256 (hash.c) ---- */
 
 typedef struct AuditHasher AuditHasher; /* for one thread at a time */
+/* Creates a reusable SHA-256 context. */
 STATUS audit_hasher_new(Error *err, AuditHasher **out_hasher);
+/* Frees a hasher, which may be NULL. */
 void audit_hasher_free(AuditHasher *hasher);
+/* Computes the SHA-256 of a line. */
 STATUS audit_hash(AuditHasher *hasher, Str line, Error *err, AuditHash *out_hash);
 
 /* ---- files (files.c, reader.c) ---- */
 
+/* Writes the path, relative to the data directory, of the file whose first record is `first_seq`. */
 void audit_file_path(uint64_t first_seq, char out_path[AUDIT_PATH_BYTES]);
 
 /* Files by their first records, in ascending order. */
@@ -31,7 +35,9 @@ typedef struct AuditFiles {
     const uint64_t *first_seqs;
     size_t n;
 } AuditFiles;
+/* Lists the files of the audit log, in `arena`. The list is empty if the directory is missing. */
 STATUS audit_files_list(Vfs *vfs, Arena *arena, Error *err, AuditFiles *out_files);
+/* Creates a reader, in `arena`, of exactly these files. */
 STATUS audit_reader_over(Vfs *vfs, AuditFiles files, Arena *arena, Error *err, AuditReader **out_reader);
 
 /* What a file holds up to the first thing that a crash can have left: an incomplete last line, or a hole of zeros. */
@@ -40,6 +46,7 @@ typedef struct AuditFileFacts {
     AuditHead head;
     int64_t first_us, last_us; /* of its first and last line; 0 if that is not a record */
 } AuditFileFacts;
+/* Reads the file that begins with `first_seq`, and describes its intact part. */
 STATUS audit_file_scan(const AuditOptions *o, uint64_t first_seq, Error *err, AuditFileFacts *out_facts);
 /* Appends what the file has from `offset` on to a file of the same name with ".torn", and cuts it off. Both durably. */
 STATUS audit_file_cut(const AuditOptions *o, File *file, uint64_t offset, uint64_t size, Error *err);
@@ -96,13 +103,20 @@ struct AuditLog {
     int64_t oldest_us;      /* no file ends before this time */
 };
 
+/* Opens the log, and repairs it after a crash, unless it is open already. */
 STATUS audit_open_locked(AuditLog *log, Error *err);
+/*
+ * Does the work of audit_append for a caller that holds the mutex. On a full disk it releases reserved space, as far as
+ * `share` allows, and retries.
+ */
 STATUS audit_append_locked(AuditLog *log, const AuditRecord *record, AuditShare share, Error *err, uint64_t *out_seq);
 /* Makes the newest file durable and closes it. May release the mutex for a while. */
 STATUS audit_end_file_locked(AuditLog *log, Error *err);
 /* Tells the upkeep that there is something to do within a second. */
 void audit_wake_upkeep_locked(AuditLog *log);
-/* Writes the records of the seconds that are over, or with `all` of the current one too. True: some are still counted. */
+/*
+ * Writes the records of the seconds that are over, or with `all` of the current one too. True: some are still counted.
+ */
 bool audit_flush_refusals_locked(AuditLog *log, bool all);
 /* Allocates the reserve, unless it is whole or the disk is nearly full. */
 void audit_reserve_fill_locked(AuditLog *log);

@@ -6,7 +6,9 @@
 
 #include "audit/audit.h"
 
-/* How many writes and syncs have failed since the log was opened. Any thread; it does not wait. */
+/*
+ * Returns how many writes and syncs have failed since the log was opened. Any thread may call it, and it does not wait.
+ */
 uint64_t audit_failures(const AuditLog *log);
 
 #endif

@@ -24,15 +24,18 @@ typedef struct AuditLine {
     uint64_t offset;
 } AuditLine;
 
-/* Reads the files that exist now, oldest first. A data directory without an audit log has none. */
+/* Creates a reader of the files that exist now, oldest first. A data directory without an audit log has none. */
 STATUS audit_reader_new(Vfs *vfs, Arena *arena, Error *err, AuditReader **out_reader);
 /* Continues at the beginning of the file that holds this record, or of the oldest file. */
 void audit_reader_seek(AuditReader *r, uint64_t seq);
-/* The number of the newest record, or 0. Reads the newest file, and leaves the reader at the end. */
+/* Gives the number of the newest record, or 0. It reads the newest file, and leaves the reader at the end. */
 STATUS audit_reader_newest(AuditReader *r, Error *err, uint64_t *out_seq);
-/* ST_END after the last line. A file that has been removed meanwhile is skipped. */
+/* Reads the next line, or returns ST_END after the last. A file that has been removed meanwhile is skipped. */
 STATUS audit_reader_next(AuditReader *r, Error *err, AuditLine *out_line);
-/* False: the line is not a record. The record's texts are valid until the next call of this function. */
+/*
+ * Parses a line, and returns false if it is not a record. The record's texts are valid until the next call of this
+ * function.
+ */
 MUST_CHECK bool audit_reader_parse(AuditReader *r, const AuditLine *line, AuditRecord *out_record);
 
 /* Of a chain that is intact. */

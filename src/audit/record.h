@@ -23,11 +23,12 @@ typedef enum AuditClass {
 typedef uint8_t AuditClasses;
 #define AUDIT_BIT(cls) ((AuditClasses)(1u << (cls)))
 
-/* The set must not be empty. */
+/* Returns the first class of a set, which must not be empty. */
 static inline AuditClass audit_first_class(AuditClasses classes)
 {
     return (AuditClass)__builtin_ctz(classes);
 }
+/* Returns the name of a class. */
 const char *audit_class_name(AuditClass cls);
 /* Reads names separated by commas, in any case; "", "none" and "all" too. False: *out_unknown is not a class. */
 MUST_CHECK bool audit_classes_parse(Str list, AuditClasses *out_classes, Str *out_unknown);
@@ -53,9 +54,11 @@ typedef struct AuditHead {
     AuditHash hash;
 } AuditHead;
 
+/* Writes a hash in hexadecimal digits. */
 void audit_hash_text(const AuditHash *hash, char out_text[AUDIT_HASH_TEXT_BYTES]);
-/* "SEQ:HASH" */
+/* Writes a head as "SEQ:HASH". */
 void audit_head_text(const AuditHead *head, char out_text[AUDIT_HEAD_TEXT_BYTES]);
+/* Parses the text "SEQ:HASH". Returns false if it is malformed. */
 MUST_CHECK bool audit_head_parse(Str text, AuditHead *out_head);
 
 /* An empty text and an xid of 0 are written as null. */
@@ -71,8 +74,8 @@ typedef struct AuditRecord {
 /* Returns the length of the line, which has no newline. Bytes that are not UTF-8, and zero bytes, become U+FFFD. */
 size_t audit_record_format(const AuditRecord *record, char out_line[AUDIT_LINE_BYTES]);
 /*
- * Reads a line in the layout that audit_record_format writes. The record's texts are valid UTF-8 and point into `texts`,
- * which must have room for line.len bytes. False: the line is not a record.
+ * Reads a line in the layout that audit_record_format writes. The record's texts are valid UTF-8 and point into
+ * `texts`, which must have room for line.len bytes. False: the line is not a record.
  */
 MUST_CHECK bool audit_record_parse(Str line, char *texts, AuditRecord *out_record);
 
