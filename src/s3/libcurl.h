@@ -1,5 +1,6 @@
 /*
- * s3/libcurl.h: libcurl, loaded on first use. It needs some thirty libraries, which would delay every start of the program.
+ * s3/libcurl.h: libcurl, loaded on first use. It needs some thirty libraries, which would delay every start of the
+ * program.
  */
 #ifndef RDB_S3_LIBCURL_H
 #define RDB_S3_LIBCURL_H
@@ -22,7 +23,7 @@ typedef struct Libcurl {
 #undef POINTER_TO
 } Libcurl;
 
-/* The library then stays loaded. Any thread may call it. */
+/* Loads and initializes libcurl, and gives its functions. The library then stays loaded. Any thread may call it. */
 STATUS libcurl_load(Error *err, Libcurl *out_curl);
 
 #endif

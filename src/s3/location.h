@@ -15,23 +15,36 @@
 #include "os/file.h"
 #include "s3/s3.h"
 
-/* `location` is a path or an s3:// address. `config` NULL: the environment's. Without `create`, a missing one is 58P01. */
+/*
+ * Opens a path or an s3:// address as a Vfs. If `config` is NULL, that of the environment applies. Without `create`, a
+ * missing location fails with 58P01.
+ */
 STATUS location_open(Ctx *cx, const S3Config *config, const char *location, bool create, Vfs **out_vfs);
 /* Opens the folder `name` of another Vfs, or that itself for "". A bucket is not asked whether it has the folder. */
 STATUS location_open_folder(Ctx *cx, Vfs *parent, const char *name, bool create, Vfs **out_vfs);
-/* As location_open, with the configuration of `other` if that is a bucket. A bucket is not asked either. */
+/*
+ * Opens a location as location_open does, with the configuration of `other` if that is a bucket. A bucket is not asked
+ * whether it has the folder.
+ */
 STATUS location_open_like(Ctx *cx, Vfs *other, const char *location, Vfs **out_vfs);
 /* Removes a folder with all in it. A missing one is no error. */
 STATUS location_remove_folder(Ctx *cx, Vfs *parent, const char *name);
 /* Removes up to S3_BATCH_MAX files, in a bucket all at once. A missing one is no error. */
 STATUS location_remove_files(Ctx *cx, Vfs *folder, const char *const *names, size_t n);
-/* Whether `st` is a bucket's refusal to remove or replace an object. Some services report a lock as any other denial. */
+/*
+ * Returns whether `st` is a bucket's refusal to remove or replace an object. Some services report a lock as any other
+ * denial.
+ */
 bool location_keeps_object(const Vfs *vfs, Status st);
 
+/* Returns whether the Vfs is a folder of a bucket. */
 bool location_is_bucket(const Vfs *vfs);
-/* Its address, or its absolute path, which may lie in `buffer`. */
+/* Returns the s3:// address of the Vfs, or its absolute path, which may lie in `buffer`. */
 const char *location_absolute(const Vfs *vfs, char buffer[PATH_MAX]);
-/* As os_resolve_path. An address only loses the slashes at its end. */
+/*
+ * Appends `location`, resolved against `directory` as os_resolve_path does. An s3:// address only loses the slashes at
+ * its end.
+ */
 void location_resolve(Str directory, Str location, StrBuf *out);
 
 #endif

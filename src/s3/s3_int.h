@@ -37,10 +37,14 @@ struct S3Client {
     S3Connection *idle;
 };
 
-S3Client *s3_client_share(S3Client *client); /* it then needs one more s3_client_free */
+/* Adds a reference to the client and returns it. It then needs one more s3_client_free. */
+S3Client *s3_client_share(S3Client *client);
+/* Takes an idle connection from the client, or creates a new one. */
 STATUS s3_connection_take(Ctx *cx, S3Client *client, S3Connection **out_connection);
+/* Gives a connection back to the client for reuse. */
 void s3_connection_return(S3Client *client, S3Connection *connection);
-Str s3_variable(const char *name); /* of the environment; empty if it is not set */
+/* Returns the value of an environment variable, or an empty string if it is not set. */
+Str s3_variable(const char *name);
 
 /* ---- address.c ---- */
 
@@ -48,8 +52,9 @@ typedef struct S3Address {
     Str bucket, key;
 } S3Address;
 
+/* Splits an s3:// address into bucket and key, which point into `text`. Fails with 22023 if it is invalid. */
 STATUS s3_address_parse(const char *text, Error *err, S3Address *out_address);
-/* Has it only ASCII letters, digits and characters of `others`? */
+/* Returns whether `text` has only ASCII letters, digits and characters of `others`. */
 bool s3_is_made_of(Str text, const char *others);
 /* Appends the text with the percent escapes that a signature asks for. */
 void s3_escape(Str text, bool keeps_slashes, StrBuf *out);
@@ -60,7 +65,11 @@ typedef struct S3Credentials {
     char id[256], secret[256], token[8192]; /* without an id, requests are not signed */
 } S3Credentials;
 
-/* Each request reads them anew, so that a rotation takes effect at once. `file` may be "". */
+/*
+ * Reads the credentials from `file` or, if that is "", from the environment's keys, $AWS_SHARED_CREDENTIALS_FILE or
+ * ~/.aws/credentials. Without any, the id is empty. Each request reads them anew, so that a rotation takes effect at
+ * once.
+ */
 STATUS s3_credentials_read(Ctx *cx, const char *file, S3Credentials *out_credentials);
 
 /* ---- signature.c ---- */
@@ -73,7 +82,9 @@ typedef struct S3Signing {
     const char *encryption, *kms_key_id, *storage_class; /* values of headers; NULL or "" = none */
 } S3Signing;
 
-/* Appends the headers, each followed by a zero byte. If the credentials have an id, the last is of Signature Version 4. */
+/*
+ * Appends the headers, each followed by a zero byte. If the credentials have an id, the last is of Signature Version 4.
+ */
 STATUS s3_sign(Ctx *cx, const S3Signing *s, const S3Credentials *credentials, StrBuf *io_headers);
 
 /* Appends the header Content-MD5 likewise, which a bucket with Object Lock requires. */
@@ -83,12 +94,16 @@ void s3_add_checksum(Str body, StrBuf *io_headers);
 
 typedef struct S3Element S3Element; /* of an XML document; all functions take NULL */
 
-S3Element *s3_xml_parse(Str text); /* the root, or NULL if the text is not well-formed */
+/* Parses an XML document and returns its root, or NULL if the text is not well-formed or has a document type. */
+S3Element *s3_xml_parse(Str text);
+/* Frees the document that `root` belongs to. */
 void s3_xml_free(S3Element *root);
+/* Returns whether the element is called `name`. */
 bool s3_xml_is(const S3Element *element, const char *name);
-/* The first child with the name that follows `after`, which may be NULL. */
+/* Returns the first child called `name` that follows `after`, which may be NULL. Returns NULL if there is none. */
 const S3Element *s3_xml_child(const S3Element *parent, const char *name, const S3Element *after);
-const char *s3_xml_text(const S3Element *parent, const char *name); /* of that child; "" if there is none */
+/* Returns the text of the first child called `name`, or "" if there is none. */
+const char *s3_xml_text(const S3Element *parent, const char *name);
 /* Keeps an entity tag without its quotes, or "" if it could not be sent back as it is. */
 void s3_etag_keep(const char *text, char out_etag[S3_ETAG_BYTES]);
 
@@ -118,10 +133,14 @@ typedef struct S3Request {
     bool has_size, was_repeated;
 } S3Request;
 
+/* Sends one request, with retries, and stores its results in *io_request. */
 STATUS s3_request(Ctx *cx, S3Client *client, S3Request *io_request);
-/* Up to S3_BATCH_MAX requests without an `answer_name`, whose first attempts run at once. Returns the first failure. */
+/*
+ * Sends up to S3_BATCH_MAX requests without an `answer_name`, whose first attempts run at once. Returns the first
+ * failure.
+ */
 STATUS s3_request_batch(Ctx *cx, S3Client *client, S3Request *io_requests, size_t n);
-/* 58030: "could not ACTION ADDRESS: cause". */
+/* Fails with 58030 and the message "could not ACTION ADDRESS: cause". */
 Status s3_request_failed(Ctx *cx, const S3Request *request, const char *cause);
 
 #endif
