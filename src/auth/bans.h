@@ -42,14 +42,16 @@ typedef struct BanPolicy {
     int64_t duration_us;
 } BanPolicy;
 
-void bans_init(Bans *b, Budget *budget); /* allocates nothing */
+/* Initializes an empty table. It allocates nothing. */
+void bans_init(Bans *b, Budget *budget);
+/* Frees the table. */
 void bans_done(Bans *b);
 
-/* `role` is "" if it is not known. True: this failure has begun a ban. */
+/* Counts a failed login, and returns whether it has begun a ban. `role` is "" if it is not known. */
 bool bans_note_failure(Bans *b, const BanPolicy *policy, uint64_t client, const char *role, int64_t now_us);
-/* The end of the ban of the client, or of the client for this role; 0 = there is none. */
+/* Returns when the client's ban ends, be it as a whole or for this role, or 0 if it is not banned. */
 int64_t bans_until(Bans *b, uint64_t client, const char *role, int64_t now_us);
-/* The bans in force, in no order. *io_cursor starts at 0. */
+/* Gives the next ban in force, in no particular order, or returns false after the last. *io_cursor starts at 0. */
 MUST_CHECK bool bans_next(Bans *b, int64_t now_us, size_t *io_cursor, Ban *out_ban);
 
 #endif

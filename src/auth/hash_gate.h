@@ -15,13 +15,19 @@ typedef struct HashGate {
     uint32_t vacant;
 } HashGate;
 
-void hash_gate_init(HashGate *gate, uint32_t width); /* also initializes libsodium */
+/*
+ * Initializes a gate that admits `width` threads at once, but at most HASH_GATE_WIDTH_MAX. It also initializes
+ * libsodium.
+ */
+void hash_gate_init(HashGate *gate, uint32_t width);
+/* Frees the gate's resources. */
 void hash_gate_done(HashGate *gate);
 /*
- * From here to hash_gate_leave the context counts as waiting, so the server can run another worker in place of this
- * one. Fails with 53300 after HASH_GATE_WAIT_US, and when the context is interrupted.
+ * Waits for a free slot and takes it. Fails with 53300 after HASH_GATE_WAIT_US, and when the context is interrupted.
+ * Until hash_gate_leave the context counts as waiting, so the server can run another worker in place of this one.
  */
 STATUS hash_gate_enter(HashGate *gate, Ctx *cx);
+/* Frees the slot that hash_gate_enter has taken, and ends the context's wait. */
 void hash_gate_leave(HashGate *gate, Ctx *cx);
 
 #endif

@@ -26,17 +26,22 @@ typedef struct Memo {
     _Atomic(char *) entries;    /* NULL until the first memo_put */
 } Memo;
 
-void memo_init(Memo *m, Budget *budget, uint32_t n_entries, size_t value_bytes); /* allocates nothing */
+/* Initializes an empty cache with a random secret. It allocates nothing. */
+void memo_init(Memo *m, Budget *budget, uint32_t n_entries, size_t value_bytes);
+/* Frees the entries and wipes the secret. */
 void memo_done(Memo *m);
 
-/* Keyed BLAKE2b of the parts and their lengths. */
+/* Returns the key of a question: the keyed BLAKE2b of the parts and their lengths. */
 MemoKey memo_key(const Memo *m, const Str *parts, size_t n_parts);
-/* The same with HMAC-SHA-256, which takes four times as long. */
+/* Returns a key as memo_key does, but by HMAC-SHA-256, which takes four times as long. */
 MemoKey memo_hmac_key(const Memo *m, const Str *parts, size_t n_parts);
 
 /* Returns the entry's `until_us` and copies its value; 0 if there is no entry that counts at `now_us`. */
 int64_t memo_get(Memo *m, MemoKey key, uint64_t version, int64_t now_us, void *out_value);
-/* Does nothing without memory. */
+/*
+ * Stores a value that counts under `version` until `until_us`, and may displace another entry. Does nothing without
+ * memory.
+ */
 void memo_put(Memo *m, MemoKey key, uint64_t version, int64_t until_us, const void *value);
 
 #endif

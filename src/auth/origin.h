@@ -16,7 +16,7 @@ typedef enum ClientProtocol {
     CLIENT_PROTOCOLS
 } ClientProtocol;
 
-/* The name in the setting `protocols`, in host rules and in the audit log. */
+/* Returns the protocol's name in the setting `protocols`, in host rules and in the audit log. */
 static inline const char *client_protocol_name(ClientProtocol protocol)
 {
     static const char *const names[CLIENT_PROTOCOLS] = {"library", "postgres", "http", "websocket", "grpc"};

@@ -14,12 +14,13 @@
 #define TOKEN_RENEWABLE_MARK "renew"
 enum { TOKEN_MARK_BYTES = sizeof TOKEN_RENEWABLE_MARK - 1, TOKEN_MARK_AT = TOKEN_ID_BYTES - TOKEN_MARK_BYTES };
 
+/* Returns whether the id ends with the mark of a renewable token. */
 static inline bool token_is_renewable(const uint8_t id[TOKEN_ID_BYTES])
 {
     return memcmp(id + TOKEN_MARK_AT, TOKEN_RENEWABLE_MARK, TOKEN_MARK_BYTES) == 0;
 }
 
-/* For an id of random bytes. */
+/* Changes an id of random bytes so that token_is_renewable gives `is_renewable` for it. */
 static inline void token_mark(uint8_t id[TOKEN_ID_BYTES], bool is_renewable)
 {
     if (is_renewable) {
