@@ -25,17 +25,21 @@ typedef struct Client {
     uint8_t key[8]; /* pid and secret, as they came */
 } Client;
 
-/* The target that a completed ConnInfo describes. Its host is the first of those that are tried. */
+/*
+ * Builds the target that a completed ConnInfo describes. Its host is the first of those that are tried. Fails if there
+ * is no host.
+ */
 STATUS client_target(const ConnInfo *info, Error *err, ClientTarget *out_target);
 /* Appends the password that was given, or else the one that the passfile has for the target's host, if any. */
 STATUS client_password(const ClientTarget *target, StrBuf *out, Error *err);
 /* Connects and logs in. The target is copied, but not what it points to; the copy names the host that was chosen. */
 STATUS client_open(const ClientTarget *target, Budget *budget, Error *err, Client **out_client);
-void client_close(Client *c); /* NULL is allowed */
+/* Sends Terminate without waiting, closes the connection, and frees the client, which may be NULL. */
+void client_close(Client *c);
 /* Asks the server, on a connection of its own, to cancel the running statement. From any thread. */
 void client_cancel(const Client *c);
 
-/* As pg_backend_pid() gives it. */
+/* Returns the process id of the server's session, as pg_backend_pid() gives it. */
 static inline uint32_t client_pid(const Client *c)
 {
     return load_be32(c->key);
@@ -43,6 +47,7 @@ static inline uint32_t client_pid(const Client *c)
 
 /* Sends one message; type 0 is a start-up packet. */
 STATUS client_send(Client *c, char type, const void *body, size_t bytes, Error *err);
+/* Sends a Query message, without waiting for the answer. */
 STATUS client_send_query(Client *c, Str text, Error *err);
 
 typedef struct ClientMessage {
@@ -51,11 +56,15 @@ typedef struct ClientMessage {
 } ClientMessage;
 /* Waits for the next message. It notes ParameterStatus and ReadyForQuery, and returns those too. */
 STATUS client_receive(Client *c, Error *err, ClientMessage *out_message);
-/* The same, but ST_WOULD_BLOCK if no byte comes for wait_ms. A message that has begun to arrive is not lost. */
+/*
+ * Waits for the next message as client_receive does, but returns ST_WOULD_BLOCK if no byte comes for `wait_ms`. A
+ * message that has begun to arrive is not lost.
+ */
 STATUS client_receive_within(Client *c, int wait_ms, Error *err, ClientMessage *out_message);
 
 /* ---- fields; each is taken off the front of *io ---- */
 
+/* Takes `n` bytes, or as many as are left. */
 static inline Str message_bytes(Str *io, size_t n)
 {
     const Str s = {io->p, n < io->len ? n : io->len};
@@ -63,31 +72,37 @@ static inline Str message_bytes(Str *io, size_t n)
     return s;
 }
 
+/* Takes one byte, or returns 0 if none is left. */
 static inline char message_byte(Str *io)
 {
     const Str s = message_bytes(io, 1);
     return (char)(s.len == 1 ? s.p[0] : 0);
 }
 
+/* Takes a big-endian 16-bit number, or returns 0 if too few bytes are left. */
 static inline uint32_t message_u16(Str *io)
 {
     const Str s = message_bytes(io, 2);
     return s.len == 2 ? load_be16(s.p) : 0;
 }
 
+/* Takes a big-endian 32-bit number, or returns 0 if too few bytes are left. */
 static inline uint32_t message_u32(Str *io)
 {
     const Str s = message_bytes(io, 4);
     return s.len == 4 ? load_be32(s.p) : 0;
 }
 
+/* Takes a big-endian 64-bit number, or returns 0 if too few bytes are left. */
 static inline uint64_t message_u64(Str *io)
 {
     const Str s = message_bytes(io, 8);
     return s.len == 8 ? load_be64(s.p) : 0;
 }
 
-Str message_string(Str *io); /* without its zero byte */
+/* Takes a zero-terminated string, and returns it without its zero byte. */
+Str message_string(Str *io);
+/* Appends a big-endian 32-bit number. */
 void message_put_u32(StrBuf *b, uint32_t v);
 
 enum { SEVERITY_BYTES = 16 };

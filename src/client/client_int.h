@@ -9,7 +9,8 @@
 
 /* ---- keywords.c ---- */
 
-ConnParam keyword_named(Str name); /* CONN_PARAMS = none */
+/* Returns the connection parameter called `name`, or CONN_PARAMS if there is none. */
+ConnParam keyword_named(Str name);
 
 /* ---- password_file.c ---- */
 
@@ -18,9 +19,13 @@ typedef struct SecretFile {
     StrBuf text;
 } SecretFile;
 
-/* ST_NOT_FOUND: it is empty or cannot be opened. The caller calls secret_file_done, also after a failure. */
+/*
+ * Reads a file of secrets, or only its first line, as text. Returns ST_NOT_FOUND if it is empty or cannot be opened.
+ * The caller calls secret_file_done, also after a failure.
+ */
 STATUS secret_file_read(const char *path, bool only_first_line, Error *err, SecretFile *out_file);
-void secret_file_done(SecretFile *file); /* wipes the text */
+/* Wipes and frees the text. */
+void secret_file_done(SecretFile *file);
 
 /* ---- service_file.c ---- */
 
