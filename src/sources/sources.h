@@ -14,16 +14,20 @@ extern const EnginePart SOURCES_PART;
 extern const TableSource PARQUET_SOURCE, CSV_SOURCE, JSON_SOURCE;
 
 /*
- * For COPY: as TableSource.describe, for a path as read_parquet takes it, or for a file that a client has sent.
- * `targets` are the columns that will be loaded. They have no names if they match by position.
+ * Describes the Parquet files at `path`, which is as read_parquet takes it, as a table for COPY (see
+ * TableSource.describe). `targets` are the columns that will be loaded. They have no names if they match by position.
  */
 STATUS sources_describe_parquet(FnCtx *fx, const char *path, const RecordFields *targets,
                                 const SourceTable **out_table);
+/* Describes a Parquet file that a client has sent, as sources_describe_parquet does for a path. */
 STATUS sources_describe_upload(FnCtx *fx, TempFile *file, uint64_t bytes, const RecordFields *targets,
                                const SourceTable **out_table);
-/* For `rustdb import`: the paths of the data below a local folder, in cx->arena. 0A000 if a folder below it is named key=value. */
+/*
+ * Lists the paths of the data files below a local folder, in cx->arena, for `rustdb import`. Fails with 0A000 if a
+ * folder below it is named key=value.
+ */
 STATUS sources_list_folder(Ctx *cx, const char *folder, const char ***out_paths, uint32_t *out_n);
-/* So many of such a table's first columns are in the files. The others come from the names of folders. */
+/* Returns how many of the table's first columns are stored in the files. The others come from the names of folders. */
 uint32_t sources_stored_columns(const SourceTable *table);
 
 #endif

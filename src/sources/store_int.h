@@ -54,9 +54,16 @@ struct FileStore {
 
 /* ---- store.c ---- */
 
+/*
+ * Chooses the store for a path: object storage for an s3:// address, and otherwise the server's files. Fails with 0A000
+ * for any other scheme, and in code that runs in a shard.
+ */
 STATUS place_of_path(FnCtx *fx, const char *path, StorePlace *out_place);
+/* Returns the place of a file that a client has sent into a temporary file. */
 StorePlace place_of_upload(TempFile *file);
-void access_choose(StoreAccess *a, const StoredFile *file); /* it is opened by the first read */
+/* Makes `file` the current file, and closes the previous one. It is opened by the first read. */
+void access_choose(StoreAccess *a, const StoredFile *file);
+/* Closes the current file, and frees the S3 client and the prefetched bytes. */
 void access_done(StoreAccess *a);
 /* Passes the status on. The message of a failure that is the file's now begins with its path. */
 STATUS access_blame(const StoreAccess *a, Status st);
@@ -65,7 +72,10 @@ STATUS access_blame(const StoreAccess *a, Status st);
 
 typedef VEC(StoredFile) StoredFiles;
 
-/* The file, the files below the folder, or those that match the pattern, sorted. Texts go to `arena`. 58P01 if there is none. */
+/*
+ * Lists the file at `path`, the files below that folder, or those that match that pattern, sorted. Their texts go to
+ * `arena`. Fails with 58P01 if there is none.
+ */
 STATUS pattern_find_files(StoreAccess *a, Arena *arena, const char *path, StoredFiles *io_files);
 
 #endif

@@ -51,7 +51,9 @@ typedef struct TableBuilder {
     bool is_key[SOURCE_COLUMNS_MAX]; /* of a folder */
 } TableBuilder;
 
-/* As a TableSource. A reader has one file, which the access has chosen, and numbers columns and parts as in the file. */
+/*
+ * As a TableSource. A reader has one file, which the access has chosen, and numbers columns and parts as in the file.
+ */
 typedef struct FileFormat {
     Status (*describe)(TableBuilder *b); /* sets the stored columns, and the format's part of each file */
     /* For a column of the table that some file stores. May be NULL. */
@@ -64,6 +66,7 @@ typedef struct FileFormat {
     FileEnd described_by;
 } FileFormat;
 
+/* Returns the number that a column of the table has in the file, or NOT_STORED. */
 static inline uint16_t place_in_file(const FileTable *t, const TableFile *file, uint32_t column)
 {
     return column < t->n_stored ? file->places[column] : NOT_STORED;
@@ -82,14 +85,23 @@ typedef struct TableCall {
     bool with_filename;
 } TableCall;
 
+/* Finds the files that the call names, and describes them as one table. */
 STATUS file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable **out_table);
+/*
+ * Gives the planner's statistics of a column. For a column that no file stores, it assumes one distinct value per file.
+ */
 STATUS file_table_estimate(Ctx *cx, const SourceTable *table, uint32_t column, SourceEstimate *out_estimate);
-STATUS file_table_choose(TableBuilder *b, uint32_t file);  /* for b->access, to describe it */
-STATUS file_table_check_room(Ctx *cx, uint32_t n_columns); /* for one more */
+/* Makes the file with that index the current one of b->access, to describe it, and lets the store prefetch. */
+STATUS file_table_choose(TableBuilder *b, uint32_t file);
+/* Fails with 54011 if a table of `n_columns` columns has no room for one more. */
+STATUS file_table_check_room(Ctx *cx, uint32_t n_columns);
 
 /* ---- parquet_schema.c ---- */
 
-/* The details of each file are a ParquetFile. Sets the stored columns, and gives the files their types and numbers. */
+/*
+ * Merges the schemas of the files, whose details are ParquetFiles. Sets the table's stored columns, and gives the files
+ * their types and numbers.
+ */
 STATUS parquet_unite_files(FnCtx *fx, const RecordFields *declared, FileTable *t, TableColumns *out_columns);
 
 /* ---- part.c ---- */
@@ -107,16 +119,23 @@ typedef struct FolderKey {
 /* Takes the next key=value folder off a path. False: there is none. */
 bool folder_next_key(const char **io_path, Str *out_key, Str *out_value);
 /*
- * Gives each file that lacks the column the value of its folder with this key. If no file stores the column, *io_type becomes the
- * narrowest type that takes all.
+ * Gives each file that lacks the column the value of its folder with this key. If no file stores the column, *io_type
+ * becomes the narrowest type that takes all.
  */
 STATUS folder_read_values(FnCtx *fx, const FileTable *t, FolderKey key, uint32_t column, ValueType *io_type);
 
 /* ---- reader.c: the rest of a TableSource ---- */
 
+/* Creates a reader of the requested columns. It opens no file yet. */
 STATUS file_table_open(Ctx *cx, const SourceTable *table, const SourceRequest *request, SourceReader **out_reader);
+/*
+ * Positions the reader at a part, opening its file if necessary. *out_has_rows is false if the predicates or hints rule
+ * the part out.
+ */
 STATUS file_table_seek(SourceReader *r, uint32_t part, SourcePredicates hints, bool *out_has_rows);
+/* Returns the part's next chunk, including the constant columns, or NULL at its end. */
 STATUS file_table_next(SourceReader *r, SourcePredicates hints, Chunk **out_chunk);
+/* Closes the current file and frees the reader. */
 void file_table_close(SourceReader *r);
 
 #define FILE_SOURCE(describe)                                                                                          \
