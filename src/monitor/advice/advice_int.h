@@ -33,17 +33,24 @@ typedef struct Advice {
 
 /* ---- view.c ---- */
 
+/* Adds one row to the view's result. */
 STATUS advice_add(const Advisor *a, const Advice *advice);
 /* Appends schema.name, with quotes where they are needed. */
 STATUS advice_put_name(const Advisor *a, Oid schema, const char *name, StrBuf *out);
 
 /* ---- surplus.c, missing.c ---- */
 
+/* Examines the tables of the database, and adds rows for the indexes that could be dropped. */
 STATUS advise_on_surplus(const Advisor *a);
+/* Adds rows for the indexes that would speed up statements of pg_stat_statements. The search has a time limit. */
 STATUS advise_on_missing(const Advisor *a);
 
 /* ---- statement_plan.c ---- */
 
+/*
+ * Returns the plan of a recorded statement as the rows of a set-returning function. The arguments are its role, its
+ * query id, and the format "text" or "json".
+ */
 STATUS statement_plan_rows(FnCtx *fx, SrfState *state, const void *const *args);
 
 #endif

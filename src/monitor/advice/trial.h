@@ -16,11 +16,13 @@ typedef struct Candidate {
     int16_t keys[CANDIDATE_KEYS_MAX]; /* 0 behind the last */
 } Candidate;
 
+/* Returns whether `c` is on the same table as `prefix`, and its keys begin with those of `prefix`. */
 static inline bool candidate_begins_with(const Candidate *c, const Candidate *prefix)
 {
     return c->table == prefix->table && c->n_keys >= prefix->n_keys &&
            memcmp(c->keys, prefix->keys, prefix->n_keys * sizeof *c->keys) == 0;
 }
+/* Returns whether two candidates have the same table and keys. */
 static inline bool candidate_equals(const Candidate *a, const Candidate *b)
 {
     return a->n_keys == b->n_keys && candidate_begins_with(a, b);
@@ -49,10 +51,16 @@ typedef struct TrialPlan {
 
 /* Parses and binds the statement, with the usual statuses. trial_end follows, also after a failure. */
 STATUS trial_begin(Trial *t, Session *s, const StatementRow *row);
-/* `forces_indexes`: the plan avoids sequential scans, and its cost means nothing. */
+/*
+ * Plans the statement as its role, with the `n` hypothetical indexes in `supposed`. With `forces_indexes` the plan
+ * avoids sequential scans, and its cost means nothing.
+ */
 STATUS trial_plan(Trial *t, const Candidate *supposed, uint32_t n, bool forces_indexes, TrialPlan *out_plan);
-/* Appends the plan with the real indexes. It must come before any trial_plan (A3). 0A000 if the statement has no plan. */
+/*
+ * Appends the plan with the real indexes. It must come before any trial_plan (A3). 0A000 if the statement has no plan.
+ */
 STATUS trial_explain(Trial *t, ExplainFormat format, StrBuf *out);
+/* Releases the statement and its tables, and frees the trial's memory. */
 void trial_end(Trial *t);
 
 #endif

@@ -61,14 +61,21 @@ typedef struct SampleFile {
     StrBuf texts;
 } SampleFile;
 
+/* Initializes a file without samples, in memory. */
 void sample_file_init(SampleFile *f, Budget *budget);
+/* Frees the file's memory. */
 void sample_file_done(SampleFile *f);
 /* Appends the sample with these statements. A full file first becomes its empty successor. */
 STATUS sample_file_add(Ctx *cx, SampleFile *f, const Sample *sample, StatementRows top);
+/* Writes the file, with a checksum, to the slot that its number selects. */
 STATUS sample_file_write(Ctx *cx, Store *store, const SampleFile *f);
-/* ST_END: the slot is empty. ST_CORRUPTED: its file is damaged. After any failure *f has no samples. */
+/*
+ * Replaces *f by the file in a slot. Returns ST_END if the slot is empty, and ST_CORRUPTED if its file is damaged.
+ * After any failure *f has no samples.
+ */
 STATUS sample_file_read(Ctx *cx, Store *store, uint32_t slot, SampleFile *f);
 
+/* Returns the text of one of the file's statements. */
 static inline Str sample_file_text(const SampleFile *f, const SampledStatement *statement)
 {
     return (Str){f->texts.p + statement->text_at, statement->text_len};
