@@ -301,7 +301,7 @@ void pl_variable_done(PlRun *run, PlVariable *variable);
 /* Gives a record this shape, which may be NULL, and makes it NULL. The bytes of its fields stay where they are. */
 STATUS pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape);
 
-/* Sets a variable to NULL, and makes a record unassigned, regardless of its constraints. */
+/* Sets a variable to NULL, regardless of its constraints. A variable of type `record` becomes unassigned. */
 STATUS pl_clear(PlRun *run, const PlVar *var);
 
 /*

@@ -8,9 +8,9 @@
 #include "storage/archive/restore.h"
 
 /*
- * Opens the files of the backup at `location`. If that is a series, it takes the newest backup that ends before the target, and
- * for a transaction, whose time is not known, the oldest. It fails with 22023 if it would have to guess the history.
- * With `exact_us`, it takes the backup that ends then.
+ * Opens the files of the backup at `location`. If that is a series, it takes the newest backup that ends before the
+ * target. If the target is a transaction, whose time is not known, it takes the oldest. It fails with 22023 if the
+ * timeline is ambiguous. If `exact_us` is not 0, it takes the backup that ends at that time.
  */
 STATUS restore_open_backup(Ctx *cx, const char *location, const Restore *target, int64_t exact_us, Vfs **out_files);
 

@@ -9,7 +9,10 @@
 
 /* Looks up a collation by name. Fails with 42704 (undefined_object) at `location` if there is none. */
 STATUS ddl_find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid);
-/* Keeps others from dropping the collation until the transaction ends. Fails with 42704 if it has been dropped. */
+/*
+ * Keeps others from dropping the collation until the transaction ends, and returns its row of pg_collation. Fails with
+ * 42704 if it has been dropped.
+ */
 STATUS ddl_keep_collation(Ddl *d, Oid collation, CatRow *out_row);
 
 /*
