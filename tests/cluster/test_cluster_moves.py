@@ -203,6 +203,8 @@ def a_saved_pid_names_no_other_session():
     switch(c, front)
     assert c.leader() is old
     assert not 0 <= ended.pid - connect(front).pid < 1000, "the node gives the same pids again"
+    arrived = f"select 1 from pg_stat_activity where pid = {moved.pid}"
+    wait_until(lambda: front.rows(arrived), "the moved session's arrival at the new leader")
     assert front.rows(f"select pg_terminate_backend({moved.pid})") == [("t",)]
     assert sqlstate(moved.read_results) == "57P01"
 
