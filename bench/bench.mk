@@ -55,6 +55,10 @@ bench-production: optimized deps-test $(PEER_18) ## data ten times the pool on a
 bench-schemas: optimized deps-test $(PEER_18) ## size, WAL and CPU time of applications' tables, beside PostgreSQL 18, 10 minutes: bench/reports/SCHEMAS.md
 	bench/schemas/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
+.PHONY: bench-plans
+bench-plans: optimized deps-test $(PEER_18) ## 2,000 generated queries of ORMs and GraphQL servers, beside PostgreSQL 18, 5 minutes: bench/reports/PLANS.md
+	bench/plans/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
+
 .PHONY: bench-apps
 bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of eight real programs, beside PostgreSQL 18, 15 minutes: bench/reports/APPS.md
 	@tools/install-deps.sh bench-apps

@@ -128,7 +128,7 @@ each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"
 each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
-each env -u PYTHONPATH MYPYPATH=tools:tools/manual:tools/package:tools/pg_text:tests/support:tests:bench /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
+each env -u PYTHONPATH MYPYPATH=tools:tools/manual:tools/package:tools/pg_text:tests/support:tests:bench:bench/schemas /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
     --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
 
 if [ $failed -eq 0 ]; then

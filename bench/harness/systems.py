@@ -59,6 +59,9 @@ class System:
     def command(self):
         raise NotImplementedError
 
+    def statement_process(self, connection):
+        raise NotImplementedError
+
     def start(self):
         """Returns the seconds until the answer to a first query."""
         begin = time.monotonic()

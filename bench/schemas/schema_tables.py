@@ -24,7 +24,8 @@ PREPARATION = """
                   case partstrat when 'h' then 'for values with (modulus 1, remainder 0)' else 'default' end)
     from pg_class join pg_partitioned_table on partrelid = oid where not relhassubclass
     union all
-    select 'truncate ' || string_agg(oid::regclass::text, ', ') from pg_class where relkind = 'r' and oid >= 16384"""
+    select 'truncate ' || string_agg(oid::regclass::text, ', ') from pg_class
+    where relkind in ('r', 'p') and oid >= 16384"""
 
 TABLES = """
     select json_build_array(c.oid::regclass,

@@ -1,6 +1,8 @@
 # Tests of the build itself.
 test('build/test_memory_orders', python, args: files('test_memory_orders.py'), suite: 'build', protocol: 'tap', timeout: 120)
 test('build/test_bench_apps', python, args: files('test_bench_apps.py'), suite: 'build', protocol: 'tap', timeout: 120)
+test('build/test_bench_plans', python, args: [files('test_bench_plans.py'), rustdb_program], suite: 'build', protocol: 'tap',
+  timeout: 300)
 test('build/test_kit', python, args: files('test_kit.py'), suite: 'build', protocol: 'tap', timeout: 120)
 test('build/test_ports', python, args: files('test_ports.py'), suite: 'build', protocol: 'tap', timeout: 120)
 test('build/test_run_tests', python, args: files('test_run_tests.py'), suite: 'build', protocol: 'tap', timeout: 120)
