@@ -37,7 +37,7 @@ REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transacti
 AFFECTS_PLANS = {'seq_page_cost', 'random_page_cost', 'cpu_tuple_cost', 'cpu_index_tuple_cost', 'cpu_operator_cost', 'cursor_tuple_fraction',
                  'debug_estimate_scale', 'debug_threshold_divisor', 'work_mem', 'plan_cache_mode', 'compatibility_level',
                  'enable_seqscan', 'enable_indexscan', 'enable_indexonlyscan', 'enable_bitmapscan', 'enable_tidscan', 'enable_hashjoin',
-                 'enable_nestloop', 'enable_mergejoin', 'enable_hashagg', 'enable_sort', 'enable_incremental_sort',
+                 'enable_nestloop', 'enable_mergejoin', 'enable_hashagg', 'enable_sort', 'enable_incremental_sort', 'enable_memoize',
                  'TimeZone', 'DateStyle', 'IntervalStyle', 'xmloption', 'xmlbinary', 'bytea_output', 'lc_monetary', 'extra_float_digits',
                  'default_text_search_config'}
 # name, type, context, unit, category, description, boot value, min, max, enum words

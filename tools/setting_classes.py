@@ -25,7 +25,7 @@ HARMLESS = {
         hnsw.iterative_scan hnsw.max_scan_tuples hnsw.scan_mem_multiplier ivfflat.iterative_scan ivfflat.max_probes"""),
     "Planning and execution": ("They would choose another plan for the same result.", """
         constraint_exclusion effective_cache_size enable_async_append
-        enable_gathermerge enable_material enable_memoize
+        enable_gathermerge enable_material
         enable_parallel_append enable_parallel_hash enable_partition_pruning enable_partitionwise_aggregate
         enable_partitionwise_join from_collapse_limit geqo geqo_effort
         geqo_generations geqo_pool_size geqo_seed geqo_selection_bias geqo_threshold jit jit_above_cost

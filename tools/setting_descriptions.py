@@ -96,6 +96,7 @@ LIVE = {
     "enable_incremental_sort": discourages("incremental sorts"),
     "enable_indexonlyscan": "When off, an index scan reads the table even if the index has all its columns.",
     "enable_indexscan": discourages("index scans"),
+    "enable_memoize": "When off, the results of a correlated or LATERAL subquery are not cached by its outer values.",
     "enable_mergejoin": discourages("merge joins"),
     "enable_nestloop": discourages("nested loops"),
     "enable_seqscan": discourages("sequential scans"),

@@ -781,6 +781,8 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     to->loops += stats->loops;
     to->parts_read += stats->parts_read;
     to->lookups += stats->lookups;
+    to->cache_hits += stats->cache_hits;
+    to->cache_misses += stats->cache_misses;
     to->hashed += stats->hashed;
     to->sorted += stats->sorted;
     to->swapped += stats->swapped;

@@ -160,6 +160,7 @@ typedef struct ExecNodeStats {
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
     uint64_t parts_read;                 /* of a source's parts, those that its predicates did not rule out */
     uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
+    uint64_t cache_hits, cache_misses;   /* runs that memoization has saved, or has failed to (repeat/memo.h) */
     uint64_t hashed, sorted, swapped;    /* how often a join has changed its method (join/README.md) */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */
     uint32_t runtime_filters;            /* the most that a scan has tested on its pages at a time */

@@ -95,7 +95,7 @@ static Status open_subplan(Exec *e, ExecSubplan *s, uint32_t number)
             const bool is_unread = p->kind == EXPR_SUBLINK_EXISTS || (p->kind == EXPR_SUBLINK_SCALAR && p->n_params > 0);
             root->n_unread = p->root->n_columns - !is_unread;
         }
-        if (p->n_params > 0 && p->n_operands == 0 && !p->varies) {
+        if (p->may_memoize && p->n_operands == 0 && !p->varies) {
             answers_init(&s->earlier, root);
         }
         st = op_exprs_open(root, &p->test, e->env->vector_size, &s->test);

@@ -181,6 +181,8 @@ typedef struct PhysicalJoin {
     bool at_most_one;
     /* HASH_JOIN, ANTI, with one key and no condition: a NULL on either side counts as a match, as for NOT IN. */
     bool null_aware;
+    /* LEFT: a filter above rejects every row that has a partner, so the join need not find more than one, nor give it. */
+    bool unmatched_only;
     const uint32_t *output;
     PhysicalExprs
         condition; /* one boolean over [left columns, right columns]; HASH_JOIN, MERGE_JOIN: beside the keys */
@@ -195,6 +197,8 @@ typedef struct PhysicalJoin {
     uint32_t *row_numbers;
     uint32_t n_row_numbers;
     bool numbers_recur; /* left rows with equal numbers need not be adjacent, so the rows of every run are kept */
+    bool may_memoize;   /* with `restarts`: the right side's rows may be cached by `params` (exec/repeat/memo.h) */
+    bool memo_lasts;    /* it reads no other exec parameters, so that cache outlasts a restart of the loop */
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
      * A HASH_JOIN with the same output, which takes over as `change` says; NULL = none. It has no number, and the
@@ -206,6 +210,7 @@ typedef struct PhysicalJoin {
     PhysicalExprs left_keys;  /* over the left chunk */
     PhysicalExprs right_keys; /* over the right chunk */
     const bool *null_equal;   /* IS NOT DISTINCT FROM; NULL = none */
+    const struct PhysicalExtreme *extreme; /* HASH_JOIN: a key's best partner (join/join_extreme.h); NULL = not known */
 } PhysicalJoin;
 
 static inline bool physical_gives_one_side(const PhysicalJoin *j)
@@ -500,6 +505,7 @@ typedef struct PhysicalSubplan {
     uint32_t n_params; /* 0: computed once in an execution (as far as operands do not matter) */
     bool varies;       /* volatile, with parameters: its answer lasts until the operator that asks starts over, */
     bool each_row;     /* or for one row, if they come from that operator's rows */
+    bool may_memoize;  /* unless it `varies`, its answers may be cached by its arguments (exec/repeat/memo.h) */
     const uint32_t *operands;
     uint32_t n_operands;
     PhysicalExprs test; /* ANY, ALL, ROW: one boolean over root's chunk and `operands`. EXISTS: see subplan/reserve.h */
@@ -554,7 +560,7 @@ typedef struct PlanSettings {
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
-    bool enable_bitmapscan, enable_tidscan, enable_indexonlyscan, enable_incremental_sort;
+    bool enable_bitmapscan, enable_tidscan, enable_indexonlyscan, enable_incremental_sort, enable_memoize;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool only_plain_nearest; /* without approximate_searches of settings/compatibility.def */
     bool defers_costly_calls; /* without calls_below_joins */

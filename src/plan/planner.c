@@ -32,6 +32,7 @@ const PlanSettings plan_settings_default = {
     .enable_tidscan = true,
     .enable_indexonlyscan = true,
     .enable_incremental_sort = true,
+    .enable_memoize = true,
 };
 
 enum { PLAN_CHUNK_BYTES = 8192 };

@@ -23,6 +23,10 @@
 #define COST_BOX_FETCH 1.0     /* a row that the index finds */
 #define COST_ENTRY_ROW 0.1     /* a row that is made from an index entry */
 #define COST_ENTRY_TEST 0.04   /* an index entry that is read and fails a test of its later keys */
+#define COST_MEMO_PROBE 0.15   /* searching a memoization cache for the values of parameters */
+#define COST_MEMO_ENTRY 0.15   /* adding a result to it */
+#define COST_MEMO_BYTE 0.001   /* each byte of that result */
+#define COST_PAGE_VISIT 1.0    /* a page that a run has used, where nothing else is known of its work */
 #define COST_CHANGE 500        /* making the operators of another join method */
 #define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
 #define COST_COLD_FETCH 20.0   /* a page that a fetch reads or rebuilds */

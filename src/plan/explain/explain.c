@@ -411,6 +411,9 @@ static void put_methods(Explain *x, const Shown *s)
     }
     put_count(x, "Loops by Hash Lookup", a.lookups);
     put_count(x, "Runtime Filters", a.runtime_filters);
+    own_actual(x, s->top, &a);
+    put_count(x, "Cache Hits", a.cache_hits);
+    put_count(x, "Cache Misses", a.cache_misses);
 }
 
 /* What a sequential scan rechecks is a part of its filter. */

@@ -33,6 +33,7 @@ typedef struct ExplainActual {
     double runtime_filters;            /* of joins and sorts above a scan, tested on its pages */
     double parts_read;                 /* of a source */
     double lookups;                    /* loops that a scan has answered from its own hash index */
+    double cache_hits, cache_misses;   /* runs that memoization has saved, or has failed to */
     double hashed, sorted, swapped;    /* how often a join has changed its method */
     uint32_t workers;                  /* that have shared this scan with the leader */
     double inserted, updated, deleted; /* by MERGE */

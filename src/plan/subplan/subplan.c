@@ -129,6 +129,7 @@ Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer,
         return plan_nomem(p);
     }
     s.varies = n > 0 && e->u.sublink->is_volatile;
+    s.may_memoize = n > 0 && p->settings->enable_memoize;
     for (uint32_t i = 0; i < n; i++) {
         const Expr *input;
         params[i] = outer->params.v[i].number;

@@ -174,6 +174,8 @@ void explain_actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .rows_failed_recheck = (double)n->rows_failed_recheck,
                            .parts_read = (double)n->parts_read,
                            .lookups = (double)n->lookups,
+                           .cache_hits = (double)n->cache_hits,
+                           .cache_misses = (double)n->cache_misses,
                            .hashed = (double)n->hashed,
                            .sorted = (double)n->sorted,
                            .swapped = (double)n->swapped,
