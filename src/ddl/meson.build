@@ -35,6 +35,8 @@ ddl_sources = files(
   'locale/text_search.c',
   'maintain/analyze.c',
   'maintain/analyze_column.c',
+  'maintain/analyze_contents.c',
+  'maintain/analyze_elements.c',
   'maintain/analyze_joint.c',
   'maintain/compact.c',
   'maintain/ddl_cluster.c',

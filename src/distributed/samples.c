@@ -7,7 +7,8 @@
  *     VALUES  rows 4, the number of the first that is wanted 4, are_whole 1, attnums 4 each. The answer: for each row its
  *             number 4, and for each value a ValueTag 1 and then a field, a length 4 or nothing. It ends at PIECE_BYTES.
  *     STORE   for each column its attnum 4, its Figures, and three fields with the arrays; for each object of CREATE
- *             STATISTICS its OID 4, and three fields with its CatJointData
+ *             STATISTICS its OID 4, and three fields with its CatJointData. With FEATURE_CONTENT_STATISTICS a column may
+ *             instead have EXTENDED 4, the OID of its index or 0 4, the same as above, and seven fields with its contents.
  */
 #include "distributed/samples.h"
 
@@ -24,6 +25,8 @@ enum { SCRATCH_BYTES = 64 * 1024, PIECE_BYTES = 16 * 1024 * 1024 };
 /* The numbers of both are sent. */
 typedef enum SampleRequest { SAMPLE_COUNT = 1, SAMPLE_VALUES = 2, SAMPLE_STORE = 3 } SampleRequest;
 typedef enum ValueTag { SENT_NULL = 0, SENT_BYTES = 1, SENT_LONG = 2 } ValueTag;
+
+enum { EXTENDED = 0 }; /* It is no attnum and no OID. */
 
 typedef struct Figures {
     float null_fraction, distinct, correlation;
@@ -184,15 +187,35 @@ static void put_array(StrBuf *out, const StrView *array)
     wire_put_field(out, (Str){strview_ptr(array), array->len});
 }
 
-void samples_put_statistics(StrBuf *out, int16_t attnum, const CatStatistics *statistics)
+static void put_contents(StrBuf *out, const CatStatistics *x)
+{
+    put_array(out, &x->elements);
+    put_array(out, &x->element_fractions);
+    put_array(out, &x->element_counts);
+    put_array(out, &x->ranges.bounds);
+    put_array(out, &x->ranges.lengths);
+    put_array(out, &x->boxes);
+    wire_put_field(out, (Str){(const char *)&x->ranges.empty_fraction, sizeof x->ranges.empty_fraction});
+}
+
+void samples_put_statistics(StrBuf *out, Oid index, int16_t attnum, const CatStatistics *statistics)
 {
     const CatStatistics *x = statistics;
+    const bool is_extended =
+        index != 0 || x->elements.len > 0 || x->element_counts.len > 0 || x->ranges.lengths.len > 0 || x->boxes.len > 0;
+    if (is_extended) {
+        wire_put_u32(out, EXTENDED);
+        wire_put_u32(out, index);
+    }
     const Figures figures = {x->null_fraction, x->distinct, x->correlation, x->width, x->has_correlation};
     wire_put_u32(out, (uint32_t)attnum);
     wire_put_field(out, (Str){(const char *)&figures, sizeof figures});
     put_array(out, &x->common);
     put_array(out, &x->common_fractions);
     put_array(out, &x->histogram);
+    if (is_extended) {
+        put_contents(out, x);
+    }
 }
 
 void samples_put_joint(StrBuf *out, Oid object, const CatJointData *data)
@@ -316,25 +339,66 @@ static StrView take_array(WireReader *r)
     return bytes.len > 0 ? strview_make(bytes.p, (uint32_t)bytes.len) : (StrView){0};
 }
 
-static Status store_column(Serving *v, uint32_t attnum)
+static Status take_statistics(Serving *v, CatStatistics *out)
+{
+    Figures figures;
+    const Str bytes = wire_take_field(&v->request);
+    out->common = take_array(&v->request);
+    out->common_fractions = take_array(&v->request);
+    out->histogram = take_array(&v->request);
+    TRY(wire_check(&v->session->cx, &v->request, bytes.len == sizeof figures));
+    memcpy(&figures, bytes.p, sizeof figures);
+    out->null_fraction = figures.null_fraction;
+    out->distinct = figures.distinct;
+    out->correlation = figures.correlation;
+    out->width = figures.width;
+    out->has_correlation = figures.has_correlation != 0;
+    return ST_OK;
+}
+
+static Status take_contents(Serving *v, CatStatistics *io)
+{
+    io->elements = take_array(&v->request);
+    io->element_fractions = take_array(&v->request);
+    io->element_counts = take_array(&v->request);
+    io->ranges.bounds = take_array(&v->request);
+    io->ranges.lengths = take_array(&v->request);
+    io->boxes = take_array(&v->request);
+    const Str bytes = wire_take_field(&v->request);
+    TRY(wire_check(&v->session->cx, &v->request, bytes.len == sizeof io->ranges.empty_fraction));
+    memcpy(&io->ranges.empty_fraction, bytes.p, bytes.len);
+    return ST_OK;
+}
+
+/* An index that is being created or dropped concurrently may be missing here. */
+static Status store_key(Serving *v, Oid index, uint32_t attnum, const CatStatistics *statistics)
 {
     Session *s = v->session;
+    for (const CatIndex *x = v->rel->indexes; x < v->rel->indexes + v->rel->n_indexes; x++) {
+        if (x->oid == index) {
+            TRY(wire_check(&s->cx, &v->request,
+                           attnum >= 1 && attnum <= x->n_keys && x->columns[attnum - 1].attnum == 0));
+            return catalog_set_key_statistics(&s->cx, &s->view, v->rel, x, attnum - 1, statistics);
+        }
+    }
+    return ST_OK;
+}
+
+/* `first` is the column's attnum, or EXTENDED. */
+static Status store_column(Serving *v, uint32_t first)
+{
+    Session *s = v->session;
+    const Oid index = first == EXTENDED ? wire_take_u32(&v->request) : 0;
+    const uint32_t attnum = first == EXTENDED ? wire_take_u32(&v->request) : first;
     const CatColumn *column = NULL;
     CatStatistics x = {0};
-    Figures figures;
+    TRY(take_statistics(v, &x));
+    TRY(first == EXTENDED ? take_contents(v, &x) : ST_OK);
+    if (index != 0) {
+        return store_key(v, index, attnum, &x);
+    }
     TRY(find_column(v, &v->request, attnum, &column));
-    const Str bytes = wire_take_field(&v->request);
-    x.common = take_array(&v->request);
-    x.common_fractions = take_array(&v->request);
-    x.histogram = take_array(&v->request);
-    TRY(wire_check(&s->cx, &v->request, bytes.len == sizeof figures));
     ASSERT(column != NULL);
-    memcpy(&figures, bytes.p, sizeof figures);
-    x.null_fraction = figures.null_fraction;
-    x.distinct = figures.distinct;
-    x.correlation = figures.correlation;
-    x.width = figures.width;
-    x.has_correlation = figures.has_correlation != 0;
     return catalog_set_column_statistics(&s->cx, &s->view, v->rel, column->attnum, &x);
 }
 

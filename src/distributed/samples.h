@@ -38,8 +38,8 @@ typedef struct SampledColumns {
 STATUS samples_fetch(Session *s, const CatRelation *rel, const SampledColumns *columns, GroupId group, uint32_t n_rows,
                      Status (*take)(void *arg), void *arg);
 
-/* Appends the statistics of a column to a buffer for samples_share. */
-void samples_put_statistics(StrBuf *out, int16_t attnum, const CatStatistics *statistics);
+/* Appends the statistics of a column to a buffer for samples_share. Unless `index` is 0, it is a column of that index. */
+void samples_put_statistics(StrBuf *out, Oid index, int16_t attnum, const CatStatistics *statistics);
 
 /* Appends the data of an extended statistics object to a buffer for samples_share. */
 void samples_put_joint(StrBuf *out, Oid object, const CatJointData *data);

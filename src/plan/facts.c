@@ -10,7 +10,7 @@
 
 #include "base/rng.h"
 #include "expr/fold.h"
-#include "plan/sample.h"
+#include "plan/estimate/estimate.h"
 #include "plan/scan/members.h"
 #include "plan/shard/split.h"
 #include "types/numeric/numeric.h"
@@ -105,8 +105,35 @@ static bool compares_leakproof(Oid type)
     return false;
 }
 
+static void view_values(const ValueType *t, Facts *io)
+{
+    if (io->s != NULL && (!io->is_hidden || compares_leakproof(opclass_type(t->oid)))) {
+        view(&io->s->common, &io->common);
+        view(&io->s->common_fractions, &io->fractions);
+        view(&io->s->histogram, &io->histogram);
+    }
+}
+
+/* Above a barrier even a leakproof comparison gets no values, because the expression itself is rarely leakproof. */
+static Facts facts_of_indexed(const Planner *p, const Expr *e, const IndexedFacts *indexed)
+{
+    Facts f = {.s = indexed->statistics, .unique = indexed->is_unique, .is_hidden = indexed->is_hidden};
+    double pages, rows;
+    plan_table_size(p, indexed->scanned, &pages, &rows);
+    f.nulls = f.s != NULL ? f.s->null_fraction : 0;
+    f.distinct = fmax(1, distinct_values(&f, &e->type, rows));
+    if (!f.is_hidden) {
+        view_values(&e->type, &f);
+    }
+    return f;
+}
+
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
 {
+    IndexedFacts indexed;
+    if (estimate_indexed(p, e, &indexed)) {
+        return facts_of_indexed(p, e, &indexed);
+    }
     if (facts_as_varied(e) != e) {
         return (Facts){.distinct = facts_of(p, facts_as_varied(e), rows, false).distinct};
     }
@@ -126,11 +153,7 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
     }
     f.nulls = f.s != NULL ? f.s->null_fraction : 0;
     f.is_hidden = f.s != NULL && cost_is_hidden(p, e->u.column);
-    if (f.s != NULL && (!f.is_hidden || compares_leakproof(opclass_type(e->type.oid)))) {
-        view(&f.s->common, &f.common);
-        view(&f.s->common_fractions, &f.fractions);
-        view(&f.s->histogram, &f.histogram);
-    }
+    view_values(&e->type, &f);
     const double computed = r == NULL && !of_source ? computed_distinct(p, e, rows) : 0;
     f.distinct = fmax(1, computed > 0 ? computed : distinct_values(&f, &e->type, rows));
     return f;

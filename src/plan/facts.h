@@ -12,6 +12,8 @@
 /* PostgreSQL's guesses where nobody has looked. */
 #define SELECTIVITY_INEQUALITY (1.0 / 3)
 #define SELECTIVITY_MATCH 0.005
+/* Rows that statistics rule out may have come since. */
+#define SELECTIVITY_LEAST 1e-6
 
 enum { PROC_STARTS_WITH = 3696 }; /* pg_proc.oid */
 

@@ -21,9 +21,11 @@ double joint_conditions(const Planner *p, const Exprs *conds, double rows, uint6
 double joint_groups(const Planner *p, const Expr *const *keys, uint32_t n, uint64_t *io_covered);
 
 /*
- * Returns the first of the first two arguments of `e` that is a table's column, or NULL. Defined in selectivity.c, like
- * the next three.
+ * Returns `e` without casts and COLLATE if that has statistics of its own, as a column or an indexed expression does.
+ * Otherwise returns NULL. Defined in selectivity.c, like the next four.
  */
+const Expr *cost_subject(const Planner *p, const Expr *e);
+/* Returns the first of the first two arguments of `e` that is a table's column, or NULL. */
 const Expr *cost_compared_column(const Planner *p, const Expr *e);
 /* Returns whether the condition `e` bounds a table's column, as `a < 5` does, and if so describes the bound in *out. */
 bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out);

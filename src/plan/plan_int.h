@@ -312,7 +312,7 @@ enum { INDEX_KEY_COLUMN = UINT32_MAX - 1 }; /* stands for the key in a condition
 /* An expression of an index over the columns of a scan, folded. */
 STATUS index_expr(Planner *p, const ColumnId *ids, const Expr *e, const Expr **out);
 /* The condition with INDEX_KEY_COLUMN wherever it has the key. */
-STATUS index_condition(Planner *p, const Expr *cond, const Expr *key, const Expr **out);
+STATUS index_condition(const Planner *p, const Expr *cond, const Expr *key, const Expr **out);
 /*
  * Is the index's predicate true for every row that the conditions keep? *out_wants_params: not as far as is known, but values of parameters
  * could tell.

@@ -22,12 +22,24 @@ typedef struct Sampled {
     double unseen;   /* the further fraction for which it may be true, which the sample is too small to show */
 } Sampled;
 
+/* What is known of an expression that an index has as a key (estimate/estimate.h). */
+typedef struct IndexedFacts {
+    uint32_t hash; /* of the expression */
+    Oid table, type;
+    const CatStatistics *statistics; /* NULL: ANALYZE has not run since the index was made */
+    const CatRelation *scanned;
+    bool is_unique;
+    bool is_hidden; /* cost_is_hidden of one of its columns */
+} IndexedFacts;
+
 /* The cached results of one statement. Their number is limited to bound the planning time. */
 typedef struct Samples {
     Sampled v[SAMPLES_MAX];
     uint32_t n;
-    bool are_put_off; /* sample_of takes no new sample for now */
-    bool were_missed; /* a sample that was not cached has been asked for */
+    IndexedFacts indexed[SAMPLES_MAX];
+    uint32_t n_indexed; /* that were ever entered */
+    bool are_put_off;   /* sample_of takes no new sample for now */
+    bool were_missed;   /* a sample that was not cached has been asked for */
 } Samples;
 
 /*

@@ -7,6 +7,7 @@
 #include "expr/fold.h"
 #include "os/thread.h"
 #include "plan/box_condition.h"
+#include "plan/estimate/estimate.h"
 #include "plan/guards.h"
 #include "plan/joint.h"
 #include "plan/sample.h"
@@ -16,13 +17,35 @@ static const double unknown_default = 0.005; /* IS NULL */
 
 /* ---- conditions ---- */
 
+static bool is_cast(const Expr *e)
+{
+    return e->kind == EXPR_COLLATE || (e->kind == EXPR_CALL && e->nargs == 1 && e->op >= EXPR_FORM_CAST_EXPLICIT);
+}
+
 static const Expr *table_column(const Planner *p, const Expr *e)
 {
     int16_t attribute;
-    while (e->kind == EXPR_COLLATE || (e->kind == EXPR_CALL && e->nargs == 1 && e->op >= EXPR_FORM_CAST_EXPLICIT)) {
+    while (is_cast(e)) {
         e = e->args[0]; /* expr_index_bound knows which casts do not matter */
     }
     return cost_table(p, e, &attribute) != NULL || cost_base_rows(p, e) > 0 ? e : NULL;
+}
+
+static const Expr *indexed_expression(const Planner *p, const Expr *e)
+{
+    IndexedFacts facts;
+    for (; !estimate_indexed(p, e, &facts); e = e->args[0]) {
+        if (!is_cast(e)) {
+            return NULL;
+        }
+    }
+    return e;
+}
+
+const Expr *cost_subject(const Planner *p, const Expr *e)
+{
+    const Expr *indexed = indexed_expression(p, e);
+    return indexed != NULL ? indexed : table_column(p, e);
 }
 
 const Expr *cost_compared_column(const Planner *p, const Expr *e)
@@ -40,6 +63,26 @@ bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out)
         if (st != ST_OK) {
             *p->failed = st;
         } else if (found) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Finds the bound that `e` gives an indexed expression. The expression stands in out->column. */
+static bool find_indexed_bound(const Planner *p, const Expr *e, ExprBound *out)
+{
+    for (uint32_t i = 0; i < e->nargs && i < 2; i++) {
+        const Expr *key = indexed_expression(p, e->args[i]), *plain = NULL;
+        bool found = false;
+        Status st = key != NULL ? index_condition(p, e, key, &plain) : ST_OK;
+        if (st == ST_OK && key != NULL) {
+            st = expr_index_bound(&p->b, plain, INDEX_KEY_COLUMN, NULL, NULL, &found, out);
+        }
+        if (st != ST_OK) {
+            *p->failed = st;
+        } else if (found) {
+            out->column = key;
             return true;
         }
     }
@@ -103,7 +146,7 @@ static double call_selectivity(const Planner *p, const Expr *e, double rows)
         return e->nargs == 0 ? 0.5 : SELECTIVITY_INEQUALITY;
     }
     const bool differs = strcmp(op->restrict_fn, "neqsel") == 0;
-    const Expr *column = e->nargs == 2 ? table_column(p, e->args[0]) : NULL;
+    const Expr *column = e->nargs == 2 ? cost_subject(p, e->args[0]) : NULL;
     if (differs || strcmp(op->restrict_fn, "eqsel") == 0) {
         Facts f = facts_of(p, e->args[0], rows, false);
         if (column != NULL && expr_is_row_free(e->args[1])) {
@@ -134,7 +177,7 @@ static double call_selectivity(const Planner *p, const Expr *e, double rows)
 static double list_selectivity(const Planner *p, const Expr *e, double rows)
 {
     const OperRow *op = oper_by_oid(e->u.call->oper);
-    const Expr *column = table_column(p, e->args[0]);
+    const Expr *column = cost_subject(p, e->args[0]);
     const bool differs = op != NULL && strcmp(op->restrict_fn, "neqsel") == 0;
     if (e->op == 1 && differs && column != NULL) { /* NOT IN */
         Facts f = facts_of(p, column, rows, false);
@@ -198,7 +241,7 @@ static bool has_formula(const Planner *p, const Expr *e)
 {
     static const char *const known[] = {"eqsel", "neqsel", "likesel", "nlikesel"};
     const bool is_operator = (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL) && e->nargs == 2;
-    const OperRow *op = is_operator && table_column(p, e->args[0]) != NULL ? oper_by_oid(e->u.call->oper) : NULL;
+    const OperRow *op = is_operator && cost_subject(p, e->args[0]) != NULL ? oper_by_oid(e->u.call->oper) : NULL;
     for (size_t i = 0; op != NULL && i < ARRAY_LEN(known); i++) {
         if (strcmp(op->restrict_fn, known[i]) == 0) {
             return true;
@@ -207,8 +250,45 @@ static bool has_formula(const Planner *p, const Expr *e)
     return false;
 }
 
+/* Returns the operator of `e` if it is one of those that compare two values by their order. */
+static const OperRow *comparison_of(const Expr *e)
+{
+    const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
+    const bool compares = op != NULL && (strncmp(op->restrict_fn, "scalar", 6) == 0 ||
+                                         strcmp(op->restrict_fn, "eqsel") == 0 || strcmp(op->restrict_fn, "neqsel") == 0);
+    return compares ? op : NULL;
+}
+
+/*
+ * Estimates `x = x` and `x = coalesce($1, x)`, by which programs write a filter that may be off. Without the parameter's
+ * value it is as likely to be off as on. Returns a negative number for any other condition.
+ */
+static double reflexive_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    const OperRow *op = (e->facts & EXPR_HAS_VOLATILE) == 0 ? comparison_of(e) : NULL;
+    for (unsigned side = 0; op != NULL && side < 2; side++) {
+        const Expr *own = facts_as_varied(e->args[side]), *other = facts_as_varied(e->args[1 - side]);
+        const bool is_optional = other->kind == EXPR_COALESCE;
+        const Expr *last = is_optional ? facts_as_varied(other->args[other->nargs - 1]) : other;
+        const bool is_same = is_optional ? last->hash == own->hash : e->args[0]->hash == e->args[1]->hash;
+        if (is_same && (own->facts & EXPR_HAS_COLUMN) != 0) {
+            const bool holds = strchr(op->name, '=') != NULL;
+            const double when_off = holds ? 1 - facts_of(p, own, rows, true).nulls : 0;
+            return is_optional ? (when_off + call_selectivity(p, e, rows)) / 2 : when_off;
+        }
+    }
+    return -1;
+}
+
 static double computed_selectivity(const Planner *p, const Expr *e, double rows)
 {
+    double known = reflexive_selectivity(p, e, rows);
+    if (known < 0) {
+        known = estimate_contents(p, e);
+    }
+    if (known >= 0) {
+        return known;
+    }
     const Sampled *sampled = has_formula(p, e) ? NULL : sample_of(p, e, rows);
     const double guess = guess_selectivity(p, e, rows);
     return sampled != NULL ? facts_fraction(sampled->holds + fmin(sampled->unseen, guess)) : guess;
@@ -259,7 +339,8 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
         return e->op == EXPR_IS_TRUE || e->op == EXPR_IS_NOT_FALSE || e->op == EXPR_IS_NOT_UNKNOWN ? s : 1 - s;
     default: break;
     }
-    return cost_find_bound(p, e, &b) ? bound_selectivity(p, e, &b, rows) : computed_selectivity(p, e, rows);
+    const bool is_bound = find_indexed_bound(p, e, &b) || cost_find_bound(p, e, &b);
+    return is_bound ? bound_selectivity(p, e, &b, rows) : computed_selectivity(p, e, rows);
 }
 
 /* ---- several conditions ---- */

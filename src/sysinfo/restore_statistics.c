@@ -6,7 +6,9 @@
  */
 #include "catalog/rights/role_rights.h"
 #include "catalog/statistics/statistics.h"
+#include "catalog/upgrade/features.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/search/search.h"
 
 enum { SCHEMA, RELATION, VERSION, COMMON_ARGS };
 enum { PAGES = COMMON_ARGS, TUPLES };
@@ -21,10 +23,16 @@ enum {
     FRACTIONS,
     BOUNDS,
     CORRELATION,
+    ELEMENTS,
+    ELEMENT_FRACTIONS,
+    ELEMENT_COUNTS,
+    RANGE_LENGTHS,
+    EMPTY_FRACTION,
+    RANGE_BOUNDS,
     ARGS_MAX = 20
 };
 
-/* The planner has no use for the figures behind "reltuples" and "correlation". */
+/* The planner has no use for the figures behind "reltuples". */
 static const char *const OF_RELATION[ARGS_MAX] = {"schemaname", "relname",       "version",     "relpages",
                                                   "reltuples",  "relallvisible", "relallfrozen"};
 static const char *const OF_COLUMN[ARGS_MAX] = {"schemaname",
@@ -52,7 +60,8 @@ typedef struct Restore {
     const char *const *names;
     Str given[ARGS_MAX]; /* p NULL: not given, or NULL */
     CatRelation *rel;
-    bool is_complete; /* nothing has been passed over */
+    CatRelation *table; /* of `rel`, if that is an index */
+    bool is_complete;   /* nothing has been passed over */
 } Restore;
 
 static void pass_over(Restore *x, const char *message)
@@ -155,7 +164,7 @@ static Status read_array(Restore *x, unsigned arg, Oid type, StrView *io)
     bool fits = type != 0;
     if (fits) {
         array_view(&value, &a);
-        fits = a.ndim == 1 && (arg != BOUNDS || a.n > 1);
+        fits = (a.ndim == 1 && (arg != BOUNDS || a.n > 1)) || (arg == RANGE_LENGTHS && a.n == 0);
     }
     for (uint32_t i = 0; fits && i < a.n; i++) {
         fits = !array_is_null(&a, i);
@@ -184,7 +193,7 @@ static Status open_relation(Restore *x)
     TRY(require(x, SCHEMA));
     TRY(require(x, RELATION));
     TRY(catalog_open_relation(r->cx, r->view, x->given[SCHEMA], x->given[RELATION], LOCK_ACCESS_SHARE, &rel));
-    const Oid oid = rel->oid, owner = rel->owner;
+    const Oid oid = rel->oid, owner = rel->owner, table = rel->index_of;
     const bool has_rows = cat_is_table(rel) || rel->index_of != 0;
     catalog_release(rel);
     if (!has_rows) {
@@ -193,9 +202,11 @@ static Status open_relation(Restore *x)
     }
     TRY(catalog_acts_as_owner(r->cx, r->view, r->view->role, oid, owner, &may));
     TRY(may ? ST_OK : catalog_may_maintain(r->cx, r->view, r->view->role, oid, &may));
-    return may && oid >= OID_FIRST_NORMAL
-               ? catalog_open_oid(r->cx, r->view, oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->rel)
-               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for table %s", x->given[RELATION].p);
+    if (!may || oid < OID_FIRST_NORMAL) {
+        return err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for table %s", x->given[RELATION].p);
+    }
+    TRY(table != 0 ? catalog_open_oid(r->cx, r->view, table, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->table) : ST_OK);
+    return catalog_open_oid(r->cx, r->view, oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->rel);
 }
 
 static Status restore_relation(Restore *x)
@@ -217,7 +228,24 @@ static Status clear_relation(Restore *x)
 
 /* ---- a column ---- */
 
-/* *out NULL: there are no statistics of this kind here: those of an index, and of a table with its children. */
+static bool has_content_statistics(const Restore *x)
+{
+    return feature_is_active(x->r->view->catalog, FEATURE_CONTENT_STATISTICS);
+}
+
+/* Returns the index whose column `c` is, if that is an expression which can have statistics. */
+static const CatIndex *index_of(const Restore *x, const CatColumn *c)
+{
+    for (uint32_t i = 0; x->table != NULL && has_content_statistics(x) && i < x->table->n_indexes; i++) {
+        const CatIndex *index = &x->table->indexes[i];
+        if (index->oid == x->rel->oid) {
+            return c->attnum <= index->n_keys && index->columns[c->attnum - 1].attnum == 0 ? index : NULL;
+        }
+    }
+    return NULL;
+}
+
+/* *out NULL: there are no statistics of this kind here: those of an index's plain column, and of a table with its children. */
 static Status find_column(Restore *x, const CatColumn **out)
 {
     const ValueType int2 = value_type_of(OID_INT2), boolean = value_type_of(OID_BOOL);
@@ -230,7 +258,7 @@ static Status find_column(Restore *x, const CatColumn **out)
     }
     TRY(require(x, INHERITED));
     *out = NULL;
-    if (inherited || x->rel->index_of != 0) {
+    if (inherited) {
         x->is_complete = false;
         return ST_OK;
     }
@@ -239,9 +267,26 @@ static Status find_column(Restore *x, const CatColumn **out)
             x->given[NAME].p != NULL ? str_eq(x->given[NAME], str_from(c->name)) : c->attnum == number;
         *out = is_meant && !c->dropped ? c : *out;
     }
-    return *out != NULL ? ST_OK
-                        : err_set(x->r->cx->err, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
-                                  x->given[x->given[NAME].p != NULL ? NAME : NUMBER].p, x->rel->name);
+    if (*out == NULL) {
+        return err_set(x->r->cx->err, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
+                       x->given[x->given[NAME].p != NULL ? NAME : NUMBER].p, x->rel->name);
+    }
+    if (x->table != NULL && index_of(x, *out) == NULL) {
+        x->is_complete = false;
+        *out = NULL;
+    }
+    return ST_OK;
+}
+
+static bool are_fractions(const ArrayView *numbers)
+{
+    bool are = true;
+    for (uint32_t i = 0; are && i < numbers->n; i++) {
+        float fraction = 0;
+        array_element(numbers, i, &fraction);
+        are = fraction >= 0 && fraction <= 1;
+    }
+    return are;
 }
 
 static Status read_common(Restore *x, Oid array_type, CatStatistics *io)
@@ -254,13 +299,7 @@ static Status read_common(Restore *x, Oid array_type, CatStatistics *io)
         array_view(&values, &a);
         array_view(&fractions, &b);
     }
-    bool fits = a.n > 0 && a.n == b.n;
-    for (uint32_t i = 0; fits && i < b.n; i++) {
-        float fraction = 0;
-        array_element(&b, i, &fraction);
-        fits = fraction >= 0 && fraction <= 1;
-    }
-    if (fits) {
+    if (a.n > 0 && a.n == b.n && are_fractions(&b)) {
         io->common = values;
         io->common_fractions = fractions;
     } else if (values.len > 0 || fractions.len > 0) {
@@ -269,13 +308,75 @@ static Status read_common(Restore *x, Oid array_type, CatStatistics *io)
     return ST_OK;
 }
 
-/* As ANALYZE, it keeps values only of a type that has an order, and is no array or composite. */
+/* Sets *out to the type of arrays of a scalar type that has an order, and to 0 for any other type. */
+static Status find_array_type(Restore *x, const ValueType *t, Oid *out)
+{
+    CatObject type;
+    TRY(catalog_object(x->r->cx, x->r->view, CAT_TYPE, t->oid, &type));
+    const bool is_scalar = !type_is_composite_or_array(t) && type_element(t->oid) == 0;
+    *out = is_scalar && type_compare(t) != NULL ? type.array : 0;
+    return ST_OK;
+}
+
+static Status read_elements(Restore *x, const ValueType *t, CatStatistics *io)
+{
+    const Oid element = type_element(t->oid);
+    const ValueType of = element != 0 ? type_of_elements(t, element) : value_type_of(OID_TEXT);
+    StrView values = {0}, fractions = {0};
+    ArrayView a = {0}, b = {0};
+    Oid array_type;
+    TRY(find_array_type(x, &of, &array_type));
+    if (array_type == 0) {
+        return ST_OK;
+    }
+    TRY(read_array(x, ELEMENTS, array_type, &values));
+    TRY(read_array(x, ELEMENT_FRACTIONS, type_array(OID_FLOAT4), &fractions));
+    if (values.len > 0 && fractions.len > 0) {
+        array_view(&values, &a);
+        array_view(&fractions, &b);
+    }
+    if (a.n > 0 && b.n >= a.n + 2 && are_fractions(&b)) {
+        io->elements = values;
+        io->element_fractions = fractions;
+    } else if (values.len > 0 || fractions.len > 0) {
+        pass_over(x, "\"most_common_elem_freqs\" must have a fraction for each of \"most_common_elems\", and two more");
+    }
+    return read_array(x, ELEMENT_COUNTS, type_array(OID_FLOAT4), &io->element_counts);
+}
+
+static Status read_ranges(Restore *x, const ValueType *t, RangeHistograms *io)
+{
+    const ValueType range = value_type_of(range_type_of(t->oid));
+    Oid array_type;
+    TRY(find_array_type(x, &range, &array_type));
+    TRY(read_array(x, RANGE_BOUNDS, array_type, &io->bounds));
+    TRY(read_array(x, RANGE_LENGTHS, type_array(OID_FLOAT8), &io->lengths));
+    return read_number(x, EMPTY_FRACTION, 0, 1, &io->empty_fraction);
+}
+
+/* It reads no lists of whole arrays or composite values. */
+static Status read_values(Restore *x, const ValueType *t, CatStatistics *io)
+{
+    Oid array_type;
+    TRY(find_array_type(x, t, &array_type));
+    if (array_type != 0) {
+        TRY(read_common(x, array_type, io));
+        TRY(read_array(x, BOUNDS, array_type, &io->histogram));
+    }
+    if (!has_content_statistics(x)) {
+        return ST_OK;
+    }
+    if (range_kind(t->oid) != NULL) {
+        return read_ranges(x, t, &io->ranges);
+    }
+    return t->oid == OID_TSVECTOR || type_element(t->oid) != 0 ? read_elements(x, t, io) : ST_OK;
+}
+
 static Status restore_column(Restore *x)
 {
     SysRow *r = x->r;
     const CatColumn *c = NULL;
     CatStatistics s = {0};
-    CatObject type;
     bool found = false;
     TRY(find_column(x, &c));
     if (c == NULL) {
@@ -289,13 +390,11 @@ static Status restore_column(Restore *x)
     TRY(read_number(x, CORRELATION, -1, 1, &s.correlation));
     s.width = (int32_t)width;
     s.has_correlation |= x->given[CORRELATION].p != NULL;
-    TRY(catalog_object(r->cx, r->view, CAT_TYPE, c->value_type.oid, &type));
-    if (type.array != 0 && type_compare(&c->value_type) != NULL && !type_is_composite_or_array(&c->value_type) &&
-        type_element(c->value_type.oid) == 0) {
-        TRY(read_common(x, type.array, &s));
-        TRY(read_array(x, BOUNDS, type.array, &s.histogram));
-    }
-    return catalog_set_column_statistics(r->cx, r->view, x->rel, c->attnum, &s);
+    const CatIndex *index = index_of(x, c);
+    const unsigned key = (unsigned)c->attnum - 1;
+    TRY(read_values(x, index != NULL ? &index->columns[key].type : &c->value_type, &s));
+    return index != NULL ? catalog_set_key_statistics(r->cx, r->view, x->table, index, key, &s)
+                         : catalog_set_column_statistics(r->cx, r->view, x->rel, c->attnum, &s);
 }
 
 static Status clear_column(Restore *x)
@@ -310,10 +409,13 @@ static Status clear_column(Restore *x)
 
 static Status with_relation(Restore *x, Status (*change)(Restore *x))
 {
-    TRY(open_relation(x));
-    ASSERT(x->rel != NULL);
-    const Status st = change(x);
+    Status st = open_relation(x);
+    if (st == ST_OK) {
+        ASSERT(x->rel != NULL);
+        st = change(x);
+    }
     catalog_release(x->rel);
+    catalog_release(x->table);
     return st;
 }
 

@@ -533,6 +533,25 @@ def statistics_objects_describe_the_rows_of_all_groups() -> None:
         assert len(objects) == 3 and objects[0][1] == b'{"2, -1": 30}', objects[0]
 
 
+def contents_and_indexed_expressions_are_described_for_all_groups() -> None:
+    found = """select tablename, attname, n_distinct, most_common_elems::text, most_common_elem_freqs, elem_count_histogram
+               from pg_stats where schemaname = current_schema order by 1, 2"""
+
+    def estimate(t, condition):
+        line = t.spread.query(f"explain select * from a where {condition}")[0].rows[0][0].decode()
+        return int(re.search(r"rows=(\d+)", line)[1])
+
+    with twins(db, "contents") as t:
+        t.run("""create table a (k int, long text, v text[], r int4range, p point) with (distributed_by = 'k');
+                 create index of_tail on a (right(long, 1)); create index of_few on a ((k % 3)) where k < 10;
+                 insert into a select g % 30, repeat('x', 2000) || g % 5, array['v' || g % 4, repeat('y', 1000), md5('')],
+                     int4range(g, g + 100), point(g % 30, g / 30) from generate_series(1, 3000) g; analyze a""")
+        assert len(t.run(found)) == 7
+        for condition, rows in ("right(long, 1) = '2'", 600), ("v @> '{v1}'", 750), ("r @> 500", 100), \
+                ("p <@ box '(-1,-1),(99,49.5)'", 1500):
+            assert rows / 1.5 < 3000 * estimate(t, condition) / estimate(t, "true") < rows * 1.5, condition
+
+
 def readers_of_events_do_not_answer_from_one_group() -> None:
     with twins(db, "events") as t:
         t.refuses("set as_of = '-1 ms'; select * from probe", "probe")
@@ -541,7 +560,7 @@ def readers_of_events_do_not_answer_from_one_group() -> None:
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     slow = [copy_names_the_line_that_fails, writers_of_a_reference_table_take_turns] if sys.argv[2:] == ["all"] else []
     tap.run(rows_return_in_the_order_of_the_input, an_insert_does_not_read_its_own_rows,
-            an_expression_of_a_large_table_is_estimated,
+            an_expression_of_a_large_table_is_estimated, contents_and_indexed_expressions_are_described_for_all_groups,
             policies_judge_rows_in_the_groups,
             only_an_update_changes_the_key, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,

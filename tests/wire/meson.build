@@ -77,6 +77,7 @@ wire_scripts = [
   'test_plans',
   'test_later_keys',
   'test_wrong_estimates',
+  'test_content_statistics',
   'test_kept_plans',
   'test_plan_key',
   'test_thresholds',

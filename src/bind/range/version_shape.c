@@ -69,6 +69,16 @@ typedef struct ColumnChange {
     }
 #define INDEX_STATISTICS(relation) UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz")
 
+/* A slot of pg_statistic, for the column that a row of pg_stats shows. `part` is "stavalues" or "stanumbers". */
+#define STATISTICS_SLOT(kind, part)                                                                                    \
+    "(SELECT CASE " kind " WHEN s.stakind1 THEN s." part "1 WHEN s.stakind2 THEN s." part                              \
+    "2 WHEN s.stakind3 THEN s." part "3 WHEN s.stakind4 THEN s." part "4 WHEN s.stakind5 THEN s." part "5 END"         \
+    " FROM (SELECT schemaname, tablename, attname) shown (n, r, a)"                                                    \
+    " JOIN pg_catalog.pg_namespace n ON n.nspname = shown.n"                                                           \
+    " JOIN pg_catalog.pg_class r ON r.relname = shown.r AND r.relnamespace = n.oid"                                    \
+    " JOIN pg_catalog.pg_attribute a ON a.attrelid = r.oid AND a.attname = shown.a"                                    \
+    " JOIN pg_catalog.pg_statistic s ON s.starelid = r.oid AND s.staattnum = a.attnum)"
+
 /* Those of one relation stand together, and are applied in this order. */
 /* clang-format off */
 static const ColumnChange CHANGES[] = {
@@ -198,9 +208,9 @@ static const ColumnChange CHANGES[] = {
 
     RETYPE(17, "pg_statistic_ext", "stxstattarget", "stxkeys", "NULLIF(stxstattarget, -1)::int2"),
 
-    UNKNOWN(17, "pg_stats", "range_length_histogram", "elem_count_histogram", "anyarray"),
-    UNKNOWN(17, "pg_stats", "range_empty_frac", "range_length_histogram", "float4"),
-    UNKNOWN(17, "pg_stats", "range_bounds_histogram", "range_empty_frac", "anyarray"),
+    {17, "pg_stats", "range_length_histogram", "elem_count_histogram", NULL, STATISTICS_SLOT("6", "stavalues")},
+    {17, "pg_stats", "range_empty_frac", "range_length_histogram", NULL, STATISTICS_SLOT("6", "stanumbers") "[1]"},
+    {17, "pg_stats", "range_bounds_histogram", "range_empty_frac", NULL, STATISTICS_SLOT("7", "stavalues")},
 
     RETYPE(16, "pg_subscription", "substream", "subbinary", "substream::text::\"char\""),
     CONSTANT(16, "pg_subscription", "subpasswordrequired", "subdisableonerr", "oid", "true"),

@@ -1,5 +1,6 @@
 /*
- * ddl/maintain/analyze.c: ANALYZE of one table: a sample of its rows, and what each column's values in it say.
+ * ddl/maintain/analyze.c: ANALYZE of one table: a sample of its rows, and what the values of each column and of each indexed
+ * expression in it say.
  *
  * Key idea: only the addresses of the sample are chosen first, then their columns are read, as many at a time as memory
  * allows. So the memory is bounded however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
@@ -14,9 +15,11 @@
 #include <stdlib.h>
 
 #include "access/heap/rows_ahead.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "catalog/statistics/page_counts.h"
 #include "catalog/statistics/row_sample.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/ddl_int.h"
 #include "distributed/samples.h"
 #include "lock/give_way.h"
@@ -109,15 +112,22 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
         return ST_OK;
     }
     s->bytes += value_bytes(s->type, v);
-    if (is_string && v->view.len > SAMPLE_LONG_BYTES) {
+    const bool is_long = is_string && v->view.len > SAMPLE_LONG_BYTES;
+    const bool has_contents = s->elements != NULL || s->boxes != NULL;
+    if (v->state == HEAP_OVERFLOW && (has_contents || !is_long)) {
+        TRY(txn_fetch_overflow(d->cx, d->v->txn, rel->table, v, d->cx->arena));
+    }
+    if (has_contents) {
+        uint64_t value[2] VALUE_ALIGNED;
+        memcpy(value, v->bytes, phys_bytes((PhysType)s->type->phys));
+        TRY(analyze_take_contents(d->cx, s, value));
+    }
+    if (is_long) {
         if (s->long_rows != NULL) {
             s->long_rows[s->too_long] = s->rows - 1;
         }
         s->too_long++;
         return ST_OK;
-    }
-    if (v->state == HEAP_OVERFLOW) {
-        TRY(txn_fetch_overflow(d->cx, d->v->txn, rel->table, v, d->cx->arena));
     }
     if (is_string && v->view.len > STRVIEW_INLINE) {
         const char *copy = arena_copy(keep, heap_view_ptr(&v->view), v->view.len);
@@ -142,6 +152,8 @@ typedef struct Pass {
     uint16_t *physical;  /* of those */
     CatKeys *keys;       /* The expressions are computed as the keys of an index are. NULL: there are none. */
     HeapValue *row;      /* their input, by physical number */
+    uint8_t key_of[PASS_COLUMNS_MAX]; /* with `keys`: which of them each sample gets */
+    uint32_t n_absent;                /* rows that a partial index leaves out; n_rows does not count them */
     uint32_t n_rows, n_samples;
     Sample samples[PASS_COLUMNS_MAX];
 } Pass;
@@ -179,6 +191,7 @@ static Status add_sample(Pass *p, const ValueType *type, uint32_t target, bool i
 {
     const size_t room = room_of(p->rows) + 1U;
     ASSERT(p->n_samples < PASS_COLUMNS_MAX);
+    p->key_of[p->n_samples] = (uint8_t)p->n_samples;
     Sample *s = &p->samples[p->n_samples++];
     *s = (Sample){.type = type,
                   .table_rows = p->rows->table_rows,
@@ -189,26 +202,45 @@ static Status add_sample(Pass *p, const ValueType *type, uint32_t target, bool i
                                                                     : ctx_nomem(p->d->cx, room * sizeof(SampleValue));
 }
 
-static Status compute_row(Pass *p, HeapValue *out_values)
+/* Earlier releases know neither these statistics nor those of indexes, and could not be sent them. */
+static bool describes_contents(const Ddl *d)
+{
+    return feature_is_active(d->v->catalog, FEATURE_CONTENT_STATISTICS);
+}
+
+/* Adds a sample that is described by itself. */
+static Status add_own_sample(Pass *p, const ValueType *type, uint32_t target)
 {
     Ddl *d = p->d;
-    CatKeyKind kind;
+    TRY(add_sample(p, type, target, false));
+    Sample *s = &p->samples[p->n_samples - 1];
+    return describes_contents(d) ? analyze_begin_contents(d->cx, p->keep, &d->s->facts, room_of(p->rows) + 1, s) : ST_OK;
+}
+
+static Status compute_row(Pass *p, HeapValue *out_values, CatKeyKind *out_kind)
+{
+    Ddl *d = p->d;
     for (uint32_t i = 0; i < p->read.n; i++) {
         HeapValue *v = &p->read.values[i];
         TRY(v->state == HEAP_OVERFLOW ? txn_fetch_overflow(d->cx, d->v->txn, p->rel->table, v, d->cx->arena) : ST_OK);
         p->row[p->physical[i]] = *v;
     }
-    return catalog_index_values(d->cx, p->keys, 0, p->row, out_values, &kind);
+    return catalog_index_values(d->cx, p->keys, 0, p->row, out_values, out_kind);
 }
 
 /* Takes the row that is in Pass.read. cx->arena is the scratch arena. */
 static Status take_row(Pass *p)
 {
-    HeapValue computed[JOINT_COLUMNS_MAX];
+    HeapValue computed[CAT_INDEX_COLUMNS_MAX];
     HeapValue *values = p->keys != NULL ? computed : p->read.values;
-    TRY(p->keys != NULL ? compute_row(p, computed) : ST_OK);
+    CatKeyKind kind = CAT_KEY_SHARED;
+    TRY(p->keys != NULL ? compute_row(p, computed, &kind) : ST_OK);
+    if (kind == CAT_KEY_ABSENT) {
+        p->n_absent++;
+        return ST_OK;
+    }
     for (uint32_t i = 0; i < p->n_samples; i++) {
-        TRY(take_value(p->d, p->rel, &values[i], p->keep, &p->samples[i]));
+        TRY(take_value(p->d, p->rel, &values[p->key_of[i]], p->keep, &p->samples[i]));
     }
     p->n_rows++;
     return ST_OK;
@@ -323,9 +355,10 @@ static Status describe_column(Ddl *d, const CatRelation *rel, ColumnRows *rows, 
 {
     CatStatistics found;
     TRY(analyze_column(d->cx, s, &found));
+    TRY(analyze_describe_contents(d->cx, s, &found));
     TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
     if (rows->others.groups.n > 0) {
-        samples_put_statistics(&rows->found, c->attnum, &found);
+        samples_put_statistics(&rows->found, 0, c->attnum, &found);
     }
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
 }
@@ -350,11 +383,14 @@ static Status describe_next(Ddl *d, const CatRelation *rel, ColumnRows *rows, co
         if (targets[*io_next] == 0) {
             continue;
         }
-        if (pass.read.n > 0 && c->physical < pass.physical[pass.read.n - 1]) {
+        /* Other groups send long values only for the columns that need them. */
+        const bool is_whole = rows->others.groups.n > 0 && describes_contents(d) && analyze_reads_whole(&c->value_type);
+        if (pass.read.n > 0 && (c->physical < pass.physical[pass.read.n - 1] || is_whole != pass.read.are_whole)) {
             break;
         }
+        pass.read.are_whole = is_whole;
         add_read(&pass, c);
-        TRY(add_sample(&pass, &c->value_type, targets[*io_next], false));
+        TRY(add_own_sample(&pass, &c->value_type, targets[*io_next]));
     }
     TRY(pass.read.n > 0 ? read_samples(&pass) : ST_OK);
     for (uint32_t i = 0; i < pass.read.n && pass.n_rows > 0; i++) {
@@ -384,7 +420,7 @@ static uint32_t joint_target(const CatRelation *rel, const CatJointDefinition *o
     return of->target >= 0 ? (uint32_t)of->target : most;
 }
 
-/* `table` is from catalog_joint_as_index. */
+/* Makes the pass read what the first index of `table` needs. `table` is a copy of p->rel with another list of indexes. */
 static Status read_inputs(Pass *p, const CatRelation *table)
 {
     uint32_t width = 1;
@@ -412,18 +448,26 @@ static Status read_inputs(Pass *p, const CatRelation *table)
     return ST_OK;
 }
 
-/*
- * The session computes the expressions for the rows of all groups, so no code of users runs in the others. An object of
- * one expression has no kinds, and gets the most common values.
- */
+/* Fills the samples with the keys of that index. The session computes them for all groups, so no code of users runs there. */
+static Status read_keys(Pass *p, const CatRelation *table)
+{
+    CatKeys keys = {0};
+    TRY(read_inputs(p, table));
+    Status st = catalog_keys_open(p->d->cx, table, &keys);
+    p->keys = &keys;
+    st = st == ST_OK ? read_samples(p) : st;
+    p->keys = NULL;
+    catalog_keys_close(&keys);
+    return st;
+}
+
+/* An object of one expression has no kinds, and gets the most common values. */
 static Status sample_computed(Pass *p, CatJointDefinition *io_of, Sample **out_samples)
 {
     Ddl *d = p->d;
     CatRelation table;
-    CatKeys keys = {0};
     TRY(catalog_bind_joint(d->cx, d->v, p->rel, io_of));
     TRY(catalog_joint_as_index(d->cx, d->v, p->rel, io_of, &table));
-    TRY(read_inputs(p, &table));
     io_of->kinds = io_of->n_columns == 1 ? JOINT_COMMON : io_of->kinds;
     for (unsigned i = 0; i < io_of->n_columns; i++) {
         const ValueType *type = &table.indexes->columns[i].type;
@@ -433,12 +477,7 @@ static Status sample_computed(Pass *p, CatJointDefinition *io_of, Sample **out_s
         out_samples[i] = &p->samples[i];
         TRY(add_sample(p, type, 0, true));
     }
-    Status st = catalog_keys_open(d->cx, &table, &keys);
-    p->keys = &keys;
-    st = st == ST_OK ? read_samples(p) : st;
-    p->keys = NULL;
-    catalog_keys_close(&keys);
-    return st;
+    return read_keys(p, &table);
 }
 
 static Status sample_stored(Pass *p, const CatJointDefinition *of, Sample **out_samples)
@@ -478,6 +517,78 @@ static Status describe_joint(Ddl *d, const CatRelation *rel, ColumnRows *rows, C
     return catalog_set_joint_statistics(d->cx, d->v, &of, &found);
 }
 
+/* ---- indexed expressions ---- */
+
+/* Reads how many entries the statistics of a column or key may have: SET STATISTICS, else default_statistics_target. */
+static Status read_target(Ddl *d, Oid relation, int16_t attnum, uint32_t *out)
+{
+    const HeapValue key[] = {cat_oid(relation), cat_int2(attnum)};
+    CatRow row;
+    TRY(cat_find_one(d->cx, d->v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &row));
+    const int32_t own = row.values != NULL ? (int32_t)row.values[pg_attribute_attstattarget].u32 : -1;
+    *out = (uint32_t)(own >= 0 ? own : setting_i64(d->s->settings, SETTING_default_statistics_target));
+    return ST_OK;
+}
+
+/* Sets *out to 0 for a key that gets no statistics. The expression of an invalid index may be the one that fails. */
+static Status read_key_target(Ddl *d, const CatIndex *x, unsigned key, uint32_t *out)
+{
+    *out = 0;
+    const bool is_described = x->columns[key].attnum == 0 && x->valid && x->stale_icu == 0 && describes_contents(d);
+    return is_described ? read_target(d, x->oid, (int16_t)(key + 1), out) : ST_OK;
+}
+
+static Status raise_to_key_targets(Ddl *d, const CatRelation *rel, uint32_t *io_most)
+{
+    for (const CatIndex *x = rel->indexes; x < rel->indexes + rel->n_indexes; x++) {
+        for (unsigned k = 0; k < x->n_keys; k++) {
+            uint32_t target;
+            TRY(read_key_target(d, x, k, &target));
+            *io_most = MAX(*io_most, target);
+        }
+    }
+    return ST_OK;
+}
+
+static Status describe_key(Pass *p, ColumnRows *rows, const CatIndex *x, uint32_t sample)
+{
+    Ddl *d = p->d;
+    Sample *s = &p->samples[sample];
+    const unsigned key = p->key_of[sample];
+    CatStatistics found;
+    s->table_rows = ceil(s->table_rows * p->n_rows / (p->n_rows + p->n_absent));
+    TRY(analyze_column(d->cx, s, &found));
+    TRY(analyze_describe_contents(d->cx, s, &found));
+    if (rows->others.groups.n > 0) {
+        samples_put_statistics(&rows->found, x->oid, (int16_t)(key + 1), &found);
+    }
+    return catalog_set_key_statistics(d->cx, d->v, p->rel, x, key, &found);
+}
+
+/* Describes the expressions of an index, over the rows that it holds. */
+static Status describe_index(Ddl *d, const CatRelation *rel, ColumnRows *rows, uint32_t number)
+{
+    const CatIndex *x = &rel->indexes[number];
+    Pass pass;
+    TRY(pass_init(d, rel, rows, &pass));
+    for (unsigned k = 0; k < x->n_keys; k++) {
+        uint32_t target;
+        TRY(read_key_target(d, x, k, &target));
+        if (target > 0) {
+            TRY(add_own_sample(&pass, &x->columns[k].type, target));
+            pass.key_of[pass.n_samples - 1] = (uint8_t)k;
+        }
+    }
+    CatRelation alone = *rel;
+    alone.indexes += number;
+    alone.n_indexes = 1;
+    TRY(pass.n_samples > 0 ? read_keys(&pass, &alone) : ST_OK);
+    for (uint32_t i = 0; i < pass.n_samples && pass.n_rows > 0; i++) {
+        TRY(describe_key(&pass, rows, x, i));
+    }
+    return ST_OK;
+}
+
 /* ---- the table ---- */
 
 static bool is_listed(const CatColumn *c, const AstNames *columns)
@@ -499,7 +610,7 @@ static Status index_pages(Ddl *d, const CatIndex *x, uint32_t *out)
     return ST_OK;
 }
 
-/* How many entries the statistics of each column may have: ALTER TABLE ... SET STATISTICS, else default_statistics_target; 0: none are wanted. */
+/* Reads the target of each column. It is 0 if no statistics are wanted. */
 static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *columns, uint32_t *out, uint32_t *out_most)
 {
     const uint32_t usual = (uint32_t)setting_i64(d->s->settings, SETTING_default_statistics_target);
@@ -507,22 +618,19 @@ static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *colum
     out[rel->n_columns] = usual; /* for expressions */
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
-        const HeapValue key[] = {cat_oid(rel->oid), cat_int2(c->attnum)};
-        CatRow row;
         out[i] = 0;
         if (c->dropped || !is_listed(c, columns)) {
             continue;
         }
-        TRY(cat_find_one(d->cx, d->v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &row));
-        int32_t own = row.values != NULL ? (int32_t)row.values[pg_attribute_attstattarget].u32 : -1;
-        out[i] = own >= 0 ? (uint32_t)own : usual;
+        TRY(read_target(d, rel->oid, c->attnum, &out[i]));
         *out_most = out[i] > *out_most ? out[i] : *out_most;
     }
-    return ST_OK;
+    return columns->count == 0 ? raise_to_key_targets(d, rel, out_most) : ST_OK;
 }
 
+/* As in PostgreSQL, indexes are left out if the statement lists columns. */
 static Status describe_columns(Ddl *d, const CatRelation *rel, ColumnRows *rows, const uint32_t *targets,
-                               const Joints *joints)
+                               const Joints *joints, bool with_indexes)
 {
     Arena values;
     Arena *outer = d->cx->arena;
@@ -532,6 +640,10 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, ColumnRows *rows,
     for (uint32_t next = 0; st == ST_OK && next < rel->n_columns;) {
         arena_reset(&values);
         st = describe_next(d, rel, rows, targets, &next);
+    }
+    for (uint32_t i = 0; st == ST_OK && with_indexes && i < rel->n_indexes; i++) {
+        arena_reset(&values);
+        st = rel->indexes[i].expressions != NULL ? describe_index(d, rel, rows, i) : ST_OK;
     }
     for (uint32_t i = 0; st == ST_OK && i < joints->n; i++) {
         const uint32_t target = joint_target(rel, &joints->objects[i], targets);
@@ -579,7 +691,7 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
     TRY(choose_rows(d, rel, io->max, scratch, &io->own));
     const double own_rows = io->table_rows = io->own.table_rows;
     TRY(gathers ? add_other_groups(d, rel, io) : ST_OK);
-    TRY(gathers || !is_spread ? describe_columns(d, rel, io, targets, &joints) : ST_OK);
+    TRY(gathers || !is_spread ? describe_columns(d, rel, io, targets, &joints, columns->count == 0) : ST_OK);
     TRY(gathers && !session_is_automatic(d->s) ? samples_share(d->s, rel, &io->found) : ST_OK);
     if (!gathers) {
         io->table_rows = round(own_rows * split_table_scale(rel, session_group(d->s)));

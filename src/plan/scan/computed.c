@@ -43,7 +43,7 @@ static Status put_key_column(void *arg, const ExprBuilder *b, const Expr *e, con
     return same ? expr_column(b, INDEX_KEY_COLUMN, &key->type, -1, out) : ST_OK;
 }
 
-Status index_condition(Planner *p, const Expr *cond, const Expr *key, const Expr **out)
+Status index_condition(const Planner *p, const Expr *cond, const Expr *key, const Expr **out)
 {
     return expr_rewrite(&p->b, cond, put_key_column, (void *)(uintptr_t)key, out);
 }

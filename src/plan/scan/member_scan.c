@@ -47,7 +47,7 @@ void members_size(const Planner *p, const Hierarchy *h, double *out_pages, doubl
     }
 }
 
-const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, int16_t attribute)
+const Member *members_largest(const Hierarchy *h)
 {
     const Member *largest = &h->members[0];
     for (const Member *m = largest; m < h->members + h->n_members; m++) {
@@ -56,6 +56,12 @@ const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, in
             largest = m;
         }
     }
+    return largest;
+}
+
+const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, int16_t attribute)
+{
+    const Member *largest = members_largest(h);
     return largest->rel->stat_rows > 0
                ? p->statistics->column(p->statistics->arg, largest->rel, largest->attributes[attribute - 1])
                : NULL;

@@ -24,6 +24,8 @@ STATUS members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const Pl
                           bool *out_by_index);
 /* Estimates the total pages and rows of all members, from a sample of them if there are many. */
 void members_size(const Planner *p, const Hierarchy *h, double *out_pages, double *out_rows);
+/* Returns the member that had the most rows at its last ANALYZE. */
+const Member *members_largest(const Hierarchy *h);
 /* Returns the statistics of `attribute` in the largest member, which stand for those of the whole table, or NULL. */
 const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, int16_t attribute);
 

@@ -9,6 +9,7 @@
 #include "catalog/method/method.h"
 #include "catalog/upgrade/earlier_keys.h"
 #include "plan/box_condition.h"
+#include "plan/joint.h"
 #include "plan/order.h"
 #include "plan/sample.h"
 #include "plan/scan/scan_nearest.h"
@@ -361,6 +362,26 @@ static bool is_never_null(const Planner *p, const Rel *r, const Expr *e)
     return t != NULL && attribute > 0 && t->columns[attribute - 1].not_null;
 }
 
+/* Rewrites `x = x`, `x <= x` and `x >= x` of a column, which an optional filter leaves, as `x IS NOT NULL`. */
+static Status simplify_reflexive(Planner *p, const Expr **io)
+{
+    const Expr *e = *io, *plain = NULL;
+    bool is_same = e->kind == EXPR_CALL && e->nargs == 2 && e->args[0]->hash == e->args[1]->hash;
+    TRY(is_same ? expr_equal(e->args[0], e->args[1], p->cx->err, &is_same) : ST_OK);
+    const Expr *column = is_same ? cost_compared_column(p, e) : NULL;
+    if (column == NULL || (e->facts & EXPR_HAS_VOLATILE) != 0) {
+        return ST_OK;
+    }
+    const Expr *args[] = {e->args[0], NULL};
+    ExprBound bound;
+    bool is_bound = false;
+    TRY(expr_const_null(&p->b, &e->args[1]->type, &args[1]));
+    TRY(expr_with_args(&p->b, e, args, &plain));
+    TRY(expr_index_bound(&p->b, plain, column->u.column, NULL, NULL, &is_bound, &bound));
+    const bool holds = is_bound && (bound.kind == EXPR_BOUND_EQ || bound.kind == EXPR_BOUND_LE || bound.kind == EXPR_BOUND_GE);
+    return holds ? expr_null_test(&p->b, column, true, io) : ST_OK;
+}
+
 /* Placing may turn one condition into several. */
 static Status place_condition(Planner *p, const Rel *r, const Expr *cond, Exprs *placed, bool *io_never)
 {
@@ -368,6 +389,7 @@ static Status place_condition(Planner *p, const Rel *r, const Expr *cond, Exprs 
     TRY(place_expr(p, cond, &all));
     for (uint32_t i = 0; i < (all->kind == EXPR_AND ? all->nargs : 1); i++) {
         const Expr *e = all->kind == EXPR_AND ? all->args[i] : all;
+        TRY(simplify_reflexive(p, &e));
         *io_never |= expr_is_false(e) || expr_is_null_const(e);
         TRY(is_never_null(p, r, e) ? ST_OK : PUSH(p, placed, e));
     }

@@ -394,9 +394,8 @@ typedef struct Asked {
     LockMark locks;
 } Asked;
 
-static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
+static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attnum)
 {
-    Asked *a = arg;
     Ctx *cx = &a->s->cx;
     bool found = false;
     if (a->failed != ST_OK) {
@@ -405,13 +404,27 @@ static const CatStatistics *column_statistics(void *arg, const CatRelation *r, i
     Arena *outer = cx->arena;
     cx->arena = &a->arena;
     CatStatistics *out = ARENA_NEW(&a->arena, CatStatistics);
-    a->failed = out != NULL ? catalog_column_statistics(cx, &a->s->view, r->oid, attnum, out, &found)
+    a->failed = out != NULL ? catalog_column_statistics(cx, &a->s->view, relation, attnum, out, &found)
                             : ctx_nomem(cx, sizeof *out);
     cx->arena = outer;
     if (found && a->hides_values) {
-        out->common = out->common_fractions = out->histogram = (StrView){0};
+        *out = (CatStatistics){.null_fraction = out->null_fraction,
+                               .distinct = out->distinct,
+                               .width = out->width,
+                               .has_correlation = out->has_correlation,
+                               .correlation = out->correlation};
     }
     return found ? out : NULL;
+}
+
+static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
+{
+    return read_statistics(arg, r->oid, attnum);
+}
+
+static const CatStatistics *key_statistics(void *arg, const CatIndex *x, unsigned key)
+{
+    return read_statistics(arg, x->oid, (int16_t)(key + 1));
 }
 
 static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *r)
@@ -473,6 +486,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .arg = &asked,
         .relation = relation_size,
         .column = column_statistics,
+        .key = key_statistics,
         .joint = joint_statistics,
         .may_read = l->late_env != NULL ? may_read : NULL,
         .facts = use->hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
