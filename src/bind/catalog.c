@@ -2,6 +2,7 @@
  * bind/catalog.c: BindCatalog over a view of the real catalog.
  */
 #include "bind/bind.h"
+#include "catalog/find_rows.h"
 #include "catalog/objects/collation.h"
 #include "types/array/array.h"
 
@@ -173,21 +174,21 @@ static Status take_function(Ctx *cx, const HeapValue *row, uint32_t n_args, Bind
 static Status sql_function(void *arg, Ctx *cx, Oid oid, Str schema, Str name, uint32_t n_args, BindSqlFunction *out)
 {
     CatView *v = arg;
-    CatRowSet set;
+    CatRowSet set = {0};
     CatObject in = {.oid = 0};
-    HeapValue key = oid != 0 ? cat_oid(oid) : cat_str(name);
-    Status st = oid == 0 ? catalog_object_named(cx, v, CAT_SCHEMA, 0, schema, &in) : ST_OK;
-    st = st != ST_OK ? st
-                     : cat_find(cx, v, oid != 0 ? pg_proc_oid_index : pg_proc_proname_args_nsp_index, &key, 1, &set);
-    for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
+    const HeapValue key = cat_oid(oid);
+    TRY(oid != 0 ? cat_find(cx, v, pg_proc_oid_index, &key, 1, &set) : catalog_object_named(cx, v, CAT_SCHEMA, 0, schema, &in));
+    if (in.oid != 0) {
+        TRY(cat_find_named(cx, v, pg_proc_proname_args_nsp_index, name, in.oid, &set));
+    }
+    for (uint32_t i = 0; i < set.n; i++) {
         const HeapValue *row = set.rows[i].values;
-        bool right = oid != 0 || (in.oid != 0 && cat_get_oid(&row[pg_proc_pronamespace]) == in.oid);
         bool has_body = oid != 0 || row[pg_proc_prosqlbody].state == HEAP_PRESENT;
-        if (right && has_body && row[pg_proc_pronargs].u16 == n_args) {
+        if (has_body && row[pg_proc_pronargs].u16 == n_args) {
             return take_function(cx, row, n_args, out);
         }
     }
-    return st;
+    return ST_OK;
 }
 
 static Status is_database(void *arg, Ctx *cx, Str name, bool *out)

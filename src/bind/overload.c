@@ -690,7 +690,7 @@ static Status refuse_omitted(const Coercer *c, const char *name, int32_t locatio
         return ST_OK;
     }
     TRY(catalog_routine(c->b.cx, c->view, x->functions[0].oid, &installed));
-    TRY(catalog_routines_named(c->b.cx, c->view, str_from(name), &anywhere));
+    TRY(catalog_routines_named(c->b.cx, c->view, ANY_SCHEMA, str_from(name), &anywhere));
     if (installed == NULL || anywhere.n > 0) {
         return ST_OK;
     }

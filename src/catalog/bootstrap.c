@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/objects/collation.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "pg_text/fields.h"
@@ -123,6 +124,9 @@ static STATUS insert_rows(Boot *b, CatTableNo no)
     switch (no) {
     case CAT_pg_database: return insert_databases(b, &to);
     case CAT_pg_shdescription: return builtin_text_rows(&to, str_from(descriptions));
+    case CAT_rdb_counter: /* No object names a role that can be dropped. */
+        shared_depend_complete_row(created);
+        return catalog_new_format(b->c) >= feature_format(FEATURE_SHARED_DEPENDENCIES) ? insert_row(b, created) : ST_OK;
     case CAT_rdb_upgrade:
         history_row(catalog_new_format(b->c), HISTORY_CREATED, created);
         return insert_row(b, created);

@@ -16,12 +16,15 @@
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
  * K6  Whoever attaches a partition leaves the table's new list of partitions, so that loading the table need not read a row of each.
  *     The list has the hash of its table, so every later change of the table drops it. (cache_keep_partitions)
+ * K7  A *derived* entry depends on another key, its source, which stands for the rows of many entries. A change of the source removes
+ *     none of them: each has the source's version from before it was loaded, and is replaced when found with another. (cat_derived_entry)
  */
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
 #include "catalog/objects/publication.h"
 
 #include "base/rng.h"
+#include "base/try.h"
 #include "catalog/method/method.h"
 #include "catalog/read_set.h"
 #include "storage/object/shrink.h"
@@ -539,6 +542,87 @@ STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry *
     }
     return st;
 }
+
+/* ---- derived entries (K7) ---- */
+
+enum { NO_VERSION = 0, OWN_PLACES = 64 /* in CatView.local, for the entries of one source */ };
+
+/*
+ * Returns a number that rises with every change of the source, or NO_VERSION while a commit is changing it. The stamp
+ * adds the transaction's own writes and rollbacks, and the commits of an earlier release, which does not know every source.
+ */
+static uint64_t source_version(Catalog *c, uint64_t source)
+{
+    /* acquire, and first: as in local_entry. */
+    if (atomic_load_explicit(&bucket_of(c, source)->blocked, memory_order_acquire) != 0) {
+        return NO_VERSION;
+    }
+    return 1 + cache_seq(c, source) + key_stamp(c, source);
+}
+
+/* Returns a reference to the entry at this place of CatView.local, or NULL if it has another key. */
+static CatEntry *get_own(CatView *v, uint64_t place, const CatKey *k, uint64_t hash)
+{
+    uint64_t at;
+    CatEntry *e = u64map_get(&v->local, place, &at) ? (CatEntry *)(uintptr_t)at : NULL;
+    if (e == NULL || !entry_is(e, k, hash)) {
+        return NULL;
+    }
+    atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed); /* the view has one */
+    return e;
+}
+
+static void replace_own(CatView *v, uint64_t place, CatEntry *e)
+{
+    forget_local(v, place);
+    if (u64map_put(&v->local, place, (uintptr_t)e)) {
+        atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed); /* the caller has one */
+    }
+}
+
+static void replace_shared(Catalog *c, CatEntry *e)
+{
+    CacheBucket *b = bucket_of(c, e->hash);
+    spin_lock(&b->lock);
+    EpochNode *old = unlink_entries(b, chain_number(e->hash), e->hash, false, NULL);
+    spin_unlock(&b->lock);
+    if (old != NULL) {
+        retire_list(c, old);
+        epoch_poll(c->epoch);
+    }
+    cache_put(c, e, cache_seq(c, e->hash));
+}
+
+STATUS cat_derived_entry(Ctx *cx, CatView *v, const CatKey *k, const CatKey *source, CatLoad *load, CatEntry **out_entry)
+{
+    const uint64_t hash = cache_hash(k), source_hash = cache_hash(source);
+    const uint64_t version = source_version(v->catalog, source_hash);
+    const uint64_t place = source_hash ^ (2 + hash % OWN_PLACES);
+    const bool is_own = has_changed(v, source->kind, source_hash);
+    uint64_t seq;
+    ASSERT(k->kind > ENTRY_MEMBERSHIPS);
+    note_read(v, source_hash);
+    CatEntry *e = is_own ? get_own(v, place, k, hash) : cache_get(v->catalog, k, hash, &seq);
+    if (e != NULL && e->source_version == version) {
+        txn_raise_gate(v->txn, e->gate); /* K5 */
+        *out_entry = e;
+        return ST_OK;
+    }
+    cache_release(e);
+    TRY(load_entry(cx, v, k, load, &e));
+    e->source_version = version;
+    /* The snapshot of an enclosing load is older than the version. */
+    const bool is_kept = version != NO_VERSION && v->fresh == 0;
+    if (is_kept && is_own) {
+        replace_own(v, place, e);
+    } else if (is_kept) {
+        replace_shared(v->catalog, e);
+    }
+    *out_entry = e;
+    return ST_OK;
+}
+
+/* ---- relations that are held ---- */
 
 /* An entry leaves its chain before a change of it is published (K2), and never comes back. */
 bool catalog_is_cached(CatView *v, const CatRelation *held)

@@ -57,7 +57,14 @@ typedef enum CatEntryKind {
     ENTRY_ROWS = 6,       /* read_set.c: only a key, by the catalog's OID and a value */
     ENTRY_OBJECT = 8,
     ENTRY_OBJECT_NAME = 16,
-    ENTRY_USER_ROWS = 32 /* routine.c: by the catalog's OID and a name */
+    ENTRY_USER_ROWS = 32,   /* routine.c: by the catalog's OID and a name */
+    ENTRY_MEMBERSHIPS = 33, /* rights/role_set.c: only a key, for all roles and memberships */
+    /* The rest are derived entries (K7 in cache.c). */
+    ENTRY_SCHEMA_ROUTINES = 34,  /* routine.c: by a schema and a name */
+    ENTRY_SCHEMA_OPERATORS = 35, /* the same */
+    ENTRY_ROLES = 36,            /* rights/role_set.c: by a role, and a CatMembership as the name */
+    ENTRY_STANDING = 37,         /* rights/role_rights.c: by a role */
+    ENTRY_GRANTS = 38            /* rights/grants.c: by an object, and its kind as the name */
 } CatEntryKind;
 
 /* The key: a relation by OID, a relation's name in a schema; the labels of an enum type by its OID; another object by OID, or by name and (types) schema. */
@@ -88,6 +95,8 @@ struct CatEntry {
     EnumLabels labels; /* ENTRY_ENUM */
     CatRowSet rows;    /* ENTRY_USER_ROWS */
     const struct TsLookup *search; /* ENTRY_SEARCH */
+    uint64_t source_version;       /* of a derived entry: that of its source key before it was loaded */
+    const void *content;           /* in `arena`, for kinds whose type is private to their file */
     uint16_t name_len;
     char name[]; /* ENTRY_NAME */
 };
@@ -208,6 +217,8 @@ void view_forget(CatView *v);
 /* The entry of a key, made by `load` if need be. */
 typedef Status CatLoad(Ctx *cx, CatView *v, CatEntry *e);
 STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry);
+/* Returns the entry of a key that is valid for as long as nobody changes the key `source` (K7 in cache.c). */
+STATUS cat_derived_entry(Ctx *cx, CatView *v, const CatKey *k, const CatKey *source, CatLoad *load, CatEntry **out_entry);
 Status load_consistently(Ctx *cx, CatView *v, CatEntry *e, CatLoad *load); /* relation.c */
 /* An entry that was looked for after cache_seq is still right if nothing has changed since. */
 uint64_t cache_seq(Catalog *c, uint64_t hash);
@@ -215,6 +226,10 @@ bool cache_unchanged(Catalog *c, uint64_t hash, uint64_t seq);
 
 /* read_set.c */
 void stamp_key(Catalog *c, uint64_t key);
+/* Returns a number that rises whenever the key is stamped or all read sets are invalidated, and seldom otherwise. */
+uint64_t key_stamp(Catalog *c, uint64_t key);
+/* Returns the key of the catalog's rows that have `value` in an indexed column. It points into `value`. NULL: all rows. */
+CatKey rows_key(const CatView *v, CatTableNo table, unsigned column, const HeapValue *value);
 void note_read(CatView *v, uint64_t key);
 void note_entry_read(CatView *v, const CatEntry *e);
 void note_rows_read(CatView *v, const CatIndexDef *index, const HeapValue *keys, unsigned n_keys);
@@ -359,6 +374,14 @@ STATUS triggers_follow_constraint(Ctx *cx, CatView *v, Oid constraint); /* after
 
 /* A row of pg_proc, pg_operator or pg_cast is about to be written or deleted. */
 STATUS routine_note_change(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row);
+
+/* ---- rights/role_set.c ---- */
+
+/* Returns the key that every write of a role or a membership changes. */
+static inline CatKey memberships_key(void)
+{
+    return (CatKey){.kind = ENTRY_MEMBERSHIPS};
+}
 
 /* ---- verify.c ---- */
 

@@ -18,6 +18,7 @@
 #include "catalog/method/method.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/libraries.h"
+#include "catalog/rights/shared_depend.h"
 #include "txn/copy_table.h"
 #include "txn/snapshot.h"
 
@@ -217,12 +218,17 @@ static Status copy_all(Ctx *cx, const Copy *c)
         TRY(cat_table_defs[no].shared ? ST_OK : copy_catalog(cx, c, (CatTableNo)no));
     }
     TRY(database_each_storage(c->v->catalog, c->to, note_storage, &note));
-    return c->from != NULL ? copy_relations(cx, c) : ST_OK;
+    if (c->from == NULL) {
+        return ST_OK;
+    }
+    TRY(shared_depend_copy(cx, c->v, c->from, c->to->oid));
+    return copy_relations(cx, c);
 }
 
 static Status copy_template(Ctx *cx, Copy *c, Oid template_db)
 {
     CatView from;
+    TRY(shared_depend_begin_copy(cx, c->v));
     Status st = catalog_view_init(cx, c->v->catalog, template_db, c->v->role, &from);
     if (st == ST_OK) {
         catalog_view_begin(&from, c->v->txn); /* The transaction ends through the other view. */

@@ -6,10 +6,12 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/find_rows.h"
 #include "catalog/newer_names.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/extension.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/objects/routine.h"
 #include "catalog/objects/search.h"
 #include "catalog/type_text.h"
 #include "parse/keywords.h"
@@ -201,15 +203,13 @@ static Status functions_among(Ctx *cx, CatView *v, Oid schema, Str name, const A
     CatRowSet set;
     unsigned best = 0;
     Str last = {0};
-    HeapValue key = cat_str(name);
-    Status st = cat_find(cx, v, pg_proc_proname_args_nsp_index, &key, 1, &set);
+    Status st = catalog_routine_rows(cx, v, schema, name, args != NULL ? args->types : NULL, args != NULL ? args->n : 0, &set);
     *out_n = 0;
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) { /* those with the same arguments stand together */
         const HeapValue *r = set.rows[i].values;
         Oid in = cat_get_oid(&r[pg_proc_pronamespace]);
         unsigned place = schema == 0 ? place_in_path(v, in) : 0;
-        if ((schema == 0 ? place == v->n_path : in != schema) || (args != NULL && !has_arguments(r, args)) ||
-            builtin_gives_way(cat_get_oid(&r[pg_proc_oid])) != newer) {
+        if ((args != NULL && !has_arguments(r, args)) || builtin_gives_way(cat_get_oid(&r[pg_proc_oid])) != newer) {
             continue;
         }
         Str types = cat_get_str(&r[pg_proc_proargtypes]);
@@ -264,21 +264,20 @@ static Status put_function(Ctx *cx, CatView *v, Oid oid, bool arguments, StrBuf 
 static Status operators_named(Ctx *cx, CatView *v, Oid schema, Str name, const Oid *operands, Oid *out_oid,
                               uint32_t *out_n)
 {
-    const HeapValue key = cat_str(name);
     CatRowSet set;
     unsigned best = 0;
     Oid last[2] = {0};
     *out_n = 0;
-    TRY(cat_find(cx, v, pg_operator_oprname_l_r_n_index, &key, 1, &set));
+    HeapValue key[3] = {cat_str(name)};
+    for (unsigned side = 0; operands != NULL && side < 2; side++) {
+        key[1 + side] = cat_oid(operands[side]);
+    }
+    TRY(cat_find_ending_in(cx, v, pg_operator_oprname_l_r_n_index, key, operands != NULL ? 3 : 1, cat_schemas(v, &schema), &set));
     for (uint32_t i = 0; i < set.n; i++) {
         const HeapValue *r = set.rows[i].values;
         const Oid in = cat_get_oid(&r[pg_operator_oprnamespace]);
         const Oid types[2] = {cat_get_oid(&r[pg_operator_oprleft]), cat_get_oid(&r[pg_operator_oprright])};
         const unsigned place = schema == 0 ? place_in_path(v, in) : 0;
-        if ((schema == 0 ? place == v->n_path : in != schema) ||
-            (operands != NULL && memcmp(operands, types, sizeof types) != 0)) {
-            continue;
-        }
         const bool again = memcmp(last, types, sizeof types) == 0;
         if (!again || place < best) {
             *out_oid = cat_get_oid(&r[pg_operator_oid]);

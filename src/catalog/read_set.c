@@ -6,6 +6,7 @@
  */
 #include "catalog/read_set.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 
@@ -20,13 +21,13 @@ static _Atomic uint64_t *stamp_of(Catalog *c, uint64_t key, unsigned probe)
     return &c->stamps.slots[(key >> (probe * PROBE_BITS)) % STAMP_SLOTS];
 }
 
-/* The stamps are relaxed: they are written before the clock's release, and read after its acquire. */
+/* A read set reads the stamps after the clock's acquire. key_stamp reads no clock, so each stamp is released too. */
 void stamp_key(Catalog *c, uint64_t key)
 {
     spin_lock(&c->stamps.lock);
     const uint64_t now = atomic_load_explicit(&c->stamps.clock, memory_order_relaxed) + 1;
     for (unsigned i = 0; i < STAMP_PROBES; i++) {
-        atomic_store_explicit(key == HASH_OF_ALL ? &c->stamps.of_all : stamp_of(c, key, i), now, memory_order_relaxed);
+        atomic_store_explicit(key == HASH_OF_ALL ? &c->stamps.of_all : stamp_of(c, key, i), now, memory_order_release);
     }
     atomic_store_explicit(&c->stamps.clock, now, memory_order_release);
     spin_unlock(&c->stamps.lock);
@@ -44,6 +45,16 @@ static bool has_changed_since(Catalog *c, uint64_t key, uint64_t since)
         has = atomic_load_explicit(stamp_of(c, key, i), memory_order_relaxed) > since; /* relaxed: see stamp_key */
     }
     return has;
+}
+
+uint64_t key_stamp(Catalog *c, uint64_t key)
+{
+    uint64_t oldest = UINT64_MAX;
+    for (unsigned i = 0; i < STAMP_PROBES; i++) {
+        const uint64_t stamp = atomic_load(stamp_of(c, key, i));
+        oldest = MIN(oldest, stamp);
+    }
+    return oldest + atomic_load(&c->stamps.of_all);
 }
 
 /* ---- sets ---- */
@@ -123,6 +134,7 @@ static const uint8_t TRACKING[CAT_TABLE_COUNT] = {
     [CAT_pg_proc] = BY_FIRST,
     [CAT_pg_rewrite] = BY_FIRST,
     [CAT_pg_sequence] = BY_FIRST,
+    [CAT_pg_shdepend] = DATA,
     [CAT_pg_statistic] = BY_FIRST,
     [CAT_pg_statistic_ext] = BY_FIRST,
     [CAT_pg_statistic_ext_data] = BY_FIRST,
@@ -131,6 +143,7 @@ static const uint8_t TRACKING[CAT_TABLE_COUNT] = {
     [CAT_rdb_commit] = DATA,
     [CAT_rdb_enum] = BY_FIRST,
     [CAT_rdb_event] = DATA,
+    [CAT_rdb_label] = DATA,
     [CAT_rdb_storage] = BY_SECOND,
 };
 
@@ -144,8 +157,7 @@ static unsigned key_place(const CatIndexDef *index)
     return TRACKING[index->table] == BY_SECOND && index->n_keys > 1;
 }
 
-/* `value` NULL: the key of the whole catalog. */
-static CatKey rows_key(const CatView *v, CatTableNo table, unsigned column, const HeapValue *value)
+CatKey rows_key(const CatView *v, CatTableNo table, unsigned column, const HeapValue *value)
 {
     const CatTableDef *def = &cat_table_defs[table];
     CatKey key = {.kind = ENTRY_ROWS, .database = def->shared ? 0 : v->database, .oid = def->oid};

@@ -9,9 +9,11 @@
 #include "base/guard.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/find_rows.h"
 #include "catalog/narrow_key.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/read_set.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/shard/oid_tape.h"
 #include "storage/pool/damage.h"
 #include "txn/snapshot.h"
@@ -216,6 +218,9 @@ typedef struct RowList {
     Arena tmp; /* what one fetch needs: a page of room for strings */
     uint32_t last; /* of cat_find_last; 0 = all rows, forward */
     bool only_counts;
+    const CatOids *ending_in; /* of cat_find_ending_in; NULL = all rows */
+    CatRowVisit *visit;       /* of cat_find_each, which leaves `rows` empty */
+    void *arg;
     uint64_t n_entries; /* of the index, whether their rows are visible or not */
 } RowList;
 
@@ -272,31 +277,112 @@ static STATUS fetch_row(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, T
 
 enum { FIND_BATCH = 64 };
 
+/* Adds the row of an index entry to the list or visits it, if the snapshot sees the row. */
+static STATUS take_row(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, Tid tid, RowList *list)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    CatRow row;
+    bool found;
+    TRY(fetch_row(cx, v, tab, s, tid, &list->tmp, &row, &found));
+    if (!found) {
+        return ST_OK;
+    }
+    if (list->visit == NULL) {
+        return VEC_PUSH(&list->rows, row) ? ST_OK : ctx_nomem(cx, sizeof row);
+    }
+    const Status st = list->visit(list->arg, cx, &row);
+    arena_rewind(cx->arena, mark);
+    return st;
+}
+
 static STATUS collect(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, BTreeCursor *cur, RowList *list)
 {
     Tid tids[FIND_BATCH];
     for (;;) {
         BTreeBatch b = {.tids = tids, .max = FIND_BATCH};
-        Status st = btree_cursor_next(cx, cur, &b);
-        st = st == ST_OK ? txn_snapshot_check(cx, v->txn) : st;
-        if (st != ST_OK || b.n == 0) {
-            return st;
+        TRY(btree_cursor_next(cx, cur, &b));
+        TRY(txn_snapshot_check(cx, v->txn));
+        if (b.n == 0) {
+            return ST_OK;
         }
         list->n_entries += b.n;
         for (uint32_t i = 0; i < b.n && !list->only_counts; i++) {
-            CatRow row;
-            bool found;
-            st = fetch_row(cx, v, tab, s, tids[i], &list->tmp, &row, &found);
-            if (st == ST_OK && found && !VEC_PUSH(&list->rows, row)) {
-                st = ctx_nomem(cx, sizeof row);
-            }
-            if (st != ST_OK || (list->last > 0 && list->rows.n == list->last)) {
-                return st;
+            TRY(take_row(cx, v, tab, s, tids[i], list));
+            if (list->last > 0 && list->rows.n == list->last) {
+                return ST_OK;
             }
         }
-        if ((st = ctx_poll(cx)) != ST_OK) {
-            return st;
+        TRY(ctx_poll(cx));
+    }
+}
+
+/* Returns the last column of a key, which is an OID. */
+static Oid last_oid(BTreeBytes key)
+{
+    ASSERT(key.len > sizeof(Oid));
+    return load_be32(key.p + key.len - sizeof(Oid));
+}
+
+/* Returns the least of the OIDs that is not below `from`, or UINT64_MAX if there is none. */
+static uint64_t next_among(const CatOids *oids, Oid from)
+{
+    uint64_t next = UINT64_MAX;
+    for (unsigned i = 0; i < oids->n; i++) {
+        if (oids->v[i] >= from && oids->v[i] < next) {
+            next = oids->v[i];
         }
+    }
+    return next;
+}
+
+/*
+ * Returns whether the entries after the batch are worth skipping: all of its own differ only in their last column, and
+ * the last of them is not wanted. *out_lower is then where the scan goes on, and points into the batch.
+ */
+static bool find_skip(BTreeBatch *b, const CatOids *wanted, BTreeBound *out_lower)
+{
+    const BTreeBytes first = btree_batch_entry(b, 0).key, last = btree_batch_entry(b, b->n - 1).key;
+    const uint32_t prefix_bytes = last.len - (uint32_t)sizeof(Oid);
+    const uint64_t next = next_among(wanted, last_oid(last));
+    if (b->n < b->max || first.len != last.len || memcmp(first.p, last.p, prefix_bytes) != 0 || next == last_oid(last)) {
+        return false;
+    }
+    if (next == UINT64_MAX) {
+        *out_lower = (BTreeBound){.edge = BTREE_EXCLUSIVE, .prefix = true, .key = {last.p, prefix_bytes}};
+    } else {
+        store_be32(b->bytes + b->items[b->n - 1].key_at + prefix_bytes, (Oid)next);
+        *out_lower = (BTreeBound){.edge = BTREE_INCLUSIVE, .key = last};
+    }
+    return true;
+}
+
+/* Collects the rows of list->ending_in. It replaces *io_cursor whenever it skips. */
+static STATUS collect_ending_in(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, BTree *tree, BTreeRange range,
+                                BTreeCursor **io_cursor, RowList *list)
+{
+    enum { SKIP_BATCH = 16 };
+    Tid tids[SKIP_BATCH];
+    BTreeItem items[SKIP_BATCH];
+    uint8_t bytes[BTREE_ENTRY_MAX];
+    for (;;) {
+        BTreeBatch b = {.tids = tids, .items = items, .bytes = bytes, .max = SKIP_BATCH, .bytes_max = sizeof bytes};
+        TRY(btree_cursor_next(cx, *io_cursor, &b));
+        TRY(txn_snapshot_check(cx, v->txn));
+        if (b.n == 0) {
+            return ST_OK;
+        }
+        for (uint32_t i = 0; i < b.n; i++) {
+            const Oid oid = last_oid(btree_batch_entry(&b, i).key);
+            if (next_among(list->ending_in, oid) == oid) {
+                TRY(take_row(cx, v, tab, s, tids[i], list));
+            }
+        }
+        if (find_skip(&b, list->ending_in, &range.lower)) {
+            btree_cursor_close(*io_cursor);
+            *io_cursor = NULL;
+            TRY(btree_cursor_open(cx, tree, &range, io_cursor));
+        }
+        TRY(ctx_poll(cx));
     }
 }
 
@@ -330,9 +416,10 @@ static STATUS find_rows(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *
         BTreeRange range = {.lower = b, .upper = b, .backward = list->last > 0};
         range.lower.key.len = (uint32_t)(range.backward ? first_key_bytes : key.len);
         st = btree_cursor_open(cx, tab->index[x], &range, &cur);
-    }
-    if (st == ST_OK) {
-        st = collect(cx, v, tab, s, cur, list);
+        if (st == ST_OK) {
+            st = list->ending_in != NULL ? collect_ending_in(cx, v, tab, s, tab->index[x], range, &cur, list)
+                                         : collect(cx, v, tab, s, cur, list);
+        }
     }
     btree_cursor_close(cur);
     strbuf_done(&key);
@@ -354,26 +441,47 @@ STATUS cat_find(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, un
     return cat_find_last(cx, v, index, keys, n_keys, 0, out_rows);
 }
 
+/* Runs the search that `list` describes. `out_rows` may be NULL. */
+static STATUS search(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, RowList *list,
+                     CatRowSet *out_rows)
+{
+    list->rows.budget = cx->budget;
+    arena_init(&list->tmp, cx->budget, 4 * PAGE_BYTES);
+    TxnFresh fresh = view_fresh(v);
+    Status st = find_rows(cx, v, index, keys, n_keys, list);
+    view_fresh_end(v, fresh);
+    if (st == ST_OK && out_rows != NULL) {
+        const size_t bytes = list->rows.n * sizeof(CatRow);
+        CatRow *rows = arena_copy(cx->arena, list->rows.v != NULL ? (void *)list->rows.v : (void *)"", bytes);
+        if (rows == NULL) {
+            st = ctx_nomem(cx, bytes);
+        } else {
+            *out_rows = (CatRowSet){rows, (uint32_t)list->rows.n};
+        }
+    }
+    VEC_DONE(&list->rows);
+    arena_done(&list->tmp);
+    return st;
+}
+
 STATUS cat_find_last(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, uint32_t limit,
                      CatRowSet *out_rows)
 {
-    RowList list = {.rows = {.budget = cx->budget}, .last = limit};
-    arena_init(&list.tmp, cx->budget, 4 * PAGE_BYTES);
-    TxnFresh fresh = view_fresh(v);
-    Status st = find_rows(cx, v, index, keys, n_keys, &list);
-    view_fresh_end(v, fresh);
-    if (st == ST_OK) {
-        CatRow *rows =
-            arena_copy(cx->arena, list.rows.v != NULL ? (void *)list.rows.v : (void *)"", list.rows.n * sizeof *rows);
-        if (rows == NULL) {
-            st = ctx_nomem(cx, list.rows.n * sizeof *rows);
-        } else {
-            *out_rows = (CatRowSet){rows, (uint32_t)list.rows.n};
-        }
-    }
-    VEC_DONE(&list.rows);
-    arena_done(&list.tmp);
-    return st;
+    return search(cx, v, index, keys, n_keys, &(RowList){.last = limit}, out_rows);
+}
+
+Status cat_find_each(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRowVisit *visit,
+                     void *arg)
+{
+    return search(cx, v, index, keys, n_keys, &(RowList){.visit = visit, .arg = arg}, NULL);
+}
+
+Status cat_find_ending_in(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatOids last,
+                          CatRowSet *out_rows)
+{
+    const CatIndexDef *d = &cat_index_defs[index];
+    ASSERT(n_keys < d->n_keys && v->catalog->shapes[d->table].types[d->keys[d->n_keys - 1] - 1].oid == OID_OID);
+    return search(cx, v, index, keys, n_keys, &(RowList){.ending_in = &last}, out_rows);
 }
 
 STATUS cat_find_one(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRow *out_row)
@@ -494,6 +602,10 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
     if (told != ST_OK) {
         return told;
     }
+    if (no == CAT_pg_authid || no == CAT_pg_auth_members || no == CAT_rdb_membership) {
+        const CatKey memberships = memberships_key();
+        TRY(cat_changed(cx, v, &memberships));
+    }
     if (no == CAT_pg_proc || no == CAT_pg_operator || no == CAT_pg_cast) {
         return routine_note_change(cx, v, no, values);
     }
@@ -524,7 +636,9 @@ STATUS cat_insert(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
         txn_next_command(v->txn);
         txn_fresh_end(v->txn, fresh);
     }
-    return st == ST_OK && v->creating_extension != 0 ? members_note_insert(cx, v, no, values) : st;
+    TRY(st);
+    TRY(shared_depend_follow(cx, v, no, NULL, values));
+    return v->creating_extension != 0 ? members_note_insert(cx, v, no, values) : ST_OK;
 }
 
 static STATUS row_result(Ctx *cx, TxnRowResult r)
@@ -606,7 +720,9 @@ STATUS cat_update(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const H
         txn_next_command(v->txn);
         txn_fresh_end(v->txn, fresh);
     }
-    return st == ST_OK && v->creating_extension != 0 ? members_note_update(cx, v, no, row->values, values) : st;
+    TRY(st);
+    TRY(shared_depend_follow(cx, v, no, row->values, values));
+    return v->creating_extension != 0 ? members_note_update(cx, v, no, row->values, values) : ST_OK;
 }
 
 STATUS cat_set(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const CatSet *sets, unsigned n)
@@ -658,7 +774,7 @@ STATUS cat_delete(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row)
             st = row_result(cx, r);
         }
     }
-    return st;
+    return st == ST_OK ? shared_depend_follow(cx, v, no, row->values, NULL) : st;
 }
 
 STATUS delete_where(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys)

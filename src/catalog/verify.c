@@ -13,9 +13,13 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/define/template.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/method.h"
+#include "catalog/other_database.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/salvage/salvage_int.h"
+#include "catalog/shard/seed/seed.h"
 #include "storage/object/unlogged.h"
 #include "txn/prepared/prepared_rows.h"
 
@@ -536,6 +540,39 @@ Status catalog_check_relation(Ctx *cx, Catalog *c, Oid database, Oid relid, Cata
     return st;
 }
 
+static Status check_dependencies_here(void *check, Ctx *cx, CatView *v)
+{
+    CatObject database = {.name = "(shared)"};
+    bool agrees;
+    TRY(shared_depend_agrees(cx, v, &agrees));
+    if (!agrees) {
+        if (v->database != 0) {
+            TRY(catalog_object(cx, v, CAT_DATABASE, v->database, &database));
+        }
+        problem(check, "database \"%s\": pg_shdepend does not agree with the owners and privileges of the objects",
+                database.name);
+    }
+    return ST_OK;
+}
+
+static Status check_shared_dependencies(Ctx *cx, CatView *v, CatalogCheck *check)
+{
+    Oid *databases = NULL;
+    uint32_t n = 0;
+    bool is_complete;
+    TRY(shared_depend_is_complete(cx, v, &is_complete));
+    if (!is_complete) {
+        return ST_OK;
+    }
+    TRY(catalog_database_oids(cx, v, &databases, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        bool is_deferred = false;
+        TRY(catalog_is_deferred(cx, v, databases[i], &is_deferred));
+        TRY(is_deferred ? ST_OK : catalog_in_database(cx, v, databases[i], check_dependencies_here, check));
+    }
+    return catalog_in_database(cx, v, 0, check_dependencies_here, check);
+}
+
 static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doubt, CatalogCheck *check)
 {
     CatView v;
@@ -550,6 +587,9 @@ static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doub
         st = check_or_report(cx, c, &v, &names.v[i], in_doubt, check);
     }
     txn_fresh_end(v.txn, fresh);
+    if (st == ST_OK && check->problems == 0) { /* Damage would only be reported again. */
+        st = check_shared_dependencies(cx, &v, check);
+    }
     VEC_DONE(&names);
     return internal_end(cx, &v, st);
 }

@@ -509,7 +509,7 @@ static Status drop_one(Drop *p, const Doomed *x)
         return catalog_drop_type(d->cx, d->v, x->object.oid);
     case CLASS_NAMESPACE:
         TRY(ddl_drop_comment(d, CLASS_NAMESPACE, x->object.oid));
-        TRY(default_acl_forget(d, x->object.oid, 0));
+        TRY(default_acl_forget_schema(d, x->object.oid));
         return catalog_drop_schema(d->cx, d->v, x->object.oid);
     default:
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "dropping an object of class %u is not supported",

@@ -347,7 +347,6 @@ STATUS ddl_create_enum(Ddl *d, const AstCreateEnumStmt *stmt);
 STATUS ddl_create_composite(Ddl *d, const AstCompositeTypeStmt *stmt);
 STATUS ddl_alter_enum(Ddl *d, const AstAlterEnumStmt *stmt);
 STATUS ddl_type_named(Ddl *d, const AstNames *names, CatObject *out); /* 42704, 3F000 */
-bool ddl_is_whole_type(const HeapValue *row); /* of pg_type: no table's row type, and not that of another's arrays */
 STATUS ddl_keep_type(Ddl *d, Oid type);       /* against its being dropped; 42704 if it has been, 42501 without USAGE */
 STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type);     /* kept, and noted: the object's text names it */
 STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... locked, to be changed */
@@ -415,12 +414,10 @@ STATUS ddl_alter_default_privileges(Ddl *d, const AstAlterDefaultPrivilegesStmt 
 /* Gives a new table ('r') or sequence ('S') of the current role the ACL that it begins with. */
 STATUS default_acl_of_relation(Ddl *d, char kind, Oid relation, Oid schema);
 STATUS default_acl_of_type(Ddl *d, Oid type, Oid schema);
-STATUS default_acl_of_routine(Ddl *d, Oid schema, HeapValue *out_acl);
+STATUS default_acl_of_routine(Ddl *d, Oid owner, Oid schema, HeapValue *out_acl);
 STATUS default_acl_of_schema(Ddl *d, Oid schema, Oid owner);
-/* With a schema that is dropped, or (DROP OWNED) with a role: what it set, and what others set for it. 0 = any. */
-STATUS default_acl_forget(Ddl *d, Oid schema, Oid role);
-/* Appends, each in a line, what of them keeps the role from being dropped. */
-STATUS default_acl_mentions(Ddl *d, Oid role, StrBuf *sb, uint32_t *io_n);
+/* Deletes the default privileges in a schema that is dropped. */
+STATUS default_acl_forget_schema(Ddl *d, Oid schema);
 
 /* role_owned.c */
 STATUS ddl_drop_owned(Ddl *d, const AstDropOwnedStmt *stmt);

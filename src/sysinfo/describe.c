@@ -84,6 +84,10 @@ static const Wording wordings[] = {
     {CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, -1, "event trigger"},
     {CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, -1, "publication"},
     {CAT_pg_subscription, pg_subscription_oid_index, pg_subscription_subname, -1, "subscription"},
+    {CAT_pg_parameter_acl, pg_parameter_acl_oid_index, pg_parameter_acl_parname, -1, "parameter"},
+    {CAT_pg_foreign_data_wrapper, pg_foreign_data_wrapper_oid_index, pg_foreign_data_wrapper_fdwname, -1,
+     "foreign-data wrapper"},
+    {CAT_pg_foreign_server, pg_foreign_server_oid_index, pg_foreign_server_srvname, -1, "server"},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, "collation"},
     {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_conname, pg_conversion_connamespace, "conversion"},
     {CAT_pg_statistic_ext, pg_statistic_ext_oid_index, pg_statistic_ext_stxname, pg_statistic_ext_stxnamespace,
@@ -226,6 +230,35 @@ static Status describe_of_method(SysRow *r, const char *word, CatIndexNo by_oid,
     return ST_OK;
 }
 
+static const char *kinds_in_words(char object_type)
+{
+    switch (object_type) {
+    case 'r': return "relations";
+    case 'S': return "sequences";
+    case 'f': return "functions";
+    case 'T': return "types";
+    default: return "schemas";
+    }
+}
+
+static Status describe_default_privileges(SysRow *r, Oid oid)
+{
+    CatObject role, schema;
+    CatRow row;
+    TRY(sys_find(r, pg_default_acl_oid_index, oid, &row));
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    TRY(catalog_object(r->cx, r->view, CAT_ROLE, cat_get_oid(&row.values[pg_default_acl_defaclrole]), &role));
+    TRY(catalog_object(r->cx, r->view, CAT_SCHEMA, cat_get_oid(&row.values[pg_default_acl_defaclnamespace]), &schema));
+    strbuf_printf(&r->text, "default privileges on new %s belonging to role %s",
+                  kinds_in_words((char)row.values[pg_default_acl_defaclobjtype].u8), role.name);
+    if (schema.oid != 0) {
+        strbuf_printf(&r->text, " in schema %s", schema.name);
+    }
+    return ST_OK;
+}
+
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub);
 
 /* The rows of pg_publication_rel and pg_publication_namespace begin alike. */
@@ -256,6 +289,7 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
     case CAT_pg_type: strbuf_puts(&r->text, "type "); return sys_put_type(r, oid, &r->text);
     case CAT_pg_largeobject: strbuf_printf(&r->text, "large object %u", oid); return ST_OK;
     case CAT_pg_constraint: return describe_constraint(r, oid);
+    case CAT_pg_default_acl: return describe_default_privileges(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);
     case CAT_pg_rewrite:
         return describe_part(r, "rule", pg_rewrite_oid_index, pg_rewrite_rulename, pg_rewrite_ev_class, oid);

@@ -4,6 +4,7 @@
  * It does when no schema before the object's in the search path has one of the same name (and, for functions and operators, of the
  * same arguments). The unique index over names says so: its key with another schema in it.
  */
+#include "catalog/find_rows.h"
 #include "catalog/newer_names.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -23,12 +24,11 @@ static bool gives_way(const Named *n, const CatRow *row)
 static Status same_without_arguments(SysRow *r, const Named *n, const CatRow *row, Oid schema, bool *out_found)
 {
     CatRowSet set;
-    TRY(cat_find(r->cx, r->view, n->by_name, &row->values[pg_proc_proname], 1, &set));
+    TRY(cat_find_named(r->cx, r->view, n->by_name, cat_get_str(&row->values[pg_proc_proname]), schema, &set));
     *out_found = false;
     for (uint32_t i = 0; i < set.n; i++) {
         const CatRow *other = &set.rows[i];
-        *out_found |= other->values[pg_proc_pronargs].u16 == 0 && cat_get_oid(&other->values[n->schema]) == schema &&
-                      !gives_way(n, other);
+        *out_found |= other->values[pg_proc_pronargs].u16 == 0 && !gives_way(n, other);
     }
     return ST_OK;
 }

@@ -264,6 +264,14 @@ TRIALS = {
            INSERT INTO {0}.report SELECT i, jsonb_build_object('a', i) FROM generate_series(1, 20) i""",
         "SELECT count(key) = 20 FROM (SELECT (jsonb_each(body)).* FROM {0}.report) fields",
         "SELECT (jsonb_each('7')).* FROM {0}.report WHERE id < 0", None),
+    "SHARED_DEPENDENCIES": Trial(  # the role cannot be dropped, and has its row once the format is active
+        """CREATE ROLE reader_{0}; CREATE TABLE {0}.brochure (id int) {1}; GRANT SELECT ON {0}.brochure TO reader_{0};
+           CREATE ROLE gone_{0}; GRANT SELECT ON {0}.brochure TO gone_{0};
+           DROP OWNED BY gone_{0}; DROP ROLE gone_{0}""",
+        """DO $$ BEGIN DROP ROLE reader_{0}; RAISE 'dropped'; EXCEPTION WHEN dependent_objects_still_exist THEN END $$;
+           SELECT count(*) = (rustdb_format_version() >= 7)::int
+           FROM pg_shdepend WHERE objid = '{0}.brochure'::regclass""",
+        "GRANT INSERT ON {0}.brochure TO reader_{0}", None),
     "SYSTEM_ROW_TYPES": Trial(
         """CREATE FUNCTION {0}.first_schema() RETURNS name LANGUAGE plpgsql AS
            'DECLARE n pg_namespace; BEGIN SELECT * INTO n FROM pg_namespace ORDER BY oid; RETURN n.nspname; END'""",

@@ -7,6 +7,7 @@
  */
 #include "base/rng.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
 #include "unit/session/sql_fixture.h"
@@ -157,7 +158,7 @@ static Status age_row(void *arg, Ctx *cx, const CatRow *row)
 {
     const Scan *s = arg;
     const Oid oid = cat_get_oid(&row->values[s->table == CAT_pg_depend || s->table == CAT_pg_auth_members]);
-    if (s->table == CAT_sql_parts || s->table == CAT_pg_trigger ||
+    if (s->table == CAT_sql_parts || s->table == CAT_pg_trigger || s->table == CAT_pg_shdepend ||
         (cat_table_defs[s->table].schema == OID_PG_CATALOG && is_added_later(s->table, oid))) {
         return cat_delete(cx, s->v, s->table, row);
     }
@@ -174,6 +175,9 @@ static void age_database(Sql *q, CatView *v, void *arg)
 {
     (void)arg;
     scan_tables(q, &(Scan){.v = v}, age_row);
+    HeapValue complete[CAT_COLUMNS_MAX];
+    shared_depend_complete_row(complete);
+    OK(q, delete_where(&q->cx, v, rdb_counter_id_index, complete, 1));
     /* One table of each database is missing too, as a private one would be that a release adds. */
     const CatTableNo missing = v->database == 0 ? CAT_rdb_upgrade : CAT_pg_transform;
     const CatSpan indexes = v->catalog->indexes[missing];
@@ -267,11 +271,23 @@ static void assert_sound(Sql *q)
     assert_int_equal(check.problems, 0);
 }
 
+static bool has_all_shared_dependencies(Sql *q)
+{
+    CatView v;
+    bool is_complete = false;
+    OK(q, internal_begin(&q->cx, q->engine->catalog, 0, &v));
+    OK(q, internal_end(&q->cx, &v, shared_depend_is_complete(&q->cx, &v, &is_complete)));
+    return is_complete;
+}
+
 static void assert_upgraded(Sql *q, const Old *old)
 {
     assert_int_equal(hash_catalogs(q), old->catalogs);
     SQL(q, "SELECT format, reached_at IS NULL FROM rustdb_upgrades WHERE format <= 3", "2|t\n3|f\nSELECT 2\n");
+    assert_false(has_all_shared_dependencies(q));
     run(q, "COMMIT PREPARED 'waits'");
+    assert_true(has_all_shared_dependencies(q));
+    SQL(q, "SELECT count(*) FROM pg_shdepend WHERE refobjid = 'reader'::regrole", "3\nSELECT 1\n");
     SQL(q, "SELECT sum(a), has_table_privilege('reader', 'pg_shadow', 'SELECT'), (SELECT count(*) FROM born) FROM t",
         "3|t|0\nSELECT 1\n");
     assert_sound(q);
@@ -293,6 +309,22 @@ static void an_upgrade_restores_the_builtins_and_runs_once(void **state)
     start(&q, &lines);
     assert_null(strstr(lines.text, "upgrad"));
     sql_close(&q);
+}
+
+static void the_check_finds_a_missing_shared_dependency(void **state)
+{
+    Sql q;
+    CatView v;
+    CatalogCheck check = {.report = report};
+    prepare_copy(&q, &((Old *)*state)->q);
+    start(&q, NULL);
+    assert_upgraded(&q, *state);
+    OK(&q, internal_begin(&q.cx, q.engine->catalog, 0, &v));
+    OK(&q, internal_end(&q.cx, &v, shared_depend_forget(&q.cx, &v, OID_POSTGRES_DB)));
+    OK(&q, engine_check(q.engine, &check, &q.err));
+    assert_int_equal(check.problems, 1);
+    kill_engine(&q);
+    sql_done(&q);
 }
 
 /* Whatever a cut leaves, either the old program's files are all as they were, or the version is raised. */
@@ -509,6 +541,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_upgrade_restores_the_builtins_and_runs_once),
+        cmocka_unit_test(the_check_finds_a_missing_shared_dependency),
         cmocka_unit_test(a_prepared_transaction_on_a_changed_row_postpones_its_database),
         cmocka_unit_test(a_users_relation_keeps_its_name),
         cmocka_unit_test(foreign_keys_get_their_triggers),

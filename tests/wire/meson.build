@@ -55,6 +55,7 @@ wire_scripts = [
   'test_locales',
   'test_regex',
   'test_templates',
+  'test_tenants',
   'test_locks',
   'test_partitions',
   'test_log',

@@ -241,6 +241,35 @@ def an_upgrade_keeps_the_defaults_of_its_release():
                     wait_until(lambda c=connection, level=level: rows(c, KEPT)[0][0] == level, change)
 
 
+def shared_dependencies(connection):
+    return sorted(rows(connection, """SELECT refobjid::regrole, deptype, pg_describe_object(classid, objid, objsubid)
+        FROM pg_shdepend WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"""))
+
+
+def an_upgrade_fills_pg_shdepend():
+    """The check compares all rows with the catalogs. The server is killed once, and transactions are prepared."""
+    for release in FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6:
+        with unpacked("killed", release=release) as folder:
+            (folder / "killed").rename(folder / "data")
+            with Server(PROGRAM, "--set", "archive_directory=", data=folder, locale=None) as server:
+                server.kill()
+                connection = server.start().connect()
+                connection.query("CREATE ROLE newcomer; CREATE TABLE newcomers (); GRANT ALL ON newcomers TO newcomer")
+                assert sqlstate(connection, "DROP ROLE newcomer") == "2BP01"
+                for gid, database in rows(connection, "SELECT gid, database FROM pg_prepared_xacts"):
+                    server.connect(database=database).query(f"COMMIT PREPARED '{gid}'")
+                connection.query("DROP OWNED BY newcomer; DROP ROLE newcomer")
+                listed = shared_dependencies(connection)
+                for role, table in rows(connection, """SELECT relowner::regrole, oid::regclass FROM pg_class
+                                                       WHERE relowner >= 16384 AND relkind = 'r'"""):
+                    assert [role, "o", f"table {table}"] in listed, (release, listed)
+                for role in {row[0] for row in listed}:
+                    assert sqlstate(connection, f"DROP ROLE {role}") == "2BP01"
+                print(f"# {release.name}: {len(listed)} rows")
+                assert server.stop() == 0, server.log()
+                run(PROGRAM, "check", server.data)
+
+
 def passes_its_own_check(release):
     with stored_ports(release):
         done = subprocess.run([sys.executable, release / "check.py", PROGRAM], capture_output=True, text=True,
@@ -274,6 +303,6 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
-        an_upgrade_keeps_the_defaults_of_its_release,
+        an_upgrade_keeps_the_defaults_of_its_release, an_upgrade_fills_pg_shdepend,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)

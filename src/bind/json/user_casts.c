@@ -87,7 +87,7 @@ static Status apply_cast(Binder *b, const CastRow *cast, const Expr **io)
 static Status is_used(Binder *b, const CastRow *cast, bool *out_is)
 {
     CatObject type = {0};
-    const bool may_be = cast->target == OID_JSON && cast->method == 'f' && cast->source >= OID_FIRST_NORMAL;
+    const bool may_be = cast->method == 'f' && cast->source >= OID_FIRST_NORMAL;
     TRY(may_be ? catalog_object(b->cx, b->c.view, CAT_TYPE, cast->source, &type) : ST_OK);
     *out_is = type.oid != 0 && type.kind != 'd' && type.kind != 'c' && type.element == 0;
     return ST_OK;
@@ -102,12 +102,18 @@ Status json_cast_parts(Binder *b, const Expr **io)
         !feature_is_active(b->c.view->catalog, FEATURE_NESTED_JSON_CASTS)) {
         return ST_OK;
     }
-    TRY(routine_load_casts(b));
-    for (uint32_t i = 0; i < b->n_casts; i++) {
+    const CastRow *casts = NULL;
+    uint32_t n_casts = 0;
+    TRY(catalog_casts_to(b->cx, b->c.view, OID_JSON, &casts, &n_casts));
+    for (uint32_t i = 0; i < n_casts; i++) {
         bool is_candidate = false, applies = false;
-        TRY(is_used(b, &b->casts[i], &is_candidate));
-        TRY(is_candidate ? may_hold(b, value, b->casts[i].source, &applies) : ST_OK);
-        TRY(applies ? apply_cast(b, &b->casts[i], io) : ST_OK);
+        TRY(is_used(b, &casts[i], &is_candidate));
+        if (is_candidate) {
+            TRY(may_hold(b, value, casts[i].source, &applies));
+        }
+        if (applies) {
+            TRY(apply_cast(b, &casts[i], io));
+        }
     }
     return ST_OK;
 }

@@ -40,8 +40,6 @@ static uint32_t place_of(const CatView *v, Oid schema)
     return PLACE_NOWHERE;
 }
 
-enum { ANY_SCHEMA = UINT32_MAX };
-
 /* Keeps those in `schema`, or with 0 those on the search path. In ANY_SCHEMA an extension's operator hides a user's. */
 static Status keep_visible(const Coercer *c, const CatCandidates *all, Oid schema, Visible *io)
 {
@@ -99,6 +97,20 @@ static Status check_bare_name(Binder *b, Str name, const CatCandidates *all)
     return bare.schema != 0 ? catalog_check_bare_name(b->cx, b->c.view, &bare) : ST_OK;
 }
 
+/* Finds the functions or operators of a name in a schema that a statement names, and checks that it may use the schema. */
+static Status find_qualified(Binder *b, Str schema, Str name, bool is_operator, Oid *out_schema, CatCandidates *out)
+{
+    CatView *v = b->c.view;
+    CatObject named;
+    *out = (CatCandidates){0};
+    TRY(catalog_object_named(b->cx, v, CAT_SCHEMA, 0, schema, &named));
+    if (named.oid != 0) {
+        TRY(is_operator ? catalog_operators_named(b->cx, v, named.oid, name, out)
+                        : catalog_routines_named(b->cx, v, named.oid, name, out));
+    }
+    return restore_schema_of_call(b, schema, out, out_schema);
+}
+
 Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out)
 {
     const Coercer *c = &b->c;
@@ -118,11 +130,11 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
     if (c->view == NULL || (schema.p == NULL && (stored || b->stored > 0))) {
         return ST_OK;
     }
-    TRY(catalog_routines_named(b->cx, c->view, last, &all));
+    TRY(schema.p != NULL && !in_catalog ? find_qualified(b, schema, last, false, &in, &all)
+                                        : catalog_routines_named(b->cx, c->view, in, last, &all));
     if (schema.p == NULL) {
         TRY(check_bare_name(b, last, &all));
     }
-    TRY(schema.p != NULL && !in_catalog ? restore_schema_of_call(b, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }
 
@@ -215,20 +227,13 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
         TRY(is_text_of_dump(b, &is_bare_in_dump));
         in = is_bare_in_dump ? ANY_SCHEMA : 0;
     }
-    TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
+    TRY(schema.p != NULL && in == 0 ? find_qualified(c->param_arg, schema, str_from(name), true, &in, &all)
+                                    : catalog_operators_named(c->b.cx, c->view, in, str_from(name), &all));
     TRY(in == ANY_SCHEMA ? keep_trusted(c, !is_bare_in_rule && !is_bare_in_dump, &all) : ST_OK);
-    TRY(schema.p != NULL && in == 0 ? restore_schema_of_call(c->param_arg, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }
 
 /* ---- casts ---- */
-
-static int by_types(const void *key, const void *item)
-{
-    const CastRow *a = key, *b = item;
-    return a->source != b->source ? (a->source > b->source) - (a->source < b->source)
-                                  : (a->target > b->target) - (a->target < b->target);
-}
 
 /* As in PostgreSQL, a domain has the casts of its base type. */
 static Status cast_type(const Coercer *c, const ValueType *t, Oid *out_type)
@@ -237,7 +242,7 @@ static Status cast_type(const Coercer *c, const ValueType *t, Oid *out_type)
     return type_is_composite_or_array(t) ? catalog_below_domains(c->b.cx, c->view, t->domain, out_type) : ST_OK;
 }
 
-Status routine_load_casts(Binder *b)
+static Status load_casts(Binder *b)
 {
     TRY(b->knows_casts ? ST_OK : catalog_casts(b->cx, b->c.view, &b->casts, &b->n_casts));
     b->knows_casts = true;
@@ -254,9 +259,12 @@ Status routine_find_cast(const Coercer *c, const ValueType *from, const ValueTyp
     if (c->view == NULL || key.source == key.target || key.source == OID_UNKNOWN) {
         return ST_OK;
     }
-    TRY(routine_load_casts(b));
-    *out_cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
-    return ST_OK;
+    TRY(load_casts(b));
+    if (b->casts != NULL) {
+        *out_cast = bsearch(&key, b->casts, b->n_casts, sizeof key, cast_order);
+        return ST_OK;
+    }
+    return b->n_casts > 0 ? catalog_cast(b->cx, c->view, key.source, key.target, out_cast) : ST_OK;
 }
 
 Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,

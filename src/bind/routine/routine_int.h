@@ -11,8 +11,6 @@
 
 /* Collects the user-defined functions that the name of a call may refer to. */
 STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
-/* Fills b->casts, once. The binder must have a view of the catalog. */
-STATUS routine_load_casts(Binder *b);
 
 /* Finds the user-defined cast between two types, of any context and age. *out_cast is NULL if there is none. */
 STATUS routine_find_cast(const Coercer *c, const ValueType *from, const ValueType *to, const CastRow **out_cast);

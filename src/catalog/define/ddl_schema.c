@@ -6,6 +6,7 @@
 #include "catalog/database_copy.h"
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/oids.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/shard/oid_tape.h"
 #include "txn/losers/losers.h"
 #include "txn/objects.h"
@@ -98,28 +99,15 @@ STATUS catalog_create_role(Ctx *cx, CatView *v, const CatRoleNew *role, Oid *out
     return st == ST_OK ? cat_insert(cx, v, CAT_rdb_role, created) : st;
 }
 
-typedef struct Owned {
-    Oid role;
-    bool found;
-    unsigned column;
-} Owned;
-
-static Status look_for_owner(void *arg, Ctx *cx, const CatRow *row)
+static Status refuse_dependent(void *role, Ctx *cx, const SharedDependency *dependency)
 {
-    Owned *o = arg;
-    (void)cx;
-    o->found = o->found || cat_get_oid(&row->values[o->column]) == o->role;
-    return ST_OK;
+    (void)dependency;
+    return err_set(cx->err, ST_DEPENDENT_OBJECTS_STILL_EXIST,
+                   "role \"%s\" cannot be dropped because some objects depend on it", ((const CatObject *)role)->name);
 }
 
 STATUS catalog_drop_role(Ctx *cx, CatView *v, Oid oid)
 {
-    static const struct {
-        CatTableNo table;
-        unsigned column;
-    } owned[] = {{CAT_pg_database, pg_database_datdba},
-                 {CAT_pg_namespace, pg_namespace_nspowner},
-                 {CAT_pg_class, pg_class_relowner}};
     CatObject o;
     HeapValue key = cat_oid(oid);
     Status st = catalog_object(cx, v, CAT_ROLE, oid, &o);
@@ -130,15 +118,9 @@ STATUS catalog_drop_role(Ctx *cx, CatView *v, Oid oid)
         st = err_set(cx->err, ST_DEPENDENT_OBJECTS_STILL_EXIST,
                      "cannot drop role %s because it is required by the database system", o.name);
     }
-    for (unsigned i = 0; st == ST_OK && i < ARRAY_LEN(owned); i++) {
-        Owned look = {.role = oid, .column = owned[i].column};
-        st = cat_scan(cx, v, owned[i].table, look_for_owner, &look);
-        if (st == ST_OK && look.found) {
-            st = err_set(cx->err, ST_DEPENDENT_OBJECTS_STILL_EXIST,
-                         "role \"%s\" cannot be dropped because some objects depend on it", o.name);
-        }
-    }
-    st = st == ST_OK ? delete_where(cx, v, rdb_role_role_index, &key, 1) : st;
+    TRY(st);
+    TRY(shared_depend_each(cx, v, oid, false, refuse_dependent, &o));
+    st = delete_where(cx, v, rdb_role_role_index, &key, 1);
     st = st == ST_OK ? delete_where(cx, v, rdb_allowed_role_index, &key, 1) : st;
     st = st == ST_OK ? delete_where(cx, v, rdb_key_grant_role_index, &key, 1) : st;
     return st == ST_OK ? delete_where(cx, v, pg_authid_oid_index, &key, 1) : st;
@@ -196,6 +178,7 @@ STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)
         return err_set(cx->err, ST_WRONG_OBJECT_TYPE, "cannot drop a template database");
     }
     TRY(txn_wait_losers(cx, v->catalog->ts));
+    TRY(shared_depend_forget(cx, v, oid));
     Status st = cat_find(cx, v, rdb_storage_relation_index, &key, 1, &set);
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
         const HeapValue *r = set.rows[i].values;

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/find_rows.h"
 #include "catalog/newer_names.h"
 #include "catalog/objects/libraries.h"
 
@@ -227,8 +228,7 @@ static Oid in_schema(const CatRowSet *named, Oid schema)
 static Status find_named(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid)
 {
     CatRowSet named;
-    const HeapValue key = cat_str(name);
-    TRY(cat_find(cx, v, pg_collation_name_enc_nsp_index, &key, 1, &named));
+    TRY(cat_find_named(cx, v, pg_collation_name_enc_nsp_index, name, schema, &named));
     *out_oid = schema != 0 ? in_schema(&named, schema) : 0;
     for (unsigned i = 0; schema == 0 && (*out_oid == 0 || builtin_gives_way(*out_oid)) && i < v->n_path; i++) {
         const Oid found = v->path[i] != v->temp ? in_schema(&named, v->path[i]) : 0;

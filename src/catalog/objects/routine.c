@@ -2,13 +2,18 @@
  * catalog/objects/routine.c: users' functions, operators and casts from the rows of their catalogs (routine.h).
  *
  * A cache entry has the rows of one name, copied into its arena. They become UserFns only for whoever asks, so that an
- * entry depends on nothing but its own rows.
+ * entry depends on nothing but its own rows. If a name has many rows, as when each tenant's schema has the same
+ * functions, its entry is *split*: it has none, and each schema's rows are a derived entry (K7 in cache.c).
  */
 #include "catalog/objects/routine.h"
 
+#include <stdlib.h>
+
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/find_rows.h"
 #include "catalog/objects/values.h"
+#include "catalog/partition/referencing.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "types/extensions/extension.h"
@@ -210,6 +215,19 @@ Status catalog_routine(Ctx *cx, CatView *v, Oid oid, const FnRow **out_fn)
     return row.values != NULL ? function_of_row(cx, v, row.values, out_fn) : ST_OK;
 }
 
+/* An empty oidvector has two stored forms, so it makes no key. */
+Status catalog_routine_rows(Ctx *cx, CatView *v, Oid schema, Str name, const Oid *types, uint32_t n,
+                            CatRowSet *out_rows)
+{
+    const bool has_types = types != NULL && n > 0;
+    HeapValue key[2] = {cat_str(name)};
+    if (has_types) {
+        TRY(catalog_array_value(cx, OID_OID, 0, types, n, &key[1]));
+    }
+    return cat_find_ending_in(cx, v, pg_proc_proname_args_nsp_index, key, 1U + has_types, cat_schemas(v, &schema),
+                              out_rows);
+}
+
 Status catalog_may_execute(Ctx *cx, CatView *v, const HeapValue *row)
 {
     const CatSecured object = {'f', cat_get_oid(&row[pg_proc_oid]), cat_get_oid(&row[pg_proc_proowner]),
@@ -307,98 +325,192 @@ static Status is_restricted(Ctx *cx, CatView *v, Oid function, bool *out_is)
     return ST_OK;
 }
 
-/* It also keeps the rows that catalog_altered_builtin gives. */
-static Status keep_user_rows(Ctx *cx, CatView *v, CatTableNo table, CatEntry *e)
+static CatIndexNo name_index(CatTableNo table)
 {
-    const HeapValue name = cat_str((Str){e->name, e->name_len});
-    const CatIndexNo index = table == CAT_pg_proc       ? pg_proc_proname_args_nsp_index
-                             : table == CAT_pg_operator ? pg_operator_oprname_l_r_n_index
-                                                        : pg_cast_source_target_index;
-    CatRowSet all;
-    TRY(cat_find(cx, v, index, &name, table != CAT_pg_cast, &all));
-    for (uint32_t i = 0; i < all.n; i++) {
-        const Oid oid = cat_get_oid(&all.rows[i].values[0]);
+    return table == CAT_pg_proc ? pg_proc_proname_args_nsp_index : pg_operator_oprname_l_r_n_index;
+}
+
+static Oid schema_of(CatTableNo table, const HeapValue *row)
+{
+    return cat_get_oid(&row[table == CAT_pg_proc ? pg_proc_pronamespace : pg_operator_oprnamespace]);
+}
+
+/* Copies the rows of users' objects into the entry, and those that catalog_altered_builtin gives. */
+static Status keep_user_rows(Ctx *cx, CatView *v, CatTableNo table, const CatRowSet *all, CatEntry *e)
+{
+    for (uint32_t i = 0; i < all->n; i++) {
+        HeapValue *row = all->rows[i].values;
+        const Oid oid = cat_get_oid(&row[0]);
         bool is_skipped = oid < OID_FIRST_NORMAL;
-        if (is_skipped && table == CAT_pg_proc && all.rows[i].values[pg_proc_proacl].state == HEAP_PRESENT) {
+        if (is_skipped && table == CAT_pg_proc && row[pg_proc_proacl].state == HEAP_PRESENT) {
             TRY(is_restricted(cx, v, oid, &is_skipped));
         }
         if (is_skipped) {
             continue;
         }
-        e->rows.rows = e->rows.rows != NULL ? e->rows.rows : ARENA_ARRAY(&e->arena, CatRow, all.n - i);
+        e->rows.rows = e->rows.rows != NULL ? e->rows.rows : ARENA_ARRAY(&e->arena, CatRow, all->n - i);
         if (e->rows.rows == NULL) {
-            return ctx_nomem(cx, all.n * sizeof *all.rows);
+            return ctx_nomem(cx, all->n * sizeof *all->rows);
         }
         if (table == CAT_pg_proc) { /* bodies can be long, and calls are bound without them */
-            HeapValue *row = all.rows[i].values;
             const Oid language = cat_get_oid(&row[pg_proc_prolang]);
             row[pg_proc_prosrc] = language <= OID_LANGUAGE_C ? row[pg_proc_prosrc] : heap_null();
             row[pg_proc_prosqlbody] = heap_null();
         }
-        TRY(copy_row(cx, &v->catalog->shapes[table], v->catalog->columns[table].n, all.rows[i].values, &e->arena,
+        TRY(copy_row(cx, &v->catalog->shapes[table], v->catalog->columns[table].n, row, &e->arena,
                      &e->rows.rows[e->rows.n++]));
     }
     return ST_OK;
 }
 
-static Status load_user_rows(Ctx *cx, CatView *v, CatEntry *e)
+static Status read_rows(Ctx *cx, CatView *v, CatTableNo table, Oid schema, CatEntry *e)
 {
+    const Str name = {e->name, e->name_len};
+    const HeapValue key = cat_str(name);
     const ArenaMark mark = arena_mark(cx->arena);
-    const Status st = keep_user_rows(cx, v, cat_table_number(e->oid), e);
+    CatRowSet all;
+    TRY(schema == ANY_SCHEMA ? cat_find(cx, v, name_index(table), &key, 1, &all)
+                             : cat_find_named(cx, v, name_index(table), name, schema, &all));
+    TRY(keep_user_rows(cx, v, table, &all, e));
     arena_rewind(cx->arena, mark);
-    return st;
-}
-
-static Status candidates_of(Ctx *cx, CatView *v, CatTableNo table, const CatRowSet *rows, CatCandidates *out)
-{
-    CatCandidate *found = ARENA_ARRAY(cx->arena, CatCandidate, rows->n);
-    uint32_t n = 0;
-    if (found == NULL) {
-        return ctx_nomem(cx, rows->n * sizeof *found);
-    }
-    for (uint32_t i = 0; i < rows->n; i++) {
-        const HeapValue *row = rows->rows[i].values;
-        CatCandidate *c = &found[n];
-        c->schema = cat_get_oid(&row[table == CAT_pg_proc ? pg_proc_pronamespace : pg_operator_oprnamespace]);
-        TRY(table == CAT_pg_proc ? function_of_row(cx, v, row, &c->fn) : operator_of_row(cx, v, row, &c->oper));
-        n += (c->fn != NULL || c->oper != NULL) && cat_get_oid(&row[0]) >= OID_FIRST_NORMAL;
-    }
-    *out = (CatCandidates){found, n};
     return ST_OK;
 }
 
-static Status candidates_named(Ctx *cx, CatView *v, CatTableNo table, Str name, CatCandidates *out)
+/* Its address is CatEntry.content of a split entry. */
+static const char SPLIT;
+
+static Status load_name(Ctx *cx, CatView *v, CatEntry *e)
 {
-    const CatKey key = key_of(v, table, name);
+    enum { UNSPLIT_ROWS_MAX = 128 }; /* The built-in operators "=" are half as many. */
+    const CatTableNo table = cat_table_number(e->oid);
+    const HeapValue name = cat_str((Str){e->name, e->name_len});
+    uint64_t n = 0;
+    TRY(cat_count_entries(cx, v, name_index(table), &name, 1, &n));
+    if (n > UNSPLIT_ROWS_MAX) {
+        e->content = &SPLIT;
+        return ST_OK;
+    }
+    return n > 0 ? read_rows(cx, v, table, ANY_SCHEMA, e) : ST_OK;
+}
+
+static Status load_schema(Ctx *cx, CatView *v, CatEntry *e)
+{
+    return read_rows(cx, v, e->kind == ENTRY_SCHEMA_ROUTINES ? CAT_pg_proc : CAT_pg_operator, e->oid, e);
+}
+
+/* A search for the rows of one name in some schemas. */
+typedef struct Search {
+    CatTableNo table;
+    Str name;
+    CatOids schemas; /* may be the one ANY_SCHEMA */
+    Status (*visit)(Ctx *cx, CatView *v, struct Search *s, const HeapValue *row);
+    VEC(CatCandidate) candidates; /* of add_candidate */
+    Oid sought;                   /* of look_for_oid, which sets `is_found` */
+    bool is_found;
+} Search;
+
+static bool is_among(CatOids schemas, Oid schema)
+{
+    for (unsigned i = 0; i < schemas.n; i++) {
+        if (schemas.v[i] == schema || schemas.v[i] == ANY_SCHEMA) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Visits the entry's rows in the schemas of the search, and releases the entry. */
+static Status visit_entry(Ctx *cx, CatView *v, Search *s, CatEntry *e)
+{
+    Status st = ST_OK;
+    for (uint32_t i = 0; st == ST_OK && i < e->rows.n; i++) {
+        const HeapValue *row = e->rows.rows[i].values;
+        if (is_among(s->schemas, schema_of(s->table, row))) {
+            st = s->visit(cx, v, s, row);
+        }
+    }
+    cache_release(e);
+    return st;
+}
+
+static Status run_search(Ctx *cx, CatView *v, Search *s)
+{
+    const CatKey source = key_of(v, s->table, s->name);
     CatEntry *e = NULL;
+    TRY(cat_entry(cx, v, &source, load_name, &e));
+    if (e->content != &SPLIT) {
+        return visit_entry(cx, v, s, e);
+    }
+    cache_release(e);
+    for (unsigned i = 0; i < s->schemas.n; i++) {
+        const uint8_t kind = s->table == CAT_pg_proc ? ENTRY_SCHEMA_ROUTINES : ENTRY_SCHEMA_OPERATORS;
+        const CatKey key = {.kind = kind, .database = v->database, .oid = s->schemas.v[i], .name = s->name};
+        if (!is_among((CatOids){s->schemas.v, i}, key.oid)) { /* A search path may repeat a schema. */
+            TRY(cat_derived_entry(cx, v, &key, &source, load_schema, &e));
+            TRY(visit_entry(cx, v, s, e));
+        }
+    }
+    return ST_OK;
+}
+
+static Status add_candidate(Ctx *cx, CatView *v, Search *s, const HeapValue *row)
+{
+    CatCandidate c = {.schema = schema_of(s->table, row)};
+    if (cat_get_oid(&row[0]) < OID_FIRST_NORMAL) {
+        return ST_OK;
+    }
+    TRY(s->table == CAT_pg_proc ? function_of_row(cx, v, row, &c.fn) : operator_of_row(cx, v, row, &c.oper));
+    return (c.fn == NULL && c.oper == NULL) || VEC_PUSH(&s->candidates, c) ? ST_OK : ctx_nomem(cx, sizeof c);
+}
+
+static Status copy_candidates(Ctx *cx, const Search *s, CatCandidates *out)
+{
+    const size_t bytes = s->candidates.n * sizeof(CatCandidate);
+    const CatCandidate *copy = arena_copy(cx->arena, s->candidates.v, bytes);
+    if (copy == NULL) {
+        return ctx_nomem(cx, bytes);
+    }
+    *out = (CatCandidates){copy, (uint32_t)s->candidates.n};
+    return ST_OK;
+}
+
+static Status candidates_named(Ctx *cx, CatView *v, CatTableNo table, Oid schema, Str name, CatCandidates *out)
+{
+    Search s = {table, name, cat_schemas(v, &schema), add_candidate, .candidates = {.budget = cx->budget}};
     *out = (CatCandidates){0};
     if (name.len == 0 || name.len > CAT_NAME_MAX) {
         return ST_OK;
     }
-    TRY(cat_entry(cx, v, &key, load_user_rows, &e));
-    const Status st = e->rows.n > 0 ? candidates_of(cx, v, table, &e->rows, out) : ST_OK;
-    cache_release(e);
+    Status st = run_search(cx, v, &s);
+    if (st == ST_OK && s.candidates.n > 0) {
+        st = copy_candidates(cx, &s, out);
+    }
+    VEC_DONE(&s.candidates);
     return st;
 }
 
-Status catalog_routines_named(Ctx *cx, CatView *v, Str name, CatCandidates *out)
+Status catalog_routines_named(Ctx *cx, CatView *v, Oid schema, Str name, CatCandidates *out)
 {
-    return candidates_named(cx, v, CAT_pg_proc, name, out);
+    return candidates_named(cx, v, CAT_pg_proc, schema, name, out);
+}
+
+static Status look_for_oid(Ctx *cx, CatView *v, Search *s, const HeapValue *row)
+{
+    (void)cx;
+    (void)v;
+    s->is_found |= cat_get_oid(&row[0]) == s->sought;
+    return ST_OK;
 }
 
 Status catalog_altered_builtin(Ctx *cx, CatView *v, const FnRow *fn, CatRow *out_row)
 {
-    const CatKey key = key_of(v, CAT_pg_proc, str_from(fn->name));
+    /* The few functions of information_schema have names that no application repeats in its schemas. */
+    const Oid schema = fn->oid >= OID_INFORMATION_SCHEMA_MIN && fn->oid < OID_FIRST_OWN ? ANY_SCHEMA : OID_PG_CATALOG;
     const HeapValue oid = cat_oid(fn->oid);
-    CatEntry *e = NULL;
-    bool is_altered = false;
-    TRY(cat_entry(cx, v, &key, load_user_rows, &e));
-    for (uint32_t i = 0; i < e->rows.n; i++) {
-        is_altered |= cat_get_oid(&e->rows.rows[i].values[pg_proc_oid]) == fn->oid;
-    }
-    cache_release(e);
+    Search s = {CAT_pg_proc, str_from(fn->name), {&schema, 1}, look_for_oid, .sought = fn->oid};
+    TRY(run_search(cx, v, &s));
     *out_row = (CatRow){0};
-    return is_altered ? cat_find_one(cx, v, pg_proc_oid_index, &oid, 1, out_row) : ST_OK;
+    return s.is_found ? cat_find_one(cx, v, pg_proc_oid_index, &oid, 1, out_row) : ST_OK;
 }
 
 Status catalog_may_call_restricted(Ctx *cx, CatView *v, const FnRow *fn, Oid role, Oid entitled)
@@ -423,28 +535,110 @@ Status catalog_may_call_restricted(Ctx *cx, CatView *v, const FnRow *fn, Oid rol
                         : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", fn->name);
 }
 
-Status catalog_operators_named(Ctx *cx, CatView *v, Str name, CatCandidates *out)
+Status catalog_operators_named(Ctx *cx, CatView *v, Oid schema, Str name, CatCandidates *out)
 {
-    return candidates_named(cx, v, CAT_pg_operator, name, out);
+    return candidates_named(cx, v, CAT_pg_operator, schema, name, out);
+}
+
+/* ---- casts ---- */
+
+/* CatEntry.content of the entry of pg_cast. */
+typedef struct Casts {
+    uint32_t n;
+    CastRow v[]; /* by source and target */
+} Casts;
+
+static Status read_casts(Ctx *cx, CatView *v, CatEntry *e)
+{
+    CatRowSet all;
+    uint32_t n_of_users = 0;
+    TRY(cat_find(cx, v, pg_cast_source_target_index, NULL, 0, &all));
+    for (uint32_t i = 0; i < all.n; i++) {
+        n_of_users += cat_get_oid(&all.rows[i].values[pg_cast_oid]) >= OID_FIRST_NORMAL;
+    }
+    Casts *casts = arena_alloc(&e->arena, sizeof *casts + n_of_users * sizeof(CastRow));
+    if (casts == NULL) {
+        return ctx_nomem(cx, n_of_users * sizeof(CastRow));
+    }
+    casts->n = 0;
+    for (uint32_t i = 0; i < all.n; i++) {
+        const HeapValue *row = all.rows[i].values;
+        const CastRow cast = {cat_get_oid(&row[pg_cast_oid]),        cat_get_oid(&row[pg_cast_castsource]),
+                              cat_get_oid(&row[pg_cast_casttarget]), cat_get_oid(&row[pg_cast_castfunc]),
+                              (char)row[pg_cast_castcontext].u8,     (char)row[pg_cast_castmethod].u8};
+        if (cast.oid >= OID_FIRST_NORMAL &&
+            cast_find(cast.source, cast.target) == NULL) { /* not a built-in extension's */
+            casts->v[casts->n++] = cast;
+        }
+    }
+    e->content = casts;
+    return ST_OK;
+}
+
+static Status load_casts(Ctx *cx, CatView *v, CatEntry *e)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    const Status st = read_casts(cx, v, e);
+    arena_rewind(cx->arena, mark);
+    return st;
+}
+
+static Status open_casts(Ctx *cx, CatView *v, CatEntry **out_entry)
+{
+    const CatKey key = key_of(v, CAT_pg_cast, (Str){0});
+    return cat_entry(cx, v, &key, load_casts, out_entry);
 }
 
 Status catalog_casts(Ctx *cx, CatView *v, const CastRow **out_rows, uint32_t *out_n)
 {
-    const CatKey key = key_of(v, CAT_pg_cast, (Str){0});
+    enum { COPIED_MAX = 64 };
+    CatEntry *e = NULL;
+    TRY(open_casts(cx, v, &e));
+    const Casts *casts = e->content;
+    const bool is_copied = casts->n > 0 && casts->n <= COPIED_MAX;
+    *out_n = casts->n;
+    *out_rows = is_copied ? arena_copy(cx->arena, casts->v, casts->n * sizeof(CastRow)) : NULL;
+    cache_release(e);
+    return !is_copied || *out_rows != NULL ? ST_OK : ctx_nomem(cx, *out_n * sizeof(CastRow));
+}
+
+int cast_order(const void *left, const void *right)
+{
+    const CastRow *a = left, *b = right;
+    return a->source != b->source ? (a->source > b->source) - (a->source < b->source)
+                                  : (a->target > b->target) - (a->target < b->target);
+}
+
+Status catalog_cast(Ctx *cx, CatView *v, Oid source, Oid target, const CastRow **out_cast)
+{
+    const CastRow key = {.source = source, .target = target};
+    CatEntry *e = NULL;
+    TRY(open_casts(cx, v, &e));
+    const Casts *casts = e->content;
+    const CastRow *found = bsearch(&key, casts->v, casts->n, sizeof key, cast_order);
+    const bool exists = found != NULL;
+    *out_cast = exists ? arena_copy(cx->arena, found, sizeof *found) : NULL;
+    cache_release(e);
+    return !exists || *out_cast != NULL ? ST_OK : ctx_nomem(cx, sizeof key);
+}
+
+Status catalog_casts_to(Ctx *cx, CatView *v, Oid target, const CastRow **out_rows, uint32_t *out_n)
+{
     CatEntry *e = NULL;
     uint32_t n = 0;
-    TRY(cat_entry(cx, v, &key, load_user_rows, &e));
-    const uint32_t n_rows = e->rows.n;
-    CastRow *casts = n_rows > 0 ? ARENA_ARRAY(cx->arena, CastRow, n_rows) : NULL;
-    for (uint32_t i = 0; casts != NULL && i < n_rows; i++) {
-        const HeapValue *row = e->rows.rows[i].values;
-        casts[n] = (CastRow){cat_get_oid(&row[pg_cast_oid]),        cat_get_oid(&row[pg_cast_castsource]),
-                             cat_get_oid(&row[pg_cast_casttarget]), cat_get_oid(&row[pg_cast_castfunc]),
-                             (char)row[pg_cast_castcontext].u8,     (char)row[pg_cast_castmethod].u8};
-        n += cast_find(casts[n].source, casts[n].target) == NULL; /* not those of built-in extensions */
+    TRY(open_casts(cx, v, &e));
+    const Casts *casts = e->content;
+    for (uint32_t i = 0; i < casts->n; i++) {
+        n += casts->v[i].target == target;
+    }
+    CastRow *rows = n > 0 ? ARENA_ARRAY(cx->arena, CastRow, n) : NULL;
+    for (uint32_t i = 0, k = 0; rows != NULL && k < n; i++) {
+        if (casts->v[i].target == target) {
+            rows[k++] = casts->v[i];
+        }
     }
     cache_release(e);
-    *out_rows = casts;
+    *out_rows = rows;
     *out_n = n;
-    return n_rows == 0 || casts != NULL ? ST_OK : ctx_nomem(cx, n_rows * sizeof *casts);
+    return n == 0 || rows != NULL ? ST_OK : ctx_nomem(cx, n * sizeof *rows);
 }

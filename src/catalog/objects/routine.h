@@ -22,10 +22,19 @@ typedef struct CatCandidates {
     uint32_t n;
 } CatCandidates;
 
-/* Lists the user-defined functions of this name, in all schemas. */
-STATUS catalog_routines_named(Ctx *cx, CatView *v, Str name, CatCandidates *out);
-/* Lists the user-defined operators of this name, in all schemas. */
-STATUS catalog_operators_named(Ctx *cx, CatView *v, Str name, CatCandidates *out);
+/* In place of a schema it stands for all schemas. */
+#define ANY_SCHEMA UINT32_MAX
+
+/* Lists the user-defined functions of this name in `schema`, or with 0 in the schemas of the search path. */
+STATUS catalog_routines_named(Ctx *cx, CatView *v, Oid schema, Str name, CatCandidates *out);
+/* Lists the user-defined operators of this name in `schema`, or with 0 in the schemas of the search path. */
+STATUS catalog_operators_named(Ctx *cx, CatView *v, Oid schema, Str name, CatCandidates *out);
+/*
+ * Reads the rows of pg_proc with this name in `schema`, or with 0 in the schemas of the search path. Unless `types` is
+ * NULL, it may leave out those whose input types are not these `n`.
+ */
+STATUS catalog_routine_rows(Ctx *cx, CatView *v, Oid schema, Str name, const Oid *types, uint32_t n,
+                            CatRowSet *out_rows);
 /* Finds a function by OID, built-in or user-defined. The result is NULL if there is none. */
 STATUS catalog_routine(Ctx *cx, CatView *v, Oid oid, const FnRow **out_fn);
 /* Finds an operator by OID, built-in or user-defined. The result is NULL if there is none. */
@@ -33,8 +42,17 @@ STATUS catalog_operator(Ctx *cx, CatView *v, Oid oid, const OperRow **out_oper);
 /* Builds the description of a function from a row of pg_proc, which need not be in the catalog yet. */
 STATUS catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const UserFn **out_fn);
 
-/* Lists all user-defined casts, sorted by source and target, which are declared types. */
+/*
+ * Counts the user-defined casts. If they are few it also lists them, in the order of cast_order. Otherwise *out_rows
+ * is NULL, and catalog_cast finds them. Their sources and targets are declared types.
+ */
 STATUS catalog_casts(Ctx *cx, CatView *v, const CastRow **out_rows, uint32_t *out_n);
+/* Compares two CastRows by source and target, for bsearch. */
+int cast_order(const void *left, const void *right);
+/* Finds the user-defined cast between two types. The result is NULL if there is none. */
+STATUS catalog_cast(Ctx *cx, CatView *v, Oid source, Oid target, const CastRow **out_cast);
+/* Lists the user-defined casts to a type, sorted by source. */
+STATUS catalog_casts_to(Ctx *cx, CatView *v, Oid target, const CastRow **out_rows, uint32_t *out_n);
 
 /*
  * Describes a type as catalog_value_type does, but gives P_NONE for a pseudo-type without values, such as trigger,

@@ -5,8 +5,9 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/values.h"
+#include "catalog/rights/grants.h"
 #include "catalog/rights/loan.h"
-#include "catalog/rights/membership.h"
 #include "catalog/rights/role_rights.h"
 #include "types/array/array.h"
 
@@ -101,87 +102,6 @@ AclMode acl_default_public(char kind)
 
 /* ---- membership ---- */
 
-/* A role and those it is a member of, each once. */
-typedef struct Roles {
-    U64Map set;
-    VEC(Oid) list;
-} Roles;
-
-static void roles_init(Roles *r, Ctx *cx)
-{
-    *r = (Roles){.list = {.budget = cx->budget}};
-    u64map_init(&r->set, cx->budget);
-}
-
-static void roles_done(Roles *r)
-{
-    u64map_done(&r->set);
-    VEC_DONE(&r->list);
-}
-
-static bool roles_have(const Roles *r, Oid role)
-{
-    uint64_t ignored;
-    return u64map_get(&r->set, role, &ignored);
-}
-
-static Status roles_add(Ctx *cx, Roles *r, Oid role)
-{
-    return roles_have(r, role) || (u64map_put(&r->set, role, 0) && VEC_PUSH(&r->list, role))
-               ? ST_OK
-               : ctx_nomem(cx, sizeof role);
-}
-
-/* What it was granted in this way; *io_admin_of 0 or a role: becomes 0 when one of them may grant that. */
-static Status add_granted(Ctx *cx, CatView *v, Oid member, CatMembership how, bool inherits, Roles *io,
-                          Oid *io_admin_of)
-{
-    CatRowSet set = {0};
-    HeapValue key = cat_oid(member);
-    ArenaMark mark = arena_mark(cx->arena);
-    Status st = cat_find(cx, v, pg_auth_members_member_role_index, &key, 1, &set);
-    for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
-        const HeapValue *row = set.rows[i].values;
-        Oid role = cat_get_oid(&row[pg_auth_members_roleid]);
-        *io_admin_of = role == *io_admin_of && row[pg_auth_members_admin_option].u8 ? 0 : *io_admin_of;
-        MembershipOptions options = {0};
-        st = how != CAT_GRANTED ? catalog_membership_options(cx, v, role, member, &options) : ST_OK;
-        const bool counts = how == CAT_PRIVILEGED ? membership_inherits(options, inherits) : !options.no_set;
-        st = st == ST_OK && counts ? roles_add(cx, io, role) : st;
-    }
-    arena_rewind(cx->arena, mark);
-    return st;
-}
-
-/* roles_is_member_of. */
-static Status roles_of(Ctx *cx, CatView *v, Oid member, CatMembership how, Roles *io, Oid *io_admin_of)
-{
-    CatObject role = {.inherit = true}, database = {.owner = 0};
-    Status st = v->database != 0 ? catalog_object(cx, v, CAT_DATABASE, v->database, &database) : ST_OK;
-    st = st == ST_OK ? roles_add(cx, io, member) : st;
-    for (size_t i = 0; st == ST_OK && i < io->list.n; i++) { /* it grows meanwhile */
-        st = how == CAT_PRIVILEGED ? catalog_object(cx, v, CAT_ROLE, io->list.v[i], &role) : ST_OK;
-        bool owner = io->list.v[i] == database.owner && role.inherit;
-        st = st == ST_OK ? add_granted(cx, v, io->list.v[i], how, role.inherit, io, io_admin_of) : st;
-        st = st == ST_OK && owner ? roles_add(cx, io, ROLE_DATABASE_OWNER) : st;
-    }
-    return st;
-}
-
-Status catalog_each_role(Ctx *cx, CatView *v, Oid member, CatMembership how,
-                         Status (*fn)(void *arg, Ctx *cx, CatView *v, Oid role), void *arg)
-{
-    Roles roles;
-    Oid none = 0;
-    roles_init(&roles, cx);
-    Status st = roles_of(cx, v, member, how, &roles, &none);
-    for (size_t i = 0; st == ST_OK && i < roles.list.n; i++) {
-        st = fn(arg, cx, v, roles.list.v[i]);
-    }
-    roles_done(&roles);
-    return st;
-}
-
 static Status is_superuser(Ctx *cx, CatView *v, Oid oid, bool *out)
 {
     CatObject role;
@@ -192,141 +112,162 @@ static Status is_superuser(Ctx *cx, CatView *v, Oid oid, bool *out)
 
 STATUS catalog_is_member(Ctx *cx, CatView *v, Oid member, Oid of, CatMembership how, bool *out_is)
 {
-    Roles roles;
-    Oid none = 0;
+    RoleSet roles;
     *out_is = member == of;
-    Status st = *out_is || how == CAT_GRANTED ? ST_OK : is_superuser(cx, v, member, out_is);
-    if (st != ST_OK || *out_is) {
-        return st;
+    TRY(*out_is || how == CAT_GRANTED ? ST_OK : is_superuser(cx, v, member, out_is));
+    if (*out_is) {
+        return ST_OK;
     }
-    roles_init(&roles, cx);
-    st = roles_of(cx, v, member, how, &roles, &none);
-    *out_is = st == ST_OK && roles_have(&roles, of);
-    roles_done(&roles);
-    return st;
+    TRY(role_set_open(cx, v, member, how, &roles));
+    *out_is = role_set_has(&roles, of);
+    role_set_close(&roles);
+    return ST_OK;
 }
 
 STATUS catalog_is_admin(Ctx *cx, CatView *v, Oid member, Oid of, bool *out_is)
 {
-    Roles roles;
-    Oid admin_of = of;
-    Status st = is_superuser(cx, v, member, out_is);
-    if (st != ST_OK || *out_is || member == of) {
-        return st;
+    RoleSet roles;
+    TRY(is_superuser(cx, v, member, out_is));
+    if (*out_is || member == of) {
+        return ST_OK;
     }
-    roles_init(&roles, cx);
-    st = roles_of(cx, v, member, CAT_GRANTED, &roles, &admin_of);
-    *out_is = st == ST_OK && admin_of == 0;
-    roles_done(&roles);
-    return st;
+    TRY(role_set_open(cx, v, member, CAT_GRANTED, &roles));
+    *out_is = role_set_administers(&roles, of);
+    role_set_close(&roles);
+    return ST_OK;
 }
 
 /* ---- what an ACL says ---- */
 
 /* Some roles may read, write or maintain all data without a grant. */
-static AclMode by_role(char kind, const Roles *roles)
+static AclMode by_role(char kind, const RoleSet *roles)
 {
-    bool reads = roles_have(roles, ROLE_READ_ALL_DATA), writes = roles_have(roles, ROLE_WRITE_ALL_DATA);
+    bool reads = role_set_has(roles, ROLE_READ_ALL_DATA), writes = role_set_has(roles, ROLE_WRITE_ALL_DATA);
     if (kind == 'r' || kind == 's') {
         return (reads ? ACL_SELECT : 0u) | (writes ? ACL_INSERT | ACL_UPDATE | ACL_DELETE : 0u) |
-               (roles_have(roles, ROLE_MAINTAIN) ? ACL_MAINTAIN : 0u);
+               (role_set_has(roles, ROLE_MAINTAIN) ? ACL_MAINTAIN : 0u);
     }
     return kind == 'n' && (reads || writes) ? ACL_USAGE : 0u;
 }
 
 /* Adds what the items grant to any of the roles. */
-static Status add_items(Ctx *cx, CatView *v, const Roles *roles, const HeapValue *acl, AclMode *io_granted,
-                        AclMode *io_grantable)
+static Status add_items(Ctx *cx, CatView *v, const RoleSet *roles, const HeapValue *acl, AclItem *io_sum)
 {
-    ArrayView items;
-    Status st = ST_OK;
-    Str bytes = cat_get_str(acl);
-    StrView array = strview_make(bytes.p, (uint32_t)bytes.len), text;
-    array_view(&array, &items);
-    for (uint32_t i = 0; st == ST_OK && i < items.n; i++) {
+    const ArrayView items = cat_get_array(acl);
+    for (uint32_t i = 0; i < items.n; i++) {
+        StrView text;
         AclItem item;
         array_element(&items, i, &text);
-        st = acl_item(cx, v, strview_str(&text), &item);
-        if (st == ST_OK && (item.grantee == 0 || roles_have(roles, item.grantee))) {
-            *io_granted |= item.granted;
-            *io_grantable |= item.grantable;
+        TRY(acl_item(cx, v, strview_str(&text), &item));
+        if (item.grantee == 0 || role_set_has(roles, item.grantee)) {
+            io_sum->granted |= item.granted;
+            io_sum->grantable |= item.grantable;
         }
     }
-    return st;
+    return ST_OK;
+}
+
+/* Asks which of `want` a role may do with an object, and may grant. */
+typedef struct Question {
+    char kind;
+    Oid owner;
+    const Grants *grants; /* NULL: `acl` counts */
+    const HeapValue *acl;
+    AclMode want;
+    bool asks_grantable;
+} Question;
+
+static Status answer_for_roles(Ctx *cx, CatView *v, const Question *q, const RoleSet *roles, AclItem *out_answer)
+{
+    const bool owns = role_set_has(roles, q->owner);
+    AclItem sum = {0};
+    if (q->grants != NULL) {
+        const AclItem enough = {.granted = q->want, .grantable = q->asks_grantable && !owns ? q->want : 0};
+        sum = grants_to(q->grants, roles, &enough);
+    } else if (q->acl->state == HEAP_PRESENT) {
+        TRY(add_items(cx, v, roles, q->acl, &sum));
+    } else {
+        sum.granted = acl_default_public(q->kind) | (owns ? acl_default_owner(q->kind) : 0);
+    }
+    sum.granted |= by_role(q->kind, roles) | (owns ? ACL_MAINTAIN : 0u); /* the owner's item does not list it */
+    *out_answer = (AclItem){.granted = sum.granted & q->want, .grantable = owns ? q->want : sum.grantable & q->want};
+    return ST_OK;
+}
+
+static Status answer(Ctx *cx, CatView *v, const Question *q, Oid role, AclMode *out_allowed, AclMode *out_grantable)
+{
+    AclItem modes = {.granted = q->want, .grantable = q->want};
+    bool has_all;
+    TRY(is_superuser(cx, v, role, &has_all));
+    if (!has_all) {
+        RoleSet roles;
+        TRY(role_set_open(cx, v, role, CAT_PRIVILEGED, &roles));
+        const Status st = answer_for_roles(cx, v, q, &roles, &modes);
+        role_set_close(&roles);
+        TRY(st);
+    }
+    *out_allowed = modes.granted;
+    if (out_grantable != NULL) {
+        *out_grantable = modes.grantable;
+    }
+    return ST_OK;
 }
 
 STATUS catalog_acl(Ctx *cx, CatView *v, char kind, Oid owner, const HeapValue *acl, Oid role, AclMode want,
                    AclMode *out_allowed, AclMode *out_grantable)
 {
-    Roles roles;
-    Oid none = 0;
-    AclMode granted = 0, grantable = 0;
-    bool all;
-    Status st = is_superuser(cx, v, role, &all);
-    roles_init(&roles, cx);
-    st = st != ST_OK || all ? st : roles_of(cx, v, role, CAT_PRIVILEGED, &roles, &none);
-    bool owns = all || roles_have(&roles, owner);
-    if (st == ST_OK && all) {
-        granted = want;
-    } else if (st == ST_OK && acl->state != HEAP_PRESENT) {
-        granted = acl_default_public(kind) | (owns ? acl_default_owner(kind) : 0);
-    } else if (st == ST_OK) {
-        st = add_items(cx, v, &roles, acl, &granted, &grantable);
+    const Question q = {kind, owner, NULL, acl, want, out_grantable != NULL};
+    return answer(cx, v, &q, role, out_allowed, out_grantable);
+}
+
+Status grants_allow(Ctx *cx, CatView *v, char kind, const Grants *grants, Oid role, AclMode want, AclMode *out_allowed,
+                    AclMode *out_grantable)
+{
+    const Question q = {kind, grants->owner, grants, NULL, want, out_grantable != NULL};
+    ASSERT(grants->exists);
+    return answer(cx, v, &q, role, out_allowed, out_grantable);
+}
+
+static AclMode grant_options_of(const Acl *acl, Oid role)
+{
+    AclMode options = 0;
+    for (uint32_t i = 0; i < acl->n; i++) {
+        options |= acl->items[i].grantee == role ? acl->items[i].grantable : 0;
     }
-    granted |= by_role(kind, &roles) | (owns ? ACL_MAINTAIN : 0u); /* the owner's item does not list it */
-    roles_done(&roles);
-    if (st == ST_OK) {
-        *out_allowed = granted & want;
-        if (out_grantable != NULL) {
-            *out_grantable = owns ? want : grantable & want;
-        }
-    }
-    return st;
+    return options;
 }
 
 STATUS acl_grantor(Ctx *cx, CatView *v, Oid owner, const Acl *acl, Oid role, AclMode want, Oid *out_grantor,
                    AclMode *out_grantable)
 {
-    Roles roles;
-    Oid none = 0;
+    RoleSet roles;
     bool all;
-    Status st = is_superuser(cx, v, role, &all);
+    TRY(is_superuser(cx, v, role, &all));
     *out_grantor = all ? owner : role;
     *out_grantable = all ? want : 0;
-    if (st != ST_OK || all) {
-        return st;
+    if (all) {
+        return ST_OK;
     }
-    roles_init(&roles, cx);
-    st = roles_of(cx, v, role, CAT_PRIVILEGED, &roles, &none);
-    for (size_t i = 0; st == ST_OK && i < roles.list.n && *out_grantable != want; i++) {
-        AclMode may = roles.list.v[i] == owner ? want : 0;
-        for (uint32_t k = 0; k < acl->n; k++) {
-            may |= acl->items[k].grantee == roles.list.v[i] ? acl->items[k].grantable & want : 0;
-        }
+    TRY(role_set_open(cx, v, role, CAT_PRIVILEGED, &roles));
+    for (uint32_t i = 0; i < roles.n && *out_grantable != want; i++) {
+        const Oid candidate = role_set_at(&roles, i);
+        const AclMode may = candidate == owner ? want : grant_options_of(acl, candidate) & want;
         if (__builtin_popcount(may) > __builtin_popcount(*out_grantable)) {
-            *out_grantor = roles.list.v[i];
+            *out_grantor = candidate;
             *out_grantable = may;
         }
     }
-    roles_done(&roles);
-    return st;
+    role_set_close(&roles);
+    return ST_OK;
 }
 
 /* Changes of system catalogs are for superusers, whatever their ACLs say. */
 static Status allowed_by_acl(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want, AclMode *out)
 {
-    CatRow row;
-    HeapValue key = cat_oid(rel->oid);
-    ArenaMark mark = arena_mark(cx->arena);
-    *out = 0;
-    want &= rel->oid < OID_FIRST_NORMAL && rel->kind == 'r' ? ACL_SELECT | ACL_REFERENCES | ACL_TRIGGER : want;
-    Status st = cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row);
-    if (st == ST_OK && row.values != NULL) {
-        const CatSecured object = {rel->kind == 'S' ? 's' : 'r', rel->oid, rel->owner, &row.values[pg_class_relacl]};
-        st = catalog_rights(cx, v, &object, v->role, want, out, NULL);
-    }
-    arena_rewind(cx->arena, mark);
-    return st;
+    const bool is_catalog = rel->oid < OID_FIRST_NORMAL && rel->kind == 'r';
+    const AclMode possible = is_catalog ? want & (ACL_SELECT | ACL_REFERENCES | ACL_TRIGGER) : want;
+    bool exists;
+    return catalog_rights_by_oid(cx, v, rel->kind == 'S' ? 's' : 'r', rel->oid, possible, out, &exists);
 }
 
 /* ---- columns ---- */
@@ -467,48 +408,31 @@ STATUS catalog_may_use_columns(Ctx *cx, CatView *v, const CatRelation *rel, AclM
 
 /* What has an ACL and is no relation. */
 static const struct ObjectAcl {
-    CatIndexNo by_oid;
-    uint8_t name, owner, acl;
     char kind;
     const char *word;
-} object_acls[] = {
-    [CAT_SCHEMA] = {pg_namespace_oid_index, pg_namespace_nspname, pg_namespace_nspowner, pg_namespace_nspacl, 'n',
-                    "schema"},
-    [CAT_DATABASE] = {pg_database_oid_index, pg_database_datname, pg_database_datdba, pg_database_datacl, 'd',
-                      "database"},
-    [CAT_TYPE] = {pg_type_oid_index, pg_type_typname, pg_type_typowner, pg_type_typacl, 'T', "type"},
-};
+} object_acls[] = {[CAT_SCHEMA] = {'n', "schema"}, [CAT_DATABASE] = {'d', "database"}, [CAT_TYPE] = {'T', "type"}};
 
 STATUS catalog_may_use_object(Ctx *cx, CatView *v, CatKind kind, Oid oid, AclMode want)
 {
     const struct ObjectAcl *a = &object_acls[kind];
-    bool may;
-    CatRow row;
-    HeapValue key = cat_oid(oid);
-    AclMode allowed = want;
+    bool may, exists;
+    AclMode allowed;
+    CatObject object;
     ASSERT(a->word != NULL);
     if (kind == CAT_SCHEMA && oid == v->temp && oid != 0) { /* it is the engine's, for whoever has the session */
         return ST_OK;
     }
-    Status st = is_superuser(cx, v, v->role, &may);
-    if (st != ST_OK || may) {
-        return st;
+    TRY(is_superuser(cx, v, v->role, &may));
+    if (may) {
+        return ST_OK;
     }
-    ArenaMark mark = arena_mark(cx->arena);
-    st = cat_find_one(cx, v, a->by_oid, &key, 1, &row);
-    if (st == ST_OK && row.values != NULL) {
-        const HeapValue *r = row.values;
-        const CatSecured object = {a->kind, oid, cat_get_oid(&r[a->owner]), &r[a->acl]};
-        st = catalog_rights(cx, v, &object, v->role, want, &allowed, NULL);
-        Str name = cat_get_str(&r[a->name]);
-        if (st == ST_OK && allowed != want && kind == CAT_SCHEMA && want == ACL_USAGE) {
-            st = catalog_borrow(cx, v, &(Loan){v->role, oid, LOAN_SCHEMA}, &may);
-        }
-        if (st == ST_OK && allowed != want && !may) {
-            st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %.*s", a->word, (int)name.len,
-                         name.p);
-        }
+    TRY(catalog_rights_by_oid(cx, v, a->kind, oid, want, &allowed, &exists));
+    if (!exists || allowed == want) {
+        return ST_OK;
     }
-    arena_rewind(cx->arena, mark);
-    return st;
+    if (kind == CAT_SCHEMA && want == ACL_USAGE) {
+        TRY(catalog_borrow(cx, v, &(Loan){v->role, oid, LOAN_SCHEMA}, &may));
+    }
+    TRY(catalog_object(cx, v, kind, oid, &object));
+    return may ? ST_OK : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s", a->word, object.name);
 }

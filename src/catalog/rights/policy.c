@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/rights/authorship.h"
+#include "catalog/rights/role_set.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/objects/user_trigger.h"
 #include "types/array/array.h"
@@ -47,11 +48,18 @@ Status catalog_row_security_for(Ctx *cx, CatView *v, const CatRelation *rel, Oid
 
 Status catalog_policy_applies(Ctx *cx, CatView *v, const CatPolicy *policy, Oid role, bool *out_applies)
 {
-    *out_applies = false;
-    for (uint32_t i = 0; i < policy->n_roles && !*out_applies; i++) {
-        *out_applies = policy->roles[i] == 0;
-        TRY(*out_applies ? ST_OK : catalog_is_member(cx, v, role, policy->roles[i], CAT_PRIVILEGED, out_applies));
+    CatObject who;
+    RoleSet roles;
+    *out_applies = policy->n_roles > 0 && policy->roles[0] == 0;
+    if (*out_applies) {
+        return ST_OK;
     }
+    TRY(catalog_object(cx, v, CAT_ROLE, role, &who));
+    TRY(role_set_open(cx, v, role, CAT_PRIVILEGED, &roles));
+    for (uint32_t i = 0; i < policy->n_roles && !*out_applies; i++) {
+        *out_applies = who.superuser || policy->roles[i] == 0 || role_set_has(&roles, policy->roles[i]);
+    }
+    role_set_close(&roles);
     return ST_OK;
 }
 

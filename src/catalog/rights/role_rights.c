@@ -7,48 +7,74 @@
 
 #include "catalog/extension/members.h"
 #include "base/try.h"
+#include "catalog/catalog_int.h"
+#include "catalog/objects/values.h"
 #include "catalog/rights/authorship.h"
+#include "catalog/rights/grants.h"
 
 /* ---- roles ---- */
 
-static Status note_highest(void *arg, Ctx *cx, CatView *v, Oid role)
+/* Returns the highest of the four roles that the set has, or 0. */
+static Oid highest_of(const RoleSet *roles)
 {
-    Oid *highest = arg;
-    (void)cx;
-    (void)v;
-    *highest = role >= ROLE_READONLY && role <= ROLE_ADMINISTRATOR && role > *highest ? role : *highest;
-    return ST_OK;
+    for (Oid level = ROLE_ADMINISTRATOR; level >= ROLE_READONLY; level--) {
+        if (role_set_has(roles, level)) {
+            return level;
+        }
+    }
+    return 0;
 }
 
 /* The highest of the four whose privileges the role has without SET ROLE; 0 = none. */
 static Status level_in_force(Ctx *cx, CatView *v, Oid role, Oid *out_level)
 {
-    *out_level = 0;
-    return catalog_each_role(cx, v, role, CAT_PRIVILEGED, note_highest, out_level);
+    RoleSet roles;
+    TRY(role_set_open(cx, v, role, CAT_PRIVILEGED, &roles));
+    *out_level = highest_of(&roles);
+    role_set_close(&roles);
+    return ST_OK;
 }
 
-static Status note_standing(void *arg, Ctx *cx, CatView *v, Oid role)
+static Status is_protected_itself(Ctx *cx, CatView *v, Oid role, bool *out_is)
 {
-    RoleStanding *standing = arg;
     const HeapValue key = cat_oid(role);
+    const ArenaMark mark = arena_mark(cx->arena);
     CatRow row;
     TRY(cat_find_one(cx, v, pg_authid_oid_index, &key, 1, &row));
     const HeapValue *r = row.values;
-    standing->is_protected |= r == NULL || r[pg_authid_rolsuper].u8 || r[pg_authid_rolcreaterole].u8 ||
-                              r[pg_authid_rolreplication].u8 || r[pg_authid_rolbypassrls].u8 ||
-                              role == ROLE_READ_SERVER_FILES || role == ROLE_WRITE_SERVER_FILES ||
-                              role == ROLE_EXECUTE_SERVER_PROGRAM || role == ROLE_READ_ALL_DATA ||
-                              role == ROLE_WRITE_ALL_DATA || role == ROLE_MAINTAIN;
-    return note_highest(&standing->highest, cx, v, role);
+    *out_is = r == NULL || r[pg_authid_rolsuper].u8 || r[pg_authid_rolcreaterole].u8 ||
+              r[pg_authid_rolreplication].u8 || r[pg_authid_rolbypassrls].u8 || role == ROLE_READ_SERVER_FILES ||
+              role == ROLE_WRITE_SERVER_FILES || role == ROLE_EXECUTE_SERVER_PROGRAM || role == ROLE_READ_ALL_DATA ||
+              role == ROLE_WRITE_ALL_DATA || role == ROLE_MAINTAIN;
+    arena_rewind(cx->arena, mark);
+    return ST_OK;
 }
 
+static Status load_standing(Ctx *cx, CatView *v, CatEntry *e)
+{
+    RoleStanding standing = {0};
+    RoleSet roles;
+    Status st = ST_OK;
+    TRY(role_set_open(cx, v, e->oid, CAT_GRANTED, &roles));
+    standing.highest = highest_of(&roles);
+    for (uint32_t i = 0; st == ST_OK && i < roles.n && !standing.is_protected; i++) {
+        st = is_protected_itself(cx, v, role_set_at(&roles, i), &standing.is_protected);
+    }
+    role_set_close(&roles);
+    TRY(st);
+    e->content = arena_copy(&e->arena, &standing, sizeof standing);
+    return e->content != NULL ? ST_OK : ctx_nomem(cx, sizeof standing);
+}
+
+/* pg_database_owner protects nobody, so the standing is the same in all databases. */
 Status catalog_role_standing(Ctx *cx, CatView *v, Oid role, RoleStanding *out_standing)
 {
-    const ArenaMark mark = arena_mark(cx->arena);
-    *out_standing = (RoleStanding){0};
-    const Status st = catalog_each_role(cx, v, role, CAT_GRANTED, note_standing, out_standing);
-    arena_rewind(cx->arena, mark);
-    return st;
+    const CatKey key = {.kind = ENTRY_STANDING, .oid = role}, source = memberships_key();
+    CatEntry *e = NULL;
+    TRY(cat_derived_entry(cx, v, &key, &source, load_standing, &e));
+    *out_standing = *(const RoleStanding *)e->content;
+    cache_release(e);
+    return ST_OK;
 }
 
 static Status level_acts_for(Ctx *cx, CatView *v, Oid level, Oid other, bool *out_may)
@@ -262,21 +288,65 @@ static Status add_former_rights(Ctx *cx, CatView *v, const CatSecured *object, O
     return ST_OK;
 }
 
-Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
-                      AclMode *out_grantable)
+/* Adds what the role may do without a grant. `io_grantable` may be NULL. */
+static Status add_ungranted(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *io_allowed,
+                            AclMode *io_grantable)
 {
     Oid level;
     bool owns;
-    TRY(catalog_acl(cx, v, object->kind, object->owner, object->acl, role, want, out_allowed, out_grantable));
-    if (*out_allowed == want && (out_grantable == NULL || *out_grantable == want)) {
+    if (*io_allowed == want && (io_grantable == NULL || *io_grantable == want)) {
         return ST_OK;
     }
     TRY(level_towards(cx, v, role, object->oid, object->owner, &level, &owns));
-    *out_allowed |= want & (owns ? acl_possible(object->kind) : modes_of_level(level, object->kind));
-    if (out_grantable != NULL && owns) {
-        *out_grantable = want;
+    *io_allowed |= want & (owns ? acl_possible(object->kind) : modes_of_level(level, object->kind));
+    if (io_grantable != NULL && owns) {
+        *io_grantable = want;
     }
-    return add_former_rights(cx, v, object, role, want, out_allowed);
+    return add_former_rights(cx, v, object, role, want, io_allowed);
+}
+
+/* Answers by the object's cached ACL, and sets io_object->owner. Nothing is allowed if the object does not exist. */
+static Status ask_grants(Ctx *cx, CatView *v, CatSecured *io_object, Oid role, AclMode want, AclItem *out_modes,
+                         bool asks_grantable)
+{
+    Grants grants;
+    *out_modes = (AclItem){0};
+    TRY(grants_open(cx, v, io_object->kind, io_object->oid, &grants));
+    io_object->owner = grants.owner;
+    const Status st = grants.exists ? grants_allow(cx, v, io_object->kind, &grants, role, want, &out_modes->granted,
+                                                   asks_grantable ? &out_modes->grantable : NULL)
+                                    : ST_OK;
+    grants_close(&grants);
+    return st;
+}
+
+Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
+                      AclMode *out_grantable)
+{
+    enum { ITEMS_PARSED_MAX = 16 }; /* A shorter ACL is not worth an entry of the cache. */
+    CatSecured current = *object;
+    AclItem modes = {0};
+    if (cat_get_array(object->acl).n > ITEMS_PARSED_MAX && grants_serve(object->kind)) {
+        TRY(ask_grants(cx, v, &current, role, want, &modes, out_grantable != NULL));
+    } else {
+        TRY(catalog_acl(cx, v, object->kind, object->owner, object->acl, role, want, &modes.granted, &modes.grantable));
+    }
+    *out_allowed = modes.granted;
+    if (out_grantable != NULL) {
+        *out_grantable = modes.grantable;
+    }
+    return add_ungranted(cx, v, object, role, want, out_allowed, out_grantable);
+}
+
+Status catalog_rights_by_oid(Ctx *cx, CatView *v, char kind, Oid oid, AclMode want, AclMode *out_allowed,
+                             bool *out_exists)
+{
+    CatSecured object = {.kind = kind, .oid = oid};
+    AclItem modes;
+    TRY(ask_grants(cx, v, &object, v->role, want, &modes, false));
+    *out_allowed = modes.granted;
+    *out_exists = object.owner != 0;
+    return *out_exists ? add_ungranted(cx, v, &object, v->role, want, out_allowed, NULL) : ST_OK;
 }
 
 Status catalog_may_change_guarded(Ctx *cx, CatView *v, const CatRelation *rel)

@@ -15,10 +15,6 @@
 
 #include "catalog/catalog.h"
 
-/* Calls fn for `member` and each role that it belongs to. A superuser has only the roles that were granted to it. */
-STATUS catalog_each_role(Ctx *cx, CatView *v, Oid member, CatMembership how,
-                         Status (*fn)(void *arg, Ctx *cx, CatView *v, Oid role), void *arg);
-
 typedef struct RoleStanding {
     Oid highest; /* of ROLE_READONLY to ROLE_ADMINISTRATOR; 0 = none */
     bool is_protected;
@@ -58,6 +54,12 @@ typedef struct CatSecured {
  */
 STATUS catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
                       AclMode *out_grantable);
+/*
+ * Does the same for the view's role and a relation, routine, schema, database or type whose row the caller has not
+ * read. Nothing is allowed if the object does not exist.
+ */
+STATUS catalog_rights_by_oid(Ctx *cx, CatView *v, char kind, Oid oid, AclMode want, AclMode *out_allowed,
+                             bool *out_exists);
 /*
  * Fails with 42501 if the table is a guarded extension's and the view's role has USAGE on its schema only through the
  * four roles, which give that for reading alone. Everybody may change their own rows of such a table, so USAGE on the

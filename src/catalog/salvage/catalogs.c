@@ -126,6 +126,8 @@ static const char *consequence(CatTableNo no)
         return "Roles are lost; if the administrator is, it comes back as \"postgres\" without a password.";
     case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data: return "Run ANALYZE.";
+    case CAT_pg_shdepend:
+    case CAT_rdb_label: return "The rows are derived again from the other catalogs.";
     case CAT_pg_description:
     case CAT_pg_shdescription: return "Comments are lost.";
     default: return "Built-in rows are restored; what they held about your own objects is lost.";

@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"
 
@@ -388,6 +389,11 @@ static Status mend_database(Ctx *cx, Mending *m)
     return cat_scan(cx, &m->view, CAT_pg_class, mend_check_count, m);
 }
 
+static Status mend_shared_dependencies(Ctx *cx, Mending *m)
+{
+    return shared_depend_rebuild(cx, &m->view);
+}
+
 static Status in_transaction(Ctx *cx, CatSalvage *s, Oid database, Status (*mend)(Ctx *cx, Mending *m))
 {
     const ArenaMark mark = arena_mark(cx->arena);
@@ -410,6 +416,7 @@ Status definitions_mend(Ctx *cx, CatSalvage *s)
     }
     while (u64map_next(&s->database_names, &cursor, &database, &name)) {
         TRY(in_transaction(cx, s, (Oid)database, mend_database));
+        TRY(in_transaction(cx, s, (Oid)database, mend_shared_dependencies));
     }
-    return ST_OK;
+    return in_transaction(cx, s, 0, mend_shared_dependencies);
 }

@@ -173,8 +173,9 @@ static Status is_permanent_row(Ctx *cx, CatView *v, CatTableNo table, const Heap
     case CAT_pg_largeobject_metadata:
     case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data:
+    case CAT_pg_shdepend:
     case CAT_pg_depend: *out_is = false; return ST_OK;
-    default: /* what a definition writes into pg_depend or a private table comes with a row that counts */
+    default: /* what a definition writes into pg_depend, pg_shdepend or a private table comes with a row that counts */
         *out_is = strncmp(cat_table_defs[table].name, "pg_", strlen("pg_")) == 0;
         return ST_OK;
     }

@@ -18,6 +18,7 @@
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/define/template.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "txn/losers/losers.h"
@@ -157,12 +158,26 @@ Status root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_form
     return ST_OK;
 }
 
+/* Fills pg_shdepend. It clears *io_complete if a transaction is in the way, which may be a prepared one. */
+static Status complete_shared_dependencies(Ctx *cx, Catalog *c, bool *io_complete)
+{
+    enum { WAIT_US = 100 * 1000 };
+    const Status st = shared_depend_complete(cx, c, WAIT_US);
+    if (st != ST_LOCK_NOT_AVAILABLE) {
+        return st;
+    }
+    err_clear(cx->err);
+    *io_complete = false;
+    return ST_OK;
+}
+
 static Status upgrade(Ctx *cx, Catalog *c, int format)
 {
     bool complete = false;
     TRY(catalog_store_template(cx, c));
     TRY(upgrade_catalog(cx, c, format, &complete));
     active_format_set(c, CATALOG_FORMAT);
+    TRY(complete_shared_dependencies(cx, c, &complete));
     TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);
     atomic_store(&c->needs_upgrade, !complete);
     return ST_OK;
@@ -176,7 +191,9 @@ static Status open_as_it_is(Ctx *cx, Catalog *c, int format, bool is_current)
     active_format_set(c, format);
     TRY(internal_begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
-    return catalog_follow_format(cx, c);
+    TRY(catalog_follow_format(cx, c));
+    const bool may_write = !atomic_load(&c->follows) && c->kept_format == 0;
+    return may_write ? shared_depend_try_complete(cx, c) : ST_OK;
 }
 
 Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)

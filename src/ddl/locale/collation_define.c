@@ -1,6 +1,7 @@
 /*
  * ddl/locale/collation_define.c: CREATE COLLATION, ALTER COLLATION, and collations as a class of objects (see collation.h).
  */
+#include "catalog/find_rows.h"
 #include "catalog/objects/oids.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/locale/collation.h"
@@ -35,15 +36,11 @@ static Status lookup(Ddl *d, AstObjectKind kind, const AstNode *name, bool missi
 static Status find_namesake(Ddl *d, Str name, Oid schema, const char **out_encoding_text)
 {
     CatRowSet named;
-    const HeapValue key = cat_str(name);
     *out_encoding_text = NULL;
-    TRY(cat_find(d->cx, d->v, pg_collation_name_enc_nsp_index, &key, 1, &named));
+    TRY(cat_find_named(d->cx, d->v, pg_collation_name_enc_nsp_index, name, schema, &named));
     for (uint32_t i = 0; i < named.n; i++) {
-        const HeapValue *row = named.rows[i].values;
-        if (cat_get_oid(&row[pg_collation_collnamespace]) == schema) {
-            const bool any = (int32_t)row[pg_collation_collencoding].u32 == COLLATION_ANY_ENCODING;
-            *out_encoding_text = any ? "" : " for encoding \"UTF8\"";
-        }
+        const bool any = (int32_t)named.rows[i].values[pg_collation_collencoding].u32 == COLLATION_ANY_ENCODING;
+        *out_encoding_text = any ? "" : " for encoding \"UTF8\"";
     }
     return ST_OK;
 }

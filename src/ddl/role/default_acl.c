@@ -9,18 +9,18 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
+#include "ddl/role/role_int.h"
 
 typedef struct DefaultKind {
     AstObjectKind object;
     char type; /* pg_default_acl.defaclobjtype */
     char acl;  /* as in acl_default_owner */
-    const char *plural;
 } DefaultKind;
 
 static const DefaultKind default_kinds[] = {
-    {AST_OBJECT_TABLE, 'r', 'r', "relations"},    {AST_OBJECT_SEQUENCE, 'S', 's', "sequences"},
-    {AST_OBJECT_FUNCTION, 'f', 'f', "functions"}, {AST_OBJECT_TYPE, 'T', 'T', "types"},
-    {AST_OBJECT_SCHEMA, 'n', 'n', "schemas"},
+    {AST_OBJECT_TABLE, 'r', 'r'},    {AST_OBJECT_SEQUENCE, 'S', 's'},
+    {AST_OBJECT_FUNCTION, 'f', 'f'}, {AST_OBJECT_TYPE, 'T', 'T'},
+    {AST_OBJECT_SCHEMA, 'n', 'n'},
 };
 
 static const DefaultKind *kind_of_type(char type)
@@ -198,9 +198,9 @@ STATUS default_acl_of_type(Ddl *d, Oid type, Oid schema)
     return acl.state == HEAP_PRESENT ? catalog_set_type(d->cx, d->v, type, pg_type_typacl, acl) : ST_OK;
 }
 
-STATUS default_acl_of_routine(Ddl *d, Oid schema, HeapValue *out_acl)
+STATUS default_acl_of_routine(Ddl *d, Oid owner, Oid schema, HeapValue *out_acl)
 {
-    return first_acl(d, kind_of_type('f'), d->s->role, schema, out_acl);
+    return first_acl(d, kind_of_type('f'), owner, schema, out_acl);
 }
 
 STATUS default_acl_of_schema(Ddl *d, Oid schema, Oid owner)
@@ -218,67 +218,41 @@ STATUS default_acl_of_schema(Ddl *d, Oid schema, Oid owner)
 
 /* ---- roles and schemas that go ---- */
 
-typedef struct Search {
+typedef struct SchemaDrop {
     Ddl *d;
-    Oid schema, role;
-    StrBuf *sb;
-    uint32_t n;
-} Search;
+    Oid schema;
+} SchemaDrop;
 
-static Status forget(void *arg, Ctx *cx, const CatRow *row)
+static Status forget_in_schema(void *schema_drop, Ctx *cx, const CatRow *row)
 {
-    const Search *f = arg;
-    Ddl *d = f->d;
-    const HeapValue *r = row->values;
-    const DefaultKind *k = kind_of_type((char)r[pg_default_acl_defaclobjtype].u8);
-    Oid role = cat_get_oid(&r[pg_default_acl_defaclrole]), schema = cat_get_oid(&r[pg_default_acl_defaclnamespace]);
+    const SchemaDrop *drop = schema_drop;
+    const bool is_in_schema = cat_get_oid(&row->values[pg_default_acl_defaclnamespace]) == drop->schema;
+    return is_in_schema ? cat_delete(cx, drop->d->v, CAT_pg_default_acl, row) : ST_OK;
+}
+
+STATUS default_acl_forget_schema(Ddl *d, Oid schema)
+{
+    return cat_scan(d->cx, d->v, CAT_pg_default_acl, forget_in_schema, &(SchemaDrop){d, schema});
+}
+
+Status default_acl_forget_role(Ddl *d, Oid oid, Oid role)
+{
+    const HeapValue key = cat_oid(oid);
+    CatRow row;
     Acl acl;
-    if (f->schema != 0 ? schema == f->schema : role == f->role) {
-        return cat_delete(cx, d->v, CAT_pg_default_acl, row);
-    }
-    if (f->schema != 0) {
+    TRY(cat_find_one(d->cx, d->v, pg_default_acl_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
         return ST_OK;
     }
-    TRY(acl_read(cx, d->v, k->acl, role, &r[pg_default_acl_defaclacl], &acl));
-    AclItem all = {f->role, role, (1u << ACL_BITS) - 1, (1u << ACL_BITS) - 1};
-    uint32_t before = acl.n;
-    TRY(acl_take(cx, d->v, role, &all, true, &acl));
-    return acl.n != before ? write_row(d, role, schema, k, row, &acl) : ST_OK;
-}
-
-STATUS default_acl_forget(Ddl *d, Oid schema, Oid role)
-{
-    Search f = {.d = d, .schema = schema, .role = role};
-    return cat_scan(d->cx, d->v, CAT_pg_default_acl, forget, &f);
-}
-
-static Status mention(void *arg, Ctx *cx, const CatRow *row)
-{
-    Search *f = arg;
-    const HeapValue *r = row->values;
-    Oid role = cat_get_oid(&r[pg_default_acl_defaclrole]), schema = cat_get_oid(&r[pg_default_acl_defaclnamespace]);
-    CatObject owner, in;
-    bool named = role == f->role;
-    TRY(named ? ST_OK : acl_mentions(cx, f->d->v, &r[pg_default_acl_defaclacl], f->role, &named));
-    if (!named) {
-        return ST_OK;
+    const HeapValue *r = row.values;
+    const DefaultKind *k = kind_of_type((char)r[pg_default_acl_defaclobjtype].u8);
+    const Oid owner = cat_get_oid(&r[pg_default_acl_defaclrole]), schema = cat_get_oid(&r[pg_default_acl_defaclnamespace]);
+    if (owner == role) {
+        return cat_delete(d->cx, d->v, CAT_pg_default_acl, &row);
     }
-    TRY(catalog_object(cx, f->d->v, CAT_ROLE, role, &owner));
-    strbuf_printf(f->sb, "%s%s default privileges on new %s belonging to role %s", f->sb->len > 0 ? "\n" : "",
-                  role == f->role ? "owner of" : "privileges for",
-                  kind_of_type((char)r[pg_default_acl_defaclobjtype].u8)->plural, owner.name);
-    if (schema != 0) {
-        TRY(catalog_object(cx, f->d->v, CAT_SCHEMA, schema, &in));
-        strbuf_printf(f->sb, " in schema %s", in.name);
-    }
-    f->n++;
-    return f->sb->failed ? ctx_nomem(cx, f->sb->len) : ST_OK;
-}
-
-STATUS default_acl_mentions(Ddl *d, Oid role, StrBuf *sb, uint32_t *io_n)
-{
-    Search f = {.d = d, .role = role, .sb = sb};
-    TRY(cat_scan(d->cx, d->v, CAT_pg_default_acl, mention, &f));
-    *io_n += f.n;
-    return ST_OK;
+    TRY(acl_read(d->cx, d->v, k->acl, owner, &r[pg_default_acl_defaclacl], &acl));
+    const AclItem all = {role, owner, (1u << ACL_BITS) - 1, (1u << ACL_BITS) - 1};
+    const uint32_t before = acl.n;
+    TRY(acl_take(d->cx, d->v, owner, &all, true, &acl));
+    return acl.n != before ? write_row(d, owner, schema, k, &row, &acl) : ST_OK;
 }

@@ -113,37 +113,21 @@ Status grant_on_parameters(Ddl *d, const AstGrantStmt *q)
     return ST_OK;
 }
 
-Status parameters_forget_role(Ddl *d, Oid role, Oid heir)
+Status parameter_forget_role(Ddl *d, Oid oid, Oid role, Oid heir)
 {
-    CatRowSet set;
-    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
-    if (set.n == 0) {
+    const HeapValue key = cat_oid(oid);
+    bool is_named = false, changed = false;
+    CatRow row;
+    Acl acl;
+    TRY(lock_parameters(d));
+    TRY(cat_find_one(d->cx, d->v, pg_parameter_acl_oid_index, &key, 1, &row));
+    if (row.values != NULL) {
+        TRY(acl_mentions(d->cx, d->v, &row.values[pg_parameter_acl_paracl], role, &is_named));
+    }
+    if (!is_named) { /* Another transaction has revoked it meanwhile. */
         return ST_OK;
     }
-    TRY(lock_parameters(d));
-    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
-    for (const CatRow *row = set.rows; row < set.rows + set.n; row++) {
-        bool changed = false;
-        Acl acl;
-        TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, &row->values[pg_parameter_acl_paracl], &acl));
-        TRY(grant_strip_acl(d, OID_ADMIN, role, heir, &acl, &changed));
-        TRY(changed ? store(d, cat_get_str(&row->values[pg_parameter_acl_parname]), row, &acl) : ST_OK);
-    }
-    return ST_OK;
-}
-
-Status parameters_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n)
-{
-    CatRowSet set;
-    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
-    for (uint32_t i = 0; i < set.n; i++) {
-        const Str name = cat_get_str(&set.rows[i].values[pg_parameter_acl_parname]);
-        bool named = false;
-        TRY(acl_mentions(d->cx, d->v, &set.rows[i].values[pg_parameter_acl_paracl], role, &named));
-        if (named) {
-            strbuf_printf(text, "%sprivileges for parameter %.*s", text->len > 0 ? "\n" : "", (int)name.len, name.p);
-            (*io_n)++;
-        }
-    }
-    return text->failed ? ctx_nomem(d->cx, text->len) : ST_OK;
+    TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, &row.values[pg_parameter_acl_paracl], &acl));
+    TRY(grant_strip_acl(d, OID_ADMIN, role, heir, &acl, &changed));
+    return changed ? store(d, cat_get_str(&row.values[pg_parameter_acl_parname]), &row, &acl) : ST_OK;
 }

@@ -12,12 +12,10 @@ extern const ObjectClass LANGUAGE_CLASS;
 /* Executes GRANT or REVOKE ... ON PARAMETER. */
 STATUS grant_on_parameters(Ddl *d, const AstGrantStmt *q);
 
-/* Removes the role from the ACLs of all parameters, for DROP OWNED. `heir`, unless it is 0, gets its privileges. */
-STATUS parameters_forget_role(Ddl *d, Oid role, Oid heir);
-
 /*
- * Appends to `text` a line for each parameter whose ACL names the role, and adds their number to *io_n, for DROP ROLE.
+ * Removes the role from a row of pg_parameter_acl, which may be gone, for DROP OWNED. `heir`, unless it is 0, gets its
+ * privileges.
  */
-STATUS parameters_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n);
+STATUS parameter_forget_role(Ddl *d, Oid oid, Oid role, Oid heir);
 
 #endif

@@ -1,170 +1,151 @@
 /*
  * ddl/role/role_drop.c: DROP ROLE: not while something is its own, in whatever database.
  */
-#include "catalog/define/template.h"
+#include <inttypes.h>
+
+#include "base/minmax.h"
+#include "base/observe/log_long.h"
+#include "base/sort.h"
 #include "catalog/rights/membership.h"
-#include "ddl/object_class.h"
-#include "ddl/role/grant_parameter.h"
+#include "catalog/rights/shared_depend.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/role/stand_in.h"
-#include "ddl/trigger/table_part.h"
 #include "session/engine/part.h"
 
-enum { OWNED_LISTED_MAX = 100 };
+/* ---- what depends on the role ---- */
 
-typedef struct Owned {
-    Ddl *d;
-    Oid role;
-    StrBuf text;
-    uint32_t n;
-    CatTableNo table;
-    bool elsewhere; /* in another database, whose objects are only counted */
-} Owned;
+enum { DETAIL_LINES_MAX = 100, LOGGED_LINES_MAX = 10000 };
 
-static Status note_column(Owned *o, Ctx *cx, const HeapValue *row)
+typedef struct Dependents {
+    Oid database;                /* the session's */
+    VEC(SharedDependency) here;  /* in that database, and shared objects */
+    VEC(Oid) other_databases;    /* that have any */
+    U64Map count_by_database;    /* of those */
+} Dependents;
+
+static Status note_dependent(void *dependents, Ctx *cx, const SharedDependency *dependency)
 {
-    const char *table;
-    bool named;
-    TRY(acl_mentions(cx, o->d->v, &row[pg_attribute_attacl], o->role, &named));
-    if (!named || o->n++ >= OWNED_LISTED_MAX) {
-        return ST_OK;
+    Dependents *all = dependents;
+    uint64_t count = 0;
+    bool has_room;
+    if (dependency->database == 0 || dependency->database == all->database) {
+        has_room = VEC_PUSH(&all->here, *dependency);
+    } else {
+        const bool is_known = u64map_get(&all->count_by_database, dependency->database, &count);
+        has_room = (is_known || VEC_PUSH(&all->other_databases, dependency->database)) &&
+                   u64map_put(&all->count_by_database, dependency->database, count + 1);
     }
-    Str name = cat_get_str(&row[pg_attribute_attname]);
-    TRY(ddl_shown_name(o->d, cat_get_oid(&row[pg_attribute_attrelid]), &table));
-    strbuf_printf(&o->text, "%sprivileges for column %.*s of table %s", o->text.len > 0 ? "\n" : "", (int)name.len,
-                  name.p, table);
-    return o->text.failed ? ctx_nomem(cx, o->text.len) : ST_OK;
+    return has_room ? ST_OK : ctx_nomem(cx, sizeof *dependency);
 }
 
-static Status note_owned(void *arg, Ctx *cx, const CatRow *row)
+static int order_of(uint32_t a, uint32_t b)
 {
-    static const struct {
-        CatTableNo table;
-        uint8_t owner, name, acl;
-        const char *kind;
-    } kinds[] = {{CAT_pg_class, pg_class_relowner, pg_class_relname, pg_class_relacl, "table"},
-                 {CAT_pg_namespace, pg_namespace_nspowner, pg_namespace_nspname, pg_namespace_nspacl, "schema"},
-                 {CAT_pg_database, pg_database_datdba, pg_database_datname, pg_database_datacl, "database"},
-                 {CAT_pg_type, pg_type_typowner, pg_type_typname, pg_type_typacl, "type"}};
-    Owned *o = arg;
-    unsigned k = 0;
-    if (o->table == CAT_pg_attribute) {
-        return note_column(o, cx, row->values);
-    }
-    while (kinds[k].table != o->table) {
-        k++;
-    }
-    char kind = o->table == CAT_pg_class ? cat_plain_kind((char)row->values[pg_class_relkind].u8) : '\0';
-    bool owned = cat_get_oid(&row->values[kinds[k].owner]) == o->role, named = owned;
-    TRY(owned ? ST_OK : acl_mentions(cx, o->d->v, &row->values[kinds[k].acl], o->role, &named));
-    if (kind == 'i' || !named || (owned && o->table == CAT_pg_type && !ddl_is_whole_type(row->values))) {
-        return ST_OK;
-    }
-    Str name = cat_get_str(&row->values[kinds[k].name]);
-    if (o->n++ < OWNED_LISTED_MAX) {
-        strbuf_printf(&o->text, "%s%s %s %.*s", o->text.len > 0 ? "\n" : "", owned ? "owner of" : "privileges for",
-                      kind != '\0' ? ddl_kind_name(kind) : kinds[k].kind, (int)name.len, name.p);
-    }
-    return o->text.failed ? ctx_nomem(cx, o->text.len) : ST_OK;
+    return (a > b) - (a < b);
 }
 
-static Status scan_owned(Owned *o, CatView *v, CatTableNo table)
+/* Orders by OID, class, column and type, as PostgreSQL lists them. */
+static int by_object(const void *left, const void *right, void *unused)
 {
-    o->table = table;
-    return cat_scan(o->d->cx, v, table, note_owned, o);
+    const SharedDependency *a = left, *b = right;
+    (void)unused;
+    if (a->object.oid != b->object.oid) {
+        return order_of(a->object.oid, b->object.oid);
+    }
+    if (a->object.class_id != b->object.class_id) {
+        return order_of(a->object.class_id, b->object.class_id);
+    }
+    return a->object.sub != b->object.sub ? order_of((uint32_t)a->object.sub, (uint32_t)b->object.sub) : a->type - b->type;
 }
 
-static Status note_object(void *arg, Ctx *cx, const CatRow *row)
+static int by_oid(const void *left, const void *right, void *unused)
 {
-    Owned *o = arg;
-    const ObjectClass *c = object_class_of_table(o->table);
-    const bool owned = cat_get_oid(&row->values[c->owner]) == o->role;
-    bool named = owned;
-    const char *words;
-    TRY(owned || c->acl == 0 ? ST_OK : acl_mentions(cx, o->d->v, &row->values[c->acl], o->role, &named));
-    if (!named || o->n++ >= OWNED_LISTED_MAX || o->elsewhere) {
-        return ST_OK;
-    }
-    TRY(ddl_in_words(o->d, (CatAddress){c->class_id, cat_get_oid(&row->values[0]), 0}, &words));
-    strbuf_printf(&o->text, "%s%s %s", o->text.len > 0 ? "\n" : "", owned ? "owner of" : "privileges for", words);
-    return o->text.failed ? ctx_nomem(cx, o->text.len) : ST_OK;
+    (void)unused;
+    return order_of(*(const Oid *)left, *(const Oid *)right);
 }
 
-static Status scan_object_classes(Owned *o, CatView *v)
+static const char *plural(size_t n)
 {
-    for (const ObjectClass *const *c = object_classes; *c != NULL; c++) {
-        o->table = (*c)->table;
-        TRY((*c)->owner != 0 ? cat_scan(o->d->cx, v, o->table, note_object, o) : ST_OK);
-    }
+    return n == 1 ? "" : "s";
+}
+
+static Status put_object(Ddl *d, const SharedDependency *dependency, StrBuf *text)
+{
+    const ArenaMark mark = arena_mark(d->cx->arena);
+    const char *words = NULL;
+    TRY(ddl_in_words(d, dependency->object, &words));
+    const char *relation = dependency->type == SHARED_OWNER ? "owner of"
+                           : dependency->type == SHARED_ACL ? "privileges for"
+                                                            : "target of";
+    strbuf_printf(text, "%s%s %s", text->len > 0 ? "\n" : "", relation, words);
+    arena_rewind(d->cx->arena, mark);
     return ST_OK;
 }
 
-/* A copy that is under way may have objects of the role which its template has lost since. */
-static Status await_copies(void *ddl, Ctx *cx, const CatRow *database)
+static Status put_database(Ddl *d, const Dependents *all, Oid oid, StrBuf *text)
 {
-    const Ddl *d = ddl;
-    const LockTag tag = lock_tag_object(0, CLASS_DATABASE, cat_get_oid(&database->values[pg_database_oid]));
-    return lock_acquire(cx, txn_lock_owner(d->v->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, -1);
+    CatObject database;
+    uint64_t count = 0;
+    (void)u64map_get(&all->count_by_database, oid, &count);
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, oid, &database));
+    strbuf_printf(text, "%s%" PRIu64 " object%s in database %s", text->len > 0 ? "\n" : "", count, plural(count),
+                  database.name);
+    return ST_OK;
 }
 
-/* The objects in another database are only counted. */
-static Status note_database(void *arg, Ctx *cx, const CatRow *row)
+/* Appends up to `lines_max` objects and other databases, and counts the rest. `remark` ends those counts. */
+static Status put_list(Ddl *d, const Dependents *all, size_t lines_max, const char *remark, StrBuf *text)
 {
-    Owned *o = arg;
-    CatView view;
-    Oid oid = cat_get_oid(&row->values[pg_database_oid]);
-    bool is_deferred = false;
-    TRY(catalog_is_deferred(cx, o->d->v, oid, &is_deferred));
-    if (is_deferred || oid == o->d->v->database) {
-        return ST_OK;
+    const size_t n_objects = MIN(all->here.n, lines_max), n_databases = MIN(all->other_databases.n, lines_max - n_objects);
+    const size_t more_objects = all->here.n - n_objects, more_databases = all->other_databases.n - n_databases;
+    for (size_t i = 0; i < n_objects; i++) {
+        TRY(put_object(d, &all->here.v[i], text));
     }
-    Str name = cat_get_str(&row->values[pg_database_datname]);
-    Owned there = {.d = o->d, .role = o->role, .elsewhere = true};
-    TRY(catalog_view_init(cx, o->d->v->catalog, oid, o->role, &view));
-    strbuf_init(&there.text, cx->budget);
-    catalog_view_begin(&view, o->d->v->txn); /* the transaction ends through our own view */
-    Status st = scan_owned(&there, &view, CAT_pg_class);
-    st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_attribute) : st;
-    st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_namespace) : st;
-    st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_type) : st;
-    st = st == ST_OK ? scan_object_classes(&there, &view) : st;
-    Ddl in_it = *o->d;
-    in_it.v = &view;
-    st = st == ST_OK ? default_acl_mentions(&in_it, o->role, &there.text, &there.n) : st;
-    st = st == ST_OK ? policies_of_role(&in_it, o->role, NULL, &there.n) : st;
-    view.txn = NULL;
-    catalog_view_done(&view);
-    strbuf_done(&there.text);
-    if (st == ST_OK && there.n > 0) {
-        o->n += there.n;
-        strbuf_printf(&o->text, "%s%u object%s in database %.*s", o->text.len > 0 ? "\n" : "", there.n,
-                      there.n == 1 ? "" : "s", (int)name.len, name.p);
+    for (size_t i = 0; i < n_databases; i++) {
+        TRY(put_database(d, all, all->other_databases.v[i], text));
     }
+    if (more_objects > 0) {
+        strbuf_printf(text, "\nand %zu other object%s%s", more_objects, plural(more_objects), remark);
+    }
+    if (more_databases > 0) {
+        strbuf_printf(text, "\nand objects in %zu other database%s%s", more_databases, plural(more_databases), remark);
+    }
+    return text->failed ? ctx_nomem(d->cx, text->len) : ST_OK;
+}
+
+static Status refuse(Ddl *d, const CatObject *role, Dependents *all, StrBuf *text)
+{
+    TRY(sort_array(d->cx, all->here.v, all->here.n, sizeof *all->here.v, by_object, NULL));
+    TRY(sort_array(d->cx, all->other_databases.v, all->other_databases.n, sizeof(Oid), by_oid, NULL));
+    if (all->here.n + all->other_databases.n > DETAIL_LINES_MAX) {
+        strbuf_printf(text, "objects that depend on role \"%s\":", role->name);
+        TRY(put_list(d, all, LOGGED_LINES_MAX, "", text));
+        log_long_line(engine_log(d->s->engine), LOG_ERROR, text->p, d->cx->budget);
+    }
+    strbuf_reset(text);
+    TRY(put_list(d, all, DETAIL_LINES_MAX, " (see server log for list)", text));
+    const Status st = ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,
+                               "role \"%s\" cannot be dropped because some objects depend on it", role->name);
+    err_detail(d->cx->err, "%s", text->p);
     return st;
 }
 
-static Status refuse_owner(Ddl *d, const CatObject *role)
+static Status refuse_if_needed(Ddl *d, const CatObject *role)
 {
-    Owned o = {.d = d, .role = role->oid};
-    TRY(cat_scan(d->cx, d->v, CAT_pg_database, await_copies, d));
-    strbuf_init(&o.text, d->cx->budget);
-    Status st = scan_owned(&o, d->v, CAT_pg_database);
-    st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_namespace) : st;
-    st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_type) : st;
-    st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_class) : st;
-    st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_attribute) : st;
-    st = st == ST_OK ? scan_object_classes(&o, d->v) : st;
-    st = st == ST_OK ? default_acl_mentions(d, role->oid, &o.text, &o.n) : st;
-    st = st == ST_OK ? policies_of_role(d, role->oid, &o.text, &o.n) : st;
-    st = st == ST_OK ? parameters_of_role(d, role->oid, &o.text, &o.n) : st;
-    st = st == ST_OK ? cat_scan(d->cx, d->v, CAT_pg_database, note_database, &o) : st;
-    if (st == ST_OK && o.n > 0) {
-        st = ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,
-                      "role \"%s\" cannot be dropped because some objects depend on it", role->name);
-        err_detail(d->cx->err, "%s", o.text.p);
+    Budget *budget = d->cx->budget;
+    Dependents all = {d->v->database, .here = {.budget = budget}, .other_databases = {.budget = budget}};
+    StrBuf text;
+    TRY(shared_depend_await_copies(d->cx, d->v));
+    u64map_init(&all.count_by_database, budget);
+    strbuf_init(&text, budget);
+    Status st = shared_depend_each(d->cx, d->v, role->oid, true, note_dependent, &all);
+    if (st == ST_OK && all.here.n + all.other_databases.n > 0) {
+        st = refuse(d, role, &all, &text);
     }
-    strbuf_done(&o.text);
+    strbuf_done(&text);
+    u64map_done(&all.count_by_database);
+    VEC_DONE(&all.other_databases);
+    VEC_DONE(&all.here);
     return st;
 }
 
@@ -217,13 +198,14 @@ Status role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok)
         return ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,
                         "cannot drop role %s because it is required by the database system", o.name);
     }
+    TRY(shared_depend_try_complete(d->cx, d->v->catalog)); /* That costs about as much as doing without it once. */
     /* Against who is about to name it: see ddl_keep_role. */
     TRY(ddl_lock_object(d, CAT_ROLE, o.oid, LOCK_ACCESS_EXCLUSIVE));
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, o.oid, &o));
     if (o.oid == 0) { /* while we waited */
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
     }
-    TRY(refuse_owner(d, &o));
+    TRY(refuse_if_needed(d, &o));
     TRY(stand_in_release_name(d, &o, NULL));
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, NULL}));
     TRY(role_credentials_drop(d, o.oid));

@@ -17,6 +17,10 @@ STATUS role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor);
 STATUS role_add_members(Ddl *d, Oid role, const AstList *members, bool admin);
 STATUS role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only);
 
+/* default_acl.c */
+/* Takes the role out of a row of pg_default_acl, which may be gone. It deletes the row if that is the role's own. */
+STATUS default_acl_forget_role(Ddl *d, Oid oid, Oid role);
+
 /* role_drop.c */
 STATUS role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok);
 

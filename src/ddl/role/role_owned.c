@@ -1,7 +1,9 @@
 /*
  * ddl/role/role_owned.c: DROP OWNED, REASSIGN OWNED: what a role has in this database, and the databases it owns.
  */
+#include "base/sort.h"
 #include "catalog/rights/role_rights.h"
+#include "catalog/rights/shared_depend.h"
 #include "ddl/object_class.h"
 #include "ddl/role/handover.h"
 #include "ddl/trigger/table_part.h"
@@ -12,73 +14,87 @@
 typedef struct Item {
     CatTableNo table;
     Oid oid;
-    bool owned; /* else its ACL names the role; of pg_attribute: that of a column of this table does */
+    bool owned; /* else its ACL or its policy names the role; of pg_attribute: the ACL of a column of this table does */
 } Item;
 
 typedef struct Items {
     Ddl *d;
     Oid role;
-    CatTableNo table;
     VEC(Item) list;
 } Items;
 
-static Status note_object(Items *items, Ctx *cx, const ObjectClass *c, const HeapValue *row)
+static Status note_item(void *arg, Ctx *cx, const SharedDependency *dependency)
 {
-    const Item item = {c->table, cat_get_oid(&row[0]), cat_get_oid(&row[c->owner]) == items->role};
-    bool named = item.owned;
-    TRY(named || c->acl == 0 ? ST_OK : acl_mentions(cx, items->d->v, &row[c->acl], items->role, &named));
-    return !named || VEC_PUSH(&items->list, item) ? ST_OK : ctx_nomem(cx, sizeof item);
-}
-
-static Status note_item(void *arg, Ctx *cx, const CatRow *row)
-{
-    static const struct {
-        CatTableNo table;
-        uint8_t owner, acl;
-    } kinds[] = {{CAT_pg_class, pg_class_relowner, pg_class_relacl},
-                 {CAT_pg_namespace, pg_namespace_nspowner, pg_namespace_nspacl},
-                 {CAT_pg_database, pg_database_datdba, pg_database_datacl},
-                 {CAT_pg_type, pg_type_typowner, pg_type_typacl}};
     Items *items = arg;
-    unsigned k = 0;
-    const ObjectClass *c = object_class_of_table(items->table);
-    if (c != NULL) {
-        return note_object(items, cx, c, row->values);
-    }
-    if (items->table == CAT_pg_attribute) {
-        Item column = {.table = CAT_pg_attribute, .oid = cat_get_oid(&row->values[pg_attribute_attrelid])};
-        bool is;
-        TRY(acl_mentions(cx, items->d->v, &row->values[pg_attribute_attacl], items->role, &is));
-        return !is || VEC_PUSH(&items->list, column) ? ST_OK : ctx_nomem(cx, sizeof column);
-    }
-    while (kinds[k].table != items->table) {
-        k++;
-    }
-    Item item = {.table = items->table, .oid = cat_get_oid(&row->values[0])};
-    item.owned = cat_get_oid(&row->values[kinds[k].owner]) == items->role;
-    bool named = item.owned;
-    if (items->table == CAT_pg_class && cat_plain_kind((char)row->values[pg_class_relkind].u8) == 'i') {
-        return ST_OK; /* goes with its table */
-    }
-    if (item.owned && items->table == CAT_pg_type && !ddl_is_whole_type(row->values)) {
-        return ST_OK; /* with its table, or its element */
-    }
-    TRY(named ? ST_OK : acl_mentions(cx, items->d->v, &row->values[kinds[k].acl], items->role, &named));
-    return !named || VEC_PUSH(&items->list, item) ? ST_OK : ctx_nomem(cx, sizeof item);
+    const CatAddress object = dependency->object;
+    const ObjectClass *c = object_class_of_id(object.class_id);
+    const CatTableNo table = c != NULL ? c->table : cat_table_number(object.class_id);
+    const Item item = {object.sub != 0 ? CAT_pg_attribute : table, object.oid, dependency->type == SHARED_OWNER};
+    return VEC_PUSH(&items->list, item) ? ST_OK : ctx_nomem(cx, sizeof item);
 }
 
-static Status find_items(Items *items)
+/* Returns the place of a catalog in the order in which objects are locked and changed. */
+static size_t rank_of(CatTableNo table)
 {
-    static const CatTableNo tables[] = {CAT_pg_attribute, CAT_pg_class, CAT_pg_type, CAT_pg_namespace, CAT_pg_database};
-    for (unsigned i = 0; i < ARRAY_LEN(tables); i++) {
-        items->table = tables[i];
-        TRY(cat_scan(items->d->cx, items->d->v, tables[i], note_item, items));
+    static const CatTableNo first[] = {CAT_pg_attribute, CAT_pg_class, CAT_pg_type, CAT_pg_namespace, CAT_pg_database};
+    size_t rank = 0;
+    while (rank < ARRAY_LEN(first) && first[rank] != table) {
+        rank++;
     }
-    for (const ObjectClass *const *c = object_classes; *c != NULL; c++) {
-        items->table = (*c)->table;
-        TRY((*c)->owner != 0 ? cat_scan(items->d->cx, items->d->v, items->table, note_item, items) : ST_OK);
+    return rank < ARRAY_LEN(first) ? rank : rank + (size_t)table;
+}
+
+static int by_rank(const void *left, const void *right, void *unused)
+{
+    const Item *a = left, *b = right;
+    (void)unused;
+    if (a->table != b->table) {
+        return rank_of(a->table) < rank_of(b->table) ? -1 : 1;
+    }
+    return (a->oid > b->oid) - (a->oid < b->oid);
+}
+
+/* A composite type is locked and changes hands as the relation that has its attributes. */
+static Status turn_to_relation(Ddl *d, Item *io_item)
+{
+    CatObject type = {0};
+    if (io_item->table == CAT_pg_type && io_item->owned) {
+        TRY(catalog_object(d->cx, d->v, CAT_TYPE, io_item->oid, &type));
+    }
+    if (type.relation != 0) {
+        *io_item = (Item){CAT_pg_class, type.relation, true};
     }
     return ST_OK;
+}
+
+/* Appends what names items->role, each object once. */
+static Status find_items(Items *items)
+{
+    Ddl *d = items->d;
+    const size_t first = items->list.n;
+    size_t n = first;
+    TRY(shared_depend_each(d->cx, d->v, items->role, false, note_item, items));
+    if (items->list.n == first) {
+        return ST_OK;
+    }
+    Item *list = items->list.v;
+    for (size_t i = first; i < items->list.n; i++) {
+        TRY(turn_to_relation(d, &list[i]));
+    }
+    TRY(sort_array(d->cx, list + first, items->list.n - first, sizeof *list, by_rank, NULL));
+    for (size_t i = first; i < items->list.n; i++) {
+        if (n == first || by_rank(&list[n - 1], &list[i], NULL) != 0) {
+            list[n++] = list[i];
+        }
+    }
+    items->list.n = n;
+    return ST_OK;
+}
+
+/* Returns whether the item is one of those that DROP OWNED deals with last, and that have no owner to change. */
+static bool is_grant_only(const Item *item)
+{
+    return item->table == CAT_pg_default_acl || item->table == CAT_pg_policy || item->table == CAT_pg_parameter_acl;
 }
 
 /* Locked; *out_gone: dropped since we looked. */
@@ -165,6 +181,9 @@ static Status find_roles(Ddl *d, const AstList *specs, const char *verb, Oid *ou
 static Status drop_item(Ddl *d, const Item *item, Oid role, Oid heir, CatAddress *doomed, uint32_t *io_n)
 {
     bool gone, part = false;
+    if (is_grant_only(item)) {
+        return ST_OK;
+    }
     if (!item->owned) {
         TRY(lock_item(d, item, LOCK_SHARE_UPDATE_EXCLUSIVE, &gone));
         return gone                              ? ST_OK
@@ -177,6 +196,17 @@ static Status drop_item(Ddl *d, const Item *item, Oid role, Oid heir, CatAddress
     TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
     TRY(gone ? ST_OK : is_part(d, item, &part));
     return gone || part ? ST_OK : address_of(d, item, &doomed[(*io_n)++]);
+}
+
+/* Takes the role out of default privileges, policies and the ACLs of parameters. Some may be gone with other objects. */
+static Status forget_role(Ddl *d, const Item *item, Oid role, Oid heir)
+{
+    switch (item->table) {
+    case CAT_pg_default_acl: return default_acl_forget_role(d, item->oid, role);
+    case CAT_pg_policy: return policy_forget_role(d, item->oid, role, heir);
+    case CAT_pg_parameter_acl: return parameter_forget_role(d, item->oid, role, heir);
+    default: return ST_OK;
+    }
 }
 
 /* The objects of all roles go in one step, since they may depend on each other. */
@@ -205,10 +235,10 @@ static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool ca
         }
     }
     TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
-    for (uint32_t i = 0; i < n_roles; i++) {
-        TRY(default_acl_forget(d, 0, roles[i]));
-        TRY(policies_forget_role(d, roles[i], heirs[i]));
-        TRY(parameters_forget_role(d, roles[i], heirs[i]));
+    for (size_t i = 0, k = 0; i < n_roles; i++) {
+        for (; k < ends[i]; k++) {
+            TRY(forget_role(d, &items->list.v[k], roles[i], heirs[i]));
+        }
     }
     return ST_OK;
 }
@@ -231,7 +261,7 @@ STATUS ddl_drop_owned(Ddl *d, const AstDropOwnedStmt *q)
 static Status reassign(Ddl *d, const Item *item, Oid owner)
 {
     bool gone;
-    if (!item->owned) {
+    if (!item->owned || is_grant_only(item)) {
         return ST_OK;
     }
     TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
@@ -270,7 +300,7 @@ static Status keep_authors(const Items *items, Oid owner)
     }
     for (size_t i = 0; i < items->list.n; i++) {
         const Item *item = &items->list.v[i];
-        bool is_skipped = !item->owned;
+        bool is_skipped = !item->owned || is_grant_only(item);
         TRY(is_skipped ? ST_OK : lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &is_skipped));
         TRY(is_skipped ? ST_OK : is_part(d, item, &is_skipped));
         TRY(is_skipped ? ST_OK : address_of(d, item, &objects[n++]));

@@ -9,6 +9,7 @@
 #include "catalog/define/template.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/named_key.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/role/handover.h"
 #include "ddl/role/role_int.h"
@@ -147,10 +148,17 @@ Status stand_in_before_drop_owned(Ddl *d, Oid role, Oid *out_heir)
     CatObject named;
     Relabelling r = {.d = d, .role = &named};
     bool manages = false;
+    Oid *databases = NULL;
+    uint32_t n_databases = 0;
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &named));
     TRY(role_may_manage(d, role, &manages));
     if (manages && !is_stand_in(named.name) && feature_is_active(d->v->catalog, FEATURE_AUTHORS)) {
-        TRY(relabel(&r, d->cx, d->v));
+        TRY(shared_depend_labelled(d->cx, d->v, str_from(named.name), &databases, &n_databases));
+    }
+    for (uint32_t i = 0; i < n_databases; i++) {
+        if (databases[i] == d->v->database) {
+            TRY(relabel(&r, d->cx, d->v));
+        }
     }
     *out_heir = r.heir;
     return ST_OK;
@@ -159,14 +167,15 @@ Status stand_in_before_drop_owned(Ddl *d, Oid role, Oid *out_heir)
 Status stand_in_release_name(Ddl *d, const CatObject *role, const char *new_name)
 {
     Relabelling r = {.d = d, .role = role, .new_name = new_name};
-    CatRowSet databases;
+    Oid *databases = NULL;
+    uint32_t n_databases = 0;
     if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS)) {
         return ST_OK;
     }
     TRY(ddl_lock_object(d, CAT_ROLE, role->oid, LOCK_ACCESS_EXCLUSIVE)); /* waits for labels that are being written */
-    TRY(cat_find(d->cx, d->v, pg_database_oid_index, NULL, 0, &databases));
-    for (uint32_t i = 0; i < databases.n; i++) {
-        const Oid database = cat_get_oid(&databases.rows[i].values[pg_database_oid]);
+    TRY(shared_depend_labelled(d->cx, d->v, str_from(role->name), &databases, &n_databases));
+    for (uint32_t i = 0; i < n_databases; i++) {
+        const Oid database = databases[i];
         bool is_deferred = false;
         TRY(catalog_is_deferred(d->cx, d->v, database, &is_deferred));
         const Status st = is_deferred ? ST_OK : catalog_in_database(d->cx, d->v, database, relabel, &r);

@@ -4,6 +4,7 @@
  * Four rows may hold for a session; what is more special wins: everywhere < the database < the role < the role in this database. What the
  * client says when it connects comes above all.
  */
+#include "catalog/find_rows.h"
 #include "ddl/ddl_int.h"
 
 #include "catalog/shard/oid_tape.h"
@@ -164,11 +165,11 @@ STATUS stored_settings_drop(Ddl *d, Oid database, Oid role)
 {
     CatRowSet rows;
     HeapValue key = cat_oid(database);
-    TRY(cat_find(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, &key, database != 0, &rows));
-    for (uint32_t i = 0; i < rows.n; i++) { /* of a role: all databases; there is a row for few things */
-        if (role == 0 || cat_get_oid(&rows.rows[i].values[pg_db_role_setting_setrole]) == role) {
-            TRY(cat_delete(d->cx, d->v, CAT_pg_db_role_setting, &rows.rows[i]));
-        }
+    ASSERT((database == 0) != (role == 0));
+    TRY(role != 0 ? cat_find_ending_in(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, NULL, 0, (CatOids){&role, 1}, &rows)
+                  : cat_find(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, &key, 1, &rows));
+    for (uint32_t i = 0; i < rows.n; i++) {
+        TRY(cat_delete(d->cx, d->v, CAT_pg_db_role_setting, &rows.rows[i]));
     }
     return ST_OK;
 }

@@ -158,11 +158,10 @@ static Str input_types(const HeapValue *row)
 
 static Status search_among(Ddl *d, const Sought *s, bool newer, CatRow *out_row, bool *out_ambiguous)
 {
-    const HeapValue key = cat_str(s->name);
     CatRowSet set;
     *out_row = (CatRow){0};
     *out_ambiguous = false;
-    TRY(cat_find(d->cx, d->v, pg_proc_proname_args_nsp_index, &key, 1, &set));
+    TRY(catalog_routine_rows(d->cx, d->v, s->schema, s->name, s->with_outputs ? NULL : s->types, s->n, &set));
     for (const CatRow *row = set.rows; row < set.rows + set.n; row++) {
         const uint32_t place = place_of(d, s->schema, row->values);
         if (place == UINT32_MAX || !is_sought(s, row->values) ||

@@ -169,7 +169,8 @@ static Status insert_row(Ddl *d, RoutineNew *r)
     Oid oid = 0;
     TRY(catalog_draw_oid(d->cx, d->v, &oid));
     r->row[pg_proc_oid] = cat_oid(oid);
-    TRY(default_acl_of_routine(d, cat_get_oid(&r->row[pg_proc_pronamespace]), &r->row[pg_proc_proacl]));
+    TRY(default_acl_of_routine(d, cat_get_oid(&r->row[pg_proc_proowner]), cat_get_oid(&r->row[pg_proc_pronamespace]),
+                               &r->row[pg_proc_proacl]));
     return cat_insert(d->cx, d->v, CAT_pg_proc, r->row);
 }
 

@@ -225,28 +225,8 @@ static Status other_roles(Ddl *d, const HeapValue *row, Oid role, Oid **out_othe
     return ST_OK;
 }
 
-Status policies_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n)
-{
-    enum { LISTED_MAX = 100 };
-    CatRowSet set;
-    TRY(cat_find(d->cx, d->v, pg_policy_oid_index, NULL, 0, &set));
-    for (uint32_t i = 0; i < set.n; i++) {
-        const HeapValue *row = set.rows[i].values;
-        Oid *others = NULL;
-        uint32_t n = 0;
-        bool named = false;
-        const char *words = NULL;
-        TRY(other_roles(d, row, role, &others, &n, &named));
-        if (named && (*io_n)++ < LISTED_MAX && text != NULL) {
-            TRY(ddl_in_words(d, (CatAddress){CLASS_POLICY, cat_get_oid(&row[pg_policy_oid]), 0}, &words));
-            strbuf_printf(text, "%starget of %s", text->len > 0 ? "\n" : "", words);
-        }
-    }
-    return text != NULL && text->failed ? ctx_nomem(d->cx, text->len) : ST_OK;
-}
-
 /* The row is read again under the table's lock. */
-static Status forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
+Status policy_forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
 {
     CatSet set = {.column = pg_policy_polroles};
     Oid *others = NULL;
@@ -264,18 +244,4 @@ static Status forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
     }
     TRY(catalog_policy_roles_value(d->cx, others, n, &set.value));
     return object_set(d, &POLICY_CLASS, &row, &set, 1);
-}
-
-Status policies_forget_role(Ddl *d, Oid role, Oid heir)
-{
-    CatRowSet set;
-    TRY(cat_find(d->cx, d->v, pg_policy_oid_index, NULL, 0, &set));
-    for (uint32_t i = 0; i < set.n; i++) {
-        Oid *others = NULL;
-        uint32_t n = 0;
-        bool named = false;
-        TRY(other_roles(d, set.rows[i].values, role, &others, &n, &named));
-        TRY(named ? forget_role(d, cat_get_oid(&set.rows[i].values[pg_policy_oid]), role, heir) : ST_OK);
-    }
-    return ST_OK;
 }

@@ -96,15 +96,9 @@ STATUS ddl_alter_policy(Ddl *d, const AstAlterPolicyStmt *q);
 STATUS ddl_set_row_security(Ddl *d, const CatRelation *rel, AstAlterKind kind);
 
 /*
- * Adds to *io_n the number of policies in d->v that name the role, for DROP ROLE. It lists them in `text` unless that
- * is NULL.
+ * Replaces the role by `heir` in a policy, which may be gone, for DROP OWNED. If `heir` is 0 it removes the role, and
+ * drops the policy if that named no other.
  */
-STATUS policies_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n);
-
-/*
- * Replaces the role by `heir` in all policies, for DROP OWNED. If `heir` is 0 it removes the role, and drops the
- * policies that named no other.
- */
-STATUS policies_forget_role(Ddl *d, Oid role, Oid heir);
+STATUS policy_forget_role(Ddl *d, Oid policy, Oid role, Oid heir);
 
 #endif

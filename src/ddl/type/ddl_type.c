@@ -342,11 +342,6 @@ STATUS ddl_alter_enum(Ddl *d, const AstAlterEnumStmt *q)
 
 /* ---- RENAME, OWNER ---- */
 
-bool ddl_is_whole_type(const HeapValue *row)
-{
-    return cat_get_oid(&row[pg_type_typrelid]) == 0 && cat_get_oid(&row[pg_type_typarray]) != 0;
-}
-
 /* Row types and arrays change with what they belong to. */
 static Status stands_alone(Ddl *d, const CatObject *o)
 {

@@ -8,6 +8,7 @@
 #include "catalog/method/method.h"
 #include "catalog/objects/range_type.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
 #include "ddl/routine/routine_ddl.h"
 #include "types/range/range.h"
@@ -144,10 +145,22 @@ static Status fill_arguments(Ddl *d, const Constructor *c, RoutineNew *r)
     return catalog_array_value(d->cx, OID_OID, 0, c->args, c->n_args, &r->row[pg_proc_proargtypes]);
 }
 
+/*
+ * Returns whether the parts get PostgreSQL's owners and privileges. Otherwise another group may run an earlier release,
+ * which gives the constructors to the type's owner, and no default privileges to the multirange.
+ */
+static bool has_postgres_owners(const Ddl *d)
+{
+    return feature_is_active(d->v->catalog, FEATURE_SHARED_DEPENDENCIES);
+}
+
 static Status add_constructor(Ddl *d, const AstNames *name, Oid type, const Constructor *c, Oid *out_oid)
 {
     RoutineNew r;
     TRY(routine_begin(d, name, 'f', &r));
+    if (has_postgres_owners(d)) {
+        r.row[pg_proc_proowner] = cat_oid(OID_ADMIN);
+    }
     r.row[pg_proc_prolang] = cat_oid(OID_LANGUAGE_INTERNAL);
     r.row[pg_proc_procost] = cat_float4(1);
     r.row[pg_proc_proisstrict] = cat_bool(type_is_multirange(type));
@@ -218,5 +231,8 @@ Status ddl_create_range(Ddl *d, const AstCreateRangeStmt *q)
     TRY(object_depend(d, type, (CatAddress){CLASS_FUNCTION, range.subtype_diff, 0}));
     TRY(object_depend(d, type, (CatAddress){CLASS_OF_COLLATIONS, range.collation, 0}));
     TRY(default_acl_of_type(d, oid, range.schema));
+    if (has_postgres_owners(d)) {
+        TRY(default_acl_of_type(d, multirange_type_of(oid), range.multirange_schema));
+    }
     return add_functions(d, &q->name, &multirange, oid, range.subtype);
 }

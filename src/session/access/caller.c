@@ -87,13 +87,10 @@ static Status has_name(Session *s, Oid schema, const BareName *bare, bool *out_h
     Oid relation = 0;
     switch (bare->kind) {
     case BARE_RELATION: TRY(catalog_relation_oid(&s->cx, &s->view, schema, bare->name, &relation)); break;
-    case BARE_ROUTINE: TRY(catalog_routines_named(&s->cx, &s->view, bare->name, &routines)); break;
+    case BARE_ROUTINE: TRY(catalog_routines_named(&s->cx, &s->view, schema, bare->name, &routines)); break;
     case BARE_NEW_OBJECT: *out_has = schema != OID_PG_CATALOG; return ST_OK;
     }
-    *out_has = relation != 0;
-    for (uint32_t i = 0; i < routines.n; i++) {
-        *out_has |= routines.v[i].schema == schema;
-    }
+    *out_has = relation != 0 || routines.n > 0;
     return ST_OK;
 }
 

@@ -10,6 +10,7 @@
 #include "session/transaction/two_phase.h"
 
 #include "catalog/prepared.h"
+#include "catalog/rights/shared_depend.h"
 #include "feed/store.h"
 #include "session/access/hidden_rows.h"
 #include "session/engine/part.h"
@@ -192,16 +193,29 @@ static Status end_with_home(Session *s, Txn **io_txn, bool commits, const Portal
     return st;
 }
 
+/* An earlier release may have prepared the definitions. They have committed, so a failure is left to the next start. */
+static void complete_shared_dependencies(Session *s)
+{
+    if (shared_depend_try_complete(&s->cx, s->engine->catalog) != ST_OK) {
+        err_clear(&s->error);
+    }
+}
+
 Status two_phase_end(Session *s, Str gid, bool commits, PreparedPermit *permit, void *arg, const Portal *running)
 {
     Txn *t = NULL;
+    bool has_changed_catalogs = false;
     Status st = prepared_claim(&s->cx, s->engine->txns, gid, permit, arg, &t);
     if (st == ST_OK) {
+        has_changed_catalogs = prepared_section(t, PREPARED_CATALOG).len > 0;
         st = prepared_section(t, PREPARED_OUTBOX).len > 0 ? end_with_home(s, &t, commits, running)
                                                           : two_phase_end_claimed(s, &t, commits);
     }
     if (t != NULL) {
         prepared_unclaim(t);
+    }
+    if (st == ST_OK && commits && has_changed_catalogs) {
+        complete_shared_dependencies(s);
     }
     gate_answer(s);
     if (st == ST_OK) {

@@ -169,10 +169,82 @@ static void a_transaction_with_ddl_loads_an_entry_once(void **state)
     catalog_view_done(&v);
 }
 
+/* ---- derived entries ---- */
+
+/* Memberships need no rows in pg_authid. Commit n grants role FIRST_ROLE + n, and a rollback grants UNDONE_ROLE. */
+enum { MEMBER = 20000, UNDONE_ROLE = 20001, FIRST_ROLE = 20002 };
+
+static bool is_member(Session *me, Oid role)
+{
+    bool is = false;
+    if (catalog_is_member(&me->cx, &me->v, MEMBER, role, CAT_GRANTED, &is) != ST_OK) {
+        abort();
+    }
+    return is;
+}
+
+static void membership_reader(void *arg)
+{
+    Shared *s = arg;
+    Session me;
+    session_begin(s, &me);
+    while (!atomic_load(&s->stop)) {
+        session_txn(s, &me);
+        const int done = atomic_load(&s->done);
+        const bool good = (done == 0 || is_member(&me, FIRST_ROLE + (Oid)done - 1)) && !is_member(&me, UNDONE_ROLE);
+        atomic_fetch_add(&s->failures, !good);
+        atomic_fetch_add(&s->looks, 1);
+        session_commit(&me);
+    }
+    catalog_view_done(&me.v);
+    arena_done(&me.arena);
+}
+
+static void grant_and_look(Shared *s, Session *me, Oid role)
+{
+    const HeapValue row[] = {cat_oid(role), cat_oid(MEMBER), cat_oid(OID_ADMIN), cat_bool(false)};
+    session_txn(s, me);
+    atomic_fetch_add(&s->failures, is_member(me, role));
+    if (cat_insert(&me->cx, &me->v, CAT_pg_auth_members, row) != ST_OK) {
+        abort();
+    }
+    atomic_fetch_add(&s->failures, !is_member(me, role));
+}
+
+static void a_membership_counts_from_its_commit_on(void **state)
+{
+    Fixture *f = *state;
+    Shared s = {.f = f};
+    Session me;
+    OsThread *threads[READERS];
+    session_begin(&s, &me);
+    for (int i = 0; i < READERS; i++) {
+        OK(f, os_thread_start("reader", membership_reader, &s, &f->err, &threads[i]));
+    }
+    for (Oid n = 0; n < CHANGES; n++) {
+        grant_and_look(&s, &me, UNDONE_ROLE);
+        (void)catalog_abort(&me.cx, &me.v);
+        grant_and_look(&s, &me, FIRST_ROLE + n);
+        session_commit(&me);
+        atomic_fetch_add(&s.done, 1);
+        for (const int looks = atomic_load(&s.looks); atomic_load(&s.looks) < looks + READERS;) {
+            os_yield();
+        }
+    }
+    atomic_store(&s.stop, true);
+    for (int i = 0; i < READERS; i++) {
+        os_thread_join(threads[i]);
+    }
+    catalog_view_done(&me.v);
+    arena_done(&me.arena);
+    assert_int_equal(atomic_load(&s.failures), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_lock_holder_sees_the_newest_definition, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_membership_counts_from_its_commit_on, setup, teardown),
         cmocka_unit_test_setup_teardown(a_transaction_with_ddl_loads_an_entry_once, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,6 +57,10 @@ SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
     if (table == CAT_rdb_default && !feature_is_active(c, FEATURE_STORED_DEFAULTS)) {
         return SEED_LEFT;
     }
+    if (table == CAT_pg_shdepend &&
+        feature_is_active(c, FEATURE_SHARED_DEPENDENCIES)) { /* The group derives its own. */
+        return SEED_LEFT;
+    }
     return database == 0 ? of_shared_table(table) : of_database_table(table);
 }
 

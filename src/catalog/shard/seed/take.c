@@ -7,6 +7,7 @@
 #include "catalog/database_copy.h"
 #include "catalog/objects/libraries.h"
 #include "catalog/objects/publication.h"
+#include "catalog/rights/shared_depend.h"
 #include "catalog/shard/seed/seed_int.h"
 
 enum { COUNTER_SEEDING = 2 }; /* the row of rdb_counter that has the newest attempt */
@@ -203,6 +204,7 @@ static Status take_database(void *arg, Ctx *cx, CatView *v)
     TRY(catalog_touch_all_relations(cx, v));
     TRY(drop_storage(cx, v, v->database, true));
     TRY(take_tables(cx, t));
+    TRY(shared_depend_rebuild(cx, v)); /* Columns have come before their tables, whose owners count. */
     return take_each(cx, t, create_storage, t->changes);
 }
 
@@ -217,6 +219,7 @@ static Status follow_databases(Ctx *cx, CatView *v, const Oid *before, uint32_t 
     for (uint32_t i = 0, k = 0; i < n_before || k < n_now;) {
         const ArenaMark mark = arena_mark(cx->arena);
         if (k == n_now || (i < n_before && before[i] < now[k])) {
+            TRY(shared_depend_forget(cx, v, before[i]));
             TRY(drop_storage(cx, v, before[i++], false));
         } else if (i == n_before || now[k] < before[i]) {
             TRY(database_copy(cx, v, 0, now[k++]));
