@@ -34,6 +34,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_DISTINCT] = &op_distinct,
     [PHYSICAL_SORT] = &op_sort,
     [PHYSICAL_LIMIT] = &op_limit,
+    [PHYSICAL_SWITCH] = &op_switch,
     [PHYSICAL_APPEND] = &op_append,
     [PHYSICAL_MERGE_APPEND] = &op_merge_append,
     [PHYSICAL_SET_OPERATION] = &op_set_operation,

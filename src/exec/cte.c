@@ -23,6 +23,7 @@
 #include "exec/cte_rows.h"
 #include "exec/resting.h"
 #include "os/thread.h"
+#include "plan/walk.h"
 
 typedef struct CteScan CteScan;
 
@@ -49,15 +50,12 @@ static Status count_scans(Exec *e, const Physical *n)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(e->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    for (; n != NULL; n = n->right) {
-        if (n->kind == PHYSICAL_CTE_SCAN) {
-            e->ctes[n->u.cte.number].n_scans++;
-            e->ctes[n->u.cte.number].has_inputs |= n->u.cte.inputs.n > 0;
-        }
-        Status st = n->left != NULL ? count_scans(e, n->left) : ST_OK;
-        if (st != ST_OK) {
-            return st;
-        }
+    if (n->kind == PHYSICAL_CTE_SCAN) {
+        e->ctes[n->u.cte.number].n_scans++;
+        e->ctes[n->u.cte.number].has_inputs |= n->u.cte.inputs.n > 0;
+    }
+    for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
+        TRY(count_scans(e, physical_child(n, i)));
     }
     return ST_OK;
 }

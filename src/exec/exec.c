@@ -17,6 +17,7 @@
 #include "exec/repeat/keyed_scan.h"
 #include "expr/failure.h"
 #include "exec/resting.h"
+#include "exec/switch/meter.h"
 #include "os/thread.h"
 #include "types/user_fn.h"
 
@@ -113,6 +114,11 @@ Status op_tree(Exec *e, const Physical *root, Op **out_op)
     return make_tree(e, root, may_be_parallel(e) ? PLACE_FREE : PLACE_SERIAL, out_op);
 }
 
+Status op_tree_serial(Exec *e, const Physical *root, Op **out_op)
+{
+    return make_tree(e, root, PLACE_SERIAL, out_op);
+}
+
 Status op_tree_plain(Exec *e, const Physical *root, Op **out_op)
 {
     return make_tree(e, root, PLACE_PLAIN, out_op);
@@ -193,7 +199,8 @@ static Status step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         *out_answer = EXEC_OUTPUT;
         return st;
     }
-    return st == ST_OK ? op->class->step(op, in, out_answer) : st;
+    TRY(st);
+    return meter_is_running(op->exec) ? meter_step(op, in, out_answer) : op->class->step(op, in, out_answer);
 }
 
 /* Hands the answer of the child that was asked to its parent. */
@@ -214,10 +221,16 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
         return err_set(top->exec->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     ask(top);
-    for (;;) {
+    for (bool has_stepped = false;; has_stepped = true) {
         while (op->waiting) {
             op = op->child[op->wants];
             ask(op);
+        }
+        if (UNLIKELY(top->may_pause) && has_stepped && in == NULL && meter_turn_is_over(top->exec)) {
+            note_block(op, top);
+            *out_chunk = NULL;
+            *out_answer = EXEC_BLOCKED;
+            return ST_OK;
         }
         ExecAnswer answer = EXEC_DONE;
         Status st = step(op, in, &answer);
@@ -786,6 +799,7 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     to->hashed += stats->hashed;
     to->sorted += stats->sorted;
     to->swapped += stats->swapped;
+    to->switched += stats->switched;
     to->runtime_filters = stats->runtime_filters > to->runtime_filters ? stats->runtime_filters : to->runtime_filters;
     to->spilled_bytes += stats->spilled_bytes;
     to->rows_removed += stats->rows_removed;

@@ -162,6 +162,7 @@ typedef struct ExecNodeStats {
     uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
     uint64_t cache_hits, cache_misses;   /* runs that memoization has saved, or has failed to (repeat/memo.h) */
     uint64_t hashed, sorted, swapped;    /* how often a join has changed its method (join/README.md) */
+    uint64_t switched;                   /* how often a switch has taken the rows of its fallback (switch/README.md) */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */
     uint32_t runtime_filters;            /* the most that a scan has tested on its pages at a time */
     int64_t startup_us, total_us;

@@ -73,6 +73,7 @@ struct Op {
     bool skips_filter; /* a SEQ_SCAN that is to give the rows for any values of parameters (repeat/keyed_scan.h) */
     const struct RuntimeLink *runtime_links; /* of a scan: the filters of operators above it (runtime/filter.h) */
     uint32_t n_unread; /* without a parent: so many last columns of its chunks may keep references to long values */
+    bool may_pause; /* op_next of this root answers EXEC_BLOCKED at the end of a turn, and continues at the next call (switch/meter.h) */
     /* Of a parallel pipeline: */
     bool pauses;     /* a source that answers EXEC_BLOCKED when it has started */
     bool has_range;  /* a source that is to go on with `range` */
@@ -90,6 +91,7 @@ struct Op {
     bool started;  /* has been asked since the last restart */
     bool answered; /* has given output or ended since then */
     bool done;     /* has answered EXEC_DONE */
+    float row_work; /* of a row that it handles (switch/meter.h); 0: not needed so far */
     int64_t asked_us;
     ExecPages asked_pages;
 };
@@ -140,6 +142,8 @@ struct Exec {
     Ts filled_at; /* the latest of the statement's tables */
     uint64_t temp_read_bytes, temp_written_bytes;
     bool take_times, take_pages;
+    double turn_end; /* while a plan of a switch has its turn: the work at which that ends; otherwise 0 (switch/meter.h) */
+    double work; /* counted so far, apart from pages */
     ExecNodeStats *workers_stats; /* by node, of operators that only parallel workers have made; NULL = none */
     /* Of a parallel worker on trial (gather.c): it fails where it needs a subplan's value that the leader has not computed. */
     bool is_on_trial;
@@ -216,6 +220,7 @@ STATUS op_restart(Op *op);
 bool op_renew_by_restart(Op *op);
 /* Makes the operators of a tree that exec_start does not make: subplans and WITH queries, when they are first needed. */
 STATUS op_tree(Exec *e, const Physical *root, Op **out_op);
+STATUS op_tree_serial(Exec *e, const Physical *root, Op **out_op); /* without parallel workers */
 STATUS op_tree_plain(Exec *e, const Physical *root, Op **out_op); /* with one operator for each node, and no other */
 /*
  * op_arena.c. op_tree_in makes a tree in `arena` (NULL: the execution's), also one that op_tree_free has freed before.
@@ -347,6 +352,7 @@ extern const OpClass op_merge_append;                            /* merge_append
 extern const OpClass op_function_scan, op_set_project;           /* functions.c */
 extern const OpClass op_cte_scan, op_work_scan, op_recursive;    /* cte.c */
 extern const OpClass op_filter, op_project, op_limit, op_append; /* stream.c */
+extern const OpClass op_switch;                                  /* switch/switch.c */
 extern const OpClass op_nested_loop;                             /* nested_loop.c */
 extern const OpClass op_hash_join;                               /* hash_join.c */
 extern const OpClass op_aggregate;                               /* aggregate.c */

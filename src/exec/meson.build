@@ -99,6 +99,8 @@ exec_sources = files(
   'spill.c',
   'spread.c',
   'stream.c',
+  'switch/meter.c',
+  'switch/switch.c',
   'subplan.c',
   'scan/tid_set.c',
   'scan/tid_source.c',

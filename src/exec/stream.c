@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "exec/collect.h"
 #include "exec/scan/late_rows.h"
+#include "exec/switch/meter.h"
 
 /* ---- input that is worked off in parts ---- */
 
@@ -37,7 +38,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, const OpExprs *x, 
     if (n == 0) {
         p->in = NULL; /* asking for the next one ends it (Z1) */
     }
-    n = x->in_turn && n > 1 ? 1 : (paced || x->is_paced) && op->wanted < n ? op->wanted : n;
+    n = x->in_turn && n > 1 ? 1 : (paced || x->is_paced) && op_paced_rows(op) < n ? op_paced_rows(op) : n;
     if (n > 0 && p->in->sel != NULL) {
         *out_sel = p->in->sel + p->at;
     } else if (n > 0 && p->at > 0) {

@@ -8,6 +8,7 @@
 #include "plan/build.h"
 #include "plan/carried_keys.h"
 #include "plan/order.h"
+#include "plan/switch/build_switch.h"
 
 static const Rel *table_of(const Rel *r)
 {
@@ -21,6 +22,7 @@ static const Rel *table_of(const Rel *r)
 
 /* The row that decides one call: the first in this order, among those whose key is not NULL. */
 typedef struct Extreme {
+    const Rel *input;
     const Expr *key, *not_null;
     PhysicalSortKey direction;
     PlanOrder order;
@@ -60,13 +62,35 @@ static Status find_extremes(Planner *p, const LogicalAggregate *a, Extreme **out
     return ST_OK;
 }
 
-/* The rows that the call needs: one if the order is served, otherwise all. */
+/* Builds the rows that an Extreme needs: one if its order is served, otherwise all. */
+static Status build_deciding_rows(Planner *p, const void *extreme, EarlyStop *stop, Physical **out)
+{
+    const Extreme *x = extreme;
+    Exprs conds = {0};
+    PlanOrder order = x->order;
+    order.stop = stop;
+    TRY(PUSH(p, &conds, x->not_null));
+    if (stop->policy == EARLY_STOP_NEVER) { /* A fallback must have done its work when it gives a row. */
+        TRY(build_rel(p, x->input, conds, NULL, out));
+        TRY(order_complete(p, &order, out));
+        TRY(build_first(p, 1, out));
+        return order_bound_sorts(p, (*out)->left, &(*out)->u.limit.count);
+    }
+    TRY(build_rel(p, x->input, conds, &order, out));
+    stop->was_rejected = false;
+    stop->was_chosen &= order_is_served(&order, *out);
+    return order_is_served(&order, *out) ? build_first(p, 1, out) : ST_OK;
+}
+
 static Status build_extreme(Planner *p, const Rel *r, Extreme *x, Physical **out)
 {
-    Exprs conds = {0};
-    TRY(PUSH(p, &conds, x->not_null));
-    TRY(build_rel(p, r, conds, &x->order, out));
-    return order_is_served(&x->order, *out) ? build_first(p, 1, out) : ST_OK;
+    const ValueType int8 = value_type_of(OID_INT8);
+    const Expr *one;
+    SwitchRequest request = {.rel = r, .arg = x, .build = build_deciding_rows};
+    x->input = r;
+    TRY(expr_const(&p->b, &int8, &(int64_t){1}, -1, &one));
+    TRY(PUSH(p, &request.needed, one));
+    return build_switch(p, &request, out);
 }
 
 static Status are_served(Planner *p, const Rel *r, const Extreme *v, uint32_t n, bool *out)
@@ -206,6 +230,7 @@ static Status build_grouped(Planner *p, const Rel *r, Exprs conds, const PlanOrd
     if (first_only) {
         keys.limit = (order->limit + 1) * cost_group_rows(p, keys.keys, keys.n);
         keys.partial = p->settings->enable_incremental_sort;
+        keys.stop = order->stop;
     }
     const bool wishes = keys.n > 0 && (first_only || !hashes || groups_spill(p, r, &keys));
     TRY(build_rel(p, r->left, conds, wishes ? &keys : NULL, &node->left));

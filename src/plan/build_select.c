@@ -9,6 +9,7 @@
 #include "plan/guards.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
+#include "plan/switch/build_switch.h"
 #include "types/agg/agg_batch.h"
 #include "types/agg/agg_select.h"
 #include "types/srf.h"
@@ -434,16 +435,43 @@ Status build_order_of(Planner *p, const Logical *l, PlanOrder *out)
     return ST_OK;
 }
 
+/* A sort with the conditions on its rows, and the request from above (or NULL). */
+typedef struct SortInput {
+    const Rel *sort;
+    const Exprs *conds;
+    const PlanOrder *above;
+} SortInput;
+
+/* Builds the rows of a SortInput in its order. */
+static Status build_sorted(Planner *p, const void *sort_input, EarlyStop *stop, Physical **out)
+{
+    const SortInput *in = sort_input;
+    PlanOrder wanted = {0};
+    Exprs conds = {0};
+    TRY(plan_append(p, &conds, in->conds));
+    TRY(build_order_of(p, in->sort->l, &wanted));
+    /* The order of a subquery may be asked for once more. */
+    wanted.limit = in->above != NULL && order_is_prefix(in->above, &wanted) ? in->above->limit : -1;
+    wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
+    wanted.stop = stop;
+    const bool sorts_all = stop != NULL && stop->policy == EARLY_STOP_NEVER;
+    TRY(build_rel(p, in->sort->left, conds, sorts_all ? NULL : &wanted, out));
+    return order_complete(p, &wanted, out);
+}
+
 Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above, Physical **out)
 {
-    PlanOrder wanted = {0};
-    TRY(build_order_of(p, r->l, &wanted));
-    /* The order of a subquery may be asked for once more. */
-    wanted.limit = above != NULL && order_is_prefix(above, &wanted) ? above->limit : -1;
-    wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
-    TRY(build_rel(p, r->left, *conds, &wanted, out));
+    const Exprs taken = *conds;
+    const SortInput input = {r, &taken, above};
+    EarlyStop *stop = above != NULL ? above->stop : NULL;
     *conds = (Exprs){0};
-    return order_complete(p, &wanted, out);
+    if (stop == NULL || stop->sort != r) {
+        return build_sorted(p, &input, stop, out);
+    }
+    SwitchRequest request = {.rel = r, .limit = above->limit, .arg = &input, .build = build_sorted};
+    TRY(PUSH(p, &request.needed, stop->limit->count));
+    TRY(stop->limit->offset != NULL ? PUSH(p, &request.needed, stop->limit->offset) : ST_OK);
+    return build_switch(p, &request, out);
 }
 
 /* Rows that will be read below a LIMIT; -1: all. A count or offset that is not known yet is taken for that of a page of results. */
@@ -477,13 +505,18 @@ static Status build_ties(Planner *p, const Logical *l, PhysicalExprs *out)
     return place_exprs(p, keys, l->u.sort.n, out);
 }
 
-Status build_limit(Planner *p, const Rel *r, Physical **out)
+/* Builds the LIMIT node of the Rel `limit`, with one plan for its input. */
+static Status build_limited(Planner *p, const void *limit, EarlyStop *stop, Physical **out)
 {
+    const Rel *r = limit;
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
     Rel page;
     TRY(nearest_first_page(p, r, &page));
-    PlanOrder first = {.limit = limit_rows(p, &page)};
+    PlanOrder first = {.limit = limit_rows(p, &page), .stop = stop};
+    if (stop != NULL && stop->policy == EARLY_STOP_NEVER) {
+        first.limit = -1;
+    }
     const bool was_guess = p->limit_is_guess;
     p->limit_is_guess = false;
     TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
@@ -495,13 +528,14 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     if (r->offset != NULL) {
         TRY(place_exprs(p, &r->offset, 1, &(*out)->u.limit.offset));
     }
+    cost_node(p, *out);
     TRY(build_nearest(p, r, out));
     if (with_ties) {
         return build_ties(p, r->l->left, &(*out)->u.limit.ties);
     }
     unsigned facts = (r->count != NULL ? r->count->facts : 0u) | (r->offset != NULL ? r->offset->facts : 0u);
     const Physical *top = n->kind == PHYSICAL_PROJECT ? n->left : n;
-    const bool may_sort = top->kind == PHYSICAL_SORT || top->kind == PHYSICAL_MERGE_APPEND ||
+    const bool may_sort = top->kind == PHYSICAL_SORT || top->kind == PHYSICAL_MERGE_APPEND || top->kind == PHYSICAL_SWITCH ||
                           (top->kind == PHYSICAL_MEMBER_SCAN && top->order.n > 0);
     if (!may_sort || r->count == NULL || (facts & EXPR_HAS_VOLATILE)) { /* they are evaluated again */
         return ST_OK;
@@ -510,6 +544,20 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     PhysicalExprs enough;
     TRY(place_exprs(p, both, r->offset != NULL ? 2 : 1, &enough));
     return order_bound_sorts(p, n, &enough);
+}
+
+Status build_limit(Planner *p, const Rel *r, Physical **out)
+{
+    if (r->count == NULL || expr_is_null_const(r->count)) {
+        return build_limited(p, r, NULL, out);
+    }
+    const Rel *sort = switch_sort_below_effects(r->left);
+    if (sort != NULL) {
+        return build_limited(p, r, &(EarlyStop){.sort = sort, .limit = r}, out);
+    }
+    SwitchRequest request = {.rel = r, .arg = r, .build = build_limited};
+    TRY(PUSH(p, &request.needed, r->count));
+    return build_switch(p, &request, out);
 }
 
 /* The FROM item whose scan produces the column, which projects hand up, whether they were dropped or not. */

@@ -8,6 +8,7 @@
 #include "plan/scan/past_scan.h"
 #include "plan/scan/tid_source.h"
 #include "plan/subplan/reserve.h"
+#include "plan/switch/plan_switch.h"
 #include "plan/walk.h"
 #include "plan/window_hashed.h"
 
@@ -110,6 +111,7 @@ static void check_needed_order(const Physical *n)
         switch (n->kind) {
         case PHYSICAL_SORT: check_sorted(child, n->u.sort.order, n->u.sort.n_presorted); break;
         case PHYSICAL_MERGE_APPEND: check_sorted(child, n->u.sort.order, n->u.sort.keys.n); break;
+        case PHYSICAL_SWITCH:
         case PHYSICAL_MEMBER_SCAN: check_sorted(child, n->order.directions, n->order.n); break;
         case PHYSICAL_MERGE_JOIN: check_sorted(child, NULL, n->u.join.left_keys.n); break;
         case PHYSICAL_AGGREGATE: check_sorted(child, NULL, n->u.aggregate.sorted ? n->u.aggregate.n_keys : 0); break;
@@ -320,6 +322,17 @@ static void check_sides(const Physical *n)
     }
 }
 
+static void check_switch(const Physical *n)
+{
+    for (uint32_t k = 0; k < SWITCH_PLANS; k++) {
+        const Physical *plan = physical_child(n, k);
+        for (uint32_t i = 0; i < n->n_columns; i++) {
+            const uint32_t from = n->u.plans->columns[k][i];
+            ASSERT(from < plan->n_columns && rep_same(&n->types[i], &plan->types[from]));
+        }
+    }
+}
+
 static void check_node(Check *c, Physical *n)
 {
     ASSERT(n->id == c->nodes++ && n->kind < PHYSICAL_KIND_COUNT); /* P3 */
@@ -362,6 +375,7 @@ static void check_node(Check *c, Physical *n)
     case PHYSICAL_MERGE_APPEND:
     case PHYSICAL_SET_OPERATION:
     case PHYSICAL_RECURSIVE: check_sides(n); break;
+    case PHYSICAL_SWITCH: check_switch(n); break;
     case PHYSICAL_MODIFY: check_modify(n); break;
     case PHYSICAL_MERGE_INTO: check_merge_into(n); break;
     default: break;

@@ -4,15 +4,17 @@
 #include "plan/guards.h"
 
 #include "expr/fold.h"
+#include "os/thread.h"
 #include "plan/joint.h"
 
 enum {
     CLASS_BITS = 5,
     GUARDS_MAX = 64 / CLASS_BITS,
     CLASS_MAX = (1 << (CLASS_BITS - 1)) - 1,
-    SKEW = 4,      /* the commonest value has so many times the rows of the rarest */
-    FEW_ROWS = 16, /* fewer get the same plan */
-    TABLE_ROWS_MIN = 500,
+    SKEW = 4,             /* the commonest value has so many times the rows of the rarest */
+    FEW_ROWS = 16,        /* fewer get the same plan, */
+    FEW_JOINED_ROWS = 2,  /* unless a join may multiply them */
+    TABLE_ROWS_MIN = 500, /* of the largest table of a statement that has guards */
     STATISTICS_BYTES_MAX = 32 * 1024,
 };
 
@@ -22,6 +24,7 @@ typedef struct PlanGuard {
     struct PlanGuard *next;
     uint32_t number; /* of guards behind it */
     GuardKind kind;
+    bool is_negated; /* it estimates the rows that an equality or a list rejects */
     const Expr *column;
     const Expr *values[2]; /* only a range has the second, its lower end; either end may be NULL */
     Facts facts;
@@ -68,6 +71,9 @@ static double estimate_rows(const Planner *p, const PlanGuard *g)
     case GUARD_RANGE: rows = g->rows * range_part(p, g); break;
     case GUARD_COUNT: (void)cost_integer(value, &rows); break;
     }
+    if (g->is_negated) {
+        rows = g->rows * (1 - g->facts.nulls) - rows;
+    }
     return fmax(rows, g->least);
 }
 
@@ -95,7 +101,7 @@ static bool may_guard(const Planner *p, const Expr *value)
 }
 
 /* Returns how many of the most common values are far more frequent than the rarest value. */
-static uint32_t count_outstanding(const Planner *p, const Facts *f, double rows)
+static uint32_t count_outstanding(const Facts *f, double rows, double few_rows)
 {
     double rest = 1 - f->nulls, rarest = 0;
     for (uint32_t i = 0; i < f->common.n; i++) {
@@ -105,7 +111,7 @@ static uint32_t count_outstanding(const Planner *p, const Facts *f, double rows)
     if (f->distinct >= f->common.n + 1) {
         rarest = fmin(rarest, rest / (f->distinct - f->common.n));
     }
-    const double least = SKEW * fmax(rarest, plan_threshold(p, FEW_ROWS) / rows);
+    const double least = SKEW * fmax(rarest, few_rows / rows);
     uint32_t n = 0;
     while (n < f->common.n && facts_common_fraction(f, n) >= least) {
         n++;
@@ -113,27 +119,40 @@ static uint32_t count_outstanding(const Planner *p, const Facts *f, double rows)
     return n;
 }
 
-/* Completes a guard that has its kind and facts. False: the estimate hardly depends on the value. */
+/* Returns whether the common values leave so few other rows that it matters much which value a negation names. */
+static bool has_dominant_values(const Facts *f, GuardKind kind)
+{
+    return f->common.n > 0 && (kind == GUARD_LIST || facts_common_fraction(f, 0) > (1 - f->nulls) / 2);
+}
+
+/* Completes a guard that has its kind and facts. Returns false if the estimate hardly depends on the value. */
 static bool is_worth_keeping(const Planner *p, const Expr *value, PlanGuard *io)
 {
     int16_t attribute = 0;
     double pages = 0;
     const CatRelation *table = cost_table(p, io->column, &attribute);
-    const CatStatistics *s = io->facts.s;
-    if (table == NULL || (s != NULL && s->common.len + s->histogram.len > STATISTICS_BYTES_MAX)) {
+    if (table == NULL) {
         return false;
     }
     plan_table_size(p, table, &pages, &io->rows);
-    io->least = plan_threshold(p, FEW_ROWS);
-    if (io->rows < plan_threshold(p, TABLE_ROWS_MIN)) {
+    io->least = plan_threshold(p, p->in_join ? FEW_JOINED_ROWS : FEW_ROWS);
+    if (io->rows < (p->in_join ? SKEW * io->least : plan_threshold(p, TABLE_ROWS_MIN))) {
         return false;
     }
     if (io->kind == GUARD_RANGE) {
-        return io->facts.histogram.n + io->facts.common.n > 0 && params_is_indexed(table, attribute);
+        return io->facts.histogram.n + io->facts.common.n > 0;
     }
     io->facts.histogram.n = 0;
-    io->facts.common.n = count_outstanding(p, &io->facts, io->rows);
+    if (io->is_negated) {
+        return has_dominant_values(&io->facts, io->kind);
+    }
+    io->facts.common.n = count_outstanding(&io->facts, io->rows, io->least);
     return io->facts.common.n > 0 || (io->kind == GUARD_LIST && value->kind != EXPR_ARRAY);
+}
+
+static bool has_room_for(const Facts *f)
+{
+    return f->s == NULL || f->s->common.len + (f->histogram.n > 0 ? f->s->histogram.len : 0) <= STATISTICS_BYTES_MAX;
 }
 
 /* ---- keeping guards ---- */
@@ -182,7 +201,7 @@ static PlanGuard *find_guard(const Planner *p, const PlanGuard *wanted, int side
     for (PlanGuard *g = p->plan->guards; g != NULL; g = g->next) {
         const bool has_column = is_same(g->column, wanted->column);
         const bool has_value = is_same(g->values[side], wanted->values[side]);
-        if (g->kind == wanted->kind &&
+        if (g->kind == wanted->kind && g->is_negated == wanted->is_negated &&
             (has_value ? has_column || p->planning_member : has_column && g->values[side] == NULL)) {
             return g;
         }
@@ -198,7 +217,8 @@ static bool keep_guard(const Planner *p, const PlanGuard *wanted, int side)
         return true;
     }
     if (g == NULL) {
-        if (first != NULL && first->number + 1 == GUARDS_MAX) {
+        if ((first != NULL && first->number + 1 == GUARDS_MAX) || !has_room_for(&wanted->facts)) {
+            p->plan->lacks_guards = true;
             return false;
         }
         g = arena_copy(p->b.arena, wanted, sizeof *g);
@@ -230,7 +250,7 @@ static int describe(const Planner *p, const ExprBound *bound, PlanGuard *out)
     return side;
 }
 
-const Expr *guard_bound(const Planner *p, const Facts *f, const ExprBound *bound)
+static const Expr *add_guard(const Planner *p, const Facts *f, const ExprBound *bound, bool is_negated)
 {
     PlanGuard g;
     const int side = describe(p, bound, &g);
@@ -238,8 +258,20 @@ const Expr *guard_bound(const Planner *p, const Facts *f, const ExprBound *bound
         return bound->value;
     }
     g.facts = *f;
+    g.is_negated = is_negated;
     const bool is_guarded = is_worth_keeping(p, bound->value, &g) && keep_guard(p, &g, side);
     return is_guarded && p->statistics->typical != NULL ? present_value(p, bound->value) : bound->value;
+}
+
+const Expr *guard_bound(const Planner *p, const Facts *f, const ExprBound *bound)
+{
+    return add_guard(p, f, bound, false);
+}
+
+const Expr *guard_negated_bound(const Planner *p, const Facts *f, const ExprBound *bound)
+{
+    ASSERT(bound->kind == EXPR_BOUND_EQ || bound->kind == EXPR_BOUND_IN);
+    return add_guard(p, f, bound, true);
 }
 
 double guard_count(const Planner *p, const Expr *count, double guess)
@@ -257,4 +289,50 @@ bool guards_cover(const Planner *p, const Expr *condition)
         p->plan->guards != NULL && cost_find_bound(p, condition, &bound) ? describe(p, &bound, &wanted) : -1;
     const PlanGuard *g = side >= 0 ? find_guard(p, &wanted, side) : NULL;
     return g != NULL && g->values[side] != NULL && g->kind != GUARD_LIST; /* only a constant list gets a hash table */
+}
+
+/* ---- what guards cannot do ---- */
+
+/* Returns whether the condition is `column <> value`, `column <> ALL (values)` or a comparison of rows, which all have guards. */
+static bool is_other_comparison(const Planner *p, const Expr *e)
+{
+    if (e->kind == EXPR_ROW_COMPARE) {
+        return true;
+    }
+    const bool is_operator = (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL) && e->nargs == 2;
+    const OperRow *op = is_operator ? oper_by_oid(e->u.call->oper) : NULL;
+    return op != NULL && strcmp(op->restrict_fn, "neqsel") == 0 && cost_compared_column(p, e) != NULL;
+}
+
+bool guards_miss(const Planner *p, const Expr *condition)
+{
+    ExprBound bound;
+    if ((condition->facts & EXPR_HAS_PARAM) == 0 || !os_stack_ok(OS_STACK_RESERVE)) {
+        return false;
+    }
+    if (condition->kind == EXPR_AND || condition->kind == EXPR_OR || condition->kind == EXPR_NOT) {
+        for (uint32_t i = 0; i < condition->nargs; i++) {
+            if (guards_miss(p, condition->args[i])) {
+                return true;
+            }
+        }
+        return false;
+    }
+    const bool may_have_guard =
+        cost_find_bound(p, condition, &bound) ? bound.kind != EXPR_BOUND_PREFIX : is_other_comparison(p, condition);
+    return !may_have_guard || p->plan->lacks_guards;
+}
+
+void guards_drop_if_needless(Planner *p)
+{
+    const LogicalStatement *s = p->plan->statement;
+    bool has_large_table = false;
+    for (uint32_t i = 0; p->plan->guards != NULL && i < s->n_relations && !has_large_table; i++) {
+        double pages, rows;
+        plan_table_size(p, s->relations[i], &pages, &rows);
+        has_large_table = s->relations[i]->kind != 'v' && rows >= plan_threshold(p, TABLE_ROWS_MIN);
+    }
+    if (!has_large_table) {
+        p->plan->guards = NULL;
+    }
 }

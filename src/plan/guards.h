@@ -31,6 +31,8 @@ struct ExprBound;
  * bound->value.
  */
 const Expr *guard_bound(const struct Planner *p, const struct Facts *f, const struct ExprBound *bound);
+/* Does the same for the negation of an equality or a list, as in `column <> $1`, whose estimate is that of the other rows. */
+const Expr *guard_negated_bound(const struct Planner *p, const struct Facts *f, const struct ExprBound *bound);
 /*
  * Adds a guard for a LIMIT count or an OFFSET that depends on a parameter. Returns the number of rows to assume, which
  * is `guess` unless the typical value is far above it.
@@ -41,5 +43,12 @@ double guard_count(const struct Planner *p, const Expr *count, double guess);
  * each value. A list never counts as covered.
  */
 bool guards_cover(const struct Planner *p, const Expr *condition);
+/*
+ * Returns whether a custom plan might have a very different estimate for `condition`, although no guard would notice: it depends on a
+ * parameter in a way that guards do not cover, as a pattern, a containment or an optional filter does.
+ */
+bool guards_miss(const struct Planner *p, const Expr *condition);
+/* Drops the plan's guards if all its tables are small, because any plan is then about as cheap as another. */
+void guards_drop_if_needless(struct Planner *p);
 
 #endif

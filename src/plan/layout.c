@@ -16,6 +16,7 @@
 #include "plan/shard/route.h"
 #include "plan/scan/tid_source.h"
 #include "plan/subplan/reserve.h"
+#include "plan/switch/plan_switch.h"
 
 /* What the parent makes of positions. */
 typedef enum Positions { BY_ID, FIRST, EXACT } Positions;
@@ -364,6 +365,25 @@ static Status lay_limit(Planner *p, Physical *n, Wanted w)
     }
     TRY(compile(p, &n->u.limit.count, &nothing));
     return compile(p, &n->u.limit.offset, &nothing);
+}
+
+/* Each plan delivers the node's columns among its own, in any order. */
+static Status lay_switch(Planner *p, Physical *n, Wanted w)
+{
+    PhysicalSwitch *s = n->u.plans;
+    Physical **plans[SWITCH_PLANS] = {&n->left, &s->fallback};
+    const ExprLayout all = layout_of(n);
+    uint32_t *from;
+    TRY(keep_used(p, n, &all, w, &from));
+    for (uint32_t k = 0; k < SWITCH_PLANS; k++) {
+        uint32_t *columns = ARENA_ARRAY(p->b.arena, uint32_t, n->n_columns);
+        TRY(columns != NULL ? layout(p, plans[k], (Wanted){0}) : plan_nomem(p));
+        for (uint32_t i = 0; i < n->n_columns; i++) {
+            columns[i] = position(*plans[k], n->ids[i]);
+        }
+        s->columns[k] = columns;
+    }
+    return compile(p, &s->needed, &nothing);
 }
 
 static Status use_partners(Planner *p, const PhysicalPartners *partners)
@@ -903,6 +923,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_DISTINCT: return lay_passing(p, n, &n->u.distinct.keys, w);
     case PHYSICAL_SORT: return lay_sort(p, n, w);
     case PHYSICAL_LIMIT: return lay_limit(p, n, w);
+    case PHYSICAL_SWITCH: return lay_switch(p, n, w);
     case PHYSICAL_APPEND: return lay_append(p, n);
     case PHYSICAL_MERGE_APPEND: return lay_merge_append(p, n);
     case PHYSICAL_SET_OPERATION:
@@ -958,6 +979,7 @@ static void number(Planner *p, Physical *n)
         number(p, n->left);
         number(p, n->right);
         number(p, physical_fallback_scan(n));
+        number(p, n->kind == PHYSICAL_SWITCH ? n->u.plans->fallback : NULL);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "plan/build.h"
 #include "plan/nearest.h"
 #include "plan/scan/member_scan.h"
+#include "plan/switch/plan_switch.h"
 
 PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
 {
@@ -14,6 +15,14 @@ PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
     prefix.n = o->partial || n == o->n ? n : 0;
     prefix.limit = prefix.n > 0 || o->n == 0 ? o->limit : -1; /* all rows are sorted */
     return prefix;
+}
+
+void order_note_early_stop(const Planner *p, const PlanOrder *o, bool was_chosen)
+{
+    if (order_is_limited(o) && o->stop != NULL && !p->in_trial) {
+        o->stop->was_chosen |= was_chosen;
+        o->stop->was_rejected |= !was_chosen;
+    }
 }
 
 void order_promise(Physical *node, const PlanOrder *o, uint32_t n)
@@ -43,6 +52,11 @@ static uint32_t common_keys(const PlanOrder *wanted, const PhysicalOrder *given)
         n++;
     }
     return n;
+}
+
+uint32_t order_common_keys(const PhysicalOrder *a, const PhysicalOrder *b)
+{
+    return common_keys(&(PlanOrder){.keys = a->keys, .order = a->directions, .n = a->n}, b);
 }
 
 uint32_t order_served_keys(const PlanOrder *o, const Physical *node)
@@ -119,6 +133,9 @@ Status order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top)
     } else if (n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_MERGE_APPEND) {
         TRY(order_bound_sorts(p, n->left, top));
         TRY(n->right != NULL ? order_bound_sorts(p, n->right, top) : ST_OK);
+    } else if (n->kind == PHYSICAL_SWITCH) {
+        TRY(order_bound_sorts(p, n->left, top));
+        TRY(order_bound_sorts(p, n->u.plans->fallback, top));
     } else if (n->kind == PHYSICAL_MEMBER_SCAN) {
         for (uint32_t i = 0; i < n->u.members->n_scans; i++) {
             TRY(order_bound_sorts(p, n->u.members->scans[i].node, top));

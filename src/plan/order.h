@@ -11,6 +11,28 @@
 
 #include "plan/plan_int.h"
 
+/* How scans and joins choose between a plan that stops early under a LIMIT and one that finds all rows. */
+typedef enum EarlyStopPolicy { EARLY_STOP_BY_COST, EARLY_STOP_ALWAYS, EARLY_STOP_NEVER } EarlyStopPolicy;
+
+/* What a LIMIT tells the planning of its input, and what it learns from it (switch/build_switch.h). */
+typedef struct EarlyStop {
+    EarlyStopPolicy policy;
+    bool was_chosen;     /* a scan or a join was chosen because it can stop early */
+    bool was_rejected;   /* such a scan or join was possible, but was estimated to cost more */
+    bool is_by_distance; /* a scan by distance was chosen */
+    /* With row locks or volatile calls below the LIMIT: the sort that is planned twice, and the LIMIT. NULL otherwise. */
+    const Rel *sort, *limit;
+} EarlyStop;
+
+/* Returns whether the request, which may be NULL, must be served by a plan that stops early wherever there is one. */
+static inline bool order_must_stop_early(const PlanOrder *o)
+{
+    return o != NULL && o->limit >= 0 && o->stop != NULL && o->stop->policy == EARLY_STOP_ALWAYS;
+}
+
+/* Tells the LIMIT behind the request `o`, if there is one, that a plan which stops early was possible, and whether it was chosen. */
+void order_note_early_stop(const Planner *p, const PlanOrder *o, bool was_chosen);
+
 /*
  * Returns whether the request, which may be NULL, is for the first rows only. Other requests go only to tables and
  * windows.
@@ -24,7 +46,7 @@ static inline bool order_is_limited(const PlanOrder *o)
 static inline bool order_is_kept_by(PhysicalKind kind)
 {
     return kind == PHYSICAL_FILTER || kind == PHYSICAL_PROJECT || kind == PHYSICAL_LIMIT || kind == PHYSICAL_DISTINCT ||
-           kind == PHYSICAL_WINDOW;
+           kind == PHYSICAL_WINDOW || kind == PHYSICAL_SWITCH;
 }
 
 /*
@@ -41,6 +63,8 @@ static inline bool order_is_served(const PlanOrder *o, const Physical *node)
 {
     return order_served_keys(o, node) == o->n;
 }
+/* Returns how many leading keys the two orders have in common. */
+uint32_t order_common_keys(const PhysicalOrder *a, const PhysicalOrder *b);
 /* Returns whether `wanted` is a prefix of `given`, so that rows in the order `given` are also in the order `wanted`. */
 bool order_is_prefix(const PlanOrder *wanted, const PlanOrder *given);
 /*
@@ -81,6 +105,8 @@ static inline bool trial_is_allowed(const Planner *p)
 }
 /* Returns whether `r` can be run any number of times, in part or whole, with the same rows and without side effects. */
 bool trial_is_repeatable(const Rel *r);
+/* Returns the same for the operator at the top of `r`, whatever its inputs are. */
+bool trial_node_is_repeatable(const Rel *r);
 /*
  * Builds `r` in a trial and discards the result. Sets *out to its cost, and *out_served to the number of keys of
  * `order` (which may be NULL) by which its rows would be sorted. Outer columns count as parameters. `r` must be

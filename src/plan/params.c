@@ -1,18 +1,21 @@
 /*
  * plan/params.c: plans for the actual values of parameters.
  *
- * Key idea: a statement is planned once, for any values. That plan asks to be made anew for each execution only where it can gain much: where
- * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
- * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare. Where only an estimate
- * depends on the values, a few kept plans serve them all (guards.h).
+ * Key idea: a statement is planned once, for any values. That plan asks to be made anew for each execution only where it can gain much:
+ *  - It reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to
+ *    have a prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
+ *  - Its joins were chosen by an estimate that no guard checks, and they would be costly if that estimate were too low.
+ * Where guards check all estimates that depend on the values, a few kept plans serve them all (guards.h).
  */
 #include "base/testing/code_paths.h"
 #include "catalog/index_text.h"
 #include "plan/guards.h"
+#include "plan/join/join.h"
 #include "plan/joint.h"
 #include "plan/plan_int.h"
 #include "plan/scan/member_scan.h"
 #include "plan/subplan/subplan.h"
+#include "plan/walk.h"
 
 /* ---- putting values in ---- */
 
@@ -142,11 +145,93 @@ static Status look_at(Look *l, const Physical *n, bool joined)
     return look_at(l, n->right, joined);
 }
 
+/* ---- estimates that no guard checks ---- */
+
+typedef struct Exposure {
+    const Planner *p;
+    double cost;   /* of the most expensive node */
+    double factor; /* by which an unguarded estimate may be too low at most; 0: there is none */
+    bool has_join;
+} Exposure;
+
+/* Returns the most rows that the scan could give, whatever its filter turns out to keep. */
+static double rows_before_filter(const Planner *p, const Physical *scan)
+{
+    const PhysicalScan *s = &scan->u.scan;
+    double pages, rows;
+    if (join_is_single_row(scan)) {
+        return 1;
+    }
+    plan_table_size(p, s->relation, &pages, &rows);
+    const bool is_bounded = s->index_condition != NULL && !guards_miss(p, s->index_condition);
+    return is_bounded ? rows * cost_selectivity(p, s->index_condition, rows) : rows;
+}
+
+static bool is_unguarded(const Planner *p, const Expr *condition)
+{
+    return condition != NULL && guards_miss(p, condition);
+}
+
+/* Returns whether a parameter bounds the partition key. A guard knows only one partition, so it cannot tell how many are left. */
+static bool prunes_by_range(const PhysicalMembers *m)
+{
+    for (uint32_t i = 0; m->prunes_when_run && i < m->steps[0].n_terms; i++) {
+        const PruneTerm *term = &m->steps[0].terms[i];
+        const bool is_range = term->kind == EXPR_BOUND_LT || term->kind == EXPR_BOUND_LE ||
+                              term->kind == EXPR_BOUND_GT || term->kind == EXPR_BOUND_GE;
+        if (is_range && (m->values.exprs[term->value]->facts & EXPR_HAS_PARAM) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the factor by which the node's own conditions may keep more rows than estimated, or 0 if guards check their estimates. */
+static double unguarded_factor(const Planner *p, const Physical *n)
+{
+    const double rows = fmax(1, n->cost.rows);
+    if (physical_is_scan(n) && (is_unguarded(p, n->u.scan.condition) || is_unguarded(p, n->u.scan.index_condition))) {
+        return fmax(1, rows_before_filter(p, n) / rows);
+    }
+    if (n->kind == PHYSICAL_FILTER && !n->u.filter.once && is_unguarded(p, n->u.filter.condition.exprs[0])) {
+        return fmax(1, n->left->cost.rows / rows);
+    }
+    return n->kind == PHYSICAL_MEMBER_SCAN && prunes_by_range(n->u.members) ? 1 : 0;
+}
+
+static Status measure_exposure(const Physical *n, Exposure *io)
+{
+    TRY(plan_deeper(io->p));
+    io->cost = fmax(io->cost, n->cost.total);
+    io->factor = fmax(io->factor, unguarded_factor(io->p, n));
+    io->has_join |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
+    for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
+        TRY(measure_exposure(physical_child(n, i), io));
+    }
+    return ST_OK;
+}
+
+/* Sets *io_matters if a join rests on an unguarded estimate, and the plan could cost far more than planning it again. */
+static Status look_at_estimates(const Planner *p, bool *io_matters)
+{
+    Exposure x = {.p = p};
+    TRY(measure_exposure(p->plan->root, &x));
+    for (uint32_t i = 0; i < p->subplans.n; i++) {
+        TRY(subplan_is_reserve(p, i) ? ST_OK : measure_exposure(p->subplans.v[i].root, &x));
+    }
+    for (uint32_t i = 0; i < p->ctes.n; i++) {
+        TRY(measure_exposure(p->ctes.v[i].root, &x));
+    }
+    *io_matters |= x.has_join && x.cost * x.factor > plan_threshold(p, WORTH_REPLAN_JOIN);
+    return ST_OK;
+}
+
 Status params_decide(Planner *p)
 {
     PhysicalPlan *plan = p->plan;
     Look l = {.p = p, .matters = plan->wants_params};
-    if (plan->statement->n_params == 0 || p->statistics == NULL) {
+    guards_drop_if_needless(p);
+    if (plan->statement->n_params == 0 || p->statistics == NULL || p->statistics->params != NULL) {
         plan->wants_params = false;
         return ST_OK;
     }
@@ -159,6 +244,9 @@ Status params_decide(Planner *p)
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(look_at(&l, p->ctes.v[i].root, false));
     }
+    struct PlanGuard *guards = plan->guards; /* estimating again must add none */
+    TRY(l.matters ? ST_OK : look_at_estimates(p, &l.matters));
+    plan->guards = guards;
     COUNT_PATH_IF(plan_wants_parameters, l.matters);
     plan->wants_params = l.matters;
     return ST_OK;

@@ -52,6 +52,7 @@ typedef enum PhysicalKind {
     PHYSICAL_DISTINCT,    /* first row of each set of equal keys, in the order they come */
     PHYSICAL_SORT,        /* with a limit: top-n */
     PHYSICAL_LIMIT,
+    PHYSICAL_SWITCH,        /* the first rows of left, or of a fallback that has them sooner (switch/plan_switch.h) */
     PHYSICAL_APPEND,        /* left, then right */
     PHYSICAL_MERGE_APPEND,  /* left and right come in the order of u.sort, and so do its rows */
     PHYSICAL_SET_OPERATION, /* INTERSECT, EXCEPT; UNION is DISTINCT over APPEND */
@@ -431,6 +432,7 @@ struct Physical {
         struct PhysicalMembers *members;
         struct PhysicalPast *past;
         struct PhysicalSource *source;
+        struct PhysicalSwitch *plans;
         PhysicalFunctions functions;
         const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {
@@ -539,6 +541,9 @@ typedef struct PhysicalPlan {
     Ts newest_index; /* valid_from of the youngest index it uses; TS_NONE = always valid */
     Ts passed_index; /* of the oldest one it passes over because it was planned for an older snapshot; TS_NONE = none */
     bool wants_params; /* with the values of parameters at hand the plan might be much better */
+    bool lacks_guards; /* an estimate that needs a guard has none, for lack of room */
+    bool is_outline;   /* it has only `statement` and `output`, and cannot run (plan_outline) */
+    uint32_t n_guesses; /* selectivities that were estimated without any statistics */
     uint32_t n_nodes;
     uint32_t n_exec_params;
     const ValueType *exec_params; /* their types */
@@ -596,6 +601,16 @@ typedef struct PlanStatistics {
  */
 STATUS plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *settings,
                       const PlanStatistics *statistics, const Registry *registry, PhysicalPlan **out_plan);
+/*
+ * Returns whether planning the statement can wait for the values of its parameters, and may gain by them. A parameter that has no type
+ * at one of its uses must be reported when the statement is prepared, which only planning does.
+ */
+bool plan_may_outline(const LogicalStatement *s);
+/*
+ * Makes a placeholder for the plan of a statement that is described before it runs. It has the statement's output columns, whose
+ * representations may still change, and suits any snapshot. It has one reference.
+ */
+STATUS plan_outline(Ctx *cx, const LogicalStatement *s, PhysicalPlan **out_plan);
 /* Would the plan be the same for this snapshot? (P4) TS_NONE as in PlanStatistics. */
 bool plan_suits(const PhysicalPlan *p, Ts snapshot);
 PhysicalPlan *plan_hold(PhysicalPlan *p);

@@ -80,6 +80,7 @@ typedef struct PlanOrder {
     double limit;  /* rows that will be read; -1 = all */
     bool no_nulls; /* NULLs are filtered out: where they stand does not matter */
     bool partial;  /* it helps if the rows come in the order of the first keys only */
+    struct EarlyStop *stop; /* of the LIMIT that the request comes from (order.h); NULL = none */
 } PlanOrder;
 
 typedef struct PlanColumn {
@@ -146,6 +147,7 @@ typedef struct Planner {
     Outer *outer;
     uint32_t n_outers;
     uint32_t n_trials; /* so far */
+    uint32_t n_switches; /* inputs of a LIMIT that were planned a second time (switch/build_switch.h) */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     bool in_join;     /* the rows of what is planned decide an order of joins */
     bool is_below_join;  /* first pass: a join may repeat the rows of what is made */

@@ -5,6 +5,7 @@
 
 #include "base/guard.h"
 #include "base/work.h"
+#include "bind/derive/walk.h"
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
@@ -212,6 +213,28 @@ Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *se
         return st;
     }
     *out_plan = plan;
+    return ST_OK;
+}
+
+static ExprVisit find_untyped_param(void *found, const Expr *e)
+{
+    *(bool *)found |= e->kind == EXPR_PARAM && e->type.oid == OID_UNKNOWN;
+    return EXPR_DESCEND;
+}
+
+bool plan_may_outline(const LogicalStatement *s)
+{
+    bool has_untyped = false;
+    return s->n_params > 0 && s->n_relations > 0 &&
+           logical_walk_exprs(s->query, find_untyped_param, &has_untyped, NULL) == ST_OK && !has_untyped;
+}
+
+Status plan_outline(Ctx *cx, const LogicalStatement *s, PhysicalPlan **out_plan)
+{
+    TRY(plan_allocate(cx, out_plan));
+    (*out_plan)->is_outline = (*out_plan)->wants_params = true;
+    (*out_plan)->statement = s;
+    (*out_plan)->output = s->query->output;
     return ST_OK;
 }
 

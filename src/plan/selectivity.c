@@ -93,6 +93,7 @@ static double bound_selectivity(const Planner *p, const Expr *e, const ExprBound
 {
     Facts f = facts_of(p, b->column, rows, b->kind != EXPR_BOUND_EQ && b->kind != EXPR_BOUND_IN);
     const Expr *value = guard_bound(p, &f, b);
+    p->plan->n_guesses += f.s == NULL;
     switch (b->kind) {
     case EXPR_BOUND_EQ: return facts_equality(p, &f, b->column, value);
     case EXPR_BOUND_LT:
@@ -151,7 +152,8 @@ static double call_selectivity(const Planner *p, const Expr *e, double rows)
         Facts f = facts_of(p, e->args[0], rows, false);
         if (column != NULL && expr_is_row_free(e->args[1])) {
             f = facts_of(p, column, rows, false);
-            double s = facts_equality(p, &f, column, e->args[1]);
+            const ExprBound equal = {.kind = EXPR_BOUND_EQ, .column = column, .value = e->args[1]};
+            double s = facts_equality(p, &f, column, differs ? guard_negated_bound(p, &f, &equal) : e->args[1]);
             return differs ? facts_fraction(1 - s - f.nulls) : s;
         }
         double s = 1 / fmax(f.distinct, e->nargs > 1 ? cost_distinct(p, e->args[1], rows) : 1);
@@ -181,7 +183,8 @@ static double list_selectivity(const Planner *p, const Expr *e, double rows)
     const bool differs = op != NULL && strcmp(op->restrict_fn, "neqsel") == 0;
     if (e->op == 1 && differs && column != NULL) { /* NOT IN */
         Facts f = facts_of(p, column, rows, false);
-        return facts_fraction(1 - f.nulls - facts_membership(p, &f, column, e->args[1]));
+        const ExprBound list = {.kind = EXPR_BOUND_IN, .column = column, .value = e->args[1]};
+        return facts_fraction(1 - f.nulls - facts_membership(p, &f, column, guard_negated_bound(p, &f, &list)));
     }
     return e->op == 0 && !differs ? fmin(1, facts_length(p, e->args[1]) / cost_distinct(p, e->args[0], rows)) : 0.5;
 }
@@ -198,7 +201,9 @@ static double row_selectivity(const Planner *p, const Expr *e, double rows)
     Planner outside = *p; /* a comparison of rows passes security barriers, whatever its types */
     outside.barrier = NULL;
     const Facts f = facts_of(&outside, column, rows, true);
-    return facts_inequality(p, &f, column, value, (e->op == EXPR_ROW_GE || e->op == EXPR_ROW_GT) != turned, true);
+    const bool is_lower = (e->op == EXPR_ROW_GE || e->op == EXPR_ROW_GT) != turned;
+    const ExprBound bound = {.kind = is_lower ? EXPR_BOUND_GE : EXPR_BOUND_LE, .column = column, .value = value};
+    return facts_inequality(p, &f, column, guard_bound(p, &f, &bound), is_lower, true);
 }
 
 /* column IN (SELECT ...) is true for no more values than the subquery has rows. */
@@ -291,6 +296,7 @@ static double computed_selectivity(const Planner *p, const Expr *e, double rows)
     }
     const Sampled *sampled = has_formula(p, e) ? NULL : sample_of(p, e, rows);
     const double guess = guess_selectivity(p, e, rows);
+    p->plan->n_guesses += sampled == NULL;
     return sampled != NULL ? facts_fraction(sampled->holds + fmin(sampled->unseen, guess)) : guess;
 }
 

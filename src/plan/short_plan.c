@@ -35,8 +35,8 @@ static bool is_short(const Planner *p, const Physical *n, bool ends_early)
     bool is = (ends_early || has_few_rows) && !needs_whole_vectors(n) && os_stack_ok(OS_STACK_RESERVE);
     const Physical *child;
     for (uint32_t i = 0; is && (child = physical_child(n, i)) != NULL; i++) {
-        is = is_short(p, child,
-                      ends_early || (n->kind == PHYSICAL_LIMIT && is_cheap) || child == physical_fallback_scan(n));
+        const bool is_fallback = child == physical_fallback_scan(n) || (n->kind == PHYSICAL_SWITCH && i > 0);
+        is = is_short(p, child, ends_early || (n->kind == PHYSICAL_LIMIT && is_cheap) || is_fallback);
     }
     return is;
 }

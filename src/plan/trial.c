@@ -18,7 +18,7 @@ static bool any_volatile(const Expr *const *v, uint32_t n)
     return (facts & EXPR_HAS_VOLATILE) != 0;
 }
 
-static bool node_is_repeatable(const Rel *r)
+bool trial_node_is_repeatable(const Rel *r)
 {
     switch (r->kind) {
     case LOGICAL_SCAN: return r->l->u.scan.cursor == NULL;
@@ -40,7 +40,7 @@ static bool node_is_repeatable(const Rel *r)
 
 bool trial_is_repeatable(const Rel *r)
 {
-    return r == NULL || (os_stack_ok(OS_STACK_RESERVE) && node_is_repeatable(r) && trial_is_repeatable(r->left) &&
+    return r == NULL || (os_stack_ok(OS_STACK_RESERVE) && trial_node_is_repeatable(r) && trial_is_repeatable(r->left) &&
                          trial_is_repeatable(r->right));
 }
 

@@ -8,11 +8,15 @@
 #include "plan/scan/scan_nearest.h"
 #include "plan/scan/tid_source.h"
 #include "plan/shard/route.h"
+#include "plan/switch/plan_switch.h"
 
 Physical *physical_child(const Physical *n, uint32_t i)
 {
     if (n->kind == PHYSICAL_MEMBER_SCAN) {
         return i < n->u.members->n_scans ? n->u.members->scans[i].node : NULL;
+    }
+    if (n->kind == PHYSICAL_SWITCH && i == 1) {
+        return n->u.plans->fallback;
     }
     return i == 0 ? n->left : i == 1 ? n->right : i == 2 ? physical_fallback_scan(n) : NULL;
 }
@@ -113,6 +117,7 @@ void physical_each_exprs(Physical *n, PhysicalExprsFn *visit, void *arg)
     case PHYSICAL_SORT:
     case PHYSICAL_MERGE_APPEND: VISIT(v, &n->u.sort.keys, &n->u.sort.top); break;
     case PHYSICAL_LIMIT: VISIT(v, &n->u.limit.count, &n->u.limit.offset, &n->u.limit.ties); break;
+    case PHYSICAL_SWITCH: VISIT(v, &n->u.plans->needed); break;
     case PHYSICAL_MODIFY: of_modify(v, &n->u.modify); break;
     case PHYSICAL_MERGE_INTO: of_merge_into(v, &n->u.merge_into); break;
     case PHYSICAL_REMOTE: VISIT(v, &n->u.remote->early_keys, &n->u.remote->call.values); break;

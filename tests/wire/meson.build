@@ -80,6 +80,7 @@ wire_scripts = [
   'test_wrong_estimates',
   'test_content_statistics',
   'test_kept_plans',
+  'test_limit_switch',
   'test_plan_key',
   'test_thresholds',
   'test_application_features',

@@ -241,7 +241,7 @@ def parameters_are_planned_for_where_they_matter() -> None:
     reads(2, "execute optional(17)", plain="select id from t where b = 17")
     reads(8, "execute recent(9995)", plain="select id from t where b > 9995")
     assert len(rows_of("execute optional(null)")) == 20000
-    assert plan_of("execute point(5)")[0]["Index Cond"] == "(id = $1)"
+    assert [plan_of("execute point(5)")[0]["Index Cond"] for _ in range(3)] == ["(id = 5)", "(id = $1)", "(id = $1)"]
     assert plan_of("execute point(5)", "set local plan_cache_mode = force_custom_plan")[0]["Index Cond"] == "(id = 5)"
     generic = plan_of("execute optional(17)", "set local plan_cache_mode = force_generic_plan")
     assert generic[0]["Node Type"] == "Seq Scan"

@@ -30,6 +30,7 @@
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/scan/lookup_ahead.h"
+#include "exec/switch/meter.h"
 #include "plan/box_condition.h"
 #include "plan/cost/cost_model.h"
 
@@ -435,6 +436,12 @@ static bool is_due(const NestedLoop *s)
     return s->work >= s->work_max && !s->open;
 }
 
+/* Returns whether the step that began at left row `first` ends here, for a change of method or for the end of a turn. */
+static bool must_pause(const Op *op, const NestedLoop *s, uint32_t first)
+{
+    return is_due(s) || (!s->open && s->row > first && meter_turn_is_over(op->exec));
+}
+
 /* A parallel worker starts its pipeline over for each morsel. */
 static bool runs_by_morsels(const Op *op)
 {
@@ -546,7 +553,7 @@ static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     const uint32_t most = s->condition.in_turn ? 1 : op->wanted < s->out->capacity ? op->wanted : s->out->capacity;
     chunk_reset(s->out);
     *out_answer = EXEC_OUTPUT;
-    while (s->row < chunk_rows(s->left) && !is_due(s)) {
+    for (const uint32_t first = s->row; s->row < chunk_rows(s->left) && !must_pause(op, s, first);) {
         bool ready;
         Status st = advance(op, s, &ready);
         if (st != ST_OK || ready) {
@@ -572,7 +579,7 @@ static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     bool wanted = p->u.join.kind == LOGICAL_SEMI;
     uint32_t n = 0;
     const uint32_t most = s->condition.in_turn ? 1 : op->wanted;
-    for (; s->row < chunk_rows(s->left) && !is_due(s) && (n == 0 || n < most); s->row++) {
+    for (const uint32_t first = s->row; s->row < chunk_rows(s->left) && !must_pause(op, s, first) && (n == 0 || n < most); s->row++) {
         Chunk *right;
         Status st = open_right(op, s);
         while (st == ST_OK && s->n_matches == 0 && (st = next_right(op, s, &right)) == ST_OK && right != NULL) {

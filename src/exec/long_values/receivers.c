@@ -30,6 +30,7 @@ static const Receiver receivers[] = {
     {&op_merge_append, COLUMN_EVALUATED, COLUMN_EVALUATED}, /* its keys do not name the columns of its children */
     {&op_recursive, COLUMN_CARRIED, COLUMN_CARRIED},        {&op_hash_join, COLUMN_READ, COLUMN_CARRIED},
     {&op_nested_loop, COLUMN_READ, COLUMN_CARRIED},         {&op_keyed_scan, COLUMN_READ, COLUMN_CARRIED},
+    {&op_switch, COLUMN_CARRIED, COLUMN_CARRIED},
 };
 
 /* Returns how `op` treats references in its input, or NULL if it must get the bytes. */

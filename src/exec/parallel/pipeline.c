@@ -12,6 +12,7 @@
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/source_scan.h"
+#include "plan/switch/plan_switch.h"
 
 /* What each worker computes for itself may be this share of the pipeline's work. */
 static const double REPEATED_SHARE_MAX = 0.25;
@@ -147,6 +148,10 @@ static void check_node(Check *c, const Physical *n)
         check_exprs(c, &n->u.limit.count);
         check_exprs(c, &n->u.limit.offset);
         check_exprs(c, &n->u.limit.ties);
+        break;
+    case PHYSICAL_SWITCH:
+        check_exprs(c, &n->u.plans->needed);
+        check_tree(c, n->u.plans->fallback);
         break;
     case PHYSICAL_APPEND: break;
     default: c->safe = false; break;

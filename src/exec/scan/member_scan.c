@@ -20,7 +20,8 @@ typedef struct Head {
     Op *op;
     const Chunk *rows;
     uint32_t at;
-    OpExprs *keys; /* of `rows`; NULL unless the scans are merged */
+    bool is_paused; /* it has no rows yet, because a turn has ended (switch/meter.h) */
+    OpExprs *keys;  /* of `rows`; NULL unless the scans are merged */
 } Head;
 
 typedef struct Members {
@@ -38,7 +39,8 @@ typedef struct Members {
     /* Merging: */
     Head *heap; /* the least row first */
     uint32_t n_heap;
-    OpExprs *keys; /* by scan, each opened when it is first needed */
+    bool is_merge_paused; /* a scan is paused, so the least row is not known */
+    OpExprs *keys;        /* by scan, each opened when it is first needed */
     Chunk *merged;
 } Members;
 
@@ -139,6 +141,7 @@ static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pas
     s->passing = passes && st == ST_OK ? *out : NULL;
     TRY(st);
     (*out)->n_unread = scan->node->n_columns;
+    (*out)->may_pause = true;
     return runtime_filters_inherit(op, *out, scan->columns, op_arena(*out));
 }
 
@@ -160,7 +163,7 @@ static Status begin_scan(Op *op, Members *s, uint32_t number, bool may_pass, Hea
     return out->op != NULL && out->op->class != NULL ? op_restart(out->op) : make_scan(op, s, scan, may_pass, &out->op);
 }
 
-/* head->rows NULL: the scan has ended. */
+/* Reads the scan's next chunk. head->rows is NULL if the scan has ended or is paused. */
 static Status read_on(Op *op, Head *head)
 {
     Chunk *rows = NULL;
@@ -170,6 +173,7 @@ static Status read_on(Op *op, Head *head)
     TRY(op_next(head->op, &rows, &answer));
     note_growth(op, head->scan, before);
     head->rows = answer == EXEC_OUTPUT ? rows : NULL;
+    head->is_paused = answer == EXEC_BLOCKED;
     head->at = 0;
     return head->keys != NULL && head->rows != NULL ? op_exprs_eval(head->keys, rows, rows->sel, chunk_rows(rows))
                                                     : ST_OK;
@@ -181,11 +185,11 @@ static Status read_on(Op *op, Head *head)
 static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     Head *head = &s->current;
-    TRY(head->rows != NULL ? read_on(op, head) : ST_OK);
+    TRY(head->rows != NULL || head->is_paused ? read_on(op, head) : ST_OK);
     if (op->has_range && s->next < op->range.first_member) {
         s->next = op->range.first_member;
     }
-    while (head->rows == NULL && s->next < (op->has_range ? op->range.end_member : s->n_chosen)) {
+    while (head->rows == NULL && !head->is_paused && s->next < (op->has_range ? op->range.end_member : s->n_chosen)) {
         const uint32_t at = s->next++;
         TRY(begin_scan(op, s, s->chosen[s->plan->backward ? s->n_chosen - 1 - at : at], true, head));
         if (op->has_range && at == op->range.first_member) {
@@ -193,7 +197,10 @@ static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
         }
         TRY(read_on(op, head));
     }
-    *out_answer = head->rows != NULL ? EXEC_OUTPUT : EXEC_DONE;
+    *out_answer = head->rows != NULL || head->is_paused ? EXEC_OUTPUT : EXEC_DONE;
+    op->out = s->view;
+    s->view->count = 0;
+    s->view->sel = NULL;
     if (head->rows != NULL) {
         for (uint32_t i = 0; i < s->view->ncolumns; i++) {
             vec_ref(&s->view->columns[i], &head->rows->columns[head->scan->columns[i]]);
@@ -201,7 +208,6 @@ static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
         s->view->count = head->rows->count;
         s->view->sel = head->rows->sel;
         s->view->sel_count = head->rows->sel_count;
-        op->out = s->view;
     }
     return ST_OK;
 }
@@ -229,19 +235,46 @@ static bool comes_before(const Head *a, const Head *b, const void *context)
 
 DEFINE_BINARY_HEAP(heads, Head, comes_before)
 
+static Status begin_merged_scan(Op *op, Members *s, Head *out)
+{
+    TRY(begin_scan(op, s, s->chosen[s->next], false, out));
+    out->keys = &s->keys[s->chosen[s->next]];
+    TRY(out->keys->state == NULL ? op_exprs_open(op, &out->scan->keys, out->op->capacity, out->keys) : ST_OK);
+    op_exprs_restart(out->keys);
+    return ST_OK;
+}
+
+/* Reads the first chunk of each scan, and builds the heap. It stops at a scan that pauses, and the next call continues there. */
 static Status begin_merge(Op *op, Members *s)
 {
     COUNT_PATH(members_merged);
     for (; s->next < s->n_chosen; s->next++) {
         Head *head = &s->heap[s->n_heap];
-        TRY(begin_scan(op, s, s->chosen[s->next], false, head));
-        head->keys = &s->keys[s->chosen[s->next]];
-        TRY(head->keys->state == NULL ? op_exprs_open(op, &head->scan->keys, head->op->capacity, head->keys) : ST_OK);
-        op_exprs_restart(head->keys);
+        TRY(s->is_merge_paused ? ST_OK : begin_merged_scan(op, s, head));
         TRY(read_on(op, head));
+        s->is_merge_paused = head->is_paused;
+        if (s->is_merge_paused) {
+            return ST_OK;
+        }
         s->n_heap += head->rows != NULL;
     }
     heads_build(s->heap, s->n_heap, s->plan);
+    return ST_OK;
+}
+
+/* Moves the scan at the top of the heap to its place by its next row, unless it pauses before it has that row. */
+static Status restore_heap(Op *op, Members *s)
+{
+    Head *head = &s->heap[0];
+    TRY(head->is_paused || head->at == chunk_rows(head->rows) ? read_on(op, head) : ST_OK);
+    s->is_merge_paused = head->is_paused;
+    if (s->is_merge_paused) {
+        return ST_OK;
+    }
+    if (head->rows == NULL) {
+        *head = s->heap[--s->n_heap];
+    }
+    heads_sift_down(s->heap, s->n_heap, 0, *head, s->plan);
     return ST_OK;
 }
 
@@ -256,24 +289,23 @@ static Status take_least(Op *op, Members *s)
         }
     }
     s->merged->count++;
-    TRY(head->at == chunk_rows(head->rows) ? read_on(op, head) : ST_OK);
-    if (head->rows == NULL) {
-        *head = s->heap[--s->n_heap];
-    }
-    heads_sift_down(s->heap, s->n_heap, 0, *head, s->plan);
-    return ST_OK;
+    return restore_heap(op, s);
 }
 
 static Status merge_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
-    TRY(s->next < s->n_chosen ? begin_merge(op, s) : ST_OK);
+    if (s->next < s->n_chosen) {
+        TRY(begin_merge(op, s));
+    } else if (s->is_merge_paused) {
+        TRY(restore_heap(op, s));
+    }
     chunk_reset(s->merged);
-    while (s->n_heap > 0 && s->merged->count < op->capacity && !op_chunk_is_heavy(op, s->merged) &&
-           (s->merged->count == 0 || s->merged->count < op->wanted)) {
+    while (s->n_heap > 0 && !s->is_merge_paused && s->merged->count < op->capacity &&
+           !op_chunk_is_heavy(op, s->merged) && (s->merged->count == 0 || s->merged->count < op->wanted)) {
         TRY(take_least(op, s));
     }
     op->out = s->merged;
-    *out_answer = s->merged->count > 0 ? EXEC_OUTPUT : EXEC_DONE;
+    *out_answer = s->merged->count > 0 || s->is_merge_paused ? EXEC_OUTPUT : EXEC_DONE;
     return ST_OK;
 }
 
@@ -310,6 +342,7 @@ static Status members_restart(Op *op)
     Members *s = op->state;
     s->started = false;
     s->current.rows = NULL;
+    s->current.is_paused = s->is_merge_paused = false;
     op_exprs_restart(&s->values);
     return ST_OK;
 }

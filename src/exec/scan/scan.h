@@ -7,7 +7,7 @@
 #ifndef RDB_EXEC_SCAN_H
 #define RDB_EXEC_SCAN_H
 
-#include "exec/exec_int.h"
+#include "exec/switch/meter.h"
 
 typedef struct ScanMap {
     uint32_t n;         /* columns of the table that the chunk has */
@@ -59,7 +59,7 @@ STATUS scan_filter_open(Op *op, const PhysicalScan *scan, ScanFilter *out);
 /* How many rows to filter at a time: if it is paced, none more than are wanted. */
 static inline uint32_t scan_filter_rows(const Op *op, const ScanFilter *f, uint32_t n)
 {
-    return f->filter.in_turn && n > 1 ? 1 : f->filter.is_paced && op->wanted < n ? op->wanted : n;
+    return f->filter.in_turn && n > 1 ? 1 : f->filter.is_paced && op_paced_rows(op) < n ? op_paced_rows(op) : n;
 }
 /*
  * How many rows to fetch by their addresses for the next chunk, when `fetched` have been since the start. Chunks grow, because who reads by an

@@ -19,6 +19,7 @@
  *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
  */
 #include "access/ctid.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/outlet.h"
@@ -337,7 +338,8 @@ static Status fill(Op *op, SeqScan *s)
     /* Rows that will be changed must be given out before the scan reuses their frames. */
     const bool is_bounded = s->map.needs_page && s->ahead.n_read > 0;
     const uint32_t end = is_bounded ? s->page + page_stream_limit(object_store(o)) / 2 : UINT32_MAX;
-    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && s->counted < COUNTED_MAX; s->page += step) {
+    const uint32_t step_end = meter_is_running(op->exec) ? MIN(s->page + op_threshold(op, TURN_STEP_PAGES), s->n_pages) : s->n_pages;
+    for (uint32_t pages = 0, step = 1; s->page < step_end && s->counted < COUNTED_MAX; s->page += step) {
         const PageSource source = s->stamps == NULL ? frozen_scan_source(&s->frozen, o, s->page) : SOURCE_PAGE;
         uint32_t n = 0;
         step = 1;
@@ -403,7 +405,7 @@ static Status refill(Op *op, SeqScan *s)
         next_stretch(s);
     }
     TRY(fill(op, s));
-    while (s->n_rows == 0 && s->first_left < s->end_left) {
+    while (s->n_rows == 0 && s->page >= s->n_pages && s->first_left < s->end_left) {
         next_stretch(s);
         TRY(fill(op, s));
     }
@@ -607,6 +609,13 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         op->out->count = s->counted;
         op->out->sel = NULL;
         s->counted = 0;
+        *out_answer = EXEC_OUTPUT;
+        return ST_OK;
+    }
+    if (s->n_rows == 0 && s->page < s->n_pages) { /* a short step has found no row */
+        op->out = s->view;
+        op->out->count = 0;
+        op->out->sel = NULL;
         *out_answer = EXEC_OUTPUT;
         return ST_OK;
     }

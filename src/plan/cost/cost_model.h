@@ -28,6 +28,7 @@
 #define COST_MEMO_BYTE 0.001   /* each byte of that result */
 #define COST_PAGE_VISIT 1.0    /* a page that a run has used, where nothing else is known of its work */
 #define COST_CHANGE 500        /* making the operators of another join method */
+#define COST_SWITCH 100        /* starting the other plan of a LIMIT */
 #define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
 #define COST_COLD_FETCH 20.0   /* a page that a fetch reads or rebuilds */
 #define COST_DECODE 2.0        /* each further page of a row group that a fetch decodes its row from */
@@ -36,6 +37,7 @@
 #define COST_ENCODE_ROW 2.0    /* assigning and encoding a row for an approximate index */
 #define COST_FALLBACK_SCAN 100 /* the large scan that may replace a loop's look-ups, weighed by how rarely it does */
 #define COST_ROUND_TRIP 10.0   /* a request to another group of shards */
+#define COST_UNWANTED 1e9      /* a scan that lacks an order which it must deliver if it can */
 #define COST_DISABLED 1e10     /* a method that a setting turns off: it is taken only when there is no other */
 /* Costs as multiples of another cost, which the words after "of" name. */
 #define COST_FROZEN_SCAN 0.25      /* a frozen page in a scan, of a plain one; measured 0.26 to 0.29 */
@@ -76,6 +78,7 @@
 #define WORTH_FALLBACK_FILTER 1000 /* of the scan that may replace a loop's look-ups: a run-time filter */
 #define WORTH_REPLAN_SEQ_SCAN 100  /* of a scan: planning for the parameters' values, which takes a fraction of it */
 #define WORTH_REPLAN_INDEX 1000    /* of an index scan, whose pages are mostly in memory: planning for the values */
+#define WORTH_REPLAN_JOIN 2000     /* of a join whose unguarded estimates are all too low: planning for the values */
 #define WORTH_REPLAN_REMOTE 2000   /* of a fragment that runs on all groups: planning for the values */
 #define WORTH_FIRST_ROWS 30        /* of a whole join: looking for an order that gives its first rows sooner */
 #define WORTH_CURSOR_PLAN 100      /* before a cursor's first row: planning for a part of its rows */
@@ -84,6 +87,24 @@
 #define WORTH_JOINED_SUBQUERY 100  /* of a subquery's run: computing its join once for all runs */
 #define WORTH_HASHED_SUBQUERY 160  /* of all its runs: a hash table in their place */
 #define WORTH_KEPT_TABLE 4000      /* of repeated look-ups: keeping the table's rows in memory */
+
+/* How the two plans of a LIMIT share the work (exec/switch/README.md). Each is a multiple of the work that its comment names. */
+#define SWITCH_START_SHARE                                                                                             \
+    0.03125 /* of the complete plan's cost: the least that the other plan does before it is started */
+#define SWITCH_GUESS_SHARE                                                                                             \
+    0.25 /* of the complete plan's cost: what the other plan may do first, if its own cost is a guess */
+#define SWITCH_FALLBACK_SHARE 0.5 /* of the preferred plan's work: what the fallback may do before it has priority */
+#define SWITCH_OVERRUN 2.0        /* of the complete plan's cost: the work that shows this estimate to be too low */
+#define SWITCH_TURN_GROWTH 0.25   /* of the preferred plan's work so far: its next turn */
+
+/* What the executor counts as work, in units (exec/switch/meter.h). */
+#define WORK_OF_PAGE 0.5           /* a page that is touched */
+#define WORK_OF_STEP 0.2           /* a step of an operator */
+#define WORK_OF_PASSED_ROW 0.015   /* a row that a scan tests on its page, or that an operator passes on */
+#define WORK_OF_FETCHED_ROW 0.2    /* a row that is fetched by its TID */
+#define WORK_OF_COLLECTED_ROW 0.06 /* a row that enters or probes a hash table, or enters a top-N sort */
+#define WORK_OF_CALL 0.05   /* a call of a built-in function, other than a comparison, on a value of variable length */
+#define WORK_OF_ROUTINE 3.0 /* a call of a user's routine, apart from the pages that it touches */
 
 /* Quantities that are assumed for each unit of a scan's cost. */
 #define UNIT_SCANNED_ROWS 20 /* about half of the rows that it reads, for when its estimate is in doubt */

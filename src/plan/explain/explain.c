@@ -12,6 +12,7 @@
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/subplan/reserve.h"
+#include "plan/switch/plan_switch.h"
 
 /* ---- costs and what has happened ---- */
 
@@ -151,14 +152,20 @@ typedef struct Shown {
     const Physical *node;
     const Physical *top;    /* the topmost of them: its costs and rows are those of the whole */
     const Physical *filter; /* NULL = none */
+    const Physical *chooser; /* a PHYSICAL_SWITCH among them, of whose preferred plan `node` is the top; NULL = none */
 } Shown;
 
 static Shown shown(const Physical *n)
 {
     Shown s = {.top = n};
-    while (n->kind == PHYSICAL_PROJECT || (n->kind == PHYSICAL_FILTER && s.filter == NULL && !n->u.filter.once)) {
-        s.filter = n->kind == PHYSICAL_FILTER ? n : s.filter;
-        n = n->left;
+    for (;; n = n->left) {
+        if (n->kind == PHYSICAL_FILTER && s.filter == NULL && !n->u.filter.once) {
+            s.filter = n;
+        } else if (n->kind == PHYSICAL_SWITCH && s.chooser == NULL) {
+            s.chooser = n;
+        } else if (n->kind != PHYSICAL_PROJECT) {
+            break;
+        }
     }
     s.node = n;
     return s;
@@ -414,6 +421,10 @@ static void put_methods(Explain *x, const Shown *s)
     own_actual(x, s->top, &a);
     put_count(x, "Cache Hits", a.cache_hits);
     put_count(x, "Cache Misses", a.cache_misses);
+    if (s->chooser != NULL) {
+        own_actual(x, s->chooser, &a);
+        put_count(x, "Changes to Fallback", a.switched);
+    }
 }
 
 /* What a sequential scan rechecks is a part of its filter. */
@@ -773,6 +784,16 @@ static Status put_fallback_scan(Explain *x, const Physical *n)
     return a.hashed > 0 ? put_node(x, physical_fallback_scan(n), "Fallback", "Fallback") : ST_OK;
 }
 
+/* Returns the fallback plan of the switch that is shown with the node, if that plan has run. Otherwise returns NULL. */
+static const Physical *fallback_that_ran(Explain *x, const Shown *s)
+{
+    ExplainActual a = {0};
+    if (x->o->actual != NULL && s->chooser != NULL) {
+        own_actual(x, s->chooser->u.plans->fallback, &a);
+    }
+    return a.loops > 0 ? s->chooser->u.plans->fallback : NULL;
+}
+
 static bool shows_children(const Physical *n)
 {
     return !explain_is_empty_scan(n) &&
@@ -857,7 +878,8 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
             break;
         }
     }
-    bool plans = shows_children(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
+    const Physical *fallback = fallback_that_ran(x, &s);
+    bool plans = shows_children(s.node) || fallback != NULL || subplans.n > 0 || (first && x->plan->n_ctes > 0);
     if (!is_text(x) && plans) {
         explain_open(x, "Plans", "Plans", '[');
     }
@@ -865,6 +887,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     TRY(put_subplans(x, &subplans, true));
     TRY(shows_children(s.node) ? put_children(x, s.node) : ST_OK);
     TRY(put_subplans(x, &subplans, false));
+    TRY(fallback != NULL ? put_node(x, fallback, "Fallback", "Fallback") : ST_OK);
     if (!is_text(x)) {
         if (plans) {
             explain_close(x, "Plans", ']');

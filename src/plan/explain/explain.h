@@ -35,6 +35,7 @@ typedef struct ExplainActual {
     double lookups;                    /* loops that a scan has answered from its own hash index */
     double cache_hits, cache_misses;   /* runs that memoization has saved, or has failed to */
     double hashed, sorted, swapped;    /* how often a join has changed its method */
+    double switched;                   /* how often a LIMIT has taken its rows from its fallback plan */
     uint32_t workers;                  /* that have shared this scan with the leader */
     double inserted, updated, deleted; /* by MERGE */
     ExplainPages pages;

@@ -84,6 +84,7 @@ Title explain_title(const Physical *n)
         [PHYSICAL_WINDOW] = "WindowAgg",
         [PHYSICAL_SORT] = "Sort",
         [PHYSICAL_LIMIT] = "Limit",
+        [PHYSICAL_SWITCH] = "Result", /* only one directly below another is shown as a node */
         [PHYSICAL_APPEND] = "Append",
         [PHYSICAL_MERGE_APPEND] = "Merge Append",
         [PHYSICAL_RECURSIVE] = "Recursive Union",

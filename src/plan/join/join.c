@@ -6,6 +6,8 @@
  */
 #include "plan/join/join.h"
 
+#include "plan/order.h"
+
 enum { SCRATCH_BYTES = 8192 };
 
 /* ---- which leaves an expression names ---- */
@@ -402,6 +404,9 @@ static Status join_group(Group *g, const Rel *r, const PlanOrder *order, Physica
     join_place_late(g, tree);
     TRY(join_plan_row_numbers(g, tree));
     TRY(join_make(g, tree, out));
+    if (g->n_sorted > 0) {
+        order_promise(*out, order, g->n_sorted);
+    }
     return build_filter(g->p, &g->conds, out);
 }
 

@@ -5,6 +5,7 @@
  *   join_equal.c   what equalities say beside what is written
  *   join_order.c   in which order the leaves are joined: by estimates, nothing is built
  *   join_first.c   another order, when only the first rows are wanted
+ *   join_sort_keys.c  which columns can stand for a sort key
  *   join_price.c   those estimates
  *   join_risk.c    what an order costs if they are too low
  *   join_stream.c  which scan a hash join's keys will filter
@@ -95,6 +96,7 @@ typedef struct Group {
     Arena *scratch; /* for estimates */
     double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
     bool keeps_order;  /* which may also allow only methods that keep the order of their left side */
+    uint32_t n_sorted; /* leading keys of the requested order that the rows then have by way of equal columns; 0: none */
     bool weighs_risk;  /* join_risk.c */
 } Group;
 
@@ -198,6 +200,9 @@ STATUS join_order(Group *g, const JoinTree **out);
 /*
  * After join_order: a greedy order that begins with the leaf `first`, which needs no other and has this cost. `giver`,
  * unless 0, is the set of one leaf of a single row, which stands before it in a loop.
+ *
+ * `first` may also be the right side of a semi join that needs one leaf. Its distinct values are then looked up in that leaf
+ * (JOIN_VALUES), and *out is NULL if no index allows that.
  */
 STATUS join_order_from(Group *g, uint64_t giver, uint32_t first, const PhysicalCost *cost, const JoinTree **out);
 
@@ -208,6 +213,11 @@ STATUS join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io);
 
 /* Is it certain, whatever the estimates say, that the plan returns no more than one row? */
 bool join_has_one_row_at_most(const Planner *p, const Physical *n);
+
+/* ---- join_sort_keys.c ---- */
+
+/* Sets *out to a column of `leaf` by which the group's rows sort as they do by `key`, or to NULL if there is none. */
+STATUS join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const Expr **out);
 
 /* ---- join_once.c ---- */
 
@@ -232,6 +242,8 @@ PhysicalCost join_loop_cost(const Planner *p, const PhysicalCost *left, const Ph
                             uint32_t n_conds);
 /* Finds the cheapest way to join two sides that may be joined; *io, when it is another way to have the same leaves, is kept if it costs less. */
 STATUS join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io);
+/* The same, but only by JOIN_VALUES. *io stays as it is if that method is not possible. */
+STATUS join_price_values(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io);
 
 /* ---- join_risk.c ---- */
 

@@ -5,6 +5,8 @@
  * once, and the others follow it by loops. The best of these orders replaces the one that is cheapest for all rows, if the part of it
  * that will be run costs less than that one with its sort.
  *
+ * A leaf may give the order by a column that the joins make equal to a sort key (join_sort_keys.c). So may the right side of a semi join.
+ *
  * An order by distance may take its value from another leaf, the *giver*. If that has one row at most, it stands before the leading leaf.
  */
 #include <math.h>
@@ -21,9 +23,10 @@ enum {
 
 typedef struct Lead {
     uint32_t leaf;
-    uint64_t giver;  /* as a set; 0: none */
-    Exprs conds;     /* the leaf's own, and those that tie it to the giver */
-    PlanOrder order; /* for the leaf */
+    uint64_t giver;      /* as a set; 0: none */
+    Exprs conds;         /* the leaf's own, and those that tie it to the giver */
+    PlanOrder order;     /* for the leaf */
+    bool has_equal_keys; /* columns of the leaf stand for keys of other leaves in it */
     const JoinTree *tree;
     double price;
     double first_part; /* of the rows, that will be read */
@@ -50,6 +53,7 @@ bool join_has_one_row_at_most(const Planner *p, const Physical *n)
             return n->u.limit.count.n > 0 && n->u.limit.ties.n == 0 &&
                    cost_integer(n->u.limit.count.exprs[0], &count) && count <= 1;
         case PHYSICAL_CTE_SCAN:
+        case PHYSICAL_SWITCH:
         case PHYSICAL_FILTER:
         case PHYSICAL_PROJECT: break;
         default: return false;
@@ -85,19 +89,41 @@ static Status find_giver(const Group *g, const Expr *key, Lead *io)
     return ST_OK;
 }
 
-/* Counts the leading sort keys that use only this leaf, or are its distance from the giver's value. */
-static Status keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io, uint32_t *out)
+/* Returns whether the leaf can come first: as an inner leaf, or as the right side of a semi join whose values are looked up in one. */
+static bool may_lead(const Group *g, const Leaf *l, const PlanOrder *o)
 {
-    const bool is_by_distance = o->n > 0 && !g->p->settings->only_plain_nearest && nearest_may_order(o->keys[0]);
+    if (l->kind != LOGICAL_SEMI || o->n == 0) {
+        return stands_alone(l);
+    }
+    return join_is_lone(l->needs) && !join_leaf_restarts(l) && stands_alone(&g->v[join_first(l->needs)]);
+}
+
+/*
+ * Sets io->order to the leading sort keys that the leaf can deliver: those that use only this leaf, that are equal to a column of it, or
+ * that are its distance from the giver's value.
+ */
+static Status find_keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io)
+{
+    const bool is_inner = g->v[io->leaf].kind == LOGICAL_INNER;
+    const bool is_by_distance =
+        is_inner && o->n > 0 && !g->p->settings->only_plain_nearest && nearest_may_order(o->keys[0]);
+    Exprs keys = {0};
     TRY(is_by_distance ? find_giver(g, o->keys[0], io) : ST_OK);
-    for (*out = 0; *out < o->n; ++*out) {
-        const unsigned obstacles = is_by_distance && *out == 0 ? 0 : EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
+    for (uint32_t i = 0; i < o->n; i++) {
+        const unsigned obstacles = is_by_distance && i == 0 ? 0 : EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
+        const Expr *key = o->keys[i];
         uint64_t leaves;
-        TRY(join_leaves_of(g, o->keys[*out], &leaves));
-        if ((o->keys[*out]->facts & obstacles) || (leaves & ~io->giver) != join_bit(io->leaf)) {
+        TRY(join_leaves_of(g, key, &leaves));
+        const bool is_own = (leaves & ~io->giver) == join_bit(io->leaf);
+        TRY(is_own ? ST_OK : join_equal_sort_key(g, key, io->leaf, &key));
+        if (key == NULL || (key->facts & obstacles) || (!is_own && is_by_distance)) {
             break;
         }
+        io->has_equal_keys |= key != o->keys[i];
+        TRY(PUSH(g->p, &keys, key));
     }
+    io->order = order_prefix(o, keys.n);
+    io->order.keys = io->has_equal_keys ? keys.v : o->keys;
     return ST_OK;
 }
 
@@ -109,12 +135,14 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
 {
     const Leaf *l = &g->v[leaf];
     PhysicalCost cost = l->plan->cost;
-    uint32_t n_keys, n_served = 0;
+    uint32_t n_served = 0;
     *out = (Lead){.leaf = leaf};
+    if (!may_lead(g, l, o)) {
+        return ST_OK;
+    }
     TRY(plan_append(g->p, &out->conds, &l->conds));
-    TRY(keys_of_leaf(g, o, out, &n_keys));
-    out->order = order_prefix(o, n_keys);
-    if (!stands_alone(l) || !order_is_limited(&out->order)) {
+    TRY(find_keys_of_leaf(g, o, out));
+    if (!order_is_limited(&out->order)) {
         return ST_OK;
     }
     g->first_part = fmin(1, CAUTION * o->limit / all->cost.rows);
@@ -130,6 +158,9 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
         }
     }
     TRY(join_order_from(g, out->giver, leaf, &cost, &out->tree));
+    if (out->tree == NULL) {
+        return ST_OK;
+    }
     PlanOrder cautious = *o;
     cautious.limit *= CAUTION;
     cost = out->tree->cost;
@@ -153,25 +184,39 @@ static Status build_lead(Group *g, const Lead *lead)
 Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
 {
     const JoinTree *all = *io;
-    if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop ||
-        all->cost.total < plan_threshold(g->p, WORTH_FIRST_ROWS)) {
+    if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop) {
         return ST_OK;
     }
-    Lead best = {.price = cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};
+    if (all->cost.total < plan_threshold(g->p, WORTH_FIRST_ROWS) && !order_must_stop_early(o)) {
+        return ST_OK;
+    }
+    Lead best = {.price = order_must_stop_early(o) ? HUGE_VAL : cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};
+    bool has_lead = false;
     g->keeps_order = o->n > 0;
     for (uint32_t i = 0; i < g->n && (o->n > 0 || i < LEADERS_MAX); i++) {
         Lead lead;
         TRY(try_lead(g, o, all, i, &lead));
+        has_lead |= lead.tree != NULL;
         if (lead.tree != NULL && lead.price < best.price) {
             best = lead;
         }
     }
     g->first_part = best.first_part;
     g->keeps_order &= best.tree != NULL;
+    if (has_lead && (o->n > 0 || best.tree != NULL)) {
+        order_note_early_stop(g->p, o, best.tree != NULL);
+    }
     if (best.tree == NULL) {
         return ST_OK;
     }
     COUNT_PATH(plan_join_for_first_rows);
     *io = best.tree;
-    return g->keeps_order ? build_lead(g, &best) : ST_OK;
+    if (!g->keeps_order) {
+        return ST_OK;
+    }
+    TRY(build_lead(g, &best));
+    COUNT_PATH_IF(plan_order_by_equal_column, best.has_equal_keys);
+    COUNT_PATH_IF(plan_order_from_semi_join, g->v[best.leaf].kind == LOGICAL_SEMI);
+    g->n_sorted = best.has_equal_keys ? order_served_keys(&best.order, g->v[best.leaf].plan) : 0;
+    return ST_OK;
 }

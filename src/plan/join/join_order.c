@@ -183,7 +183,17 @@ Status join_order_from(Group *g, uint64_t giver, uint32_t first, const PhysicalC
         loop->cost.total += loop->left->cost.total;
         have = loop;
     }
-    for (uint32_t i = giver != 0 ? 2 : 1; i < g->n; i++) {
+    if (g->v[first].kind == LOGICAL_SEMI) {
+        ASSERT(giver == 0 && join_is_lone(g->v[first].needs));
+        JoinTree *loop = &leaves[g->n];
+        TRY(join_price_values(g, &leaves[join_first(g->v[first].needs)], have, loop));
+        if (loop->leaves == 0) {
+            *out = NULL;
+            return ST_OK;
+        }
+        have = loop;
+    }
+    for (uint32_t i = have == &leaves[first] ? 1 : 2; i < g->n; i++) {
         JoinTree *next = &leaves[g->n + i];
         TRY(best_next(g, have, leaves, true, next));
         if (next->leaves == 0) { /* only what is not there yet ties the others */

@@ -672,6 +672,25 @@ static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost
     consider_saving(c, method, join_loop_cost(c->g->p, keys, &one, true, 0), -more);
 }
 
+/* Considers a semi join that looks up each distinct value of its right side in its left leaf. */
+static Status consider_values(const Choice *c)
+{
+    Group *g = c->g;
+    const JoinTree *a = c->left, *b = c->right;
+    if (c->tie.kind != LOGICAL_SEMI || a->method != JOIN_LEAF || c->tie.n_keys == 0 || c->tie.n_others > 0 ||
+        !may_pay(c, b->cost.total, b->cost.rows)) {
+        return ST_OK;
+    }
+    const Lookup *l;
+    PhysicalCost values = b->cost;
+    values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
+    TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
+    if (l->found) {
+        consider_loop(c, JOIN_VALUES, &values, &l->cost);
+    }
+    return ST_OK;
+}
+
 static Status consider_lookups(const Choice *c)
 {
     Group *g = c->g;
@@ -686,16 +705,7 @@ static Status consider_lookups(const Choice *c)
             consider_loop(c, JOIN_LOOKUP, &a->cost, &l->cost);
         }
     }
-    if (c->tie.kind == LOGICAL_SEMI && a->method == JOIN_LEAF && c->tie.n_keys > 0 && c->tie.n_others == 0 &&
-        !g->keeps_order && may_pay(c, b->cost.total, b->cost.rows)) {
-        PhysicalCost values = b->cost;
-        values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
-        TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
-        if (l->found) {
-            consider_loop(c, JOIN_VALUES, &values, &l->cost);
-        }
-    }
-    return ST_OK;
+    return g->keeps_order ? ST_OK : consider_values(c);
 }
 
 /* The loop sorts its kept rows, and a left row then sees those of its range and a page more (exec/join/band.h). */
@@ -770,6 +780,13 @@ static void estimate_rows(Choice *c)
         t->cautious = cautious > t->cautious ? cautious : t->cautious;
         c->risk = join_risk(c->g, a) + join_risk(c->g, b);
     }
+}
+
+Status join_price_values(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
+{
+    Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left, right), .io = io};
+    estimate_rows(&c);
+    return consider_values(&c);
 }
 
 Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)

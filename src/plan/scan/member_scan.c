@@ -248,8 +248,9 @@ static Status serve_order(Scanning *s, const PlanOrder *order)
 /* A member is asked for the whole order or none of it. */
 static PlanOrder order_of_member(const PlanOrder *order)
 {
-    return (PlanOrder){
-        .keys = order->keys, .order = order->order, .n = order->n, .limit = order->limit, .no_nulls = order->no_nulls};
+    PlanOrder whole = *order;
+    whole.partial = false;
+    return whole;
 }
 
 /* ---- the node ---- */

@@ -41,6 +41,9 @@ static double price(const Scan *s, const Match *m)
     if (s->order == NULL) {
         return cost.total;
     }
+    if (order_must_stop_early(s->order) && m->n_sorted == 0) {
+        return cost.total + COST_UNWANTED;
+    }
     PlanOrder order = *s->order;
     order.limit *= order.limit > 0 && m->part * s->rows > 2 * s->rows_out ? CAUTION : 1;
     return cost_in_order(s->p, &order, m->n_sorted, &cost);
@@ -91,6 +94,7 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
             continue;
         }
         s->n_bounded += m.n_used > 0 || m.tested.n > 0;
+        s->may_be_ordered |= m.n_sorted > 0 && m.nearest == NULL && c->enable_indexscan;
         /* A plan may be kept while the table grows: one row by a unique index is never the wrong choice. */
         double its = m.one_row && c->enable_indexscan ? 0 : price(s, &m) + (c->enable_indexscan ? 0 : COST_DISABLED);
         const bool cheaper = its < *io_best || (its == *io_best && m.n_equal > io->n_equal);
@@ -461,6 +465,20 @@ static Status build_members(Planner *p, const Rel *r, const Exprs *conds, const 
     return members_build_scan(p, r, conds, order, out);
 }
 
+/* Tells a LIMIT above whether the scan was chosen for stopping early, or could have been. */
+static void note_early_stop(const Scan *s, const Match *m, const PlanOrder *order)
+{
+    if (m->one_row || order == NULL || order->stop == NULL) {
+        return;
+    }
+    order->stop->is_by_distance |= m->nearest != NULL;
+    if (m->n_sorted > 0 || (s->common != NULL && m->source == NULL)) {
+        order_note_early_stop(s->p, order, true);
+    } else if (s->may_be_ordered) {
+        order_note_early_stop(s->p, order, false);
+    }
+}
+
 Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     if (r->l->u.scan.hierarchy != NULL) {
@@ -472,6 +490,7 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     Scan s;
     TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     TRY(make_node(&s, &m, out));
+    note_early_stop(&s, &m, order);
     order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
     (*out)->order.is_approximate = m.nearest != NULL && m.nearest->may_be_approximate;
     return never ? build_first(p, 0, out) : ST_OK;

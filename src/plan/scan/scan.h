@@ -43,6 +43,7 @@ typedef struct Scan {
     const Expr *common;   /* with first_rows: one of the conditions, which many rows satisfy */
     double common_factor; /* the share of those rows, divided by the estimated selectivity */
     bool wants_params;
+    bool may_be_ordered; /* a B+tree could deliver the leading keys of `order` */
     CtidRange ctids;
 } Scan;
 

@@ -290,7 +290,7 @@ static Status take_statement(Session *s, OffloadReader *r, const char *name, Sou
     if ((*out_source)->n == 0) { /* An empty statement needs no analysis. */
         source_release(s, *out_source);
         *out_source = NULL;
-        TRY(statement_new(s, text, &(Oid){0}, 0, out_source));
+        TRY(statement_new(s, text, &(Oid){0}, 0, false, out_source));
     }
     Statement *st = &(*out_source)->statements[0];
     TRY(check(r, !from_sql || (st->tree != NULL && st->tree->tag == AST_PREPARE_STMT), &s->error));

@@ -202,7 +202,7 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
         source_release(s, *out);
         *out = NULL;
     }
-    TRY(statement_new(s, text, types, n, out));
+    TRY(statement_new(s, text, types, n, !has_come_before, out));
     const Statement *st = (*out)->statements;
     if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {

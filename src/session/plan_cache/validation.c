@@ -135,12 +135,31 @@ Status statement_refresh_plan(Session *s, Statement *st)
     return refresh_plan(s, st);
 }
 
-Status plan_get_unlocked(Session *s, Statement *st, Plan **out_plan)
+/* Does what plan_get_unlocked does, but leaves an outline as it is if `may_be_outline` is set and it has not served yet. */
+static inline Status get_plan(Session *s, Statement *st, bool may_be_outline, Plan **out_plan)
 {
     TRY(refresh_plan(s, st));
-    TRY(plan_may_run(s, st->plan));
-    *out_plan = plan_keep(st->plan);
+    Plan *p = plan_keep(st->plan);
+    Status status = plan_may_run(s, p);
+    if (UNLIKELY(p->physical->is_outline) && status == ST_OK && (!may_be_outline || p->has_served)) {
+        status = plan_complete(s, st, p);
+    }
+    if (status != ST_OK) {
+        plan_drop(s, p);
+        return status;
+    }
+    *out_plan = p;
     return ST_OK;
+}
+
+Status plan_get_unlocked(Session *s, Statement *st, Plan **out_plan)
+{
+    return get_plan(s, st, false, out_plan);
+}
+
+Status plan_get_or_outline(Session *s, Statement *st, Plan **out_plan)
+{
+    return get_plan(s, st, !s->own->config.planning.force_generic_plan, out_plan);
 }
 
 Status plan_get(Session *s, Statement *st, Plan **out_plan)

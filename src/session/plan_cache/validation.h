@@ -67,6 +67,8 @@ STATUS statement_refresh_plan(Session *s, Statement *st);
 STATUS plan_get(Session *s, Statement *st, Plan **out_plan);
 /* Works like plan_get, but leaves partitions and child tables to plan_lock_members, which must follow before a run. */
 STATUS plan_get_unlocked(Session *s, Statement *st, Plan **out_plan);
+/* Does the same, but returns an outline for the statement's first run, from which the caller makes a custom plan. */
+STATUS plan_get_or_outline(Session *s, Statement *st, Plan **out_plan);
 
 /*
  * Sets *out_is_current to whether preparing the statement's text again would give the same statement and plan, and

@@ -175,7 +175,7 @@ static Status open_statement(Offload *o)
     TRY(block_need(s));
     s->facts.transaction_us = o->transaction_us;
     s->facts.statement_us = o->statement_us;
-    TRY(statement_new(s, o->text, types, n, &o->source));
+    TRY(statement_new(s, o->text, types, n, true, &o->source));
     TRY(portal_open(s, NULL, &o->source->statements[0], values, n, &p));
     TRY(check_statement(o, p));
     o->portal = p;

@@ -28,7 +28,7 @@ Status session_statement_new(Session *s, const char *text, size_t len, Statement
     session_settings_refresh(s->settings);
     session_enter(s);
     session_running(s, (Str){text, len});
-    Status st = SESSION_GUARDED(s, statement_new(s, (Str){text, len}, NULL, 0, &source));
+    Status st = SESSION_GUARDED(s, statement_new(s, (Str){text, len}, NULL, 0, true, &source));
     if (st == ST_OK) {
         st = end_implicit(s);
     }

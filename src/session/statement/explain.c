@@ -179,6 +179,7 @@ void explain_actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .hashed = (double)n->hashed,
                            .sorted = (double)n->sorted,
                            .swapped = (double)n->swapped,
+                           .switched = (double)n->switched,
                            .runtime_filters = n->runtime_filters,
                            .workers = n->workers,
                            .inserted = (double)n->merged[LOGICAL_INSERT],

@@ -224,7 +224,7 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
             return lock_members(s, p, st);
         }
     }
-    TRY(plan_get_unlocked(s, st, &p->plan));
+    TRY(plan_get_or_outline(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
     const PlanSettings *planning = &s->own->config.planning;
     if (p->plan->physical->guards != NULL && !planning->force_custom_plan && !planning->force_generic_plan) {
@@ -233,7 +233,7 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
     if (anew && p->n_params > 0) {
         st->custom_plans++;
-        return plan_with_params(s, st, p->params, &p->plan);
+        return plan_for_params(s, st, p->params, &p->plan);
     }
     st->generic_plans++;
     return lock_members(s, p, st);

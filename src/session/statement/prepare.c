@@ -34,6 +34,7 @@ Status prepare_run(Session *s, const AstPrepareStmt *stmt, const Statement *from
     st->n_given = stmt->types.count;
     st->from_sql = true;
     if (status == ST_OK) {
+        st->may_run_once = true;
         status = statement_analyse(s, st);
     }
     if (status == ST_OK) {

@@ -331,7 +331,7 @@ void plan_clear(Plan *p)
     cat_reads_done(&p->reads);
     BindCatalog catalog = bind_catalog(NULL); /* releasing needs no view */
     plan_release(p->physical);
-    logical_release(&catalog, p->logical);
+    logical_release(&catalog, p->bound_by == NULL ? p->logical : NULL);
 }
 
 void plan_drop(Session *s, Plan *p)
@@ -344,6 +344,8 @@ void plan_drop(Session *s, Plan *p)
     p->next_variant = NULL;
     drop_uncut(s, p);
     plan_clear(p);
+    plan_drop(s, p->bound_by);
+    p->bound_by = NULL;
     arena_reset(&p->arena);
     p->physical = NULL;
     p->logical = NULL;
@@ -467,6 +469,7 @@ typedef struct PlanFor {
     const ExprParam *params;    /* of one execution; NULL = any */
     const ExprParam *typical;   /* for the estimates of one that is kept; NULL = none */
     bool is_kept;               /* for further executions */
+    bool is_outline;            /* it is only described so far (plan_complete) */
     bool hides_values;          /* of the statistics */
     const GivenRelations *over; /* NULL = none */
     bool cursor;                /* rows may be changed through it */
@@ -632,6 +635,9 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     p->written_catalog = rewrite->catalog;
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = plan_table_pages(p->logical);
+    if (use->is_outline && !p->is_rewritten && plan_may_outline(p->logical)) {
+        return plan_outline(&s->cx, p->logical, &p->physical);
+    }
     return plan_rows(s, p->logical, rows_meant(frame), use, &p->physical);
 }
 
@@ -644,7 +650,7 @@ static Plan *plan_for_now(Session *s)
     }
     p->references = 1;
     plan_record_context(s, p);
-    p->has_rules = p->is_rewritten = false;
+    p->has_rules = p->is_rewritten = p->has_served = false;
     return p;
 }
 
@@ -672,6 +678,20 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     }
     *out_plan = p;
     return ST_OK;
+}
+
+/* Plans p->logical, which was bound earlier, and adds what the planner reads in the catalog to the read set of `p`. */
+static Status plan_bound_statement(Session *s, Plan *p, const PlanFor *use, PhysicalPlan **out_plan)
+{
+    Arena *outer = s->cx.arena;
+    const uint64_t immutable_calls = s->own->routines.immutable_calls;
+    s->cx.arena = &p->arena;
+    CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
+    const Status st = plan_rows(s, p->logical, rows_meant(s->own->frame), use, out_plan);
+    catalog_record_reads(&s->view, reads);
+    s->cx.arena = outer;
+    p->has_folded_routine |= s->own->routines.immutable_calls != immutable_calls;
+    return st;
 }
 
 Status plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, Plan **out_plan)
@@ -766,6 +786,55 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
         TRY(plan_lock_members(s, p, params, LOCK_WAIT, &is_current));
     }
     return ST_OK;
+}
+
+/* Makes a plan for one execution that shares the bound statement of `bound`. */
+static Status new_custom_plan(Session *s, const Statement *st, Plan *bound, const ExprParam *params, Plan **out_plan)
+{
+    Plan *p = plan_for_now(s);
+    if (p == NULL) {
+        return ctx_nomem(&s->cx, sizeof *p);
+    }
+    p->bound_by = plan_keep(bound);
+    p->logical = bound->logical;
+    p->has_variables = bound->has_variables;
+    p->reads_past = bound->reads_past;
+    p->has_rules = bound->has_rules;
+    p->is_replica = bound->is_replica;
+    p->is_rewritten = bound->is_rewritten;
+    p->written_catalog = bound->written_catalog;
+    p->names_relations = bound->names_relations;
+    p->has_folded_routine = bound->has_folded_routine;
+    p->checked_locks = bound->checked_locks;
+    p->checked_generation = bound->checked_generation;
+    p->narrow_reads = txn_records_reads(s->txn);
+    p->pages = bound->pages;
+    const Status status = plan_bound_statement(s, p, &(PlanFor){.params = params, .first_rows = st->wants_first_rows}, &p->physical);
+    if (status != ST_OK) {
+        plan_drop(s, p);
+        return status;
+    }
+    *out_plan = p;
+    return ST_OK;
+}
+
+Status plan_for_params(Session *s, Statement *st, const ExprParam *params, Plan **io_plan)
+{
+    Plan *bound = *io_plan;
+    const bool is_timed = s->own->stats.tracks_planning && bound->physical->is_outline;
+    const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
+    bool is_current = false;
+    TRY(new_custom_plan(s, st, bound, params, io_plan));
+    bound->has_served = true;
+    plan_drop(s, bound);
+    if (is_timed) {
+        stats_planned(s, st, &begin);
+    }
+    const Status status = plan_lock_members(s, *io_plan, params, LOCK_TRY, &is_current);
+    if (status == ST_WOULD_BLOCK || (status == ST_OK && !is_current)) {
+        return plan_with_params(s, st, params, io_plan);
+    }
+    return status;
 }
 
 static bool same_columns(const LogicalColumns *a, const LogicalColumns *b)
@@ -904,16 +973,24 @@ Status plan_new_variant(Session *s, const Statement *st, const Plan *first, cons
     return ST_OK;
 }
 
+/* Returns whether the statement is being analysed for a client, and is of a kind whose plan can depend on its parameter values. */
+static bool may_plan_later(const Session *s, const Statement *st)
+{
+    return st->may_run_once && !st->analysed && s->own->frame->parent == NULL && st->tree->tag != AST_CALL_STMT &&
+           st->tree->tag != AST_INSERT_STMT;
+}
+
 Status statement_plan_again(Session *s, Statement *st)
 {
     Plan *p;
     const Oid *types = st->analysed ? st->params : st->given;
-    const PlanFor use = kept_use(st);
+    PlanFor use = kept_use(st);
+    use.is_outline = may_plan_later(s, st);
     kept_plans_make_room(s);
     const bool is_timed = s->own->stats.tracks_planning;
     const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
     TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
-    if (is_timed) {
+    if (is_timed && !p->physical->is_outline) {
         stats_planned(s, st, &begin);
     }
     if (st->analysed && st->columns != NULL && !same_columns(st->columns, plan_columns(p))) {
@@ -924,6 +1001,25 @@ Status statement_plan_again(Session *s, Statement *st)
     }
     st->is_replanned = st->analysed;
     statement_keep_plan(s, st, p);
+    return ST_OK;
+}
+
+Status plan_complete(Session *s, Statement *st, Plan *p)
+{
+    ASSERT(p->physical->is_outline);
+    const PlanFor use = kept_use(st);
+    const bool is_timed = s->own->stats.tracks_planning;
+    const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
+    PhysicalPlan *generic = NULL;
+    TRY(plan_bound_statement(s, p, &use, &generic));
+    plan_release(p->physical);
+    p->physical = generic;
+    p->narrow_reads = txn_records_reads(s->txn);
+    p->pages = plan_table_pages(p->logical);
+    kept_plan_measure(s, p);
+    if (is_timed) {
+        stats_planned(s, st, &begin);
+    }
     return ST_OK;
 }
 
@@ -1127,7 +1223,7 @@ void statements_done(Session *s)
     u64map_done(&s->own->portals.named.map);
 }
 
-Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
+Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, bool may_run_once, Source **out)
 {
     TRY(source_of_client(s, text, out));
     Source *source = *out;
@@ -1146,6 +1242,7 @@ Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source 
     Statement *st = &source->statements[0];
     st->given = arena_copy(&source->arena, types, n * sizeof *types);
     st->n_given = n;
+    st->may_run_once = may_run_once;
     if (st->given == NULL) {
         return ctx_nomem(&s->cx, n * sizeof *types);
     }
@@ -1165,7 +1262,7 @@ static Status parse_one(Session *s, const char *name, Str text, const Oid *types
     if (name[0] == '\0') { /* first, so that a Bind after a failed Parse cannot run the previous statement */
         session_close_statement(s, "");
     }
-    TRY((name[0] == '\0' ? statement_cached : statement_new)(s, text, types, n, out));
+    TRY(name[0] == '\0' ? statement_cached(s, text, types, n, out) : statement_new(s, text, types, n, true, out));
     Statement *st = &(*out)->statements[0];
     if (name[0] != '\0') {
         return statement_add(s, name, st);

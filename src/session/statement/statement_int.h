@@ -139,8 +139,9 @@ struct Plan {
     Arena arena; /* of `logical` */
     uint32_t references;
     LogicalStatement *logical;
-    PhysicalPlan *physical;
-    uint64_t pages; /* of its tables when it was made */
+    PhysicalPlan *physical; /* an outline, until a statement with parameters runs for the second time (plan_complete) */
+    Plan *bound_by;  /* of a custom plan: the plan that owns `logical`, which this one holds; NULL = it owns it */
+    uint64_t pages;  /* of its tables when it was made */
     /* It was made under these. */
     PlanKey key;
     bool narrow_reads;  /* of PlanSettings */
@@ -148,6 +149,7 @@ struct Plan {
     bool has_variables; /* its parameters are the variables of a routine */
     bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
     bool is_replica;
+    bool has_served; /* it is an outline, and a custom plan has been made from it */
     bool is_rewritten;       /* it cannot run by itself: see statement/rewritten.c */
     Oid written_catalog;     /* BindRewrite.catalog */
     uint64_t type_changes;   /* Engine.type_changes */
@@ -199,6 +201,7 @@ struct Statement {
     bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
     bool from_sql;
     bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
+    bool may_run_once;     /* nothing suggests a second run, so its analysis makes only an outline (plan_complete) */
     bool wants_first_rows; /* of PlanSettings */
     bool takes_rows;       /* BindEnv.params_are_rows */
     Source *for_rows;      /* its copy that takes rows (param_rows.c); NULL = none has been needed */
@@ -304,7 +307,19 @@ STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
 /* Releases everything that the plan holds except its arena. It must have no executor and no uncut plan. */
 void plan_clear(Plan *p);
 
-/* Replaces *io_plan by a custom plan for one execution with these parameter values (PhysicalPlan.wants_params). */
+/*
+ * Replaces the outline of the statement's plan `p` by a generic plan. A statement with parameters is only bound when it is prepared,
+ * and its first run gets a custom plan. So a statement that runs once is planned once, and for its values. `p` must be valid and locked.
+ */
+STATUS plan_complete(Session *s, Statement *st, Plan *p);
+
+/*
+ * Replaces *io_plan, which is valid and locked, by a custom plan for one execution with these parameter values
+ * (PhysicalPlan.wants_params). The statement is not bound again, unless a partition that it needs has changed.
+ */
+STATUS plan_for_params(Session *s, Statement *st, const ExprParam *params, Plan **io_plan);
+
+/* Does the same, but binds the statement again in any case. */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
 
 /*
@@ -323,7 +338,7 @@ STATUS statement_analyse(Session *s, Statement *st);
  * Parses and analyzes a text of at most one statement, for preparing it. The caller releases *out unless it is NULL,
  * even after a failure.
  */
-STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
+STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, bool may_run_once, Source **out);
 
 /* Registers `st` as a prepared statement of this name, and holds its source. Fails with 42P05 if the name is taken. */
 STATUS statement_add(Session *s, const char *name, Statement *st);

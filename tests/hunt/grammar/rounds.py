@@ -2,7 +2,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import calls, changes, expressions, extremes, guards, idioms, lookups, matrix, shapes, uneven
+from hunt.grammar import calls, changes, expressions, extremes, guards, idioms, lookups, pages, matrix, shapes, uneven
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -15,10 +15,11 @@ READS: dict[str, Callable[[Queries], str]] = {
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
     "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven, "calls": calls.calls,
+    "pages": pages.pages,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7}
+            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -40,6 +41,10 @@ RARE_METHODS = {" join ": "hashjoin nestloop seqscan", " group by ": "hashagg", 
 # which they do only between two vectors.
 UNDERESTIMATED = ("debug_estimate_scale=0.00001", "debug_threshold_divisor=1000", "random_page_cost=0.1",
                   "debug_execution=small_vectors")
+# With these a LIMIT gives its fallback turns after a few rows, and either plan may win.
+SWITCHING = ("random_page_cost=0.1", "debug_execution=small_vectors")
+SWITCHING_MORE = [(f"debug_threshold_divisor={divisor}", f"debug_estimate_scale={scale}")
+                  for divisor in (10, 30, 100, 1000) for scale in (0.001, 1, 1000)]
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
@@ -112,6 +117,9 @@ class Round:
                 yield Step(Action.TRIAL, text, family, turned_off(methods), probe=probe)
         if family == "surprises" or "exists (" in written and len(written) < SHORT_CHARACTERS:
             yield Step(Action.TRIAL, text, family, UNDERESTIMATED, probe=probe)
+        if family == "pages":
+            settings = (*SWITCHING, *dice.choice(SWITCHING_MORE))
+            yield Step(Action.TRIAL, text, family, settings, dice.choice(CHANGE_FORMS))
         if family not in ("guards", "extremes") and dice.chance(.03):
             yield from (Step(Action.TRIAL, self.varied(text), family, probe=probe) for _ in range(3))
 

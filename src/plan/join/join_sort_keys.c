@@ -1,0 +1,87 @@
+/*
+ * plan/join/join_sort_keys.c: sort keys that another leaf can deliver, because a join makes their columns equal.
+ *
+ * After an inner join on a.id = b.a_id, rows in the order of b.a_id are also in the order of a.id. The columns that such equalities
+ * tie together form an equivalence class, as in PostgreSQL, and any member can stand for a sort key. The right side of a semi join is
+ * a member too, since each row of the result has a partner with the same value.
+ */
+#include "base/work.h"
+#include "plan/join/join.h"
+
+enum { STRATEGY_EQUAL = 3 };
+
+static bool is_integer(Oid type)
+{
+    return type == OID_INT2 || type == OID_INT4 || type == OID_INT8;
+}
+
+/* Returns whether equal values of both expressions stand at the same place in their sort orders. */
+static bool sort_alike(const Expr *a, const Expr *b)
+{
+    if (is_integer(a->type.oid) && is_integer(b->type.oid)) {
+        return true;
+    }
+    return opclass_type(a->type.oid) == opclass_type(b->type.oid) && a->type.collation == b->type.collation &&
+           a->type.collator == b->type.collator;
+}
+
+/* Returns whether every row of the result satisfies the edge's condition, as far as it concerns `leaf` and the inner leaves. */
+static bool holds_for_result(const Group *g, const Edge *e, uint32_t leaf)
+{
+    if (e->owner != 0 && (e->owner != leaf + 1 || g->v[leaf].kind != LOGICAL_SEMI)) {
+        return false;
+    }
+    for (uint64_t rest = e->leaves; rest != 0; rest &= rest - 1) {
+        if (g->v[join_first(rest)].kind != LOGICAL_INNER && e->owner != join_first(rest) + 1) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns the column that the condition makes equal to `column` in the sense of its sort order, or NULL if there is none. */
+static const Expr *partner_in(const Expr *cond, const Expr *column)
+{
+    if (join_comparison(cond) != STRATEGY_EQUAL) {
+        return NULL;
+    }
+    for (uint32_t side = 0; side < 2; side++) {
+        const Expr *own = join_without_relabel(cond->args[side]), *other = join_without_relabel(cond->args[1 - side]);
+        const bool is_column = own->kind == EXPR_COLUMN && own->u.column == column->u.column;
+        if (is_column && other->kind == EXPR_COLUMN && sort_alike(column, other) &&
+            sort_alike(column, cond->args[side]) && sort_alike(column, cond->args[1 - side])) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+static bool has_column(const Exprs *columns, const Expr *column)
+{
+    for (uint32_t i = 0; i < columns->n; i++) {
+        if (columns->v[i]->u.column == column->u.column) {
+            return true;
+        }
+    }
+    return false;
+}
+
+Status join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const Expr **out)
+{
+    Exprs class = {0};
+    *out = NULL;
+    TRY(key->kind == EXPR_COLUMN ? PUSH(g->p, &class, key) : ST_OK);
+    for (uint32_t visited = 0; visited < class.n; visited++) {
+        const Expr *column = class.v[visited];
+        if (rel_has(g->v[leaf].rel, plan_column(g->p, column->u.column)->place)) {
+            *out = column;
+            break;
+        }
+        TRY(ctx_work(g->p->cx, (size_t)g->edges.n * WORK_CACHE_MISS));
+        for (const Edge *e = g->edges.v; e < g->edges.v + g->edges.n; e++) {
+            const Expr *partner = holds_for_result(g, e, leaf) ? partner_in(e->cond, column) : NULL;
+            TRY(partner != NULL && !has_column(&class, partner) ? PUSH(g->p, &class, partner) : ST_OK);
+        }
+    }
+    return ST_OK;
+}
