@@ -60,7 +60,7 @@ bench-plans: optimized deps-test $(PEER_18) ## 2,000 generated queries of ORMs a
 	bench/plans/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 
 .PHONY: bench-apps
-bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of eight real programs, beside PostgreSQL 18, 15 minutes: bench/reports/APPS.md
+bench-apps: optimized deps-test deps-oracle $(PEER_18) ## the requests of thirteen real programs, beside PostgreSQL 18, 15 minutes: bench/reports/APPS.md
 	@tools/install-deps.sh bench-apps
 	bench/apps/run.py $(PRODUCTS) --pg18 "$(PG18)" $(KEPT_DATA) $(BENCH)
 

@@ -50,12 +50,34 @@ libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool
 libcurl3t64-gnutls|libcurl3-gnutls libevent-2.1-7t64|libevent-2.1-7 libopenipmi0t64|libopenipmi0 libssh2-1t64|libssh2-1
 libsnmp40t64|libsnmp40|libsnmp-dev
 '
-# The libraries of Redmine, MediaWiki and PowerDNS. The programs are only unpacked, so they set up no service.
+# The libraries of the programs that come from Debian. The programs are only unpacked, so they set up no service.
 measured_program_packages='
 git ruby-actionpack-xml-parser ruby-addressable ruby-bundler ruby-commonmarker ruby-html-pipeline ruby-mini-magick
 ruby-mocha ruby-net-ldap ruby-pg ruby-rails ruby-rbpdf ruby-redcarpet ruby-request-store ruby-roadie-rails ruby-rotp
 ruby-rouge ruby-rqrcode ruby-sanitize ruby-task-list ruby-webrick ruby-zip
 php-apcu php-cli php-intl php-mbstring php-pgsql php-xml libboost-program-options1.74.0 libluajit-5.1-2
+libapache-session-perl libbusiness-hours-perl libcgi-emulate-psgi-perl libcgi-pm-perl libcgi-psgi-perl
+libclass-accessor-perl libclone-perl libconvert-color-perl libcpanel-json-xs-perl libcrypt-eksblowfish-perl
+libcrypt-x509-perl libcss-minifier-xs-perl libcss-squish-perl libdata-guid-perl libdata-ical-perl
+libdata-page-pageset-perl libdate-extract-perl libdate-manip-perl libdatetime-format-natural-perl
+libdatetime-locale-perl libdatetime-perl libdbi-perl libdbix-searchbuilder-perl libdevel-globaldestruction-perl
+libemail-address-list-perl libemail-address-perl libencode-detect-perl libencode-hanextra-perl libencode-perl
+libfile-sharedir-perl libfile-which-perl libgd-graph-perl libgd-text-perl libgnupg-interface-perl libgraphviz-perl
+libhtml-formatexternal-perl libhtml-formattext-withlinks-andtables-perl libhtml-formattext-withlinks-perl
+libhtml-gumbo-perl libhtml-mason-perl libhtml-mason-psgihandler-perl libhtml-quoted-perl libhtml-rewriteattributes-perl
+libhtml-scrubber-perl libhttp-message-perl libipc-run-perl libipc-run3-perl libjavascript-minifier-xs-perl libjson-perl
+liblist-moreutils-perl liblocale-maketext-fuzzy-perl liblocale-maketext-lexicon-perl liblog-dispatch-perl
+libmailtools-perl libmime-tools-perl libmime-types-perl libmodule-path-perl libmodule-refresh-perl
+libmodule-versions-report-perl libmoose-perl libmoosex-nonmoose-perl libmoosex-role-parameterized-perl libnet-cidr-perl
+libnet-ip-perl libnet-ldap-perl libnet-ssleay-perl libparallel-forkmanager-perl libpath-dispatcher-perl
+libperlio-eol-perl libplack-perl libpod-parser-perl libregexp-common-net-cidr-perl libregexp-common-perl
+libregexp-ipv6-perl librole-basic-perl libscope-upper-perl libstring-shellquote-perl libsymbol-global-name-perl
+libtext-autoformat-perl libtext-password-pronounceable-perl libtext-quoted-perl libtext-template-perl
+libtext-wikiformat-perl libtext-worddiff-perl libtext-wrapper-perl libtime-parsedate-perl libtimedate-perl
+libtree-simple-perl libuniversal-require-perl liburi-perl libweb-machine-perl libwww-perl libxml-rss-perl
+libxml-simple-perl starlet libdbd-pg-perl libmojo-pg-perl libyaml-libyaml-perl lua5.4 lua-bitop lua-dbi-postgresql
+lua-expat lua-filesystem lua-sec lua-socket php-auth-sasl php-mail-mime php-masterminds-html5 php-net-smtp
+php-pear libterm-readkey-perl
 '
 oracle_packages='postgresql-15|'
 oracle_version_min=15.20 # the tests expect its answers

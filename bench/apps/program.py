@@ -21,6 +21,7 @@ class Program(abc.ABC):
     data: str
     visits: int  # of each user
     roles: tuple[str, ...] = ()  # that its dump names
+    has_short_requests = False  # small tables, and a driver that prepares each call; such programs have own targets
 
     def __init__(self, installs: pathlib.Path, work: pathlib.Path, db: Connection, db_port: int, port: int) -> None:
         """The program connects to `db_port`. It serves HTTP on `port`, and may take the next port too."""
@@ -45,6 +46,9 @@ class Program(abc.ABC):
     @abc.abstractmethod
     def visit(self, user: User) -> None:
         """Makes a round of typical requests. Each user has a thread."""
+
+    def close(self) -> None:
+        """Ends what `prepare` has started beside the program."""
 
     def from_conda(self, *packages: str) -> pathlib.Path:
         programs = conda.environment(self.folder, *packages)

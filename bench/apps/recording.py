@@ -117,7 +117,9 @@ class Recording:
         """The program has no connection between the two proxies, so the recording begins exactly at the dump."""
         with contextlib.ExitStack() as running:
             with self.proxy(db, program.db_port):
-                running.enter_context(serving(program.prepare(), program.port, self.folder / "program.log",
+                command = program.prepare()
+                running.callback(program.close)
+                running.enter_context(serving(command, program.port, self.folder / "program.log",
                                               cwd=program.work, env=program.environment))
                 program.fill(User(program.port, 0))
                 program.db.query("vacuum analyze")

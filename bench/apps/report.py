@@ -11,6 +11,7 @@ from harness.figures import Figure
 from apps.program import Program
 
 MEAN_AIM, PROGRAM_AIM, SHAPE_AIM = 0.45, 0.7, 2
+SHORT_MEAN_AIM = 0.5  # of the programs with short requests, in which the kernel has much of the time
 SHAPE_MS_MIN = 5  # Below this total, equal servers too can differ by the factor SHAPE_AIM.
 SHAPES_SHOWN, TABLES_SHOWN = 15, 4
 WRONG = ("different", "new_error", "no_error")
@@ -64,13 +65,19 @@ def clients_name(clients: int) -> str:
     return "1 client" if clients == 1 else f"{clients} clients"
 
 
-def targets(results: list[Measured]) -> Iterator[Figure]:
-    for clients in results[0].replays:
+def program_targets(results: list[Measured], group: str, mean_aim: float) -> Iterator[Figure]:
+    for clients in results[0].replays if results else ():
         mean = statistics.geometric_mean(m.ratio(clients) for m in results)
         ratio, name = max((m.ratio(clients), m.program.name) for m in results)
-        yield Figure(f"geometric mean, {clients_name(clients)}", f"{mean:.2f}", f"≤ {MEAN_AIM}", mean <= MEAN_AIM)
-        yield Figure(f"worst program, {clients_name(clients)}: {name}", f"{ratio:.2f}", f"≤ {PROGRAM_AIM}",
+        yield Figure(f"{group}geometric mean, {clients_name(clients)}", f"{mean:.2f}", f"≤ {mean_aim}",
+                     mean <= mean_aim)
+        yield Figure(f"{group}worst program, {clients_name(clients)}: {name}", f"{ratio:.2f}", f"≤ {PROGRAM_AIM}",
                      ratio <= PROGRAM_AIM)
+
+
+def targets(results: list[Measured]) -> Iterator[Figure]:
+    yield from program_targets([m for m in results if not m.program.has_short_requests], "", MEAN_AIM)
+    yield from program_targets([m for m in results if m.program.has_short_requests], "short requests: ", SHORT_MEAN_AIM)
     if 1 in results[0].replays:
         judged, differences = judged_shapes(results), sum(m.differences for m in results)
         over = sum(shape["ratio"] > SHAPE_AIM for shape in judged)
