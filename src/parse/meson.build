@@ -5,6 +5,7 @@ parse_sources = files(
   'connection_secrets.c',
   'convert.c',
   'convert_enums.c',
+  'deallocate.c',
   'fingerprint.c',
   'hide.c',
   'keywords.c',

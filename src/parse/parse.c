@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "parse/deallocate.h"
 #include "parse/parse_int.h"
 #include "parse/scan.h"
 
@@ -225,8 +226,29 @@ static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *tex
     return st;
 }
 
+/* Makes what the grammar would make of a DEALLOCATE of `len` bytes. */
+static Status make_deallocate(Ctx *cx, size_t len, Str name, AstStmtList **out)
+{
+    AstStmtList *list = ARENA_NEW(cx->arena, AstStmtList);
+    AstRawStmt *raw = ARENA_NEW(cx->arena, AstRawStmt);
+    AstDeallocateStmt *stmt = ARENA_NEW(cx->arena, AstDeallocateStmt);
+    const char *copy = arena_strndup(cx->arena, name.p, name.len);
+    if (list == NULL || raw == NULL || stmt == NULL || copy == NULL) {
+        return ctx_nomem(cx, name.len);
+    }
+    *stmt = (AstDeallocateStmt){.node = {.tag = AST_DEALLOCATE_STMT, .location = -1}, .name = {copy, name.len}};
+    *raw = (AstRawStmt){.stmt = &stmt->node, .len = len};
+    *list = (AstStmtList){raw, 1};
+    *out = list;
+    return ST_OK;
+}
+
 STATUS parse_sql(const ParseEnv *env, Ctx *cx, const char *text, size_t len, AstStmtList **out_stmts)
 {
+    const Str name = deallocated_name((Str){text, len});
+    if (name.p != NULL) {
+        return make_deallocate(cx, len, name, out_stmts);
+    }
     return run(env, cx, BRIDGE_STATEMENTS, text, len, out_stmts);
 }
 

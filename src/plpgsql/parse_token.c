@@ -23,6 +23,10 @@ Str pl_token_text(const PlCursor *at)
 
 bool pl_at(const PlCursor *at, const char *word)
 {
+    if (at->token.len == 0 ||
+        ((at->scanner.text[at->token.begin] ^ word[0]) & ~0x20) != 0) { /* the first letters differ, in either case */
+        return false;
+    }
     if (at->token.kind == SCAN_OPERATOR) {
         return str_eq(pl_token_text(at), str_from(word));
     }

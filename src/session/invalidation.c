@@ -44,15 +44,21 @@ CatReadSet *session_record_routine_reads(Session *s)
     return session_record_reads(s);
 }
 
-static bool is_tracked(const Session *s)
+/* Returns whether the session has made a change that no read set shows, and that Block.n_untracked does not count yet. */
+static bool has_new_untracked(const Session *s)
 {
-    return !s->view.has_untracked_change && !s->own->block.types_changed;
+    return s->view.has_untracked_change || s->own->block.has_new_types;
 }
 
-void session_own_definitions_changed(Session *s)
+static bool is_tracked(const Session *s)
+{
+    return s->own->block.n_untracked == 0 && !has_new_untracked(s);
+}
+
+static void revalidate(Session *s, bool invalidates_all)
 {
     SessionPrivate *own = s->own;
-    if (!is_tracked(s)) {
+    if (invalidates_all) {
         session_reads_reset(s);
         plan_cache_invalidate(s); /* other sessions follow at the commit */
     }
@@ -60,6 +66,21 @@ void session_own_definitions_changed(Session *s)
     own->reads.own_definitions++;
     own->reads.definitions = 0;
     own->names.are_old = true;
+}
+
+void session_own_definitions_changed(Session *s)
+{
+    Block *b = &s->own->block;
+    const bool is_untracked = has_new_untracked(s);
+    b->n_untracked += is_untracked;
+    s->view.has_untracked_change = false;
+    b->has_new_types &= s->own->frame->defines; /* an enclosing definition may still be changing the types */
+    revalidate(s, is_untracked);
+}
+
+void session_own_definitions_undone(Session *s, uint64_t n_untracked)
+{
+    revalidate(s, has_new_untracked(s) || s->own->block.n_untracked != n_untracked);
 }
 
 /* A node of an earlier release has no read sets. */

@@ -37,8 +37,11 @@ CatReadSet *session_record_reads(Session *s);
  */
 CatReadSet *session_record_routine_reads(Session *s);
 
-/* Makes the session revalidate its caches, after it has run DDL or has rolled DDL back. */
+/* Makes the session revalidate its caches, after it has run DDL. */
 void session_own_definitions_changed(Session *s);
+
+/* Makes the session revalidate its caches after a rollback, to a point at which Block.n_untracked had this value. */
+void session_own_definitions_undone(Session *s, uint64_t n_untracked);
 
 /* Returns the DID_ bits (two_phase.h) that the commit of the session's transaction must announce to other sessions. */
 unsigned session_announcement(const Session *s);

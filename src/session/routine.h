@@ -27,7 +27,7 @@ typedef struct Routine {
     Oid schema;
     Oid owner;
     const char *name;
-    const char *signature; /* "f(integer,text)", for the CONTEXT of errors */
+    const char *signature; /* "f(integer,text)", for the CONTEXT of errors; just the name in SQL and in validation */
     char kind;             /* f function, p procedure */
     char volatility;       /* i, s, v; the statements of all but a volatile routine are read-only */
     bool returns_set;

@@ -29,7 +29,7 @@ void session_enter(Session *s)
         interrupts_forget(s);
     }
     if (UNLIKELY(own->config.serial != settings_serial(s->settings))) {
-        facts_from_settings(s);
+        facts_follow_settings(s);
     }
 }
 
@@ -406,9 +406,9 @@ void session_close(Session *s)
     firewall_cache_done(s);
     drop_text(s);
     session_close_statement(s, "");
+    statements_drop_all(s);
     text_slots_share(s);
     sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
-    statements_drop_all(s);
     source_cache_clear(s);
     routines_done(s);
     in_use_reset(s);

@@ -159,15 +159,16 @@ static Str with_semicolon(const Statement *st)
 static Status tell_statement(void *arg, const Named *n)
 {
     const Telling *t = arg;
-    const Statement *st = (const Statement *)(const void *)n;
+    const Prepared *prepared = (const Prepared *)(const void *)n;
+    const Statement *st = prepared->statement;
     const SysStatement row = {.name = str_from(n->name),
                               .text = with_semicolon(st),
-                              .prepared_us = st->prepared_us,
+                              .prepared_us = prepared->prepared_us,
                               .params = st->params,
                               .n_params = st->n_params,
                               .from_sql = st->from_sql,
-                              .generic_plans = st->generic_plans,
-                              .custom_plans = st->custom_plans};
+                              .generic_plans = prepared->generic_plans,
+                              .custom_plans = prepared->custom_plans};
     return t->fn(t->fn_arg, &row);
 }
 

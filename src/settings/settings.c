@@ -15,6 +15,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "os/thread.h"
+#include "settings/changes.h"
 #include "settings/conf_file.h"
 #include "settings/copies.h"
 #include "settings/defaults.h"
@@ -343,6 +344,8 @@ struct SessionSettings {
     ServerSettings *server;
     const Values *base;
     uint64_t serial;
+    uint64_t builtin_serial;  /* the serial after the last change of anything but a two-part name */
+    uint64_t base_serial;     /* the serial after `base` was last replaced */
     uint64_t reported_serial; /* nothing to report while it equals serial */
     uint32_t report_at;
     bool reports_role_and_path;
@@ -377,7 +380,7 @@ Status session_settings_new(Budget *budget, ServerSettings *server, Error *err, 
     }
     s->budget = s->cells.budget = s->undo.budget = s->told.budget = budget;
     s->server = server;
-    s->serial = 1;
+    s->serial = s->builtin_serial = s->base_serial = 1;
     s->base = atomic_load_explicit(&server->values, memory_order_acquire); /* as server_setting */
     u64map_init(&s->customs, budget);
     *out = s;
@@ -433,7 +436,7 @@ void session_settings_refresh(SessionSettings *s)
     const Values *now = atomic_load_explicit(&s->server->values, memory_order_acquire); /* as server_setting */
     if (UNLIKELY(now != s->base)) {
         s->base = now;
-        s->serial++;
+        s->builtin_serial = s->base_serial = ++s->serial;
     }
 }
 
@@ -456,6 +459,11 @@ const char *setting_source(const SessionSettings *s, SettingId id, bool *out_wai
 uint64_t settings_serial(const SessionSettings *s)
 {
     return s->serial;
+}
+
+bool settings_builtin_changed_since(const SessionSettings *s, uint64_t serial)
+{
+    return s->builtin_serial > serial;
 }
 
 /* ---- reading ---- */
@@ -640,6 +648,15 @@ void settings_each_own(const SessionSettings *s, StrBuf *scratch, SettingCopier 
 
 /* ---- changing ---- */
 
+/* Records that the cell has changed. */
+static void touch(SessionSettings *s, Cell *c)
+{
+    c->touched = ++s->serial;
+    if (c->id != SETTING_COUNT) {
+        s->builtin_serial = s->serial;
+    }
+}
+
 static bool new_cell(SessionSettings *s, SettingId id, Str name, uint32_t *out)
 {
     Cell c = {.id = id, .next = NO_CELL};
@@ -658,7 +675,7 @@ static bool new_cell(SessionSettings *s, SettingId id, Str name, uint32_t *out)
     } else {
         s->slot[id] = (uint16_t)(s->cells.n + 1);
     }
-    c.touched = ++s->serial;
+    touch(s, &c);
     *out = (uint32_t)s->cells.n;
     s->cells.v[s->cells.n++] = c;
     return true;
@@ -679,7 +696,7 @@ static Status change(SessionSettings *s, uint32_t at, bool is_set, SettingValue 
     }
     c->now = value;
     c->is_set = is_set;
-    c->touched = ++s->serial;
+    touch(s, c);
     return ST_OK;
 }
 
@@ -775,7 +792,7 @@ static void put_reset(SessionSettings *s, Cell *c, SettingValue value, SettingHo
     c->reset = value;
     c->has_reset = true;
     c->reset_by = (uint8_t)by;
-    c->touched = ++s->serial;
+    touch(s, c);
 }
 
 Status setting_set(SessionSettings *s, Str name, Str value, SettingHow how, bool superuser, Error *err)
@@ -835,7 +852,7 @@ Status setting_put_default(SessionSettings *s, SettingId id, Str value, Error *e
     TRY(read_value(s, id, value, err, &v));
     Cell *c = &s->cells.v[at];
     if (!c->has_stored || !same_value(&c->stored, &v)) {
-        c->touched = ++s->serial;
+        touch(s, c);
     }
     string_free(s, &c->stored);
     c->stored = v;
@@ -852,7 +869,7 @@ Status setting_resolve_auto(SessionSettings *s, SettingId id, int64_t word, Erro
     }
     TRY(cell_for(s, id, (Str){0}, err, &at));
     s->cells.v[at].automatic.i = word;
-    s->cells.v[at].touched = ++s->serial;
+    touch(s, &s->cells.v[at]);
     return ST_OK;
 }
 
@@ -895,7 +912,7 @@ static void restore(SessionSettings *s, Undo *u)
     string_free(s, &c->now);
     c->now = u->old;
     c->is_set = u->was_set;
-    c->touched = ++s->serial;
+    touch(s, c);
 }
 
 void settings_rollback_to(SessionSettings *s, uint32_t level)
@@ -974,17 +991,43 @@ void settings_report_role_and_path(SessionSettings *s)
     s->reports_role_and_path = true;
 }
 
+static bool is_reported(const SessionSettings *s, SettingId id)
+{
+    return setting_defs[id].report || (s->reports_role_and_path && (id == SETTING_role || id == SETTING_search_path));
+}
+
+/* Returns whether a parameter without a cell may show another value than at the last report. */
+static bool may_all_have_changed(const SessionSettings *s)
+{
+    return s->base_serial > s->reported_serial || setting_touched_since(s, SETTING_postgres_version, s->reported_serial);
+}
+
+/* Returns the first reported parameter from `from` on that may have changed since the last report, or SETTING_COUNT. */
+static SettingId next_to_report(const SessionSettings *s, SettingId from)
+{
+    if (may_all_have_changed(s)) {
+        while (from < SETTING_COUNT && !is_reported(s, from)) {
+            from++;
+        }
+        return from;
+    }
+    SettingId first = SETTING_COUNT;
+    for (size_t i = 0; i < s->cells.n && s->builtin_serial > s->reported_serial; i++) {
+        const Cell *c = &s->cells.v[i];
+        if (c->touched > s->reported_serial && c->id >= from && c->id < first && is_reported(s, c->id)) {
+            first = c->id;
+        }
+    }
+    return first;
+}
+
 bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out_value)
 {
     if (LIKELY(s->reported_serial == s->serial)) {
         return false;
     }
-    for (; s->report_at < SETTING_COUNT; s->report_at++) {
+    for (; (s->report_at = next_to_report(s, (SettingId)s->report_at)) < SETTING_COUNT; s->report_at++) {
         const SettingDef *d = &setting_defs[s->report_at];
-        const bool is_role_or_path = s->report_at == SETTING_role || s->report_at == SETTING_search_path;
-        if (!d->report && !(is_role_or_path && s->reports_role_and_path)) {
-            continue;
-        }
         size_t before = out_value->len;
         const SettingValue shown = shown_value(s, (SettingId)s->report_at, value_of(s, (SettingId)s->report_at));
         setting_write(d, &shown, true, out_value);

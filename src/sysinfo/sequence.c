@@ -1,6 +1,7 @@
 /*
  * sysinfo/sequence.c: nextval and its kin (PostgreSQL's commands/sequence.c).
  */
+#include "catalog/read_set.h"
 #include "catalog/objects/identity.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
@@ -42,10 +43,15 @@ static Status refuse_in_shard(SysRow *r)
     return st;
 }
 
-/* The sequence, locked so that it stays; to be released. */
+/*
+ * Opens the sequence, locked so that it stays. The caller releases it. Nothing cached comes of this look-up, so it is not
+ * recorded: ALTER SEQUENCE would invalidate all compiled routines of a session in which one has taken a number.
+ */
 static Status open_sequence(Ctx *cx, CatView *view, Oid oid, CatRelation **out)
 {
+    CatReadSet *reads = catalog_record_reads(view, NULL);
     Status st = catalog_open_oid(cx, view, oid, LOCK_ROW_EXCLUSIVE, out);
+    catalog_record_reads(view, reads);
     if (st == ST_UNDEFINED_TABLE) {
         return err_set(cx->err, st, "relation with OID %u does not exist", oid);
     }

@@ -237,6 +237,9 @@ const CollationRow *collation_by_oid(Oid oid)
 
 static int name_cmp(const char *row_name, Str name)
 {
+    if (name.len > 0 && row_name[0] != name.p[0]) { /* most comparisons end here, without a call */
+        return (uint8_t)row_name[0] - (uint8_t)name.p[0];
+    }
     int c = strncmp(row_name, name.p, name.len);
     return c != 0 ? c : row_name[name.len] != '\0';
 }

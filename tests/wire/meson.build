@@ -82,6 +82,7 @@ wire_scripts = [
   'test_kept_plans',
   'test_limit_switch',
   'test_plan_key',
+  'test_prepared_again',
   'test_thresholds',
   'test_application_features',
   'test_process',

@@ -231,6 +231,32 @@ def only_dependent_plans_are_made_again() -> None:
         assert count[0] == before[0] + 2 and count[1] != before[1], ddl
 
 
+def routines_outlive_unrelated_ddl_of_their_transaction() -> None:
+    """CREATE ROLE and CREATE CAST invalidate everything, but only once."""
+    c = server.connect()
+    c.query("""begin; create temp sequence counter; create role passing; create type mood as enum ('calm');
+        create function count_on() returns void language plpgsql
+            as $$ begin perform nextval('counter') from kept; perform nextval('counter'); end $$;
+        create function cast_name() returns text language plpgsql as $$ begin return 'calm'::mood::name; end $$;
+        create function other_name(mood) returns name return 'cast'""")
+    c.query("set pg_stat_statements.track_planning = on; set pg_stat_statements.track = 'all'")
+
+    def plans() -> int:
+        c.query("select count_on()")
+        return int(value(c, "select sum(plans) from pg_stat_statements where query ~* '^select nextval.*kept'"))
+
+    count = plans()
+    for ddl in ("create table later ()", "alter sequence counter restart",
+                "savepoint s; drop table later; rollback to s"):
+        c.query(ddl)
+        assert plans() == count, ddl
+    for ddl, name in ("", "calm"), ("savepoint s; create cast (mood as name) with function other_name", "cast"), \
+            ("create table latest ()", "cast"), ("rollback to s", "calm"):
+        c.query(ddl)
+        assert value(c, "select cast_name()") == name, ddl
+    c.query("rollback")
+
+
 def the_cache_of_definitions_grows() -> None:
     c = server.connect()
     names = "select count(to_regclass('name' || i)) from generate_series(1, 12000) i"  # each in two schemas
@@ -258,5 +284,6 @@ def on_shards() -> None:
 with Directory(PROGRAM, "--set", "max_prepared_transactions=2", "--set", "synchronous_commit=off") as server:
     server.start()
     tap.run(ddl_of_another_session, own_ddl_and_its_rollback, prepared_ddl, a_temporary_table_shadows,
-            a_cascade_follows_a_renamed_schema, only_dependent_plans_are_made_again, the_cache_of_definitions_grows,
-            on_a_follower, on_shards)
+            a_cascade_follows_a_renamed_schema, only_dependent_plans_are_made_again,
+            routines_outlive_unrelated_ddl_of_their_transaction, the_cache_of_definitions_grows, on_a_follower,
+            on_shards)

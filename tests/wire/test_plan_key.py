@@ -87,6 +87,7 @@ class Session:
     def run_new_texts(self):
         """Runs each text twice, because the second run has the plan that is cached, with parameters for literals."""
         self.c.query("begin; set local random_page_cost = 1234; rollback")  # the session reads all settings anew
+        self.c.query("discard plans")
         name = next(column_names)
         return [[self.outcome(text.format(name)) for _ in range(2)][-1] for text in TEXTS]
 
@@ -124,7 +125,8 @@ def a_cached_text_follows_every_setting():
         except PgError as e:
             assert e.sqlstate in ("22023", "0A000"), (name, other, e.fields)
             continue
-        s.run_cached_texts()  # after the cache was emptied, this is the first run
+        for _ in range(2):  # A user's text search configuration enters the hash only with the first statement.
+            s.run_cached_texts()
         cached, new = s.run_cached_texts(), s.run_new_texts()
         assert not differences(cached, new), (name, other, differences(cached, new))
         if new != usual:
@@ -153,7 +155,7 @@ def a_text_of_the_server_wide_cache_follows_every_kind_of_setting():
         taker.c.close()
 
 
-def other_settings_keep_the_cached_plans():
+def settings_that_have_ended_keep_the_cached_plans():
     c = node.connect()
     c.query("set pg_stat_statements.track_planning = on")
 
@@ -168,11 +170,13 @@ def other_settings_keep_the_cached_plans():
     # One plan is allowed, since a session that is idle for two seconds empties its cache.
     harmless = ["application_name = 'x'", "app.tenant = 5", "lock_timeout = 9000", "TimeZone = 'UTC'"]
     assert plans_after(*harmless * 3) <= 1
-    assert plans_after(*["enable_sort = off"] * 6) >= 3
+    assert plans_after(*["enable_sort = off"] * 6) <= 1
+    c.query("set enable_sort = off")
+    assert plans_after(*harmless) >= 2
 
 
 with server.Server(sys.argv[1]) as node:
     admin = node.connect()
     admin.query(SCHEMA)
     tap.run(a_cached_text_follows_every_setting, a_text_of_the_server_wide_cache_follows_every_kind_of_setting,
-            other_settings_keep_the_cached_plans)
+            settings_that_have_ended_keep_the_cached_plans)

@@ -62,7 +62,7 @@ static AuditClasses of_copy(Session *s, const AstCopyStmt *copy)
 /* A portal runs the prepared statement itself, so this is an EXECUTE that has failed, or one under EXPLAIN. */
 static AuditClasses of_execute(Session *s, const AstExecuteStmt *execute)
 {
-    const Statement *prepared = (const Statement *)(const void *)names_find(&s->own->statements.named, execute->name.p);
+    const Statement *prepared = statement_named(s, execute->name.p);
     return prepared != NULL && tree_is_planned(prepared->tree) ? audit_classify(s, prepared->tree, NULL) : 0;
 }
 

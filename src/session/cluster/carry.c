@@ -128,13 +128,13 @@ static void put_column(const LogicalColumn *c, StrBuf *out)
     strbuf_append(out, numbers, sizeof numbers);
 }
 
-static void put_statement(const char *name, const Statement *st, StrBuf *out)
+static void put_statement(const char *name, const Statement *st, int64_t prepared_us, StrBuf *out)
 {
     const Str own_text = {st->text.p, st->text.len + (st->text.p[st->text.len] == ';')}; /* as it is shown */
     offload_put_field(out, str_from(name));
     offload_put_field(out, st->from_sql ? own_text : st->source->text);
     offload_put_number(out, st->from_sql);
-    offload_put_number(out, (uint64_t)st->prepared_us);
+    offload_put_number(out, (uint64_t)prepared_us);
     offload_put_field(out,
                       st->n_params > 0 ? (Str){(const char *)st->params, st->n_params * sizeof(Oid)} : STR_LIT(""));
     offload_put_number(out, st->columns != NULL ? 1 + (uint64_t)st->columns->n : 0);
@@ -145,7 +145,8 @@ static void put_statement(const char *name, const Statement *st, StrBuf *out)
 
 static Status put_named_statement(void *out, const Named *named)
 {
-    put_statement(named->name, (const Statement *)(const void *)named, out);
+    const Prepared *p = (const Prepared *)(const void *)named;
+    put_statement(p->name, p->statement, p->prepared_us, out);
     return ST_OK;
 }
 
@@ -182,7 +183,7 @@ void session_carry(const Session *s, StrBuf *out)
     offload_put_field(out, STR_LIT(""));
 
     if (own->statements.unnamed != NULL) {
-        put_statement("", own->statements.unnamed, out);
+        put_statement("", own->statements.unnamed, 0, out);
     }
     (void)!names_each(&own->statements.named, put_named_statement, out);
     offload_put_field(out, (Str){0});
@@ -300,12 +301,11 @@ static Status take_statement(Session *s, OffloadReader *r, const char *name, Sou
     st->from_sql = from_sql;
     TRY(take_analysis(s, r, st));
     if (name[0] != '\0') {
-        TRY(statement_add(s, name, st));
+        TRY(statement_add(s, name, st, prepared_us));
     } else {
         session_close_statement(s, "");
         s->own->statements.unnamed = source_hold(st->source)->statements;
     }
-    st->prepared_us = prepared_us;
     return ST_OK;
 }
 

@@ -4,7 +4,7 @@
  *
  * They form a queue. A plan that has been used since it came to the front goes to the back once more ("second chance").
  *
- * K1  A plan is in the queue exactly while it is the `plan` of its `keeper` (statement_forget_plan).
+ * K1  A plan is in the queue exactly while it is the `plan` of its `keeper` (statement_take_plan).
  * K2  Planning any statement may take the plan of another, unless somebody else holds that plan too.
  */
 #include "session/core.h"
@@ -26,7 +26,7 @@ static void dequeue(KeptPlans *q, Plan *p)
     q->count--;
 }
 
-void statement_forget_plan(Session *s, Statement *st)
+Plan *statement_take_plan(Session *s, Statement *st)
 {
     Plan *p = st->plan;
     if (p != NULL) {
@@ -34,7 +34,15 @@ void statement_forget_plan(Session *s, Statement *st)
         dequeue(&s->own->plan_cache.kept, p);
         p->keeper = NULL;
         st->plan = NULL;
-        plan_drop(s, p);
+    }
+    return p;
+}
+
+void statement_forget_plan(Session *s, Statement *st)
+{
+    plan_drop(s, statement_take_plan(s, st));
+    if (!LIST_EMPTY(&st->inactive)) {
+        inactive_plans_forget(s, st);
     }
 }
 
@@ -53,7 +61,7 @@ void kept_plan_measure(Session *s, Plan *first)
 void statement_keep_plan(Session *s, Statement *st, Plan *p)
 {
     ASSERT(p->keeper == NULL);
-    statement_forget_plan(s, st);
+    plan_drop(s, statement_take_plan(s, st));
     st->plan = p;
     p->keeper = st;
     enqueue(&s->own->plan_cache.kept, p);
@@ -98,6 +106,7 @@ void kept_plans_make_room(Session *s)
 void kept_plans_drop_unused(Session *s)
 {
     const KeptPlans *q = &s->own->plan_cache.kept;
+    inactive_plans_shrink(s, 0);
     for (size_t left = q->count; left > 0 && q->count > 0; left--) {
         visit_front(s, false);
     }

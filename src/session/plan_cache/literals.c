@@ -378,6 +378,12 @@ bool statement_names_a_time(const Statement *st)
 
 /* ---- a source ---- */
 
+bool tree_is_short_command(const AstNode *tree)
+{
+    return tree->tag == AST_TRANSACTION_STMT || tree->tag == AST_VARIABLE_SET_STMT ||
+           tree->tag == AST_VARIABLE_SHOW_STMT;
+}
+
 Status literals_lift(Session *s, Source *source, const ScanGap *gaps, uint32_t n, const Source *earlier,
                      uint64_t numbers, bool *out_useful)
 {
@@ -387,7 +393,7 @@ Status literals_lift(Session *s, Source *source, const ScanGap *gaps, uint32_t n
     }
     AstNode *tree = source->n == 1 ? source->statements[0].tree : NULL;
     *out_useful =
-        tree != NULL && (tree_is_planned(tree) || tree->tag == AST_TRANSACTION_STMT) && !tree_has(tree, is_parameter);
+        tree != NULL && (tree_is_planned(tree) || tree_is_short_command(tree)) && !tree_has(tree, is_parameter);
     if (!*out_useful) {
         return ST_OK;
     }

@@ -31,4 +31,7 @@ bool literals_gain_by_lists(const Source *source);
 /* Returns the bit set `differing` if all of its gaps hold numbers that should now become parameters, and 0 otherwise. */
 uint64_t literals_numbers_to_lift(Source *source, uint64_t differing);
 
+/* Returns whether the statement is a command that is worth caching: clients repeat it, and parsing is most of its cost. */
+bool tree_is_short_command(const AstNode *tree);
+
 #endif

@@ -26,6 +26,13 @@ typedef struct KeptPlans {
     size_t count, bytes;
 } KeptPlans;
 
+/* The plans that wait for their role and search path to return, the oldest first (inactive_plans.c). */
+typedef struct InactivePlans {
+    TAILQ_HEAD(, Plan) queue;
+    U64Map by_key;
+    size_t bytes;
+} InactivePlans;
+
 /* The plans that have a cached executor, the least recently used first (cached_executors.c). */
 typedef struct CachedExecutors {
     TAILQ_HEAD(, Plan) plans;
@@ -34,9 +41,11 @@ typedef struct CachedExecutors {
 
 typedef struct PlanCache {
     uint64_t settings_hash, local_epoch, flushes; /* the current values for PlanKey */
+    uint64_t names_hint;                          /* a hash of the texts of the settings role and search_path */
     TextSlots slots;
     uint64_t definitions, generation; /* of SessionReads, at the last look-up of a text */
     KeptPlans kept;
+    InactivePlans inactive;
     CachedExecutors executors;
 } PlanCache;
 
@@ -53,15 +62,17 @@ STATUS source_cached(Session *s, Str text, Source **out);
  */
 STATUS source_parameterized(Session *s, Str text, Source **out);
 /*
- * Returns the analysed unnamed statement for a Parse message, from the cache if analysing it again would give the same
+ * Returns the analysed statement for a Parse message, from the cache if analysing it again would give the same
  * result. The caller releases *out, also after a failure, unless it is NULL.
  */
-STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out);
+STATUS statement_cached(Session *s, Str text, const Oid *types, uint32_t n, bool is_named, Source **out);
 /*
  * Replaces a cached text whose statement has failed with parameters in place of its literals by the text as the client
  * wrote it. The text is not cached again before the next DDL.
  */
 STATUS source_plain(Session *s, Source **io_source);
+/* Updates `names_hint` after a setting has changed. */
+void source_cache_follow_names(Session *s);
 /* Drops all cached texts and foreign key queries, and makes routines and triggers bind their expressions again. */
 void source_cache_clear(Session *s);
 
@@ -69,6 +80,8 @@ void source_cache_clear(Session *s);
 
 /* Makes `p` the statement's plan, and drops its earlier one. The statement takes over the caller's reference. */
 void statement_keep_plan(Session *s, Statement *st, Plan *p);
+/* Removes the statement's plan, if it has one, and passes its reference to the caller. */
+Plan *statement_take_plan(Session *s, Statement *st);
 /* Updates the recorded size of a statement's plan after its variants have changed. */
 void kept_plan_measure(Session *s, Plan *first);
 /* Returns how many bytes of plans the session may keep under memory pressure: its part of a quarter of the limit. */
@@ -77,6 +90,22 @@ size_t kept_plans_share(Session *s);
 void kept_plans_make_room(Session *s);
 /* Evicts all plans that no execution is using. */
 void kept_plans_drop_unused(Session *s);
+
+/* ---- plans for other roles and search paths (inactive_plans.c) ---- */
+
+/* Sets up the session's empty store. */
+void inactive_plans_init(Session *s);
+/* Frees the store. All statements must have been released. */
+void inactive_plans_done(Session *s);
+/*
+ * Makes the statement's plan inactive if it is for another role or search path. Removes and returns its inactive plan
+ * for the present ones, or NULL. The caller owns that plan, and must validate it.
+ */
+Plan *inactive_plans_exchange(Session *s, Statement *st);
+/* Drops the statement's inactive plans. */
+void inactive_plans_forget(Session *s, Statement *st);
+/* Drops the oldest inactive plans until the others have at most `bytes`. */
+void inactive_plans_shrink(Session *s, size_t bytes);
 
 /* ---- plans for skewed values (plan_variants.c) ---- */
 

@@ -28,7 +28,7 @@ typedef struct NameContext {
 typedef struct PlanKey {
     NameContext names;
     /*
-     * The hash of the settings that are marked AFFECTS_PLANS in settings.def. Only cached texts compare it. As in
+     * The hash of the settings that are marked AFFECTS_PLANS in settings.def. As in
      * PostgreSQL, a prepared statement keeps its plan when these settings change.
      */
     uint64_t settings_hash;

@@ -16,7 +16,7 @@ typedef struct SharedText {
     XXH128_hash_t key;
     Source *source;
     Plan *plan;
-    uint64_t definitions; /* Engine.definitions when an unnamed statement was analysed */
+    uint64_t definitions; /* Engine.definitions when the statement of a Parse was analysed */
     size_t bytes;
 } SharedText;
 

@@ -6,13 +6,14 @@
  * arithmetic in conditions, values of INSERT and UPDATE. All others are pinned: a later text must have the same there. So it skips parser,
  * binder and planner, and what remains is what a prepared statement costs.
  *
- * Pinned literals were read when the plan was made: a setting that changes their meaning empties the cache (source_cache_clear), and those
+ * Pinned literals were read when the plan was made. So the settings that change their meaning are part of a text's hash, and those
  * that mean the time of reading are never kept.
  */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "parse/catalog_path.h"
+#include "parse/deallocate.h"
 #include "parse/parse.h"
 #include "session/core.h"
 #include "session/statement/direct.h"
@@ -30,6 +31,12 @@ void source_cache_clear(Session *s)
     s->own->plan_cache.flushes++;
     s->own->reads.own_definitions++;
     text_slots_clear(s);
+}
+
+void source_cache_follow_names(Session *s)
+{
+    const Str path = setting_str(s->settings, SETTING_search_path), role = setting_str(s->settings, SETTING_role);
+    s->own->plan_cache.names_hint = XXH3_64bits_withSeed(path.p, path.len, XXH3_64bits(role.p, role.len));
 }
 
 /* The values of the literals that are parameters in `source`, as they stand in this text. */
@@ -123,11 +130,14 @@ static void forget_outdated(Session *s)
     }
 }
 
-/* A function that is wrongly called immutable works in PostgreSQL, unless the client prepares the statement. */
+/*
+ * Holds a cached text, and drops its plan if a new one might have other constants. A function that is wrongly called
+ * immutable works in PostgreSQL, unless the client prepares the statement.
+ */
 static Source *use_again(Session *s, Source *source)
 {
     const Plan *p = source->statements->plan;
-    if (p != NULL && p->has_folded_routine) {
+    if (p != NULL && (p->has_folded_routine || p->key.settings_hash != s->own->plan_cache.settings_hash)) {
         statement_forget_plan(s, source->statements);
     }
     return source_hold(source);
@@ -136,7 +146,7 @@ static Source *use_again(Session *s, Source *source)
 Status source_parameterized(Session *s, Str text, Source **out)
 {
     const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
-    const uint64_t hash = may_keep ? XXH3_64bits(text.p, text.len) : 0;
+    const uint64_t hash = may_keep ? XXH3_64bits(text.p, text.len) ^ s->own->plan_cache.settings_hash : 0;
     forget_outdated(s);
     CachedText *slot = may_keep ? text_slot_find(s, hash) : NULL;
     if (slot != NULL && slot->source != NULL && str_eq(slot->source->text, text)) {
@@ -159,7 +169,7 @@ Status source_parameterized(Session *s, Str text, Source **out)
     return ST_OK;
 }
 
-/* ---- unnamed statements ---- */
+/* ---- the message Parse ---- */
 
 static bool has_text_and_types(const Source *source, Str text, const Oid *types, uint32_t n)
 {
@@ -173,6 +183,10 @@ static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
 {
     Statement *st = slot.source->statements;
     TRY(statement_firewall_admit(s, st));
+    if (tree_is_short_command(st->tree)) { /* its analysis depends on nothing but its text */
+        *out_is_same = true;
+        return ST_OK;
+    }
     TRY(session_prepare(s));
     if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine || st->is_replanned) {
         return ST_OK;
@@ -181,9 +195,19 @@ static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
     return statement_is_current(s, st, slot.definitions, out_is_same);
 }
 
-Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
+/*
+ * Returns the seed for the hash of a Parse. The inferred types depend on the role and the search path, so each has its
+ * own statement. A named statement is never the unnamed one too, whose executions would count for it.
+ */
+static uint64_t seed_of_parse(const Session *s, const Oid *types, uint32_t n, bool is_named)
 {
-    const uint64_t seed = XXH3_64bits(types, n * sizeof *types);
+    const PlanCache *cache = &s->own->plan_cache;
+    return (XXH3_64bits(types, n * sizeof *types) + is_named) ^ cache->settings_hash ^ cache->names_hint;
+}
+
+Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, bool is_named, Source **out)
+{
+    const uint64_t seed = seed_of_parse(s, types, n, is_named);
     const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
     const uint64_t hash = may_keep ? XXH3_64bits_withSeed(text.p, text.len, seed) : 0;
     CachedText *slot = may_keep ? text_slot_find(s, hash) : NULL;
@@ -204,7 +228,8 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, Sour
     }
     TRY(statement_new(s, text, types, n, !has_come_before, out));
     const Statement *st = (*out)->statements;
-    if (has_come_before && st->tree != NULL && tree_is_planned(st->tree) && !statement_names_a_time(st) &&
+    const bool is_useful = st->tree != NULL && (tree_is_planned(st->tree) || tree_is_short_command(st->tree));
+    if (has_come_before && is_useful && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {
         text_slot_set(s, slot, *out);
         slot->definitions = definitions_seen(s);
@@ -227,7 +252,7 @@ static uint64_t hash_with_pinned(const Source *source, uint64_t hash, Str text, 
 
 Status source_cached(Session *s, Str text, Source **out)
 {
-    if (source_has_old_strings(s, text)) {
+    if (source_has_old_strings(s, text) || deallocated_name(text).p != NULL) { /* no name comes twice */
         return source_of_client(s, text, out);
     }
     ScanGap gaps[GAPS_MAX];
@@ -238,9 +263,13 @@ Status source_cached(Session *s, Str text, Source **out)
         return source_new(s, text, out);
     }
     const uint32_t n = print.gap_count;
+    print.hash ^= s->own->plan_cache.settings_hash;
     CachedText *slot = text_slot_find(s, print.hash);
     const uint64_t differing = slot != NULL && slot->source != NULL ? misfits(slot->source, text, gaps, n) : 0;
     if (differing != 0) {
+        if (tree_is_short_command(slot->source->statements->tree)) { /* its many values would evict plans */
+            return source_new(s, text, out);
+        }
         const uint64_t numbers = literals_numbers_to_lift(slot->source, differing);
         if (numbers != 0 || literals_gain_by_lists(slot->source)) {
             return second_time(s, slot, text, gaps, n, numbers, out);

@@ -15,7 +15,7 @@ typedef struct CachedText {
     bool useless;         /* caching it gains nothing, or its statement fails with parameters in place of literals */
     uint32_t bytes;       /* of `source` */
     uint64_t used;        /* TextSlots.clock at its last look-up; 0: the slot is free */
-    uint64_t definitions; /* definitions_seen when an unnamed statement was analysed */
+    uint64_t definitions; /* definitions_seen when the statement of a Parse was analysed */
 } CachedText;
 
 /*

@@ -12,6 +12,7 @@ void plan_record_context(Session *s, Plan *p)
 {
     p->key = plan_key_now(s);
     cat_reads_init(&p->reads, s->engine->catalog, &s->budget, UINT32_MAX);
+    p->names_valid_at = p->reads.valid_at;
     /* Acquire, before the types are looked at: each change that this number counts is then visible. */
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
     p->locked_serial = s->own->block.serial;
@@ -117,6 +118,50 @@ Status plan_lock_for_any_role(Session *s, Plan *p, bool *out_is_valid)
 
 /* ---- the plan of a statement ---- */
 
+/* Returns whether the plan and its variants were made under the session's present settings. */
+static bool has_present_settings(const Session *s, const Plan *first)
+{
+    for (const Plan *p = first; p != NULL; p = p->next_variant) {
+        if (p->key.settings_hash != s->own->plan_cache.settings_hash) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * Checks an inactive plan, and locks its tables. PostgreSQL would analyse the statement again, so the plan must be what
+ * that would give: no new table may hide one of its tables, and its constants must have been read under these settings.
+ */
+static Status lock_inactive(Session *s, Plan *first, bool *out_is_valid)
+{
+    *out_is_valid = false;
+    if (!has_present_settings(s, first)) {
+        return ST_OK;
+    }
+    first->reads.keeps_names = false;
+    first->reads.valid_at = first->names_valid_at;
+    TRY(plan_lock(s, first, out_is_valid));
+    first->names_valid_at = first->reads.valid_at;
+    return ST_OK;
+}
+
+/* Gives the statement a valid plan: one that it had earlier under the present role and search path, or a new one. */
+static Status replace_plan(Session *s, Statement *st)
+{
+    Plan *earlier = inactive_plans_exchange(s, st);
+    bool is_valid = false;
+    const Status status = earlier != NULL ? lock_inactive(s, earlier, &is_valid) : ST_OK;
+    if (is_valid) {
+        st->is_replanned = st->analysed;
+        statement_keep_plan(s, st, earlier);
+        return ST_OK;
+    }
+    plan_drop(s, earlier);
+    TRY(status);
+    return statement_plan_again(s, st);
+}
+
 static inline Status refresh_plan(Session *s, Statement *st)
 {
     Plan *p = st->plan;
@@ -127,7 +172,7 @@ static inline Status refresh_plan(Session *s, Statement *st)
         p->was_used = true;
         TRY(plan_lock(s, p, &is_valid));
     }
-    return is_valid ? ST_OK : statement_plan_again(s, st);
+    return is_valid ? ST_OK : replace_plan(s, st);
 }
 
 Status statement_refresh_plan(Session *s, Statement *st)
@@ -181,7 +226,7 @@ Status plan_get(Session *s, Statement *st, Plan **out_plan)
 Status statement_is_current(Session *s, Statement *st, uint64_t definitions, bool *out_is_current)
 {
     *out_is_current = false;
-    if (st->plan == NULL || definitions != definitions_seen(s)) {
+    if (st->plan == NULL || definitions != definitions_seen(s) || !has_present_settings(s, st->plan)) {
         return ST_OK;
     }
     return plan_lock(s, st->plan, out_is_current);
@@ -193,7 +238,7 @@ Status statement_is_current(Session *s, Statement *st, uint64_t definitions, boo
 static Status refresh_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **io_plan)
 {
     bool is_valid = false;
-    if (*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s)) {
+    if (*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s) && has_present_settings(s, *io_plan)) {
         TRY(plan_lock(s, *io_plan, &is_valid));
     }
     if (!is_valid) {
@@ -223,7 +268,7 @@ Status frame_names_update(Session *s, FrameNames *io_names, bool *out_have_chang
     const PlanKey now = plan_key_now(s);
     const uint64_t generation = s->own->names.generation;
     *out_have_changed = generation != io_names->generation || now.flushes != io_names->key.flushes ||
-                        !plan_key_binds_alike(&io_names->key, &now);
+                        now.settings_hash != io_names->key.settings_hash || !plan_key_binds_alike(&io_names->key, &now);
     if (UNLIKELY(*out_have_changed)) {
         *io_names = (FrameNames){.key = now, .generation = generation};
     }

@@ -235,11 +235,14 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     to->source = (Str){arena_strndup(to->arena, source.p, source.len), source.len};
     TRY(to->source.p != NULL ? take_params(s, declared, call, to) : ctx_nomem(&s->cx, source.len));
     TRY(take_columns(s, call, to));
-    TRY(take_signature(s, to));
     r->is_kept = to->owner != cat_get_oid(&row.values[pg_proc_proowner]);
     r->is_definer = row.values[pg_proc_prosecdef].u8 != 0 && !to->is_validation;
     TRY(catalog_text_array(&s->cx, &row.values[pg_proc_proconfig], &r->settings, &r->n_settings));
     TRY(find_language(s, cat_get_oid(&row.values[pg_proc_prolang]), &r->language));
+    to->signature = to->name;
+    if (r->language != &SQL_LANGUAGE && !to->is_validation) { /* no other error shows it */
+        TRY(take_signature(s, to));
+    }
     return routine_in_context(s, r, compile, to);
 }
 

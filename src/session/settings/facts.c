@@ -15,6 +15,7 @@
 #include "session/core.h"
 #include "session/engine/defaults.h"
 #include "session/resources/sizing.h"
+#include "settings/changes.h"
 #include "settings/compatibility.h"
 #include "settings/plan_hash.h"
 #include "types/search/config.h"
@@ -106,8 +107,8 @@ static void read_planning(const Session *s, PlanSettings *out)
 }
 
 /*
- * Empties the text cache if a setting has changed that its plans and constants depend on. The planner's settings are read
- * only then, so one that lacks the mark AFFECTS_PLANS has no effect at all.
+ * Updates the hash of the settings that plans and their constants depend on. The planner's settings are read only when it
+ * changes, so one that lacks the mark AFFECTS_PLANS has no effect at all.
  */
 static void follow_plan_settings(Session *s)
 {
@@ -119,8 +120,18 @@ static void follow_plan_settings(Session *s)
     if (hash != own->plan_cache.settings_hash) {
         own->plan_cache.settings_hash = hash;
         read_planning(s, &own->config.planning);
-        source_cache_clear(s);
+        references_clear(s);
     }
+}
+
+/* Copies as much of the text as fits into `size` bytes with its terminator. */
+static void copy_cut(char *to, size_t size, Str text)
+{
+    const size_t len = text.len < size ? text.len : size - 1;
+    if (len > 0) {
+        memcpy(to, text.p, len);
+    }
+    to[len] = '\0';
 }
 
 void facts_from_settings(Session *s)
@@ -182,12 +193,21 @@ void facts_from_settings(Session *s)
     code_privileges_follow_settings(s);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);
-    (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,
-                   application.p);
+    copy_cut(own->activity.application, sizeof own->activity.application, application);
     spin_unlock(&own->activity_lock);
     c->serial = settings_serial(v);
     own->names.are_old = true;
     follow_plan_settings(s);
+    source_cache_follow_names(s);
+}
+
+void facts_follow_settings(Session *s)
+{
+    if (settings_builtin_changed_since(s->settings, s->own->config.serial)) {
+        facts_from_settings(s);
+    } else {
+        s->own->config.serial = settings_serial(s->settings);
+    }
 }
 
 /* ---- the role ---- */
@@ -220,7 +240,7 @@ Status facts_know_role(Session *s, const CatObject *role)
 Oid facts_known_role(const Session *s, Str name)
 {
     char cut[CAT_NAME_MAX + 1];
-    (void)snprintf(cut, sizeof cut, "%.*s", (int)name.len, name.p);
+    copy_cut(cut, sizeof cut, name);
     const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->names.known_roles, cut);
     return known != NULL && !str_eq(name, STR_LIT("none")) ? known->oid : 0;
 }
@@ -258,7 +278,7 @@ static Status find_role(Session *s)
     s->role = s->view.role = s->sys.role = role.oid;
     s->superuser = role.superuser;
     own->names.user_superuser = user.superuser;
-    (void)snprintf(own->names.role_name, sizeof own->names.role_name, "%s", role.name);
+    copy_cut(own->names.role_name, sizeof own->names.role_name, str_from(role.name));
     return own->frame->user != 0 || setting_on(s->settings, SETTING_is_superuser) == s->superuser
                ? ST_OK
                : setting_put(s->settings, SETTING_is_superuser, s->superuser ? STR_LIT("on") : STR_LIT("off"),

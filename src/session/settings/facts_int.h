@@ -67,6 +67,9 @@ Oid facts_known_role(const Session *s, Str name);
 /* Recomputes the facts that need no catalog: formats, time zone, timeouts and the defaults of transactions. */
 void facts_from_settings(Session *s);
 
+/* Calls facts_from_settings, unless only custom settings have changed since, on which no fact depends. */
+void facts_follow_settings(Session *s);
+
 /* Resolves search_path to the OIDs of schemas. It needs a transaction. */
 STATUS facts_find_path(Session *s);
 

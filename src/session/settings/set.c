@@ -84,15 +84,22 @@ static Status qualify_search_config(Session *s, Str *io_value)
     return ST_OK;
 }
 
+static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[CANONICAL_BYTES])
+{
+    if (io_value->p == NULL) {
+        return ST_OK;
+    }
+    switch (id) {
+    case SETTING_as_of: return as_of_canonical(s, io_value, buf);
+    case SETTING_default_text_search_config: return canonical_search_config(io_value, buf);
+    case SETTING_TimeZone: return canonical_zone(s, io_value, buf);
+    default: return ST_OK;
+    }
+}
+
 Status setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES])
 {
-    if (io_value->p != NULL && setting_find(name) == SETTING_as_of) {
-        return as_of_canonical(s, io_value, buf);
-    }
-    if (io_value->p != NULL && setting_find(name) == SETTING_default_text_search_config) {
-        return canonical_search_config(io_value, buf);
-    }
-    return io_value->p != NULL && setting_find(name) == SETTING_TimeZone ? canonical_zone(s, io_value, buf) : ST_OK;
+    return canonical_value(s, setting_find(name), io_value, buf);
 }
 
 /* ---- roles ---- */
@@ -162,7 +169,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     SettingHow how = is_local ? SETTING_LOCAL : SETTING_SET;
     TRY(restoring_refuse(s, "SET"));
     if (setting_of_transaction(id)) {
-        return block_set_mode(s, str_from(setting_defs[id].name), value);
+        return block_set_mode(s, id, value);
     }
     if (s->own->frame->user != 0 && (id == SETTING_role || id == SETTING_session_authorization)) {
         return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "cannot set parameter \"%s\" within %s",
@@ -177,7 +184,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     bool privileged;
     TRY(has_privilege(s, id, session_prepare, &privileged));
     TRY(id == SETTING_default_text_search_config ? qualify_search_config(s, &value) : ST_OK);
-    TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : setting_canonical(s, name, &value, buf));
+    TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : canonical_value(s, id, &value, buf));
     if (id == SETTING_role && names_a_role(value)) {
         TRY(session_prepare(s));
         TRY(check_role(s, value, s->own->names.user_superuser));
@@ -194,7 +201,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     if (id == SETTING_search_path) {
         TRY(caller_note_path(s, is_local ? SETTING_LOCAL : SETTING_SET));
     }
-    facts_from_settings(s);
+    facts_follow_settings(s);
     if (id == SETTING_seed && value.p != NULL) {
         sysinfo_seed(&s->sys.random, setting_real(s->settings, SETTING_seed));
     }
@@ -335,7 +342,8 @@ static Status set_value(Session *s, const AstVariableSetStmt *stmt)
 Status set_run(Session *s, const AstVariableSetStmt *stmt, char tag[TAG_BYTES])
 {
     bool resets = stmt->kind == AST_SET_RESET || stmt->kind == AST_SET_RESET_ALL;
-    (void)snprintf(tag, TAG_BYTES, "%s", resets ? "RESET" : "SET");
+    const char *word = resets ? "RESET" : "SET";
+    memcpy(tag, word, strlen(word) + 1);
     switch (stmt->kind) {
     case AST_SET_VALUE: return set_value(s, stmt);
     case AST_SET_MULTI: return set_multi(s, stmt);

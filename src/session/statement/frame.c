@@ -286,7 +286,7 @@ static Status end_savepoint(Frame *f, bool undo)
     Session *s = f->session;
     TRY(block_inner_end(s, undo, s->own->portals.running));
     if (s->own->config.serial != settings_serial(s->settings)) { /* a SET has been undone */
-        facts_from_settings(s);
+        facts_follow_settings(s);
     }
     return ST_OK;
 }

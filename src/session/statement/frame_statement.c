@@ -441,7 +441,7 @@ Status frame_end_transaction(Frame *f, bool commit, bool chain)
         session_abort(s);
     }
     if (s->own->config.serial != settings_serial(s->settings)) { /* SET LOCAL has ended */
-        facts_from_settings(s);
+        facts_follow_settings(s);
     }
     block_begin(s);
     s->facts.transaction_us = os_wall_us() - EPOCH_2000_US;

@@ -161,11 +161,11 @@ void portals_close_all(Session *s, const Portal *keep)
 
 static Status count_params(Session *s, const Portal *p, uint32_t given, uint32_t needed)
 {
-    const char *name = p->statement->named.name;
+    const char *name = p->statement->prepared != NULL ? p->statement->prepared->name : "";
     return given == needed ? ST_OK
                            : err_set(&s->error, ST_PROTOCOL_VIOLATION,
                                      "bind message supplies %u parameters, but prepared statement \"%s\" requires %u",
-                                     given, name != NULL ? name : "", needed);
+                                     given, name, needed);
 }
 
 static Status read_params(Session *s, Portal *p, const SessionValue *values, uint32_t n)
@@ -232,10 +232,10 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     }
     const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
     if (anew && p->n_params > 0) {
-        st->custom_plans++;
+        statement_count_plan(st, true);
         return plan_for_params(s, st, p->params, &p->plan);
     }
-    st->generic_plans++;
+    statement_count_plan(st, false);
     return lock_members(s, p, st);
 }
 
@@ -321,7 +321,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
         return open_planned(s, p, values, n_values);
     }
     TRY(keep_values(s, p, values, n_values));
-    p->statement->generic_plans++;
+    statement_count_plan(p->statement, false);
     p->kind = tree->tag == AST_COPY_STMT ? PORTAL_COPY : PORTAL_COMMAND;
     return command_columns(s, tree, &p->arena, &p->columns);
 }

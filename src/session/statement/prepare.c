@@ -38,7 +38,7 @@ Status prepare_run(Session *s, const AstPrepareStmt *stmt, const Statement *from
         status = statement_analyse(s, st);
     }
     if (status == ST_OK) {
-        status = statement_add(s, stmt->name.p, st);
+        status = statement_add(s, stmt->name.p, st, s->facts.statement_us);
     }
     source_release(s, source);
     (void)snprintf(tag, TAG_BYTES, "PREPARE");
@@ -55,7 +55,7 @@ Status deallocate_run(Session *s, const AstDeallocateStmt *stmt, char tag[TAG_BY
     }
     TRY(statement_find(s, stmt->name.p, &st));
     session_close_statement(s, stmt->name.p);
-    (void)snprintf(tag, TAG_BYTES, "DEALLOCATE");
+    memcpy(tag, "DEALLOCATE", sizeof "DEALLOCATE");
     return ST_OK;
 }
 

@@ -1129,71 +1129,13 @@ Status statement_analyse(Session *s, Statement *st)
     return ST_OK;
 }
 
-Status statement_add(Session *s, const char *name, Statement *st)
-{
-    if (names_find(&s->own->statements.named, name) != NULL) {
-        return err_set(&s->error, ST_DUPLICATE_PREPARED_STATEMENT, "prepared statement \"%s\" already exists", name);
-    }
-    st->named.name = arena_strdup(&st->source->arena, name);
-    if (st->named.name == NULL || !names_add(&s->own->statements.named, &st->named)) {
-        return ctx_nomem(&s->cx, strlen(name));
-    }
-    st->prepared_us = os_wall_us() - EPOCH_2000_US;
-    (void)source_hold(st->source);
-    return ST_OK;
-}
-
-Statement *statement_named(Session *s, const char *name)
-{
-    if (name[0] == '\0') {
-        return s->own->statements.unnamed;
-    }
-    return (Statement *)(void *)names_find(&s->own->statements.named, name);
-}
-
-Status statement_find(Session *s, const char *name, Statement **out)
-{
-    *out = statement_named(s, name);
-    if (*out != NULL) {
-        return ST_OK;
-    }
-    if (name[0] == '\0') {
-        return err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "unnamed prepared statement does not exist");
-    }
-    const Status st = err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "prepared statement \"%s\" does not exist", name);
-    err_routine(&s->error, "FetchPreparedStatement");
-    return st;
-}
-
-void session_close_statement(Session *s, const char *name)
-{
-    if (name[0] == '\0') {
-        Statement *st = s->own->statements.unnamed;
-        s->own->statements.unnamed = NULL;
-        source_release(s, st != NULL ? st->source : NULL);
-        return;
-    }
-    Named *n = names_find(&s->own->statements.named, name);
-    if (n != NULL) {
-        names_remove(&s->own->statements.named, n);
-        source_release(s, ((Statement *)(void *)n)->source);
-    }
-}
-
-void statements_drop_all(Session *s)
-{
-    for (Named *n; (n = names_any(&s->own->statements.named)) != NULL;) {
-        names_remove(&s->own->statements.named, n);
-        source_release(s, ((Statement *)(void *)n)->source);
-    }
-}
-
 void statements_init(Session *s)
 {
     u64map_init(&s->own->statements.named.map, &s->budget);
     u64map_init(&s->own->portals.named.map, &s->budget);
     TAILQ_INIT(&s->own->plan_cache.kept.queue);
     TAILQ_INIT(&s->own->plan_cache.executors.plans);
+    inactive_plans_init(s);
 }
 
 void statements_free_spares(Session *s)
@@ -1219,6 +1161,7 @@ void statements_free_spares(Session *s)
 void statements_done(Session *s)
 {
     statements_free_spares(s);
+    inactive_plans_done(s);
     u64map_done(&s->own->statements.named.map);
     u64map_done(&s->own->portals.named.map);
 }
@@ -1255,45 +1198,4 @@ Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, bool ma
         audit_statement_failed(s, st, NULL);
     }
     return status;
-}
-
-static Status parse_one(Session *s, const char *name, Str text, const Oid *types, uint32_t n, Source **out)
-{
-    if (name[0] == '\0') { /* first, so that a Bind after a failed Parse cannot run the previous statement */
-        session_close_statement(s, "");
-    }
-    TRY(name[0] == '\0' ? statement_cached(s, text, types, n, out) : statement_new(s, text, types, n, true, out));
-    Statement *st = &(*out)->statements[0];
-    if (name[0] != '\0') {
-        return statement_add(s, name, st);
-    }
-    s->own->statements.unnamed = st;
-    (void)source_hold(st->source);
-    return ST_OK;
-}
-
-Status session_parse(Session *s, const char *name, const char *text, size_t len, const Oid *param_types,
-                     uint32_t n_params)
-{
-    Source *source = NULL;
-    session_settings_refresh(s->settings);
-    session_enter(s);
-    session_running(s, (Str){text, len});
-    Status st = SESSION_GUARDED(s, parse_one(s, name, (Str){text, len}, param_types, n_params, &source));
-    source_release(s, source);
-    return session_leave(s, st);
-}
-
-Status session_describe_statement(Session *s, const char *name, const Oid **out_params, uint32_t *out_n_params,
-                                  const LogicalColumns **out_columns)
-{
-    Statement *st;
-    session_enter(s);
-    Status status = statement_find(s, name, &st);
-    if (status == ST_OK) {
-        *out_params = st->params;
-        *out_n_params = st->n_params;
-        *out_columns = st->columns;
-    }
-    return session_leave(s, status);
 }

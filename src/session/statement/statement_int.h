@@ -3,7 +3,8 @@
  *
  * Terms
  *   Source     a parsed text and its statements
- *   Statement  one of them; a prepared statement is a Source of one, with a name
+ *   Statement  one of them
+ *   Prepared   a name for the statement of a Source of one; several names may share it
  *   Plan       a bound and planned statement: immutable, good as long as plan_lock says so
  *   Portal     one execution
  * Sources and plans are reference-counted. They belong to one session, so the counts are not atomic. Every user holds a
@@ -177,7 +178,12 @@ struct Plan {
     TAILQ_ENTRY(Plan) in_kept;
     size_t kept_bytes;
     bool was_used;
-    uint64_t rights_serial; /* of SessionNames, when the role was last found to be allowed what it does; 0 = never */
+    /* plan_cache/inactive_plans.c; an inactive plan uses `in_kept` and `kept_bytes` for that file's queue */
+    const Statement *inactive_of; /* NULL = it is not inactive */
+    LIST_ENTRY(Plan) in_statement;
+    uint64_t inactive_key;
+    uint64_t names_valid_at; /* CatReadSet.valid_at when its names last meant what they would in a new plan */
+    uint64_t rights_serial;  /* of SessionNames, when the role was last found to be allowed what it does; 0 = never */
 };
 
 typedef struct SessionPlans {
@@ -185,8 +191,17 @@ typedef struct SessionPlans {
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
 } SessionPlans;
 
+/* A named prepared statement. It holds the source of its statement. */
+typedef struct Prepared {
+    Named named;
+    Statement *statement;
+    int64_t prepared_us;
+    uint64_t generic_plans, custom_plans; /* executions, for pg_prepared_statements */
+    char name[];
+} Prepared;
+
 struct Statement {
-    Named named; /* of a prepared one */
+    Prepared *prepared; /* the name by which statement_find has last found it; NULL = none */
     Source *source;
     AstNode *tree;    /* NULL: an empty text */
     Str text;         /* its part of the source's text */
@@ -200,17 +215,16 @@ struct Statement {
     const LogicalColumns *columns; /* NULL: returns no rows */
     bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
     bool from_sql;
-    bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
+    bool is_cursor;             /* portals with names run it: its plans say where their rows stand */
     bool may_run_once;     /* nothing suggests a second run, so its analysis makes only an outline (plan_complete) */
-    bool wants_first_rows; /* of PlanSettings */
-    bool takes_rows;       /* BindEnv.params_are_rows */
-    Source *for_rows;      /* its copy that takes rows (param_rows.c); NULL = none has been needed */
-    int64_t prepared_us;
-    uint64_t allowed_at; /* Engine.definitions when the statement firewall last allowed it; 0 = never */
-    uint64_t generic_plans, custom_plans;
-    uint64_t fingerprint; /* 0 until statement_fingerprint is asked */
-    bool hides_nothing;   /* its text is known to have no password */
-    uint64_t shown;       /* own->activity.shown when its text was the one in `activity` */
+    bool wants_first_rows;      /* of PlanSettings */
+    bool takes_rows;            /* BindEnv.params_are_rows */
+    Source *for_rows;           /* its copy that takes rows (param_rows.c); NULL = none has been needed */
+    uint64_t allowed_at;        /* Engine.definitions when the statement firewall last allowed it; 0 = never */
+    LIST_HEAD(, Plan) inactive; /* its plans for other roles and search paths (plan_cache/inactive_plans.c) */
+    uint64_t fingerprint;       /* 0 until statement_fingerprint is asked */
+    bool hides_nothing;         /* its text is known to have no password */
+    uint64_t shown;             /* own->activity.shown when its text was the one in `activity` */
 };
 
 struct Source {
@@ -226,7 +240,7 @@ struct Source {
 };
 
 typedef struct SessionStatements {
-    NameTable named;
+    NameTable named; /* of Prepared */
     Statement *unnamed;
     Source *spare; /* a freed source, whose memory the next one reuses */
 } SessionStatements;
@@ -340,20 +354,37 @@ STATUS statement_analyse(Session *s, Statement *st);
  */
 STATUS statement_new(Session *s, Str text, const Oid *types, uint32_t n, bool may_run_once, Source **out);
 
-/* Registers `st` as a prepared statement of this name, and holds its source. Fails with 42P05 if the name is taken. */
-STATUS statement_add(Session *s, const char *name, Statement *st);
+/* Copies a description of result columns, with their names, into the arena `a`. */
+STATUS columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out);
+
+/* ---- prepared statements by name (prepared.c) ---- */
+
+/*
+ * Registers `st` under this name, as prepared at `prepared_us`, and holds its source. Fails with 42P05 if the name is
+ * taken.
+ */
+STATUS statement_add(Session *s, const char *name, Statement *st, int64_t prepared_us);
 
 /* Returns the prepared statement of this name, or NULL. An empty name means the unnamed statement. */
 Statement *statement_named(Session *s, const char *name);
 
-/* Finds the prepared statement of this name, and fails with 26000 if there is none. */
+/*
+ * Finds the prepared statement of this name, and fails with 26000 if there is none. The statement's next executions
+ * count for this name.
+ */
 STATUS statement_find(Session *s, const char *name, Statement **out);
+
+/* Counts an execution for pg_prepared_statements, if the statement has a name. */
+static inline void statement_count_plan(const Statement *st, bool is_custom)
+{
+    if (st->prepared != NULL) {
+        st->prepared->custom_plans += is_custom;
+        st->prepared->generic_plans += !is_custom;
+    }
+}
 
 /* Drops all named prepared statements, as DEALLOCATE ALL does. */
 void statements_drop_all(Session *s);
-
-/* Copies a description of result columns, with their names, into the arena `a`. */
-STATUS columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out);
 
 /* ---- portals (portal.c) ---- */
 

@@ -42,7 +42,8 @@ typedef struct Savepoint {
     bool read_only; /* the mode then: READ ONLY that is set later ends with the savepoint, however that ends */
     DeferredMark deferred;
     CaptureMark capture;
-    uint64_t audit_seq; /* SessionAudit.last_seq */
+    uint64_t n_untracked; /* of Block */
+    uint64_t audit_seq;   /* SessionAudit.last_seq */
 } Savepoint;
 
 /* The state of a session's transaction block. */
@@ -57,13 +58,15 @@ typedef struct Block {
     bool read_only, deferrable;
     VEC(Savepoint) savepoints;
     uint32_t savepoints_made;
-    uint64_t n_ended;    /* transactions of the session so far; the first is that of its login */
-    uint32_t only_bound; /* of its statements: begun by Bind, and never executed */
-    bool pipelined;      /* a statement has been completed in it */
-    uint32_t statements; /* that took a snapshot so far; with the first the modes are settled */
-    bool types_changed;  /* session_types_changed */
-    bool defined;        /* it ran definitions: when it commits, all sessions look again at what they made of names */
-    bool revoked;        /* session_note_revocation */
+    uint64_t n_ended;     /* transactions of the session so far; the first is that of its login */
+    uint32_t only_bound;  /* of its statements: begun by Bind, and never executed */
+    bool pipelined;       /* a statement has been completed in it */
+    uint32_t statements;  /* that took a snapshot so far; with the first the modes are settled */
+    uint64_t n_untracked; /* its definitions whose effects no read set shows (invalidation.c) */
+    bool has_new_types;   /* session_types_changed, during the definition that is running */
+    bool types_changed;   /* session_types_changed */
+    bool defined;         /* it ran definitions: when it commits, all sessions look again at what they made of names */
+    bool revoked;         /* session_note_revocation */
     uint32_t settings_level; /* what settings_begin_level was told last */
     uint64_t serial;         /* rises with each transaction, rollback to a savepoint and definition (S6) */
     bool has_defined;        /* some transaction of the session has run definitions */
@@ -135,7 +138,7 @@ STATUS block_inner_end(Session *s, bool fails, const Portal *p);
  * Sets transaction_isolation, transaction_read_only or transaction_deferrable for the current transaction. A `value`
  * whose p is NULL means RESET.
  */
-STATUS block_set_mode(Session *s, Str name, Str value);
+STATUS block_set_mode(Session *s, SettingId id, Str value);
 
 /* Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `is_session`. */
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);

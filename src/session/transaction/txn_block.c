@@ -139,7 +139,7 @@ void block_note_settings(Session *s)
 
 void session_types_changed(Session *s)
 {
-    s->own->block.types_changed = true;
+    s->own->block.types_changed = s->own->block.has_new_types = true;
     s->own->routines.is_stale = true; /* The statement may go on to call one, as for an index. */
     plan_cache_invalidate(s);
 }
@@ -186,7 +186,8 @@ static void ended(Session *s, bool committed)
     atomic_store_explicit(&s->own->cluster.replica_use, USE_NONE, memory_order_release); /* its locks are free */
     s->own->block.has_defined |= b->defined;
     s->own->cluster.used_groups = (UsedGroups){0};
-    b->begun = b->defined = b->revoked = b->types_changed = false;
+    b->begun = b->defined = b->revoked = b->types_changed = b->has_new_types = false;
+    b->n_untracked = 0;
     b->statements = b->only_bound = 0;
     b->savepoints_made = 0;
     b->n_ended++;
@@ -224,7 +225,7 @@ static void roll_back(Session *s)
         plan_cache_invalidate(s);
     }
     if (b->defined) {
-        session_own_definitions_changed(s);
+        session_own_definitions_undone(s, 0);
     }
     ended(s, false);
 }
@@ -483,9 +484,8 @@ static Str mode_text(const AstDefElem *mode)
     return c->kind == AST_CONST_STRING ? c->text : c->ival != 0 ? STR_LIT("on") : STR_LIT("off");
 }
 
-Status block_set_mode(Session *s, Str name, Str value)
+Status block_set_mode(Session *s, SettingId id, Str value)
 {
-    SettingId id = setting_find(name);
     const SettingDef *def = &setting_defs[id];
     SettingValue v;
     ASSERT(setting_of_transaction(id));
@@ -495,6 +495,15 @@ Status block_set_mode(Session *s, Str name, Str value)
     case SETTING_transaction_read_only: return set_read_only(s, v.i != 0);
     default: return set_deferrable(s, v.i != 0);
     }
+}
+
+/* Returns the setting for one of the three names that the grammar gives to a transaction's modes. */
+static SettingId setting_of_mode(Str name)
+{
+    if (str_eq(name, STR_LIT("transaction_isolation"))) {
+        return SETTING_transaction_isolation;
+    }
+    return str_eq(name, STR_LIT("transaction_read_only")) ? SETTING_transaction_read_only : setting_find(name);
 }
 
 Status block_set_modes(Session *s, const AstList *modes, bool is_session)
@@ -507,7 +516,7 @@ Status block_set_modes(Session *s, const AstList *modes, bool is_session)
             (void)snprintf(name, sizeof name, "default_%.*s", (int)mode->name.len, mode->name.p);
             TRY(session_set(s, str_from(name), value, false));
         } else {
-            TRY(block_set_mode(s, mode->name, value));
+            TRY(block_set_mode(s, setting_of_mode(mode->name), value));
         }
     }
     return ST_OK;
@@ -586,6 +595,7 @@ static Status savepoint(Session *s, Str name)
         txn_savepoint(s->txn, &sp.txn);
         large_objects_savepoint(&s->view, sp.number);
         sp.read_only = b->read_only;
+        sp.n_untracked = b->n_untracked;
         sp.notify = notify_mark(s);
         sp.deferred = deferred_mark(s);
         sp.audit_seq = s->own->audit.last_seq;
@@ -628,11 +638,8 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     portals_drop(s, b->savepoints.v[at].number, p);
     TRY(undo_since(s, &b->savepoints.v[at]));
     notify_back_to(s, b->savepoints.v[at].notify);
-    if (b->types_changed) {
-        plan_cache_invalidate(s);
-    }
-    if (b->defined) {
-        session_own_definitions_changed(s);
+    if (b->defined || b->types_changed) {
+        session_own_definitions_undone(s, b->savepoints.v[at].n_untracked);
     }
     b->read_only = b->savepoints.v[at].read_only;
     forget_savepoints(s, at + 1);

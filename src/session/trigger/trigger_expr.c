@@ -15,7 +15,7 @@ typedef struct TriggerExpr {
     Arena arena;
     /* It was bound under these. */
     uint64_t version; /* of the relation */
-    uint64_t generation, flushes;
+    uint64_t generation, flushes, settings_hash;
     bool is_under_rule; /* code_privileges_are_authors */
     ExprEnv env;
     ExprState *state;
@@ -108,7 +108,8 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     TriggerExpr *x =
         u64map_remove(&s->own->triggers.expressions, key_of(from), &value) ? (TriggerExpr *)(uintptr_t)value : NULL;
     if (x != NULL && x->version == from->rel->version && x->generation == session_generation(s) &&
-        x->flushes == own->plan_cache.flushes && x->is_under_rule == code_privileges_are_authors(s)) {
+        x->flushes == own->plan_cache.flushes && x->settings_hash == own->plan_cache.settings_hash &&
+        x->is_under_rule == code_privileges_are_authors(s)) {
         *out = x;
         return ST_OK;
     }
@@ -120,6 +121,7 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     x->version = from->rel->version;
     x->generation = session_generation(s);
     x->flushes = own->plan_cache.flushes;
+    x->settings_hash = own->plan_cache.settings_hash;
     x->is_under_rule = code_privileges_are_authors(s);
     arena_init(&x->arena, &s->budget, EXPRESSION_ARENA_BYTES);
     Arena *outer = s->cx.arena;
