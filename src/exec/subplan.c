@@ -3,7 +3,7 @@
  *
  * Key idea: what a subquery answers depends on its parameters, and those often repeat. So the last parameters are kept with the answer,
  * and it runs again only when they differ; one without parameters runs once in an execution, when a row first needs it.
- * It keeps its earlier answers too (repeat/answers.h), a cheap one only while that pays.
+ * It keeps its earlier answers too, while that pays (repeat/memo.h).
  * An EXISTS that has spent as much as its hashed form costs changes to that (plan/subplan/reserve.h).
  * Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
  *
@@ -16,9 +16,12 @@
  */
 #include "exec/collect.h"
 
+#include <math.h>
+
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
-#include "exec/repeat/answers.h"
+#include "exec/repeat/memo.h"
 #include "exec/resting.h"
 #include "exec/subplan.h"
 #include "expr/long_ref.h"
@@ -42,25 +45,22 @@ struct ExecSubplan {
     Answer answer;
     Arena strings; /* of last */
     Arena answer_strings;
-    Answers earlier;         /* op NULL: none are kept */
-    uint64_t misses, hits;   /* rows whose answer was not among them, or was */
+    Memo *memo;              /* earlier answers by all inputs; NULL: none are kept */
+    double work, work_max;   /* of the runs of an EXISTS, and at which its reserve is considered next */
+    uint64_t n_asked;        /* rows that it has answered meanwhile */
+    bool uses_reserve;
     RowStore *rows;          /* ANY, ALL without parameters: all rows; NULL: not read yet */
     bool read;               /* they are, or stand in `keys` */
     KeySet keys;             /* hashed: rows without NULL */
     bool any_null;           /* hashed: some row had one */
     uint64_t n_rows;         /* hashed: all of them; ROW: tested so far */
-    uint16_t *sel, *missing; /* hashed, [vector_size] */
+    uint16_t *sel, *missing; /* [vector_size], if it is hashed or uses its reserve */
     const Vector **columns;  /* [n_operands] */
     Chunk *params;           /* looks at the inputs, for the reserve; NULL: that was never needed */
 };
 typedef struct ExecSubplan ExecSubplan;
 
-enum {
-    STRINGS_BYTES = 1024,
-    MISSES_BEFORE_TRIAL = 8, /* a subquery below WORTH_KEPT_ANSWERS keeps its answers after so many runs */
-    MISSES_ON_TRIAL = 1024,  /* and for so many, and MISSES_FOR_HIT more for each answer that is found */
-    MISSES_FOR_HIT = 4,
-};
+enum { STRINGS_BYTES = 1024 };
 
 /* ---- making them ---- */
 
@@ -95,10 +95,10 @@ static Status open_subplan(Exec *e, ExecSubplan *s, uint32_t number)
             const bool is_unread = p->kind == EXPR_SUBLINK_EXISTS || (p->kind == EXPR_SUBLINK_SCALAR && p->n_params > 0);
             root->n_unread = p->root->n_columns - !is_unread;
         }
-        if (p->may_memoize && p->n_operands == 0 && !p->varies) {
-            answers_init(&s->earlier, root);
-        }
         st = op_exprs_open(root, &p->test, e->env->vector_size, &s->test);
+    }
+    if (st == ST_OK && p->may_memoize && !p->varies && !s->test.is_volatile) {
+        st = memo_new(s->root, 0, &s->memo);
     }
     return st == ST_OK && p->hashed ? open_hash(e, s) : st;
 }
@@ -124,7 +124,7 @@ void exec_subplans_end(Exec *e)
             op_exprs_end(&s->test);
             rows_free(s->rows);
             key_set_end(&s->keys);
-            answers_done(&s->earlier);
+            memo_end(s->memo);
             arena_done(&s->strings);
             arena_done(&s->answer_strings);
         }
@@ -137,13 +137,11 @@ static void renew(ExecSubplan *s)
     rows_free(s->rows);
     s->rows = NULL;
     s->has_last = s->known = s->read = false;
-    s->misses = s->hits = 0;
+    s->work = s->work_max = 0;
+    s->n_asked = 0;
     arena_reset(&s->strings);
     arena_reset(&s->answer_strings);
-    if (s->earlier.op != NULL) {
-        answers_done(&s->earlier);
-        answers_init(&s->earlier, s->root);
-    }
+    memo_renew(s->memo);
 }
 
 bool exec_subplans_renew(Exec *e)
@@ -526,34 +524,38 @@ static Status add_keys(ExecSubplan *s, const Chunk *c)
     return key_set_put(&s->keys, keys, s->sel, n);
 }
 
+/* Hashes the subquery's next rows, until it ends or `rows_max` have been read in all. */
+static Status hash_next_rows(ExecSubplan *s, double rows_max)
+{
+    while (!s->read && (double)s->n_rows <= rows_max) {
+        Chunk *c;
+        ExecAnswer answer;
+        TRY(op_next_of_query(s->root, &c, &answer));
+        TRY(answer == EXEC_OUTPUT ? add_keys(s, c) : key_set_settle(&s->keys));
+        s->read = answer != EXEC_OUTPUT;
+    }
+    return ST_OK;
+}
+
 /* Rows of several columns are kept, too: with a NULL in one of them another may still say no. */
 static Status hash_rows(Exec *e, ExecSubplan *s)
 {
+    if (s->read || s->plan->n_operands == 1 || s->plan->null_is_false) {
+        return hash_next_rows(s, HUGE_VAL);
+    }
+    RowReader reader;
     Chunk *c;
-    ExecAnswer answer;
-    Status st = ST_OK;
-    if (s->read) {
-        return ST_OK;
+    TRY(keep_rows(e, s));
+    s->read = false;
+    TRY(rows_read_begin(s->rows, &reader));
+    Status st;
+    while ((st = rows_read(&reader, &c)) == ST_OK && c != NULL && (st = add_keys(s, c)) == ST_OK) {
     }
-    if (s->plan->n_operands > 1) {
-        RowReader reader;
-        st = keep_rows(e, s);
-        s->read = false;
-        st = st == ST_OK ? rows_read_begin(s->rows, &reader) : st;
-        if (st != ST_OK) {
-            return st;
-        }
-        while ((st = rows_read(&reader, &c)) == ST_OK && c != NULL && (st = add_keys(s, c)) == ST_OK) {
-        }
-        rows_read_end(&reader);
-    } else {
-        while ((st = op_next_of_query(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT &&
-               (st = add_keys(s, c)) == ST_OK) {
-        }
-    }
-    st = st == ST_OK ? key_set_settle(&s->keys) : st;
-    s->read = st == ST_OK;
-    return st;
+    rows_read_end(&reader);
+    TRY(st);
+    TRY(key_set_settle(&s->keys));
+    s->read = true;
+    return ST_OK;
 }
 
 static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
@@ -595,22 +597,45 @@ static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, c
 
 /* ---- EXISTS, by its reserve ---- */
 
-static bool is_reserve_due(const Exec *e, const ExecSubplan *s)
+/* Counts the work of the run that began at the mark `since`. */
+static void count_run(const Exec *e, ExecSubplan *s, PageMark since)
 {
-    enum { RUNS_MIN = 1000 };
-    const Expr *reserve = subplan_reserve(s->plan);
-    if (reserve == NULL || s->misses < op_threshold(s->root, RUNS_MIN)) {
-        return false;
+    const PageMark now = page_mark(e->cx);
+    s->work += MAX(COST_LOOKUP, (double)(now.hit - since.hit + now.read - since.read) * COST_PAGE_VISIT);
+}
+
+/*
+ * Changes to the reserve once the runs have cost as much, with those that are sure to come for `rows_at_hand` more rows.
+ * The estimate of its rows may be far too low. So they are hashed only as far as that work pays for them, and more of
+ * them whenever it has doubled.
+ */
+static Status consider_reserve(Exec *e, ExecSubplan *s, uint32_t rows_at_hand)
+{
+    s->n_asked++;
+    if (s->work < s->work_max || s->work < op_threshold(s->root, COST_CHANGE)) {
+        return ST_OK;
     }
-    const PhysicalCost *whole = &e->plan->subplans[reserve->u.number].root->cost;
-    return (double)s->misses * COST_LOOKUP >= COST_FAR_MORE * whole->total + whole->rows * COST_HASH_ROW;
+    const uint32_t number = subplan_reserve(s->plan)->u.number;
+    const PhysicalCost *whole = &e->plan->subplans[number].root->cost;
+    const double work = s->work + s->work / (double)s->n_asked * rows_at_hand;
+    if (work < threshold_scaled_cost(e->env->threshold_divisor, whole->total + whole->rows * COST_HASH_ROW)) {
+        return ST_OK;
+    }
+    ExecSubplan *reserve = NULL;
+    TRY(get_subplan(e, number, &reserve));
+    TRY(hash_next_rows(reserve, work / (2 * COST_HASH_ROW)));
+    COUNT_PATH_IF(subplan_reserve_put_off, !reserve->read);
+    s->work_max = 2 * s->work;
+    s->uses_reserve = reserve->read;
+    return ST_OK;
 }
 
 static Status open_params(Exec *e, ExecSubplan *s)
 {
     const PhysicalSubplan *p = s->plan;
     ValueType *types = ARENA_ARRAY(&e->arena, ValueType, p->n_params);
-    if (types == NULL) {
+    s->sel = SCRATCH(&e->arena, uint16_t, e->env->vector_size);
+    if (types == NULL || s->sel == NULL) {
         return ctx_nomem(e->cx, p->n_params * sizeof *types);
     }
     for (uint32_t i = 0; i < p->n_params; i++) {
@@ -619,11 +644,19 @@ static Status open_params(Exec *e, ExecSubplan *s)
     return op_new_view(s->root, types, p->n_params, &s->params);
 }
 
-static Status ask_reserve(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
-                          Vector *out)
+/* Answers the selected rows from number `first` on. */
+static Status ask_reserve(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t first,
+                          uint32_t n, Vector *out)
 {
     COUNT_PATH(subplan_reserve);
     TRY(s->params == NULL ? open_params(e, s) : ST_OK);
+    if (first > 0) {
+        n -= first;
+        for (uint32_t i = 0; i < n; i++) {
+            s->sel[i] = (uint16_t)sel_row(sel, first + i);
+        }
+        sel = s->sel;
+    }
     for (uint32_t i = 0; i < s->plan->n_params; i++) {
         vec_ref(&s->params->columns[i], inputs[i]);
     }
@@ -655,36 +688,40 @@ static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector 
     return ST_OK;
 }
 
-/* The estimate of a run may be far too low, so a cheap one is judged by how often its parameters repeat. */
-static bool is_worth_remembering(const ExecSubplan *s)
+static Status run_for_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
 {
-    return s->plan->root->cost.total >= op_threshold(s->root, WORTH_KEPT_ANSWERS) ||
-           (s->misses >= MISSES_BEFORE_TRIAL &&
-            s->misses < op_threshold(s->root, MISSES_ON_TRIAL) + MISSES_FOR_HIT * s->hits);
-}
-
-static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
-{
-    const bool remembers = s->earlier.op != NULL && is_worth_remembering(s);
-    const ExprParam *earlier = remembers ? answers_find(&s->earlier, inputs, s->plan->n_params, row) : NULL;
-    *(earlier != NULL ? &s->hits : &s->misses) += 1;
-    if (earlier != NULL) {
-        COUNT_PATH(subplan_remembered);
-        *out = (Answer){.value = earlier->value, .is_null = earlier->is_null};
-        return ST_OK;
-    }
     TRY(bind_params(e, s, inputs, row));
     if (s->plan->n_operands > 0) {
         return any_all(e, s, inputs, row, out);
     }
+    const bool may_change = subplan_reserve(s->plan) != NULL && !s->known;
+    const PageMark since = may_change ? page_mark(e->cx) : (PageMark){0};
     TRY(one_value(e, s));
     *out = s->answer;
-    if (remembers) {
-        const ExprSublinkKind kind = s->plan->kind;
-        const PhysType phys = kind == EXPR_SUBLINK_EXISTS  ? P_BOOL
-                              : kind == EXPR_SUBLINK_ARRAY ? P_STR
-                                                           : (PhysType)s->plan->root->types[0].phys;
-        answers_keep(&s->earlier, &(ExprParam){.value = out->value, .is_null = out->is_null}, phys);
+    if (may_change) {
+        count_run(e, s, since);
+    }
+    return ST_OK;
+}
+
+static PhysType phys_of_answer(const PhysicalSubplan *p)
+{
+    return p->kind == EXPR_SUBLINK_SCALAR  ? (PhysType)p->root->types[0].phys
+           : p->kind == EXPR_SUBLINK_ARRAY ? P_STR
+                                           : P_BOOL;
+}
+
+static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
+{
+    if (s->memo != NULL && memo_find(s->memo, inputs, s->plan->n_params + s->plan->n_operands, row)) {
+        COUNT_PATH(subplan_remembered);
+        const ExprParam earlier = memo_value(s->memo);
+        *out = (Answer){.value = earlier.value, .is_null = earlier.is_null};
+        return ST_OK;
+    }
+    TRY(run_for_row(e, s, inputs, row, out));
+    if (s->memo != NULL) {
+        memo_keep_value(s->memo, &(ExprParam){.value = out->value, .is_null = out->is_null}, phys_of_answer(s->plan));
     }
     return ST_OK;
 }
@@ -733,16 +770,22 @@ Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, con
     if (st != ST_OK) {
         return st;
     }
-    if (s->plan->hashed || is_reserve_due(e, s)) {
-        return s->plan->hashed ? hashed_any(e, s, inputs, sel, n, out, out_row) : ask_reserve(e, s, inputs, sel, n, out);
+    if (s->plan->hashed) {
+        return hashed_any(e, s, inputs, sel, n, out, out_row);
     }
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        if (s->uses_reserve) {
+            return ask_reserve(e, s, inputs, sel, i, n, out);
+        }
         uint32_t row = sel_row(sel, i);
         Answer a;
         *out_row = row;
         st = answer_row(e, s, inputs, row, &a);
         if (st == ST_OK) {
             st = put_answer(e, s, &a, out, row);
+        }
+        if (st == ST_OK && subplan_reserve(s->plan) != NULL) {
+            st = consider_reserve(e, s, n - 1 - i);
         }
     }
     return st;

@@ -241,6 +241,9 @@ static void check_join(const Check *c, const Physical *n)
         ASSERT(j->restarts && j->fallback == NULL && (j->kind == LOGICAL_INNER || j->kind == LOGICAL_LEFT));
         ASSERT(j->row_numbers[i] < n->left->n_columns && n->left->types[j->row_numbers[i]].phys == P_I64);
     }
+    ASSERT(!j->unmatched_only || j->kind == LOGICAL_LEFT);
+    ASSERT(j->extreme == NULL || (!j->right_only && (j->kind == LOGICAL_SEMI || j->kind == LOGICAL_ANTI || j->unmatched_only)));
+    ASSERT(j->memo == NULL || (j->restarts && j->n_params > 0 && j->n_row_numbers == 0));
     ASSERT(j->left_keys.n == j->right_keys.n && (n->kind == PHYSICAL_NESTED_LOOP) == (j->left_keys.n == 0));
     for (uint32_t i = 0; i < j->left_keys.n; i++) {
         ASSERT(rep_same(&j->left_keys.exprs[i]->type, &j->right_keys.exprs[i]->type));

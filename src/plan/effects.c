@@ -274,6 +274,20 @@ static Effects mark_tree(Pass *pass, Physical *n, const Effects *above)
     return collects || gives_one_row(source) ? none : own;
 }
 
+/* Takes the cache from the loops in the tree `n` whose right side may see what was done since its last run. */
+static void forbid_memos(Pass *pass, Physical *n)
+{
+    if (n->kind == PHYSICAL_NESTED_LOOP && n->u.join.memo != NULL) {
+        const Effects right = of_tree(pass, n->right);
+        if (right.reads || right.is_stable) {
+            n->u.join.memo = NULL;
+        }
+    }
+    for (uint32_t i = 0; physical_child(n, i) != NULL && may_go_deeper(pass); i++) {
+        forbid_memos(pass, physical_child(n, i));
+    }
+}
+
 Status effects_keep_in_turn(Planner *p)
 {
     Pass pass = {.p = p,
@@ -295,6 +309,13 @@ Status effects_keep_in_turn(Planner *p)
         if (!s->varies && (pass.subplans[i].own.reads || pass.subplans[i].own.is_stable)) {
             s->varies = s->each_row = true;
         }
+        forbid_memos(&pass, s->root);
+    }
+    for (uint32_t i = 0; i < p->ctes.n && pass.has_turns; i++) {
+        forbid_memos(&pass, p->ctes.v[i].root);
+    }
+    if (pass.has_turns) {
+        forbid_memos(&pass, p->plan->root);
     }
     return pass.status;
 }

@@ -94,14 +94,19 @@ STATUS order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top);
  */
 STATUS trial_planner(const Planner *p, Arena *scratch, Planner *out_copy);
 
+/* Returns whether another trial may start, perhaps as a part of one other. Their number is bounded. */
+static inline bool trial_may_nest(const Planner *p)
+{
+    enum { TRIALS_MAX = 200 };
+    return !p->in_inner_trial && p->n_trials < TRIALS_MAX;
+}
 /*
  * Returns whether another trial may start. A subtree that wins a trial is built again. So that nested views do not
- * multiply the work, trials do not nest and their number is bounded.
+ * multiply the work, trials do not nest as a rule.
  */
 static inline bool trial_is_allowed(const Planner *p)
 {
-    enum { TRIALS_MAX = 200 };
-    return !p->in_trial && p->n_trials < TRIALS_MAX;
+    return !p->in_trial && trial_may_nest(p);
 }
 /* Returns whether `r` can be run any number of times, in part or whole, with the same rows and without side effects. */
 bool trial_is_repeatable(const Rel *r);
@@ -110,7 +115,7 @@ bool trial_node_is_repeatable(const Rel *r);
 /*
  * Builds `r` in a trial and discards the result. Sets *out to its cost, and *out_served to the number of keys of
  * `order` (which may be NULL) by which its rows would be sorted. Outer columns count as parameters. `r` must be
- * repeatable, and trial_is_allowed must hold.
+ * repeatable, and trial_may_nest must hold.
  */
 STATUS trial_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                    uint32_t *out_served);

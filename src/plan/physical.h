@@ -198,8 +198,7 @@ typedef struct PhysicalJoin {
     uint32_t *row_numbers;
     uint32_t n_row_numbers;
     bool numbers_recur; /* left rows with equal numbers need not be adjacent, so the rows of every run are kept */
-    bool may_memoize;   /* with `restarts`: the right side's rows may be cached by `params` (exec/repeat/memo.h) */
-    bool memo_lasts;    /* it reads no other exec parameters, so that cache outlasts a restart of the loop */
+    struct PhysicalMemo *memo; /* with `restarts`: the right rows are cached by `params` (join/join_memo.h); NULL = no */
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
      * A HASH_JOIN with the same output, which takes over as `change` says; NULL = none. It has no number, and the

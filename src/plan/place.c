@@ -105,6 +105,7 @@ Status place_outer(Planner *p, Outer *o, const Expr *e, const Expr **out)
         return ST_OK;
     }
     if (!o->subplan && o->up != NULL && !is_inside(o->up, c)) {
+        o->hands_on = true;
         return place_outer(p, o->up, e, out); /* not from this join's left side: from further out */
     }
     if (c->outer != o->serial) {

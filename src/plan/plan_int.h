@@ -53,6 +53,7 @@ struct Rel {
     Rel *left, *right;
     uint32_t first, end;        /* places of the producers in it */
     bool lateral;               /* JOIN: right may name columns of left */
+    const Expr *written;        /* a SEMI or ANTI join that a rewrite made: the condition that it stands for */
     Exprs conds;                /* FILTER, JOIN: all must hold */
     const Expr *count, *offset; /* LIMIT, folded; NULL = none */
 };
@@ -69,6 +70,7 @@ struct Outer {
     uint32_t serial;     /* among all of the statement: what Column.outer remembers */
     uint32_t first, end; /* places inside */
     bool subplan;        /* takes everything as arguments; a join hands on what comes from further out */
+    bool hands_on;       /* it has done so */
     PLAN_VEC(OuterParam) params;
 };
 
@@ -149,6 +151,7 @@ typedef struct Planner {
     uint32_t n_trials; /* so far */
     uint32_t n_switches; /* inputs of a LIMIT that were planned a second time (switch/build_switch.h) */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
+    bool in_inner_trial; /* that trial is a part of another one */
     bool in_join;     /* the rows of what is planned decide an order of joins */
     bool is_below_join;  /* first pass: a join may repeat the rows of what is made */
     bool limit_is_guess; /* the wish for the first rows is a cursor's, which may still read all */
@@ -200,8 +203,6 @@ typedef enum RelMode {
 STATUS rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out);
 /* For EXISTS: without whatever neither adds the first row nor takes the last one away. */
 Rel *rel_without_trimmings(Rel *r);
-/* Moves the conditions of a filter `r` that name columns from outside of it to `to`. */
-STATUS rel_lift_conditions(Planner *p, Rel *r, Exprs *to);
 /* Calls fn for every column that e names, sublinks' outer ones included, aliases replaced. */
 STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const Column *c), void *arg);
 

@@ -7,10 +7,11 @@
 #include "bind/derive/walk.h"
 #include "base/testing/code_paths.h"
 #include "expr/fold.h"
-#include "plan/plan_int.h"
+#include "plan/join/join.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/shard/split.h"
+#include "plan/subplan/decorrelate.h"
 
 static Status new_rel(Planner *p, LogicalKind kind, const Logical *l, Rel **out)
 {
@@ -294,22 +295,6 @@ Rel *rel_without_trimmings(Rel *r)
     }
 }
 
-Status rel_lift_conditions(Planner *p, Rel *r, Exprs *to)
-{
-    Exprs rest = {0};
-    if (r->kind != LOGICAL_FILTER) {
-        return ST_OK;
-    }
-    for (uint32_t i = 0; i < r->conds.n; i++) {
-        Inside in = {r, true};
-        TRY(rel_columns(p, r->conds.v[i], is_inside, &in));
-        bool stays = in.yes || (r->conds.v[i]->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
-        TRY(PUSH(p, stays ? &rest : to, r->conds.v[i]));
-    }
-    r->conds = rest;
-    return ST_OK;
-}
-
 /* x = ANY (subquery): the pairs are conditions of the join. */
 static Status pair_conditions(Planner *p, const Expr *e, const LogicalQuery *q, Exprs *to)
 {
@@ -354,24 +339,52 @@ static bool is_join(const Expr *e, const Expr **out_sublink)
            (link->op == EXPR_SUBLINK_ANY && e == link && compares_by_hash(link));
 }
 
-static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **io)
+/*
+ * Is the decorrelated form of an EXISTS a join that no wrong estimate makes far slower than a subplan? A deep one is
+ * the subplan's fallback instead (subplan/reserve.h). Without a key, a subquery in a condition would run for all pairs.
+ */
+static bool suits_join(const Decorrelated *d)
 {
-    COUNT_PATH(plan_semi_join);
+    bool has_key = false, has_subquery = false;
+    for (uint32_t i = 0; i < d->conds.n; i++) {
+        const bool is_plain = !(d->conds.v[i]->facts & EXPR_HAS_SUBLINK);
+        has_key |= is_plain && join_may_be_key(d->conds.v[i]);
+        has_subquery |= !is_plain;
+    }
+    const bool suits = d->rel != NULL && !d->is_deep && (has_key || !has_subquery);
+    COUNT_PATH_IF(plan_decorrelated_subquery_condition, suits && has_subquery);
+    return suits;
+}
+
+/* Puts the join for the condition `e` above *io, unless *out_is_made says that it is better left to a subplan. */
+static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **io, bool *out_is_made)
+{
     const LogicalQuery *q = link->u.sublink->query;
-    bool exists = link->op == EXPR_SUBLINK_EXISTS;
+    const bool exists = link->op == EXPR_SUBLINK_EXISTS;
     Rel *right;
-    Rel *r;
+    Decorrelated d = {0};
     TRY(rel_make(p, q->root, REL_ANY, &right));
-    right = exists ? rel_without_trimmings(right) : right;
+    if (q->n_outer > 0) {
+        TRY(decorrelate(p, exists ? rel_without_trimmings(right) : right, *io, DECORRELATE_JOIN, &d));
+    }
+    COUNT_PATH_IF(plan_stays_dependent, q->n_outer > 0 && d.rel == NULL);
+    *out_is_made = !exists || suits_join(&d);
+    if (!*out_is_made) {
+        return ST_OK;
+    }
+    COUNT_PATH(plan_semi_join);
+    COUNT_PATH_IF(plan_decorrelated_below_join, d.is_deep);
+    Rel *r;
     TRY(new_rel(p, LOGICAL_JOIN, NULL, &r));
     r->join = e == link ? LOGICAL_SEMI : LOGICAL_ANTI;
+    r->written = e;
     r->left = *io;
-    r->right = right;
-    r->lateral = true; /* what is correlated further down takes parameters */
+    r->right = d.rel != NULL ? d.rel : right;
+    r->conds = d.conds;
+    r->lateral = true; /* an IN that is still correlated takes parameters */
     r->first = (*io)->first;
     r->end = p->next_place;
     *io = r;
-    TRY(rel_lift_conditions(p, right, &r->conds));
     return exists ? ST_OK : pair_conditions(p, link, q, &r->conds);
 }
 
@@ -382,9 +395,11 @@ static Status make_filter(Planner *p, const Logical *l, Rel *left, Rel **out)
     TRY(take_apart(p, l->u.filter.condition, &conds));
     for (uint32_t i = 0; i < conds.n; i++) {
         const Expr *link;
+        bool is_joined = false;
         if (is_join(conds.v[i], &link)) {
-            TRY(make_semi_join(p, conds.v[i], link, &left));
-        } else {
+            TRY(make_semi_join(p, conds.v[i], link, &left, &is_joined));
+        }
+        if (!is_joined) {
             TRY(PUSH(p, &rest, conds.v[i]));
         }
     }
@@ -406,39 +421,43 @@ static Status make_filter(Planner *p, const Logical *l, Rel *left, Rel **out)
 
 /* ---- LATERAL ---- */
 
-/* Is it a table, perhaps behind a view's or a policy's conditions, which names no column from outside? */
-static Status is_closed_table(const Planner *p, const Rel *r, bool *out)
+/* Clears *io unless `r` only filters and joins tables, perhaps behind barriers, and calls nothing volatile. */
+static Status only_joins_tables(const Planner *p, const Rel *r, bool *io)
 {
-    Inside in = {r, true};
-    for (; r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier); r = r->left) {
-        for (uint32_t i = 0; i < r->conds.n; i++) {
-            TRY(rel_columns(p, r->conds.v[i], is_inside, &in));
-            in.yes &= !(r->conds.v[i]->facts & EXPR_HAS_VOLATILE);
-        }
+    TRY(plan_deeper(p));
+    const bool is_barrier = r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier;
+    *io &= is_barrier || r->kind == LOGICAL_FILTER || r->kind == LOGICAL_JOIN || r->kind == LOGICAL_SCAN ||
+           r->kind == LOGICAL_SOURCE;
+    for (uint32_t i = 0; i < r->conds.n; i++) {
+        *io &= !(r->conds.v[i]->facts & EXPR_HAS_VOLATILE);
     }
-    *out = in.yes && (r->kind == LOGICAL_SCAN || r->kind == LOGICAL_SOURCE);
-    return ST_OK;
+    if (*io && r->left != NULL) {
+        TRY(only_joins_tables(p, r->left, io));
+    }
+    return *io && r->right != NULL ? only_joins_tables(p, r->right, io) : ST_OK;
 }
 
-/* A LATERAL subquery that only filters a table is an ordinary side of the join, with the conditions that name outer columns in ON. */
+/* A LATERAL subquery that only filters and joins tables is an ordinary side of the join, with the conditions that name outer columns in ON. */
 static Status merge_lateral(Planner *p, Rel *join)
 {
-    if (!join->lateral || join->right->kind != LOGICAL_FILTER ||
-        (join->join != LOGICAL_INNER && join->join != LOGICAL_LEFT)) {
+    if (!join->lateral || (join->join != LOGICAL_INNER && join->join != LOGICAL_LEFT)) {
         return ST_OK;
     }
-    Rel rest = *join->right;
-    Exprs lifted = {0};
-    bool is_closed;
-    TRY(rel_lift_conditions(p, &rest, &lifted));
-    TRY(is_closed_table(p, &rest, &is_closed));
-    if (is_closed) {
-        TRY(plan_append(p, &lifted, &join->conds));
-        COUNT_PATH(plan_lateral_merged);
-        *join->right = rest;
-        join->conds = lifted;
-        join->lateral = false;
+    bool may = true;
+    Decorrelated d = {0};
+    TRY(only_joins_tables(p, join->right, &may));
+    if (may) {
+        TRY(decorrelate(p, join->right, NULL, DECORRELATE_ROWS, &d));
     }
+    if (d.rel == NULL) {
+        return ST_OK;
+    }
+    COUNT_PATH(plan_lateral_merged);
+    COUNT_PATH_IF(plan_decorrelated_below_join, d.is_deep);
+    TRY(plan_append(p, &d.conds, &join->conds));
+    join->right = d.rel;
+    join->conds = d.conds;
+    join->lateral = false;
     return ST_OK;
 }
 

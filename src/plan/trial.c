@@ -57,7 +57,7 @@ Status trial_planner(const Planner *p, Arena *scratch, Planner *out_copy)
     return out_copy->columns != NULL && out_copy->cte_names.v != NULL ? ST_OK : plan_nomem(p);
 }
 
-static Status build_copy(const Planner *p, Arena *scratch, const Rel *r, const Exprs *conds, const PlanOrder *order,
+static Status build_copy(Planner *p, Arena *scratch, const Rel *r, const Exprs *conds, const PlanOrder *order,
                          Physical **out)
 {
     PhysicalPlan plan = {.statement = p->plan->statement};
@@ -66,16 +66,19 @@ static Status build_copy(const Planner *p, Arena *scratch, const Rel *r, const E
     Outer outer;
     TRY(trial_planner(p, scratch, &copy));
     copy.plan = &plan;
+    copy.in_inner_trial = p->in_trial;
     copy.in_trial = true;
     TRY(plan_append(&copy, &own, conds));
     place_begin(&copy, &outer, r->first, r->end, true);
-    return build_rel(&copy, r, own, order, out);
+    TRY(build_rel(&copy, r, own, order, out));
+    p->n_trials = copy.n_trials;
+    return ST_OK;
 }
 
 Status trial_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                    uint32_t *out_served)
 {
-    ASSERT(trial_is_allowed(p));
+    ASSERT(trial_may_nest(p));
     p->n_trials++;
     Arena scratch;
     Physical *n = NULL;

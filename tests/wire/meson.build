@@ -79,6 +79,7 @@ wire_scripts = [
   'test_later_keys',
   'test_wrong_estimates',
   'test_content_statistics',
+  'test_dependent_joins',
   'test_kept_plans',
   'test_limit_switch',
   'test_plan_key',

@@ -146,7 +146,7 @@ static Status join_open(Op *op)
     uint32_t n = op->exec->env->vector_size;
     s->op = op;
     s->node = &p->u.join;
-    s->kind = p->u.join.kind;
+    s->kind = p->u.join.unmatched_only ? LOGICAL_ANTI : p->u.join.kind; /* which gives NULLs for the right side too */
     s->n_left = p->left->n_columns;
     s->n_right = p->right->n_columns;
     s->n_keys = p->u.join.left_keys.n;

@@ -6,6 +6,7 @@
  *
  *   join_probe.c  a batch against the table: pairs, the condition on them, what has been matched
  *   join_direct.c an array in the place of the slots, for dense integer keys
+ *   join_extreme.c each key's best partner, for a semi or anti join on an inequality
  *   hash_join.c   where batches and tables come from: the children, or files when the right side is too large
  *   swap.c        the sides change places when the left one turns out to be the smaller
  *   stand_in.c    a hash join that works for another operator: a nested loop, or a hash join that has swapped
@@ -169,6 +170,10 @@ STATUS join_batch_begin(JoinState *s);
 STATUS join_batch_next(JoinState *s, uint32_t *out_n);
 /* The next of the right side's rows that are given for having no partner, or, SEMI, one. */
 STATUS join_rest_next(JoinState *s, uint32_t *out_n);
+
+/* join_extreme.c */
+/* Relinks the tuples of a table that has its index, so that each key's best partner comes first, or alone. */
+STATUS join_put_extremes_first(Ctx *cx, JoinState *s);
 
 /* join_direct.c */
 /* Makes s->direct, if the keys of the table suit. */

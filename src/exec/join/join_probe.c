@@ -85,7 +85,10 @@ static Status make_slots(Ctx *cx, JoinState *s)
 Status join_table_index(Ctx *cx, JoinState *s)
 {
     TRY(join_direct_index(cx, s));
-    return s->direct.first == NULL ? make_slots(cx, s) : ST_OK;
+    if (s->direct.first == NULL) {
+        TRY(make_slots(cx, s));
+    }
+    return s->node->extreme != NULL ? join_put_extremes_first(cx, s) : ST_OK;
 }
 
 bool join_table_is_unique(const JoinState *s)

@@ -4,6 +4,8 @@
  * The right side depends on the left row (its parameters are set and it starts anew: an index look-up, a lateral subquery), or it does
  * not: then it is read once, kept, and gone through again. A merge join is the same loop over the right rows of one key (merge.h).
  *
+ * Where the plan allows it, the rows of a dependent right side are cached by its parameters (repeat/memo.h).
+ *
  * A lateral right side with PhysicalJoin.row_numbers does both. It runs for the first of the left rows that have the same numbers, and its
  * rows are kept as they come. The other left rows go through the kept rows.
  *
@@ -25,14 +27,15 @@
 #include "base/try.h"
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
-#include "exec/join/lateral_results.h"
 #include "exec/join/merge.h"
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/repeat/memo.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/switch/meter.h"
 #include "plan/box_condition.h"
 #include "plan/cost/cost_model.h"
+#include "plan/join/join_memo.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
 enum { MATCH_PAIRS = 8 };    /* where one pair of so many matches, no other method is faster */
@@ -58,7 +61,9 @@ typedef struct NestedLoop {
     RowReader reader;
     bool read, empty; /* `empty`: it was read, and has no rows */
     int64_t *numbers; /* [n_row_numbers] of the left row for which `kept` was made */
-    LateralResults *results; /* NULL: left rows with equal numbers are adjacent */
+    Memo *memo;       /* of the right side's rows, by row numbers or else by parameters; NULL = none */
+    const Vector **memo_keys;
+    bool is_cached;   /* the left row's right rows come from `memo` */
     Merge *merge;     /* NULL: no merge join */
 
     double work, work_max; /* since the method was last changed; and when that is considered next */
@@ -73,6 +78,12 @@ typedef struct NestedLoop {
 static bool left_only(const Op *op)
 {
     return physical_gives_one_side(&op->node->u.join);
+}
+
+/* Does a left row need only its first partner? */
+static bool ends_at_first(const Op *op)
+{
+    return left_only(op) || op->node->u.join.with_partner || op->node->u.join.unmatched_only;
 }
 
 /* Does the right side run for the current left row? Otherwise its rows are kept. */
@@ -107,6 +118,22 @@ static double first_work_max(const Op *op)
     return j->fallback != NULL || j->band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
 }
 
+/* The scans of a recheck give another row each time, whatever the parameters are. */
+static Status open_memo(Op *op, NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    Exec *e = op->exec;
+    if (!j->numbers_recur && (j->memo == NULL || e->pinned != NULL)) {
+        return ST_OK;
+    }
+    const uint32_t n_keys = j->numbers_recur ? j->n_row_numbers : j->n_params;
+    s->memo_keys = ARENA_ARRAY(&e->arena, const Vector *, n_keys);
+    if (s->memo_keys == NULL) {
+        return ctx_nomem(e->cx, n_keys * sizeof *s->memo_keys);
+    }
+    return memo_new(op->child[1], j->numbers_recur ? MEMO_EXACT : j->memo->values, &s->memo);
+}
+
 static Status loop_open(Op *op)
 {
     NestedLoop *s = op->state;
@@ -129,8 +156,8 @@ static Status loop_open(Op *op)
     if (st == ST_OK && p->kind == PHYSICAL_MERGE_JOIN) {
         st = merge_open(op, &s->merge);
     }
-    if (st == ST_OK && p->u.join.numbers_recur) {
-        st = lateral_results_open(op, &s->results);
+    if (st == ST_OK) {
+        st = open_memo(op, s);
     }
     return st == ST_OK && !left_only(op) ? op_new_chunk(op, p->types, p->n_columns, &s->out) : st;
 }
@@ -176,6 +203,29 @@ static Status end_lateral_rows(Op *op, NestedLoop *s)
     return rows_read_begin(s->kept, &s->reader);
 }
 
+/* Returns whether the cache has the right rows of the current left row. */
+static bool find_cached(const Op *op, NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    const uint32_t n_keys = j->numbers_recur ? j->n_row_numbers : j->n_params;
+    for (uint32_t i = 0; i < n_keys; i++) {
+        s->memo_keys[i] = &s->left->columns[j->numbers_recur ? j->row_numbers[i] : j->params[i].column];
+    }
+    return memo_find(s->memo, s->memo_keys, n_keys, sel_row(s->left->sel, s->row));
+}
+
+static Status keep_cached_rows(Op *op, NestedLoop *s)
+{
+    COUNT_PATH(loop_finds_lateral_result);
+    Chunk *rows = NULL;
+    TRY(memo_read(s->memo, &rows));
+    while (rows != NULL) {
+        TRY(rows_add(s->kept, rows));
+        TRY(memo_read(s->memo, &rows));
+    }
+    return end_lateral_rows(op, s);
+}
+
 /* Replaces the kept rows if the left row has other row numbers than the one for which the right side ran. */
 static Status follow_row_numbers(Op *op, NestedLoop *s)
 {
@@ -198,23 +248,26 @@ static Status follow_row_numbers(Op *op, NestedLoop *s)
     s->is_sorted = false;
     s->work_max = HUGE_VAL;
     TRY(rows_new(op, r->types, r->n_columns, op->exec->env->work_mem_bytes, &s->kept));
-    bool has_run = false;
-    if (s->results != NULL) {
-        TRY(lateral_results_find(s->results, s->left, row, s->kept, &has_run));
-    }
-    return has_run ? end_lateral_rows(op, s) : ST_OK;
+    return s->memo != NULL && find_cached(op, s) ? keep_cached_rows(op, s) : ST_OK;
 }
 
-/* Adds a chunk of the running right side to the kept rows. NULL says that it has ended. */
-static Status keep_lateral_rows(Op *op, NestedLoop *s, const Chunk *rows)
+/* Adds a chunk of the running right side to the cache and to the kept rows. NULL says that it has ended. */
+static Status note_right_rows(Op *op, NestedLoop *s, const Chunk *rows)
 {
-    if (rows == NULL) {
-        return end_lateral_rows(op, s);
+    if (s->memo != NULL) {
+        if (rows != NULL) {
+            TRY(memo_add_rows(s->memo, rows));
+        }
+        const PhysicalMemo *planned = op->node->u.join.memo;
+        const bool first_decides = ends_at_first(op) && s->condition.state == NULL;
+        if (rows == NULL || (planned != NULL && (planned->has_one_row || first_decides))) {
+            memo_end_rows(s->memo);
+        }
     }
-    if (s->results != NULL) {
-        TRY(lateral_results_add(s->results, rows));
+    if (s->kept == NULL) {
+        return ST_OK;
     }
-    return rows_add(s->kept, rows);
+    return rows != NULL ? rows_add(s->kept, rows) : end_lateral_rows(op, s);
 }
 
 static void set_params(const Op *op, const NestedLoop *s, uint32_t left_row)
@@ -269,13 +322,18 @@ static Status open_right(Op *op, NestedLoop *s)
     if (s->is_sorted) {
         return band_find(s->band, sel_row(s->left->sel, s->row));
     }
-    s->work += runs_right(op, s) ? COST_LOOKUP : COST_TURN;
+    s->is_cached = j->memo != NULL && s->memo != NULL && find_cached(op, s);
+    s->work += runs_right(op, s) && !s->is_cached ? COST_LOOKUP : COST_TURN;
     if (!runs_right(op, s)) {
         COUNT_PATH(loop_over_kept_rows);
         return keep_right(op, s);
     }
-    COUNT_PATH(loop_with_parameters);
     s->lookups++;
+    if (s->is_cached) {
+        COUNT_PATH(loop_remembered);
+        return ST_OK;
+    }
+    COUNT_PATH(loop_with_parameters);
     TRY(op->node->right->kind == PHYSICAL_INDEX_SCAN && op->node->right->u.scan.nearest == NULL ? read_ahead(op, s) : ST_OK);
     set_params(op, s, s->row);
     return op_restart(op->child[1]);
@@ -305,8 +363,11 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
     if (!runs_right(op, s)) {
         return s->is_sorted ? band_next(s->band, out) : rows_read(&s->reader, out);
     }
+    if (s->is_cached) {
+        return memo_read(s->memo, out);
+    }
     /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */
-    const bool one = left_only(op) || op->node->u.join.with_partner;
+    const bool one = ends_at_first(op);
     op->child[1]->wanted = one ? 1 : op->wanted == UINT32_MAX ? UINT32_MAX : op->wanted - s->out->count;
     const ExecNodeStats *seen = &op->child[1]->stats;
     const uint64_t before = seen->rows + seen->rows_removed;
@@ -316,7 +377,7 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
         s->work += (double)index_scan_take_failed(op->child[1]) * COST_ENTRY_TEST;
     }
     *out = answer == EXEC_OUTPUT ? *out : NULL;
-    return s->kept != NULL ? keep_lateral_rows(op, s, *out) : ST_OK;
+    return note_right_rows(op, s, *out);
 }
 
 /* ---- matches ---- */
@@ -354,7 +415,7 @@ static Status find_matches(Op *op, NestedLoop *s)
     TRY(op_exprs_filter(&s->condition, s->pair, r->sel, &n, s->matches, &s->n_matches));
     s->tested = n;
     op->stats.rows_removed += n - s->n_matches;
-    s->work += left_only(op) ? n * COST_PAIR : fmax(0, (double)n - s->n_matches * MATCH_PAIRS) * COST_PAIR;
+    s->work += ends_at_first(op) ? n * COST_PAIR : fmax(0, (double)n - s->n_matches * MATCH_PAIRS) * COST_PAIR;
     return ST_OK;
 }
 
@@ -520,7 +581,7 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
         }
         return gather(op, s);
     }
-    const bool first_only = op->node->u.join.with_partner;
+    const bool first_only = ends_at_first(op);
     Chunk *right = NULL;
     Status st = s->open ? ST_OK : open_right(op, s);
     if (st == ST_OK && !(first_only && s->matched)) {
@@ -676,7 +737,9 @@ static Status loop_restart(Op *op)
 {
     NestedLoop *s = op->state;
     forget_right(s);
-    lateral_results_clear(s->results);
+    if (op->node->u.join.memo == NULL || !op->node->u.join.memo->lasts) {
+        memo_clear(s->memo);
+    }
     if (s->merge != NULL) {
         merge_restart(s->merge);
     }
@@ -696,7 +759,8 @@ static bool loop_renew(Op *op)
     NestedLoop *s = op->state;
     s->work = s->lookups = 0;
     s->window = (ReadWindow){0};
-    const bool is_plain = s->fallback.join == NULL && s->band == NULL && s->results == NULL && op_renew_by_restart(op);
+    memo_renew(s->memo);
+    const bool is_plain = s->fallback.join == NULL && s->band == NULL && op_renew_by_restart(op);
     s->runs = 0;
     return is_plain;
 }
@@ -705,7 +769,7 @@ static void loop_end(Op *op)
 {
     NestedLoop *s = op->state;
     forget_right(s);
-    lateral_results_end(s->results);
+    memo_end(s->memo);
     merge_end(s->merge);
     fallback_end(&s->fallback);
     band_end(s->band);

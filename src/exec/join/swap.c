@@ -31,14 +31,14 @@ struct JoinSwap {
 
 /* ---- reading ahead ---- */
 
-/* Reading ahead must show neither in locks nor in the rows that a LIMIT spares. */
+/* Reading ahead must show neither in locks nor in the rows that a LIMIT spares. Only the right side has a best partner. */
 static bool may_swap(const JoinState *s)
 {
     const Op *op = s->op;
     const LogicalStatement *statement = op->exec->plan->statement;
     return statement != NULL && statement->read_only && op->wanted == UINT32_MAX && !s->spilled && !s->keeps_table &&
-           !s->is_turned && !s->node->null_aware && !s->left_keys.is_volatile && !s->right_keys.is_volatile &&
-           !s->condition.is_volatile;
+           !s->is_turned && !s->node->null_aware && s->node->extreme == NULL && !s->left_keys.is_volatile &&
+           !s->right_keys.is_volatile && !s->condition.is_volatile;
 }
 
 static Op *source_of(Op *op)

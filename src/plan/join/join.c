@@ -43,6 +43,15 @@ Status join_leaves_of(const Group *g, const Expr *e, uint64_t *out)
     return ST_OK;
 }
 
+bool join_may_try(const Group *g)
+{
+    bool only_filters = true;
+    for (uint32_t i = 1; i < g->n; i++) {
+        only_filters &= g->v[i].kind == LOGICAL_SEMI || g->v[i].kind == LOGICAL_ANTI;
+    }
+    return only_filters ? trial_may_nest(g->p) : trial_is_allowed(g->p);
+}
+
 /* ---- outer joins that are none: a condition above is never true for the rows they add ---- */
 
 typedef struct Nulled {
@@ -368,7 +377,8 @@ static Status build_leaf(Group *g, Leaf *leaf)
     leaf->needs |= m.leaves;
     leaf->named |= m.leaves;
     g->named |= leaf->named;
-    return st;
+    TRY(st);
+    return leaf->outer.params.n > 0 && !leaf->for_each_row ? join_may_memoize(p, leaf->plan, &leaf->may_memoize) : ST_OK;
 }
 
 static Status build_leaves(Group *g)
@@ -397,6 +407,7 @@ static Status join_group(Group *g, const Rel *r, const PlanOrder *order, Physica
     const JoinTree *tree;
     TRY(collect(g, r, false, 0));
     TRY(distribute(g));
+    join_find_anti_joins(g);
     TRY(join_imply(g));
     TRY(build_leaves(g));
     TRY(join_order(g, &tree));

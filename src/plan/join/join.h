@@ -12,6 +12,8 @@
  *   join_method.c  making the nodes
  *   join_adapt.c   what a nested loop may change to while it runs
  *   join_once.c    keeps other leaves from multiplying the calls of a lateral function
+ *   join_memo.c    which loops cache the rows of their right side
+ *   join_extreme.c semi and anti joins on an inequality
  *   join_unique.c  left joins that may be dropped
  *   join_merge.c   merge joins: inputs in order
  *
@@ -22,9 +24,11 @@
 #ifndef RDB_PLAN_JOIN_H
 #define RDB_PLAN_JOIN_H
 
+#include "plan/join/join_extreme.h"
 #include "plan/plan_int.h"
 
 enum { LEAVES_MAX = 64, CLASSES_MAX = 63 };
+enum { STRATEGY_LESS = 1, STRATEGY_EQUAL = 3, STRATEGY_GREATER = 5 }; /* of B+trees */
 
 /* What finding a leaf's rows by an index costs, for one row of the other side of a join; or all of them, in the order of its keys. */
 typedef struct Lookup {
@@ -49,6 +53,8 @@ typedef struct Leaf {
         needs; /* leaves that must be there before: whose columns it takes, or its join's conditions name; 0: none */
     uint64_t near; /* leaves that conditions tie it to */
     bool lateral;
+    bool unmatched_only;   /* as in PhysicalJoin */
+    bool may_memoize;      /* it takes parameters, and its rows may be cached by them */
     bool for_each_row;     /* it is a function of a select list, and runs for each row of the leaves that it needs */
     uint64_t named;        /* the leaves for whose rows it runs: those whose columns it takes, or that select list's input */
     ColumnIds row_numbers; /* columns that identify those rows, if other leaves may repeat them (join_once.c) */
@@ -60,6 +66,12 @@ typedef struct Leaf {
 static inline bool join_leaf_restarts(const Leaf *leaf)
 {
     return leaf->for_each_row || leaf->outer.params.n > 0;
+}
+
+/* Does its join ask only whether a left row has a partner? */
+static inline bool join_needs_one_partner(const Leaf *leaf)
+{
+    return leaf->kind == LOGICAL_SEMI || leaf->kind == LOGICAL_ANTI || leaf->unmatched_only;
 }
 
 /* A condition over several leaves, or one that must be tested on joined rows. */
@@ -129,6 +141,11 @@ struct JoinTree {
 
 /* The leaves whose columns the expression names. */
 STATUS join_leaves_of(const Group *g, const Expr *e, uint64_t *out);
+/*
+ * Returns whether a trial may start for the group. One that only filters a leaf by semi and anti joins, as a policy does,
+ * may start one within a trial: otherwise the joins around it would take it for a table without indexes.
+ */
+bool join_may_try(const Group *g);
 static inline uint64_t join_bit(uint32_t leaf)
 {
     return UINT64_C(1) << leaf;
@@ -228,6 +245,15 @@ STATUS join_number_rows(Group *g, const JoinTree *t, Physical **io);
 /* Makes `loop` run its right side, which is `leaf`, once for each value of the leaf's row numbers. */
 STATUS join_run_once_per_row(Planner *p, const Leaf *leaf, Physical *loop);
 
+/* ---- join_memo.c ---- */
+
+/* Sets *out if equal parameters give equal rows of `plan`, and a run has no effects and costs more than a cache's search. */
+STATUS join_may_memoize(const Planner *p, Physical *plan, bool *out);
+/* Returns for what part of `left_rows` rows a leaf that restarts is expected to run. */
+double join_part_of_runs(const Planner *p, const Leaf *leaf, double left_rows);
+/* Decides whether `loop` caches the rows of its right side, which was built with the parameters `o`. */
+STATUS join_plan_memo(const Planner *p, const Outer *o, Physical *loop);
+
 /* ---- join_unique.c ---- */
 
 /* Is the leaf the right side of a left join with these conditions, in which each row has one partner at most? */
@@ -279,6 +305,15 @@ PhysicalCost join_merge_cost(const Planner *p, const PhysicalCost *left, const P
 STATUS join_make_merge(Group *g, const JoinTree *t, LogicalJoinKind kind, const JoinKeys *k, Physical *left,
                        Physical *right, Physical **out);
 
+/* ---- join_extreme.c ---- */
+
+/* Sets Leaf.unmatched_only, once the conditions have become edges. */
+void join_find_anti_joins(Group *g);
+/* Finds the best partner of a key in a hash join of the two sides. out->n is 0 if there is none, or if keys repeat little. */
+STATUS join_find_extreme(const Group *g, uint64_t left, uint64_t right, PhysicalExtreme *out);
+/* Sets PhysicalJoin.extreme of the hash join by `keys` that builds the right side of `t`. */
+STATUS join_add_extreme(const Group *g, const JoinTree *t, const JoinKeys *keys, Physical *hash);
+
 /* ---- join_method.c ---- */
 
 /* Conditions of the join of two sides, and those that are tested behind it. */
@@ -298,6 +333,8 @@ STATUS join_make_full(Group *g, const Exprs *conds, Physical **out);
 
 /* The B+tree strategy, 1 for < to 5 for >, of a comparison by its type's own order; 0: it is something else. */
 int join_comparison(const Expr *e);
+/* The same if the binary call `e` had the operator `op`. */
+int join_strategy(const OperRow *op, const Expr *e);
 /* Edge.boxes. A distance counts for the operand whose leaves it names, and else for the first. */
 STATUS join_box_operands(const Group *g, const Expr *e, uint64_t out[2]);
 /* Does a unique index see to it that there is one row at most, whatever the estimates say? */

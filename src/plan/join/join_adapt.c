@@ -10,8 +10,6 @@
 #include "plan/join/join.h"
 #include "plan/order.h"
 
-enum { STRATEGY_LESS = 1, STRATEGY_EQUAL = 3, STRATEGY_GREATER = 5 };
-
 static unsigned facts_of_all(const Exprs *conds)
 {
     unsigned facts = 0;
@@ -26,7 +24,12 @@ static unsigned facts_of_all(const Exprs *conds)
 int join_comparison(const Expr *e)
 {
     const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
-    if (op == NULL || (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) ||
+    return op != NULL ? join_strategy(op, e) : 0;
+}
+
+int join_strategy(const OperRow *op, const Expr *e)
+{
+    if ((e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) ||
         place_common_type(e->args[0]->type.oid, e->args[1]->type.oid) == 0) {
         return 0;
     }
@@ -285,6 +288,12 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     }
     TRY(join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
                        &j->fallback));
+    if (!turned) {
+        TRY(join_add_extreme(g, t, &keys, j->fallback));
+    }
+    if (j->fallback->u.join.extreme != NULL) {
+        pairs = 1;
+    }
     j->change = price_change(loop, fmax(1, loop->left->cost.rows * g->first_part), pairs);
     if (g->p->limit_is_guess && g->first_part < 1) { /* The planned number of look-ups deserves no trust. */
         j->change.run = fmin(j->change.run, right_rows * COST_HASH_ROW);

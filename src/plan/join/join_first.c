@@ -149,7 +149,7 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
     out->first_part = g->first_part;
     out->order.limit = fmax(1, g->first_part * cost.rows);
     if (o->n > 0) {
-        if (!trial_is_allowed(g->p) || !trial_is_repeatable(l->rel)) {
+        if (!join_may_try(g) || !trial_is_repeatable(l->rel)) {
             return ST_OK;
         }
         TRY(trial_price(g->p, l->rel, &out->conds, &out->order, &cost, &n_served));
@@ -184,7 +184,7 @@ static Status build_lead(Group *g, const Lead *lead)
 Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
 {
     const JoinTree *all = *io;
-    if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop) {
+    if (!order_is_limited(o) || (g->p->in_trial && !join_may_try(g)) || !g->p->settings->enable_nestloop) {
         return ST_OK;
     }
     if (all->cost.total < plan_threshold(g->p, WORTH_FIRST_ROWS) && !order_must_stop_early(o)) {

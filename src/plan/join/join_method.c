@@ -63,6 +63,15 @@ Status join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, Jo
     return ST_OK;
 }
 
+/* Gives all rows one key, for a join without an equality. */
+static Status constant_key(Planner *p, JoinKeys *k)
+{
+    const Expr *one;
+    bool ok;
+    TRY(expr_const_bool(&p->b, true, &one));
+    return add_key(p, k, one, one, one, &ok);
+}
+
 Status join_make_hash(Planner *p, LogicalJoinKind kind, Physical *left, Physical *right, const JoinKeys *k,
                         Physical **out)
 {
@@ -122,6 +131,7 @@ static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const
                          Physical **out)
 {
     COUNT_PATH(plan_index_loop);
+    COUNT_PATH_IF(plan_keys_into_lateral, join_leaf_restarts(leaf));
     Outer o;
     Rel filter = {
         .kind = LOGICAL_FILTER, .left = (Rel *)(uintptr_t)leaf->rel, .first = leaf->rel->first, .end = leaf->rel->end};
@@ -137,7 +147,8 @@ static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const
     place_end(p, &o);
     p->loops = loops;
     TRY(st);
-    return nested_loop(p, kind, left, right, &o, &none, out);
+    TRY(nested_loop(p, kind, left, right, &o, &none, out));
+    return p->plan->statement->read_only || join_leaf_restarts(leaf) ? join_plan_memo(p, &o, *out) : ST_OK;
 }
 
 /*
@@ -172,10 +183,15 @@ static Status make_by_keys(Group *g, const JoinTree *t, LogicalJoinKind kind, co
 {
     JoinKeys keys = {0};
     TRY(join_keys(g, conds, t->left->leaves, t->right->leaves, &keys));
-    ASSERT(keys.left.n > 0); /* add_edge has asked the same */
+    ASSERT(keys.left.n > 0 || t->method == JOIN_HASH); /* add_edge has asked the same */
+    if (keys.left.n == 0) { /* The right side has a best row (join_extreme.h). */
+        TRY(constant_key(g->p, &keys));
+    }
     switch (t->method) {
     case JOIN_MERGE: return join_make_merge(g, t, kind, &keys, left, right, out);
-    case JOIN_HASH: return join_make_hash(g->p, kind, left, right, &keys, out);
+    case JOIN_HASH:
+        TRY(join_make_hash(g->p, kind, left, right, &keys, out));
+        return join_add_extreme(g, t, &keys, *out);
     case JOIN_HASH_TURNED: return hash_join_turned(g->p, kind, left, right, &keys, out);
     default:
         TRY(values_loop(g, &g->v[join_first(t->left->leaves)], right, &keys, conds, out));
@@ -210,6 +226,8 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
     const bool runs_once_per_row = restarts && leaf->row_numbers.n > 0;
     if (runs_once_per_row) {
         TRY(join_run_once_per_row(p, leaf, *out));
+    } else if (restarts && leaf->may_memoize) {
+        TRY(join_plan_memo(p, &leaf->outer, *out));
     }
     if (!restarts || runs_once_per_row) {
         TRY(join_add_band(g, t, conds, &placed, *out));
@@ -259,6 +277,16 @@ static Status test_late(Group *g, const JoinTree *t, Physical **io)
     return ST_OK;
 }
 
+/* Tells a left join, and its fallback, that only its rows without a partner are wanted. */
+static void make_anti(PhysicalJoin *j)
+{
+    COUNT_PATH(plan_left_join_as_anti);
+    j->unmatched_only = true;
+    if (j->fallback != NULL) {
+        j->fallback->u.join.unmatched_only = true;
+    }
+}
+
 Status join_make(Group *g, const JoinTree *t, Physical **out)
 {
     Exprs conds = {0};
@@ -273,6 +301,9 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     TRY(join_conditions(g, t->left->leaves, t->right->leaves, &conds, &above));
     TRY(make_join(g, t, needy != NULL ? needy->kind : LOGICAL_INNER, &conds, out));
     TRY(needy != NULL ? join_has_one_partner(g, t->right->leaves, &conds, &(*out)->u.join.at_most_one) : ST_OK);
+    if (needy != NULL && needy->unmatched_only && (*out)->u.join.kind == LOGICAL_LEFT) {
+        make_anti(&(*out)->u.join);
+    }
     (*out)->cost = t->cost;
     (*out)->order = g->keeps_order ? (t->has_right_order ? (*out)->right : (*out)->left)->order : (PhysicalOrder){0};
     TRY(build_filter(g->p, &above, out));
@@ -282,15 +313,6 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
 }
 
 /* ---- full joins ---- */
-
-/* No equality: all rows of a full join have one key. */
-static Status constant_key(Planner *p, JoinKeys *k)
-{
-    const Expr *one;
-    bool ok;
-    TRY(expr_const_bool(&p->b, true, &one));
-    return add_key(p, k, one, one, one, &ok);
-}
 
 Status join_make_full(Group *g, const Exprs *conds, Physical **out)
 {

@@ -7,7 +7,7 @@
  * Key idea: the join order stays as it is, so the function still runs only for rows that the earlier joins let through.
  * The rows of the relations that it names are numbered before anything repeats them. The loop runs its right side when
  * these numbers change, and otherwise reads the rows of the last run again (PhysicalJoin.row_numbers). If rows with
- * equal numbers might not be adjacent, the loop keeps the rows of every run (exec/join/lateral_results.h).
+ * equal numbers might not be adjacent, the loop keeps the rows of every run (exec/repeat/memo.h).
  *
  * A relation that join conditions connect with the named ones does not count as repeating them. As in PostgreSQL, the
  * join order decides whether the function runs before or after such a join.

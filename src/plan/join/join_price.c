@@ -310,6 +310,7 @@ typedef struct Choice {
     Tie tie;
     double rows, risk;
     double pairs_max; /* with equal keys */
+    bool has_extreme; /* only a hash join that builds the right side avoids testing all of those (join_extreme.h) */
     JoinTree *io;
 } Choice;
 
@@ -422,17 +423,31 @@ static Status price_in_order(Group *g, const Leaf *leaf, const Exprs *conds, uin
     return order.n > 0 ? price_scan(p, leaf, &(Exprs){0}, &order, out) : ST_OK;
 }
 
-/*
- * A view or subquery that takes the join's conditions down to its indexes, planned for one row of the other side at a time. Not where rows are
- * changed or locked: a second look at one takes a subquery's row as it was, and would not test those conditions again (partners.c).
- */
-static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, Lookup *out)
+/* trial_is_repeatable has seen to the depth of the tree, and its only limits are barriers. */
+static bool only_joins_tables(const Rel *r)
 {
+    if (r->kind == LOGICAL_SCAN) {
+        return r->l->u.scan.hierarchy == NULL && !r->l->u.scan.past;
+    }
+    const bool passes_rows = r->kind == LOGICAL_FILTER || r->kind == LOGICAL_JOIN || r->kind == LOGICAL_LIMIT;
+    return passes_rows && only_joins_tables(r->left) && (r->right == NULL || only_joins_tables(r->right));
+}
+
+/*
+ * A view or subquery that takes the join's conditions down to its indexes, planned for one row of the other side at a time. Where rows are
+ * changed or locked, a recheck must test those conditions again. It does for tables and anti joins, but takes any other source's
+ * row as it was (partners.c).
+ */
+static Status price_subquery(const Group *g, const Leaf *leaf, const Exprs *conds, Lookup *out)
+{
+    Planner *p = g->p;
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     const double whole = leaf->plan->cost.total;
     Exprs all = {0};
-    if (r->kind == LOGICAL_SCAN || out->in_order || !trial_is_allowed(p) || !p->plan->statement->read_only ||
-        COST_LOOKUP * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
+    const double whole_runs = join_leaf_restarts(leaf) ? out->loops : 1;
+    if (r->kind == LOGICAL_SCAN || out->in_order || !join_may_try(g) ||
+        COST_LOOKUP * out->loops > whole * whole_runs || !trial_is_repeatable(leaf->rel) ||
+        !(p->plan->statement->read_only || leaf->kind == LOGICAL_ANTI || only_joins_tables(r))) {
         return ST_OK;
     }
     TRY(add_plain(p, &leaf->conds, &all));
@@ -449,7 +464,7 @@ static Status price_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t r
     g->p->loops *= out->loops;
     TRY(join_conditions(g, left, right, &conds, &above));
     if (!may_use_index(g->p, leaf, &conds)) {
-        return price_subquery(g->p, leaf, &conds, out);
+        return price_subquery(g, leaf, &conds, out);
     }
     return out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(g->p, leaf, &conds, NULL, out);
 }
@@ -496,10 +511,16 @@ static double price(const Group *g, const PhysicalCost *cost, double saved, doub
     return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total - saved + risk;
 }
 
+static bool needs_one_partner(const Choice *c)
+{
+    const Leaf *needy = join_needy(c->g, c->right->leaves);
+    return needy != NULL && join_needs_one_partner(needy);
+}
+
 /* Pairs with equal keys are compared and put together before the other conditions reject them. A semi or anti join stops at the first partner. */
 static double cost_rejected_pairs(const Choice *c)
 {
-    if (c->tie.n_keys == 0 || c->tie.n_others == 0 || c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI) {
+    if (c->tie.n_keys == 0 || c->tie.n_others == 0 || needs_one_partner(c)) {
         return 0;
     }
     const double all = c->left->cost.rows * c->right->cost.rows;
@@ -602,14 +623,14 @@ static void consider_hash(const Choice *c)
     const Planner *p = c->g->p;
     const uint32_t n = c->tie.n_keys;
     const double off = p->settings->enable_hashjoin ? 0 : COST_DISABLED;
-    if (n == 0) {
+    if (n == 0 && !c->has_extreme) {
         return;
     }
     PhysicalCost cost = join_hash_cost(p, &c->left->cost, &c->right->cost, n);
     cost.total += off;
     const bool filters_left = c->tie.kind == LOGICAL_INNER || c->tie.kind == LOGICAL_SEMI;
     consider_saving(c, JOIN_HASH, cost, filters_left ? saved_by_key_filter(c, c->left) : 0);
-    if (c->tie.kind != LOGICAL_INNER) { /* which has its turned pair, too */
+    if (c->tie.kind != LOGICAL_INNER && !c->has_extreme) { /* an inner join has its turned pair, too */
         cost = join_hash_cost(p, &c->right->cost, &c->left->cost, n);
         cost.total += off;
         consider_saving(c, JOIN_HASH_TURNED, cost, saved_by_key_filter(c, c->right));
@@ -638,7 +659,8 @@ static Status consider_merge(const Choice *c)
     const PhysicalCost *b = &c->right->cost;
     bool fits = p->settings->enable_hashjoin &&
                 (cost_spill(p, a->rows, a->width) == 0 || cost_spill(p, b->rows, b->width) == 0);
-    if (c->tie.n_keys > 0 && (!fits || c->g->first_part < 1)) {
+    const bool is_quadratic = c->has_extreme && p->settings->enable_hashjoin;
+    if (c->tie.n_keys > 0 && !is_quadratic && (!fits || c->g->first_part < 1)) {
         PhysicalCost left, right;
         TRY(cost_merge_side(c, c->left, &left));
         TRY(cost_merge_side(c, c->right, &right));
@@ -658,6 +680,19 @@ static bool may_pay(const Choice *c, double left_total, double loops)
                price(c->g, &c->io->cost, c->io->saved, c->io->risk);
 }
 
+/* What a look-up costs that ends at its first row. The rows that pass are rarely spread evenly among those it reads. */
+static PhysicalCost until_first_row(const PhysicalCost *whole)
+{
+    enum { CAUTION = 2 };
+    PhysicalCost first = *whole;
+    if (whole->rows > CAUTION) {
+        const double part = (whole->total - whole->startup) * CAUTION / whole->rows;
+        first.total = fmin(whole->total, whole->startup + COST_LOOKUP + COST_FETCH + part);
+        first.rows = 1;
+    }
+    return first;
+}
+
 /* A scan of frozen pages has its measured price, so the look-ups that compete with it cost no less than theirs. */
 static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost *keys, const PhysicalCost *each)
 {
@@ -668,6 +703,9 @@ static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost
     if (c->tie.boxes != NULL && c->tie.n_keys == 0) { /* at the prices of boxes_total, which it competes with */
         one.total = one.startup + COST_BOX_LOOKUP + join_unfiltered_rows(c->g->p, &c->g->v[join_first(c->right->leaves)]) *
                                                         c->tie.boxes->selectivity * COST_BOX_FETCH;
+    }
+    if (method == JOIN_LOOKUP && needs_one_partner(c) && !c->has_extreme) {
+        one = until_first_row(&one);
     }
     consider_saving(c, method, join_loop_cost(c->g->p, keys, &one, true, 0), -more);
 }
@@ -705,7 +743,7 @@ static Status consider_lookups(const Choice *c)
             consider_loop(c, JOIN_LOOKUP, &a->cost, &l->cost);
         }
     }
-    return g->keeps_order ? ST_OK : consider_values(c);
+    return ST_OK;
 }
 
 /* The loop sorts its kept rows, and a left row then sees those of its range and a page more (exec/join/band.h). */
@@ -789,22 +827,63 @@ Status join_price_values(Group *g, const JoinTree *left, const JoinTree *right, 
     return consider_values(&c);
 }
 
+/* May the join's conditions go into a right side that runs for each left row anyway? */
+static bool may_push_into(const Choice *c, const Leaf *dependent)
+{
+    return c->tie.n_keys + c->tie.n_others > 0 && !dependent->for_each_row && trial_is_repeatable(dependent->rel);
+}
+
+/* What a run of such a side costs in the mean, with those that its cache saves. */
+static PhysicalCost mean_run(const Choice *c, const Leaf *dependent)
+{
+    const double part = join_part_of_runs(c->g->p, dependent, fmax(1, c->left->cost.rows * c->g->first_part));
+    PhysicalCost run = c->right->cost;
+    run.total = part * run.total + (1 - part) * fmin(run.total, COST_MEMO_PROBE);
+    return run;
+}
+
+static Status consider_dependent(const Choice *c, const Leaf *dependent)
+{
+    const PhysicalCost run = mean_run(c, dependent);
+    PhysicalCost loop = join_loop_cost(c->g->p, &c->left->cost, &run, true, c->tie.n_keys + c->tie.n_others);
+    loop.total = fmax(loop.total, loop.startup);
+    consider(c, JOIN_LOOP, loop);
+    return may_push_into(c, dependent) ? consider_lookups(c) : ST_OK;
+}
+
 Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
 {
     const Planner *p = g->p;
     Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left, right), .io = io};
-    const bool again = right->method == JOIN_LEAF && join_leaf_restarts(&g->v[join_first(right->leaves)]);
     estimate_rows(&c);
-    if (!again && !g->keeps_order) { /* a hash join that goes to files loses the order */
+    if (right->method == JOIN_LEAF && join_leaf_restarts(&g->v[join_first(right->leaves)])) {
+        return consider_dependent(&c, &g->v[join_first(right->leaves)]);
+    }
+    if (!g->keeps_order) { /* a hash join that goes to files loses the order */
+        PhysicalExtreme extreme = {0};
+        if (c.tie.n_others > 0) {
+            TRY(join_find_extreme(g, left->leaves, right->leaves, &extreme));
+        }
+        /* Without an equality all rows have one key. A loop can sort its rows for a single comparison. */
+        c.has_extreme = c.tie.n_keys > 0 ? extreme.n > 0 : extreme.decides && c.tie.n_ranges == 0;
         consider_hash(&c);
         TRY(consider_merge(&c));
     }
-    TRY(!again && p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
-    PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
-    loop.total = !again && c.tie.n_ranges > 1 ? fmin(loop.total, band_total(&c)) : loop.total;
-    loop.total = !again && c.tie.boxes != NULL ? fmin(loop.total, boxes_total(&c)) : loop.total;
-    loop.total += again ? 0 : risk_of_all_pairs(&c);
-    loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;
+    if (p->settings->enable_nestloop) {
+        TRY(consider_lookups(&c));
+    }
+    if (p->settings->enable_nestloop && !g->keeps_order) {
+        TRY(consider_values(&c));
+    }
+    PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, false, c.tie.n_keys + c.tie.n_others);
+    if (c.tie.n_ranges > 1) {
+        loop.total = fmin(loop.total, band_total(&c));
+    }
+    if (c.tie.boxes != NULL) {
+        loop.total = fmin(loop.total, boxes_total(&c));
+    }
+    loop.total += risk_of_all_pairs(&c);
+    loop.total += p->settings->enable_nestloop ? 0 : COST_DISABLED;
     consider(&c, JOIN_LOOP, loop);
     return ST_OK;
 }

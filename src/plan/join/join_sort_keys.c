@@ -8,8 +8,6 @@
 #include "base/work.h"
 #include "plan/join/join.h"
 
-enum { STRATEGY_EQUAL = 3 };
-
 static bool is_integer(Oid type)
 {
     return type == OID_INT2 || type == OID_INT4 || type == OID_INT8;

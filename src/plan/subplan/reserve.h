@@ -1,6 +1,6 @@
 /*
  * plan/subplan/reserve.h: the fallback plan of a correlated EXISTS: a hashed subplan to which it switches when it runs
- * far more often than planned. Identifiers call it the *reserve*.
+ * so often that its runs have cost as much. Identifiers call it the *reserve*.
  *
  * No node refers to the fallback. The EXISTS has the fallback's EXPR_SUBPLAN as its `test`, over a chunk of its own
  * parameters.

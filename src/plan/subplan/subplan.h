@@ -33,8 +33,9 @@ bool subplan_may_plan_again(const Planner *p, const Expr *link);
 STATUS subplan_by_fields(Planner *p, const Expr *link, const Expr **out);
 /*
  * Plans EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x. It sets *out if that costs less than
- * running the subquery for each of p->calls rows. Otherwise it may set *out_reserve to that form as a fallback plan
- * (reserve.h). `each` is the cost of one run as written, and `written` has the parameters of that form.
+ * running the subquery for each of p->calls rows, and if it costs only a few runs or cannot wait. Otherwise it may set
+ * *out_reserve to that form as a fallback plan (reserve.h). `each` is the cost of one run as written, and `written` has
+ * the parameters of that form.
  */
 STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
                              const Expr **out, const Expr **out_reserve);

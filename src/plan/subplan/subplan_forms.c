@@ -2,6 +2,7 @@
  * plan/subplan/subplan_forms.c: other forms of a subquery (see subplan.h). Each plans the subquery once more, so it must have no effects.
  */
 #include "base/testing/code_paths.h"
+#include "plan/subplan/decorrelate.h"
 #include "plan/subplan/subplan.h"
 
 #include <math.h>
@@ -146,12 +147,17 @@ static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical *
     return build_columns(p, &(LogicalColumns){columns, keys->n}, NULL, out);
 }
 
+static bool may_fall_back(const Planner *p)
+{
+    return !p->in_trial && !p->settings->narrow_reads;
+}
+
 /* A subquery remembers its answers, so it runs very often only for the values of a large table. */
 static bool may_run_often(const Planner *p, const Outer *written)
 {
     enum { OUTER_ROWS_MIN = 10000 };
     bool may = false;
-    for (uint32_t i = 0; i < written->params.n && !p->in_trial && !p->settings->narrow_reads; i++) {
+    for (uint32_t i = 0; i < written->params.n && may_fall_back(p); i++) {
         may |= cost_base_rows(p, written->params.v[i].expr) >= plan_threshold(p, OUTER_ROWS_MIN);
     }
     return may;
@@ -168,14 +174,18 @@ static Status are_harmless(const Planner *p, const Exprs *exprs, bool *io)
     return ST_OK;
 }
 
-/* Only if it reads one table, because the cost of that does not depend on estimates. */
-static Status may_be_reserve(const Planner *p, const Rel *r, const Exprs *keys, bool *io)
+/* Only if it filters and joins tables: a reserve is hashed in parts, and its first rows must not cost as much as all. */
+static Status may_be_reserve(const Planner *p, const Rel *r, bool *io)
 {
-    for (; r->kind == LOGICAL_FILTER; r = r->left) {
-        TRY(are_harmless(p, &r->conds, io));
+    TRY(plan_deeper(p));
+    const bool is_barrier = r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier;
+    *io &= r->kind == LOGICAL_SCAN ? !r->l->u.scan.past
+                                   : is_barrier || r->kind == LOGICAL_FILTER || r->kind == LOGICAL_JOIN;
+    TRY(are_harmless(p, &r->conds, io));
+    if (*io && r->left != NULL) {
+        TRY(may_be_reserve(p, r->left, io));
     }
-    *io &= r->kind == LOGICAL_SCAN && !r->l->u.scan.past;
-    return are_harmless(p, keys, io);
+    return *io && r->right != NULL ? may_be_reserve(p, r->right, io) : ST_OK;
 }
 
 static bool is_no_parameter(void *arg, ColumnId id)
@@ -191,12 +201,12 @@ static bool is_no_parameter(void *arg, ColumnId id)
 Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
                              const Expr **out, const Expr **out_reserve)
 {
-    enum { CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
+    enum { CALLS_MIN = 8, CALLS_IN_DOUBT = 3, RUNS_RISKED = 8 };
     const LogicalQuery *q = query_of(link);
     /* The rows of a join are the least certain estimate, and a dear subquery is worth a hash table that costs little more than one run. */
     const bool is_in_doubt = p->in_join && each->total >= plan_threshold(p, WORTH_HASHED_SUBQUERY);
     const double calls = fmax(p->calls * p->loops, is_in_doubt ? CALLS_IN_DOUBT : 0);
-    Exprs lifted = {0};
+    Decorrelated d;
     Pairs pairs = {0};
     Rel *r;
     bool pays = calls * each->total >= plan_threshold(p, WORTH_HASHED_SUBQUERY) && (calls >= CALLS_MIN || is_in_doubt);
@@ -206,13 +216,18 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_ANY, &r));
-    r = rel_without_trimmings(r);
-    TRY(rel_lift_conditions(p, r, &lifted));
-    bool is_reserve = may_run_often(p, written), ok = lifted.n > 0;
-    for (uint32_t i = 0; i < lifted.n && ok; i++) {
-        TRY(add_pair(p, r, lifted.v[i], &pairs, &ok));
+    TRY(decorrelate(p, rel_without_trimmings(r), NULL, DECORRELATE_KEYS, &d));
+    if (d.conds.n == 0) {
+        return ST_OK;
     }
-    TRY(may_be_reserve(p, r, &pairs.inner, &is_reserve));
+    r = d.rel;
+    bool is_reserve = may_run_often(p, written) || (pays && may_fall_back(p)), ok = true;
+    pays &= !d.is_deep;
+    for (uint32_t i = 0; i < d.conds.n && ok; i++) {
+        TRY(add_pair(p, r, d.conds.v[i], &pairs, &ok));
+    }
+    TRY(may_be_reserve(p, r, &is_reserve));
+    TRY(are_harmless(p, &pairs.inner, &is_reserve));
     if (!ok || !(pays || is_reserve)) {
         return ST_OK;
     }
@@ -229,6 +244,8 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
         p->plan->wants_params = wanted_params;
     }
     pays &= root->cost.total + root->cost.rows * p->settings->cpu_tuple_cost <= calls * run / 2;
+    /* The number of calls is a guess. Where the hash table costs many runs, it waits until they have been made. */
+    pays &= !is_reserve || root->cost.total < RUNS_RISKED * each->total;
     if (outer.params.n > 0 || !(pays || is_reserve)) {
         return ST_OK;
     }
@@ -244,6 +261,7 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
         return ST_OK;
     }
     COUNT_PATH_IF(plan_exists_hashed, pays);
+    COUNT_PATH_IF(plan_decorrelated_below_join, d.is_deep);
     const Expr **hashed = pays ? out : out_reserve;
     TRY(subplan_of(p, link, root, &outer, hashed));
     p->subplans.v[(*hashed)->u.number].null_is_false = true;

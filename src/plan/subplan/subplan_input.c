@@ -9,6 +9,7 @@
  */
 #include "base/testing/code_paths.h"
 #include "plan/join/join.h"
+#include "plan/subplan/decorrelate.h"
 #include "plan/subplan/subplan.h"
 
 enum {
@@ -135,18 +136,20 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_OUTPUT, &r));
-    Rel *filter = r->left;
-    if (r->kind != LOGICAL_AGGREGATE || r->l->u.aggregate.keys.n > 0 || filter->kind != LOGICAL_FILTER ||
-        filter->left->kind != LOGICAL_JOIN) {
+    if (r->kind != LOGICAL_AGGREGATE || r->l->u.aggregate.keys.n > 0 ||
+        (r->left->kind == LOGICAL_FILTER ? r->left->left : r->left)->kind != LOGICAL_JOIN) {
         return ST_OK;
     }
-    Exprs correlated = {0};
+    Decorrelated d;
+    TRY(decorrelate(p, r->left, NULL, DECORRELATE_ROWS, &d));
+    if (d.rel == NULL) {
+        return ST_OK;
+    }
+    const Exprs correlated = d.conds;
     bool ok;
-    TRY(rel_lift_conditions(p, filter, &correlated));
-    TRY(has_key(p, filter, &correlated, &ok));
-    TRY(is_harmless_join(p, filter, &ok));
-    const Rel join = *filter;
-    Kept k = {.p = p, .join = &join};
+    TRY(has_key(p, d.rel, &correlated, &ok));
+    TRY(is_harmless_join(p, d.rel, &ok));
+    Kept k = {.p = p, .join = d.rel};
     TRY(ok ? keep_columns_of(&k, correlated.v, correlated.n, &ok) : ST_OK);
     for (uint32_t i = 0; i < r->l->u.aggregate.aggregates.n && ok; i++) {
         const Expr *call = r->l->u.aggregate.aggregates.v[i];
@@ -157,8 +160,9 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     if (root == NULL) {
         return ST_OK;
     }
-    TRY(scan_of_input(&k, root, &filter->left));
-    filter->conds = correlated;
+    Rel filter = {.kind = LOGICAL_FILTER, .first = d.rel->first, .end = d.rel->end, .conds = correlated};
+    TRY(scan_of_input(&k, root, &filter.left));
+    r->left = &filter;
     Outer outer;
     place_begin(p, &outer, r->first, r->end, true);
     Status st = build_rel(p, r, (Exprs){0}, NULL, &root);

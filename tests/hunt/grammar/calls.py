@@ -48,6 +48,9 @@ def calls(q: Queries) -> str:
     return dice.deal(
         "calls",
         *[lambda: lateral(q, rows, plain_guard)] * 6,
+        f"select x.id, y.* from {rows}, lateral (select count(noted(digit)) from digits where digit < x.g%3) y",
+        f"select x.id, y.n from (select x.id, x.g, set_config('hunt.value', (x.id%7)::text, true) from {rows}) x, "
+        "lateral (select count(*) n from digits where digit < setting() + x.g%2) y",
         f"select x.id, (select count(*) from noted_rows(3) a where a > x.g) from {rows}",
         # PostgreSQL would call the function once for each partition.
         f"select x.id from (select * from {rows} {sides('', 'offset 0')}) x "

@@ -1,5 +1,5 @@
 """Statements that change rows or definitions. No outcome depends on the order in which rows are met."""
-from hunt.grammar import lookups
+from hunt.grammar import dependent, lookups
 from hunt.grammar.columns import COLUMNS, KIND_OF, NAMES, SORTABLE, Scope, values
 from hunt.grammar.queries import Queries
 from hunt.grammar.tables import Table
@@ -37,7 +37,7 @@ def change(q: Queries, table: Table) -> str:
     few = dice.one(f"x.id = ‹{dice.number()}›", f"x.k = ‹{dice.number()}›", f"x.id < ‹{dice.number()}›",
                    lambda: f"x.id%5 = ‹{dice.randrange(5)}› and {q.condition(own, 1)}",
                    lambda: f"(x.id = ‹{dice.number()}› or {q.sublink(lookups.keys_of(q, table)[:1], 1)})",
-                   lambda: lookups.condition(q, table))
+                   lambda: lookups.condition(q, table), lambda: f"x.id < ‹40› and {dependent.test(q, own)}")
     source = f"(select distinct on (id) * from {partner.name} order by {SORTABLE} limit 150) y"
     returning = opt(dice.maybe(.5, lambda: f" returning x.id, x.t::text, {q.value(own, 'int', 1)}::int8 c2"))
 

@@ -2,7 +2,8 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import calls, changes, expressions, extremes, guards, idioms, lookups, pages, matrix, shapes, uneven
+from hunt.grammar import (calls, changes, dependent, expressions, extremes, guards, idioms, lookups, matrix, pages,
+                          shapes, uneven)
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -15,11 +16,11 @@ READS: dict[str, Callable[[Queries], str]] = {
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
     "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven, "calls": calls.calls,
-    "pages": pages.pages,
+    "pages": pages.pages, "dependent": dependent.dependent,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10}
+            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10, "dependent": 12}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -115,7 +116,7 @@ class Round:
         for word, methods in RARE_METHODS.items():
             if word in written and len(written) < SHORT_CHARACTERS:
                 yield Step(Action.TRIAL, text, family, turned_off(methods), probe=probe)
-        if family == "surprises" or "exists (" in written and len(written) < SHORT_CHARACTERS:
+        if family in ("surprises", "dependent") or "exists (" in written and len(written) < SHORT_CHARACTERS:
             yield Step(Action.TRIAL, text, family, UNDERESTIMATED, probe=probe)
         if family == "pages":
             settings = (*SWITCHING, *dice.choice(SWITCHING_MORE))
