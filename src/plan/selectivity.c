@@ -136,6 +136,18 @@ static double boxes_selectivity(const Planner *p, const Expr *e, double rows)
     return fmin(SELECTIVITY_MATCH, a > 0 && b > 0 ? 1 / fmin(a, b) : found / fmax(1, fmax(rows, a + b)));
 }
 
+/* Estimates ~<~ and its like as if the column's collation ordered by bytes too. */
+static double bytes_selectivity(const Planner *p, const Expr *e, const OperRow *op, double rows)
+{
+    const bool turned = expr_is_row_free(e->args[0]);
+    const Expr *subject = cost_subject(p, e->args[turned]);
+    if (subject == NULL || !expr_is_row_free(e->args[!turned])) {
+        return SELECTIVITY_INEQUALITY;
+    }
+    const Facts f = facts_of(p, subject, rows, true);
+    return facts_inequality(p, &f, subject, e->args[!turned], (op->name[1] == '>') != turned, op->name[2] == '=');
+}
+
 /* NOT of a condition on a column leaves out NULLs as the condition does. */
 static double call_selectivity(const Planner *p, const Expr *e, double rows)
 {
@@ -160,7 +172,7 @@ static double call_selectivity(const Planner *p, const Expr *e, double rows)
         return differs ? 1 - s : s;
     }
     if (strncmp(op->restrict_fn, "scalar", 6) == 0) {
-        return SELECTIVITY_INEQUALITY;
+        return op->name[0] == '~' ? bytes_selectivity(p, e, op, rows) : SELECTIVITY_INEQUALITY;
     }
     const bool negated = op->name[0] == '!';
     if (matches_everything(op, e)) {
@@ -252,7 +264,7 @@ static bool has_formula(const Planner *p, const Expr *e)
             return true;
         }
     }
-    return false;
+    return op != NULL && op->name[0] == '~' && strncmp(op->restrict_fn, "scalar", 6) == 0;
 }
 
 /* Returns the operator of `e` if it is one of those that compare two values by their order. */
@@ -362,13 +374,18 @@ typedef struct Range {
 /* 0: no side of a range; 1 the upper one, 2 the lower one. */
 static int range_side(const Expr *e, const Expr **out_subject)
 {
+    if (e->kind == EXPR_ROW_COMPARE) {
+        const bool is_turned = expr_is_row_free(e->args[0]);
+        *out_subject = e->args[is_turned ? e->nargs / 2 : 0];
+        return (e->op == EXPR_ROW_LT || e->op == EXPR_ROW_LE) != is_turned ? 1 : 2;
+    }
     const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
     if (op == NULL || strncmp(op->restrict_fn, "scalar", 6) != 0) {
         return 0;
     }
     const bool turned = expr_is_row_free(e->args[0]);
     *out_subject = e->args[turned];
-    return (op->name[0] == '<') != turned ? 1 : 2;
+    return (strchr(op->name, '<') != NULL) != turned ? 1 : 2;
 }
 
 static bool is_aggregate(const Planner *p, const Expr *e)

@@ -117,6 +117,7 @@ def boxes_are_estimated():
               "g && st_makeenvelope(0, 0, 0.3, 1)", "st_intersects(st_makeenvelope(2, 2, 60, 60), g)",
               "g && st_makeenvelope(100, 100, 101, 101)", "st_dwithin(g, 'point(25 25)', 10)",
               "st_dwithin(globe, 'point(0.5 0.5)', 30000)")
+    assert plan_of("select 1 from place where st_dwithin(g::geography, 'point(25 25)', 100)")["Plan Rows"] < 100
 
 
 def optional_filters_that_are_off_keep_all_rows():

@@ -106,6 +106,56 @@ def other_conditions_bound_indexes() -> None:
     reads(2, "select t.id from u join t on upper(t.c) = 'C' || u.id where u.id = 77")
 
 
+def bytes_and_computed_patterns_bound_indexes() -> None:
+    c.query("""create table words (v varchar(9) collate "und-x-icu", padded char(9));
+               insert into words select c, c from t where id <= 5000; insert into words values ('c12%', null), ('C123', '');
+               create index on words (v varchar_pattern_ops); create index on words (padded bpchar_pattern_ops);
+               create function same(text) returns text immutable language plpgsql as 'begin return $1; end';
+               analyze words""")
+    reads(11, "select v from words where v ~>=~ 'c123' and v ~<~ 'c124'")
+    reads(11, "select v from words where 'c123' ~<~ v and 'c124' ~>=~ v")
+    reads(11, "select v from words where padded ~>~ 'c123  ' and padded ~<=~ 'c124'")
+    reads(11, "select v from words where v like same('c123%')")
+    reads(120, "select v from words where v like same('c12') || '_4'")
+    reads(120, r"select v from words where v like same('c12\%')")
+    reads(5002, "select v from words where v like same('%123')", "Seq Scan")
+    assert rows_of("select v from words where v like same(null)") == []
+
+
+def alternatives_of_a_regular_expression_use_trigrams() -> None:
+    c.query("""create extension pg_trgm; create table hashes as select md5(c) as v from t where id <= 3000;
+               create index on hashes using gin (v gin_trgm_ops); analyze hashes""")
+    for pattern in "abc|def", "^(000|111).|fff$", "(?:abc|d(123|456)+)(ab)?.", "a(?!bcd)(bcd|bce)|(123|x)456":
+        reads(120, f"select v from hashes where v ~ '{pattern}'", "Bitmap Heap Scan")
+    for pattern in "abc|e", "abc|", "(abc|def)*12", "[|(]abc|\\(?1", "(?<!abc|def)12":
+        reads(3000, f"select v from hashes where v ~ '{pattern}'", "Seq Scan")
+
+
+def a_common_key_under_a_limit_is_not_collected() -> None:
+    c.query("""create table docs as select id, jsonb_build_object('odd', id % 2, 'id', id) as body,
+                   to_tsvector('simple', 'word' || id % 500) as words, int4range(id, id + 9) as span from t where id <= 11000;
+               create unique index on docs (id); create index on docs using gin (body);
+               create index on docs using gin (words); create index on docs using gist (span); analyze docs""")
+    reads(40, """select id from docs where body @> '{"odd": 1}' order by id limit 5""")
+    reads(40, "select id from docs where words @@ 'word:*' order by id desc limit 5")
+    reads(1, """select id from docs where body @> '{"id": 1}' order by id desc limit 5""", "Bitmap Heap Scan")
+    reads(1100, "select true from docs where span && '[5,)' limit 1", "Seq Scan")
+
+
+def a_cursor_is_priced_by_the_keys_that_it_bounds() -> None:
+    c.query("""create table skewed as select id, greatest(id - 5000, 0) as tenant from t where id <= 6000;
+               create unique index on skewed (id); create index on skewed (tenant); analyze skewed""")
+    reads(20, """select id from skewed where tenant < 0 or (tenant = 0 and id < 5)
+                 order by tenant desc, id desc limit 9""", "BitmapOr")
+
+
+def small_partitions_are_merged_in_order() -> None:
+    c.query("create table spread (id int primary key, b int) partition by hash (id);" + "".join(
+        f"create table spread{i} partition of spread for values with (modulus 16, remainder {i});" for i in range(16)) +
+        "insert into spread select id, b from t where id <= 8000; analyze spread")
+    reads(4000, "select * from spread where b % 5 = 0 or b < 2000 order by id desc limit 100", "Merge Append")
+
+
 def a_limit_ends_joins_unions_and_groups() -> None:
     reads(3000, "select count(*) from (select t.id from t join u on u.id = t.b limit 500) s", "Merge Join")
     reads(10, "select t.id, name from t join u on u.id = t.b order by t.id desc limit 3", "Nested Loop")
@@ -345,7 +395,9 @@ with server.Server(sys.argv[1]) as s:
             an_offset_counts_in_the_cost_of_its_limit, a_value_passes_between_integers_of_any_width,
             a_join_does_not_repeat_costly_calls, a_cursor_is_planned_for_its_first_rows,
             a_cursor_that_is_read_to_its_end_changes_to_a_hash_join_in_order,
-            a_list_is_estimated_by_the_common_values_in_it,
+            a_list_is_estimated_by_the_common_values_in_it, bytes_and_computed_patterns_bound_indexes,
+            alternatives_of_a_regular_expression_use_trigrams, a_common_key_under_a_limit_is_not_collected,
+            a_cursor_is_priced_by_the_keys_that_it_bounds, small_partitions_are_merged_in_order,
             conditions_follow_the_cost_of_functions, a_page_reads_other_columns_only_for_its_own_rows,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,

@@ -76,7 +76,8 @@ static double of_values(const Planner *p, const ContentTest *test, const Expr *c
         return condition->op == 0 && strcmp(test->operator, "=") == 0 ? estimate_array_member(test) : -1;
     }
     if (box_condition_meets(condition)) {
-        return of_boxes(p, test, condition);
+        const bool is_cast = condition->args[0]->type.oid != type && condition->args[1]->type.oid != type;
+        return is_cast ? -1 : of_boxes(p, test, condition); /* A geography's distances are not a geometry's. */
     }
     if (range_kind(type) != NULL) {
         return of_ranges(p, test);

@@ -253,6 +253,15 @@ static PlanOrder order_of_member(const PlanOrder *order)
     return whole;
 }
 
+/* A merge takes about as many rows from each member. Priced for the whole limit, small members would all be sorted. */
+static PlanOrder with_share_of_limit(const Scanning *s, PlanOrder order)
+{
+    if (order.n > 0 && order.limit > 0 && order.keys[0]->kind == EXPR_COLUMN) {
+        order.limit = ceil(order.limit / MAX(s->n_chosen, 1));
+    }
+    return order;
+}
+
 /* ---- the node ---- */
 
 static Status build_scans(Scanning *s, const PlanOrder *order)
@@ -260,6 +269,7 @@ static Status build_scans(Scanning *s, const PlanOrder *order)
     Planner *p = s->p;
     uint32_t *scan_of = ARENA_ARRAY(p->b.arena, uint32_t, s->h->n_members);
     const PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
+    const PlanOrder share = with_share_of_limit(s, own);
     s->plan.scans = ARENA_ARRAY(p->b.arena, MemberScan, s->n_chosen);
     if (scan_of == NULL || s->plan.scans == NULL) {
         return plan_nomem(p);
@@ -268,7 +278,7 @@ static Status build_scans(Scanning *s, const PlanOrder *order)
     for (uint32_t i = 0; i < s->n_chosen; i++) {
         Rel member;
         TRY(enter_member(s, i, &member));
-        TRY(build_scan(p, &member, &s->conds, order != NULL ? &own : NULL, &s->plan.scans[i].node));
+        TRY(build_scan(p, &member, &s->conds, order != NULL ? &share : NULL, &s->plan.scans[i].node));
         scan_of[s->chosen[i]] = s->plan.n_scans++;
     }
     produce_by(p, s->r->l);
@@ -360,7 +370,7 @@ Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const Pl
     const double part = part_read(&s);
     *out = (PhysicalCost){0};
     for (uint32_t i = 0; i < n; i++) {
-        PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
+        PlanOrder own = order != NULL ? with_share_of_limit(&s, order_of_member(order)) : (PlanOrder){0};
         PhysicalCost cost;
         Rel member;
         bool by_index;

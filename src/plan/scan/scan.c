@@ -35,7 +35,7 @@ static double price(const Scan *s, const Match *m)
     PhysicalCost cost = m->cost;
     cost.rows = s->rows_out;
     cost.width = s->width;
-    if (s->common != NULL) {
+    if (s->common != NULL && s->first_rows >= 0) {
         return cost_in_order(s->p, &(PlanOrder){.limit = CAUTION * s->first_rows}, 0, &cost);
     }
     if (s->order == NULL) {
@@ -151,13 +151,28 @@ static Status choose_by_guesses(Scan *s, const Exprs *written, Match *out)
     return choose_access(s, written, out);
 }
 
-/* A sample takes about as long as reading a few thousand rows. It is of no use to a scan on its own that an index bounds anyway. */
+/*
+ * A sample takes about as long as reading a few thousand rows. It is of no use to a scan on its own that an index bounds
+ * anyway. But a search of an inverted index may find most rows, which matters if a limit or a B+tree offers another way.
+ */
 static bool is_worth_sampling(const Scan *s, const Match *m)
 {
-    const bool is_window = m->source != NULL && box_condition_meets(m->source->condition); /* it may hold all rows */
-    const bool is_bounded = (m->source != NULL && !is_window) || m->n_used > 0 || m->skips;
+    const bool has_other_way = scan_is_limited(s) || s->n_bounded > 0;
+    const bool may_be_wide = m->source != NULL && (has_other_way || box_condition_meets(m->source->condition));
+    const bool is_bounded = (m->source != NULL && !may_be_wide) || m->n_used > 0 || m->skips;
     return m->cost.total > plan_threshold(s->p, WORTH_SAMPLE) && s->rare == NULL && s->common == NULL &&
            (s->p->in_join || !is_bounded);
+}
+
+/* A set of TIDs is complete before its first row. If many rows match, reading the pages finds the first ones sooner. */
+static Status reconsider_bitmap(Scan *s, const Exprs *written, Match *io)
+{
+    if (io->source == NULL || s->first_rows < 0 || s->common != NULL || s->rows_out * COMMON_ROWS_FOR_A_MATCH < s->rows) {
+        return ST_OK;
+    }
+    s->common = io->source->condition;
+    s->common_factor = 1;
+    return choose_access(s, written, io);
 }
 
 static Status choose(Scan *s, const Exprs *written, Match *out)
@@ -180,6 +195,7 @@ static Status choose(Scan *s, const Exprs *written, Match *out)
         estimate_rows(s);
         TRY(choose_access(s, written, out));
     }
+    TRY(reconsider_bitmap(s, written, out));
     if (out->one_row) { /* whatever the values are */
         s->p->plan->guards = guards;
     }

@@ -16,6 +16,8 @@
 
 enum { KEYS_MAX = 32 }; /* of an index */
 
+enum { COMMON_ROWS_FOR_A_MATCH = 50 }; /* A condition is common if one row in so many satisfies it, or more. */
+
 /* The conditions that restrict a scan to a range of ctids, as in PostgreSQL's TID range scan. */
 typedef struct CtidRange {
     Exprs bounds; /* the lower ones first; none: there is no range */
@@ -40,7 +42,7 @@ typedef struct Scan {
     const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
     double rare_rows;
     double first_rows;    /* only so many rows are wanted, in any order; < 0: that is not so */
-    const Expr *common;   /* with first_rows: one of the conditions, which many rows satisfy */
+    const Expr *common;   /* under a limit: a condition that many rows satisfy */
     double common_factor; /* the share of those rows, divided by the estimated selectivity */
     bool wants_params;
     bool may_be_ordered; /* a B+tree could deliver the leading keys of `order` */
@@ -198,6 +200,12 @@ void scan_index_taken(Planner *p, const CatIndex *x);
  * ExprRewriteFn.
  */
 Status scan_put_extern_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out);
+
+/* Returns whether only the first rows of the scan are wanted, in some order or in any. */
+static inline bool scan_is_limited(const Scan *s)
+{
+    return s->first_rows >= 0 || (s->order != NULL && s->order->limit >= 0);
+}
 
 /* Returns whether the planner may read pages of the scan's table or of its indexes. Call it before any such read. */
 static inline bool scan_may_probe(const Scan *s)

@@ -7,6 +7,7 @@
 #include "plan/facts.h"
 #include "plan/scan/scan.h"
 #include "types/place.h"
+#include "types/text/collator.h"
 
 /* ---- types ---- */
 
@@ -126,6 +127,77 @@ static Status prefix_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_
     return *out_found ? expr_const(&p->b, &value->type, &text, -1, &out->value) : ST_OK;
 }
 
+/* Recognizes ~<~, ~<=~, ~>=~ and ~>~, which compare bytes under any collation. */
+static bool bytes_bound(const Expr *cond, ColumnId id, ExprBound *out)
+{
+    const OperRow *op = cond->nargs == 2 ? oper_by_oid(cond->u.call->oper) : NULL;
+    if (op == NULL || op->name[0] != '~' || strncmp(op->restrict_fn, "scalar", 6) != 0 ||
+        (op->left != OID_TEXT && op->left != OID_BPCHAR)) {
+        return false;
+    }
+    const bool is_turned = is_value(cond->args[0]);
+    const bool is_upper = (op->name[1] == '<') != is_turned, is_inclusive = op->name[2] == '=';
+    const ExprBoundKind upper = is_inclusive ? EXPR_BOUND_LE : EXPR_BOUND_LT;
+    const ExprBoundKind lower = is_inclusive ? EXPR_BOUND_GE : EXPR_BOUND_GT;
+    const Expr *column = expr_without_collate(cond->args[is_turned]), *value = cond->args[!is_turned];
+    *out = (ExprBound){.column = column, .kind = is_upper ? upper : lower, .value = value, .exact = true};
+    return is_column(column, id) && is_value(value);
+}
+
+static ExprVisit find_leading_wildcard(void *found, const Expr *e)
+{
+    const Str text = expr_is_const(e) && e->u.value != NULL && is_text(e->type.oid) ? strview_str(&e->u.value->str) : (Str){0};
+    if (text.len == 0) {
+        return EXPR_DESCEND;
+    }
+    *(bool *)found = text.p[0] == '%' || text.p[0] == '_';
+    return EXPR_STOP;
+}
+
+/* Builds the expression for what a pattern has before its first wildcard or escape. */
+static Status pattern_prefix(const ExprBuilder *b, const Expr *pattern, const Expr **out)
+{
+    enum { PROC_SPLIT_PART = 2088 };
+    const ValueType text = value_type_of(OID_TEXT), integer = value_type_of(OID_INT4);
+    const Expr *args[3];
+    TRY(expr_collate(b, pattern, COLLATION_C, -1, &args[0]));
+    TRY(expr_const(b, &integer, &(int32_t){1}, -1, &args[2]));
+    for (const char *special = "%_\\"; *special != '\0'; special++) {
+        const StrView separator = strview_make(special, 1);
+        TRY(expr_const(b, &text, &separator, -1, &args[1]));
+        TRY(expr_function(b, fn_by_oid(PROC_SPLIT_PART), EXPR_FORM_FUNCTION, args, 3, OID_TEXT, COLLATION_C, -1, out));
+        args[0] = *out;
+    }
+    return ST_OK;
+}
+
+/*
+ * Recognizes column LIKE f('abc%'), where f is an immutable routine, which planning does not run. The scan computes
+ * the prefix. If the first text among the arguments begins with a wildcard, there will hardly be one.
+ */
+static Status computed_like_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
+{
+    enum { TEXTLIKE = 850 };
+    bool has_no_prefix = false;
+    const FnRow *fn = cond->u.call->call.fn;
+    *out_found = false;
+    if (fn == NULL || fn->oid != TEXTLIKE || expr_is_const(cond->args[1]) || !is_column(cond->args[0], id) ||
+        (cond->args[1]->facts & ~(unsigned)EXPR_HAS_LEAK) != 0 || !collator_is_deterministic(cond->args[0]->type.collator)) {
+        return ST_OK;
+    }
+    TRY(expr_walk(cond->args[1], find_leading_wildcard, &has_no_prefix, p->cx->err));
+    *out = (ExprBound){.column = cond->args[0], .kind = EXPR_BOUND_PREFIX};
+    *out_found = !has_no_prefix;
+    return *out_found ? pattern_prefix(&p->b, cond->args[1], &out->value) : ST_OK;
+}
+
+/* Recognizes the bounds that only text has. */
+static Status text_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
+{
+    TRY(prefix_bound(p, cond, id, out_found, out));
+    return *out_found ? ST_OK : computed_like_bound(p, cond, id, out_found, out);
+}
+
 /* `e` with a column in the place of key k, and that column's id; NO_COLUMN: the scan does not read it. */
 static Status over_key(const Scan *s, const Match *m, uint32_t k, const Expr **io, ColumnId *out_id)
 {
@@ -146,8 +218,9 @@ Status scan_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, b
     TRY(expr_index_bound(&s->p->b, cond, id, NULL, NULL, out_found, out));
     if (!*out_found && type->oid == OID_BOOL) {
         TRY(truth_bound(s->p, cond, id, out_found, out));
-    } else if (!*out_found && cond->kind == EXPR_CALL && is_text(type->oid)) {
-        TRY(prefix_bound(s->p, cond, id, out_found, out));
+    } else if (!*out_found && cond->kind == EXPR_CALL) {
+        *out_found = bytes_bound(cond, id, out);
+        TRY(!*out_found && is_text(type->oid) ? text_bound(s->p, cond, id, out_found, out) : ST_OK);
     }
     *out_found = *out_found && as_key(type, out);
     return ST_OK;

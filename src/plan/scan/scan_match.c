@@ -407,6 +407,45 @@ static double part_for_outer_key(const Planner *p, const Expr *cond)
     return 1;
 }
 
+/*
+ * Returns the selectivity of the bound that an OR such as a < x OR (a = x AND b < y) gives an index without b. The scan
+ * then reads all rows with a = x, which may be many more than satisfy the OR.
+ */
+static double part_of_keyset(const Scan *s, const Match *m, const Expr *either)
+{
+    const uint32_t k = m->n_equal;
+    Exprs more = {0};
+    ExprBound b;
+    bool found = false;
+    if (either->kind != EXPR_OR || k == m->index->n_keys || m->keys[k] != NULL) {
+        return 0;
+    }
+    const Status st = scan_row_bound(s, m, k, either, &found, &b, &more);
+    if (st != ST_OK) {
+        *s->p->failed = st;
+    }
+    if (st != ST_OK || !found || more.n > 0) {
+        return 0;
+    }
+    const Facts f = facts_of(s->p, b.column, s->rows, true);
+    return facts_inequality(s->p, &f, b.column, b.value, b.kind == EXPR_BOUND_GE, true);
+}
+
+static double part_of_bounds(const Scan *s, const Match *m, const Exprs *used)
+{
+    Exprs others = {(const Expr *[KEYS_MAX + 3]){0}, 0, KEYS_MAX + 3};
+    double part = 1;
+    for (uint32_t i = 0; i < used->n; i++) {
+        const double loose = i < m->n_used ? part_of_keyset(s, m, used->v[i]) : 0;
+        if (loose > 0) {
+            part *= loose;
+        } else {
+            others.v[others.n++] = used->v[i];
+        }
+    }
+    return cost_scaled(s->p, part * cost_conditions(s->p, &others, s->rows));
+}
+
 /* Estimates the selectivity of the bounds and the cost of the index scan: sets m->part, m->tree_cost and m->cost. */
 static void cost_index(const Scan *s, Match *m)
 {
@@ -420,7 +459,7 @@ static void cost_index(const Scan *s, Match *m)
         used[n++] = m->predicate;
     }
     Exprs bound = {used, n, n};
-    m->part = m->one_row ? 1 / s->rows : n > 0 ? cost_scaled(s->p, cost_conditions(s->p, &bound, s->rows)) : 1;
+    m->part = m->one_row ? 1 / s->rows : n > 0 ? part_of_bounds(s, m, &bound) : 1;
     for (uint32_t i = 0; i < m->n_used && !m->one_row && s->p->outer != NULL && s->p->outer->subplan; i++) {
         m->part = fmin(m->part, part_for_outer_key(s->p, used[i]));
     }

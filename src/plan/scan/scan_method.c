@@ -12,7 +12,7 @@
 #include "base/testing/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
-#include "plan/sample.h"
+#include "plan/estimate/estimate.h"
 #include "plan/scan/scan.h"
 
 typedef struct Found {
@@ -252,12 +252,11 @@ static Status count_rows(Probe *probe, const KeyTest *test, uint32_t *io_count)
 
 /*
  * Records `cond`, which has many entries, as common if a good part of all rows satisfy it. Its first rows are then
- * found soonest by a sequential scan. A sample tells that; without one, the entries are counted up to that part.
+ * found soonest by a scan that tests row after row. A sample tells that; without one, the entries are counted up to that part.
  */
 static Status find_common(Scan *s, Probe *probe, const KeyTest *test, const Expr *cond)
 {
-    enum { ROWS_FOR_A_MATCH_MAX = 50 };
-    const uint32_t enough = (uint32_t)fmin(fmax(PROBE_ENTRIES_MAX, s->rows / ROWS_FOR_A_MATCH_MAX), INT32_MAX);
+    const uint32_t enough = (uint32_t)fmin(fmax(PROBE_ENTRIES_MAX, s->rows / COMMON_ROWS_FOR_A_MATCH), INT32_MAX);
     uint32_t count = enough;
     const bool are_put_off = s->p->samples->are_put_off;
     s->p->samples->are_put_off = false;
@@ -265,7 +264,7 @@ static Status find_common(Scan *s, Probe *probe, const KeyTest *test, const Expr
     s->p->samples->are_put_off = are_put_off;
     probe->steps_left = PROBE_STEPS_MAX;
     TRY(sampled == NULL ? count_rows(probe, test, &count) : ST_OK);
-    if (sampled != NULL ? sampled->holds * ROWS_FOR_A_MATCH_MAX >= 1 : count == enough && probe->steps_left > 0) {
+    if (sampled != NULL ? sampled->holds * COMMON_ROWS_FOR_A_MATCH >= 1 : count == enough && probe->steps_left > 0) {
         const double estimate = s->rows * cost_selectivity(s->p, cond, s->rows);
         s->common = cond;
         s->common_factor = fmax(1, enough / fmax(1, estimate));
@@ -318,19 +317,21 @@ static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Foun
         s->rare_rows = count;
         s->rows_out = fmax(1, fmin(s->rows_out, count));
     }
-    return s->first_rows >= 0 && s->rare == NULL && s->common == NULL ? find_common(s, &probe, test, cond) : ST_OK;
+    if (s->rare != NULL || s->common != NULL) {
+        return ST_OK;
+    }
+    return estimate_contents(s->p, cond) * s->rows >= count ? ST_OK : find_common(s, &probe, test, cond);
 }
 
 /*
- * No statistics tell a rare word from a frequent one. Under ORDER BY with LIMIT the guess would have the table read in
+ * Statistics list only the frequent words, and only of some types. Under ORDER BY with LIMIT a guess would have the table read in
  * order until enough rows match, which for a rare word is all of it. Under LIMIT alone it would have all entries of a
  * frequent word collected for a few rows. So the entries are counted, up to a small number.
  */
 Status scan_count_keys(Scan *s)
 {
     const PlanStatistics *known = s->p->statistics;
-    const bool is_limited = s->first_rows >= 0 || (s->order != NULL && s->order->limit >= 0);
-    if (!is_limited || s->rows < plan_threshold(s->p, PROBE_TABLE_ROWS_MIN) || known == NULL || known->facts == NULL) {
+    if (!scan_is_limited(s) || s->rows < plan_threshold(s->p, PROBE_TABLE_ROWS_MIN) || known == NULL || known->facts == NULL) {
         return ST_OK;
     }
     for (uint32_t number = 0; number < s->relation->n_indexes; number++) {

@@ -43,11 +43,41 @@ static bool is_turkic(const ValueType *type)
     return type->collator != NULL && type->collator->turkic;
 }
 
+static Status add_trigrams(IndexSearch *s, const Trigrams *set, KeyTest *test)
+{
+    char room[sizeof(uint32_t)];
+    for (uint32_t i = 0; i < set->n; i++) {
+        key_add(test, key_equal(s, key_of(set->v[i], room)));
+        TRY(ctx_work(s->fx->cx, WORK_CACHE_MISS));
+    }
+    return ST_OK;
+}
+
+/* A text must have the trigrams of one alternative, and pass the tests of that alternative's groups. */
+static Status test_of_regex(IndexSearch *s, Str pattern, unsigned depth, KeyTest **out_test)
+{
+    enum { DEPTH_MAX = 8 };
+    KeyTest *any = key_test(s, KEY_OR);
+    for (bool is_last = false; !is_last;) {
+        Str alternative = trigram_regex_alternative(&pattern, &is_last), content;
+        KeyTest *all = key_test(s, KEY_AND), *part = NULL;
+        Trigrams set = {NULL, 0};
+        TRY(trigram_set_of_regex(s->fx, alternative, &set));
+        TRY(add_trigrams(s, &set, all));
+        while (depth < DEPTH_MAX && trigram_regex_group(&alternative, &content)) {
+            TRY(test_of_regex(s, content, depth + 1, &part));
+            key_add(all, part);
+        }
+        key_add(any, all);
+    }
+    *out_test = any;
+    return ST_OK;
+}
+
 static Status search(IndexSearch *s, KeyTest **out_test)
 {
     const Str query = strview_str(s->query);
     Trigrams set = {NULL, 0};
-    char room[sizeof(uint32_t)];
     if (s->strategy == BY_EQUALITY &&
         !(collator_is_deterministic(s->column->collator) && collator_is_deterministic(s->query_type->collator))) {
         *out_test = key_test(s, KEY_ALL); /* Equal texts may then have different trigrams. */
@@ -58,14 +88,13 @@ static Status search(IndexSearch *s, KeyTest **out_test)
         *out_test = key_test(s, KEY_ALL); /* It may match "ı", which has other trigrams. */
         return ST_OK;
     }
-    TRY(s->strategy == BY_LIKE    ? trigram_set_of_like(s->fx, query, &set)
-        : s->strategy == BY_REGEX ? trigram_set_of_regex(s->fx, query, &set)
-                                  : trigram_set(s->fx, query, &set));
-    KeyTest *test = s->strategy < BY_LIKE ? test_of_similarity(s, set.n) : key_test(s, KEY_AND);
-    for (uint32_t i = 0; test != NULL && i < set.n; i++) {
-        key_add(test, key_equal(s, key_of(set.v[i], room)));
-        TRY(ctx_work(s->fx->cx, WORK_CACHE_MISS));
+    if (s->strategy == BY_REGEX) {
+        *out_test = key_test(s, KEY_ALL);
+        return trigram_regex_is_plain(query) ? test_of_regex(s, query, 0, out_test) : ST_OK;
     }
+    TRY(s->strategy == BY_LIKE ? trigram_set_of_like(s->fx, query, &set) : trigram_set(s->fx, query, &set));
+    KeyTest *test = s->strategy < BY_LIKE ? test_of_similarity(s, set.n) : key_test(s, KEY_AND);
+    TRY(test != NULL ? add_trigrams(s, &set, test) : ST_OK);
     *out_test = test != NULL ? test : key_test(s, KEY_ALL);
     return ST_OK;
 }

@@ -199,29 +199,67 @@ static uint32_t take_atom(Str *io, unsigned *io_depth)
     }
 }
 
-Status trigram_set_of_regex(FnCtx *fx, Str pattern, Trigrams *out)
+/* Options and comments change what the rest means, and a collating element can hide a bracket. */
+bool trigram_regex_is_plain(Str pattern)
 {
-    Collector k;
-    unsigned depth = 0;
-    TRY(collector_open(fx, pattern, &k));
-    *out = k.found;
-    /* Options and comments change what the rest means, and a collating element can hide a bracket. */
     for (const char *p = pattern.p; p + 2 < pattern.p + pattern.len; p++) {
         const bool is_group = p[0] == '(' && p[1] == '?' && strchr(":=!<", p[2]) == NULL;
         const bool hides_bracket = p[0] == '[' && (p[1] == '.' || p[1] == '=') && p[2] == ']' &&
                                    p + 4 < pattern.p + pattern.len && p[3] == p[1] && p[4] == ']';
         if ((is_group && !(p[2] == 'i' && p + 3 < pattern.p + pattern.len && p[3] == ')')) ||
             memcmp(p, "***", 3) == 0 || hides_bracket) {
-            return ST_OK;
+            return false;
         }
     }
-    collect(&k, UNKNOWN);
-    while (pattern.len > 0) {
-        if (pattern.p[0] == '|' && depth == 0) {
-            return ST_OK;
+    return true;
+}
+
+Str trigram_regex_alternative(Str *io_pattern, bool *out_is_last)
+{
+    Str rest = *io_pattern;
+    for (unsigned depth = 0; rest.len > 0 && (rest.p[0] != '|' || depth > 0);) {
+        (void)take_atom(&rest, &depth);
+    }
+    const Str first = {io_pattern->p, io_pattern->len - rest.len};
+    *out_is_last = rest.len == 0;
+    *io_pattern = *out_is_last ? rest : (Str){rest.p + 1, rest.len - 1};
+    return first;
+}
+
+bool trigram_regex_group(Str *io_alternative, Str *out_content)
+{
+    Str *rest = io_alternative;
+    while (rest->len > 0) {
+        unsigned depth = 0;
+        (void)take_atom(rest, &depth);
+        const bool is_group = depth > 0;
+        const char *begin = rest->p;
+        while (depth > 0 && rest->len > 0) {
+            (void)take_atom(rest, &depth);
         }
-        const uint32_t c = take_atom(&pattern, &depth);
-        collect_literal(&k, depth > 0 || starts_with_any(pattern, "*?{") ? UNKNOWN : c);
+        if (!is_group || depth > 0 || starts_with_any(*rest, "*?{")) {
+            continue;
+        }
+        const Str content = {begin, (size_t)(rest->p - begin) - 1};
+        const size_t marks = content.len >= 2 && memcmp(content.p, "?:", 2) == 0 ? 2 : 0;
+        if (marks > 0 || !starts_with_any(content, "?")) { /* The others look ahead or behind. */
+            *out_content = (Str){content.p + marks, content.len - marks};
+            return true;
+        }
+    }
+    return false;
+}
+
+Status trigram_set_of_regex(FnCtx *fx, Str alternative, Trigrams *out)
+{
+    Collector k;
+    unsigned depth = 0;
+    TRY(collector_open(fx, alternative, &k));
+    collect(&k, UNKNOWN);
+    while (alternative.len > 0) {
+        ASSERT(alternative.p[0] != '|' || depth > 0);
+        const uint32_t c = take_atom(&alternative, &depth);
+        collect_literal(&k, depth > 0 || starts_with_any(alternative, "*?{") ? UNKNOWN : c);
         TRY(ctx_work(fx->cx, 4));
     }
     return make_set(fx->cx, k.found, out);

@@ -24,9 +24,15 @@ STATUS trigram_sequence(FnCtx *fx, Str text, Trigrams *out);
 STATUS trigram_set(FnCtx *fx, Str text, Trigrams *out);
 /* Extracts a sorted set of trigrams that every text matching the LIKE or ILIKE pattern must contain. */
 STATUS trigram_set_of_like(FnCtx *fx, Str pattern, Trigrams *out);
-/* Extracts a sorted set of trigrams that every text matching the regular expression must contain. It uses only literal
- * text outside of groups, so the set may be empty. */
-STATUS trigram_set_of_regex(FnCtx *fx, Str pattern, Trigrams *out);
+/* Returns whether a regular expression is free of the syntax that the next three functions cannot follow. */
+bool trigram_regex_is_plain(Str pattern);
+/* Takes the first alternative off a regular expression, with the `|` behind it. *out_is_last says that there is none. */
+Str trigram_regex_alternative(Str *io_pattern, bool *out_is_last);
+/* Takes off an alternative up to the end of its next group that must match, and stores the group's content. */
+bool trigram_regex_group(Str *io_alternative, Str *out_content);
+/* Extracts a sorted set of trigrams that every text matching one alternative must contain. It uses only literal text
+ * outside of groups, so the set may be empty. */
+STATUS trigram_set_of_regex(FnCtx *fx, Str alternative, Trigrams *out);
 /* Appends a trigram as show_trgm prints it: its three characters, or a hexadecimal number for a hashed one. */
 void trigram_show(uint32_t trigram, StrBuf *out);
 
