@@ -346,8 +346,7 @@ static Status is_for_all(const Planner *p, const Rel *r, const Expr *e, bool *ou
     return ST_OK;
 }
 
-/* Conditions for all rows stand above what they let through. */
-static Status build_gate(Planner *p, Exprs *conds, Physical **io)
+Status build_gate(Planner *p, Exprs *conds, Physical **io)
 {
     if (conds->n == 0) {
         return ST_OK;

@@ -81,4 +81,7 @@ STATUS build_recursive(Planner *p, const Rel *r, Physical **out);
 /* build_modify.c */
 STATUS build_modify(Planner *p, const Rel *r, Physical **out);
 
+/* Puts a filter above *io that tests `conds`, which name none of its columns, once before the first row. */
+STATUS build_gate(Planner *p, Exprs *conds, Physical **io);
+
 #endif

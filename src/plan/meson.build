@@ -70,6 +70,7 @@ plan_sources = files(
   'scan/scan_bitmap.c',
   'scan/scan_bound.c',
   'scan/scan_ctids.c',
+  'scan/scan_fixed.c',
   'scan/scan_match.c',
   'scan/scan_skip.c',
   'scan/scan_method.c',

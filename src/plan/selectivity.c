@@ -363,29 +363,29 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
 
 /* ---- several conditions ---- */
 
-/* The two sides of a range of something. */
+typedef enum RangeSide { SIDE_UPPER, SIDE_LOWER, SIDE_EQUAL, SIDE_NONE } RangeSide;
+
+/* The comparisons of one thing with values. */
 typedef struct Range {
-    uint32_t subject; /* hash of what is compared */
-    double sides[2];  /* upper, lower; 0 = none yet */
-    double nulls;     /* which neither has */
-    bool is_computed; /* by an aggregate: a range of counts or sums is rarely a narrow one */
+    const Expr *subject;
+    double sides[SIDE_NONE]; /* the least selectivity of each kind; 0 = none yet */
 } Range;
 
-/* 0: no side of a range; 1 the upper one, 2 the lower one. */
-static int range_side(const Expr *e, const Expr **out_subject)
+static RangeSide range_side(const Expr *e, const Expr **out_subject)
 {
-    if (e->kind == EXPR_ROW_COMPARE) {
-        const bool is_turned = expr_is_row_free(e->args[0]);
-        *out_subject = e->args[is_turned ? e->nargs / 2 : 0];
-        return (e->op == EXPR_ROW_LT || e->op == EXPR_ROW_LE) != is_turned ? 1 : 2;
-    }
-    const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
-    if (op == NULL || strncmp(op->restrict_fn, "scalar", 6) != 0) {
-        return 0;
+    const OperRow *op = comparison_of(e);
+    if (op == NULL && e->kind != EXPR_ROW_COMPARE) {
+        return SIDE_NONE;
     }
     const bool turned = expr_is_row_free(e->args[0]);
-    *out_subject = e->args[turned];
-    return (strchr(op->name, '<') != NULL) != turned ? 1 : 2;
+    *out_subject = e->args[turned ? e->nargs / 2 : 0];
+    if (op == NULL) {
+        return (e->op == EXPR_ROW_LT || e->op == EXPR_ROW_LE) != turned ? SIDE_UPPER : SIDE_LOWER;
+    }
+    if (strncmp(op->restrict_fn, "scalar", 6) == 0) {
+        return (strchr(op->name, '<') != NULL) != turned ? SIDE_UPPER : SIDE_LOWER;
+    }
+    return strcmp(op->name, "=") == 0 && expr_is_row_free(e->args[!turned]) ? SIDE_EQUAL : SIDE_NONE;
 }
 
 static bool is_aggregate(const Planner *p, const Expr *e)
@@ -402,15 +402,23 @@ double cost_range(const double sides[2], double nulls)
     return unknown || s < -0.01 ? range_default : fmax(s, 1e-10);
 }
 
-static double range_selectivity(const Range *r)
+/* Beside an equality, the other comparisons keep all of its rows or none. */
+static double range_selectivity(const Planner *p, const Range *r, double rows)
 {
-    if (r->sides[0] == 0 || r->sides[1] == 0) {
-        return r->sides[0] + r->sides[1];
+    const double upper = r->sides[SIDE_UPPER], lower = r->sides[SIDE_LOWER];
+    if (r->sides[SIDE_EQUAL] > 0) {
+        return r->sides[SIDE_EQUAL];
     }
-    return r->is_computed ? r->sides[0] * r->sides[1] : cost_range(r->sides, r->nulls);
+    if (upper == 0 || lower == 0) {
+        return upper + lower;
+    }
+    if (is_aggregate(p, r->subject)) { /* A range of counts or sums is rarely a narrow one. */
+        return upper * lower;
+    }
+    return cost_range(r->sides, facts_of(p, r->subject, rows, true).nulls);
 }
 
-/* Conditions are taken to be independent of each other, but for the two sides of a range. */
+/* Conditions are taken to be independent of each other, but for the comparisons of one thing with values. */
 double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out, double rows)
 {
     enum { RANGES_MAX = 16 };
@@ -422,25 +430,24 @@ double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out,
             continue;
         }
         const Expr *subject = NULL;
-        int side = range_side(conds->v[i], &subject);
+        const RangeSide side = range_side(conds->v[i], &subject);
         double one = cost_selectivity(p, conds->v[i], rows);
         uint32_t k = 0;
-        while (side != 0 && k < n && ranges[k].subject != subject->hash) {
+        while (side != SIDE_NONE && k < n && ranges[k].subject->hash != subject->hash) {
             k++;
         }
-        if (side == 0 || k == RANGES_MAX) {
+        if (side == SIDE_NONE || k == RANGES_MAX) {
             s *= one;
             continue;
         }
         if (k == n) {
-            ranges[n++] = (Range){.subject = subject->hash, .nulls = facts_of(p, subject, rows, true).nulls};
-            ranges[k].is_computed = is_aggregate(p, subject);
+            ranges[n++] = (Range){.subject = subject};
         }
-        double *to = &ranges[k].sides[side - 1];
+        double *to = &ranges[k].sides[side];
         *to = *to == 0 ? fmax(one, 1e-10) : fmin(*to, fmax(one, 1e-10));
     }
     for (uint32_t k = 0; k < n; k++) {
-        s *= range_selectivity(&ranges[k]);
+        s *= range_selectivity(p, &ranges[k], rows);
     }
     return s;
 }

@@ -149,6 +149,19 @@ def a_cursor_is_priced_by_the_keys_that_it_bounds() -> None:
                  order by tenant desc, id desc limit 9""", "BitmapOr")
 
 
+def an_equality_decides_the_other_conditions_on_its_column() -> None:
+    c.query("""create table twice as select id::int8, a % 4 as k, c::varchar from t where id <= 6000; analyze twice;
+               prepare twice (int, int) as select count(*) from twice where k = $1 and (k > $2 or k = $2 and id > 5)""")
+    for test in "k = 1 and k = 2", "id = 3 and id in (4, null)", "c = 'c1' and 'c2' = c", "k = 1 and k = pg_backend_pid() * 0":
+        assert rows_read(plan_of(f"select * from twice where {test}")) == 0, test
+    generic = "set local plan_cache_mode = force_generic_plan"
+    assert rows_read(plan_of("execute twice (1, 2)", generic)) == 0
+    assert [rows_of(f"{generic}; execute twice ({k}, 1)")[0][0] for k in (2, 1, "null")] == [b"1500", b"1500", b"0"]
+    for test in "k = 1 and k = 1", "k = 1 and k >= 1 and k < 2", "k = 1 and k = pg_backend_pid() * 0 + 1":
+        top = plan_of(f"select * from twice where {test}")[0]
+        assert top["Actual Rows"] == 1500 and abs(top["Plan Rows"] - 1500) < 10, top
+
+
 def small_partitions_are_merged_in_order() -> None:
     c.query("create table spread (id int primary key, b int) partition by hash (id);" + "".join(
         f"create table spread{i} partition of spread for values with (modulus 16, remainder {i});" for i in range(16)) +
@@ -398,6 +411,7 @@ with server.Server(sys.argv[1]) as s:
             a_list_is_estimated_by_the_common_values_in_it, bytes_and_computed_patterns_bound_indexes,
             alternatives_of_a_regular_expression_use_trigrams, a_common_key_under_a_limit_is_not_collected,
             a_cursor_is_priced_by_the_keys_that_it_bounds, small_partitions_are_merged_in_order,
+            an_equality_decides_the_other_conditions_on_its_column,
             conditions_follow_the_cost_of_functions, a_page_reads_other_columns_only_for_its_own_rows,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,

@@ -9,6 +9,7 @@
 #include "catalog/method/method.h"
 #include "catalog/upgrade/earlier_keys.h"
 #include "plan/box_condition.h"
+#include "plan/build.h"
 #include "plan/joint.h"
 #include "plan/order.h"
 #include "plan/sample.h"
@@ -495,6 +496,21 @@ static void note_early_stop(const Scan *s, const Match *m, const PlanOrder *orde
     }
 }
 
+/* Tests before the first row what the conditions of a costly scan come to without one. Sets *io_never if that is false. */
+static Status gate_by_consequences(const Scan *s, bool *io_never, Physical **io)
+{
+    Planner *p = s->p;
+    Exprs gates = {0};
+    if (*io_never || (*io)->cost.total <= plan_threshold(p, WORTH_SCAN_FILTER) || s->r->l->u.scan.cursor != NULL) {
+        return ST_OK;
+    }
+    TRY(scan_find_consequences(p, s->conds, &gates));
+    for (uint32_t i = 0; i < gates.n; i++) {
+        *io_never |= expr_is_const(gates.v[i]);
+    }
+    return *io_never ? ST_OK : build_gate(p, &gates, io);
+}
+
 Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     if (r->l->u.scan.hierarchy != NULL) {
@@ -509,6 +525,7 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     note_early_stop(&s, &m, order);
     order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
     (*out)->order.is_approximate = m.nearest != NULL && m.nearest->may_be_approximate;
+    TRY(gate_by_consequences(&s, &never, out));
     return never ? build_first(p, 0, out) : ST_OK;
 }
 

@@ -7,6 +7,7 @@
  *   scan_skip.c    what tests of later keys cost, and when they skip
  *   scan_bitmap.c  sets of TIDs, with AND and OR
  *   scan_ctids.c   ranges of ctid
+ *   scan_fixed.c   what the conditions say of a column that an equality fixes
  */
 #ifndef RDB_PLAN_SCAN_H
 #define RDB_PLAN_SCAN_H
@@ -186,6 +187,11 @@ void scan_bitmap_taken(Planner *p, const TidSource *source);
  * leave.
  */
 STATUS scan_find_ctid_range(Scan *s);
+
+/* ---- scan_fixed.c ---- */
+
+/* Appends to `out` conditions without columns that follow from `conds`, which are placed. None is the constant true. */
+STATUS scan_find_consequences(Planner *p, const Exprs *conds, Exprs *out);
 
 /* ---- scan.c ---- */
 

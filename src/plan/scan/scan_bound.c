@@ -146,7 +146,8 @@ static bool bytes_bound(const Expr *cond, ColumnId id, ExprBound *out)
 
 static ExprVisit find_leading_wildcard(void *found, const Expr *e)
 {
-    const Str text = expr_is_const(e) && e->u.value != NULL && is_text(e->type.oid) ? strview_str(&e->u.value->str) : (Str){0};
+    const Str text =
+        expr_is_const(e) && e->u.value != NULL && is_text(e->type.oid) ? strview_str(&e->u.value->str) : (Str){0};
     if (text.len == 0) {
         return EXPR_DESCEND;
     }
@@ -182,7 +183,8 @@ static Status computed_like_bound(Planner *p, const Expr *cond, ColumnId id, boo
     const FnRow *fn = cond->u.call->call.fn;
     *out_found = false;
     if (fn == NULL || fn->oid != TEXTLIKE || expr_is_const(cond->args[1]) || !is_column(cond->args[0], id) ||
-        (cond->args[1]->facts & ~(unsigned)EXPR_HAS_LEAK) != 0 || !collator_is_deterministic(cond->args[0]->type.collator)) {
+        (cond->args[1]->facts & ~(unsigned)EXPR_HAS_LEAK) != 0 ||
+        !collator_is_deterministic(cond->args[0]->type.collator)) {
         return ST_OK;
     }
     TRY(expr_walk(cond->args[1], find_leading_wildcard, &has_no_prefix, p->cx->err));

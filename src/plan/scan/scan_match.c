@@ -433,7 +433,7 @@ static double part_of_keyset(const Scan *s, const Match *m, const Expr *either)
 
 static double part_of_bounds(const Scan *s, const Match *m, const Exprs *used)
 {
-    Exprs others = {(const Expr *[KEYS_MAX + 3]){0}, 0, KEYS_MAX + 3};
+    Exprs others = {(const Expr * [KEYS_MAX + 3]){0}, 0, KEYS_MAX + 3};
     double part = 1;
     for (uint32_t i = 0; i < used->n; i++) {
         const double loose = i < m->n_used ? part_of_keyset(s, m, used->v[i]) : 0;

@@ -331,7 +331,8 @@ static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Foun
 Status scan_count_keys(Scan *s)
 {
     const PlanStatistics *known = s->p->statistics;
-    if (!scan_is_limited(s) || s->rows < plan_threshold(s->p, PROBE_TABLE_ROWS_MIN) || known == NULL || known->facts == NULL) {
+    if (!scan_is_limited(s) || s->rows < plan_threshold(s->p, PROBE_TABLE_ROWS_MIN) || known == NULL ||
+        known->facts == NULL) {
         return ST_OK;
     }
     for (uint32_t number = 0; number < s->relation->n_indexes; number++) {

@@ -141,8 +141,8 @@ struct Plan {
     uint32_t references;
     LogicalStatement *logical;
     PhysicalPlan *physical; /* an outline, until a statement with parameters runs for the second time (plan_complete) */
-    Plan *bound_by;  /* of a custom plan: the plan that owns `logical`, which this one holds; NULL = it owns it */
-    uint64_t pages;  /* of its tables when it was made */
+    Plan *bound_by; /* of a custom plan: the plan that owns `logical`, which this one holds; NULL = it owns it */
+    uint64_t pages; /* of its tables when it was made */
     /* It was made under these. */
     PlanKey key;
     bool narrow_reads;  /* of PlanSettings */
@@ -150,7 +150,7 @@ struct Plan {
     bool has_variables; /* its parameters are the variables of a routine */
     bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
     bool is_replica;
-    bool has_served; /* it is an outline, and a custom plan has been made from it */
+    bool has_served;         /* it is an outline, and a custom plan has been made from it */
     bool is_rewritten;       /* it cannot run by itself: see statement/rewritten.c */
     Oid written_catalog;     /* BindRewrite.catalog */
     uint64_t type_changes;   /* Engine.type_changes */
@@ -215,12 +215,12 @@ struct Statement {
     const LogicalColumns *columns; /* NULL: returns no rows */
     bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
     bool from_sql;
-    bool is_cursor;             /* portals with names run it: its plans say where their rows stand */
+    bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
     bool may_run_once;     /* nothing suggests a second run, so its analysis makes only an outline (plan_complete) */
-    bool wants_first_rows;      /* of PlanSettings */
-    bool takes_rows;            /* BindEnv.params_are_rows */
-    Source *for_rows;           /* its copy that takes rows (param_rows.c); NULL = none has been needed */
-    uint64_t allowed_at;        /* Engine.definitions when the statement firewall last allowed it; 0 = never */
+    bool wants_first_rows; /* of PlanSettings */
+    bool takes_rows;       /* BindEnv.params_are_rows */
+    Source *for_rows;      /* its copy that takes rows (param_rows.c); NULL = none has been needed */
+    uint64_t allowed_at;   /* Engine.definitions when the statement firewall last allowed it; 0 = never */
     LIST_HEAD(, Plan) inactive; /* its plans for other roles and search paths (plan_cache/inactive_plans.c) */
     uint64_t fingerprint;       /* 0 until statement_fingerprint is asked */
     bool hides_nothing;         /* its text is known to have no password */
