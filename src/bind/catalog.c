@@ -177,7 +177,8 @@ static Status sql_function(void *arg, Ctx *cx, Oid oid, Str schema, Str name, ui
     CatRowSet set = {0};
     CatObject in = {.oid = 0};
     const HeapValue key = cat_oid(oid);
-    TRY(oid != 0 ? cat_find(cx, v, pg_proc_oid_index, &key, 1, &set) : catalog_object_named(cx, v, CAT_SCHEMA, 0, schema, &in));
+    TRY(oid != 0 ? cat_find(cx, v, pg_proc_oid_index, &key, 1, &set)
+                 : catalog_object_named(cx, v, CAT_SCHEMA, 0, schema, &in));
     if (in.oid != 0) {
         TRY(cat_find_named(cx, v, pg_proc_proname_args_nsp_index, name, in.oid, &set));
     }

@@ -203,7 +203,8 @@ static Status functions_among(Ctx *cx, CatView *v, Oid schema, Str name, const A
     CatRowSet set;
     unsigned best = 0;
     Str last = {0};
-    Status st = catalog_routine_rows(cx, v, schema, name, args != NULL ? args->types : NULL, args != NULL ? args->n : 0, &set);
+    Status st = args != NULL ? catalog_routine_rows(cx, v, schema, name, args->types, args->n, &set)
+                             : catalog_routine_rows(cx, v, schema, name, NULL, 0, &set);
     *out_n = 0;
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) { /* those with the same arguments stand together */
         const HeapValue *r = set.rows[i].values;
@@ -272,7 +273,8 @@ static Status operators_named(Ctx *cx, CatView *v, Oid schema, Str name, const O
     for (unsigned side = 0; operands != NULL && side < 2; side++) {
         key[1 + side] = cat_oid(operands[side]);
     }
-    TRY(cat_find_ending_in(cx, v, pg_operator_oprname_l_r_n_index, key, operands != NULL ? 3 : 1, cat_schemas(v, &schema), &set));
+    const unsigned n_keys = operands != NULL ? 3 : 1;
+    TRY(cat_find_ending_in(cx, v, pg_operator_oprname_l_r_n_index, key, n_keys, cat_schemas(v, &schema), &set));
     for (uint32_t i = 0; i < set.n; i++) {
         const HeapValue *r = set.rows[i].values;
         const Oid in = cat_get_oid(&r[pg_operator_oprnamespace]);

@@ -344,7 +344,8 @@ static bool find_skip(BTreeBatch *b, const CatOids *wanted, BTreeBound *out_lowe
     const BTreeBytes first = btree_batch_entry(b, 0).key, last = btree_batch_entry(b, b->n - 1).key;
     const uint32_t prefix_bytes = last.len - (uint32_t)sizeof(Oid);
     const uint64_t next = next_among(wanted, last_oid(last));
-    if (b->n < b->max || first.len != last.len || memcmp(first.p, last.p, prefix_bytes) != 0 || next == last_oid(last)) {
+    const bool has_one_prefix = first.len == last.len && memcmp(first.p, last.p, prefix_bytes) == 0;
+    if (b->n < b->max || !has_one_prefix || next == last_oid(last)) {
         return false;
     }
     if (next == UINT64_MAX) {

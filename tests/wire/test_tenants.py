@@ -168,6 +168,19 @@ def long_acls_follow_grants():
     fails(reader, "table wide.t", "42501")
 
 
+def privileges_on_columns_follow_grants():
+    a.query("create table wide.c (x int, y int); grant usage on schema wide to reader")
+    reader = s.connect()
+    reader.query("set role reader")
+    for change, answers in (("grant select (y) on wide.c to reader", ["42501", None, None]),
+                            ("begin; grant select (x) on wide.c to reader; rollback", ["42501", None, None]),
+                            ("alter table wide.c drop y, add y int", ["42501"] * 3),
+                            ("grant select (x) on wide.c to member1; grant member1 to reader", [None, "42501", None]),
+                            ("revoke select (x) on wide.c from member1", ["42501"] * 3)):
+        a.query(change)
+        assert [sqlstate(reader.query, f"select {what} from wide.c") for what in ("x", "y", "count(*)")] == answers
+
+
 def databases_take_their_rows_along():
     a.query("create role builder")
     a.query("create database model owner builder")
@@ -234,6 +247,6 @@ with server.Server(PROGRAM, "--set", "max_prepared_transactions=1",
     tap.run(checks_of_privileges_do_not_read_memberships, look_ups_do_not_read_other_schemas,
             a_name_in_many_schemas_follows_its_definitions, dropping_a_role_reads_only_what_it_has,
             memberships_follow_commits_and_rollbacks, the_owner_of_a_database_has_its_role_only_there,
-            long_acls_follow_grants, databases_take_their_rows_along, the_detail_has_a_hundred_lines,
-            dropping_a_role_and_naming_it_wait_for_each_other, all_rows_pass_the_check,
+            long_acls_follow_grants, privileges_on_columns_follow_grants, databases_take_their_rows_along,
+            the_detail_has_a_hundred_lines, dropping_a_role_and_naming_it_wait_for_each_other, all_rows_pass_the_check,
             a_follower_sees_memberships_and_grants)

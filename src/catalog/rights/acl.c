@@ -272,14 +272,13 @@ static Status allowed_by_acl(Ctx *cx, CatView *v, const CatRelation *rel, AclMod
 
 /* ---- columns ---- */
 
-static Status may_use_column(Ctx *cx, CatView *v, const CatRelation *rel, const HeapValue *row, AclMode mode, bool *out)
+static Status may_use_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, AclMode mode, bool *out)
 {
     AclMode allowed = 0;
-    /* Earlier releases left the ACL on a column that they dropped. */
-    const HeapValue *acl = row != NULL && !row[pg_attribute_attisdropped].u8 ? &row[pg_attribute_attacl] : NULL;
-    Status st = acl != NULL && acl->state == HEAP_PRESENT
-                    ? catalog_acl(cx, v, 'c', rel->owner, acl, v->role, mode, &allowed, NULL)
-                    : ST_OK;
+    Grants grants;
+    TRY(grants_open_column(cx, v, rel->oid, attnum, rel->owner, &grants));
+    const Status st = grants.acl.n > 0 ? grants_allow(cx, v, 'c', &grants, v->role, mode, &allowed, NULL) : ST_OK;
+    grants_close(&grants);
     *out = allowed == mode;
     return st;
 }
@@ -287,14 +286,11 @@ static Status may_use_column(Ctx *cx, CatView *v, const CatRelation *rel, const 
 /* One of them is enough for a statement that names none: SELECT count(*), SELECT ... FOR UPDATE, INSERT ... DEFAULT VALUES. */
 static Status may_use_some(Ctx *cx, CatView *v, const CatRelation *rel, AclMode mode, bool *out)
 {
-    CatRowSet rows = {0};
-    HeapValue key = cat_oid(rel->oid);
-    Status st = cat_find(cx, v, pg_attribute_relid_attnum_index, &key, 1, &rows);
     *out = false;
-    for (uint32_t i = 0; st == ST_OK && !*out && i < rows.n; i++) {
-        st = may_use_column(cx, v, rel, rows.rows[i].values, mode, out);
+    for (unsigned i = 0; !*out && i < rel->n_columns; i++) {
+        TRY(may_use_column(cx, v, rel, rel->columns[i].attnum, mode, out));
     }
-    return st;
+    return ST_OK;
 }
 
 /* What a statement does with columns, and whose uses are meant. */
@@ -310,13 +306,10 @@ static Status may_use_named(Ctx *cx, CatView *v, const CatRelation *rel, AclMode
     bool some = false;
     *out = true;
     for (uint32_t i = 0; st == ST_OK && *out && i < uses->n; i++) {
-        CatRow row;
         const CatColumnUse *use = &uses->v[i];
-        HeapValue key[2] = {cat_oid(rel->oid), cat_int2(use->attribute)};
         if (use->table == rel->oid && use->mode == mode && use->as == uses->as) {
             some = true;
-            st = cat_find_one(cx, v, pg_attribute_relid_attnum_index, key, 2, &row);
-            st = st == ST_OK ? may_use_column(cx, v, rel, row.values, mode, out) : st;
+            st = may_use_column(cx, v, rel, use->attribute, mode, out);
         }
     }
     return st != ST_OK || some ? st : may_use_some(cx, v, rel, mode, out);
@@ -434,5 +427,6 @@ STATUS catalog_may_use_object(Ctx *cx, CatView *v, CatKind kind, Oid oid, AclMod
         TRY(catalog_borrow(cx, v, &(Loan){v->role, oid, LOAN_SCHEMA}, &may));
     }
     TRY(catalog_object(cx, v, kind, oid, &object));
-    return may ? ST_OK : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s", a->word, object.name);
+    return may ? ST_OK
+               : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s", a->word, object.name);
 }

@@ -59,7 +59,8 @@ static void add_modes(const AclItem *item, AclItem *io_sum)
     io_sum->grantable |= item->grantable;
 }
 
-static Status keep_by_grantee(Ctx *cx, Arena *arena, Acl *acl, Acl *out)
+/* Moves the ACL into the arena, with one item for each grantee. */
+static Status keep_by_grantee(Ctx *cx, Arena *arena, Acl *acl)
 {
     AclItem *items = ARENA_ARRAY(arena, AclItem, acl->n + 1U);
     uint32_t n = 0;
@@ -75,37 +76,61 @@ static Status keep_by_grantee(Ctx *cx, Arena *arena, Acl *acl, Acl *out)
         }
         add_modes(&acl->items[i], &items[n - 1]);
     }
-    *out = (Acl){.items = items, .n = n};
+    *acl = (Acl){.items = items, .n = n};
     return ST_OK;
 }
 
-static Status read_grants(Ctx *cx, CatView *v, CatEntry *e)
+/* CatKey.name of an ENTRY_GRANTS. */
+typedef struct GrantsName {
+    char kind;
+    uint8_t attnum[sizeof(int16_t)]; /* of the kind 'c' */
+} GrantsName;
+
+static Status read_object(Ctx *cx, CatView *v, char kind, Oid object, Grants *out)
 {
-    const Securable *s = securable_of(e->name[0]);
-    const HeapValue key = cat_oid(e->oid);
-    Grants *grants = ARENA_NEW(&e->arena, Grants);
+    const Securable *s = securable_of(kind);
+    const HeapValue key = cat_oid(object);
     CatRow row;
-    Acl acl;
-    if (grants == NULL) {
-        return ctx_nomem(cx, sizeof *grants);
-    }
-    e->content = grants;
     TRY(cat_find_one(cx, v, s->by_oid, &key, 1, &row));
-    *grants = (Grants){.entry = e, .exists = row.values != NULL};
-    if (!grants->exists) {
+    out->exists = row.values != NULL;
+    if (!out->exists) {
         return ST_OK;
     }
-    grants->owner = cat_get_oid(&row.values[s->owner]);
-    TRY(acl_read(cx, v, s->kind, grants->owner, &row.values[s->acl], &acl));
-    return keep_by_grantee(cx, &e->arena, &acl, &grants->acl);
+    out->owner = cat_get_oid(&row.values[s->owner]);
+    return acl_read(cx, v, kind, out->owner, &row.values[s->acl], &out->acl);
+}
+
+/* Earlier releases left the ACL on a column that they dropped. */
+static Status read_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Grants *out)
+{
+    const HeapValue key[] = {cat_oid(table), cat_int2(attnum)};
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &row));
+    out->exists = row.values != NULL && !row.values[pg_attribute_attisdropped].u8;
+    return out->exists ? acl_read(cx, v, 'c', 0, &row.values[pg_attribute_attacl], &out->acl) : ST_OK;
 }
 
 static Status load_grants(Ctx *cx, CatView *v, CatEntry *e)
 {
+    const GrantsName *name = (const GrantsName *)e->name;
     const ArenaMark mark = arena_mark(cx->arena);
-    const Status st = read_grants(cx, v, e);
+    Grants grants = {.entry = e};
+    TRY(name->kind == 'c' ? read_column(cx, v, e->oid, (int16_t)load_u16(name->attnum), &grants)
+                          : read_object(cx, v, name->kind, e->oid, &grants));
+    TRY(keep_by_grantee(cx, &e->arena, &grants.acl));
     arena_rewind(cx->arena, mark);
-    return st;
+    e->content = arena_copy(&e->arena, &grants, sizeof grants);
+    return e->content != NULL ? ST_OK : ctx_nomem(cx, sizeof grants);
+}
+
+static Status open_entry(Ctx *cx, CatView *v, const CatKey *source, Oid object, GrantsName name, Grants *out_grants)
+{
+    const Str bytes = {(const char *)&name, sizeof name};
+    const CatKey key = {.kind = ENTRY_GRANTS, .database = source->database, .oid = object, .name = bytes};
+    CatEntry *e = NULL;
+    TRY(cat_derived_entry(cx, v, &key, source, load_grants, &e));
+    *out_grants = *(const Grants *)e->content;
+    return ST_OK;
 }
 
 Status grants_open(Ctx *cx, CatView *v, char kind, Oid object, Grants *out_grants)
@@ -115,10 +140,17 @@ Status grants_open(Ctx *cx, CatView *v, char kind, Oid object, Grants *out_grant
     ASSERT(s != NULL);
     const CatKey source = kind == 'd' ? object_key(v, CAT_DATABASE, object, (Str){0})
                                       : rows_key(v, (CatTableNo)cat_index_defs[s->by_oid].table, 0, &oid);
-    const CatKey key = {.kind = ENTRY_GRANTS, .database = source.database, .oid = object, .name = {&kind, 1}};
-    CatEntry *e = NULL;
-    TRY(cat_derived_entry(cx, v, &key, &source, load_grants, &e));
-    *out_grants = *(const Grants *)e->content;
+    return open_entry(cx, v, &source, object, (GrantsName){.kind = kind}, out_grants);
+}
+
+Status grants_open_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Oid owner, Grants *out_grants)
+{
+    const HeapValue oid = cat_oid(table);
+    const CatKey source = rows_key(v, CAT_pg_attribute, pg_attribute_attrelid, &oid);
+    GrantsName name = {.kind = 'c'};
+    store_u16(name.attnum, (uint16_t)attnum);
+    TRY(open_entry(cx, v, &source, table, name, out_grants));
+    out_grants->owner = owner;
     return ST_OK;
 }
 

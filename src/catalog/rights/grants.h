@@ -20,6 +20,8 @@ typedef struct Grants {
 bool grants_serve(char kind);
 /* Finds the owner and the privileges of an object. After success the caller must call grants_close. */
 STATUS grants_open(Ctx *cx, CatView *v, char kind, Oid object, Grants *out_grants);
+/* Does the same for a column of a table with this owner. A column has no default ACL, and a dropped one does not exist. */
+STATUS grants_open_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Oid owner, Grants *out_grants);
 /* Releases the grants. */
 void grants_close(Grants *grants);
 

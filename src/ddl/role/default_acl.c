@@ -246,7 +246,8 @@ Status default_acl_forget_role(Ddl *d, Oid oid, Oid role)
     }
     const HeapValue *r = row.values;
     const DefaultKind *k = kind_of_type((char)r[pg_default_acl_defaclobjtype].u8);
-    const Oid owner = cat_get_oid(&r[pg_default_acl_defaclrole]), schema = cat_get_oid(&r[pg_default_acl_defaclnamespace]);
+    const Oid owner = cat_get_oid(&r[pg_default_acl_defaclrole]);
+    const Oid schema = cat_get_oid(&r[pg_default_acl_defaclnamespace]);
     if (owner == role) {
         return cat_delete(d->cx, d->v, CAT_pg_default_acl, &row);
     }

@@ -55,7 +55,10 @@ static int by_object(const void *left, const void *right, void *unused)
     if (a->object.class_id != b->object.class_id) {
         return order_of(a->object.class_id, b->object.class_id);
     }
-    return a->object.sub != b->object.sub ? order_of((uint32_t)a->object.sub, (uint32_t)b->object.sub) : a->type - b->type;
+    if (a->object.sub != b->object.sub) {
+        return order_of((uint32_t)a->object.sub, (uint32_t)b->object.sub);
+    }
+    return a->type - b->type;
 }
 
 static int by_oid(const void *left, const void *right, void *unused)
@@ -96,7 +99,8 @@ static Status put_database(Ddl *d, const Dependents *all, Oid oid, StrBuf *text)
 /* Appends up to `lines_max` objects and other databases, and counts the rest. `remark` ends those counts. */
 static Status put_list(Ddl *d, const Dependents *all, size_t lines_max, const char *remark, StrBuf *text)
 {
-    const size_t n_objects = MIN(all->here.n, lines_max), n_databases = MIN(all->other_databases.n, lines_max - n_objects);
+    const size_t n_objects = MIN(all->here.n, lines_max);
+    const size_t n_databases = MIN(all->other_databases.n, lines_max - n_objects);
     const size_t more_objects = all->here.n - n_objects, more_databases = all->other_databases.n - n_databases;
     for (size_t i = 0; i < n_objects; i++) {
         TRY(put_object(d, &all->here.v[i], text));

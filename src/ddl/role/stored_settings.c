@@ -166,8 +166,9 @@ STATUS stored_settings_drop(Ddl *d, Oid database, Oid role)
     CatRowSet rows;
     HeapValue key = cat_oid(database);
     ASSERT((database == 0) != (role == 0));
-    TRY(role != 0 ? cat_find_ending_in(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, NULL, 0, (CatOids){&role, 1}, &rows)
-                  : cat_find(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, &key, 1, &rows));
+    const CatIndexNo index = pg_db_role_setting_databaseid_rol_index;
+    TRY(role != 0 ? cat_find_ending_in(d->cx, d->v, index, NULL, 0, (CatOids){&role, 1}, &rows)
+                  : cat_find(d->cx, d->v, index, &key, 1, &rows));
     for (uint32_t i = 0; i < rows.n; i++) {
         TRY(cat_delete(d->cx, d->v, CAT_pg_db_role_setting, &rows.rows[i]));
     }
