@@ -17,6 +17,7 @@ from pgwire import Connection, PgError
 
 PROGRAM = sys.argv[1]
 TABLE = "create table t (a int) {placed}; insert into t values (1), (2);"
+PARSED = "/* by Parse */"
 SUM = "(select sum(a) from t)"
 SECURED = TABLE + "alter table t enable row level security;"
 PARTS = "create table t (a int) partition by list (a); create table p (a int); insert into p values (1);"
@@ -94,18 +95,25 @@ CASES = [
 
 
 class Probe:
-    """A session that evaluates an expression by a cached text, by a prepared statement, and in a function."""
+    """A session that evaluates an expression by a cached text, a prepared statement, a Parse, and in a function."""
 
     def __init__(self, connection: Connection, name: str, expression: str) -> None:
         self.c, self.query = connection, f"select ({expression})::text"
         self.c.query(f"set role user{name}; set search_path = absent{name}, front{name}, back{name}")
-        self.forms = [self.query, "execute p", f"select public.probe{name}()"]
+        self.forms = [self.query, "execute p", PARSED + self.query, f"select public.probe{name}()"]
 
     def answer(self, sql: str) -> str:
         try:
-            return str(value(self.c, sql))
+            return self.parsed(sql) if sql.startswith(PARSED) else str(value(self.c, sql))
         except PgError as e:
             return str(e.sqlstate)
+
+    def parsed(self, sql: str) -> str:
+        for kind, body in (b"P", f"\0{sql}\0\0\0".encode()), (b"B", bytes(8)), (b"D", b"P\0"), (b"E", bytes(5)):
+            self.c._send(kind, body)
+        self.c._send(b"S", b"")
+        text = self.c.read_results()[0].rows[0][0]
+        return "None" if text is None else str(text.decode())
 
     def warm(self) -> str:
         self.c.query(f"prepare p as {self.query}")

@@ -87,6 +87,14 @@ def new_sessions_take_the_named_statements_of_ended_ones():
     assert plans("handed_on") == 2
 
 
+def unrelated_ddl_keeps_a_text():
+    db = connect()
+    for i in range(6):
+        (db if i % 2 else admin).query("create table passing (); drop table passing")
+        assert call(db, "select a as beside_ddl from item where id = $1", 1) == ["10"]
+    assert plans("beside_ddl") == 2
+
+
 def each_name_has_its_own_row_and_errors():
     db, sql = connect(), "select a from item where id = $1"
     for name in "", "", "w", "x", "y", "z":
@@ -207,7 +215,8 @@ with server.Server(sys.argv[1], "--set", "pg_stat_statements.track_planning=on")
                 + "".join(f"create schema t{n}; create table t{n}.own as select {n} tenant;" for n in range(TENANTS))
                 + "analyze")
     tap.run(a_text_under_new_names_is_parsed_and_planned_twice, new_sessions_take_the_named_statements_of_ended_ones,
-            each_name_has_its_own_row_and_errors, a_new_name_means_what_a_new_analysis_would,
+            unrelated_ddl_keeps_a_text, each_name_has_its_own_row_and_errors,
+            a_new_name_means_what_a_new_analysis_would,
             texts_outlive_a_change_of_settings, each_tenant_keeps_its_plan,
             a_tenant_s_plan_follows_what_changed_meanwhile, short_commands_are_parsed_twice,
             deallocate_reads_its_name_as_the_grammar_does)

@@ -16,7 +16,6 @@ typedef struct SharedText {
     XXH128_hash_t key;
     Source *source;
     Plan *plan;
-    uint64_t definitions; /* Engine.definitions when the statement of a Parse was analysed */
     size_t bytes;
 } SharedText;
 
@@ -49,7 +48,7 @@ static bool can_leave(const Session *s, const CachedText *slot, const PlanKey *n
     if (slot->source->references > 1 || st->plan == NULL || st->for_rows != NULL || st->is_cursor) {
         return false;
     }
-    if (st->analysed && (st->is_replanned || slot->definitions != definitions_seen(s))) {
+    if (st->is_replanned) {
         return false;
     }
     for (const Plan *p = st->plan; p != NULL; p = p->next_variant) {
@@ -212,7 +211,6 @@ bool shared_plans_give(Session *s, const CachedText *slot)
     *t = (SharedText){.key = shared_key(s, slot->hash, &st->plan->key),
                       .source = slot->source,
                       .plan = plan_keep(st->plan),
-                      .definitions = s->own->names.definitions,
                       .bytes = bytes};
     statement_forget_plan(s, st);
     move_memory(t, &e->budget);
@@ -225,11 +223,11 @@ bool shared_plans_give(Session *s, const CachedText *slot)
     return true;
 }
 
-Source *shared_plans_take(Session *s, CachedText *io_slot)
+Source *shared_plans_take(Session *s, uint64_t hash)
 {
     Engine *e = s->engine;
     const PlanKey now = plan_key_now(s);
-    SharedText *t = takes_part(s) ? take(&e->shared_plans, shared_key(s, io_slot->hash, &now)) : NULL;
+    SharedText *t = takes_part(s) ? take(&e->shared_plans, shared_key(s, hash, &now)) : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -247,7 +245,6 @@ Source *shared_plans_take(Session *s, CachedText *io_slot)
     source->statements->allowed_at = 0;
     source->statements->shown = UINT64_MAX;
     statement_keep_plan(s, source->statements, t->plan);
-    io_slot->definitions = t->definitions + s->own->reads.own_definitions;
     mem_free(&e->budget, t, sizeof *t);
     return source;
 }

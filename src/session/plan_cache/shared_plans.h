@@ -29,9 +29,9 @@ bool shared_plans_have_seen(Engine *e, uint64_t hash);
  */
 bool shared_plans_give(Session *s, const CachedText *slot);
 /*
- * Removes the entry for the slot's hash and the session's key from the server-wide cache, and returns its text with one
- * reference, or NULL if there is none. Sets io_slot->definitions.
+ * Removes the entry for a text's hash and the session's key from the server-wide cache, and returns its text with one
+ * reference, or NULL if there is none.
  */
-Source *shared_plans_take(Session *s, CachedText *io_slot);
+Source *shared_plans_take(Session *s, uint64_t hash);
 
 #endif

@@ -179,9 +179,8 @@ static bool has_text_and_types(const Source *source, Str text, const Oid *types,
 }
 
 /* Does what a Parse does, if the statement would come out of it as it is. */
-static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
+static Status parse_again(Session *s, Statement *st, bool *out_is_same)
 {
-    Statement *st = slot.source->statements;
     TRY(statement_firewall_admit(s, st));
     if (tree_is_short_command(st->tree)) { /* its analysis depends on nothing but its text */
         *out_is_same = true;
@@ -191,8 +190,7 @@ static Status parse_again(Session *s, CachedText slot, bool *out_is_same)
     if (st->plan == NULL || st->is_cursor || st->plan->has_folded_routine || st->is_replanned) {
         return ST_OK;
     }
-    st->plan->reads.keeps_names = false;
-    return statement_is_current(s, st, slot.definitions, out_is_same);
+    return plan_lock_as_new(s, st->plan, out_is_same);
 }
 
 /*
@@ -216,7 +214,7 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, bool
         Statement *st = (*out = source_hold(slot->source))->statements;
         bool is_same = false;
         TRY(block_admits(s, st->tree));
-        const Status status = parse_again(s, *slot, &is_same);
+        const Status status = parse_again(s, st, &is_same);
         if (status != ST_OK) {
             audit_statement_failed(s, st, NULL);
         }
@@ -232,7 +230,6 @@ Status statement_cached(Session *s, Str text, const Oid *types, uint32_t n, bool
     if (has_come_before && is_useful && !statement_names_a_time(st) &&
         (slot = text_slot_find(s, hash)) != NULL) {
         text_slot_set(s, slot, *out);
-        slot->definitions = definitions_seen(s);
     }
     return ST_OK;
 }

@@ -80,7 +80,7 @@ CachedText *text_slot_find(Session *s, uint64_t hash)
         return NULL;
     }
     if (slot->source == NULL && !slot->useless) {
-        Source *shared = shared_plans_take(s, slot);
+        Source *shared = shared_plans_take(s, hash);
         text_slot_set(s, slot, shared);
         source_release(s, shared);
     }

@@ -11,11 +11,10 @@
 
 typedef struct CachedText {
     uint64_t hash;
-    Source *source;       /* NULL: the text has not come twice, has been evicted, or is `useless` */
-    bool useless;         /* caching it gains nothing, or its statement fails with parameters in place of literals */
-    uint32_t bytes;       /* of `source` */
-    uint64_t used;        /* TextSlots.clock at its last look-up; 0: the slot is free */
-    uint64_t definitions; /* definitions_seen when the statement of a Parse was analysed */
+    Source *source; /* NULL: the text has not come twice, has been evicted, or is `useless` */
+    bool useless;   /* caching it gains nothing, or its statement fails with parameters in place of literals */
+    uint32_t bytes; /* of `source` */
+    uint64_t used;  /* TextSlots.clock at its last look-up; 0: the slot is free */
 } CachedText;
 
 /*

@@ -129,11 +129,7 @@ static bool has_present_settings(const Session *s, const Plan *first)
     return true;
 }
 
-/*
- * Checks an inactive plan, and locks its tables. PostgreSQL would analyse the statement again, so the plan must be what
- * that would give: no new table may hide one of its tables, and its constants must have been read under these settings.
- */
-static Status lock_inactive(Session *s, Plan *first, bool *out_is_valid)
+Status plan_lock_as_new(Session *s, Plan *first, bool *out_is_valid)
 {
     *out_is_valid = false;
     if (!has_present_settings(s, first)) {
@@ -151,7 +147,8 @@ static Status replace_plan(Session *s, Statement *st)
 {
     Plan *earlier = inactive_plans_exchange(s, st);
     bool is_valid = false;
-    const Status status = earlier != NULL ? lock_inactive(s, earlier, &is_valid) : ST_OK;
+    /* PostgreSQL would analyse the statement again. */
+    const Status status = earlier != NULL ? plan_lock_as_new(s, earlier, &is_valid) : ST_OK;
     if (is_valid) {
         st->is_replanned = st->analysed;
         statement_keep_plan(s, st, earlier);

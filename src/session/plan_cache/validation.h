@@ -41,7 +41,7 @@ static inline void plan_cache_invalidate(Session *s)
 
 /*
  * Returns a number that rises with all DDL of any session, as far as session_prepare has seen it, and with each
- * source_cache_clear. It validates results whose dependencies no read set records, such as inferred parameter types.
+ * source_cache_clear. It validates results whose dependencies no read set records.
  */
 static inline uint64_t definitions_seen(const Session *s)
 {
@@ -55,6 +55,11 @@ uint64_t plan_table_pages(const LogicalStatement *l);
 
 /* Locks the plan's tables and sets *out_is_valid. After an invalid plan only some of them may be locked. */
 STATUS plan_lock(Session *s, Plan *p, bool *out_is_valid);
+/*
+ * Works like plan_lock, but accepts a statement's plan only if a new analysis would give the same. So no new table may
+ * hide one of its tables, and it must have been made under the present settings.
+ */
+STATUS plan_lock_as_new(Session *s, Plan *first, bool *out_is_valid);
 /* Works like plan_lock, but also accepts a plan that was made for another role or search path. */
 STATUS plan_lock_for_any_role(Session *s, Plan *p, bool *out_is_valid);
 
