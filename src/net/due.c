@@ -32,10 +32,9 @@ static void list_lender(Worker *w)
         s->lenders->loan.prev = w;
     }
     s->lenders = w;
-    const bool watch_rests = s->watch_rests;
-    s->watch_rests = false;
+    const bool wakes_watch = watch_note_work_locked(s, false);
     mutex_unlock(&s->queue_lock);
-    if (watch_rests) {
+    if (wakes_watch) {
         watch_wake(s);
     }
 }

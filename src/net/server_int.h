@@ -188,6 +188,9 @@ struct Server {
     Worker **seated;             /* those who have one; room for SEATS_MAX */
     uint32_t n_seated;
     bool watch_rests; /* who comes to work must wake the watch */
+    bool watch_is_slow;   /* it looks less often, as one client is alone (watch.c) */
+    uint32_t lone_looks;  /* of the watch, since anything but that client's requests has come */
+    uint64_t last_key;    /* of the last event */
     uint32_t polling; /* workers that wait for events */
     bool woken;       /* one of them was told to come */
     Worker *idle_workers;
@@ -263,6 +266,20 @@ ServerUsage limits_usage(void *server);
 STATUS watch_start(Server *s, Error *err);
 void watch_stop(Server *s); /* after workers_stop */
 void watch_wake(Server *s);
+/*
+ * Tells the watch that work has come, and returns whether the caller must call watch_wake once it has released
+ * queue_lock. `is_lone`: it is only another request of the last client, and a further worker polls.
+ */
+static inline bool watch_note_work_locked(Server *s, bool is_lone)
+{
+    const bool must_wake = s->watch_rests || (s->watch_is_slow && !is_lone);
+    s->watch_rests = false;
+    if (!is_lone) {
+        s->watch_is_slow = false;
+        s->lone_looks = 0;
+    }
+    return must_wake;
+}
 
 /* ---- connection.c ---- */
 

@@ -413,6 +413,18 @@ static void relieve_neighbour_locked(Worker *w)
     w->neighbour_runs = runs;
 }
 
+/* Returns whether the worker has only found a request of the last client, while another worker goes on polling. */
+static bool is_lone_request_locked(Worker *w, const NetEvent *events, unsigned n)
+{
+    Server *s = w->server;
+    if (n != 1) {
+        return false;
+    }
+    const bool is_same_client = events[0].key == s->last_key;
+    s->last_key = events[0].key;
+    return is_same_client && w->first == NULL && s->polling > 0;
+}
+
 /* Fills the batch: what is ready now, or, if nothing is queued, what comes next. */
 static void gather(Worker *w)
 {
@@ -440,11 +452,10 @@ static void gather(Worker *w)
     s->woken &= !wait && !is_wake(events, n);
     take_from_queue_locked(w);
     Help h = call_for_help(s);
-    bool watch_rests = s->watch_rests;
-    s->watch_rests = false;
+    const bool wakes_watch = watch_note_work_locked(s, is_lone_request_locked(w, events, n));
     mutex_unlock(&s->queue_lock);
     send_help(s, h);
-    if (watch_rests) {
+    if (wakes_watch) {
         watch_wake(s);
     }
     for (unsigned i = 0; i < n; i++) {

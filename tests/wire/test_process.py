@@ -17,6 +17,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 
 import server
 import tap
@@ -314,8 +315,27 @@ def the_socket_of_another_server_is_left_alone():
             Connection(host=folder, port=s.port).close()
 
 
+def a_lone_client_seldom_wakes_the_watch():
+    with server.Server(PROGRAM, "--set", "run_tokens=2") as s:
+        c = s.connect()
+        watch, = (task for task in pathlib.Path(f"/proc/{s.process.pid}/task").iterdir()
+                  if (task / "comm").read_text(encoding="ascii") == "net watch\n")
+
+        def wake_ups_per_second():
+            def count():
+                status = (watch / "status").read_text(encoding="ascii")
+                return int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
+            before, begin = count(), time.monotonic()
+            while time.monotonic() < begin + 0.5:
+                c.query("select 1")
+            return (count() - before) / (time.monotonic() - begin)
+
+        wait_until(lambda: wake_ups_per_second() < 60)  # It is 200 with several clients.
+
+
 tap.run(root_is_warned_and_can_hand_a_directory_over, root_leaves_no_files_of_its_own, only_a_known_user_can_be_named,
         root_opens_sockets_only_where_root_has_named, a_database_of_roots_stays_so,
         make_run_works_below_a_closed_directory, the_log_is_private_and_rotates, an_open_directory_is_closed,
         a_file_size_limit_is_a_full_disk, a_refused_io_uring_is_replaced, an_old_processor_is_named,
-        sockets_follow_their_settings, the_default_mode_trusts_nobody_new, the_socket_of_another_server_is_left_alone)
+        sockets_follow_their_settings, the_default_mode_trusts_nobody_new, the_socket_of_another_server_is_left_alone,
+        a_lone_client_seldom_wakes_the_watch)
