@@ -18,24 +18,28 @@ from concurrent.futures import ThreadPoolExecutor
 import training
 from target import Target
 
-# Where short statements spend most of their instructions, by callgrind on the works of bench/transactions.py.
+# Where short statements spend most of their instructions, by callgrind on the works of bench/transactions.py, and
+# on the programs with short requests of bench/apps.
 HOT_FILES = {
     "base": "arena map mem observe/metrics observe/relation_tally str",
     "os": "clock epoch lock net/socket thread",
     "lock": "lock lock_fast lock_owner lock_table",
-    "settings": "settings",
+    "parse": "deallocate fingerprint hide normalize scan",
+    "settings": "plan_hash settings settings_value",
     "storage": "buf latch object op wal wal/store_wal",
     "access": "btree/btree btree/btree_node btree/btree_scan btree/btree_write heap/heap_page heap/heap_place "
               "heap/heap_read heap/heap_redo heap/heap_redo_insert heap/heap_value heap/heap_write sparse/tuple",
     "txn": "index insert read row snapshot txn undo/undo undo/versions",
     "types": "func io registry vector",
     "expr": "eval",
-    "catalog": "cache index_key method/methods names objects/view relation",
+    "catalog": "cache index_key method/methods names objects/view read_set relation",
     "exec": "exec result scan/index_range scan/index_scan scan/scan write/batch write/modify write/writer",
     "sysinfo": "statement_stats/statement_table",
-    "session": "access/firewall audit/statements client_text constraint/references interrupts notice notify/notify "
-               "query session settings/facts statement/names plan_cache/plan_tables statement/portal "
-               "statement/statement plan_cache/text_cache plan_cache/text_slots stats/measure transaction/txn_block",
+    "session": "access/firewall audit/statements client_text command constraint/references interrupts notice "
+               "notify/notify plan_cache/cached_executors plan_cache/plan_tables plan_cache/text_cache "
+               "plan_cache/text_slots plan_cache/validation query session settings/facts settings/set statement/names "
+               "statement/portal statement/prepare statement/prepared statement/statement stats/measure "
+               "transaction/txn_block",
     "lib": "row run statement",
     "net": "batch_io connection gate outq worker",
     "pgwire": "order pgwire_frame pgwire_message pgwire_read protocol query reply rows",

@@ -51,6 +51,8 @@ STATEMENTS = [
     "delete from reply where id = (select min(id) from reply where ticket = $1)",
     "commit",
 ]
+SETTINGS = ["set names 'utf8'", "set search_path = public", "begin", "set transaction isolation level read committed",
+            "set local desk.agent = '{}'", "commit"]
 REPORTS = """
 select queue % 7, count(*), sum(hours), max(subject) from ticket where subject like '%a%' group by 1 order by 1;
 select case when minutes < 50 then 'short' end, avg(hours) from ticket t join reply on ticket = t.id
@@ -64,15 +66,20 @@ def message(kind: bytes, body: bytes = b"") -> bytes:
     return kind + struct.pack("!i", len(body) + 4) + body
 
 
-def request(number: int, ticket: int, round_number: int) -> bytes:
-    """As libpq sends it. The first round prepares, and some rounds use the simple protocol."""
-    text, name, value = STATEMENTS[number].encode(), b"s%d\0" % number, b"%d" % ticket
+def requests(number: int, ticket: int, round_number: int) -> list[bytes]:
+    """As libpq sends them. The first round prepares, some use the simple protocol, and some prepare each call."""
+    text, value = STATEMENTS[number].encode(), b"%d" % ticket
     if round_number % 5 == 4:
-        return message(b"Q", text.replace(b"$1", value) + b"\0")
+        return [message(b"Q", text.replace(b"$1", value) + b"\0")]
+    is_single_use = round_number % 10 == 7
+    name = b"call_%d_%d\0" % (round_number, number) if is_single_use else b"s%d\0" % number
     int4 = 23
-    parse = message(b"P", name + text + struct.pack("!xhi", 1, int4)) if round_number == 0 else b""
+    parse = message(b"P", name + text + struct.pack("!xhi", 1, int4))
     bind = message(b"B", b"\0" + name + struct.pack("!hhi", 0, 1, len(value)) + value + struct.pack("!hh", 1, 0))
-    return parse + bind + message(b"D", b"P\0") + message(b"E", bytes(5)) + message(b"S")
+    run = bind + message(b"D", b"P\0") + message(b"E", bytes(5)) + message(b"S")
+    if is_single_use:
+        return [parse + message(b"S"), run, message(b"Q", b"DEALLOCATE " + name)]
+    return [parse + run if round_number == 0 else run]
 
 
 def answers(server: Server) -> Iterator[object]:
@@ -81,10 +88,13 @@ def answers(server: Server) -> Iterator[object]:
     draw = random.Random(1)
     for round_number in range(ROUNDS):
         tickets = [i * ROWS_OF_CLIENT + draw.randrange(ROWS_OF_CLIENT) for i in range(CLIENTS)]
+        for text in SETTINGS:
+            clients[round_number % CLIENTS].query(text.format(round_number))
         for number in range(len(STATEMENTS)):
-            for client, ticket in zip(clients, tickets):
-                client.sock.sendall(request(number, ticket, round_number))
-            yield [(result.tag, result.rows) for client in clients for result in client.read_results()]
+            for turn in zip(*(requests(number, ticket, round_number) for ticket in tickets)):
+                for client, request in zip(clients, turn):
+                    client.sock.sendall(request)
+                yield [(result.tag, result.rows) for client in clients for result in client.read_results()]
     for text in REPORTS, "vacuum freeze ticket", REPORTS:
         yield [result.rows for result in clients[0].query(text)]
     for client in clients:
