@@ -471,6 +471,16 @@ def try_drain(cluster, leader):
     make_leader(cluster, leader)
 
 
+def try_memberships(cluster, follower):
+    """An old leader does not know that the follower caches memberships and ACLs."""
+    make_leader(cluster, cluster.nodes[0])
+    cluster.leader().rows("CREATE ROLE staff; CREATE ROLE guest; CREATE TABLE rota (); GRANT ALL ON rota TO staff")
+    for change, refusal in (("SELECT", "42501"), ("GRANT staff TO guest", None), ("REVOKE staff FROM guest", "42501"),
+                            ("GRANT SELECT ON rota TO guest", None), ("REVOKE ALL ON rota FROM guest", "42501")):
+        cluster.leader().rows(change)
+        wait_until(lambda wanted=refusal: failure(follower, "SET ROLE guest; TABLE rota") == wanted, change)
+
+
 def an_encrypted_cluster_is_upgraded():
     with tempfile.NamedTemporaryFile("w") as key:
         print(os.urandom(32).hex(), file=key, flush=True)
@@ -482,6 +492,7 @@ def an_encrypted_cluster_is_upgraded():
             prepare_features(cluster.leader(), "by_old")
             with Ledger(cluster, clients=1), load:
                 restart(second, NEW, load)
+                try_memberships(cluster, second)
                 make_leader(cluster, second)
                 load.goes_on()
                 keeps_old_format(cluster)
