@@ -612,7 +612,7 @@ static void count_run(const Exec *e, ExecSubplan *s, PageMark since)
 static Status consider_reserve(Exec *e, ExecSubplan *s, uint32_t rows_at_hand)
 {
     s->n_asked++;
-    if (s->work < s->work_max || s->work < op_threshold(s->root, COST_CHANGE)) {
+    if (s->work < s->work_max || s->work < op_threshold(s->root, WORTH_HASHED_SUBQUERY)) {
         return ST_OK;
     }
     const uint32_t number = subplan_reserve(s->plan)->u.number;

@@ -154,6 +154,7 @@ typedef struct Planner {
     bool in_inner_trial; /* that trial is a part of another one */
     bool in_join;     /* the rows of what is planned decide an order of joins */
     bool is_below_join;  /* first pass: a join may repeat the rows of what is made */
+    const Logical *joins; /* first pass: the topmost of the joins whose left side is being made; NULL = none */
     bool limit_is_guess; /* the wish for the first rows is a cursor's, which may still read all */
     struct Samples *samples; /* sample.h */
     double loops;     /* how often what is planned will be run */

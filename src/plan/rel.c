@@ -7,6 +7,7 @@
 #include "bind/derive/walk.h"
 #include "base/testing/code_paths.h"
 #include "expr/fold.h"
+#include "plan/facts.h"
 #include "plan/join/join.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
@@ -256,13 +257,51 @@ static bool reads_what_is_set(const Planner *p, const Logical *l)
            query_has(p->plan->statement->query, effects_may_set);
 }
 
+typedef struct Computed {
+    const Logical *project;
+    bool is_named;
+} Computed;
+
+static ExprVisit find_computed(void *arg, const Expr *e)
+{
+    Computed *c = arg;
+    const Expr *value = project_column(c->project, e);
+    c->is_named |= value != NULL && value->kind != EXPR_COLUMN && (value->facts & EXPR_HAS_COLUMN);
+    return EXPR_DESCEND;
+}
+
+/*
+ * Does a lateral side name a value that the select list below this LIMIT computes? It should then get that value as its parameter,
+ * since its cache would miss for the columns that the value is made of. Subqueries in the list still wait for the LIMIT.
+ */
+static bool feeds_lateral(const Planner *p, const Logical *limit)
+{
+    Computed c = {.project = limit->left->kind == LOGICAL_SORT ? limit->left->left : limit->left};
+    if (p->joins == NULL || limit->u.limit.barrier || c.project->kind != LOGICAL_PROJECT) {
+        return false;
+    }
+    unsigned facts = 0;
+    bool computes = false;
+    for (uint32_t i = 0; i < c.project->u.project.n; i++) {
+        facts |= c.project->u.project.v[i]->facts;
+        computes |= c.project->u.project.v[i]->kind != EXPR_COLUMN;
+    }
+    for (const Logical *j = p->joins; computes && !(facts & EXPR_HAS_SUBLINK) && j->kind == LOGICAL_JOIN; j = j->left) {
+        const bool may_be_cached = j->u.join.lateral && j->right->kind != LOGICAL_FUNCTIONS;
+        if (may_be_cached && logical_walk_exprs(&(LogicalQuery){.root = j->right}, find_computed, &c, NULL) != ST_OK) {
+            return false;
+        }
+    }
+    return c.is_named;
+}
+
 /* What the parent `l`, which may be told `mode` itself, allows below its left (right) side. */
 static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool right)
 {
     const RelMode once = mode == REL_OUTPUT ? REL_ANY : mode;
     switch (l->kind) {
     case LOGICAL_LIMIT:
-        if (p->is_below_join && !l->u.limit.barrier && rel_has_costly_column(l->left)) {
+        if ((p->is_below_join && !l->u.limit.barrier && rel_has_costly_column(l->left)) || feeds_lateral(p, l)) {
             return REL_COLUMNS;
         }
         return mode == REL_OUTPUT || (mode == REL_ANY && !keeps_outer_values(p, l) && !reads_what_is_set(p, l)) ? mode : REL_COLUMNS;
@@ -339,21 +378,38 @@ static bool is_join(const Expr *e, const Expr **out_sublink)
            (link->op == EXPR_SUBLINK_ANY && e == link && compares_by_hash(link));
 }
 
+/* Does the equality have a unique column of the subquery on one side? */
+static Status binds_unique_key(const Planner *p, const Rel *subquery, const Expr *equality, bool *io)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        const Expr *key;
+        int16_t attribute = 0;
+        TRY(place_aliases(p, join_without_relabel(equality->args[i]), &key));
+        const CatRelation *table = cost_table(p, key, &attribute);
+        *io |= table != NULL && rel_has(subquery, plan_column(p, key->u.column)->place) && facts_is_unique(table, attribute);
+    }
+    return ST_OK;
+}
+
 /*
  * Is the decorrelated form of an EXISTS a join that no wrong estimate makes far slower than a subplan? A deep one is
- * the subplan's fallback instead (subplan/reserve.h). Without a key, a subquery in a condition would run for all pairs.
+ * the subplan's fallback instead (subplan/reserve.h). A subquery in a condition runs for all pairs with equal keys, so there
+ * must be a key, and a unique one if that subquery could have selected the rows.
  */
-static bool suits_join(const Decorrelated *d)
+static Status suits_join(const Planner *p, const Decorrelated *d, bool *out)
 {
-    bool has_key = false, has_subquery = false;
+    bool has_key = false, has_unique_key = false, has_subquery = false;
     for (uint32_t i = 0; i < d->conds.n; i++) {
-        const bool is_plain = !(d->conds.v[i]->facts & EXPR_HAS_SUBLINK);
-        has_key |= is_plain && join_may_be_key(d->conds.v[i]);
-        has_subquery |= !is_plain;
+        const Expr *e = d->conds.v[i];
+        has_subquery |= (e->facts & EXPR_HAS_SUBLINK) != 0;
+        if (!(e->facts & EXPR_HAS_SUBLINK) && join_may_be_key(e)) {
+            has_key = true;
+            TRY(binds_unique_key(p, d->rel, e, &has_unique_key));
+        }
     }
-    const bool suits = d->rel != NULL && !d->is_deep && (has_key || !has_subquery);
-    COUNT_PATH_IF(plan_decorrelated_subquery_condition, suits && has_subquery);
-    return suits;
+    *out = d->rel != NULL && !d->is_deep && (d->has_nested_semi_join ? has_unique_key : has_key || !has_subquery);
+    COUNT_PATH_IF(plan_decorrelated_subquery_condition, *out && has_subquery);
+    return ST_OK;
 }
 
 /* Puts the join for the condition `e` above *io, unless *out_is_made says that it is better left to a subplan. */
@@ -368,7 +424,12 @@ static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **
         TRY(decorrelate(p, exists ? rel_without_trimmings(right) : right, *io, DECORRELATE_JOIN, &d));
     }
     COUNT_PATH_IF(plan_stays_dependent, q->n_outer > 0 && d.rel == NULL);
-    *out_is_made = !exists || suits_join(&d);
+    *out_is_made = true;
+    if (exists) {
+        TRY(suits_join(p, &d, out_is_made));
+    } else if (d.has_nested_semi_join) {
+        d = (Decorrelated){0};
+    }
     if (!*out_is_made) {
         return ST_OK;
     }
@@ -613,6 +674,15 @@ static Status row_as_select_list(Planner *p, const Logical **io)
     return ST_OK;
 }
 
+/* Is `l` one of the chain of joins down the left side of `joins`, which may be NULL? */
+static bool is_on_left_of(const Logical *joins, const Logical *l)
+{
+    while (joins != NULL && joins != l && joins->kind == LOGICAL_JOIN) {
+        joins = joins->left;
+    }
+    return joins == l;
+}
+
 Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
 {
     const LogicalStatement *s = p->plan->statement;
@@ -632,7 +702,13 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     p->is_below_join = l->kind == LOGICAL_JOIN ? !p->settings->defers_costly_calls
                                                : was_below_join && l->kind != LOGICAL_AGGREGATE;
     if (l->left != NULL) {
-        TRY(rel_make(p, l->left, mode_below(p, l, mode, false), &left));
+        const Logical *joins = p->joins;
+        const RelMode below = mode_below(p, l, mode, false);
+        if (l->kind == LOGICAL_JOIN && !is_on_left_of(joins, l)) {
+            p->joins = l;
+        }
+        TRY(rel_make(p, l->left, below, &left));
+        p->joins = joins;
     }
     if (l->right != NULL) {
         TRY(make_right(p, l, left, mode, &right));

@@ -108,10 +108,11 @@ def join_keys_go_into_a_dependent_side():
 
 
 def many_outer_rows_change_to_a_hash_table():
-    for name, scale in itertools.product(("on", "and"), SCALES):
-        nodes = plan_of(f"select count(*) from task t where exists ({SUBQUERIES[name]})",
+    nested = SUBQUERIES["and"].replace("p.id = t.project", "p.team = t.project")
+    for subquery, scale in itertools.product((SUBQUERIES["on"], SUBQUERIES["and"], nested), SCALES):
+        nodes = plan_of(f"select count(*) from task t where exists ({subquery})",
                         f"set local debug_threshold_divisor = 2; {scale}")
-        assert max(n["Actual Loops"] for n in nodes) < 9000, (name, scale, nodes)
+        assert max(n["Actual Loops"] for n in nodes) < 9000, (subquery, scale, nodes)
 
 
 def a_fallback_is_hashed_only_as_far_as_the_runs_have_paid():
@@ -130,6 +131,9 @@ def a_lateral_side_runs_once_for_each_value():
              f"select n.* from task k, lateral ({count.replace('t.', 'k.')}) n where k.id = t.id limit 1"), SCALES):
         nodes = plan_of(f"select * from task t left join lateral ({side}) s on true where t.id <= 400", scale)
         assert total(nodes, "Cache Hits") >= 370, (side, scale, nodes)
+    page = "select id % 20 as person from task order by id desc limit 400"
+    nodes = plan_of(f"select * from ({page}) t join project p on p.id = 1, lateral ({count}) s")
+    assert total(nodes, "Cache Hits") >= 370, nodes
     nodes = plan_of(f"select t.id > all ({count.replace('count(*)', '0')}) from task k, task t "
                     "where k.id < 20 and t.id < 5 order by k.id")
     assert total(nodes, "Cache Hits") >= 60, nodes
@@ -155,6 +159,7 @@ def a_look_up_ends_at_the_first_partner():
     for no, more in ("", ""), ("not", "and k.project > 5"):
         partner = f"select from task k where k.person = p.id {more}"
         reads(2000, f"select id from project p where id < 10 and {no} exists ({partner})", index)
+    reads(2000, "select id from task t where id < 60 and exists (select from task k where k.person = t.person)", index)
 
 
 def a_cache_that_does_not_hit_costs_little_and_wakes_up():

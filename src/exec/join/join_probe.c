@@ -367,17 +367,26 @@ static STATUS test_pairs(JoinState *s, uint32_t *io_n, bool in_place)
     return st;
 }
 
-/* Parallel workers mark the same table. Relaxed: the marks are read when all of them have ended. */
-static void mark_tuple(TupleHead *head)
+/*
+ * Marks the tuple as matched, and returns whether it was already. Parallel workers mark the same table. Relaxed: a mark that
+ * is seen late only costs work, and the result is read when all of them have ended.
+ */
+static bool mark_tuple(TupleHead *head)
 {
-    if (__atomic_load_n(&head->flags, __ATOMIC_RELAXED) != JOIN_MATCHED) {
+    const bool was_marked = __atomic_load_n(&head->flags, __ATOMIC_RELAXED) == JOIN_MATCHED;
+    if (!was_marked) {
         __atomic_store_n(&head->flags, JOIN_MATCHED, __ATOMIC_RELAXED);
     }
+    return was_marked;
 }
 
-/* Notes the partners of the pairs that are selected. */
+/*
+ * Notes the partners of the pairs that are selected. Where only the keys decide which right rows have one, the left row that
+ * marks a tuple goes on to mark the rest of its key. Others may then end there, unless further slices of the table follow.
+ */
 static void mark_pairs(JoinState *s, bool in_place)
 {
+    const bool ends_at_mark = s->node->right_only && s->condition.state == NULL && !s->spilled;
     uint32_t pair = 0;
     for (uint32_t i = 0; i < chunk_rows(&s->pairs); i++, pair++) {
         uint32_t at = sel_row(s->pairs.sel, i);
@@ -386,10 +395,8 @@ static void mark_pairs(JoinState *s, bool in_place)
         }
         pair = in_place ? pair : at;
         uint32_t row = s->pair_rows[pair];
-        s->batch.matched[row / 64] |= (uint64_t)!s->node->right_only << (row % 64);
-        if (join_gives_right(s)) {
-            mark_tuple(tuple_head(&s->table, s->pair_tuples[pair]));
-        }
+        const bool was_marked = join_gives_right(s) && mark_tuple(tuple_head(&s->table, s->pair_tuples[pair]));
+        s->batch.matched[row / 64] |= (uint64_t)(!s->node->right_only || (ends_at_mark && was_marked)) << (row % 64);
     }
 }
 

@@ -196,6 +196,7 @@ typedef struct Tie {
     uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
     uint32_t n_ranges;         /* those of the others that compare the sides by < or > */
     const Edge *integer_key;     /* one of the equalities that compare integer columns; NULL = none */
+    const Edge *key;           /* one of the equalities; NULL = none */
     const Edge *boxes;         /* the first of the others that compares boxes of the sides; NULL = none */
     double selectivity;        /* of them */
     double of_others;          /* of the others alone */
@@ -255,6 +256,7 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
         if (join_is_between(e->sides, left, right)) {
             t.selectivity *= fmax(joined_keys_factor(g, e, a, b), joined_keys_factor(g, e, b, a));
             t.n_keys++;
+            t.key = e;
             t.integer_key = is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]) ? e : t.integer_key;
             t.unique |= e->unique;
             t.least /= e->values;
@@ -693,6 +695,32 @@ static PhysicalCost until_first_row(const PhysicalCost *whole)
     return first;
 }
 
+/* What a run of the right side costs in the mean, if a cache saves all but `part` of them. */
+static PhysicalCost mean_run(const PhysicalCost *run, double part)
+{
+    PhysicalCost mean = *run;
+    mean.total = part * run->total + (1 - part) * fmin(run->total, COST_MEMO_PROBE + COST_TURN);
+    mean.startup = fmin(mean.startup, mean.total);
+    return mean;
+}
+
+/* Returns what part of the look-ups their cache leaves. It counts only for a single key whose values ANALYZE has counted. */
+static double part_of_lookups(const Choice *c)
+{
+    const Planner *p = c->g->p;
+    const double rows = c->left->cost.rows * c->g->first_part;
+    if (c->tie.n_keys != 1 || c->tie.n_others > 0 || rows < 2 || !p->settings->enable_memoize ||
+        !p->plan->statement->read_only || join_leaf_restarts(&c->g->v[join_first(c->right->leaves)])) {
+        return 1;
+    }
+    const Expr *key = join_without_relabel(c->tie.key->cond->args[(c->tie.key->sides[1] & c->left->leaves) != 0]);
+    if (key->kind != EXPR_COLUMN || facts_of(p, key, rows, false).s == NULL) {
+        return 1;
+    }
+    const double part = cost_groups(p, &key, 1, rows) / rows;
+    return 2 * part <= 1 ? part : 1;
+}
+
 /* A scan of frozen pages has its measured price, so the look-ups that compete with it cost no less than theirs. */
 static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost *keys, const PhysicalCost *each)
 {
@@ -706,6 +734,9 @@ static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost
     }
     if (method == JOIN_LOOKUP && needs_one_partner(c) && !c->has_extreme) {
         one = until_first_row(&one);
+    }
+    if (method == JOIN_LOOKUP) {
+        one = mean_run(&one, part_of_lookups(c));
     }
     consider_saving(c, method, join_loop_cost(c->g->p, keys, &one, true, 0), -more);
 }
@@ -833,21 +864,11 @@ static bool may_push_into(const Choice *c, const Leaf *dependent)
     return c->tie.n_keys + c->tie.n_others > 0 && !dependent->for_each_row && trial_is_repeatable(dependent->rel);
 }
 
-/* What a run of such a side costs in the mean, with those that its cache saves. */
-static PhysicalCost mean_run(const Choice *c, const Leaf *dependent)
-{
-    const double part = join_part_of_runs(c->g->p, dependent, fmax(1, c->left->cost.rows * c->g->first_part));
-    PhysicalCost run = c->right->cost;
-    run.total = part * run.total + (1 - part) * fmin(run.total, COST_MEMO_PROBE);
-    return run;
-}
-
 static Status consider_dependent(const Choice *c, const Leaf *dependent)
 {
-    const PhysicalCost run = mean_run(c, dependent);
-    PhysicalCost loop = join_loop_cost(c->g->p, &c->left->cost, &run, true, c->tie.n_keys + c->tie.n_others);
-    loop.total = fmax(loop.total, loop.startup);
-    consider(c, JOIN_LOOP, loop);
+    const double part = join_part_of_runs(c->g->p, dependent, c->left->cost.rows * c->g->first_part);
+    const PhysicalCost run = mean_run(&c->right->cost, part);
+    consider(c, JOIN_LOOP, join_loop_cost(c->g->p, &c->left->cost, &run, true, c->tie.n_keys + c->tie.n_others));
     return may_push_into(c, dependent) ? consider_lookups(c) : ST_OK;
 }
 

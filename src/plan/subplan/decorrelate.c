@@ -10,7 +10,7 @@ typedef struct Lift {
     const Rel *subquery, *outer;
     DecorrelateGoal goal;
     Exprs lifted;
-    bool is_deep;
+    bool is_deep, has_nested_semi_join;
     bool is_stuck; /* an outer column is named where it cannot move */
     bool may_fail; /* a condition that stays, or another expression */
 } Lift;
@@ -109,8 +109,9 @@ static Status lift_from_outer_join(Lift *lift, bool is_deep, Rel **io)
         return lift_from(lift, is_deep, io);
     }
     TRY(lift_from(lift, is_deep || join->written == NULL, kept));
-    if (other.names_outer && join->join == LOGICAL_ANTI && join->written != NULL && lift->goal == DECORRELATE_JOIN) {
+    if (other.names_outer && join->written != NULL && lift->goal == DECORRELATE_JOIN) {
         *io = *kept;
+        lift->has_nested_semi_join |= join->join == LOGICAL_SEMI;
         lift->is_deep |= is_deep;
         return PUSH(lift->p, &lift->lifted, join->written);
     }
@@ -149,7 +150,8 @@ Status decorrelate(Planner *p, Rel *r, const Rel *outer, DecorrelateGoal goal, D
     if (lift.is_stuck || (lift.is_deep && lift.may_fail)) {
         *out = (Decorrelated){0};
     } else {
-        *out = (Decorrelated){.rel = r, .conds = lift.lifted, .is_deep = lift.is_deep};
+        *out = (Decorrelated){
+            .rel = r, .conds = lift.lifted, .is_deep = lift.is_deep, .has_nested_semi_join = lift.has_nested_semi_join};
     }
     return ST_OK;
 }

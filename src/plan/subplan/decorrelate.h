@@ -12,7 +12,7 @@
 
 typedef enum DecorrelateGoal {
     DECORRELATE_ROWS, /* the same rows, by conditions without subqueries */
-    DECORRELATE_JOIN, /* the same, but conditions with subqueries move too, and so does a nested NOT EXISTS */
+    DECORRELATE_JOIN, /* the same, but conditions with subqueries move too, and so do nested semi and anti joins */
     DECORRELATE_KEYS, /* as ROWS, but rows may come several times: a nested EXISTS becomes an inner join */
 } DecorrelateGoal;
 
@@ -20,6 +20,8 @@ typedef struct Decorrelated {
     Rel *rel;     /* names no outer column; NULL: the subquery has no such form */
     Exprs conds;  /* over the columns of `rel` and the outer ones */
     bool is_deep; /* some stood in a join or below one, so `rel` may have far more rows than all runs together */
+    bool
+        has_nested_semi_join; /* it has become one of `conds`, and can no longer select the rows of `rel` by an index */
 } Decorrelated;
 
 /*

@@ -390,13 +390,14 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
 typedef struct Asked {
     Session *s;
     Arena arena; /* the answers, while a plan is made */
+    U64Map read; /* those by relation and column: a partition is asked about each time that its scan is priced */
     Status failed;
     bool hides_values;
     bool has_locked; /* for may_read, since: */
     LockMark locks;
 } Asked;
 
-static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attnum)
+static const CatStatistics *fetch_statistics(Asked *a, Oid relation, int16_t attnum)
 {
     Ctx *cx = &a->s->cx;
     bool found = false;
@@ -417,6 +418,20 @@ static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attn
                                .correlation = out->correlation};
     }
     return found ? out : NULL;
+}
+
+static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attnum)
+{
+    const uint64_t key = (uint64_t)relation << 16 | (uint16_t)attnum;
+    uint64_t known;
+    if (u64map_get(&a->read, key, &known)) {
+        return (const CatStatistics *)(uintptr_t)known;
+    }
+    const CatStatistics *statistics = fetch_statistics(a, relation, attnum);
+    if (a->failed == ST_OK && !u64map_put(&a->read, key, (uintptr_t)statistics)) {
+        a->failed = ctx_nomem(&a->s->cx, sizeof key);
+    }
+    return statistics;
 }
 
 static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
@@ -500,11 +515,13 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .group = split.here,
     };
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
+    u64map_init(&asked.read, &s->budget);
     PlanSettings settings = s->own->config.planning;
     settings.narrow_reads = txn_records_reads(s->txn);
     settings.wants_first_rows = use->first_rows;
     settings.unindexed = s->own->in_use.filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
+    u64map_done(&asked.read);
     arena_done(&asked.arena);
     if (asked.has_locked) {
         lock_release_since(txn_lock_owner(s->txn), asked.locks);
