@@ -648,7 +648,10 @@ void exec_want(Exec *e, uint32_t rows)
 
 static Status next_chunk(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
 {
-    Status st = op_next(e->root, out_chunk, out_answer);
+    if (UNLIKELY(e->work_max > 0)) {
+        return meter_run_limited(e, out_chunk, out_answer);
+    }
+    Status st = UNLIKELY(e->root->failure != NULL) ? fail_again(e->root) : op_next(e->root, out_chunk, out_answer);
     /* A second look at a row (pinned) must not change tables a second time. */
     bool finishes = st == ST_OK && *out_answer == EXEC_DONE && e->plan->n_ctes > 0 && e->pinned == NULL;
     return finishes ? exec_ctes_finish(e) : st;

@@ -116,6 +116,14 @@ void exec_want(Exec *e, uint32_t rows);
 void exec_follow_settings(Exec *e, uint64_t serial);
 /* The next chunk of output rows (valid until the next call; its first plan->output.n columns are the client's), or none. */
 STATUS exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
+/*
+ * Lets exec_next answer EXEC_BLOCKED once the execution has done this much more work, in the planner's unit. exec_end_work_limit lifts
+ * the limit, and returns the work done under it. The execution can then go on. The plan must have no PHYSICAL_INPUT of COPY.
+ */
+void exec_limit_work(Exec *e, double work_max);
+double exec_end_work_limit(Exec *e);
+/* Returns whether exec_next has failed under a limit on its work. It then fails again with the same error. */
+bool exec_has_failed(const Exec *e);
 /* After EXEC_BLOCKED: rows for PHYSICAL_INPUT, valid until the next EXEC_BLOCKED; NULL = that was all. */
 void exec_feed(Exec *e, const Chunk *rows);
 /* Rows changed by the INSERT, UPDATE or DELETE at the top so far. */

@@ -143,6 +143,7 @@ struct Exec {
     uint64_t temp_read_bytes, temp_written_bytes;
     bool take_times, take_pages;
     double turn_end; /* while a plan of a switch has its turn: the work at which that ends; otherwise 0 (switch/meter.h) */
+    double work_max, work_done; /* of exec_limit_work; 0, 0 = no limit */
     double work; /* counted so far, apart from pages */
     ExecNodeStats *workers_stats; /* by node, of operators that only parallel workers have made; NULL = none */
     /* Of a parallel worker on trial (gather.c): it fails where it needs a subplan's value that the leader has not computed. */

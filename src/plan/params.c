@@ -8,6 +8,7 @@
  * Where guards check all estimates that depend on the values, a few kept plans serve them all (guards.h).
  */
 #include "base/testing/code_paths.h"
+#include "bind/derive/functions_used.h"
 #include "catalog/index_text.h"
 #include "plan/guards.h"
 #include "plan/join/join.h"
@@ -151,7 +152,7 @@ typedef struct Exposure {
     const Planner *p;
     double cost;   /* of the most expensive node */
     double factor; /* by which an unguarded estimate may be too low at most; 0: there is none */
-    bool has_join;
+    bool has_join, has_switch;
 } Exposure;
 
 /* Returns the most rows that the scan could give, whatever its filter turns out to keep. */
@@ -205,13 +206,17 @@ static Status measure_exposure(const Physical *n, Exposure *io)
     io->cost = fmax(io->cost, n->cost.total);
     io->factor = fmax(io->factor, unguarded_factor(io->p, n));
     io->has_join |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
+    io->has_switch |= n->kind == PHYSICAL_SWITCH;
     for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
         TRY(measure_exposure(physical_child(n, i), io));
     }
     return ST_OK;
 }
 
-/* Sets *io_matters if a join rests on an unguarded estimate, and the plan could cost far more than planning it again. */
+/*
+ * Notes in the plan whether one of its choices rests on an unguarded estimate. Sets *io_matters if that is the choice of a join, and the
+ * plan could cost far more than planning it again.
+ */
 static Status look_at_estimates(const Planner *p, bool *io_matters)
 {
     Exposure x = {.p = p};
@@ -222,6 +227,7 @@ static Status look_at_estimates(const Planner *p, bool *io_matters)
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(measure_exposure(p->ctes.v[i].root, &x));
     }
+    p->plan->is_in_doubt = (x.has_join || x.has_switch) && x.factor > 0;
     *io_matters |= x.has_join && x.cost * x.factor > plan_threshold(p, WORTH_REPLAN_JOIN);
     return ST_OK;
 }
@@ -249,5 +255,7 @@ Status params_decide(Planner *p)
     plan->guards = guards;
     COUNT_PATH_IF(plan_wants_parameters, l.matters);
     plan->wants_params = l.matters;
+    plan->may_be_abandoned = (plan->wants_params || plan->is_in_doubt || plan->guards != NULL) &&
+                             plan->statement->read_only && logical_calls_only(plan->statement, NULL);
     return ST_OK;
 }

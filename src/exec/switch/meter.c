@@ -81,10 +81,35 @@ Status meter_run_turn(Op *root, double work_max, double *io_work, Chunk **out_ch
     Exec *e = root->exec;
     const double outer_end = e->turn_end, start = meter_read(e);
     root->may_pause = true;
-    e->turn_end = start + work_max;
+    e->turn_end = outer_end > 0 ? MIN(start + work_max, outer_end) : start + work_max;
     const Status st = op_next_of_query(root, out_chunk, out_answer);
     *io_work += meter_read(e) - start;
     root->may_pause = false;
     e->turn_end = outer_end;
     return st;
+}
+
+/* ---- a limit for a whole execution ---- */
+
+void exec_limit_work(Exec *e, double work_max)
+{
+    ASSERT(work_max > 0 && e->work_max == 0);
+    e->work_max = work_max;
+    e->work_done = e->work = 0;
+}
+
+double exec_end_work_limit(Exec *e)
+{
+    e->work_max = 0;
+    return e->work_done;
+}
+
+bool exec_has_failed(const Exec *e)
+{
+    return e->root->failure != NULL;
+}
+
+Status meter_run_limited(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
+{
+    return meter_run_turn(e->root, MAX(e->work_max - e->work_done, WORK_OF_STEP), &e->work_done, out_chunk, out_answer);
 }

@@ -1,5 +1,5 @@
 /*
- * exec/switch/meter.h: counts the work of an execution, so that a switch can give its plans turns (README.md). Private.
+ * exec/switch/meter.h: counts the work of an execution, so that a switch can give its plans turns (README.md), and for exec_limit_work. Private.
  *
  * Work is counted in the planner's unit, from the pages that were touched and the rows that operators have handled. It is not time,
  * so that a statement makes the same choices in each run over the same data. Nothing is counted outside a turn.
@@ -38,8 +38,11 @@ STATUS meter_step(Op *op, const Chunk *in, ExecAnswer *out_answer);
 
 /*
  * Asks the tree `root` for its next chunk as op_next_of_query does, but answers EXEC_BLOCKED once that has taken `work_max`. The
- * next call continues from there. Adds the work done to *io_work, also after a failure.
+ * turn ends no later than a turn that it runs within. The next call continues from there. Adds the work done to *io_work, also after a failure.
  */
 STATUS meter_run_turn(Op *root, double work_max, double *io_work, Chunk **out_chunk, ExecAnswer *out_answer);
+
+/* Does the work of exec_next for an execution with a limit on its work (exec_limit_work). */
+STATUS meter_run_limited(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
 
 #endif

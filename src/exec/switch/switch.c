@@ -212,7 +212,10 @@ static Status stop_loser(Op *op, SwitchState *s)
     return loser->work > 0 && !has_failed(loser) ? op_restart(loser->root) : ST_OK;
 }
 
-/* Runs the plans in turns until one wins. *out_rows is its first chunk if that was not held, and otherwise stays NULL. */
+/*
+ * Runs the plans in turns until one wins, or until a turn ends that the switch itself runs within. *out_rows is the winner's first
+ * chunk if that was not held, and otherwise stays NULL.
+ */
 static Status find_winner(Op *op, SwitchState *s, Chunk **out_rows)
 {
     Contender *preferred = &s->plans[SWITCH_PREFERRED], *fallback = &s->plans[SWITCH_FALLBACK];
@@ -230,6 +233,9 @@ static Status find_winner(Op *op, SwitchState *s, Chunk **out_rows)
         double work = 0;
         Contender *next = choose_turn(op, s, &work);
         TRY(take_turn(op, next, work, n_needed, out_rows));
+        if (s->winner == NULL && meter_turn_is_over(op->exec)) {
+            return ST_OK;
+        }
     }
     if (s->winner->held != NULL) {
         TRY(rows_read_begin(s->winner->held, &s->reader));
@@ -275,6 +281,11 @@ static Status switch_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     SwitchState *s = op->state;
     Chunk *rows = NULL;
     TRY(s->winner == NULL ? find_winner(op, s, &rows) : ST_OK);
+    if (s->winner == NULL) { /* It goes on in its next step. */
+        s->view->count = 0;
+        s->view->sel = NULL;
+        rows = s->view;
+    }
     TRY(rows == NULL ? next_rows(op, s, &rows) : ST_OK);
     op->out = rows;
     *out_answer = rows != NULL ? EXEC_OUTPUT : EXEC_DONE;

@@ -29,6 +29,8 @@
 #define COST_PAGE_VISIT 1.0    /* a page that a run has used, where nothing else is known of its work */
 #define COST_CHANGE 500        /* making the operators of another join method */
 #define COST_SWITCH 100        /* starting the other plan of a LIMIT */
+#define COST_PLANNING 60.0     /* planning a statement that is bound already, */
+#define COST_PLANNED_NODE 15.0 /* and each node of its plan */
 #define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
 #define COST_COLD_FETCH 20.0   /* a page that a fetch reads or rebuilds */
 #define COST_DECODE 2.0        /* each further page of a row group that a fetch decodes its row from */
@@ -48,6 +50,7 @@
 #define COST_DESCENT 100.0         /* finding a leaf of a B+tree, of cpu_operator_cost */
 #define COST_BITMAP_ROW 4.0        /* a row of a bitmap scan, of cpu_tuple_cost */
 #define COST_FAR_MORE 4.0          /* the work that proves an estimate wrong, of the planned work */
+#define COST_TRIAL_ESTIMATE 10.0   /* the highest estimate with which a generic plan runs on trial, of planning it */
 #define COST_NEAREST_START 1000    /* starting a search by distance, of cpu_operator_cost */
 #define COST_NEAREST_LIST 20       /* each of the sqrt(rows) lists that it ranks, of cpu_operator_cost */
 #define COST_RADIUS_START 2000.0   /* starting an exact one, of cpu_operator_cost */

@@ -46,6 +46,7 @@ typedef struct ExplainOptions {
     const SessionFacts *facts; /* how constants are written, and the types of users; NULL: as nobody in particular */
     ExplainFormat format;
     const char *query_text; /* shown before the plan; NULL = none */
+    const ExprParam *values; /* shown in the place of $1..; NULL = none */
     bool hides_constants;   /* they may be secrets */
     bool costs;   /* COSTS, on by default in SQL */
     bool verbose; /* adds "Output" */

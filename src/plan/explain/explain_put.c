@@ -147,6 +147,7 @@ static Status field_name(void *arg, const Expr *e, StrBuf *out)
 
 Status explain_expr(Explain *x, const Expr *e, StrBuf *out)
 {
+    TRY(params_replace(&(ExprBuilder){.cx = x->cx, .arena = x->cx->arena}, x->o->values, e, &e));
     const ExprNames names = {.arg = x,
                              .column = column_name,
                              .sublink = sublink_name,

@@ -107,13 +107,29 @@ void inactive_plans_forget(Session *s, Statement *st);
 /* Drops the oldest inactive plans until the others have at most `bytes`. */
 void inactive_plans_shrink(Session *s, size_t bytes);
 
+/* ---- EXPLAIN of a cached text (text_cache.c, explained_text.c) ---- */
+
+/*
+ * Finds the source with which the session would run the simple query `text`, if that is one statement with literals that have become
+ * parameters. *out_values are those literals, in `arena` or in `text`. *out_source is NULL if there is none, and is not held.
+ */
+STATUS source_find_cached(Session *s, Str text, Arena *arena, Source **out_source, SessionValue **out_values);
+/*
+ * Does the same for the query of the statement `explain`, if its cached plan may differ from a new one. The caller releases
+ * *out_source.
+ */
+STATUS explained_text_find(Session *s, const Statement *explain, Arena *arena, Source **out_source,
+                           SessionValue **out_values);
+
 /* ---- plans for skewed values (plan_variants.c) ---- */
 
 /*
  * Replaces *io_plan by the variant whose estimates suit these parameter values, and plans that variant if necessary.
  * *io_plan must be the statement's plan from plan_get_unlocked, and must have guards (plan/guards.h).
+ * With `may_lack`, a missing variant is not planned: *io_plan stays, and *out_lacks is set.
  */
-STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
+STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_lack, Plan **io_plan,
+                           bool *out_lacks);
 
 /* ---- cached executors (cached_executors.c) ---- */
 

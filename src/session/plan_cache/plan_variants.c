@@ -23,6 +23,15 @@ static Plan *take_out(Plan *first, uint64_t variant)
     return p;
 }
 
+static bool has_variant(const Plan *first, uint64_t variant)
+{
+    const Plan *p = first->next_variant;
+    while (p != NULL && p->variant != variant) {
+        p = p->next_variant;
+    }
+    return p != NULL;
+}
+
 static Status find_variant(Session *s, const Plan *p, const ExprParam *params, uint64_t *out_variant)
 {
     const ExprBuilder b = {&s->cx, s->cx.arena, &s->engine->registry};
@@ -32,12 +41,14 @@ static Status find_variant(Session *s, const Plan *p, const ExprParam *params, u
     return st;
 }
 
-Status plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan)
+Status plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_lack, Plan **io_plan,
+                           bool *out_lacks)
 {
     Plan *first = *io_plan;
     uint64_t variant = 0;
     TRY(find_variant(s, first, params, &variant));
-    if (variant == 0) {
+    *out_lacks = variant != 0 && may_lack && !has_variant(first, variant);
+    if (variant == 0 || *out_lacks) {
         return ST_OK;
     }
     Plan *p = take_out(first, variant);

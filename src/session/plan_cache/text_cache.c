@@ -39,17 +39,13 @@ void source_cache_follow_names(Session *s)
     s->own->plan_cache.names_hint = XXH3_64bits_withSeed(path.p, path.len, XXH3_64bits(role.p, role.len));
 }
 
-/* The values of the literals that are parameters in `source`, as they stand in this text. */
-static Status take_values(Session *s, const Source *source, Str text, const ScanGap *gaps)
+/* Reads the values of the literals that are parameters in `source`, as they stand in `text`. They may be slices of `text`. */
+static Status read_values(Session *s, const Source *source, Str text, const ScanGap *gaps, Arena *a, SessionValue **out_values)
 {
-    SessionPrivate *own = s->own;
-    Arena *a = &own->scratch;
-    own->simple.values = ARENA_ARRAY(a, SessionValue, source->n_params);
-    own->simple.submitted = (Str){arena_strndup(a, text.p, text.len), text.len};
-    if (own->simple.values == NULL || own->simple.submitted.p == NULL) {
-        return ctx_nomem(&s->cx, text.len);
+    SessionValue *values = ARENA_ARRAY(a, SessionValue, source->n_params);
+    if (values == NULL) {
+        return ctx_nomem(&s->cx, source->n_params * sizeof *values);
     }
-    text.p = own->simple.submitted.p; /* values may be slices of it */
     for (uint32_t i = 0; i < source->n_gaps; i++) {
         uint32_t param = source->gap_params[i];
         const ScanGap *g = &gaps[i];
@@ -67,9 +63,21 @@ static Status take_values(Session *s, const Source *source, Str text, const Scan
                 return ctx_nomem(&s->cx, value.len);
             }
         }
-        own->simple.values[(param & ~(uint32_t)GAP_IS_NEGATIVE) - 1] =
-            (SessionValue){.p = value.p, .len = (uint32_t)value.len};
+        values[(param & ~(uint32_t)GAP_IS_NEGATIVE) - 1] = (SessionValue){.p = value.p, .len = (uint32_t)value.len};
     }
+    *out_values = values;
+    return ST_OK;
+}
+
+/* Makes those values the parameters of the simple query that is about to run. */
+static Status take_values(Session *s, const Source *source, Str text, const ScanGap *gaps)
+{
+    SessionPrivate *own = s->own;
+    own->simple.submitted = (Str){arena_strndup(&own->scratch, text.p, text.len), text.len};
+    if (own->simple.submitted.p == NULL) {
+        return ctx_nomem(&s->cx, text.len);
+    }
+    TRY(read_values(s, source, own->simple.submitted, gaps, &own->scratch, &own->simple.values));
     own->simple.n_values = source->n_params;
     return ST_OK;
 }
@@ -285,6 +293,28 @@ Status source_cached(Session *s, Str text, Source **out)
     }
     *out = use_again(s, slot->source);
     return ST_OK;
+}
+
+Status source_find_cached(Session *s, Str text, Arena *arena, Source **out_source, SessionValue **out_values)
+{
+    ScanGap gaps[GAPS_MAX];
+    ScanFingerprint print;
+    *out_source = NULL;
+    if (source_has_old_strings(s, text) || text.len > TEXT_BYTES_MAX ||
+        !scan_fingerprint(text.p, text.len, load_u64(s->engine->secret), gaps, GAPS_MAX, &print)) {
+        return ST_OK;
+    }
+    const uint32_t n = print.gap_count;
+    print.hash ^= s->own->plan_cache.settings_hash;
+    Source *source = text_slot_peek(s, print.hash);
+    if (source != NULL && misfits(source, text, gaps, n) != 0) {
+        source = text_slot_peek(s, hash_with_pinned(source, print.hash, text, gaps, n));
+    }
+    if (source == NULL || source->n != 1 || source->n_params == 0 || misfits(source, text, gaps, n) != 0) {
+        return ST_OK;
+    }
+    *out_source = source;
+    return read_values(s, source, text, gaps, arena, out_values);
 }
 
 Status source_plain(Session *s, Source **io_source)

@@ -87,6 +87,13 @@ CachedText *text_slot_find(Session *s, uint64_t hash)
     return slot;
 }
 
+Source *text_slot_peek(Session *s, uint64_t hash)
+{
+    TextSlots *t = &s->own->plan_cache.slots;
+    const CachedText *slot = t->n > 0 ? place_of(t, hash) : NULL;
+    return slot != NULL && slot->used != 0 && slot->hash == hash ? slot->source : NULL;
+}
+
 static bool is_too_large(Session *s)
 {
     const TextSlots *t = &s->own->plan_cache.slots;

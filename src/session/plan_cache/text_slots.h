@@ -23,6 +23,8 @@ typedef struct CachedText {
  * text_slots_clear.
  */
 CachedText *text_slot_find(Session *s, uint64_t hash);
+/* Returns the session's source for this hash, or NULL. It changes nothing, and does not ask the server-wide cache. */
+Source *text_slot_peek(Session *s, uint64_t hash);
 /* Stores a new reference to `source` in the slot, and releases the slot's old one. `source` may be NULL. May evict others. */
 void text_slot_set(Session *s, CachedText *slot, Source *source);
 /* Moves all texts that another session could use to the server-wide cache (shared_plans.h). Frees all cached executors. */

@@ -18,6 +18,7 @@ typedef struct Options {
     bool skips_run;      /* ANALYZE of a statement WITH NO DATA */
     bool fills;          /* the plan is the INSERT behind CREATE TABLE AS, of which only the query is shown */
     ExplainFormat format;
+    bool shows_values; /* the plan's parameters stand for literals of the query */
 } Options;
 
 /* ---- options ---- */
@@ -331,6 +332,7 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
     Exec *exec = NULL;
     ExplainOptions show = {.facts = &s->facts,
                            .format = o->format,
+                           .values = o->shows_values ? p->params : NULL,
                            .costs = o->costs,
                            .verbose = o->verbose,
                            .timing = o->timing,
@@ -360,11 +362,11 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
 }
 
 /* The plan and, for EXECUTE, its parameters, into the portal. */
-static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const char **out_command)
+static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, Options *io_options)
 {
     Statement *prepared;
     SessionValue *values;
-    *out_command = tree_command(s, query);
+    io_options->command = tree_command(s, query);
     TRY(session_prepare(s));
     if (query->tag == AST_EXECUTE_STMT) {
         const AstExecuteStmt *call = (const AstExecuteStmt *)query;
@@ -373,7 +375,7 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
             return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported",
                            tree_command(s, prepared->tree));
         }
-        *out_command = tree_command(s, prepared->tree);
+        io_options->command = tree_command(s, prepared->tree);
         TRY(portal_plan(s, p, prepared, values, prepared->n_params));
         return rewritten_refuse(s, p->plan);
     }
@@ -381,7 +383,15 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN%s of %s is not supported",
                        query->tag == AST_CREATE_TABLE_AS_STMT ? " ANALYZE" : "", tree_command(s, query));
     }
-    return portal_plan_query(s, p, query, NULL);
+    Source *cached = NULL;
+    TRY(explained_text_find(s, p->statement, &p->arena, &cached, &values));
+    if (cached == NULL) {
+        return portal_plan_query(s, p, query, NULL);
+    }
+    const Status st = portal_plan(s, p, cached->statements, values, cached->n_params);
+    source_release(s, cached);
+    io_options->shows_values = true;
+    return st != ST_OK ? st : rewritten_refuse(s, p->plan);
 }
 
 /* An EXPLAIN, from before its planning on. */
@@ -431,7 +441,7 @@ Status explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p)
         TRY(plan_new(s, stmt->query, text, p->statement->params, p->statement->n_params, &p->plan));
         TRY(plan_may_run(s, p->plan));
     } else {
-        TRY(find_plan(s, stmt->query, text, p, &x.o.command));
+        TRY(find_plan(s, stmt->query, text, p, &x.o));
     }
     return show_planned(&x, s, p);
 }

@@ -12,6 +12,7 @@
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
 #include "session/routine/called.h"
+#include "session/statement/trial_run.h"
 #include "session/statement/direct.h"
 #include "session/plan_cache/plan_tables.h"
 #include "session/plan_cache/validation.h"
@@ -215,6 +216,28 @@ static Status lock_members(Session *s, Portal *p, Statement *st)
     return status;
 }
 
+/* Replaces the portal's plan by the variant that suits its values. Decides whether that runs, on trial or not, or a custom plan does. */
+static Status choose_plan(Session *s, Portal *p, const Statement *st, bool *out_is_custom)
+{
+    const PlanSettings *planning = &s->own->config.planning;
+    if (planning->force_custom_plan || planning->force_generic_plan) {
+        *out_is_custom = planning->force_custom_plan && p->n_params > 0;
+        return ST_OK;
+    }
+    if (p->plan->physical->guards != NULL) {
+        const bool may_lack_variant = trial_runs_were_cheap(p->plan) && trial_run_is_possible(p);
+        TRY(plan_choose_variant(s, st, p->params, may_lack_variant, &p->plan, &p->is_on_trial));
+    }
+    const PhysicalPlan *physical = p->plan->physical;
+    if ((physical->wants_params || physical->is_in_doubt) && p->n_params > 0) {
+        const bool may_try = trial_run_is_possible(p);
+        p->is_on_trial = may_try && trial_run_is_due(p->plan);
+        /* EXPLAIN shows the plan that runs whenever the choice matters. */
+        *out_is_custom = may_try ? !p->is_on_trial : physical->wants_params || p->kind != PORTAL_PLANNED;
+    }
+    return ST_OK;
+}
+
 Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n)
 {
     if (s->own->frame->first_plan != NULL) {
@@ -226,12 +249,9 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     }
     TRY(plan_get_or_outline(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
-    const PlanSettings *planning = &s->own->config.planning;
-    if (p->plan->physical->guards != NULL && !planning->force_custom_plan && !planning->force_generic_plan) {
-        TRY(plan_choose_variant(s, st, p->params, &p->plan));
-    }
-    const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
-    if (anew && p->n_params > 0) {
+    bool is_custom = false;
+    TRY(choose_plan(s, p, st, &is_custom));
+    if (is_custom) {
         statement_count_plan(st, true);
         return plan_for_params(s, st, p->params, &p->plan);
     }
@@ -459,8 +479,7 @@ static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_an
     return authors_run(s, &code, make_step, &step);
 }
 
-/* exec_next, as the portal's statement saw the database. */
-static Status advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
+Status portal_advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Txn *txn = p->session->txn;
     Frame *frame = p->session->own->frame;
@@ -491,7 +510,7 @@ Status portal_collect(Portal *p)
     exec_want(p->exec, UINT32_MAX);
     for (ExecAnswer answer = EXEC_OUTPUT; st == ST_OK && answer != EXEC_DONE;) {
         Chunk *c = NULL;
-        st = advance(p, &c, &answer);
+        st = portal_advance(p, &c, &answer);
         if (st == ST_OK && c != NULL && p->columns != NULL) {
             st = keep_rest(p, c, 0);
         }
@@ -757,7 +776,7 @@ static Status fetch(Portal *p, uint64_t max_rows)
     exec_want(p->exec, wanted < UINT32_MAX ? (uint32_t)wanted : UINT32_MAX);
     for (ExecAnswer answer = EXEC_OUTPUT; answer != EXEC_DONE;) {
         Chunk *c = NULL;
-        TRY(advance(p, &c, &answer));
+        TRY(portal_advance(p, &c, &answer));
         ASSERT(answer != EXEC_BLOCKED); /* only COPY's executions wait for rows */
         if (c != NULL && p->columns != NULL) {
             p->chunk = c;
@@ -852,6 +871,9 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
             session_idle(s);
         }
         return ST_OK;
+    }
+    if (UNLIKELY(p->is_on_trial) && p->exec != NULL && p->plan->physical->may_be_abandoned) {
+        TRY(trial_run(p, max_rows));
     }
     if (p->chunk == NULL || p->given == chunk_rows(p->chunk)) {
         TRY(UNLIKELY(p->explained.is_on) ? fetch_timed(p, max_rows) : fetch(p, max_rows));

@@ -554,14 +554,20 @@ Status session_plan_without_values(Session *s, const LogicalStatement *l, Physic
     return plan_rows(s, l, SPLIT_OWNED, &(PlanFor){.hides_values = true}, out_plan);
 }
 
+/* Returns whether both plans give their result columns in the same representations. */
+static bool have_same_output(const PhysicalPlan *a, const PhysicalPlan *b)
+{
+    bool are_same = a->output.n == b->output.n;
+    for (uint32_t i = 0; are_same && i < a->output.n; i++) {
+        const ValueType *x = &a->root->types[i], *y = &b->root->types[i];
+        are_same = x->phys == y->phys && x->scale == y->scale;
+    }
+    return are_same;
+}
+
 static bool can_stand_in(const PhysicalPlan *uncut, const PhysicalPlan *cut)
 {
-    bool can = !uncut->wants_params && uncut->n_places == 0 && uncut->output.n == cut->output.n;
-    for (uint32_t i = 0; can && i < cut->output.n; i++) {
-        const ValueType *a = &uncut->root->types[i], *b = &cut->root->types[i];
-        can = a->phys == b->phys && a->scale == b->scale;
-    }
-    return can;
+    return !uncut->wants_params && uncut->n_places == 0 && have_same_output(uncut, cut);
 }
 
 Status plan_uncut(Session *s, Plan *p, bool *out_has)
@@ -668,6 +674,7 @@ static Plan *plan_for_now(Session *s)
     p->references = 1;
     plan_record_context(s, p);
     p->has_rules = p->is_rewritten = p->has_served = false;
+    p->trials = (PlanTrials){0};
     return p;
 }
 
@@ -852,6 +859,21 @@ Status plan_for_params(Session *s, Statement *st, const ExprParam *params, Plan 
         return plan_with_params(s, st, params, io_plan);
     }
     return status;
+}
+
+Status plan_stand_in(Session *s, const Statement *st, Plan *generic, const ExprParam *params, Plan **out_plan)
+{
+    Plan *custom = NULL;
+    bool is_current = false;
+    TRY(new_custom_plan(s, st, generic, params, &custom));
+    const Status status = plan_lock_members(s, custom, params, LOCK_TRY, &is_current);
+    if (status == ST_OK && is_current && have_same_output(custom->physical, generic->physical)) {
+        *out_plan = custom;
+        return ST_OK;
+    }
+    plan_drop(s, custom);
+    *out_plan = NULL;
+    return status == ST_WOULD_BLOCK ? ST_OK : status;
 }
 
 static bool same_columns(const LogicalColumns *a, const LogicalColumns *b)

@@ -136,6 +136,13 @@ Named *names_any(const NameTable *t);
 
 /* ---- texts, statements, plans (statement.c) ---- */
 
+/* What a plan's runs on trial have shown (trial_run.h). */
+typedef struct PlanTrials {
+    double work;           /* of all of them; infinite once one has failed */
+    uint32_t runs_to_skip; /* that get custom plans before the next trial */
+    uint32_t pause_runs;   /* what that number was after the last failure */
+} PlanTrials;
+
 struct Plan {
     Arena arena; /* of `logical` */
     uint32_t references;
@@ -173,6 +180,7 @@ struct Plan {
     TAILQ_ENTRY(Plan) in_executors; /* while it has one */
     Plan *next_variant;             /* plan_cache/plan_variants.c; this plan holds it */
     uint64_t variant;
+    PlanTrials trials;
     /* plan_cache/kept_plans.c */
     Statement *keeper; /* NULL = none */
     TAILQ_ENTRY(Plan) in_kept;
@@ -333,7 +341,13 @@ STATUS plan_complete(Session *s, Statement *st, Plan *p);
  */
 STATUS plan_for_params(Session *s, Statement *st, const ExprParam *params, Plan **io_plan);
 
-/* Does the same, but binds the statement again in any case. */
+/*
+ * Makes a custom plan that can replace `generic` in a portal that has begun: it has the same bound statement and the same
+ * representations in its result. *out_plan is NULL if there is none.
+ */
+STATUS plan_stand_in(Session *s, const Statement *st, Plan *generic, const ExprParam *params, Plan **out_plan);
+
+/* Does what plan_for_params does, but binds the statement again in any case. */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
 
 /*
@@ -400,6 +414,7 @@ struct Portal {
     Named named;
     Session *session;
     PortalKind kind;
+    bool is_on_trial; /* its plan may not suit its values, and has yet to run (trial_run.h) */
     bool begun;
     bool done;
     bool told;        /* the caller has been told that it is done */
@@ -485,6 +500,9 @@ STATUS direct_run(Session *s, Statement *st, const SessionValue *params, uint32_
 
 /* Returns whether the portal is running or pinned, so that nested statements must not close it. */
 bool portal_is_in_use(const Portal *p);
+
+/* Calls exec_next for the portal's execution, under the portal's own view of the database and its own role. */
+STATUS portal_advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer);
 
 /* Returns the engine's implementation of COPY. */
 static inline const CopyOps *portal_copy_ops(const Portal *p)
