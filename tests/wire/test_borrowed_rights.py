@@ -118,6 +118,7 @@ PLACES = {
     "REINDEX": (IMMUTABLE, FILLED, INDEX, "reindex table t"),
     "rewrite": (IMMUTABLE, FILLED, INDEX, "alter table t alter other type numeric"),
     "statistics": (IMMUTABLE, FILLED, "create statistics s on ({id}), other from t", "analyze t"),
+    "index's statistics": (IMMUTABLE, FILLED, INDEX, "analyze t"),
     "view": (QUERY, PLAIN_VIEW, VIEW, "table v"),
     "view's condition": (QUERY, FILLED + "; create view v as table t; alter view v owner to {author}",
                          "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),

@@ -241,6 +241,18 @@ def an_upgrade_keeps_the_defaults_of_its_release():
                     wait_until(lambda c=connection, level=level: rows(c, KEPT)[0][0] == level, change)
 
 
+def a_directory_of_format_6_gets_the_newer_statistics_from_analyze():
+    newer = """SELECT count(*) FILTER (WHERE relkind = 'i') > 0, count(*) FILTER (WHERE 4 IN (stakind1, stakind2, stakind3,
+                   stakind4)) > 0 FROM pg_statistic JOIN pg_class c ON c.oid = starelid"""
+    with unpacked("clean", release=FORMAT_6) as folder:
+        (folder / "clean").rename(folder / "data")
+        with Server(PROGRAM, "--set", "archive_directory=", "--set", "autovacuum=off", data=folder, locale=None) as server:
+            connection = server.connect()
+            assert rows(connection, newer) == [["f", "f"]]
+            connection.query("ANALYZE")
+            assert rows(connection, newer) == [["t", "t"]]
+
+
 def shared_dependencies(connection):
     return sorted(rows(connection, """SELECT refobjid::regrole, deptype, pg_describe_object(classid, objid, objsubid)
         FROM pg_shdepend WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"""))
@@ -303,6 +315,6 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
-        an_upgrade_keeps_the_defaults_of_its_release, an_upgrade_fills_pg_shdepend,
+        an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze, an_upgrade_fills_pg_shdepend,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)
