@@ -64,7 +64,8 @@ typedef enum CatEntryKind {
     ENTRY_SCHEMA_OPERATORS = 35, /* the same */
     ENTRY_ROLES = 36,            /* rights/role_set.c: by a role, and a CatMembership as the name */
     ENTRY_STANDING = 37,         /* rights/role_rights.c: by a role */
-    ENTRY_GRANTS = 38            /* rights/grants.c: by an object, and its kind as the name */
+    ENTRY_GRANTS = 38,           /* rights/grants.c: by an object, and its kind as the name */
+    ENTRY_STATISTICS = 39        /* statistics/statistics.c: by a table or an index, and an attnum as the name */
 } CatEntryKind;
 
 /* The key: a relation by OID, a relation's name in a schema; the labels of an enum type by its OID; another object by OID, or by name and (types) schema. */

@@ -176,7 +176,8 @@ double cost_correlation(const Planner *p, ColumnId id)
 double facts_common_fraction(const Facts *f, uint32_t i)
 {
     float x;
-    array_element(&f->fractions, i, &x);
+    ASSERT(i < f->fractions.n);
+    memcpy(&x, f->fractions.values + (size_t)i * sizeof x, sizeof x); /* Each estimate adds up all of them. */
     return (double)x;
 }
 
@@ -304,6 +305,24 @@ static bool set_of_list(const Planner *p, const ArrayView *list, uint32_t first,
     return true;
 }
 
+/* ---- estimates that are asked for again ---- */
+
+/*
+ * Returns the place for the estimate of a comparison, whose part is negative unless it is known. Each index, each
+ * partition and each order of joins asks again. `spare` serves a guard, which has no cache.
+ */
+static KeptComparison *find_comparison(const Planner *p, const Facts *f, ExprBoundKind kind, const Expr *value,
+                                       KeptComparison *spare)
+{
+    const uint64_t shape = (uint64_t)value->hash << 32 ^ (uint64_t)kind << 28 ^ f->common.n << 14 ^ f->histogram.n;
+    const uint64_t hash = mix64(mix64(shape) ^ mix64((uintptr_t)f->s + (uint64_t)f->distinct)) | 1;
+    KeptComparison *kept = p->samples != NULL ? &p->samples->comparisons[(hash >> 1) % COMPARISONS_KEPT] : spare;
+    if (kept == spare || kept->hash != hash) {
+        *kept = (KeptComparison){hash, -1};
+    }
+    return kept;
+}
+
 /* ---- = ---- */
 
 /* One of the values that are not common, each taken to be as frequent as the others. */
@@ -335,7 +354,14 @@ double facts_equality(const Planner *p, const Facts *f, const Expr *column, cons
     if (expr_is_null_const(value)) {
         return 0;
     }
-    return f->s != NULL && known_value(p, value, column->type.oid, &k) ? equal_to_known(f, &k) : equal_to_something(f);
+    if (f->s == NULL) {
+        return equal_to_something(f);
+    }
+    KeptComparison spare, *kept = find_comparison(p, f, EXPR_BOUND_EQ, value, &spare);
+    if (kept->part < 0) {
+        kept->part = known_value(p, value, column->type.oid, &k) ? equal_to_known(f, &k) : equal_to_something(f);
+    }
+    return kept->part;
 }
 
 uint32_t facts_elements(const Expr *array, ArrayView *out)
@@ -660,16 +686,12 @@ static double histogram_below(const Planner *p, const Facts *f, const Known *k, 
     return fmin(fmax(below, least), 1 - least);
 }
 
-double facts_inequality(const Planner *p, const Facts *f, const Expr *column, const Expr *value, bool greater,
-                        bool equal)
+static double beyond_value(const Planner *p, const Facts *f, const Expr *column, const Expr *value, bool greater,
+                           bool equal)
 {
     Known k;
     double sum = 0;
-    if (expr_is_null_const(value)) {
-        return 0;
-    }
-    const bool lacks_values = f->s == NULL || (f->is_hidden && f->common.n + f->histogram.n == 0);
-    if (lacks_values || !known_value(p, value, column->type.oid, &k)) {
+    if (!known_value(p, value, column->type.oid, &k)) {
         return SELECTIVITY_INEQUALITY;
     }
     for (uint32_t i = 0; i < f->common.n; i++) {
@@ -679,6 +701,23 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
     double part = f->histogram.n < 2 ? 0.5 : histogram_below(p, f, &k, greater != equal);
     return facts_fraction(sum + facts_fraction(1 - f->nulls - all_common(f)) *
                                     (greater && f->histogram.n >= 2 ? 1 - part : part));
+}
+
+double facts_inequality(const Planner *p, const Facts *f, const Expr *column, const Expr *value, bool greater,
+                        bool equal)
+{
+    static const ExprBoundKind kinds[2][2] = {{EXPR_BOUND_LT, EXPR_BOUND_LE}, {EXPR_BOUND_GT, EXPR_BOUND_GE}};
+    if (expr_is_null_const(value)) {
+        return 0;
+    }
+    if (f->s == NULL || (f->is_hidden && f->common.n + f->histogram.n == 0)) {
+        return SELECTIVITY_INEQUALITY;
+    }
+    KeptComparison spare, *kept = find_comparison(p, f, kinds[greater][equal], value, &spare);
+    if (kept->part < 0) {
+        kept->part = beyond_value(p, f, column, value, greater, equal);
+    }
+    return kept->part;
 }
 
 static void widen_range(const ArrayView *values, uint32_t i, bool is_first, Known ends[2])

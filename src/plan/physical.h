@@ -583,7 +583,7 @@ typedef struct PlanStatistics {
     /* What ANALYZE found about a column, valid until the plan is made. NULL = nothing, or no such function. */
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
     /* The same about a key of an index, counted from 0, that is an expression. */
-    const struct CatStatistics *(*key)(void *arg, const CatIndex *x, unsigned key);
+    const struct CatStatistics *(*key)(void *arg, const CatRelation *r, const CatIndex *x, unsigned key);
     /* The same about its columns together (CREATE STATISTICS). */
     const struct CatJointStatistics *(*joint)(void *arg, const CatRelation *r);
     /* May the pages of a partition or child be read until the plan is made? It may not be locked. NULL = always. */

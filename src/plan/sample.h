@@ -10,7 +10,7 @@
 
 #include "plan/plan_int.h"
 
-enum { SAMPLES_MAX = 16 };
+enum { SAMPLES_MAX = 16, COMPARISONS_KEPT = 64 };
 
 /* The result of evaluating one expression on the sample. */
 typedef struct Sampled {
@@ -32,14 +32,21 @@ typedef struct IndexedFacts {
     bool is_hidden; /* cost_is_hidden of one of its columns */
 } IndexedFacts;
 
+/* The estimate of one comparison of a column with a value (facts.c). */
+typedef struct KeptComparison {
+    uint64_t hash; /* of the statistics, the operator and the value; 0 = none */
+    double part;
+} KeptComparison;
+
 /* The cached results of one statement. Their number is limited to bound the planning time. */
 typedef struct Samples {
     Sampled v[SAMPLES_MAX];
     uint32_t n;
     IndexedFacts indexed[SAMPLES_MAX];
-    uint32_t n_indexed; /* that were ever entered */
-    bool are_put_off;   /* sample_of takes no new sample for now */
-    bool were_missed;   /* a sample that was not cached has been asked for */
+    uint32_t n_indexed;                           /* that were ever entered */
+    KeptComparison comparisons[COMPARISONS_KEPT]; /* by hash */
+    bool are_put_off;                             /* sample_of takes no new sample for now */
+    bool were_missed;                             /* a sample that was not cached has been asked for */
 } Samples;
 
 /*

@@ -155,6 +155,23 @@ def statistics_follow_their_index():
     assert value("select count(*) from pg_statistic where starelid not in (select oid from pg_class)") == "0"
 
 
+def cached_statistics_follow_commits_and_rollbacks():
+    other = s.connect()
+
+    def guesses():
+        return [plan_of("select 1 from turned where a = 1 and a + b = 1", session)["Plan Rows"] for session in (c, other)]
+
+    c.query("""create table turned (a int, b int) with (autovacuum_enabled = off); create index on turned ((a + b));
+               insert into turned select 1, 0 from generate_series(1, 300); analyze turned""")
+    assert guesses() == [300, 300]
+    c.query("begin; savepoint s; update turned set b = 1; analyze turned")
+    assert guesses() == [1, 300]
+    c.query("rollback to s")
+    assert guesses() == [300, 300]
+    c.query("update turned set a = 2, b = -1; analyze turned; commit")
+    assert guesses() == [1, 1]
+
+
 def an_expression_that_fails_or_is_canceled_fails_analyze():
     body = "create or replace function fickle(int) returns int immutable language plpgsql as 'begin {}; return $1; end'"
     c.query(f"""{body.format("null")}; create table frail (a int) with (autovacuum_enabled = off);
@@ -224,4 +241,4 @@ with server.Server(sys.argv[1], "--set", "autovacuum_naptime=1") as s:
             optional_filters_that_are_off_keep_all_rows, partitions_have_the_statistics_of_their_indexes,
             statistics_follow_their_index, an_expression_that_fails_or_is_canceled_fails_analyze,
             an_invalid_index_is_left_out, automatic_analyze_runs_routines_too, hidden_rows_tell_nothing,
-            restored_statistics_give_the_same_estimates)
+            cached_statistics_follow_commits_and_rollbacks, restored_statistics_give_the_same_estimates)

@@ -210,3 +210,50 @@ STATUS catalog_column_statistics(Ctx *cx, CatView *v, Oid table, int16_t attnum,
     }
     return ST_OK;
 }
+
+/* ---- the cache ---- */
+
+static bool keep_arrays(Arena *arena, CatStatistics *s)
+{
+    StrView *const arrays[] = {&s->common,         &s->common_fractions,  &s->histogram,
+                               &s->elements,       &s->element_fractions, &s->element_counts,
+                               &s->ranges.lengths, &s->ranges.bounds,     &s->boxes};
+    for (size_t i = 0; i < ARRAY_LEN(arrays); i++) {
+        const StrView from = *arrays[i];
+        if (from.len > 0 && !heap_str(arena, strview_ptr(&from), from.len, arrays[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static Status load_statistics(Ctx *cx, CatView *v, CatEntry *e)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    CatStatistics s;
+    bool found = false;
+    TRY(catalog_column_statistics(cx, v, e->oid, (int16_t)load_u16(e->name), &s, &found));
+    if (found && keep_arrays(&e->arena, &s)) {
+        e->content = arena_copy(&e->arena, &s, sizeof s);
+    }
+    arena_rewind(cx->arena, mark);
+    return !found || e->content != NULL ? ST_OK : ctx_nomem(cx, sizeof s);
+}
+
+/* Whoever writes or deletes statistics changes the table's key. */
+STATUS catalog_open_statistics(Ctx *cx, CatView *v, Oid table, Oid owner, int16_t attnum, HeldStatistics *out)
+{
+    char name[sizeof attnum];
+    store_u16(name, (uint16_t)attnum);
+    const CatKey key = {.kind = ENTRY_STATISTICS, .database = v->database, .oid = owner, .name = {name, sizeof name}};
+    const CatKey source = {.kind = ENTRY_RELATION, .database = v->database, .oid = table};
+    CatEntry *e = NULL;
+    TRY(cat_derived_entry(cx, v, &key, &source, load_statistics, &e));
+    *out = (HeldStatistics){e->content, e};
+    return ST_OK;
+}
+
+void catalog_close_statistics(const HeldStatistics *held)
+{
+    cache_release(held->entry);
+}

@@ -34,7 +34,18 @@ static inline int statistics_compare_lexemes(Str a, Str b)
 
 /* Reads the statistics of a column into cx->arena. For a key of an index, `table` is the index. */
 STATUS catalog_column_statistics(Ctx *cx, CatView *v, Oid table, int16_t attnum, CatStatistics *out, bool *out_found);
-/* Replaces them. Plans that use the table become out of date. */
+/* The cached statistics of a column or key. */
+typedef struct HeldStatistics {
+    const CatStatistics *statistics; /* NULL: there are none */
+    CatEntry *entry;                 /* private */
+} HeldStatistics;
+
+/* Finds the statistics in the catalog's cache. `owner` is the table or one of its indexes. They stay until they are closed. */
+STATUS catalog_open_statistics(Ctx *cx, CatView *v, Oid table, Oid owner, int16_t attnum, HeldStatistics *out);
+/* Releases them. `held` may be zeroed. */
+void catalog_close_statistics(const HeldStatistics *held);
+
+/* Replaces the statistics of a column. Plans that use the table become out of date. */
 STATUS catalog_set_column_statistics(Ctx *cx, CatView *v, const CatRelation *table, int16_t attnum,
                                      const CatStatistics *s);
 /* Does the same for key number `key` of an index of the table, counted from 0. The key must be an expression. */

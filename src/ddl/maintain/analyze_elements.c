@@ -285,7 +285,8 @@ static Status put_counts(Ctx *cx, ElementCounts *c, CatStatistics *io)
     array_builder_init(&counts, cx->arena, OID_FLOAT4);
     TRY(sort_array(cx, c->distinct, c->n_rows, sizeof *c->distinct, compare_counts, NULL));
     for (uint32_t i = 0; i < bounds; i++) {
-        TRY(add_ratio(cx, &counts, c->distinct[(uint64_t)i * (c->n_rows - 1) / (bounds - 1)], 1));
+        const uint64_t at = (uint64_t)i * (c->n_rows - 1) / (bounds - 1);
+        TRY(add_ratio(cx, &counts, c->distinct[at], 1));
     }
     TRY(add_ratio(cx, &counts, (double)c->n_elements, c->n_rows));
     return array_builder_finish(&counts, cx, cx->arena, &io->element_counts);

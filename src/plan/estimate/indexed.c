@@ -68,18 +68,19 @@ static bool has_values_of(const StrView *array, Oid type)
 }
 
 /* Statistics of another type are those from before a change of the expression's columns. */
-static void take_key(const Planner *p, const CatIndex *x, unsigned key, IndexedFacts *io)
+static void take_key(const Planner *p, const CatRelation *table, const CatIndex *x, unsigned key, IndexedFacts *io)
 {
     const Oid type = x->columns[key].type.oid;
     io->is_unique |= x->unique && x->n_keys == 1;
-    const CatStatistics *s = io->statistics == NULL ? p->statistics->key(p->statistics->arg, x, key) : NULL;
+    const CatStatistics *s = io->statistics == NULL ? p->statistics->key(p->statistics->arg, table, x, key) : NULL;
     if (s != NULL && has_values_of(&s->common, type) && has_values_of(&s->histogram, type)) {
         io->statistics = s;
     }
 }
 
 /* `numbered` is the expression over the attributes of the index's table. */
-static Status search_index(const Planner *p, const CatIndex *x, const Expr *numbered, IndexedFacts *io)
+static Status search_index(const Planner *p, const CatRelation *table, const CatIndex *x, const Expr *numbered,
+                           IndexedFacts *io)
 {
     for (unsigned k = 0; k < x->n_keys; k++) {
         const Expr *key = x->computed->keys[k];
@@ -90,7 +91,7 @@ static Status search_index(const Planner *p, const CatIndex *x, const Expr *numb
         TRY(expr_fold(&p->b, NULL, key, &key));
         TRY(expr_equal(expr_without_collate(key), numbered, p->cx->err, &is_same));
         if (is_same) {
-            take_key(p, x, k, io);
+            take_key(p, table, x, k, io);
         }
     }
     return ST_OK;
@@ -100,7 +101,7 @@ static Status search_table(Source *s, const CatRelation *table, const Expr *e, I
 {
     TRY(expr_rewrite(&s->p->b, e, number_column, s, &e));
     for (const CatIndex *x = table->indexes; x < table->indexes + table->n_indexes; x++) {
-        TRY(describes_all_rows(x) ? search_index(s->p, x, e, io) : ST_OK);
+        TRY(describes_all_rows(x) ? search_index(s->p, table, x, e, io) : ST_OK);
     }
     io->is_unique &= s->member == NULL; /* Other members may have the same values. */
     return ST_OK;

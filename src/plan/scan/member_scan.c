@@ -376,7 +376,11 @@ Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const Pl
         bool by_index;
         TRY(enter_member(&s, (uint32_t)((uint64_t)i * s.n_chosen / n), &member));
         TRY(scan_price(p, &member, &s.conds, order != NULL ? &own : NULL, &cost, &by_index));
-        add_cost(out, &cost, part * s.n_chosen / n);
+        const bool settles = order != NULL && !by_index; /* The order is not served, and the rest cost about as much. */
+        add_cost(out, &cost, part * s.n_chosen / n * (settles ? n - i : 1));
+        if (settles) {
+            break;
+        }
         balance += by_index ? 1 : 0;
     }
     produce_by(p, r->l);

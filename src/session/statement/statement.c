@@ -386,48 +386,71 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
     *out_rows = pages * density;
 }
 
+/* The statistics of one column that the planner has got. */
+typedef struct Answer {
+    struct Answer *next;
+    HeldStatistics held;
+    CatStatistics without_values;
+} Answer;
+
 /* What the planner asks about columns, and what came of it. */
 typedef struct Asked {
     Session *s;
     Arena arena; /* the answers, while a plan is made */
     U64Map read; /* those by relation and column: a partition is asked about each time that its scan is priced */
+    Answer *answers;
     Status failed;
     bool hides_values;
     bool has_locked; /* for may_read, since: */
     LockMark locks;
 } Asked;
 
-static const CatStatistics *fetch_statistics(Asked *a, Oid relation, int16_t attnum)
+static const CatStatistics *fetch_statistics(Asked *a, Oid table, Oid owner, int16_t attnum)
 {
     Ctx *cx = &a->s->cx;
-    bool found = false;
     if (a->failed != ST_OK) {
         return NULL;
     }
+    Answer *answer = ARENA_NEW(&a->arena, Answer);
+    if (answer == NULL) {
+        a->failed = ctx_nomem(cx, sizeof *answer);
+        return NULL;
+    }
+    answer->next = a->answers;
+    a->answers = answer;
     Arena *outer = cx->arena;
     cx->arena = &a->arena;
-    CatStatistics *out = ARENA_NEW(&a->arena, CatStatistics);
-    a->failed = out != NULL ? catalog_column_statistics(cx, &a->s->view, relation, attnum, out, &found)
-                            : ctx_nomem(cx, sizeof *out);
+    a->failed = catalog_open_statistics(cx, &a->s->view, table, owner, attnum, &answer->held);
     cx->arena = outer;
-    if (found && a->hides_values) {
-        *out = (CatStatistics){.null_fraction = out->null_fraction,
-                               .distinct = out->distinct,
-                               .width = out->width,
-                               .has_correlation = out->has_correlation,
-                               .correlation = out->correlation};
+    const CatStatistics *all = answer->held.statistics;
+    if (all == NULL || !a->hides_values) {
+        return all;
     }
-    return found ? out : NULL;
+    answer->without_values = (CatStatistics){.null_fraction = all->null_fraction,
+                                             .distinct = all->distinct,
+                                             .width = all->width,
+                                             .has_correlation = all->has_correlation,
+                                             .correlation = all->correlation};
+    return &answer->without_values;
 }
 
-static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attnum)
+static void release_answers(Asked *a)
 {
-    const uint64_t key = (uint64_t)relation << 16 | (uint16_t)attnum;
+    for (const Answer *answer = a->answers; answer != NULL; answer = answer->next) {
+        catalog_close_statistics(&answer->held);
+    }
+    u64map_done(&a->read);
+    arena_done(&a->arena);
+}
+
+static const CatStatistics *read_statistics(Asked *a, Oid table, Oid owner, int16_t attnum)
+{
+    const uint64_t key = (uint64_t)owner << 16 | (uint16_t)attnum;
     uint64_t known;
     if (u64map_get(&a->read, key, &known)) {
         return (const CatStatistics *)(uintptr_t)known;
     }
-    const CatStatistics *statistics = fetch_statistics(a, relation, attnum);
+    const CatStatistics *statistics = fetch_statistics(a, table, owner, attnum);
     if (a->failed == ST_OK && !u64map_put(&a->read, key, (uintptr_t)statistics)) {
         a->failed = ctx_nomem(&a->s->cx, sizeof key);
     }
@@ -436,12 +459,12 @@ static const CatStatistics *read_statistics(Asked *a, Oid relation, int16_t attn
 
 static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
 {
-    return read_statistics(arg, r->oid, attnum);
+    return read_statistics(arg, r->oid, r->oid, attnum);
 }
 
-static const CatStatistics *key_statistics(void *arg, const CatIndex *x, unsigned key)
+static const CatStatistics *key_statistics(void *arg, const CatRelation *r, const CatIndex *x, unsigned key)
 {
-    return read_statistics(arg, x->oid, (int16_t)(key + 1));
+    return read_statistics(arg, r->oid, x->oid, (int16_t)(key + 1));
 }
 
 static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *r)
@@ -521,8 +544,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     settings.wants_first_rows = use->first_rows;
     settings.unindexed = s->own->in_use.filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
-    u64map_done(&asked.read);
-    arena_done(&asked.arena);
+    release_answers(&asked);
     if (asked.has_locked) {
         lock_release_since(txn_lock_owner(s->txn), asked.locks);
     }
