@@ -296,9 +296,11 @@ TRIALS = {
                 IS NOT FALSE FROM {0}.unit WHERE substring(name, '\w+') = 'm²'""",
         "CREATE DATABASE {0}_classes COLLATION_VERSION 'classes and order of glibc 2.36'", None),
     "CONTENT_STATISTICS": Trial(
-        """CREATE TABLE {0}.tagged (id int, tags int[], span int4range) {1}; CREATE INDEX by_rest ON {0}.tagged ((id % 4));
+        """CREATE TABLE {0}.tagged (id int, tags int[], span int4range) {1};
+           CREATE INDEX by_rest ON {0}.tagged ((id % 4));
            INSERT INTO {0}.tagged SELECT i, ARRAY[i % 2], int4range(i, i + 5) FROM generate_series(1, 40) i""",
-        "ANALYZE {0}.tagged; SELECT count(*) = 10 FROM {0}.tagged WHERE id % 4 = 1 AND tags @> ARRAY[1] AND span && '[0,)'",
+        """ANALYZE {0}.tagged;
+           SELECT count(*) = 10 FROM {0}.tagged WHERE id % 4 = 1 AND tags @> ARRAY[1] AND span && '[0,)' """,
         """ANALYZE {0}.tagged; DO $$ BEGIN ASSERT (SELECT count(*) = 2 FROM pg_stats WHERE schemaname = '{0}'
                AND (tablename = 'by_rest' OR tablename = 'tagged' AND most_common_elems IS NOT NULL)); END $$""", None),
     "CORRECTED_KEYS": Trial(

@@ -534,7 +534,8 @@ def statistics_objects_describe_the_rows_of_all_groups() -> None:
 
 
 def contents_and_indexed_expressions_are_described_for_all_groups() -> None:
-    found = """select tablename, attname, n_distinct, most_common_elems::text, most_common_elem_freqs, elem_count_histogram
+    found = """select tablename, attname, n_distinct, most_common_elems::text, most_common_elem_freqs,
+                      elem_count_histogram
                from pg_stats where schemaname = current_schema order by 1, 2"""
 
     def estimate(t, condition):
@@ -544,7 +545,8 @@ def contents_and_indexed_expressions_are_described_for_all_groups() -> None:
     with twins(db, "contents") as t:
         t.run("""create table a (k int, long text, v text[], r int4range, p point) with (distributed_by = 'k');
                  create index of_tail on a (right(long, 1)); create index of_few on a ((k % 3)) where k < 10;
-                 insert into a select g % 30, repeat('x', 2000) || g % 5, array['v' || g % 4, repeat('y', 1000), md5('')],
+                 insert into a select g % 30, repeat('x', 2000) || g % 5,
+                     array['v' || g % 4, repeat('y', 1000), md5('')],
                      int4range(g, g + 100), point(g % 30, g / 30) from generate_series(1, 3000) g; analyze a""")
         assert len(t.run(found)) == 7
         for condition, rows in ("right(long, 1) = '2'", 600), ("v @> '{v1}'", 750), ("r @> 500", 100), \

@@ -19,14 +19,16 @@ insert into doc select g, jsonb_build_object('ref', 'r' || g, 'state', case when
                                              'size', nullif(g % 100, 0), 'text', repeat('x', 1100)),
     g % 50, g % 30, case when g % 3 = 0 then 'Common' else 'N' || g end,
     case when g % 5 > 0 then array['t' || g % 2, 'u' || g % 40, 'only' || g] end, array[round(g % 4, g % 3)],
-    ('w' || g % 3 || ' pre' || g % 7 || ' x' || g || ' ' || repeat('y', 1100))::tsvector from generate_series(1, {ROWS}) g;
+    ('w' || g % 3 || ' pre' || g % 7 || ' x' || g || ' ' || repeat('y', 1100))::tsvector
+    from generate_series(1, {ROWS}) g;
 create index on doc ((body ->> 'ref')); create index on doc (a, ((body -> 'size')::text), ((body ->> 'state')::int));
 create index on doc ((a + b)); create index on doc (lower(name)); create index on doc (kind_of(name));
 create index on doc (((body ->> 'size')::int)); create index on doc using gin (string_to_array(name, 'o'));
 create index partial on doc ((a * b)) where id <= 100;
 create table stay (id int primary key, during tstzrange, days daterange, price numrange, parts int4multirange);
 insert into stay select g, tstzrange(t, t + interval '10 hours'),
-    case when g % 10 = 0 then 'empty' when g % 10 = 1 then daterange(t::date, null) else daterange(t::date, t::date + 2) end,
+    case when g % 10 = 0 then 'empty' when g % 10 = 1 then daterange(t::date, null)
+         else daterange(t::date, t::date + 2) end,
     numrange(g / 10.0, g / 10.0 + g % 50 + 1), int4multirange(int4range(g, g + 5), int4range(g + 6, g + 90))
     from generate_series(1, {ROWS}) g, lateral (select timestamptz '2025-01-01 00:00Z' + g * interval '1 hour') s (t);
 create index on stay using gist (during);
@@ -68,7 +70,8 @@ def indexed_expressions_are_estimated():
               "(body ->> 'size')::int between 10 and 40", "a + b = 2", "a + b > 70", "lower(name) = 'common'",
               "lower(name) = 'n7'", "lower(name) like 'n1%'", "kind_of(name) = 'C'", "kind_of(name) = 'Z'",
               "string_to_array(name, 'o') @> '{mm}'")
-    assert plan_of("select a + b from doc group by 1")["Plan Rows"] == int(value("select count(distinct a + b) from doc"))
+    sums = int(value("select count(distinct a + b) from doc"))
+    assert plan_of("select a + b from doc group by 1")["Plan Rows"] == sums
     assert rows_read(plan_of("select id from doc where body ->> 'ref' = 'r500' order by id desc limit 1")) == 1
 
 
@@ -78,8 +81,10 @@ def a_partial_index_describes_only_its_rows():
 
 
 def elements_are_estimated():
-    estimates("doc", "tags @> '{t1}'", "tags @> '{u7}'", "tags && '{u7,u8,u9,u9}'", "'{t0}' <@ tags", "'t1' = any (tags)",
-              "not tags @> '{t1}'", "tags @> '{}'", "tags @> '{t1,null}'", "tags::text[] @> '{t1}'", "amounts @> '{2.000}'",
+    estimates("doc", "tags @> '{t1}'", "tags @> '{u7}'", "tags && '{u7,u8,u9,u9}'",
+              "'{t0}' <@ tags", "'t1' = any (tags)",
+              "not tags @> '{t1}'", "tags @> '{}'", "tags @> '{t1,null}'",
+              "tags::text[] @> '{t1}'", "amounts @> '{2.000}'",
               "amounts <@ '{1,2}'", "3 = any (amounts)", "words @@ 'w1'", "words @@ 'w1 & pre3'", "words @@ 'w1 | w2'",
               "words @@ '!w1'", "to_tsquery('simple', 'w1') @@ words")
     estimates("doc", "words @@ 'pre:*'", factor=2)
@@ -89,7 +94,8 @@ def elements_are_estimated():
 def frequent_elements_survive_many_rare_ones():
     c.query("""create table many (v text[]); alter table many alter v set statistics 2;
                insert into many select array(select md5(g || ' ' || i) from generate_series(1, 10) i) ||
-                   case when g > 300 then 'a late but frequent element' end from generate_series(1, 600) g; analyze many""")
+                   case when g > 300 then 'a late but frequent element' end
+               from generate_series(1, 600) g; analyze many""")
     estimates("many", "v @> '{a late but frequent element}'", factor=1.1)
 
 
@@ -98,8 +104,10 @@ def ranges_are_estimated():
     estimates("stay", f"during @> {at}", f"{at} <@ during", f"during && tstzrange({at}, null)",
               f"during && tstzrange(null, {at})", f"during <@ tstzrange({at}, '2025-02-05')",
               f"during @> tstzrange({at}, {at} + '3 h')", f"during << tstzrange({at}, null)",
-              f"during >> tstzrange(null, {at})", f"during &< tstzrange(null, {at})", f"during &> tstzrange({at}, null)",
-              "during @> now() - interval '100 years'", "days @> date '2025-08-01'", "days <@ '[2025-02-01,2025-02-03)'",
+              f"during >> tstzrange(null, {at})", f"during &< tstzrange(null, {at})",
+              f"during &> tstzrange({at}, null)",
+              "during @> now() - interval '100 years'",
+              "days @> date '2025-08-01'", "days <@ '[2025-02-01,2025-02-03)'",
               "days @> 'empty'::daterange", "days && 'empty'", "price @> 300.5", "price <@ '[100,130]'", "parts @> 500",
               "parts && '{[100,200),[201,900)}'::int4multirange")
     assert rows_read(plan_of(f"select id from stay where during @> {at} order by id desc limit 5")) <= 20
@@ -111,7 +119,8 @@ def boxes_are_estimated():
                    st_makepoint(x, y), st_makepoint(x, y)::geography
                from (select g * 7919 % 1009 / s, g * 104729 % 997 / s from generate_series(1, 6000) g,
                      lateral (select case when g % 4 = 0 then 20.0 else 1000.0 end) scale (s)) at (x, y);
-               insert into place values (null, null, 'point empty', null), ('(inf,nan)', '(-inf,-inf),(inf,inf)', null, null);
+               insert into place values (null, null, 'point empty', null),
+                   ('(inf,nan)', '(-inf,-inf),(inf,inf)', null, null);
                analyze place""")
     estimates("place", "p <@ box '(0,0),(0.5,0.5)'", "p <@ box '(10,10),(40,40)'", "b && box '(5,5),(20,20)'",
               "g && st_makeenvelope(0, 0, 0.3, 1)", "st_intersects(st_makeenvelope(2, 2, 60, 60), g)",
@@ -131,7 +140,8 @@ def partitions_have_the_statistics_of_their_indexes():
     c.query("""create table parted (k int, a int, b int) partition by list (k); create index on parted ((a - b));
                create table part1 (b int, a int, k int); alter table parted attach partition part1 for values in (1);
                create table part2 partition of parted for values in (2);
-               insert into parted select 1 + (g % 3 = 0)::int, g, g - g % 5 from generate_series(1, 900) g; analyze parted""")
+               insert into parted select 1 + (g % 3 = 0)::int, g, g - g % 5 from generate_series(1, 900) g;
+               analyze parted""")
     estimates("parted", "a - b = 1", "a - b = 8", "k = 1 and a - b < 2")
     assert plan_of("select a - b from parted group by 1")["Plan Rows"] == 5
 
@@ -159,7 +169,8 @@ def cached_statistics_follow_commits_and_rollbacks():
     other = s.connect()
 
     def guesses():
-        return [plan_of("select 1 from turned where a = 1 and a + b = 1", session)["Plan Rows"] for session in (c, other)]
+        return [plan_of("select 1 from turned where a = 1 and a + b = 1", session)["Plan Rows"]
+                for session in (c, other)]
 
     c.query("""create table turned (a int, b int) with (autovacuum_enabled = off); create index on turned ((a + b));
                insert into turned select 1, 0 from generate_series(1, 300); analyze turned""")
@@ -205,9 +216,11 @@ def hidden_rows_tell_nothing():
                create policy few on doc using (id > 100); create policy few on stay using (id > 100)""")
     reader = s.connect(user="reader")
     for table, condition, common, rare in (
-            ("doc", "lower(name) = '{}'", "common", "other"), ("doc", "a + b > {}", 1, 70), ("doc", "tags @> '{{{}}}'", "t1", "t9"),
+            ("doc", "lower(name) = '{}'", "common", "other"), ("doc", "a + b > {}", 1, 70),
+            ("doc", "tags @> '{{{}}}'", "t1", "t9"),
             ("doc", "words @@ '{}'", "w1", "w9"), ("stay", "parts && int4range(null, {})", 5000, 1)):
-        a, b = (plan_of(f"select 1 from {table} where {condition.format(v)}", reader)["Plan Rows"] for v in (common, rare))
+        a, b = (plan_of(f"select 1 from {table} where {condition.format(v)}", reader)["Plan Rows"]
+                for v in (common, rare))
         assert a == b, condition
     assert value("select count(*) from pg_stats where tablename ~ '^(doc|stay|partial)'", reader) == "0"
 
@@ -215,7 +228,8 @@ def hidden_rows_tell_nothing():
 def restored_statistics_give_the_same_estimates():
     c.query("""set postgres_version = 18; create table copied (v int[], r int4range) with (autovacuum_enabled = off);
                create index of_copied on copied ((v[1]));
-               insert into copied select array[g % 3], int4range(g, g + 50) from generate_series(1, 900) g; analyze copied;
+               insert into copied select array[g % 3], int4range(g, g + 50) from generate_series(1, 900) g;
+               analyze copied;
                grant select on copied to reader""")
     figures = ("null_frac", "n_distinct", "most_common_vals", "most_common_freqs", "most_common_elems",
                "most_common_elem_freqs", "elem_count_histogram", "range_length_histogram", "range_empty_frac",

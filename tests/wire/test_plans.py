@@ -108,7 +108,8 @@ def other_conditions_bound_indexes() -> None:
 
 def bytes_and_computed_patterns_bound_indexes() -> None:
     c.query("""create table words (v varchar(9) collate "und-x-icu", padded char(9));
-               insert into words select c, c from t where id <= 5000; insert into words values ('c12%', null), ('C123', '');
+               insert into words select c, c from t where id <= 5000;
+               insert into words values ('c12%', null), ('C123', '');
                create index on words (v varchar_pattern_ops); create index on words (padded bpchar_pattern_ops);
                create function same(text) returns text immutable language plpgsql as 'begin return $1; end';
                analyze words""")
@@ -133,7 +134,8 @@ def alternatives_of_a_regular_expression_use_trigrams() -> None:
 
 def a_common_key_under_a_limit_is_not_collected() -> None:
     c.query("""create table docs as select id, jsonb_build_object('odd', id % 2, 'id', id) as body,
-                   to_tsvector('simple', 'word' || id % 500) as words, int4range(id, id + 9) as span from t where id <= 11000;
+                   to_tsvector('simple', 'word' || id % 500) as words, int4range(id, id + 9) as span
+               from t where id <= 11000;
                create unique index on docs (id); create index on docs using gin (body);
                create index on docs using gin (words); create index on docs using gist (span); analyze docs""")
     reads(40, """select id from docs where body @> '{"odd": 1}' order by id limit 5""")
@@ -152,7 +154,8 @@ def a_cursor_is_priced_by_the_keys_that_it_bounds() -> None:
 def an_equality_decides_the_other_conditions_on_its_column() -> None:
     c.query("""create table twice as select id::int8, a % 4 as k, c::varchar from t where id <= 6000; analyze twice;
                prepare twice (int, int) as select count(*) from twice where k = $1 and (k > $2 or k = $2 and id > 5)""")
-    for test in "k = 1 and k = 2", "id = 3 and id in (4, null)", "c = 'c1' and 'c2' = c", "k = 1 and k = pg_backend_pid() * 0":
+    for test in ("k = 1 and k = 2", "id = 3 and id in (4, null)", "c = 'c1' and 'c2' = c",
+                 "k = 1 and k = pg_backend_pid() * 0"):
         assert rows_read(plan_of(f"select * from twice where {test}")) == 0, test
     generic = "set local plan_cache_mode = force_generic_plan"
     assert rows_read(plan_of("execute twice (1, 2)", generic)) == 0

@@ -242,11 +242,13 @@ def an_upgrade_keeps_the_defaults_of_its_release():
 
 
 def a_directory_of_format_6_gets_the_newer_statistics_from_analyze():
-    newer = """SELECT count(*) FILTER (WHERE relkind = 'i') > 0, count(*) FILTER (WHERE 4 IN (stakind1, stakind2, stakind3,
-                   stakind4)) > 0 FROM pg_statistic JOIN pg_class c ON c.oid = starelid"""
+    newer = """SELECT count(*) FILTER (WHERE relkind = 'i') > 0,
+                      count(*) FILTER (WHERE 4 IN (stakind1, stakind2, stakind3, stakind4)) > 0
+               FROM pg_statistic JOIN pg_class c ON c.oid = starelid"""
     with unpacked("clean", release=FORMAT_6) as folder:
         (folder / "clean").rename(folder / "data")
-        with Server(PROGRAM, "--set", "archive_directory=", "--set", "autovacuum=off", data=folder, locale=None) as server:
+        with Server(PROGRAM, "--set", "archive_directory=", "--set", "autovacuum=off", data=folder,
+                    locale=None) as server:
             connection = server.connect()
             assert rows(connection, newer) == [["f", "f"]]
             connection.query("ANALYZE")
@@ -315,6 +317,7 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
-        an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze, an_upgrade_fills_pg_shdepend,
+        an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
+        an_upgrade_fills_pg_shdepend,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)
