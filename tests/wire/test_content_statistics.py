@@ -129,6 +129,22 @@ def boxes_are_estimated():
     assert plan_of("select 1 from place where st_dwithin(g::geography, 'point(25 25)', 100)")["Plan Rows"] < 100
 
 
+def a_prepared_search_fits_the_width_of_its_value():
+    c.query("""create table visit as select id, id % 30 as guest, during from stay; create index on visit (guest);
+               create index on visit using gist (during); analyze visit;
+               prepare visits (tstzrange) as select count(*) from visit where guest = 7 and during && $1;
+               prepare any_visit (tstzrange) as select 1 from visit where during && $1 limit 1""")
+
+    def entries(node):
+        own = node["Actual Rows"] if node["Node Type"] == "Bitmap Index Scan" else 0
+        return own + sum(map(entries, node.get("Plans", [])))
+
+    for statement in "visits", "any_visit":
+        for span in ["[2025-02-01,2025-02-02)"] * 8 + ["[2025-01-01,)"] * 2:
+            assert value(f"execute {statement} ('{span}')") in ("0", "1", "2", "200")
+        assert entries(plan_of(f"execute {statement} ('[2025-01-01,)')")) < 100, statement
+
+
 def optional_filters_that_are_off_keep_all_rows():
     estimates("doc", "id = coalesce(null, id)", "name = name", "a >= a", "a < a", "a + b = a + b", "tags = tags")
     c.query("prepare next (int) as select id from stay where id = coalesce($1, id) order by id limit 1")
@@ -252,6 +268,7 @@ with server.Server(sys.argv[1], "--set", "autovacuum_naptime=1") as s:
     c.query(SCHEMA)
     tap.run(indexed_expressions_are_estimated, a_partial_index_describes_only_its_rows, elements_are_estimated,
             frequent_elements_survive_many_rare_ones, ranges_are_estimated, boxes_are_estimated,
+            a_prepared_search_fits_the_width_of_its_value,
             optional_filters_that_are_off_keep_all_rows, partitions_have_the_statistics_of_their_indexes,
             statistics_follow_their_index, an_expression_that_fails_or_is_canceled_fails_analyze,
             an_invalid_index_is_left_out, automatic_analyze_runs_routines_too, hidden_rows_tell_nothing,

@@ -140,12 +140,30 @@ static Status find_condition(const Scan *s, const Match *m, const Expr *cond, Fo
 
 /* ---- the offer ---- */
 
+/* A generic plan on trial can stop within an index scan, but not while it collects TIDs. So it prefers a selective B+tree. */
+static const double unknown_width_part = 0.1;
+
+/*
+ * Returns whether the scan should be planned for the parameters of a search. A box, a range or a key may find a few rows
+ * or most of them, which decides between this index and a B+tree, or a scan that a limit ends early.
+ */
+static bool depends_on_values(const Scan *s, const Found *found)
+{
+    enum { TABLE_ROWS_MIN = 1000 };
+    const unsigned facts = found->value->facts | (found->distance != NULL ? found->distance->facts : 0);
+    const bool is_unknown = (facts & EXPR_HAS_PARAM) != 0 && (facts & EXPR_HAS_EXEC_PARAM) == 0;
+    const bool is_comparison = found->condition.strategy < 0; /* It has a guard. */
+    return is_unknown && !is_comparison && s->rows >= plan_threshold(s->p, TABLE_ROWS_MIN) &&
+           (s->n_bounded > 0 || s->first_rows >= 0);
+}
+
 Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found)
 {
     Planner *p = s->p;
     PLAN_VEC(MethodCondition) conditions = {0};
     Exprs used = {0}, values = {0};
     double rows_max = s->rows, factor = 1;
+    bool has_unknown_width = false;
     Match m;
     TRY(scan_match_computed(s, number, &m, out_found));
     out->exact = true;
@@ -162,6 +180,7 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
             TRY(PUSH(p, &values, found.value));
             TRY(PUSH(p, &used, s->conds->v[i]));
             out_covered[i] = true;
+            has_unknown_width |= depends_on_values(s, &found);
             if (s->conds->v[i] == s->rare) {
                 rows_max = s->rare_rows;
             }
@@ -180,7 +199,11 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
     out->scan.bounds = (PhysicalExprs){.exprs = values.v, .n = values.n};
     TRY(expr_and(&p->b, used.v, used.n, &out->condition));
     TRY(m.predicate != NULL ? PUSH(p, &used, m.predicate) : ST_OK);
-    const double part = cost_scaled(p, factor * cost_conditions(p, &used, s->rows));
+    double part = cost_scaled(p, factor * cost_conditions(p, &used, s->rows));
+    s->wants_params |= has_unknown_width;
+    if (has_unknown_width && s->n_bounded > 0 && !p->settings->force_generic_plan) {
+        part = fmax(part, unknown_width_part);
+    }
     out->cost = scan_tree_cost(s, fmax(1, fmin(rows_max, s->rows * part)));
     return ST_OK;
 }
