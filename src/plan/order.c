@@ -133,6 +133,8 @@ Status order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top)
     } else if (n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_MERGE_APPEND) {
         TRY(order_bound_sorts(p, n->left, top));
         TRY(n->right != NULL ? order_bound_sorts(p, n->right, top) : ST_OK);
+    } else if (n->kind == PHYSICAL_NESTED_LOOP && n->u.join.kind == LOGICAL_LEFT && !n->u.join.unmatched_only) {
+        TRY(order_bound_sorts(p, n->left, top));
     } else if (n->kind == PHYSICAL_SWITCH) {
         TRY(order_bound_sorts(p, n->left, top));
         TRY(order_bound_sorts(p, n->u.plans->fallback, top));

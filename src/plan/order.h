@@ -83,7 +83,7 @@ STATUS order_complete(Planner *p, const PlanOrder *o, Physical **io);
  * verify the order. The node must be laid out.
  */
 STATUS order_find_checked(Planner *p, Physical *node);
-/* Makes top-N sorts of the sorts whose rows reach `n` one for one. `top` holds the count and the offset. */
+/* Makes top-N sorts of the sorts each of whose rows gives at least one row of `n`, in order. `top` holds the count and the offset. */
 STATUS order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top);
 
 /* ---- trial.c ---- */

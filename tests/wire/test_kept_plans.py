@@ -295,6 +295,16 @@ def a_partition_key_or_a_page_key_needs_no_custom_plan():
     assert number("select max(custom_plans) from pg_prepared_statements where name in ('of_queue', 'page_after')") == 1
 
 
+def a_generic_plan_over_many_partitions_waits_until_it_pays():
+    c.query("create table event (day int, body text) partition by list (day)")
+    c.query(";".join(f"create table event_{day} partition of event for values in ({day})" for day in range(40)))
+    c.query("insert into event select i, i from generate_series(0, 39) i")
+    c.query("prepare of_day as select body from event where day = $1")
+    generic = "select generic_plans from pg_prepared_statements where name = 'of_day'"
+    assert [number(f"execute of_day({day})") for day in range(10)] == list(range(10)) and number(generic) == 0
+    assert all(number(f"execute of_day({i % 40})") == i % 40 for i in range(200)) and number(generic) > 0
+
+
 def a_bound_on_a_rank_limits_a_large_sort():
     ranked = "select count(*) from (select {} over ({} order by body) place from note where {}) x where place {}"
     for call, by, bound, answer in (("row_number()", "partition by id % 10", "<= $1", 30),
@@ -333,4 +343,5 @@ with server.Server(sys.argv[1]) as node:
             an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,
             plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text,
             short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
+            a_generic_plan_over_many_partitions_waits_until_it_pays,
             a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many)

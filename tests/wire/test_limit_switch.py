@@ -180,6 +180,19 @@ def an_equal_column_gives_the_order():
     assert rows(outer) == [[None], [None]]
 
 
+def a_table_without_an_index_for_the_order_is_sorted_before_its_joins():
+    latest = "lateral (select max(id) as id from post where author = a.id) p"
+    for join, settings in ("left join", ""), ("join", ""), ("left join", "set local work_mem = '64kB'"):
+        sql = f"select p.id from author a {join} {latest} on p.id > 0 order by a.joined desc limit 3 offset 1"
+        nodes = run_of(sql, settings)
+        assert max(n["Actual Loops"] for n in nodes) < 50, (sql, nodes)
+        assert ids(sql, settings) == [59999, 59939, 59879]
+    few_pass = f"select a.id from author a left join {latest} on true where p.id < 150 order by a.joined desc limit 3"
+    assert ids(few_pass) == [2, 1]
+    fails_for_one = f"select a.id from author a join {latest} on p.id > 59 order by 100 / (a.joined - 1) desc limit 1"
+    assert ids(fails_for_one) == [2]
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query(SCHEMA)
@@ -188,4 +201,4 @@ with server.Server(sys.argv[1]) as node:
             a_sort_of_far_more_rows_than_estimated_switches, an_ordered_plan_goes_first_where_the_estimate_is_a_guess,
             each_rescan_chooses_again, side_effects_happen_once, only_the_returned_rows_are_locked,
             an_error_that_one_plan_avoids_is_not_raised, a_cancel_ends_both_plans, a_cached_executor_starts_afresh,
-            an_equal_column_gives_the_order)
+            an_equal_column_gives_the_order, a_table_without_an_index_for_the_order_is_sorted_before_its_joins)

@@ -6,6 +6,7 @@
  * that will be run costs less than that one with its sort.
  *
  * A leaf may give the order by a column that the joins make equal to a sort key (join_sort_keys.c). So may the right side of a semi join.
+ * A leaf without an index for the order can be sorted before the joins, which then still run only for the first rows.
  *
  * An order by distance may take its value from another leaf, the *giver*. If that has one row at most, it stands before the leading leaf.
  */
@@ -27,6 +28,7 @@ typedef struct Lead {
     Exprs conds;         /* the leaf's own, and those that tie it to the giver */
     PlanOrder order;     /* for the leaf */
     bool has_equal_keys; /* columns of the leaf stand for keys of other leaves in it */
+    bool is_sorted;      /* all rows of the leaf are sorted, since no index has the order */
     const JoinTree *tree;
     double price;
     double first_part; /* of the rows, that will be read */
@@ -127,6 +129,25 @@ static Status find_keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io)
     return ST_OK;
 }
 
+/* Returns whether the leaf may be sorted before the joins. The keys are then computed for rows that a join would have removed. */
+static bool may_sort_first(const Leaf *l, const Lead *lead)
+{
+    bool may = l->kind == LOGICAL_INNER && lead->giver == 0 && !order_must_stop_early(&lead->order);
+    for (uint32_t i = 0; may && i < lead->order.n; i++) {
+        may = !build_may_fail(lead->order.keys[i]);
+    }
+    return may;
+}
+
+static PhysicalCost cost_after_sort(const Planner *p, const PlanOrder *o, const PhysicalCost *leaf)
+{
+    PlanOrder whole = *o;
+    PhysicalCost sorted = *leaf;
+    whole.limit = -1;
+    sorted.startup = sorted.total = cost_in_order(p, &whole, 0, leaf);
+    return sorted;
+}
+
 /*
  * Costs the join order that begins with `leaf` and delivers the first rows in the order `o`. `all` is the cheapest plan
  * for all rows. out->tree is NULL if the leaf cannot come first.
@@ -153,9 +174,14 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
             return ST_OK;
         }
         TRY(trial_price(g->p, l->rel, &out->conds, &out->order, &cost, &n_served));
-        if (n_served == 0) {
+    }
+    if (o->n > 0 && n_served == 0) {
+        if (!may_sort_first(l, out)) {
             return ST_OK;
         }
+        out->is_sorted = true;
+        n_served = out->order.n;
+        cost = cost_after_sort(g->p, &out->order, &l->plan->cost);
     }
     TRY(join_order_from(g, out->giver, leaf, &cost, &out->tree));
     if (out->tree == NULL) {
@@ -172,6 +198,11 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
 static Status build_lead(Group *g, const Lead *lead)
 {
     Leaf *l = &g->v[lead->leaf];
+    if (lead->is_sorted) {
+        PlanOrder whole = lead->order;
+        whole.limit = -1;
+        return order_complete(g->p, &whole, &l->plan);
+    }
     if (lead->giver == 0) {
         return build_rel(g->p, l->rel, lead->conds, &lead->order, &l->plan);
     }
@@ -196,7 +227,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
     for (uint32_t i = 0; i < g->n && (o->n > 0 || i < LEADERS_MAX); i++) {
         Lead lead;
         TRY(try_lead(g, o, all, i, &lead));
-        has_lead |= lead.tree != NULL;
+        has_lead |= lead.tree != NULL && !lead.is_sorted;
         if (lead.tree != NULL && lead.price < best.price) {
             best = lead;
         }
@@ -204,7 +235,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
     g->first_part = best.first_part;
     g->keeps_order &= best.tree != NULL;
     if (has_lead && (o->n > 0 || best.tree != NULL)) {
-        order_note_early_stop(g->p, o, best.tree != NULL);
+        order_note_early_stop(g->p, o, best.tree != NULL && !best.is_sorted);
     }
     if (best.tree == NULL) {
         return ST_OK;
@@ -215,6 +246,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
         return ST_OK;
     }
     TRY(build_lead(g, &best));
+    COUNT_PATH_IF(plan_sort_before_join, best.is_sorted);
     COUNT_PATH_IF(plan_order_by_equal_column, best.has_equal_keys);
     COUNT_PATH_IF(plan_order_from_semi_join, g->v[best.leaf].kind == LOGICAL_SEMI);
     g->n_sorted = best.has_equal_keys ? order_served_keys(&best.order, g->v[best.leaf].plan) : 0;

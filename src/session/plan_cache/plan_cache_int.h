@@ -126,10 +126,11 @@ STATUS explained_text_find(Session *s, const Statement *explain, Arena *arena, S
 /*
  * Replaces *io_plan by the variant whose estimates suit these parameter values, and plans that variant if necessary.
  * *io_plan must be the statement's plan from plan_get_unlocked, and must have guards (plan/guards.h).
- * With `may_lack`, a missing variant is not planned: *io_plan stays, and *out_lacks is set.
+ * With `may_try`, a missing variant is not planned while trials in its place are cheap (statement/trial_run.h). *io_plan then stays,
+ * and *out_lacking is the variant's number. Otherwise *out_lacking is 0.
  */
-STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_lack, Plan **io_plan,
-                           bool *out_lacks);
+STATUS plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_try, Plan **io_plan,
+                           uint64_t *out_lacking);
 
 /* ---- cached executors (cached_executors.c) ---- */
 

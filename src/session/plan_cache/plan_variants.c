@@ -5,6 +5,7 @@
  */
 #include "plan/guards.h"
 #include "session/plan_cache/validation.h"
+#include "session/statement/trial_run.h"
 
 enum { VARIANTS_MAX = 8 };
 
@@ -41,14 +42,15 @@ static Status find_variant(Session *s, const Plan *p, const ExprParam *params, u
     return st;
 }
 
-Status plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_lack, Plan **io_plan,
-                           bool *out_lacks)
+Status plan_choose_variant(Session *s, const Statement *st, const ExprParam *params, bool may_try, Plan **io_plan,
+                           uint64_t *out_lacking)
 {
     Plan *first = *io_plan;
     uint64_t variant = 0;
     TRY(find_variant(s, first, params, &variant));
-    *out_lacks = variant != 0 && may_lack && !has_variant(first, variant);
-    if (variant == 0 || *out_lacks) {
+    const bool may_lack = may_try && trial_runs_were_cheap(first, variant) && !has_variant(first, variant);
+    *out_lacking = may_lack ? variant : 0;
+    if (variant == 0 || may_lack) {
         return ST_OK;
     }
     Plan *p = take_out(first, variant);

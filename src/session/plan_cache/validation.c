@@ -3,6 +3,7 @@
  */
 #include "session/plan_cache/validation.h"
 
+#include "bind/range/hierarchy.h"
 #include "session/plan_cache/plan_tables.h"
 #include "session/planning.h"
 #include "storage/frozen/frozen.h"
@@ -177,13 +178,27 @@ Status statement_refresh_plan(Session *s, Statement *st)
     return refresh_plan(s, st);
 }
 
-/* Does what plan_get_unlocked does, but leaves an outline as it is if `may_be_outline` is set and it has not served yet. */
+/*
+ * Returns whether the custom plans of an outline have cost about as much as its generic plan will. One is enough as a rule, but a
+ * generic plan scans all partitions, and a custom plan only those for its values.
+ */
+static bool has_paid_for_generic_plan(const Plan *outline)
+{
+    enum { NODES_PER_MEMBER = 4, FEW_MEMBERS = 8 };
+    uint64_t n_members = 0;
+    for (const Hierarchy *h = outline->logical->hierarchies; h != NULL; h = h->next) {
+        n_members += h->n_members;
+    }
+    return outline->custom_nodes > (n_members > FEW_MEMBERS ? NODES_PER_MEMBER * n_members : 0);
+}
+
+/* Does what plan_get_unlocked does, but leaves an outline as it is if `may_be_outline` is set and a generic plan is not yet due. */
 static inline Status get_plan(Session *s, Statement *st, bool may_be_outline, Plan **out_plan)
 {
     TRY(refresh_plan(s, st));
     Plan *p = plan_keep(st->plan);
     Status status = plan_may_run(s, p);
-    if (UNLIKELY(p->physical->is_outline) && status == ST_OK && (!may_be_outline || p->has_served)) {
+    if (UNLIKELY(p->physical->is_outline) && status == ST_OK && (!may_be_outline || has_paid_for_generic_plan(p))) {
         status = plan_complete(s, st, p);
     }
     if (status != ST_OK) {

@@ -225,8 +225,10 @@ static Status choose_plan(Session *s, Portal *p, const Statement *st, bool *out_
         return ST_OK;
     }
     if (p->plan->physical->guards != NULL) {
-        const bool may_lack_variant = trial_runs_were_cheap(p->plan) && trial_run_is_possible(p);
-        TRY(plan_choose_variant(s, st, p->params, may_lack_variant, &p->plan, &p->is_on_trial));
+        uint64_t lacking = 0;
+        TRY(plan_choose_variant(s, st, p->params, trial_run_is_possible(p), &p->plan, &lacking));
+        p->is_on_trial = lacking != 0;
+        p->trial_account = trial_account(lacking);
     }
     const PhysicalPlan *physical = p->plan->physical;
     if ((physical->wants_params || physical->is_in_doubt) && p->n_params > 0) {

@@ -695,7 +695,8 @@ static Plan *plan_for_now(Session *s)
     }
     p->references = 1;
     plan_record_context(s, p);
-    p->has_rules = p->is_rewritten = p->has_served = false;
+    p->has_rules = p->is_rewritten = false;
+    p->custom_nodes = 0;
     p->trials = (PlanTrials){0};
     return p;
 }
@@ -871,7 +872,7 @@ Status plan_for_params(Session *s, Statement *st, const ExprParam *params, Plan 
     const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
     bool is_current = false;
     TRY(new_custom_plan(s, st, bound, params, io_plan));
-    bound->has_served = true;
+    bound->custom_nodes += (*io_plan)->physical->n_nodes;
     plan_drop(s, bound);
     if (is_timed) {
         stats_planned(s, st, &begin);

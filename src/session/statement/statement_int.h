@@ -136,9 +136,12 @@ Named *names_any(const NameTable *t);
 
 /* ---- texts, statements, plans (statement.c) ---- */
 
+enum { TRIAL_ACCOUNTS = 8 };
+
 /* What a plan's runs on trial have shown (trial_run.h). */
 typedef struct PlanTrials {
-    double work;           /* of all of them; infinite once one has failed */
+    /* Their work, by the variant that the plan stood in for (trial_account). It is infinite once a trial has failed. */
+    float work[TRIAL_ACCOUNTS];
     uint32_t runs_to_skip; /* that get custom plans before the next trial */
     uint32_t pause_runs;   /* what that number was after the last failure */
 } PlanTrials;
@@ -146,6 +149,7 @@ typedef struct PlanTrials {
 struct Plan {
     Arena arena; /* of `logical` */
     uint32_t references;
+    uint32_t custom_nodes; /* of an outline: the nodes of the custom plans that have been made from it */
     LogicalStatement *logical;
     PhysicalPlan *physical; /* an outline, until a statement with parameters runs for the second time (plan_complete) */
     Plan *bound_by; /* of a custom plan: the plan that owns `logical`, which this one holds; NULL = it owns it */
@@ -157,7 +161,6 @@ struct Plan {
     bool has_variables; /* its parameters are the variables of a routine */
     bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
     bool is_replica;
-    bool has_served;         /* it is an outline, and a custom plan has been made from it */
     bool is_rewritten;       /* it cannot run by itself: see statement/rewritten.c */
     Oid written_catalog;     /* BindRewrite.catalog */
     uint64_t type_changes;   /* Engine.type_changes */
@@ -414,7 +417,8 @@ struct Portal {
     Named named;
     Session *session;
     PortalKind kind;
-    bool is_on_trial; /* its plan may not suit its values, and has yet to run (trial_run.h) */
+    bool is_on_trial;      /* its plan may not suit its values, and has yet to run (trial_run.h) */
+    uint8_t trial_account; /* where the work of that run is counted */
     bool begun;
     bool done;
     bool told;        /* the caller has been told that it is done */

@@ -41,16 +41,21 @@ bool trial_run_is_due(Plan *plan)
     return false;
 }
 
-bool trial_runs_were_cheap(const Plan *plan)
+uint8_t trial_account(uint64_t variant)
 {
-    return plan->trials.work < planning_work(plan);
+    return variant == 0 ? 0 : (uint8_t)(1 + variant % (TRIAL_ACCOUNTS - 1));
 }
 
-static void note_failure(PlanTrials *trials)
+bool trial_runs_were_cheap(const Plan *plan, uint64_t variant)
+{
+    return plan->trials.work[trial_account(variant)] < planning_work(plan);
+}
+
+static void note_failure(PlanTrials *trials, uint8_t account)
 {
     trials->pause_runs = MIN(MAX(2 * trials->pause_runs, PAUSE_RUNS_MIN), PAUSE_RUNS_MAX);
     trials->runs_to_skip = trials->pause_runs;
-    trials->work = HUGE_VAL;
+    trials->work[account] = HUGE_VALF;
 }
 
 /* Runs the execution until it has the rows, or has done the work that it may. *out_is_over says that the work was not enough. */
@@ -89,7 +94,7 @@ static Status start_again(Portal *p, Plan *custom)
 static Status replace_plan(Portal *p)
 {
     Plan *custom = NULL;
-    note_failure(&p->plan->trials);
+    note_failure(&p->plan->trials, p->trial_account);
     if (!p->aside && p->plan->key.names.role == p->session->role) {
         TRY(plan_stand_in(p->session, p->statement, p->plan, p->params, &custom));
     }
@@ -106,7 +111,7 @@ Status trial_run(Portal *p, uint64_t max_rows)
     p->is_on_trial = false;
     exec_limit_work(p->exec, threshold_scaled_cost(p->env.threshold_divisor, planning_work(p->plan)));
     const Status st = hold_rows(p, max_rows, &is_over);
-    trials->work += exec_end_work_limit(p->exec);
+    trials->work[p->trial_account] += (float)exec_end_work_limit(p->exec);
     if (st == ST_OK && !is_over) {
         COUNT_PATH(plan_passed_trial);
         trials->pause_runs /= 2;

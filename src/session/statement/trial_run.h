@@ -20,8 +20,11 @@ bool trial_run_is_possible(const Portal *p);
  */
 bool trial_run_is_due(Plan *plan);
 
-/* Returns whether the trials of `plan` have so far done less work than planning a variant would take (plan/guards.h). */
-bool trial_runs_were_cheap(const Plan *plan);
+/* Returns the index in PlanTrials.work for runs in place of a variant (plan/guards.h), or for other runs if `variant` is 0. */
+uint8_t trial_account(uint64_t variant);
+
+/* Returns whether the trials of `plan` in place of a variant have so far done less work than planning that variant would take. */
+bool trial_runs_were_cheap(const Plan *plan, uint64_t variant);
 
 /*
  * Runs the portal's execution on trial, until it has `max_rows` rows (0 = all), which go to p->kept. If that takes too much work, or
