@@ -178,11 +178,11 @@ static Status pattern_prefix(const ExprBuilder *b, const Expr *pattern, const Ex
  */
 static Status computed_like_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
 {
-    enum { TEXTLIKE = 850 };
     bool has_no_prefix = false;
-    const FnRow *fn = cond->u.call->call.fn;
+    const OperRow *op = oper_by_oid(cond->u.call->oper);
+    const bool is_like = op != NULL && op->left == OID_TEXT && strcmp(op->name, "~~") == 0;
     *out_found = false;
-    if (fn == NULL || fn->oid != TEXTLIKE || expr_is_const(cond->args[1]) || !is_column(cond->args[0], id) ||
+    if (!is_like || expr_is_const(cond->args[1]) || !is_column(cond->args[0], id) ||
         (cond->args[1]->facts & ~(unsigned)EXPR_HAS_LEAK) != 0 ||
         !collator_is_deterministic(cond->args[0]->type.collator)) {
         return ST_OK;
