@@ -107,6 +107,7 @@ plan_sources = files(
   'subplan/decorrelate.c',
   'subplan/not_in.c',
   'subplan/subplan.c',
+  'subplan/subplan_cost.c',
   'subplan/subplan_forms.c',
   'subplan/subplan_input.c',
   'trial.c',

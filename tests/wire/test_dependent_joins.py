@@ -98,6 +98,13 @@ def policies_take_few_look_ups():
         reads(1000, "update revision r set tag = title from task t where t.id = r.at and r.id < 40", policy)
 
 
+def a_scan_pays_for_its_subqueries():
+    """Without them, a scan of all tasks would seem cheaper than these look-ups."""
+    policy = (f"alter table task enable row level security; create policy p on task "
+              f"using (exists ({SUBQUERIES['group'].replace(' t.', ' task.')})); set local role reader")
+    reads(6000, "select t.title from revision r join task t on t.id = r.id where r.page = 0 and r.id < 1600", policy)
+
+
 def join_keys_go_into_a_dependent_side():
     for subquery in (f"select p.id from {JOINED}", f"select p.id from {JOINED} group by 1",
                      f"select p.id from project p where exists (select from {MEMBER})",
@@ -199,7 +206,8 @@ def joins_on_an_inequality_take_linear_time():
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
-    tap.run(few_outer_rows_take_few_look_ups, policies_take_few_look_ups, join_keys_go_into_a_dependent_side,
+    tap.run(few_outer_rows_take_few_look_ups, policies_take_few_look_ups, a_scan_pays_for_its_subqueries,
+            join_keys_go_into_a_dependent_side,
             many_outer_rows_change_to_a_hash_table, a_fallback_is_hashed_only_as_far_as_the_runs_have_paid,
             a_lateral_side_runs_once_for_each_value, volatile_calls_and_locks_are_not_cached,
             a_cache_that_does_not_hit_costs_little_and_wakes_up, a_full_cache_follows_the_values,

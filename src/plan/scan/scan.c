@@ -10,6 +10,7 @@
 #include "catalog/upgrade/earlier_keys.h"
 #include "plan/box_condition.h"
 #include "plan/build.h"
+#include "plan/join/join.h"
 #include "plan/joint.h"
 #include "plan/order.h"
 #include "plan/sample.h"
@@ -34,6 +35,7 @@ static double price(const Scan *s, const Match *m)
 {
     enum { CAUTION = 2 }; /* the rows that pass a filter are rarely spread evenly over an order */
     PhysicalCost cost = m->cost;
+    cost.total += s->subplans_cost;
     cost.rows = s->rows_out;
     cost.width = s->width;
     if (s->common != NULL && s->first_rows >= 0) {
@@ -451,6 +453,7 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, const Plan
     for (uint32_t i = 0; i < conds->n; i++) {
         TRY(place_condition(p, r, conds->v[i], placed, out_never));
     }
+    TRY(subplan_cost_in_scan(p, placed, out->rows, &out->subplans_cost));
     for (uint32_t i = 0; i < r->l->columns.n; i++) {
         out->width += cost_type_width(&r->l->columns.v[i].type);
     }
@@ -496,12 +499,13 @@ static void note_early_stop(const Scan *s, const Match *m, const PlanOrder *orde
     }
 }
 
-/* Tests before the first row what the conditions of a costly scan come to without one. Sets *io_never if that is false. */
+/* Tests before the first row what the conditions of a costly or repeated scan come to without one. Sets *io_never if that is false. */
 static Status gate_by_consequences(const Scan *s, bool *io_never, Physical **io)
 {
     Planner *p = s->p;
     Exprs gates = {0};
-    if (*io_never || (*io)->cost.total <= plan_threshold(p, WORTH_SCAN_FILTER) || s->r->l->u.scan.cursor != NULL) {
+    const bool is_cheap = (*io)->cost.total <= plan_threshold(p, WORTH_SCAN_FILTER) && (p->outer == NULL || join_is_single_row(*io));
+    if (*io_never || is_cheap || s->r->l->u.scan.cursor != NULL) {
         return ST_OK;
     }
     TRY(scan_find_consequences(p, s->conds, &gates));
@@ -522,6 +526,7 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     Scan s;
     TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     TRY(make_node(&s, &m, out));
+    (*out)->cost.total += s.subplans_cost;
     note_early_stop(&s, &m, order);
     order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
     (*out)->order.is_approximate = m.nearest != NULL && m.nearest->may_be_approximate;

@@ -43,6 +43,7 @@ typedef struct Scan {
     const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
     double rare_rows;
     double first_rows;    /* only so many rows are wanted, in any order; < 0: that is not so */
+    double subplans_cost; /* of the correlated ones among its conditions, whichever way the rows are found */
     const Expr *common;   /* under a limit: a condition that many rows satisfy */
     double common_factor; /* the share of those rows, divided by the estimated selectivity */
     bool wants_params;

@@ -61,6 +61,11 @@ STATUS not_in_plan(Planner *p, const Expr *cond, NotIn *out);
 /* Puts a null-aware hash anti join above *io, which keeps the rows that pass the NOT IN. Their order is lost. */
 STATUS not_in_join(Planner *p, const NotIn *test, Physical **io);
 
+/* ---- subplan_cost.c ---- */
+
+/* Sets *out_cost to what the correlated subplans in `conds` cost. These are all conditions of a table's scan, placed. */
+STATUS subplan_cost_in_scan(Planner *p, const Exprs *conds, double table_rows, double *out_cost);
+
 /* ---- subplan_input.c ---- */
 
 /*
