@@ -193,6 +193,17 @@ def a_table_without_an_index_for_the_order_is_sorted_before_its_joins():
     assert ids(fails_for_one) == [2]
 
 
+def nulls_in_an_equal_column_do_not_hide_the_maximum():
+    c.query("""create table mention (n int, post int) partition by list (n); create index on mention (post);
+        create table mention_0 partition of mention for values in (0);
+        create table mention_1 partition of mention for values in (1);
+        insert into mention select i % 2, i from generate_series(1, 2000) i;
+        insert into mention values (0, null); analyze mention""")
+    for source in "post p join mention m on m.post = p.id", "post p where id in (select post from mention)":
+        sql = f"select max(p.id) from {source}"
+        assert ids(sql) == [2000] and fetched(run_of(sql)) < 500, sql
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query(SCHEMA)
@@ -201,4 +212,5 @@ with server.Server(sys.argv[1]) as node:
             a_sort_of_far_more_rows_than_estimated_switches, an_ordered_plan_goes_first_where_the_estimate_is_a_guess,
             each_rescan_chooses_again, side_effects_happen_once, only_the_returned_rows_are_locked,
             an_error_that_one_plan_avoids_is_not_raised, a_cancel_ends_both_plans, a_cached_executor_starts_afresh,
-            an_equal_column_gives_the_order, a_table_without_an_index_for_the_order_is_sorted_before_its_joins)
+            an_equal_column_gives_the_order, a_table_without_an_index_for_the_order_is_sorted_before_its_joins,
+            nulls_in_an_equal_column_do_not_hide_the_maximum)

@@ -101,6 +101,17 @@ static bool may_lead(const Group *g, const Leaf *l, const PlanOrder *o)
 }
 
 /*
+ * Makes the leaf drop its rows in which `column` is NULL. The join would drop them too, but a request with `no_nulls`
+ * counts on their absence already where the leaf merges its partitions.
+ */
+static Status exclude_nulls(const Group *g, const Expr *column, Lead *io)
+{
+    const Expr *not_null;
+    TRY(expr_null_test(&g->p->b, column, true, &not_null));
+    return PUSH(g->p, &io->conds, not_null);
+}
+
+/*
  * Sets io->order to the leading sort keys that the leaf can deliver: those that use only this leaf, that are equal to a column of it, or
  * that are its distance from the giver's value.
  */
@@ -122,6 +133,9 @@ static Status find_keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io)
             break;
         }
         io->has_equal_keys |= key != o->keys[i];
+        if (o->no_nulls && key != o->keys[i]) {
+            TRY(exclude_nulls(g, key, io));
+        }
         TRY(PUSH(g->p, &keys, key));
     }
     io->order = order_prefix(o, keys.n);
