@@ -29,6 +29,7 @@
 #define COST_PAGE_VISIT 1.0    /* a page that a run has used, where nothing else is known of its work */
 #define COST_CHANGE 500        /* making the operators of another join method */
 #define COST_SWITCH 100        /* starting the other plan of a LIMIT */
+#define COST_HEAD_START 1000   /* a plan under a LIMIT that is estimated to be the cheaper one may do this alone */
 #define COST_PLANNING 60.0     /* planning a statement that is bound already, */
 #define COST_PLANNED_NODE 15.0 /* and each node of its plan */
 #define COST_COLD_SCAN 10.0    /* a plain page beyond the pool that a scan reads */
@@ -92,10 +93,8 @@
 #define WORTH_KEPT_TABLE 4000      /* of repeated look-ups: keeping the table's rows in memory */
 
 /* How the two plans of a LIMIT share the work (exec/switch/README.md). Each is a multiple of the work that its comment names. */
-#define SWITCH_START_SHARE                                                                                             \
-    0.03125 /* of the complete plan's cost: the least that the other plan does before it is started */
-#define SWITCH_GUESS_SHARE                                                                                             \
-    0.25 /* of the complete plan's cost: what the other plan may do first, if its own cost is a guess */
+#define SWITCH_START_SHARE 0.125  /* of the complete plan's cost: the least that the other plan does alone */
+#define SWITCH_GUESS_SHARE 0.25   /* of the complete plan's cost: the same, if that cost is a guess */
 #define SWITCH_FALLBACK_SHARE 0.5 /* of the preferred plan's work: what the fallback may do before it has priority */
 #define SWITCH_OVERRUN 2.0        /* of the complete plan's cost: the work that shows this estimate to be too low */
 #define SWITCH_TURN_GROWTH 0.25   /* of the preferred plan's work so far: its next turn */

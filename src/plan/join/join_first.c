@@ -22,6 +22,8 @@ enum {
     CAUTION = 2,     /* rows that pass are rarely spread evenly, so more are read than the estimates say */
 };
 
+#define SORT_FIRST_MARGIN 0.5
+
 typedef struct Lead {
     uint32_t leaf;
     uint64_t giver;      /* as a set; 0: none */
@@ -206,6 +208,8 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
     cost = out->tree->cost;
     cost.rows = all->cost.rows;
     out->price = cost_in_order(g->p, &cautious, n_served, &cost);
+    /* The sort is paid for even if a later join has no rows at all, so a small gain is not worth it. */
+    out->price += out->is_sorted ? SORT_FIRST_MARGIN * cost.startup : 0;
     return ST_OK;
 }
 
