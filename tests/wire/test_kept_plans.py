@@ -129,7 +129,8 @@ def a_cheap_run_is_not_planned_and_a_costly_one_is():
             assert read < 1500 and len(answer) == 3 * (value != "'none'"), (value, read, answer)
         return number("select custom_plans from pg_prepared_statements where name = 'search'") - before
     assert custom_plans_for(["null"] * 10) == 1
-    assert custom_plans_for(["'none'"] * 9) == 8  # after the trial that failed
+    assert custom_plans_for(["'none'"] + ["null"] * 10) == 0  # one failed trial changes nothing
+    assert custom_plans_for(["'none'"] * 15) == 11  # four trials fail, and 0, 1, 3 and 7 runs follow them
     assert custom_plans_for(["null"] * 10) == 0
 
 

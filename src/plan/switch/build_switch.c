@@ -229,7 +229,8 @@ static Status make_node(Planner *p, const SwitchRequest *request, Physical *pref
  */
 static SwitchSchedule schedule_early_by_cost(double early, double complete)
 {
-    const double alone = fmax(fmin(fmax(COST_FAR_MORE * early, COST_HEAD_START), complete), SWITCH_START_SHARE * complete);
+    const double alone =
+        fmax(fmin(fmax(COST_FAR_MORE * early, COST_HEAD_START), complete), SWITCH_START_SHARE * complete);
     return (SwitchSchedule){.shares_from = alone, .switches_at = complete, .fallback_cost = complete};
 }
 

@@ -143,7 +143,7 @@ typedef struct PlanTrials {
     /* Their work, by the variant that the plan stood in for (trial_account). It is infinite once a trial has failed. */
     float work[TRIAL_ACCOUNTS];
     uint32_t runs_to_skip; /* that get custom plans before the next trial */
-    uint32_t pause_runs;   /* what that number was after the last failure */
+    uint32_t pause_runs;   /* what that number becomes at the next failure */
 } PlanTrials;
 
 struct Plan {

@@ -11,7 +11,7 @@
 #include "expr/failure.h"
 #include "plan/cost/cost_model.h"
 
-enum { PAUSE_RUNS_MIN = 8, PAUSE_RUNS_MAX = 512 }; /* that get custom plans after a trial has failed */
+enum { PAUSE_RUNS_MAX = 511 }; /* that get custom plans after a trial has failed */
 
 /* Returns what planning the statement again is expected to cost, in the planner's unit. */
 static double planning_work(const Plan *plan)
@@ -53,8 +53,8 @@ bool trial_runs_were_cheap(const Plan *plan, uint64_t variant)
 
 static void note_failure(PlanTrials *trials, uint8_t account)
 {
-    trials->pause_runs = MIN(MAX(2 * trials->pause_runs, PAUSE_RUNS_MIN), PAUSE_RUNS_MAX);
     trials->runs_to_skip = trials->pause_runs;
+    trials->pause_runs = MIN(2 * trials->pause_runs + 1, PAUSE_RUNS_MAX);
     trials->work[account] = HUGE_VALF;
 }
 

@@ -15,15 +15,15 @@
 bool trial_run_is_possible(const Portal *p);
 
 /*
- * Returns whether a plan that wants its parameter values should run on trial this time. After a trial that has failed it returns false
- * for a number of calls, which doubles with each further failure.
+ * Returns whether a plan that wants its parameter values should run on trial this time. After trials that have failed in a row it
+ * returns false for a number of calls, which doubles with each further failure.
  */
 bool trial_run_is_due(Plan *plan);
 
 /* Returns the index in PlanTrials.work for runs in place of a variant (plan/guards.h), or for other runs if `variant` is 0. */
 uint8_t trial_account(uint64_t variant);
 
-/* Returns whether the trials of `plan` in place of a variant have so far done less work than planning that variant would take. */
+/* Returns whether the trials of `plan` in place of a variant have so far done too little work to justify planning it. */
 bool trial_runs_were_cheap(const Plan *plan, uint64_t variant);
 
 /*
