@@ -176,6 +176,10 @@ def an_equal_column_gives_the_order():
         nodes = run_of(sql)
         assert fetched(nodes) < 50 and not any(n["Node Type"] in ("Sort", "Seq Scan") for n in nodes), (sql, nodes)
         assert ids(sql) == [4000, 3998, 3996]
+        later_page = f"select p.id from {source} and 1000 > p.id and p.id >= 996::bigint - 2 order by p.id desc limit 9"
+        assert ids(later_page) == [998, 996, 994]
+        later_page = f"select p.id from {source} and p.id > 3000 order by p.id limit 3"
+        assert fetched(run_of(later_page)) < 50 and ids(later_page) == [3002, 3004, 3006]
     outer = "select l.post from post p left join label l on l.post = p.id and l.tag = 0 order by l.post desc limit 2"
     assert rows(outer) == [[None], [None]]
 

@@ -108,6 +108,7 @@ typedef struct Group {
     Arena *scratch; /* for estimates */
     double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
     bool keeps_order;  /* which may also allow only methods that keep the order of their left side */
+    bool must_stop_early; /* and is then planned in case the estimates are too low, so that look-ups are preferred */
     uint32_t n_sorted; /* leading keys of the requested order that the rows then have by way of equal columns; 0: none */
     bool weighs_risk;  /* join_risk.c */
 } Group;
@@ -235,6 +236,11 @@ bool join_has_one_row_at_most(const Planner *p, const Physical *n);
 
 /* Sets *out to a column of `leaf` by which the group's rows sort as they do by `key`, or to NULL if there is none. */
 STATUS join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const Expr **out);
+/*
+ * Adds to *io_conds the range conditions on `key`, rewritten for the `column` that join_equal_sort_key has found for it. A scan in the
+ * order of that column can then start where the page does.
+ */
+STATUS join_copy_range(const Group *g, const Expr *key, const Expr *column, Exprs *io_conds);
 
 /* ---- join_once.c ---- */
 

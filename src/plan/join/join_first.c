@@ -134,6 +134,7 @@ static Status find_keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io)
         if (key == NULL || (key->facts & obstacles) || (!is_own && is_by_distance)) {
             break;
         }
+        TRY(i == 0 && !is_own ? join_copy_range(g, o->keys[0], key, &io->conds) : ST_OK);
         io->has_equal_keys |= key != o->keys[i];
         if (o->no_nulls && key != o->keys[i]) {
             TRY(exclude_nulls(g, key, io));
@@ -242,6 +243,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
     Lead best = {.price = order_must_stop_early(o) ? HUGE_VAL : cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};
     bool has_lead = false;
     g->keeps_order = o->n > 0;
+    g->must_stop_early = order_must_stop_early(o);
     for (uint32_t i = 0; i < g->n && (o->n > 0 || i < LEADERS_MAX); i++) {
         Lead lead;
         TRY(try_lead(g, o, all, i, &lead));
@@ -250,6 +252,7 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
             best = lead;
         }
     }
+    g->must_stop_early = false;
     g->first_part = best.first_part;
     g->keeps_order &= best.tree != NULL;
     if (has_lead && (o->n > 0 || best.tree != NULL)) {

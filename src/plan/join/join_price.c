@@ -893,6 +893,9 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     if (p->settings->enable_nestloop) {
         TRY(consider_lookups(&c));
     }
+    if (g->must_stop_early && io->method == JOIN_LOOKUP) { /* A loop over kept rows reads them all first. */
+        return ST_OK;
+    }
     if (p->settings->enable_nestloop && !g->keeps_order) {
         TRY(consider_values(&c));
     }

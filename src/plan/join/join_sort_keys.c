@@ -83,3 +83,35 @@ Status join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const
     }
     return ST_OK;
 }
+
+/* Adds `cond` for `column` in place of `key`, if it is an inequality between `key` and a value that is the same for all rows. */
+static Status copy_bound(Planner *p, const Expr *cond, const Expr *key, const Expr *column, Exprs *io_conds)
+{
+    const int strategy = join_comparison(cond);
+    for (uint32_t side = 0; strategy != 0 && strategy != STRATEGY_EQUAL && side < 2; side++) {
+        const Expr *own = cond->args[side], *value = cond->args[1 - side];
+        if (own->kind != EXPR_COLUMN || own->u.column != key->u.column || !expr_is_row_free(value) ||
+            build_may_fail(value)) {
+            continue;
+        }
+        const Expr *left = side == 0 ? column : value, *right = side == 0 ? value : column, *copy = NULL;
+        const Oid family = opclass_default(opclass_type(own->type.oid), METHOD_BTREE)->family;
+        const OperRow *op = oper_by_oid(amop_operator(family, left->type.oid, right->type.oid, strategy));
+        TRY(op != NULL ? expr_operator(&p->b, op, left, right, OID_BOOL, 0, -1, &copy) : ST_OK);
+        return copy != NULL ? PUSH(p, io_conds, copy) : ST_OK;
+    }
+    return ST_OK;
+}
+
+Status join_copy_range(const Group *g, const Expr *key, const Expr *column, Exprs *io_conds)
+{
+    if (key->type.collation != 0) { /* A condition may name a collation under which equal strings differ. */
+        return ST_OK;
+    }
+    for (const Leaf *l = g->v; l < g->v + g->n; l++) {
+        for (uint32_t i = 0; l->kind == LOGICAL_INNER && i < l->conds.n; i++) {
+            TRY(copy_bound(g->p, l->conds.v[i], key, column, io_conds));
+        }
+    }
+    return ST_OK;
+}
