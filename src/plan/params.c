@@ -227,7 +227,8 @@ static Status look_at_estimates(const Planner *p, bool *io_matters)
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(measure_exposure(p->ctes.v[i].root, &x));
     }
-    p->plan->is_in_doubt = (x.has_join || x.has_switch) && x.factor > 0;
+    const bool may_read_needlessly = p->settings->narrow_reads && x.factor > 1;
+    p->plan->is_in_doubt = ((x.has_join || x.has_switch) && x.factor > 0) || may_read_needlessly;
     *io_matters |= x.has_join && x.cost * x.factor > plan_threshold(p, WORTH_REPLAN_JOIN);
     return ST_OK;
 }

@@ -145,6 +145,20 @@ def a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan():
     assert [len(unnamed(c, guarded, "true", "team 777")) for _ in range(4)] == [10] * 4
 
 
+def an_optional_filter_causes_no_serialization_failure():
+    c.query("""create table seat (id int primary key, place int, taken int);
+        insert into seat select i, i, 0 from generate_series(1, 20000) i; create index on seat (place); analyze seat""")
+    places = {node.connect(): 100, node.connect(): 19000}
+    for db in places:
+        db.query("prepare seats(int) as select taken from seat where $1 is null or place = $1 order by id limit 3")
+    for _ in range(4):
+        for db, place in places.items():
+            db.query(f"begin isolation level serializable; execute seats({place})")
+        for db, place in places.items():
+            db.query(f"update seat set taken = taken + 1 where id = {place}")
+        assert [db.query("commit")[-1].tag for db in places] == ["COMMIT"] * 2
+
+
 def variants_are_kept_and_explained():
     sql = PAGE.format("note", "team = $1")
     c.query(f"prepare p as {sql}")
@@ -339,7 +353,7 @@ with server.Server(sys.argv[1]) as node:
             so_are_the_settings_of_a_policy, a_wide_range_gets_another_plan_than_a_short_one,
             unindexed_and_negated_conditions_get_plans_for_their_values, a_cheap_run_is_not_planned_and_a_costly_one_is,
             a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan,
-            explain_shows_the_cached_plan_of_a_text,
+            explain_shows_the_cached_plan_of_a_text, an_optional_filter_causes_no_serialization_failure,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,
             an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,
             plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text,

@@ -234,8 +234,9 @@ static Status choose_plan(Session *s, Portal *p, const Statement *st, bool *out_
     if ((physical->wants_params || physical->is_in_doubt) && p->n_params > 0) {
         const bool may_try = trial_run_is_possible(p);
         p->is_on_trial = may_try && trial_run_is_due(p->plan);
-        /* EXPLAIN shows the plan that runs whenever the choice matters. */
-        *out_is_custom = may_try ? !p->is_on_trial : physical->wants_params || p->kind != PORTAL_PLANNED;
+        /* EXPLAIN shows the plan that runs whenever the choice matters. A serializable transaction should read no more than it must. */
+        const bool needs_best_plan = physical->wants_params || p->kind != PORTAL_PLANNED || p->plan->narrow_reads;
+        *out_is_custom = may_try ? !p->is_on_trial : needs_best_plan;
     }
     return ST_OK;
 }

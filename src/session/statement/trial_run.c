@@ -29,6 +29,10 @@ bool trial_run_is_possible(const Portal *p)
     if (p->statement->is_cursor || own->frame->opens_cursor || physical->statement->split != NULL) {
         return false;
     }
+    if (p->plan
+            ->narrow_reads) { /* All that a trial reads would count in the conflicts of a serializable transaction. */
+        return false;
+    }
     return physical->root->cost.total <= COST_TRIAL_ESTIMATE * planning_work(p->plan);
 }
 
