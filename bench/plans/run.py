@@ -11,14 +11,14 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent), str(HERE.parent / "schemas"), str(HERE.parents[1] / "tools")]
+sys.path[:1] = [str(HERE.parent), str(HERE.parent / "schemas"), str(HERE.parents[1] / "tools")]
 from harness import REPORTS  # noqa: E402
 from harness.systems import PostgreSQL18, RustDB, System  # noqa: E402
-from plan_costs import MEASURED_RUNS, Meter  # noqa: E402
-from plan_load import load  # noqa: E402
-from plan_queries import FAMILIES, Query, family_of, generate  # noqa: E402
-from plan_report import SLOW, Measured, report  # noqa: E402
-from plan_schemas import present_applications, read_schema  # noqa: E402
+from plans.costs import MEASURED_RUNS, Meter  # noqa: E402
+from plans.load import load  # noqa: E402
+from plans.queries import FAMILIES, Query, family_of, generate  # noqa: E402
+from plans.report import SLOW, Measured, report  # noqa: E402
+from plans.schemas import present_applications, read_schema  # noqa: E402
 
 QUERIES = 2000
 REPEATS = 3  # of the measurement of an outlier

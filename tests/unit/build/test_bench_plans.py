@@ -5,13 +5,13 @@ import sys
 import tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / "bench" / folder) for folder in ("", "plans", "schemas")]
+sys.path[1:1] = [str(ROOT / "bench" / folder) for folder in ("", "schemas")]
 from harness.systems import RustDB  # noqa: E402
-from plan_costs import FIGURES, Costs, Meter, is_error  # noqa: E402
-from plan_load import load  # noqa: E402
-from plan_queries import FAMILIES, RUNS, Query, generate  # noqa: E402
-from plan_report import Measured, report  # noqa: E402
-from plan_schemas import APPLICATIONS, read_schema  # noqa: E402
+from plans.costs import FIGURES, Costs, Meter, is_error  # noqa: E402
+from plans.load import load  # noqa: E402
+from plans.queries import FAMILIES, RUNS, Query, generate  # noqa: E402
+from plans.report import Measured, report  # noqa: E402
+from plans.schemas import APPLICATIONS, read_schema  # noqa: E402
 
 
 class SmallServer(RustDB):

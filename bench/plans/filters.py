@@ -6,8 +6,8 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from plan_rows import RANGES
-from plan_schemas import Relation
+from plans.rows import RANGES
+from plans.schemas import Relation
 from schema_rows import CATEGORY
 from schema_tables import TEXTS, TIMES, Column
 

@@ -4,7 +4,7 @@ import json
 import random
 import re
 
-from plan_schemas import Reference, Relation
+from plans.schemas import Reference, Relation
 from schema_rows import CATEGORY, DOCUMENT, FIRST_TIME, NULL, PERIOD, maker, prose, skewed, word
 from schema_tables import TEXTS, TIMES, Column
 

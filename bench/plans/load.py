@@ -6,8 +6,8 @@ from itertools import repeat
 
 from harness.systems import System
 from pgwire import Connection
-from plan_rows import Columns, fill
-from plan_schemas import Application, Reference, Relation, Schema, read_schema
+from plans.rows import Columns, fill
+from plans.schemas import Application, Reference, Relation, Schema, read_schema
 from schema_tables import load_schema, preparation
 
 ROLE, TENANT_SETTING = "visitor", "app.tenant"

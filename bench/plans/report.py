@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from harness.figures import Figure
-from plan_costs import FIGURES, Costs, is_error
-from plan_queries import FAMILIES, Query
+from plans.costs import FIGURES, Costs, is_error
+from plans.queries import FAMILIES, Query
 from schema_report import markdown
 
 WORST = 10

@@ -4,10 +4,10 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from plan_filters import (NUMBERS, Filter, Writer, any_filter, between, bound_of, columns_for, equality, in_array,
-                          in_document, in_range, inequality, is_scalar, optional_filter, some_of, text_search)
-from plan_load import policy
-from plan_schemas import Reference, Relation, Schema
+from plans.filters import (NUMBERS, Filter, Writer, any_filter, between, bound_of, columns_for, equality, in_array,
+                           in_document, in_range, inequality, is_scalar, optional_filter, some_of, text_search)
+from plans.load import policy
+from plans.schemas import Reference, Relation, Schema
 from schema_tables import TIMES
 
 RUNS = 10

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 
 from harness.systems import RustDB, System
 from pgwire import Connection, PgError
-from plan_load import ROLE, TENANT_SETTING
-from plan_queries import RUNS, UNNAMED, Query, Values
+from plans.load import ROLE, TENANT_SETTING
+from plans.queries import RUNS, UNNAMED, Query, Values
 
 MODES = ("literals", "parameters")
 MEASURED_RUNS = {0: "first", RUNS - 1: "tenth"}

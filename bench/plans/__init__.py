@@ -1,0 +1,1 @@
+"""The benchmark of generated queries; run.py is its command."""
