@@ -412,6 +412,19 @@ static Status suits_join(const Planner *p, const Decorrelated *d, bool *out)
     return ST_OK;
 }
 
+/* Returns whether the select list of the IN subquery `q` may raise an error for some row. */
+static Status output_may_fail(Planner *p, const LogicalQuery *q, bool *out)
+{
+    *out = false;
+    for (uint32_t i = 0; i < q->output.n && !*out; i++) {
+        const Expr *e;
+        TRY(expr_column(&p->b, q->output.v[i].id, &q->output.v[i].type, -1, &e));
+        TRY(place_aliases(p, e, &e));
+        *out = build_may_fail(e);
+    }
+    return ST_OK;
+}
+
 /* Puts the join for the condition `e` above *io, unless *out_is_made says that it is better left to a subplan. */
 static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **io, bool *out_is_made)
 {
@@ -425,9 +438,13 @@ static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **
     }
     COUNT_PATH_IF(plan_stays_dependent, q->n_outer > 0 && d.rel == NULL);
     *out_is_made = true;
+    bool key_may_fail = false;
+    if (!exists && d.is_deep) {
+        TRY(output_may_fail(p, q, &key_may_fail));
+    }
     if (exists) {
         TRY(suits_join(p, &d, out_is_made));
-    } else if (d.has_nested_semi_join) {
+    } else if (d.has_nested_semi_join || key_may_fail) {
         d = (Decorrelated){0};
     }
     if (!*out_is_made) {
@@ -498,6 +515,23 @@ static Status only_joins_tables(const Planner *p, const Rel *r, bool *io)
     return *io && r->right != NULL ? only_joins_tables(p, r->right, io) : ST_OK;
 }
 
+/*
+ * Returns whether `d` can be the right side of a LEFT JOIN without a test of all pairs. The join order cannot take such
+ * a side apart, so only a hash key selects the rows of its inner join.
+ */
+static bool suits_left_join(const Decorrelated *d)
+{
+    const Rel *r = d->rel;
+    while (r->kind == LOGICAL_FILTER || r->kind == LOGICAL_LIMIT) {
+        r = r->left;
+    }
+    bool are_keys = true;
+    for (uint32_t i = 0; i < d->conds.n; i++) {
+        are_keys &= join_may_be_key(d->conds.v[i]);
+    }
+    return r->kind != LOGICAL_JOIN || are_keys;
+}
+
 /* A LATERAL subquery that only filters and joins tables is an ordinary side of the join, with the conditions that name outer columns in ON. */
 static Status merge_lateral(Planner *p, Rel *join)
 {
@@ -510,7 +544,7 @@ static Status merge_lateral(Planner *p, Rel *join)
     if (may) {
         TRY(decorrelate(p, join->right, NULL, DECORRELATE_ROWS, &d));
     }
-    if (d.rel == NULL) {
+    if (d.rel == NULL || (join->join == LOGICAL_LEFT && !suits_left_join(&d))) {
         return ST_OK;
     }
     COUNT_PATH(plan_lateral_merged);

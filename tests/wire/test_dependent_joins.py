@@ -161,6 +161,50 @@ def volatile_calls_and_locks_are_not_cached():
     assert cached == plain != [("0",)], (cached, plain)
 
 
+def an_aggregate_with_a_volatile_step_is_not_cached():
+    draw = """create function draw(bigint, int) returns bigint language plpgsql as 'begin return nextval(''calls''); end';
+              create aggregate drawn(int) (sfunc = draw, stype = bigint)"""
+    side = "select drawn(id) n from project where id = t.person + 1"
+    assert rows_of(f"select count(distinct n) from task t, lateral ({side}) s where t.id <= 200", draw) == [[b"200"]]
+
+
+def a_cache_follows_a_setting_between_two_fetches():
+    bound = """create function bound(who int) returns setof int stable language plpgsql as
+                 'begin return next current_setting(''cache.bound''); end'"""
+    cursor = "declare c cursor for select b from task t, lateral bound(t.person) b where t.id <= 200"
+    before = f"{bound}; set local cache.bound = 0; {cursor}; move 100 in c; set local cache.bound = 7"
+    assert rows_of("fetch 2 from c", before) == [[b"7"], [b"7"]]
+
+
+def a_lateral_join_without_a_hash_key_keeps_its_look_ups():
+    for test in "p.id in (t.project, t.person)", "p.id = t.project or p.id = t.person":
+        side = f"select p.id from project p join revision r on r.id = p.team where {test}"
+        reads(200000, f"select count(s.id) from task t left join lateral ({side}) s on true")
+
+
+def rows_that_no_outer_row_asks_for_raise_no_error():
+    fields = """create table field as select g id, g % 50 kind, case when g % 50 < 20 then g::text else 'none' end v
+                  from generate_series(1, 3000) g;
+                create index on field (kind); analyze field;
+                create function is_positive(text) returns bool stable language plpgsql as 'begin return $1::int > 0; end'"""
+    nested = "select from project p where p.id = t.id and exists (select from field f where f.kind = t.person and {})"
+    is_project = "f.v::int in (select id from project)"
+    for test, expected in (
+            ("t.id in (select f.v::int from field f join project p on p.id = f.id and f.kind = t.person)", b"79"),
+            (f"exists ({nested.format('is_positive(f.v)')})", b"399"),
+            (f"exists ({nested.format(is_project)})", b"399"),
+            (f"exists (select from (select * from field where kind = t.person) f where {is_project})", b"399")):
+        assert rows_of(f"select count(*) from task t where id < 400 and {test}", fields) == [[expected]], test
+
+
+def a_fixed_column_keeps_the_guards_of_other_conditions():
+    for test in ("(person = 0 or $2 <> '' and person = $2::int)", "$2 <> '' and person = $2::int",
+                 "($2 ~ '^[0-9]+$' and person >= $2::int or $2 = 'any' and person > 0)"):
+        prepare = f"prepare guarded(int, text) as select count(*) from task where person = $1 and {test}"
+        assert rows_of("execute guarded(1, '')", f"set local plan_cache_mode = force_generic_plan; {prepare}") == [[b"0"]]
+        c.query("deallocate guarded")
+
+
 def a_look_up_ends_at_the_first_partner():
     index = "create index on task (person); analyze task"
     for no, more in ("", ""), ("not", "and k.project > 5"):
@@ -211,4 +255,7 @@ with server.Server(sys.argv[1]) as s:
             many_outer_rows_change_to_a_hash_table, a_fallback_is_hashed_only_as_far_as_the_runs_have_paid,
             a_lateral_side_runs_once_for_each_value, volatile_calls_and_locks_are_not_cached,
             a_cache_that_does_not_hit_costs_little_and_wakes_up, a_full_cache_follows_the_values,
+            an_aggregate_with_a_volatile_step_is_not_cached, a_cache_follows_a_setting_between_two_fetches,
+            a_lateral_join_without_a_hash_key_keeps_its_look_ups, rows_that_no_outer_row_asks_for_raise_no_error,
+            a_fixed_column_keeps_the_guards_of_other_conditions,
             a_look_up_ends_at_the_first_partner, joins_on_an_inequality_take_linear_time)

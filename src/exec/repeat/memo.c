@@ -49,6 +49,7 @@ struct Memo {
     bool is_exact;
     double values; /* that the planner expects to repeat */
     Account account;
+    uint64_t settings_serial; /* the session's settings under which the entries were made */
 
     Arena arena; /* of the entries and their strings */
     Entry **buckets;
@@ -328,6 +329,10 @@ static void search(Memo *m)
 bool memo_find(Memo *m, const Vector *const *keys, uint32_t n, uint32_t row)
 {
     m->found = m->open = NULL;
+    if (!m->is_exact && m->settings_serial != m->root->exec->expr.settings_serial) { /* SET between two fetches */
+        m->settings_serial = m->root->exec->expr.settings_serial;
+        memo_clear(m);
+    }
     note_last_run(m);
     COUNT_PATH_IF(memo_pauses, !m->is_exact && m->account.credit <= 0);
     if (may_search(m) && make_key(m, keys, n, row)) {

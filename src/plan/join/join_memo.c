@@ -12,6 +12,7 @@
 #include "plan/facts.h"
 #include "plan/join/join.h"
 #include "plan/walk.h"
+#include "types/user_fn.h"
 
 enum { KEYS_MAX = 8 }; /* parameters that count for an estimate */
 
@@ -35,6 +36,20 @@ static void note_exprs(void *traits, PhysicalExprs *exprs)
     }
 }
 
+static bool is_volatile(const FnCall *step)
+{
+    return step->fn != NULL && step->fn->volatility == 'v';
+}
+
+/* The catalog calls each aggregate immutable, whatever its support functions are. */
+static void note_aggregate(Traits *t, const Expr *e)
+{
+    const FnRow *fn = e->u.call->call.fn;
+    const UserAggregate *a = fn != NULL && user_fn(fn) != NULL ? user_fn(fn)->aggregate : NULL;
+    note_facts(t, e);
+    t->has_effects |= a != NULL && (is_volatile(&a->transition) || is_volatile(&a->final));
+}
+
 static void note_node(Traits *t, Physical *n)
 {
     physical_each_exprs(n, note_exprs, t);
@@ -48,12 +63,12 @@ static void note_node(Traits *t, Physical *n)
         break;
     case PHYSICAL_AGGREGATE:
         for (uint32_t i = 0; i < n->u.aggregate.n_calls; i++) {
-            note_facts(t, n->u.aggregate.calls[i].expr);
+            note_aggregate(t, n->u.aggregate.calls[i].expr);
         }
         break;
     case PHYSICAL_WINDOW:
         for (uint32_t i = 0; i < n->u.window.n_calls; i++) {
-            note_facts(t, n->u.window.calls[i].expr);
+            note_aggregate(t, n->u.window.calls[i].expr);
         }
         break;
     case PHYSICAL_LOCK_ROWS:

@@ -55,7 +55,9 @@ static Status find_fixed(const Planner *p, const Expr *cond, Fixed *out)
     ExprBound b;
     int side = -1;
     *out = (Fixed){0};
-    TRY(column != NULL ? find_comparison(p, cond, column->u.column, &b, &side) : ST_OK);
+    if (column != NULL) {
+        TRY(find_comparison(p, cond, column->u.column, &b, &side));
+    }
     if (side < 0 || b.kind != EXPR_BOUND_EQ) {
         return ST_OK;
     }
@@ -69,12 +71,14 @@ static Status find_fixed(const Planner *p, const Expr *cond, Fixed *out)
     return ST_OK;
 }
 
-static Status substitute(const Planner *p, const Fixed *fixed, const Expr *cond, const Expr **out)
+/* A part of an AND or OR may be guarded by another part, which the consequence leaves out. So its value must not fail. */
+static Status substitute(const Planner *p, const Fixed *fixed, const Expr *cond, bool is_part, const Expr **out)
 {
     ExprBound b;
     int side;
     TRY(find_comparison(p, cond, fixed->column, &b, &side));
-    if (side < 0 || cond->args[side]->type.oid != fixed->operand->type.oid) {
+    if (side < 0 || cond->args[side]->type.oid != fixed->operand->type.oid ||
+        (is_part && !expr_is_leakproof(b.value))) {
         return expr_const_bool(&p->b, true, out);
     }
     const Expr *args[] = {cond->args[0], cond->args[1]};
@@ -91,7 +95,7 @@ static Status consequence(const Planner *p, const Fixed *fixed, const Expr *cond
 {
     const Expr *parts[CONDITIONS_MAX];
     if ((cond->kind != EXPR_AND && cond->kind != EXPR_OR) || cond->nargs > CONDITIONS_MAX || depth == DEPTH_MAX) {
-        return substitute(p, fixed, cond, out);
+        return substitute(p, fixed, cond, depth > 0, out);
     }
     for (uint32_t i = 0; i < cond->nargs; i++) {
         TRY(consequence(p, fixed, cond->args[i], depth + 1, &parts[i]));
@@ -128,7 +132,9 @@ Status scan_find_consequences(Planner *p, const Exprs *conds, Exprs *out)
             is_new = done[k] != fixed.column;
         }
         for (uint32_t k = 0; is_new && k < conds->n; k++) {
-            TRY(conds->v[k]->hash != conds->v[i]->hash ? add_consequence(p, &fixed, conds->v[k], out) : ST_OK);
+            if (conds->v[k]->hash != conds->v[i]->hash) {
+                TRY(add_consequence(p, &fixed, conds->v[k], out));
+            }
         }
         if (is_new) {
             done[n_done++] = fixed.column;

@@ -108,8 +108,9 @@ static Status lift_from_outer_join(Lift *lift, bool is_deep, Rel **io)
         join->join = LOGICAL_INNER;
         return lift_from(lift, is_deep, io);
     }
-    TRY(lift_from(lift, is_deep || join->written == NULL, kept));
-    if (other.names_outer && join->written != NULL && lift->goal == DECORRELATE_JOIN) {
+    /* A condition below the join may guard the join's own conditions, and a lifted join may be hashed for all its rows. */
+    TRY(lift_from(lift, is_deep || join->written == NULL || other.may_fail, kept));
+    if (other.names_outer && !other.may_fail && join->written != NULL && lift->goal == DECORRELATE_JOIN) {
         *io = *kept;
         lift->has_nested_semi_join |= join->join == LOGICAL_SEMI;
         lift->is_deep |= is_deep;
